@@ -20,6 +20,20 @@ tests:
       - { eval_time: 25m, alertname: HyperTokenSplit }
       - { eval_time: 25m, alertname: HyperTokenMissesMessages }
 
+  - name: a full line, and one with a single burst
+    interval: 15s
+    input_series:
+      - { series: 'hypertoken_line_delay_seconds{job="hypertoken", instance="a"}', values: "8x20" }
+      - { series: 'hypertoken_line_delay_seconds{job="hypertoken", instance="b"}', values: "0x12 9 0x6" }
+    alert_rule_test:
+      - eval_time: 4m
+        alertname: HyperTokenLineFull
+        exp_alerts:
+          - exp_labels: { job: hypertoken, instance: a }
+            exp_annotations:
+              summary: "The line of a is full: broadcasts wait for 8 seconds"
+              description: "Add bandwidth or supernodes, or publish less. A full processor at most of its receivers has the same effect."
+
   - name: a peer that is gone, one that is alone, and two pieces
     interval: 1m
     input_series:

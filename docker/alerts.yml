@@ -55,6 +55,13 @@ groups:
           summary: "{{ $labels.instance }} receives less than half as many broadcasts as the average peer"
           description: "The peer is overloaded or was disconnected. Check its CPU usage and 'hypertoken inspect links'."
 
+      - alert: HyperTokenLineFull
+        expr: max_over_time(hypertoken_line_delay_seconds[1m]) >= 5
+        for: 2m
+        annotations:
+          summary: "The line of {{ $labels.instance }} is full: broadcasts wait for {{ $value | humanize }} seconds"
+          description: "Add bandwidth or supernodes, or publish less. A full processor at most of its receivers has the same effect."
+
       - alert: HyperTokenDrops
         expr: rate(hypertoken_link_dropped_total[5m]) > 1
         for: 5m

@@ -62,6 +62,7 @@
     - href: explanation/architecture.md
     - href: explanation/kademlia.md
     - href: explanation/broadcast.md
+    - href: explanation/congestion.md
     - href: explanation/supernodes.md
     - href: explanation/regions.md
     - href: explanation/log.md

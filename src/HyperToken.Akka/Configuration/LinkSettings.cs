@@ -1,5 +1,6 @@
 using System.Security.Authentication;
 using HyperToken.Links;
+using HyperToken.Overlay.Wire;
 
 namespace HyperToken.Configuration;
 
@@ -35,6 +36,8 @@ public sealed record LinkSettings
 
     /// <summary>Whether the peer is a member of a cluster, and has no address for outside peers.</summary>
     internal bool HasOnlyClusterAddress { get; init; }
+
+    internal SendQueueLimits SendQueue => new(QueueFrames, QueueBytes, ControlFrames, ControlBytes, BatchBytes);
 
     /// <summary>The maximum number of frames from one link in the peer's mailbox: 1 to 1,000,000. Reading pauses at the limit.</summary>
     public required int InFlightFrames { get; init; }

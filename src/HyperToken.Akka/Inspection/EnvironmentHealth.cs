@@ -66,6 +66,8 @@ internal sealed record EnvironmentHealth(HyperTokenPeer Peer, PeerReport Report)
         foreach (var sentence in SubscriptionTroubles.Of(Report.Log, Peer.StallReason?.Invoke()))
             yield return sentence;
 
+        if (Report.LineDelay >= FullLine.Delay)
+            yield return FullLine.Description;
         if (Peer.OpenAccess is { } openAccess)
             yield return openAccess;
         if (Peer is { CountClients: not null, Settings: { ChecksPeers: false, Link.HasOnlyClusterAddress: true } }

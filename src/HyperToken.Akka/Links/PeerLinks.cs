@@ -54,12 +54,12 @@ internal sealed class PeerLinks(
             case LinkUnwanted { Contact: var contact } when book.Find(contact.Id) is { } link:
                 Close(link, LinkCloseReason.Normal);
                 break;
-            case SendQueuesWanted:
+            case SendQueuesWanted request:
                 // Skip in-process links: their queues indicate a busy receiver, not low bandwidth.
                 var queues = book.Report()
                     .Where(report => report.Carrier is not null)
                     .Select(report => new SendQueue(report.Contact.Id, report.Traffic.BytesOut, report.QueuedBytes));
-                output.Signal(new SendQueuesSampled([.. queues], now));
+                output.Signal(new SendQueuesSampled([.. queues], now) { ForBroadcasts = request.ForBroadcasts });
                 break;
         }
     }

@@ -26,6 +26,8 @@ internal sealed record EnvironmentInstrument(
             "{file}",
             "The process's limit on open file descriptors. Not reported on Windows.",
             _ => OpenFiles.Limit() is { } limit ? [Math.Min(limit, int.MaxValue)] : []),
+        new(InstrumentKind.Gauge, "hypertoken.line.delay", "s", "The longest that broadcasts have waited for the peer's line lately.",
+            health => [health.Report.LineDelay.TotalSeconds]),
         new(InstrumentKind.Gauge, "hypertoken.disk.free", "By", "Free space on the disks that hold the claim file and the log file.",
             health => health.Disks().Select(disk => new Reading(disk.FreeBytes, "hypertoken.file", disk.Kind))),
         new(

@@ -45,6 +45,15 @@ internal static class PeerObserverExtensions
             observer.PayloadLost(id);
     }
 
+    /// <summary>Notifies an observer that a payload frame, already reported as sent, was dropped.</summary>
+    public static void ReportLost(this IPeerObserver? observer, in EncodedFrame payload)
+    {
+        if (observer is not null
+            && FrameCodec.TryDecode(payload, int.MaxValue, out var frame) == FrameError.None
+            && frame is BroadcastFrame lost)
+            observer.ReportLost(lost);
+    }
+
     private static MessageId[] IdsIn(BroadcastFrame frame) =>
         frame.Envelope.IsPack && frame.Envelope.TryOpenAll(out var messages)
             ? Array.ConvertAll(messages, message => message.Id)

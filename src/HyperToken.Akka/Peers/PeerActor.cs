@@ -78,6 +78,8 @@ internal sealed class PeerActor : UntypedActor, IWithTimers, IPeerOutput
 
     private NodeParts Parts => _blueprint.Memory.Parts;
 
+    private TimeSpan LineDelay => _blueprint.Memory.Messages.Congestion.OwnPeak;
+
     private RoutingStrategy Strategy => _blueprint.Memory.IsStrategyAutomatic ? RoutingStrategy.Auto : _blueprint.Memory.Strategy;
 
     public static Props Props(PeerBlueprint blueprint) => PeerChildren.PropsOf<PeerActor>(blueprint);
@@ -300,6 +302,9 @@ internal sealed class PeerActor : UntypedActor, IWithTimers, IPeerOutput
         if (_departure.TryFinish(_now, out var leaver))
             Leave(leaver);
 
+        if (LineDelay >= FullLine.Delay)
+            HyperTokenExtension.For(Context.System).LimitLog.WarnOf(nameof(FullLine), FullLine.Description);
+
         Parts.Flush(_peer.LastRecipientCount);
         _timer.Arm(Instant.Min(Instant.Min(_peer.NextDeadline, _publisher.NextDeadline), _departure.NextDeadline));
     }
@@ -329,6 +334,7 @@ internal sealed class PeerActor : UntypedActor, IWithTimers, IPeerOutput
         _peer.Neighbours.Role is { } role ? new RoleReport(role, _blueprint.Memory.RoleMetrics?.Score ?? 0) : null)
     {
         Time = _now,
+        LineDelay = LineDelay,
         Region = _blueprint.Settings.RegionName,
         Log = Parts.Log?.Report ?? LogReport.Idle,
         Topics = Parts.TopicReport,

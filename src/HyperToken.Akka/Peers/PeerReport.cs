@@ -47,6 +47,9 @@ public sealed record PeerReport(
     /// <summary>How long the peer has been running. A restart after a crash does not reset it.</summary>
     public TimeSpan Uptime { get; init; }
 
+    /// <summary>The longest that broadcasts have waited for the peer's line lately.</summary>
+    internal TimeSpan LineDelay { get; init; }
+
     /// <summary>The name of the peer's region, or null.</summary>
     internal string? Region { get; init; }
 

@@ -26,6 +26,9 @@ internal sealed class SimulateRun(
         var check = new ExpectationCheck(settings.Runs, results);
         var plotsSucceeded = settings.Plots is not { } plots || TryWrite("plots", () => Draw(plots, results));
         var reportSucceeded = settings.Report is not { } report || TryWrite("the report", () => Write(report, results, check));
+        foreach (var result in results.Where(result => result.DeliveredTwice > 0))
+            error.WriteLine($"warning: {result.DeliveredTwice} messages were delivered twice ({result.Peers} peers, seed {result.Seed}).");
+
         var isWithinLimits = ReportLimits(check);
         var done = results.Count(result => !result.IsPartial);
         if (done < settings.Runs.Count)

@@ -33,10 +33,23 @@ internal sealed class BroadcastPublisher(
     public int OwnUnacknowledged => tree.Own.Unacknowledged + uplink.Count + large.OwnChunks.PendingMessageCount + UnsentCount;
 
     /// <inheritdoc cref="BroadcastRouter.IsWindowFull"/>
-    public bool IsWindowFull => InFlight >= window.Size || large.OwnChunks.IsFull;
+    public bool IsWindowFull => InFlight >= window.Size || MustWait;
 
     /// <summary>The number of messages in the send buffer.</summary>
     public int UnsentCount => memory.SendBuffer?.Count ?? 0;
+
+    private bool MustWait => large.OwnChunks.IsFull || memory.Congestion.HoldsPublisher;
+
+    /// <summary>
+    /// Whether this peer publishes faster than it can send several copies. Cluster members always send them themselves, because their
+    /// messages may be unsigned, and their flow control needs every member's acknowledgement.
+    /// </summary>
+    private bool IsOwnLineTheLimit => OverloadDetector is null && InFlight > 0 && memory.Congestion.IsOwnLineBusy && IsMajorPublisher;
+
+    /// <summary>Whether an eighth of the latest messages are this peer's. Among many publishers, a first hop relieves nobody.</summary>
+    private bool IsMajorPublisher =>
+        Math.Min(memory.Window.Count, 64) is var latest
+        && 8 * Enumerable.Range(1, latest).Count(i => memory.Window[^i].Hops == 0) >= latest;
 
     private int InFlight => tree.Own.InFlight + uplink.InFlight;
 
@@ -68,7 +81,7 @@ internal sealed class BroadcastPublisher(
     public PublishCapacity CapacityWithin(PublishSettings limits)
     {
         var backlog = tree.Own.ReceiverBacklog;
-        if (large.OwnChunks.IsFull || limits.MaxReceiverBacklog?.Minus(backlog.Envelopes, backlog.Bytes).IsAvailable == false)
+        if (MustWait || limits.MaxReceiverBacklog?.Minus(backlog.Envelopes, backlog.Bytes).IsAvailable == false)
             return PublishCapacity.None;
 
         // One pack keeps filling while the window is full, so the busier the network, the more messages share a signature.
@@ -102,8 +115,12 @@ internal sealed class BroadcastPublisher(
     public int PublishChunks(Turn turn)
     {
         var sentTo = 0;
-        while (large.OwnChunks.TryNext(out var chunk, out var message))
+
+        // Receivers give up a message that stalls, so throttling has a floor.
+        while ((!memory.Congestion.HoldsChunks || large.OwnChunks.IsBehind(memory.Keeps, turn.Now))
+            && large.OwnChunks.TryNext(out var chunk, out var message))
         {
+            message.BegunAt ??= turn.Now;
             var held = Seal([chunk], turn);
 
             // This peer spreads the last chunk itself if the application wants to know how many peers it reaches.
@@ -148,10 +165,14 @@ internal sealed class BroadcastPublisher(
     /// <param name="turn">The current turn.</param>
     private int Publish(HeldMessage held, in PeerId origin, BroadcastPlan plan, TimeSpan? reachLimit, Contact? firstHop, Turn turn)
     {
+        memory.Congestion.OnPublished(held, turn.Now);
         if (turn.Neighbours.IsLeaf)
             return uplink.Publish(held, reachLimit, turn);
 
         var sentTo = forwarder.SendToLeaves(held, origin, from: origin, turn);
+        if (firstHop is null && reachLimit is null && Forwarder.UsesTree(plan) && IsOwnLineTheLimit)
+            firstHop = new FirstHopSelector(turn.Neighbours.Table, tree.Timeouts, held.RequiredPlans, int.MaxValue, random).Next();
+
         if (firstHop is not null)
         {
             tree.PublishThrough(firstHop, held, plan, turn);

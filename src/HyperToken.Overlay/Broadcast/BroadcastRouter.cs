@@ -65,6 +65,7 @@ public sealed class BroadcastRouter : IPeerFeature
         _settings = settings;
         _memory = memory;
         _counters = counters;
+        memory.Congestion = new Congestion(memory, random);
         _large = new LargeMessages(settings, memory, random, counters);
 
         var window = new PublishWindow();
@@ -72,7 +73,7 @@ public sealed class BroadcastRouter : IPeerFeature
         var meshFanOut = supernode?.MeshFanOut ?? settings.Tree.FanOut;
         _tree = new TreeBroadcasts(settings.Tree, meshFanOut, memory, random, counters, scratch.Subtrees, own, delaysAcks);
         _subtrees = _tree.Subtrees;
-        _uplink = new LeafUplink(_tree.Timeouts, counters, window, _large.OwnChunks);
+        _uplink = new LeafUplink(_tree.Timeouts, memory.Congestion, counters, window, _large.OwnChunks);
 
         var forwarder = new Forwarder(settings, _tree, memory, random, counters, scratch);
         var overloadDetector = delaysAcks ? new ClusterOverloadDetector() : null;
@@ -89,8 +90,9 @@ public sealed class BroadcastRouter : IPeerFeature
     }
 
     /// <summary>The time at which <see cref="Advance"/> has to be called next.</summary>
-    public Instant NextDeadline =>
-        Instant.EarliestOf(_subtrees.NextDeadline, _uplink.NextDeadline, Receiver.NextDeadline, _large.NextDeadline);
+    public Instant NextDeadline => Instant.Min(
+        _memory.Congestion.NextDeadline,
+        Instant.EarliestOf(_subtrees.NextDeadline, _uplink.NextDeadline, Receiver.NextDeadline, _large.NextDeadline));
 
     /// <summary>
     /// Tree plan: the number of subtrees, over all messages, that nobody has acknowledged yet. "Region" means a subtree here, not a
@@ -234,10 +236,13 @@ public sealed class BroadcastRouter : IPeerFeature
     {
         if (signal is SupernodeAnswered answered)
             Timeouts.RecordRoundTrip(answered.Supernode, answered.RoundTrip, turn.Neighbours.Table, turn.Now);
+        else if (signal is SendQueuesSampled sample)
+            _memory.Congestion.OnQueuesSampled(sample, turn);
     }
 
     void IPeerFeature.Advance(Turn turn)
     {
+        _memory.Congestion.Advance(turn);
         _subtrees.Advance(turn);
         if (turn.Neighbours.IsLeaf)
             _uplink.Advance(turn);

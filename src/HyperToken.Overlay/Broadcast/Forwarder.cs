@@ -49,6 +49,7 @@ internal sealed class Forwarder(
             return 0;
 
         var sentTo = LeafService.SendToLeaves(held, role, origin, from, turn);
+        memory.Congestion.OnSentToLeaves((long)sentTo * held.Length, turn.Now);
         held.LeavesReached = (ushort)Math.Min(ushort.MaxValue, sentTo);
         counters.PayloadsSent += sentTo * held.Count;
         return sentTo;

@@ -38,7 +38,7 @@ internal sealed class PayloadReceiver(
 
     /// <summary>Records that a supernode has announced a message that this leaf lacks.</summary>
     public void OnAnnounced(Contact from, MessageId id, Instant now) =>
-        (_announcements ??= new Announcements(announcementWait, counters)).OnHave(from, id, now);
+        (_announcements ??= new Announcements(announcementWait, memory, counters)).OnHave(from, id, now);
 
     /// <summary>Requests the announced messages that have not arrived in time.</summary>
     public void Advance(Turn turn) => _announcements?.Advance(turn);

@@ -48,8 +48,9 @@ internal sealed class ActiveStrategy
     /// <summary>The full mesh of a peer that follows the naive strategy, otherwise null.</summary>
     public MeshLinks? Mesh { get; private set; }
 
-    /// <summary>The plan for the peer's own broadcasts.</summary>
-    public BroadcastPlan Plan => _settings.Broadcast.Plan ?? StrategyPlans.DefaultPlan(Current);
+    /// <summary>The plan for the peer's own broadcasts. A full mesh floods only if the application has chosen it by name.</summary>
+    public BroadcastPlan Plan =>
+        _settings.Broadcast.Plan ?? (IsAutomatic && Mesh is not null ? BroadcastPlan.Tree : StrategyPlans.DefaultPlan(Current));
 
     /// <summary>Follows the strategy that the application asks for.</summary>
     public void Follow(RoutingStrategy wanted, IReadOnlyList<Contact> seeds, Turn turn)

@@ -39,6 +39,7 @@ public static class PeerWiring
         RoleStarted or RoleFrameReceived or MeshEntered => PeerPart.Role,
         RolePublished or MeshWanted or NeighboursWanted or SupernodeAnswered => PeerPart.Peer,
         SendQueuesWanted => PeerPart.Links,
+        SendQueuesSampled { ForBroadcasts: true } => PeerPart.Peer,
         SendQueuesSampled => PeerPart.Role,
 
         // The role estimates the size of the network and chooses a strategy. The peer applies it.

@@ -111,7 +111,7 @@ internal sealed class SupernodeDuties(
 
         // Sample the send queues to measure the uplink, unless its bandwidth is configured or cannot affect the role.
         if (settings is { ConfiguredBandwidth: null, IsPermanent: false })
-            turn.Signal(SendQueuesWanted.Instance);
+            turn.Signal(new SendQueuesWanted(ForBroadcasts: false));
 
         // Two supernodes that join at the same time may not discover each other. If they are close neighbours, each depends on the other to
         // forward messages, and every message would have to wait for repair. So look up close neighbours once more.

@@ -45,7 +45,15 @@ public sealed record DigestFrame(IReadOnlyList<StreamRanges> Streams, bool Wants
 
     /// <summary>Whether this is the request for the next part of a digest.</summary>
     public bool IsNext => WantsReply && HasMore && Streams.Count == 0;
+
+    /// <summary>The state of the sender's line.</summary>
+    internal QueueReport Queue { get; init; }
 }
+
+/// <summary>How long payloads wait for a peer's line. Every digest carries this.</summary>
+/// <param name="Delay">The time that a new payload would wait.</param>
+/// <param name="Peak">The longest such time lately.</param>
+internal readonly record struct QueueReport(TimeSpan Delay, TimeSpan Peak);
 
 /// <summary>
 /// Repair: requests messages that a <see cref="DigestFrame"/> listed. They arrive as broadcast frames with the plan
@@ -82,6 +90,8 @@ internal static class RepairFrameCodec
         writer.WriteField(Digest.WantsReplyFieldNumber, digest.WantsReply ? 1u : 0);
         writer.WriteField(Digest.HasMoreFieldNumber, digest.HasMore ? 1u : 0);
         writer.WriteField(Digest.SpanMillisFieldNumber, digest.SpanMillis);
+        writer.WriteField(Digest.QueueMillisFieldNumber, Millis(digest.Queue.Delay));
+        writer.WriteField(Digest.PeakQueueMillisFieldNumber, Millis(digest.Queue.Peak));
         return bytes;
     }
 
@@ -94,14 +104,22 @@ internal static class RepairFrameCodec
     }
 
     public static DigestFrame? FromMessage(Digest message) =>
-        TryRead(message.Streams) is { } streams ? new DigestFrame(streams, message.WantsReply, message.HasMore, message.SpanMillis) : null;
+        TryRead(message.Streams) is { } streams
+            ? new DigestFrame(streams, message.WantsReply, message.HasMore, message.SpanMillis)
+            {
+                Queue = new QueueReport(TimeSpan.FromMilliseconds(message.QueueMillis), TimeSpan.FromMilliseconds(message.PeakQueueMillis)),
+            }
+            : null;
 
     public static FetchFrame? FromMessage(Fetch message) =>
         TryRead(message.Streams) is { } streams ? new FetchFrame(streams) : null;
 
     public static int LengthOf(DigestFrame digest) =>
         FrameLayout.PrefixBytes + LengthOf(digest.Streams) + (digest.WantsReply ? TrueFieldBytes : 0)
-        + (digest.HasMore ? TrueFieldBytes : 0) + ProtobufWriter.LengthOfField(digest.SpanMillis);
+        + (digest.HasMore ? TrueFieldBytes : 0) + ProtobufWriter.LengthOfField(digest.SpanMillis)
+        + ProtobufWriter.LengthOfField(Millis(digest.Queue.Delay)) + ProtobufWriter.LengthOfField(Millis(digest.Queue.Peak));
+
+    private static uint Millis(TimeSpan time) => uint.CreateSaturating(time.Ticks / TimeSpan.TicksPerMillisecond);
 
     public static int LengthOf(FetchFrame fetch) => FrameLayout.PrefixBytes + LengthOf(fetch.Streams);
 

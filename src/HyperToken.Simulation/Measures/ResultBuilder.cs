@@ -71,6 +71,8 @@ internal static class ResultBuilder
             SlowSupernodesRate = options.SlowLines is not null && Topologies.HasRoles(options.Topology)
                 ? RoleStatistics.SlowSupernodeShare(world)
                 : null,
+            WireBytesPerPeer = PerPeer(traffic.WireBytes),
+            Load = LoadStatistics.Of(world, honest, traffic),
             TraceHash = TraceHashOf(world.Peers).ToString("x16"),
             IsPartial = isPartial,
         };

@@ -6,6 +6,12 @@ namespace HyperToken.Simulation.Measures;
 /// <summary>Broadcast and digest frames, as counted by one worker thread of the simulation.</summary>
 internal sealed class Traffic
 {
+    /// <summary>A live frame's length field, its TLS record, and the headers of its TCP segment and its acknowledgement.</summary>
+    private const int FramingBytes = 4 + 22 + (2 * 52);
+
+    /// <summary>The public key and the signature that a live peer adds to each envelope and contact.</summary>
+    private const int ProofBytes = 132;
+
     private static readonly int Kinds = (int)Enum.GetValues<FrameKind>().Max() + 1;
     private readonly long[] _frames = new long[Kinds];
     private readonly long[] _bytes = new long[Kinds];
@@ -33,6 +39,15 @@ internal sealed class Traffic
 
     public long DigestBytes => Sum(_bytes, FramePurpose.Digest);
 
+    /// <summary>The bytes of all frames as live peers would send them.</summary>
+    public long WireBytes { get; private set; }
+
+    /// <summary>The number of frames that did not fit into their link's queue.</summary>
+    public long DroppedFrames { get; set; }
+
+    /// <summary>The number of broadcasts that their origin has refused.</summary>
+    public int Refused { get; set; }
+
     public long HopsSum { get; private set; }
 
     public int HopsMax { get; private set; }
@@ -47,15 +62,21 @@ internal sealed class Traffic
     /// <summary>Returns the bytes of the frames with one purpose that went from one region to another.</summary>
     public long CrossRegionBytesOf(FramePurpose purpose) => Sum(_crossRegionBytes, purpose);
 
-    /// <summary>Counts a frame, whether or not it arrives. Only broadcast and digest frames count.</summary>
+    /// <summary>Counts a frame, whether or not it arrives.</summary>
     public void CountSent(Frame frame, bool crossesRegions = false)
     {
-        var kind = frame.Kind;
+        var (kind, length) = (frame.Kind, FrameCodec.LengthOf(frame));
+        var proofs = frame switch
+        {
+            BroadcastFrame => 1,
+            FindNodeReplyFrame reply => reply.Contacts.Count,
+            _ => 0,
+        };
+        WireBytes += length + FramingBytes + (proofs * ProofBytes);
         if (FramePurposes.Of(kind) == FramePurpose.Other)
             return;
 
         _frames[(int)kind]++;
-        var length = FrameCodec.LengthOf(frame);
         _bytes[(int)kind] += length;
         if (crossesRegions)
             _crossRegionBytes[(int)kind] += length;
@@ -98,6 +119,9 @@ internal sealed class Traffic
         PayloadsSent += other.PayloadsSent;
         RepairsSent += other.RepairsSent;
         PayloadsReceived += other.PayloadsReceived;
+        WireBytes += other.WireBytes;
+        DroppedFrames += other.DroppedFrames;
+        Refused += other.Refused;
         HopsSum += other.HopsSum;
         HopsMax = Math.Max(HopsMax, other.HopsMax);
         Deliveries += other.Deliveries;

@@ -1,51 +1,126 @@
 using HyperToken.Overlay;
+using HyperToken.Overlay.Broadcast;
+using HyperToken.Overlay.Identity;
+using HyperToken.Overlay.Peer;
+using HyperToken.Overlay.Supernode;
 using HyperToken.Overlay.Wire;
 
 namespace HyperToken.Simulation.Network;
 
 /// <summary>
-/// The line between a peer and the network, whose bandwidth all its links share. A struct, because each of a million peers has one.
+/// A limited line between a peer and the network. Each link has the <see cref="FrameQueue"/> of a live one. The links share the line by
+/// self-clocked fair queueing (Golestani 1994), as in the fair queues of operating systems: a short frame overtakes the long ones of other
+/// links, but not the batch that its own link is writing.
 /// </summary>
-internal struct AccessLine
+/// <param name="bandwidth">In bytes a second, in each direction.</param>
+internal sealed class AccessLine(long bandwidth)
 {
-    /// <summary>Frames up to this size overtake longer ones, as in the queue of a live link.</summary>
-    private const int LargeFrameBytes = 8 << 10;
+    private readonly Dictionary<PeerId, Link> _links = [];
+    private readonly PriorityQueue<Link, (long FinishBytes, long Order)> _waiting = new();
+    private Link? _sending;
+    private long _virtualBytes;
+    private long _order;
+    private Instant _receivingUntil;
 
-    private long _sendingUntil;
-    private long _sendingSmallUntil;
-    private long _lastLargeFrameMicros;
-    private long _receivingUntil;
+    // Counted from the first sample on: only supernodes ask for samples.
+    private Dictionary<PeerId, long>? _sentBytes;
+
+    /// <summary>The time at which <see cref="TakeDeparted"/> has to be called next.</summary>
+    public Instant NextDeparture { get; private set; } = Instant.Never;
+
+    /// <summary>The frames that will never depart. The caller empties this queue.</summary>
+    public Queue<(Contact To, Frame Frame)> Dropped { get; } = [];
+
+    /// <summary>The links that have something to send, and how many of them push back.</summary>
+    public FanOutLoad Load => new(_links.Count, _links.Values.Count(link => link.Queue.IsAtHighWatermark));
 
     /// <summary>Occupies the line, and returns the time at which the peer has received all of a frame.</summary>
-    public Instant Receive(Instant arrival, Frame frame, long bandwidth)
-    {
-        _receivingUntil = Math.Max(arrival.Micros, _receivingUntil + MicrosOf(frame, bandwidth));
-        return new Instant(_receivingUntil);
-    }
+    public Instant Receive(Instant arrival, Frame frame) =>
+        _receivingUntil = Instant.Max(arrival, _receivingUntil + DurationOf(FrameCodec.LengthOf(frame)));
 
-    /// <summary>
-    /// Occupies the line, and returns the departure time of a frame. Frames leave one after another, but small frames overtake queued large
-    /// ones, as they do on live links and in the fair queues of operating systems.
-    /// </summary>
-    public Instant Depart(Instant ready, Frame frame, long bandwidth)
+    /// <returns>False if the link has too many control frames queued. A live link then fails.</returns>
+    public bool TrySend(Contact to, Frame frame, Instant now)
     {
-        var micros = MicrosOf(frame, bandwidth);
-        var wait = Math.Max(0, _sendingUntil - ready.Micros);
-        _sendingUntil = ready.Micros + wait + micros;
-
-        // A pack counts as small whatever its size, so that packs keep their order, as on live links.
-        if (FrameCodec.LengthOf(frame) > LargeFrameBytes && frame is not BroadcastFrame { Envelope.IsPack: true })
+        var isIdle = !_links.TryGetValue(to.Id, out var link);
+        link ??= _links[to.Id] = new Link(to, Dropped);
+        if (!link.Queue.TryAdd(FrameCodec.Encode(frame) with { Decoded = frame }))
         {
-            _lastLargeFrameMicros = micros;
-            return new Instant(_sendingUntil);
+            Dropped.Enqueue((to, frame));
+            while (link.Queue.TakeBatch() is { Count: > 0 } lost)
+                lost.ForEach(each => Dropped.Enqueue((to, each.Decoded!)));
+
+            return false;
         }
 
-        // A small frame waits for earlier small frames, or else for at most one large frame, whose transmission cannot be interrupted.
-        var start = _sendingSmallUntil > ready.Micros ? _sendingSmallUntil : ready.Micros + Math.Min(wait, _lastLargeFrameMicros);
-        _sendingSmallUntil = start + micros;
-        return new Instant(_sendingSmallUntil);
+        if (isIdle)
+            Schedule(link);
+        if (_sending is null)
+            SendNext(now);
+
+        return true;
     }
 
-    /// <summary>Returns the transmission time of a frame on the peer's line, in either direction.</summary>
-    private static long MicrosOf(Frame frame, long bandwidth) => Math.Max(1, FrameCodec.LengthOf(frame) * 1_000_000L / bandwidth);
+    public (Contact To, Frame Frame) TakeDeparted()
+    {
+        var link = _sending!;
+        var frame = link.Batch.Dequeue();
+        _sentBytes?[link.To.Id] = _sentBytes.GetValueOrDefault(link.To.Id) + frame.Length;
+        Schedule(link);
+        SendNext(NextDeparture);
+        return (link.To, frame.Decoded!);
+    }
+
+    /// <summary>Drops all frames, because the peer has crashed. The line cannot be used afterwards.</summary>
+    public void Abort()
+    {
+        foreach (var link in _links.Values)
+        {
+            while (link.TryFillBatch())
+                Dropped.Enqueue((link.To, link.Batch.Dequeue().Decoded!));
+        }
+    }
+
+    public SendQueuesSampled Sample(Instant now)
+    {
+        var sent = _sentBytes ??= [];
+        var queues = sent.Keys.Union(_links.Keys)
+            .Select(id => new SendQueue(id, sent.GetValueOrDefault(id), _links.GetValueOrDefault(id)?.Bytes ?? 0));
+        return new SendQueuesSampled([.. queues], now);
+    }
+
+    private void Schedule(Link link)
+    {
+        if (link.TryFillBatch())
+            _waiting.Enqueue(link, (_virtualBytes + link.Batch.Peek().Length, _order++));
+        else
+            _links.Remove(link.To.Id);
+    }
+
+    private void SendNext(Instant now)
+    {
+        NextDeparture = _waiting.TryDequeue(out _sending, out var turn) ? now + DurationOf(_sending.Batch.Peek().Length) : Instant.Never;
+        _virtualBytes = turn.FinishBytes;
+    }
+
+    private TimeSpan DurationOf(int bytes) => TimeSpan.FromMicroseconds(Math.Max(1, bytes * 1_000_000L / bandwidth));
+
+    private sealed class Link(Contact to, Queue<(Contact To, Frame Frame)> dropped)
+    {
+        public Contact To { get; } = to;
+
+        public FrameQueue Queue { get; } = new(SendQueueLimits.Default, frame => dropped.Enqueue((to, frame.Decoded!)));
+
+        /// <summary>The frames that the link is writing.</summary>
+        public Queue<EncodedFrame> Batch { get; } = [];
+
+        public long Bytes => Queue.Bytes + Batch.Sum(frame => frame.Length);
+
+        public bool TryFillBatch()
+        {
+            if (Batch.Count == 0)
+                Queue.TakeBatch().ForEach(Batch.Enqueue);
+
+            return Batch.Count > 0;
+        }
+    }
 }

@@ -226,7 +226,7 @@ public sealed record SimulationOptions
     public BroadcastPlan EffectivePlan => Plan ?? Topology switch
     {
         Topology.Naive => BroadcastPlan.Naive,
-        Topology.Kademlia => StrategyPlans.DefaultPlan(RoutingStrategy.Kademlia),
+        Topology.Kademlia or Topology.Auto => StrategyPlans.DefaultPlan(RoutingStrategy.Kademlia),
         _ => BroadcastPlan.Supernode,
     };
 

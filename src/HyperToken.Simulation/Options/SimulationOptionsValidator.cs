@@ -73,7 +73,10 @@ public static class SimulationOptionsValidator
                 "naive with this topology");
         }
 
-        if (Topologies.HasRoles(options.Topology) && options.EffectivePlan != BroadcastPlan.Supernode)
+        if (options is { Topology: Topology.Auto, EffectivePlan: not BroadcastPlan.Tree })
+            throw new SimulationOptionsException("plan", "is chosen by the peers with topology auto", "no plan with this topology");
+
+        if (options.Topology is Topology.Supernode or Topology.Hybrid && options.EffectivePlan != BroadcastPlan.Supernode)
         {
             throw new SimulationOptionsException(
                 "plan",

@@ -16,6 +16,9 @@ public enum Topology
 
     /// <summary>Leaves attached to a mesh of supernodes, which also store records by which leaves can be found.</summary>
     Hybrid = 3,
+
+    /// <summary>Each peer chooses by the size of the network.</summary>
+    Auto = 4,
 }
 
 /// <summary>Connects topologies with the routing strategies of peers.</summary>
@@ -27,9 +30,10 @@ internal static class Topologies
         Topology.Naive => RoutingStrategy.Naive,
         Topology.Kademlia => RoutingStrategy.Kademlia,
         Topology.Supernode => RoutingStrategy.Supernode,
+        Topology.Auto => RoutingStrategy.Auto,
         _ => RoutingStrategy.Hybrid,
     };
 
-    /// <summary>Whether the topology divides peers into supernodes and leaves.</summary>
-    public static bool HasRoles(Topology topology) => StrategyPlans.HasRoles(StrategyOf(topology));
+    /// <summary>Whether the topology may divide peers into supernodes and leaves.</summary>
+    public static bool HasRoles(Topology topology) => topology == Topology.Auto || StrategyPlans.HasRoles(StrategyOf(topology));
 }

@@ -1,4 +1,5 @@
 using HyperToken.Overlay;
+using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Peer;
 using HyperToken.Overlay.Wire;
@@ -18,11 +19,18 @@ internal struct NetworkAdapter(SimulationWorld world, Worker worker, int index)
     private LocalPeer? _peer;
     private PeerLinks? _links;
     private Contact[] _oldLinks = [];
-    private AccessLine _line;
-    private SendQueues? _queues;
+    private AccessLine? _line;
+
+    /// <summary>The new links whose first frame is still on the line.</summary>
+    private HashSet<int>? _unannounced;
 
     // Numbers the events that this peer causes.
     private uint _sent;
+
+    /// <summary>The time at which <see cref="Depart"/> has to be called next.</summary>
+    public readonly Instant NextDeparture => _line?.NextDeparture ?? Instant.Never;
+
+    public readonly FanOutLoad Load => _line?.Load ?? default;
 
     /// <summary>Returns the number of open links as counted by the simulated machine, or null if it does not track them.</summary>
     public readonly int? OpenLinkCount(Instant now) => _links?.CountOpen(now);
@@ -32,6 +40,7 @@ internal struct NetworkAdapter(SimulationWorld world, Worker worker, int index)
     {
         _peer = peer;
         _links = world.TracksLinks ? new PeerLinks() : null;
+        _line ??= world.Links.BandwidthOf(index) is { } bandwidth ? new AccessLine(bandwidth) : null;
     }
 
     /// <summary>
@@ -46,8 +55,9 @@ internal struct NetworkAdapter(SimulationWorld world, Worker worker, int index)
         else
             _oldLinks = links;
 
-        _peer = null;
-        _queues = null;
+        _line?.Abort();
+        TakeDropped();
+        (_peer, _line, _unannounced) = (null, null, null);
     }
 
     /// <summary>After a restart, resets the links from before the crash.</summary>
@@ -70,39 +80,41 @@ internal struct NetworkAdapter(SimulationWorld world, Worker worker, int index)
     public void Send(Contact to, int receiver, Frame frame)
     {
         var now = worker.Now;
-        var departure = now;
         var opensLink = !HasLink(to);
         if (opensLink)
             Dial(to, receiver, now);
 
         _links?.MarkUsed(to.Id, now);
-        if (world.Options.DialCost)
-            departure = _links!.OpenAt(to.Id, now);
-
-        // Several frames may wait for the link to open, and any of them may arrive first.
-        var waitsForLink = departure > now;
-        if (world.Links.BandwidthOf(index) is { } bandwidth)
-            departure = _line.Depart(departure, frame, bandwidth);
-
-        _queues?.Add(to.Id, FrameCodec.LengthOf(frame), departure);
-        var sequence = ++_sent;
-        if (!world.Links.TryTransmit(index, receiver, sequence, departure, out var micros))
+        worker.CountInFlight(frame, 1);
+        if (_line is null)
         {
-            if (frame is BroadcastFrame lost)
-                world.Observer?.Lost(receiver, lost);
-            NotifyOpenedOrBreak(to, receiver, opensLink, now);
+            Transmit(to, receiver, frame, opensLink);
             return;
         }
 
-        worker.CountInFlight(frame, 1);
-        var arrival = new Instant(departure.Micros + micros);
-        var isLeaf = _peer?.Peer.Self.Mode == ContactMode.Leaf;
-        worker.Post(new SimulatedEvent(arrival, receiver, index, sequence, frame, opensLink || waitsForLink, isLeaf));
+        if (opensLink)
+            (_unannounced ??= []).Add(receiver);
+
+        var hasOverflowed = !_line.TrySend(to, frame, now);
+        worker.Traffic.DroppedFrames += _line.Dropped.Count;
+        TakeDropped();
+        if (hasOverflowed)
+        {
+            Notify(to, LinkNotice.Reset, now);
+            OnClosed(to, isLost: true);
+        }
+    }
+
+    /// <summary>Puts the frame that has just left the line on its way.</summary>
+    public void Depart()
+    {
+        var (to, frame) = _line!.TakeDeparted();
+        var receiver = world.Directory.IndexOf(to.Id);
+        Transmit(to, receiver, frame, opensLink: _unannounced?.Remove(receiver) == true && HasLink(to));
     }
 
     /// <summary>Queues a frame on the access line, and returns the time at which the peer has received all of it.</summary>
-    public Instant Receive(Instant arrival, Frame frame) =>
-        world.Links.BandwidthOf(index) is { } bandwidth ? _line.Receive(arrival, frame, bandwidth) : arrival;
+    public readonly Instant Receive(Instant arrival, Frame frame) => _line?.Receive(arrival, frame) ?? arrival;
 
     /// <summary>Updates the link over which a frame has arrived.</summary>
     public void OnFrame(Contact from, in SimulatedEvent item)
@@ -124,10 +136,9 @@ internal struct NetworkAdapter(SimulationWorld world, Worker worker, int index)
             OnClosed(world.Contacts[item.Sender], isLost: ReferenceEquals(item.Content, LinkNotice.Reset));
     }
 
-    /// <summary>Reports the send queues to the peer. They are tracked from the first call on.</summary>
-    public void SampleQueues() => _peer!.Handle((_queues ??= new SendQueues()).Sample(worker.Now), worker.Now);
-
-    public void StopSamplingQueues() => _queues = null;
+    /// <summary>Reports the send queues to the peer.</summary>
+    public readonly void SampleQueues(bool forBroadcasts) =>
+        _peer!.Handle(_line!.Sample(worker.Now) with { ForBroadcasts = forBroadcasts }, worker.Now);
 
     public void OpenWanted(Contact contact)
     {
@@ -157,6 +168,37 @@ internal struct NetworkAdapter(SimulationWorld world, Worker worker, int index)
         _peer!.Handle(new LinkOpened(world.Contacts[other]), now);
         if (_links is not null)
             TrackLink(world.Contacts[other], now);
+    }
+
+    private void Transmit(Contact to, int receiver, Frame frame, bool opensLink)
+    {
+        var now = worker.Now;
+        var departure = world.Options.DialCost ? _links!.OpenAt(to.Id, now) : now;
+        var sequence = ++_sent;
+        if (!world.Links.TryTransmit(index, receiver, sequence, departure, out var micros))
+        {
+            Lose(receiver, frame);
+            NotifyOpenedOrBreak(to, receiver, opensLink, now);
+            return;
+        }
+
+        // Several frames may wait for the link to open, and any of them may arrive first.
+        var mayBeFirst = opensLink || departure > now;
+        var isLeaf = _peer?.Peer.Self.Mode == ContactMode.Leaf;
+        worker.Post(new SimulatedEvent(new Instant(departure.Micros + micros), receiver, index, sequence, frame, mayBeFirst, isLeaf));
+    }
+
+    private readonly void TakeDropped()
+    {
+        while (_line?.Dropped.TryDequeue(out var dropped) == true)
+            Lose(world.Directory.IndexOf(dropped.To.Id), dropped.Frame);
+    }
+
+    private readonly void Lose(int receiver, Frame frame)
+    {
+        worker.CountInFlight(frame, -1);
+        if (frame is BroadcastFrame lost)
+            world.Observer?.Lost(receiver, lost);
     }
 
     private readonly bool HasLink(Contact contact) => _links?.Has(contact.Id) ?? _peer!.Peer.Neighbours.HasLink(contact.Id);

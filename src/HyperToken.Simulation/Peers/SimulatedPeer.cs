@@ -15,8 +15,8 @@ namespace HyperToken.Simulation.Peers;
 /// </summary>
 internal sealed class SimulatedPeer : IPeerOutput
 {
-    /// <summary>Settings under which publishers wait as long as it takes, so that no broadcast is refused.</summary>
-    private static readonly PublishSettings BackPressured = new PublishSettings().ForPatient();
+    /// <summary>The defaults of a live peer, which refuses a broadcast that has waited too long.</summary>
+    private static readonly PublishSettings Publishing = new();
 
     private readonly SimulationWorld _world;
     private readonly Worker _worker;
@@ -74,7 +74,8 @@ internal sealed class SimulatedPeer : IPeerOutput
     /// <summary>The number of this peer's broadcasts that wait to be published, sent or acknowledged.</summary>
     public int PendingBroadcasts => (_gate?.Waiting ?? 0) + (_peer?.Peer.OwnUnacknowledged ?? 0);
 
-    public Instant NextDeadline => _peer?.NextDeadline ?? Instant.Never;
+    public Instant NextDeadline =>
+        Instant.Min(Instant.Min(_peer?.NextDeadline ?? Instant.Never, _network.NextDeparture), _gate?.NextDeadline ?? Instant.Never);
 
     /// <inheritdoc cref="NetworkAdapter.OpenLinkCount"/>
     public int? OpenLinkCount(Instant now) => _network.OpenLinkCount(now);
@@ -125,7 +126,11 @@ internal sealed class SimulatedPeer : IPeerOutput
     public void Advance(Instant now)
     {
         _traceHash = StatelessRandom.Mix(_traceHash ^ (ulong)now.Micros);
-        _peer!.Advance(now);
+        if (_network.NextDeparture <= now)
+            _network.Depart();
+        else if (_peer!.NextDeadline <= now)
+            _peer.Advance(now);
+
         PublishWaiting(now);
     }
 
@@ -175,12 +180,11 @@ internal sealed class SimulatedPeer : IPeerOutput
             case LinkUnwanted unwanted:
                 _network.CloseUnwanted(unwanted.Contact);
                 break;
-            case SendQueuesWanted when _world.Links.BandwidthOf(Index) is not null:
-                _network.SampleQueues();
+            case SendQueuesWanted request when _world.Links.BandwidthOf(Index) is not null:
+                _network.SampleQueues(request.ForBroadcasts);
                 break;
             case SelfChanged:
                 RoleChangedAt = _worker.Now;
-                _network.StopSamplingQueues();
                 break;
             case LookupCompleted completed:
                 PendingOperations--;
@@ -224,8 +228,8 @@ internal sealed class SimulatedPeer : IPeerOutput
         PendingOperations = 1; // The join below.
         Start(since, table);
         _peer!.Join([], since);
-        while (NextDeadline < now)
-            _peer.Advance(NextDeadline);
+        while (_peer.NextDeadline < now)
+            _peer.Advance(_peer.NextDeadline);
     }
 
     private void Execute(PeerCommand command, Instant now)
@@ -277,9 +281,7 @@ internal sealed class SimulatedPeer : IPeerOutput
                 _peer!.FindClaims(_world.Claims!.BeginSearch(find.Number, now), now);
                 break;
             case PeerCommand.Publish publish when IsUp:
-                _gate ??= new PublishGate<int>(BackPressured);
-                if (_gate.Enter(publish.Number, Load, now) == PublishVerdict.Publish)
-                    Publish(publish.Number, now);
+                Call(publish.Number, now);
                 break;
         }
     }
@@ -324,15 +326,27 @@ internal sealed class SimulatedPeer : IPeerOutput
         return true;
     }
 
+    /// <summary>Publishes a broadcast, lets it wait, or refuses it.</summary>
+    private void Call(int number, Instant now)
+    {
+        _world.Deliveries!.RecordCall(number, Index, now);
+        var verdict = (_gate ??= new PublishGate<int>(Publishing)).Enter(number, Load, now);
+        if (verdict == PublishVerdict.Publish)
+            Publish(number, now);
+        else if (verdict == PublishVerdict.Busy)
+            _worker.Traffic.Refused++;
+    }
+
     /// <summary>Publishes waiting broadcasts as far as flow control allows, as a live peer does.</summary>
     private void PublishWaiting(Instant now)
     {
         while (_gate is { Waiting: > 0 } && _gate.TryRelease(Load, out var number))
             Publish(number, now);
+        while (_gate?.TryExpire(now, out _) == true)
+            _worker.Traffic.Refused++;
     }
 
-    /// <summary>The load for the publish gate. No links are reported, so only the peer's capacity to publish counts.</summary>
-    private FanOutLoad Load => new(Links: 0, FullLinks: 0) { IsWindowFull = !_peer!.Peer.CapacityToPublish(BackPressured).IsAvailable };
+    private FanOutLoad Load => _peer!.Peer.CapacityToPublish(Publishing).IsAvailable ? _network.Load : new() { IsWindowFull = true };
 
     private void Publish(int number, Instant now)
     {

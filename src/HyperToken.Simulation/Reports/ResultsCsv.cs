@@ -24,6 +24,9 @@ public static class ResultsCsv
     private static string Write(IReadOnlyList<SimulationResult> results, char separator, char decimalMark)
     {
         ArgumentNullException.ThrowIfNull(results);
+        var figuresByIsTrailing = ResultFigures.All
+            .Where(figure => !figure.IsOptional || results.Any(result => figure.Of(result) is not null))
+            .ToLookup(figure => figure.IsTrailing, figure => new Column(figure.Name, result => Number(figure.Of(result))));
         Column[] columns =
         [
             new("case", result => AsText(result.Case)),
@@ -32,14 +35,17 @@ public static class ResultsCsv
             new("build", result => EnumText.Write(result.Build)),
             new("peers", result => Number(result.Peers)),
             new("seed", result => $"{result.Seed}"),
-            .. ResultFigures.All
-                .Where(figure => !figure.IsOptional || results.Any(result => figure.Of(result) is not null))
-                .Select(figure => new Column(figure.Name, result => Number(figure.Of(result)))),
+            .. figuresByIsTrailing[false],
             new("traceHash", result => result.TraceHash),
             new("partial", result => result.IsPartial ? "true" : "false"),
         ];
         var swept = results.SelectMany(result => result.Swept?.Keys ?? []).Except(columns.Select(column => column.Name));
-        columns = [.. columns, .. swept.Select(name => new Column(name, result => Setting(result.Swept?.GetValueOrDefault(name))))];
+        columns =
+        [
+            .. columns,
+            .. swept.Select(name => new Column(name, result => Setting(result.Swept?.GetValueOrDefault(name)))),
+            .. figuresByIsTrailing[true],
+        ];
         var text = new StringBuilder().AppendJoin(separator, columns.Select(column => column.Name)).Append('\n');
         foreach (var result in results)
             text.AppendJoin(separator, columns.Select(column => Quote(column.Value(result), separator))).Append('\n');

@@ -23,6 +23,7 @@ public static class SimulationReport
         string?[] parts =
         [
             TrafficTable.Format(results),
+            LoadTable.Format(results),
             LargeBroadcastTable.Format(results),
             LookupTable.Format(results),
             ClaimTable.Format(results),

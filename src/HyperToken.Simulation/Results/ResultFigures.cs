@@ -82,10 +82,22 @@ public static class ResultFigures
         new("crossRegionControlBytes", result => result.CrossRegion?.ControlBytes) { IsOptional = true },
         new("crossRegionDigestBytes", result => result.CrossRegion?.DigestBytes) { IsOptional = true },
         new("slowSupernodesRate", result => result.SlowSupernodesRate) { IsOptional = true },
+        Trailing("wireBytesPerPeer", result => result.WireBytesPerPeer),
+        Trailing("loadRefused", result => result.Load?.Refused),
+        Trailing("loadFairness", result => result.Load?.Fairness),
+        Trailing("loadGoodput", result => result.Load?.Goodput),
+        Trailing("loadFromCallMsP50", result => result.Load?.FromCallMs?.P50),
+        Trailing("loadFromCallMsP90", result => result.Load?.FromCallMs?.P90),
+        Trailing("loadFromCallMsP99", result => result.Load?.FromCallMs?.P99),
+        Trailing("loadFromCallMsMax", result => result.Load?.FromCallMs?.Max),
+        Trailing("loadDroppedFrames", result => result.Load?.DroppedFrames),
     ];
 
     /// <summary>Returns the figure with this name, or null.</summary>
     public static ResultFigure? Find(string name) => All.FirstOrDefault(figure => figure.Name == name);
+
+    private static ResultFigure Trailing(string name, Func<SimulationResult, double?> of) =>
+        new(name, of) { IsOptional = true, IsTrailing = true };
 
     private static double? ValueOf(IReadOnlyDictionary<string, double>? values, string key) =>
         values is not null && values.TryGetValue(key, out var value) ? value : null;
@@ -100,4 +112,7 @@ public sealed record ResultFigure(string Name, Func<SimulationResult, double?> O
     /// Whether the CSV output has the column only if a run has the figure. This keeps the columns of earlier releases unchanged.
     /// </summary>
     internal bool IsOptional { get; init; }
+
+    /// <summary>Whether the CSV column follows all others, so that those keep the positions that they had in earlier releases.</summary>
+    internal bool IsTrailing { get; init; }
 }

@@ -151,6 +151,16 @@ public sealed record SimulationResult
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public double? SlowSupernodesRate { get; init; }
 
+    /// <summary>
+    /// All bytes that live peers would send meanwhile, per peer and broadcast: also digests, lookups, signatures and framing.
+    /// </summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public double? WireBytesPerPeer { get; init; }
+
+    /// <summary>How publishers have fared. Null if lines and processors had no limit, and no broadcast was refused.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public LoadFigures? Load { get; init; }
+
     /// <summary>A fingerprint of every event at every peer, in 16 hexadecimal digits. Identical runs have identical fingerprints.</summary>
     public required string TraceHash { get; init; }
 
@@ -227,3 +237,13 @@ public sealed record CrossRegionFigures(double PayloadBytes, double ControlBytes
 /// <param name="Milliseconds">The latency in milliseconds of virtual time.</param>
 /// <param name="Share">The share of expected deliveries that were made within this time, 0 to 1.</param>
 public sealed record LatencyPoint(double Milliseconds, double Share);
+
+/// <summary>The figures of a network under load.</summary>
+/// <param name="Refused">The number of broadcasts that their origin has refused, because it was busy.</param>
+/// <param name="Fairness">Jain's index of the share of each publisher's broadcasts that was accepted. It is 1 if all are equal.</param>
+/// <param name="Goodput">
+/// The share of the forwarding peers' bandwidth that delivered new payload, during the last two thirds of the calls. Null without a limit.
+/// </param>
+/// <param name="FromCallMs">The latency, including the time that the publisher has waited.</param>
+/// <param name="DroppedFrames">The number of frames that did not fit into their link's queue.</param>
+public sealed record LoadFigures(int Refused, double Fairness, double? Goodput, Latencies? FromCallMs, long DroppedFrames);

@@ -15,6 +15,7 @@ internal sealed class DeliveryLog
     private readonly int _broadcasts;
     private readonly int[] _latencyMicros;
     private readonly Instant[] _publishedAt;
+    private readonly Instant[] _calledAt;
     private readonly int[] _origins;
 
     public DeliveryLog(int peers, int broadcasts)
@@ -22,8 +23,10 @@ internal sealed class DeliveryLog
         _broadcasts = broadcasts;
         _latencyMicros = new int[(long)peers * broadcasts];
         _publishedAt = new Instant[broadcasts];
+        _calledAt = new Instant[broadcasts];
         _origins = new int[broadcasts];
         Array.Fill(_publishedAt, Instant.Never);
+        Array.Fill(_calledAt, Instant.Never);
     }
 
     /// <summary>Returns the message type that carries a broadcast's number. The protocol does not interpret it.</summary>
@@ -40,6 +43,11 @@ internal sealed class DeliveryLog
     public Instant PublishedAt(int number) => _publishedAt[number];
 
     public int OriginOf(int number) => _origins[number];
+
+    /// <summary>The time at which the application asked for the broadcast, which may then have waited or been refused.</summary>
+    public Instant CalledAt(int number) => _calledAt[number];
+
+    public void RecordCall(int number, int origin, Instant now) => (_calledAt[number], _origins[number]) = (now, origin);
 
     public void RecordPublished(int number, int origin, Instant now)
     {

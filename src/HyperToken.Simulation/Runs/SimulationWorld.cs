@@ -184,7 +184,7 @@ internal static class PeerSettingsOfRun
             SeenFlushInterval = settings.SeenFlushInterval * options.MaintenancePause,
             Broadcast = settings.Broadcast with
             {
-                Plan = options.EffectivePlan,
+                Plan = options.Topology == Topology.Auto ? null : options.EffectivePlan,
                 FanOut = options.EffectiveFanOut,
                 TimeToLive = options.TimeToLive,
                 MaxWholeBytes = options.MaxWholeBytes,

@@ -101,7 +101,10 @@ public sealed class FrameFuzzTests
         FrameKind.Want => new WantFrame(ArbitraryId(random)),
         FrameKind.Serve => new ServeFrame(ArbitraryId(random), PeerId.Random(random), ArbitraryHeight(random)),
         FrameKind.Done => new DoneFrame(ArbitraryId(random), ArbitraryHeight(random), (uint)random.NextBits()),
-        FrameKind.Digest => new DigestFrame(ArbitraryStreams(random), random.Next(2) == 0, random.Next(2) == 0, (uint)random.Next(100_000)),
+        FrameKind.Digest => new DigestFrame(ArbitraryStreams(random), random.Next(2) == 0, random.Next(2) == 0, (uint)random.Next(100_000))
+        {
+            Queue = new QueueReport(TimeSpan.FromMilliseconds(random.Next(500)), TimeSpan.FromMilliseconds(random.Next(50_000))),
+        },
         FrameKind.Fetch => new FetchFrame(ArbitraryStreams(random)),
         FrameKind.Store => new StoreFrame(random.NextBits(), ArbitraryRecord(random)),
         FrameKind.StoreReply => new StoreReplyFrame(random.NextBits(), (StoreOutcome)(1 + random.Next(11))),

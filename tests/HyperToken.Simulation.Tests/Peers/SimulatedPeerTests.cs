@@ -54,14 +54,12 @@ public sealed class SimulatedPeerTests
         world.Deliveries = new DeliveryLog(3, 1);
         var now = world.Loop.Now;
         world.Commands.Add(0, now, new PeerCommand.Publish(0));
-        Run(world, until: now.Micros);
+        Run(world, until: now.Micros + 500_000);
 
-        var frames = world.Workers[0].Pending().Where(item => item.Content is BroadcastFrame).OrderBy(item => item.Time).ToArray();
-        Assert.Equal(2, frames.Length);
-        var length = FrameCodec.LengthOf((Frame)frames[0].Content!);
-        Assert.InRange(length, 1_001, 1_200);
-        Assert.Equal(now.Micros + (length * 100L) + Latency, frames[0].Time.Micros);
-        Assert.Equal(length * 100L, frames[1].Time.Micros - frames[0].Time.Micros);
+        // A frame of 1,001 to 1,200 bytes takes 100 µs for each.
+        var departures = Enumerable.Range(1, 2).Select(peer => world.Deliveries.LatencyMicros(peer, 0) - Latency).Order().ToArray();
+        Assert.InRange(departures[0], 100_100, 120_000);
+        Assert.Equal(2 * departures[0], departures[1]);
     }
 
     [Fact]

@@ -4,22 +4,14 @@ using HyperToken.Overlay.Wire;
 namespace HyperToken.Links;
 
 /// <summary>
-/// The send queue of one link, with three FIFO priorities: control frames, small broadcasts, large broadcasts. Control frames and
-/// broadcasts are each bounded in count and in bytes. A broadcast overflow drops the oldest frames, large ones first; a control overflow
-/// fails the link. Safe for any number of senders and one writer. The queue tracks whether the writer is awake, so only the first frame of
-/// a burst wakes it.
+/// A link's <see cref="FrameQueue"/>, made safe for any number of senders and one writer. It tracks whether the writer is awake, so only
+/// the first frame of a burst wakes it.
 /// </summary>
 internal sealed class LinkQueue
 {
     private readonly Lock _lock = new();
-    private readonly LinkSettings _limits;
+    private readonly FrameQueue _frames;
     private readonly Action<EncodedFrame> _onDropped;
-    private readonly Queue<EncodedFrame> _control = new();
-    private readonly Queue<EncodedFrame> _small = new();
-    private readonly Queue<EncodedFrame> _large = new();
-    private readonly List<EncodedFrame> _batch = [];
-    private long _controlBytes;
-    private long _payloadBytes;
     private long _dropped;
 
     /// <summary>Starts as true, so that no sender wakes the writer before the link has started it.</summary>
@@ -32,7 +24,7 @@ internal sealed class LinkQueue
     /// <param name="onDropped">Called for every payload frame dropped; must be quick, and must not call the queue.</param>
     public LinkQueue(LinkSettings limits, Action<EncodedFrame> onDropped)
     {
-        _limits = limits;
+        _frames = new FrameQueue(limits.SendQueue, RecordDrop);
         _onDropped = onDropped;
     }
 
@@ -58,7 +50,7 @@ internal sealed class LinkQueue
         get
         {
             lock (_lock)
-                return _control.Count + Payloads;
+                return _frames.Count;
         }
     }
 
@@ -68,15 +60,12 @@ internal sealed class LinkQueue
         get
         {
             lock (_lock)
-                return _controlBytes + _payloadBytes;
+                return _frames.Bytes;
         }
     }
 
     /// <summary>The number of messages in the dropped payload frames. A pack holds several.</summary>
     public long Dropped => Volatile.Read(ref _dropped);
-
-    /// <summary>The number of queued payload frames: the small and the large broadcasts.</summary>
-    private int Payloads => _small.Count + _large.Count;
 
     /// <summary>Queues a frame. A payload frame evicts older payload frames if the queue is full.</summary>
     public AddResult Add(in EncodedFrame frame)
@@ -86,22 +75,8 @@ internal sealed class LinkQueue
             if (_isClosed || _closeReason is not null)
                 return AddResult.Closed;
 
-            if (SendQueuePolicy.IsPayload(frame))
-            {
-                while (SendQueuePolicy.Exceeds(Payloads, _payloadBytes, frame.Length, _limits.QueueFrames, _limits.QueueBytes))
-                    DropOldest();
-
-                (SendQueuePolicy.IsLarge(frame) ? _large : _small).Enqueue(frame);
-                _payloadBytes += frame.Length;
-            }
-            else
-            {
-                if (SendQueuePolicy.Exceeds(_control.Count, _controlBytes, frame.Length, _limits.ControlFrames, _limits.ControlBytes))
-                    return AddResult.Overflow;
-
-                _control.Enqueue(frame);
-                _controlBytes += frame.Length;
-            }
+            if (!_frames.TryAdd(frame))
+                return AddResult.Overflow;
 
             return TryMarkAwake() ? AddResult.Wake : AddResult.Queued;
         }
@@ -127,10 +102,7 @@ internal sealed class LinkQueue
         lock (_lock)
         {
             _isClosed = true;
-            _control.Clear();
-            _controlBytes = 0;
-            while (Payloads > 0)
-                DropOldest();
+            _frames.DropAll();
         }
     }
 
@@ -142,7 +114,7 @@ internal sealed class LinkQueue
     {
         lock (_lock)
         {
-            _isPublisherWaiting = SendQueuePolicy.IsAtHighWatermark(Payloads, _payloadBytes, _limits);
+            _isPublisherWaiting = _frames.IsAtHighWatermark;
             return !_isPublisherWaiting;
         }
     }
@@ -152,26 +124,11 @@ internal sealed class LinkQueue
     {
         lock (_lock)
         {
-            _batch.Clear();
-            var bytes = 0L;
-            while (bytes < _limits.BatchBytes && _control.TryDequeue(out var frame))
-            {
-                _controlBytes -= frame.Length;
-                bytes += frame.Length;
-                _batch.Add(frame);
-            }
-
-            while (bytes < _limits.BatchBytes && _small.TryDequeue(out var frame))
-                bytes += TakePayload(frame);
-
-            // Every batch includes a large frame if one is queued, so that small frames cannot starve large ones.
-            for (var isFirst = true; (isFirst || bytes < _limits.BatchBytes) && _large.TryDequeue(out var frame); isFirst = false)
-                bytes += TakePayload(frame);
-
-            var freesCapacity = _isPublisherWaiting && SendQueuePolicy.IsAtLowWatermark(Payloads, _payloadBytes, _limits);
+            var batch = _frames.TakeBatch();
+            var freesCapacity = _isPublisherWaiting && _frames.IsAtLowWatermark;
             _isPublisherWaiting &= !freesCapacity;
-            var isLast = _control.Count + Payloads == 0;
-            return new Batch(_batch, isLast ? _closeReason : null, freesCapacity);
+            var isLast = _frames.Count == 0;
+            return new Batch(batch, isLast ? _closeReason : null, freesCapacity);
         }
     }
 
@@ -179,7 +136,7 @@ internal sealed class LinkQueue
     public bool TryStayAwake()
     {
         lock (_lock)
-            return _isAwake = !_isClosed && (_closeReason is not null || _control.Count + Payloads > 0);
+            return _isAwake = !_isClosed && (_closeReason is not null || _frames.Count > 0);
     }
 
     /// <summary>Counts the payload frames of a batch as dropped, starting at the first frame that could not be written.</summary>
@@ -195,13 +152,6 @@ internal sealed class LinkQueue
         }
     }
 
-    private int TakePayload(in EncodedFrame frame)
-    {
-        _payloadBytes -= frame.Length;
-        _batch.Add(frame);
-        return frame.Length;
-    }
-
     /// <summary>Marks the writer as awake. Returns true if it was asleep, so that the caller must wake it.</summary>
     private bool TryMarkAwake()
     {
@@ -210,14 +160,7 @@ internal sealed class LinkQueue
         return wasAsleep;
     }
 
-    private void DropOldest()
-    {
-        var oldest = _large.Count > 0 ? _large.Dequeue() : _small.Dequeue();
-        _payloadBytes -= oldest.Length;
-        RecordDrop(oldest);
-    }
-
-    private void RecordDrop(in EncodedFrame dropped)
+    private void RecordDrop(EncodedFrame dropped)
     {
         _dropped += dropped.Envelope?.Count ?? 1;
         _onDropped(dropped);

@@ -1,3 +1,5 @@
+using HyperToken.Overlay.Wire;
+
 namespace HyperToken.Links;
 
 /// <summary>

@@ -15,7 +15,7 @@ internal sealed class InProcessLink : ILink
 {
     private readonly InProcessEndpoint _near;
     private readonly InProcessEndpoint _remote;
-    private readonly LinkSettings _limits;
+    private readonly SendQueueLimits _limits;
     private readonly Connection _connection;
     private InProcessLink _other = null!;
     private long _lastUsed;
@@ -31,7 +31,7 @@ internal sealed class InProcessLink : ILink
     {
         _near = near;
         _remote = remote;
-        _limits = limits;
+        _limits = limits.SendQueue;
         _connection = connection;
     }
 

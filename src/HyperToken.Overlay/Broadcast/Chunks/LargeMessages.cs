@@ -50,8 +50,9 @@ internal sealed class LargeMessages
             ? ParityChunks.Of(chunks)
             : [];
 
-        // Parity goes first: the number of peers reached is measured with the last chunk, and some peers may not support parity chunks.
-        OwnChunks.Add(new OwnLargeMessage(whole.Id, [.. parity, .. chunks], plan, reachLimit));
+        // Parity chunks have the highest numbers. Sent first, they would leave a gap that expires while a slow line sends the rest. But the
+        // last chunk counts the peers reached, and some may not support parity.
+        OwnChunks.Add(new OwnLargeMessage(whole.Id, [.. chunks[..^1], .. parity, chunks[^1]], plan, reachLimit));
         return true;
     }
 

@@ -45,6 +45,10 @@ internal sealed class OwnChunks
         _waitingBytes += message.Length;
     }
 
+    /// <summary>Whether the message being sent has fallen behind the pace at which it would take this long.</summary>
+    public bool IsBehind(TimeSpan longest, Instant now) =>
+        _sending?.Waiting.TryPeek(out var message) == true && now - (message.BegunAt ?? now) >= message.SentShare * longest;
+
     /// <summary>Takes the next chunk to send. Returns false if too many are in flight or none is left.</summary>
     public bool TryNext([NotNullWhen(true)] out EnvelopeBody? chunk, [NotNullWhen(true)] out OwnLargeMessage? message)
     {
@@ -138,6 +142,11 @@ internal sealed class OwnLargeMessage
 
     /// <summary>Chooses the first hop of each chunk. Null until a chunk needs one.</summary>
     public FirstHopSelector? FirstHops { get; set; }
+
+    /// <summary>The time at which the first chunk was sent.</summary>
+    public Instant? BegunAt { get; set; }
+
+    public double SentShare => (double)_sent / _chunks.Length;
 
     public bool IsSent => _sent == _chunks.Length;
 

@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using HyperToken.Overlay.Broadcast.Repair;
 using HyperToken.Overlay.Peer;
 using HyperToken.Overlay.Wire;
 
@@ -113,11 +114,14 @@ internal sealed class PartialMessage
     public StreamRanges ListMissing()
     {
         var ranges = new List<SequenceRange>();
-        for (var i = 0; i < Header.Count; i++)
+        var room = MessageFetcher.BatchBytes / Chunk.MaxBytes;
+        for (var i = 0; i < Header.Count && room > 0; i++)
         {
             var sequence = FirstSequence + (ulong)i;
             if (!_chunks[i].IsEmpty)
                 continue;
+
+            room--;
             if (ranges.Count > 0 && ranges[^1].Last + 1 == sequence)
                 ranges[^1] = ranges[^1] with { Last = sequence };
             else

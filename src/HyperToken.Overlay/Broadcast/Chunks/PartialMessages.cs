@@ -2,6 +2,7 @@ using HyperToken.Overlay.Broadcast.Repair;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Peer;
 using HyperToken.Overlay.Wire;
+using static HyperToken.Overlay.Durations;
 
 namespace HyperToken.Overlay.Broadcast.Chunks;
 
@@ -145,12 +146,16 @@ internal sealed class PartialMessages
     private static TimeSpan RequestDelay(PartialMessage message, TimeSpan min) =>
         Longer(LateShare * (message.LastArrivalAt - message.FirstArrivalAt), min);
 
-    private static TimeSpan Longer(TimeSpan one, TimeSpan other) => one > other ? one : other;
-
     private void RequestMissing(PartialMessage message, Turn turn)
     {
+        if (_memory.Postpone(message.LastArrivalAt, turn.Now) is { } later)
+        {
+            message.RequestAt = later;
+            return;
+        }
+
         message.HasRequested = true;
-        message.RequestAt = turn.Now + RequestDelay(message, MinResponseTimeout);
+        message.RequestAt = turn.Now + RequestDelay(message, MinResponseTimeout) + (_memory.Patience / 4);
         if (NearestOfSample(turn.Neighbours) is not { } contact)
             return;
 
@@ -159,7 +164,7 @@ internal sealed class PartialMessages
         {
             // Digests list the chunks too, and must not lead to a second request.
             for (var sequence = range.First; sequence <= range.Last; sequence++)
-                _memory.PendingFetches.Add(missing.Stream, sequence, message.FirstArrivalAt, turn.Now);
+                _memory.PendingFetches.Add(missing.Stream, sequence, message.LastArrivalAt, turn.Now);
         }
 
         _counters.FetchesSent++;

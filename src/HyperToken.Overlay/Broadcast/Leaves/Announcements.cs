@@ -1,3 +1,4 @@
+using HyperToken.Overlay.Broadcast.Repair;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Peer;
 using HyperToken.Overlay.Wire;
@@ -23,13 +24,15 @@ internal sealed class Announcements
     private static readonly TimeSpan MaxDeliveryTimeout = TimeSpan.FromSeconds(10);
 
     private readonly AdaptiveTimeout _deliveryTimeout;
+    private readonly MessageMemory _memory;
     private readonly PeerCounters _counters;
     private readonly Dictionary<MessageId, AnnouncedMessage> _waiting = [];
     private readonly PriorityQueue<MessageId, long> _due = new();
 
-    public Announcements(TimeSpan wait, PeerCounters counters)
+    public Announcements(TimeSpan wait, MessageMemory memory, PeerCounters counters)
     {
         _deliveryTimeout = new AdaptiveTimeout(wait, wait > MaxDeliveryTimeout ? wait : MaxDeliveryTimeout);
+        _memory = memory;
         _counters = counters;
     }
 
@@ -73,6 +76,12 @@ internal sealed class Announcements
             _due.Dequeue();
             if (!_waiting.TryGetValue(id, out var announced))
                 continue;
+            if (_memory.Postpone(announced.WaitingSince, turn.Now) is { } later)
+            {
+                _due.Enqueue(id, later.Micros);
+                continue;
+            }
+
             if (announced.Requests == MaxRequests)
             {
                 _waiting.Remove(id);
@@ -91,6 +100,10 @@ internal sealed class Announcements
         private const int MaxContacts = 4;
         private readonly List<Contact> _contacts = [first];
         private Instant _firstRequestAt;
+        private Instant _lastRequestAt;
+
+        /// <summary>The time of the announcement, or of the latest request.</summary>
+        public Instant WaitingSince => Requests == 0 ? announcedAt : _lastRequestAt;
 
         public int Requests { get; private set; }
 
@@ -109,6 +122,7 @@ internal sealed class Announcements
             if (Requests == 0)
                 _firstRequestAt = now;
 
+            _lastRequestAt = now;
             return _contacts[Requests++ % _contacts.Count];
         }
 

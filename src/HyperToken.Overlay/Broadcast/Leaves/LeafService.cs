@@ -62,7 +62,9 @@ internal sealed class LeafService
         // Apply the budget's limit for messages, but not its limit for requests: a leaf whose primary supernode has crashed sends one
         // request for every message that is published.
         _budget.Renew(turn.Now);
-        if (_memory.Find(id) is not { } held || !_budget.TryConsume(leaf.Id, held.Length) || !_memory.TryPrepareForward(held))
+        if (_memory.Find(id) is not { } held
+            || !_budget.TryConsume(leaf.Id, held.Length, _memory.Congestion.RepairRate)
+            || !_memory.TryPrepareForward(held))
         {
             _counters.ServesRefused++;
             return;

@@ -32,17 +32,19 @@ internal sealed class LeafUplink
     private static readonly TimeSpan GiveUpAfter = TimeSpan.FromSeconds(30);
 
     private readonly ResponseTimeouts _timeouts;
+    private readonly Congestion _congestion;
     private readonly PeerCounters _counters;
     private readonly List<PendingMessage> _waiting = [];
 
     private readonly PublishWindow _window;
     private readonly OwnChunks _chunks;
 
-    public LeafUplink(ResponseTimeouts timeouts, PeerCounters counters, PublishWindow window, OwnChunks chunks)
+    public LeafUplink(ResponseTimeouts timeouts, Congestion congestion, PeerCounters counters, PublishWindow window, OwnChunks chunks)
     {
         _window = window;
         _chunks = chunks;
         _timeouts = timeouts;
+        _congestion = congestion;
         _counters = counters;
     }
 
@@ -93,8 +95,12 @@ internal sealed class LeafUplink
 
         // Measure the round trip only if this supernode got one copy. Otherwise it is unclear which copy it acknowledges.
         if (pending.SentAt(from) is { } sentAt)
+        {
+            _congestion.OnAcknowledged(pending.Payload, turn.Now - sentAt - _timeouts.ShortestOf(from, hadLink: true), turn.Now);
             _timeouts.RecordRoundTrip(from, turn.Now - sentAt, turn.Neighbours.Table, turn.Now);
+        }
 
+        LeaveBacklog(pending);
         if (pending.ReachDue is not { } due)
             Remove(pending, turn.Now);
         else if (ack.Reached is > 0 and var reached)
@@ -122,7 +128,10 @@ internal sealed class LeafUplink
         foreach (var pending in _waiting)
         {
             if (pending.Held.Id == id && pending.To?.Id == contact.Id && !pending.IsAcknowledged)
+            {
+                LeaveBacklog(pending);
                 NextDeadline = pending.DueAt = now;
+            }
         }
     }
 
@@ -152,6 +161,7 @@ internal sealed class LeafUplink
             return [];
 
         (HeldMessage, TimeSpan?)[] taken = [.. _waiting.Select(pending => (pending.Held, pending.ReachDue - now))];
+        _waiting.ForEach(LeaveBacklog);
         _waiting.Clear();
         Count = 0;
         return taken;
@@ -169,9 +179,9 @@ internal sealed class LeafUplink
         NextDeadline = Instant.Never;
         foreach (var pending in _waiting)
         {
-            if (pending.DueAt <= turn.Now && ChunkDeadline(pending, turn.Neighbours) is var due && due > turn.Now)
+            if (pending.DueAt <= turn.Now && Postpone(pending, turn) is { } later)
             {
-                pending.DueAt = due;
+                pending.DueAt = Earlier(later, pending.ReachDue);
             }
             else if (pending.DueAt <= turn.Now)
             {
@@ -198,13 +208,20 @@ internal sealed class LeafUplink
 
     private void Remove(PendingMessage pending, Instant now)
     {
+        LeaveBacklog(pending);
         Count -= _waiting.Remove(pending) ? pending.Held.Count : 0;
         _chunks.OnHandedOver(pending.Held, now);
     }
 
-    /// <summary>Returns the extended deadline of a chunk that may be queued behind other chunks on this peer's connection.</summary>
-    private Instant ChunkDeadline(PendingMessage pending, PeerNeighbours neighbours) =>
-        pending is { To: { } to, Held.IsChunk: true } ? _timeouts.ChunkDeadline(pending.LastSentAt, to, neighbours) : Instant.Zero;
+    private void LeaveBacklog(PendingMessage pending)
+    {
+        _congestion.Uplink.Remove(pending.Payload);
+        pending.Payload = default;
+    }
+
+    private Instant? Postpone(PendingMessage pending, Turn turn) => pending is { To: { } to, Payload.Length: > 0 }
+        ? _congestion.Postpone(pending.Payload, pending.LastSentAt + _timeouts.Of(to, turn.Neighbours), turn.Now)
+        : null;
 
     private static Instant Earlier(Instant time, Instant? limit) => limit is { } known ? Instant.Min(time, known) : time;
 
@@ -235,6 +252,7 @@ internal sealed class LeafUplink
 
     private void Send(PendingMessage pending, Turn turn)
     {
+        LeaveBacklog(pending);
         var supernodes = turn.Neighbours.Role?.Supernodes ?? [];
         pending.To = supernodes.Count == 0 ? null : supernodes[pending.Tries % supernodes.Count];
         if (pending.To is not { } to)
@@ -244,6 +262,7 @@ internal sealed class LeafUplink
         }
 
         pending.RecordAttempt(to, turn.Now);
+        pending.Payload = _congestion.OnSent(pending.Held.Length, turn.Now);
         pending.DueAt = Earlier(turn.Now + _timeouts.Of(to, turn.Neighbours), pending.ReachDue);
         _counters.PayloadsSent += pending.Held.Count;
         var header = new HopHeader(
@@ -267,6 +286,8 @@ internal sealed class LeafUplink
         public Instant? ReachDue { get; set; } = reachDue;
 
         public Contact? To { get; set; }
+
+        public QueuedPayload Payload { get; set; }
 
         public int Tries => _attempts.Count;
 

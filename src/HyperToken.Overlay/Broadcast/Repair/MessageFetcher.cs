@@ -15,7 +15,7 @@ internal sealed class MessageFetcher
     private const int MaxPages = 4;
 
     /// <summary>The number of bytes to request at once. The sender's link would drop the excess of a larger batch.</summary>
-    private const int BatchBytes = 1 << 20;
+    public const int BatchBytes = 1 << 20;
 
     /// <summary>
     /// The limit of <see cref="PackFactor"/>. With default settings, a peer without pack support can still send most of such a batch within
@@ -188,11 +188,12 @@ internal sealed class MessageFetcher
                     // The message is probably still in flight, because other messages were just as late. If it does not arrive, a later
                     // digest will list it again.
                     lag ??= _comparer.LocalLag(digest, _memory.Window, receivedAt);
-                    if (turn.Now - publishedAt < lag)
+                    if (turn.Now - publishedAt < lag + _memory.Patience)
                         break;
 
-                    // The same holds for a chunk while other chunks of its message are arriving.
-                    if (_partial.FindArriving(stream.Stream, missing.First, turn.Now) is { } message)
+                    // The same holds for a chunk while other chunks of its message are arriving, unless it would expire meanwhile.
+                    if (turn.Now - publishedAt < _memory.Keeps / 2
+                        && _partial.FindArriving(stream.Stream, missing.First, turn.Now) is { } message)
                     {
                         next = message.LastSequence + 1;
                         continue;

@@ -98,8 +98,10 @@ internal sealed class PendingFetches
     }
 
     /// <summary>Removes the requests that have timed out.</summary>
+    /// <param name="scores">Where to record faults, or null if a neighbour may have been too busy to answer.</param>
+    /// <param name="now">The current time.</param>
     /// <returns>Whether any request has timed out.</returns>
-    public bool Expire(NeighbourScores scores, Instant now)
+    public bool Expire(NeighbourScores? scores, Instant now)
     {
         var hasExpired = false;
         while (_pending?.Deadlines.TryPeek(out var first, out var deadline) == true && deadline <= now)
@@ -116,7 +118,7 @@ internal sealed class PendingFetches
             if (requested.PromisedBy is { } promisedBy
                 && _pending.Promises.Remove(promisedBy, out var promises)
                 && 2 * promises.Sent < promises.Requested)
-                scores.RecordFault(promisedBy, now);
+                scores?.RecordFault(promisedBy, now);
         }
 
         if (hasExpired)

@@ -24,6 +24,9 @@ internal sealed class RepairExchange : IPeerFeature
 
     private static readonly TimeSpan ReconnectDigestInterval = TimeSpan.FromMilliseconds(500);
 
+    /// <summary>Carries only the <see cref="QueueReport"/>.</summary>
+    private static readonly DigestFrame EmptyDigest = new([], WantsReply: false);
+
     private readonly RepairSettings _settings;
     private readonly bool _catchesUp;
     private readonly MessageMemory _memory;
@@ -142,6 +145,13 @@ internal sealed class RepairExchange : IPeerFeature
     public void OnDigest(Contact from, DigestFrame digest, Turn turn)
     {
         _counters.DigestsReceived++;
+        if (!digest.IsNext)
+            _memory.Congestion.OnReport(from, digest.Queue, turn);
+
+        // Leaves get no regular digests, so they would not learn of congestion.
+        if (from.Mode == ContactMode.Leaf && !turn.Neighbours.IsLeaf && _memory.Congestion.IsCongested)
+            Send(from, EmptyDigest, turn.Output);
+
         if (digest.Streams.Count > 0)
             _fetcher.OnDigest(from, digest, turn);
         if (!digest.WantsReply)
@@ -178,7 +188,7 @@ internal sealed class RepairExchange : IPeerFeature
             if (!wanted.AnyIn(message))
                 continue;
 
-            if (_budget.TryConsume(from.Id, message.Length) && _memory.TryPrepareForward(message))
+            if (_budget.TryConsume(from.Id, message.Length, _memory.Congestion.RepairRate) && _memory.TryPrepareForward(message))
             {
                 _counters.Served += message.Count;
                 _counters.PayloadsSent += message.Count;
@@ -197,7 +207,7 @@ internal sealed class RepairExchange : IPeerFeature
             return;
 
         _memory.Expire(turn.Now);
-        if (_memory.PendingFetches.Expire(_memory.Scores, turn.Now))
+        if (_memory.PendingFetches.Expire(_memory.Congestion.IsCongested ? null : _memory.Scores, turn.Now))
             _fetcher.FetchMore(turn);
         if (_nextReconnectDigestAt <= turn.Now)
             SendToReconnected(turn);
@@ -224,7 +234,10 @@ internal sealed class RepairExchange : IPeerFeature
         }
 
         var streams = first < end ? _digests.Build(window, first, end, _settings.Window, now, _memory.FormsAcceptedBy(to)) : [];
-        return streams.Length > 0 ? new DigestFrame(streams, WantsReply: false, SpanMillis: SpanSince(since, now)) : null;
+        if (streams.Length == 0)
+            return _memory.Congestion.IsCongested ? EmptyDigest : null;
+
+        return new DigestFrame(streams, WantsReply: false, SpanMillis: SpanSince(since, now));
     }
 
     /// <summary>
@@ -232,7 +245,7 @@ internal sealed class RepairExchange : IPeerFeature
     /// </summary>
     private void SendLatest(Turn turn)
     {
-        _nextLatestDigestAt = turn.Now < _memory.LastArrivalAt + _settings.ActiveFor
+        _nextLatestDigestAt = turn.Now < _memory.LastArrivalAt + _settings.ActiveFor || _memory.Congestion.IsOwnLineBusy
             ? turn.Now + Jittered(_settings.DigestInterval)
             : Instant.Never;
         var round = _round++;
@@ -256,6 +269,10 @@ internal sealed class RepairExchange : IPeerFeature
             _nextFullDigestAt = Instant.Min(_nextFullDigestAt, turn.Now + Jittered(ScaleToWindow(_settings.WindowInterval / BurstFactor)));
     }
 
+    /// <summary>On full lines, the latest messages are all still on their way, so repair depends on full digests.</summary>
+    private TimeSpan FullDigestInterval =>
+        ScaleToWindow(_memory.Patience > _settings.ActiveFor / 2 ? _settings.WindowInterval / 3 : _settings.WindowInterval);
+
     /// <summary>Extends the interval for a large window, which takes many digests to list.</summary>
     private TimeSpan ScaleToWindow(TimeSpan interval) => (1 + (_memory.Window.Count / (2 * _settings.MaxDigestMessages))) * interval;
 
@@ -263,7 +280,7 @@ internal sealed class RepairExchange : IPeerFeature
     {
         _fetcher.FetchMore(turn);
         var isEmpty = _memory.Window.Count == 0;
-        _nextFullDigestAt = isEmpty ? Instant.Never : turn.Now + Jittered(ScaleToWindow(_settings.WindowInterval));
+        _nextFullDigestAt = isEmpty ? Instant.Never : turn.Now + Jittered(FullDigestInterval);
         if (!isEmpty
             && DigestPartnerSelector.PickRandom(turn.Neighbours, _random) is { } partner
             && _cursors?.Find(partner.Id) is null or { IsDone: true })
@@ -315,6 +332,10 @@ internal sealed class RepairExchange : IPeerFeature
             return;
         }
 
+        // On full lines, every digest lacks messages that are still on their way.
+        if (_memory.Congestion.IsCongested)
+            return;
+
         // Repaired messages reach two peers at very different times, so compare a digest of the latest messages only over the newer half of
         // ActiveFor.
         var isFullDigest = span > _settings.ActiveFor;
@@ -347,7 +368,7 @@ internal sealed class RepairExchange : IPeerFeature
     private void Send(Contact to, DigestFrame digest, IPeerOutput output)
     {
         _counters.DigestsSent++;
-        output.Send(to, digest);
+        output.Send(to, _memory.Congestion.IsCongested ? digest with { Queue = _memory.Congestion.ReportFor(to) } : digest);
     }
 
     // Allocated on first use: most peers send few full digests.
@@ -363,8 +384,9 @@ internal sealed class RepairExchange : IPeerFeature
         return (uint)Math.Clamp((now - (since > complete ? since : complete)).TotalMilliseconds, 0, uint.MaxValue);
     }
 
-    /// <summary>Returns the window index after the last settled message: one that arrived at least <c>DigestAge</c> ago.</summary>
-    private int EndOfSettled(Instant now) => _memory.Window.FirstIndexSince(now + -_settings.DigestAge + TimeSpan.FromMicroseconds(1));
+    /// <summary>Returns the window index after the last settled message: one that should have reached all peers by now.</summary>
+    private int EndOfSettled(Instant now) =>
+        _memory.Window.FirstIndexSince(now + -(_settings.DigestAge + _memory.Patience) + TimeSpan.FromMicroseconds(1));
 
     /// <summary>
     /// Varies an interval by up to an eighth in either direction, so that peers that received the same message do not stay

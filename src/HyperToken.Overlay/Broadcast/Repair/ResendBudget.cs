@@ -38,11 +38,11 @@ internal sealed class ResendBudget
     /// Takes one message from the budget of a neighbour. Returns false if the budget is spent. The neighbour's limit and the total limit
     /// each allow their first message in a second, whatever its size.
     /// </summary>
-    public bool TryConsume(in PeerId neighbour, int bytes)
+    public bool TryConsume(in PeerId neighbour, int bytes, long lineRate = long.MaxValue)
     {
         ref var used = ref UsedBy(neighbour);
         if (!used.HasCapacity(bytes, _settings.MaxServed, _settings.MaxServedBytes)
-            || !_total.HasCapacity(bytes, _settings.MaxServedTotal, _settings.MaxServedTotalBytes))
+            || !_total.HasCapacity(bytes, _settings.MaxServedTotal, Math.Min(_settings.MaxServedTotalBytes, lineRate)))
             return false;
 
         used.Add(bytes);

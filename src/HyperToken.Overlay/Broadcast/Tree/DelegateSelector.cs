@@ -28,8 +28,9 @@ internal static class DelegateSelector
     /// <param name="turn">The peer's links and the current time.</param>
     /// <param name="random">The peer's source of randomness.</param>
     /// <param name="scores">The contacts' recent faults.</param>
+    /// <param name="isCongested">Whether lines are full. A short queue then saves more time than a short round trip.</param>
     public static Contact? Choose(
-        ReadOnlySpan<Candidate> candidates, TreeSettings settings, Turn turn, RandomSource random, NeighbourScores scores)
+        ReadOnlySpan<Candidate> candidates, TreeSettings settings, Turn turn, RandomSource random, NeighbourScores scores, bool isCongested)
     {
         Contact? best = null;
         var bestMicros = double.MaxValue;
@@ -48,7 +49,7 @@ internal static class DelegateSelector
                 continue;
 
             wanted--;
-            var micros = candidate.RoundTripMicros * LoadFactor(candidate.Load);
+            var micros = (isCongested ? 1 : candidate.RoundTripMicros) * LoadFactor(candidate.Load);
             if (settings.DialRoundTrips > 0 && !turn.Neighbours.HasLink(candidate.Contact.Id))
                 micros *= 1 + settings.DialRoundTrips;
             if (turn.Neighbours.Region.IsForeign(candidate.Contact))

@@ -55,10 +55,10 @@ internal sealed class Delegator(
     public void OfferToNearest(HeldMessage held, in HopHeader header, Turn turn) =>
         Serve(held, header, 0, turn.Neighbours.Table.NearHeight, ServeMode.RepairOffer, turn);
 
-    /// <summary>Delegates the whole network to another peer for one chunk.</summary>
-    public void DelegateWholeNetwork(Contact firstHop, HeldMessage chunk, in HopHeader header, Turn turn) =>
+    /// <summary>Delegates the whole network to another peer for one message.</summary>
+    public void DelegateWholeNetwork(Contact firstHop, HeldMessage held, in HopHeader header, Turn turn) =>
         failover.Begin(
-            new SubtreeTask(TreeMessage.GetOrCreate(chunk, header), firstHop, prefixLength: 0, areAllPeersKnown: false), firstHop, turn);
+            new SubtreeTask(TreeMessage.GetOrCreate(held, header), firstHop, prefixLength: 0, areAllPeersKnown: false), firstHop, turn);
 
     /// <summary>Gives a subtree that was acknowledged and not served to a contact in it that lacks the message.</summary>
     public void ServeAgain(SubtreeTask lost, Contact successor, Turn turn)
@@ -115,9 +115,9 @@ internal sealed class Delegator(
         if (header.Scope.Includes(turn.Neighbours.Region))
             (held.ServedHeight, held.Scope) = ((ushort)Math.Max(held.ServedHeight, below), held.Scope ?? header.Scope);
 
-        var filter = new ReceiverFilter(held.RequiredPlans, header.Scope, held.IsChunk ? origin : null);
+        var filter = new ReceiverFilter(held.RequiredPlans, header.Scope, held.IsChunk || header.Scope is null ? origin : null);
         split.Divide(turn.Neighbours.Table, timeouts, from, below, settings, FanOutOf(held, header, below, turn), filter);
-        if (held.IsChunk)
+        if (held.IsChunk || memory.Congestion.IsCongested)
             split.PutLargestFirst();
         if (!split.Parts.IsEmpty && !memory.TryPrepareForward(held))
             split.Clear();
@@ -156,7 +156,7 @@ internal sealed class Delegator(
 
     private void Begin(SubtreeTask task, ReadOnlySpan<Candidate> candidates, ServeMode mode, Turn turn)
     {
-        if (DelegateSelector.Choose(candidates, settings, turn, random, memory.Scores) is not { } chosen)
+        if (DelegateSelector.Choose(candidates, settings, turn, random, memory.Scores, memory.Congestion.IsCongested) is not { } chosen)
             failover.Begin(task, turn);
         else if (mode == ServeMode.Send)
             failover.Begin(task, chosen, turn);
@@ -171,7 +171,10 @@ internal sealed class Delegator(
 
         // An origin that knows all peers sends to each directly. A lower fan-out would cost them a second hop and a signature check.
         if (held.Hops > 0 || table.Count > table.K)
+        {
+            fanOut = memory.Congestion.LimitFanOut(fanOut, held.Length);
             fanOut = FanOutBudget.Of(fanOut, failover.Load.Read(turn.Now), timeouts.MeanLoad, header.Hops, below);
+        }
 
         return held.IsChunk ? FanOutBudget.OfChunk(fanOut, timeouts.Lateness) : fanOut;
     }

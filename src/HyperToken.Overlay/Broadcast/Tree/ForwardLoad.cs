@@ -107,7 +107,7 @@ internal static class FanOutBudget
     public static int OfChunk(int fanOut, TimeSpan lateness)
     {
         var max = Math.Min(fanOut, MaxChunkFanOut);
-        return lateness <= ChunkWait ? max : Math.Max(MinChunkFanOut, (int)(max * (ChunkWait / lateness)));
+        return lateness <= ChunkWait ? max : Math.Min(max, Math.Max(MinChunkFanOut, (int)(max * (ChunkWait / lateness))));
     }
 
     private static bool IsLate(int hops, int below) => hops * BitsPerHop > PeerId.Bits - below + SlackBits;

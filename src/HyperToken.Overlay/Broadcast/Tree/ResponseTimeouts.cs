@@ -33,15 +33,6 @@ internal sealed class ResponseTimeouts
 
     private const int LateMicros = 50_000;
 
-    /// <summary>The number of regular time-outs that a chunk is given while answers are late.</summary>
-    private const int ChunkTimeoutFactor = 2;
-
-    /// <summary>
-    /// The delay above which chunks get a longer time-out. At 100 Mbit/s, a message of 1 MB is sent in less time, and the retry of a lost
-    /// chunk should not be delayed there.
-    /// </summary>
-    private static readonly TimeSpan SlowConnection = TimeSpan.FromMilliseconds(100);
-
     /// <summary>
     /// A contact that sends nothing for this long after a time-out counts as silent. In a busy network, frames from every contact arrive at
     /// shorter intervals.
@@ -84,13 +75,10 @@ internal sealed class ResponseTimeouts
     /// <summary>Returns the time-out without back-off: the time that a response takes if it arrives at all.</summary>
     public TimeSpan WithoutBackOff(Contact contact, PeerNeighbours neighbours) => Of(contact, neighbours, backsOff: false);
 
-    /// <summary>
-    /// Returns the time at which a chunk counts as lost, or zero if its regular time-out applies. While responses are late, the chunk may
-    /// still be queued on this peer's own connection. Call this when the regular time-out has expired: by then, the responses to earlier
-    /// chunks have revealed the queueing delay.
-    /// </summary>
-    public Instant ChunkDeadline(Instant sentAt, Contact contact, PeerNeighbours neighbours) =>
-        Lateness >= SlowConnection ? sentAt + (ChunkTimeoutFactor * Of(contact, neighbours)) : Instant.Zero;
+    /// <summary>Returns the time that a response takes without queues, or a generous guess.</summary>
+    public TimeSpan ShortestOf(Contact contact, bool hadLink) =>
+        (hadLink ? 1 : 1 + _settings.DialRoundTrips)
+        * (Read(contact).Shortest is > 0 and var micros ? TimeSpan.FromMicroseconds(micros) : _settings.UnknownTimeout);
 
     private TimeSpan Of(Contact contact, PeerNeighbours neighbours, bool backsOff)
     {

@@ -1,3 +1,4 @@
+using HyperToken.Overlay.Broadcast.Repair;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Peer;
 using HyperToken.Overlay.Wire;
@@ -19,6 +20,7 @@ internal sealed class SubtreeChecks
 
     private readonly TreeSettings _settings;
     private readonly ResponseTimeouts _timeouts;
+    private readonly MessageMemory _memory;
     private readonly NeighbourScores _scores;
     private readonly RandomSource _random;
     private readonly PeerCounters _counters;
@@ -28,11 +30,12 @@ internal sealed class SubtreeChecks
     private Instant _alertUntil;
 
     public SubtreeChecks(
-        TreeSettings settings, ResponseTimeouts timeouts, NeighbourScores scores, RandomSource random, PeerCounters counters)
+        TreeSettings settings, ResponseTimeouts timeouts, MessageMemory memory, RandomSource random, PeerCounters counters)
     {
         _settings = settings;
         _timeouts = timeouts;
-        _scores = scores;
+        _memory = memory;
+        _scores = memory.Scores;
         _random = random;
         _counters = counters;
     }
@@ -91,7 +94,12 @@ internal sealed class SubtreeChecks
         for (var i = _open!.Count - 1; i >= 0; i--)
         {
             var check = _open[i];
-            if (check.Deadline <= turn.Now && (check.Asked is not null || !TryAsk(check, turn)))
+            if (check.Deadline > turn.Now)
+                continue;
+
+            if (check.Asked is null && _memory.Postpone(check.DueAt, turn.Now) is { } later)
+                check.Deadline = later;
+            else if (check.Asked is not null || !TryAsk(check, turn))
                 _open.RemoveAt(i);
         }
 
@@ -149,6 +157,9 @@ internal sealed class SubtreeChecks
         public SubtreeTask Task { get; } = task;
 
         public Contact Delegate { get; } = delegateContact;
+
+        /// <summary>The time at which to send the offer on idle lines.</summary>
+        public Instant DueAt { get; } = deadline;
 
         /// <summary>The time at which to send the offer or, once it is sent, the deadline for the response.</summary>
         public Instant Deadline { get; set; } = deadline;

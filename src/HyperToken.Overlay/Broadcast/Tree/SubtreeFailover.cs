@@ -24,15 +24,22 @@ internal sealed class SubtreeFailover
 
     private readonly TreeSettings _settings;
     private readonly ResponseTimeouts _timeouts;
+    private readonly Congestion _congestion;
     private readonly SubtreeTimers _timers;
     private readonly Substitutes _substitutes;
     private readonly PeerCounters _counters;
 
     public SubtreeFailover(
-        TreeSettings settings, ResponseTimeouts timeouts, SubtreeTimers timers, RandomSource random, PeerCounters counters)
+        TreeSettings settings,
+        ResponseTimeouts timeouts,
+        Congestion congestion,
+        SubtreeTimers timers,
+        RandomSource random,
+        PeerCounters counters)
     {
         _settings = settings;
         _timeouts = timeouts;
+        _congestion = congestion;
         _timers = timers;
         _substitutes = new Substitutes(timeouts, random);
         _counters = counters;
@@ -74,7 +81,7 @@ internal sealed class SubtreeFailover
     /// <summary>Waits until a delegate that has acknowledged reports how many peers it has reached.</summary>
     public void AwaitReachCount(SubtreeTask task, Turn turn)
     {
-        task.Phase = SubtreePhase.AwaitingCount;
+        Enter(task, SubtreePhase.AwaitingCount);
         task.Offers = null;
         _timers.Set(task, turn.Now + ProbeInterval);
     }
@@ -85,7 +92,7 @@ internal sealed class SubtreeFailover
         if (!task.IsOpen)
             return;
 
-        task.Phase = SubtreePhase.Served;
+        Enter(task, SubtreePhase.Served);
         task.Offers = null;
         task.Message.OpenSubtreeCount--;
         OpenSubtreeCount--;
@@ -151,12 +158,12 @@ internal sealed class SubtreeFailover
     {
         switch (task.Phase)
         {
+            case SubtreePhase.Sent when
+                _congestion.Postpone(task.Payload, task.SentAt + _timeouts.Of(task.Delegate!, turn.Neighbours), turn.Now) is { } later:
+                _timers.Set(task, later);
+                break;
             case SubtreePhase.Sent when IsSlowButAlive(task) && task.CanExtendDeadline(turn.Now):
                 _timers.Set(task, task.ExtendDeadline(_timeouts.Of(task.Delegate!, turn.Neighbours), turn.Now));
-                break;
-            case SubtreePhase.Sent when task.Message.Held.IsChunk
-                && _timeouts.ChunkDeadline(task.SentAt, task.Delegate!, turn.Neighbours) is var due && due > turn.Now:
-                _timers.Set(task, due);
                 break;
             case SubtreePhase.Sent:
                 _counters.Timeouts++;
@@ -191,12 +198,19 @@ internal sealed class SubtreeFailover
 
     /// <summary>
     /// Records a round trip. Also reports it to the routing table if the table's value is outdated, unless the acknowledgement may have
-    /// been delayed on purpose.
+    /// been delayed on purpose, or by this peer's own line.
     /// </summary>
     public void RecordRoundTrip(Contact contact, TimeSpan roundTrip, Turn turn, bool mayHaveWaited = false)
     {
-        if (_timeouts.RecordRoundTrip(contact, roundTrip, turn.Neighbours.Table, turn.Now) && !mayHaveWaited)
+        if (_timeouts.RecordRoundTrip(contact, roundTrip, turn.Neighbours.Table, turn.Now) && !mayHaveWaited && !_congestion.IsOwnLineBusy)
             turn.Signal(new RoundTripMeasured(contact.Id, roundTrip));
+    }
+
+    /// <summary>Every change of phase ends the wait for the latest payload.</summary>
+    private void Enter(SubtreeTask task, SubtreePhase phase)
+    {
+        _congestion.Uplink.Remove(task.Payload);
+        (task.Phase, task.Payload) = (phase, task.Payload with { Length = 0 });
     }
 
     private void Add(SubtreeTask task)
@@ -213,7 +227,8 @@ internal sealed class SubtreeFailover
         task.IsFirstTry = task.Delegate?.Id != to.Id || task.SentAt == default;
         task.CanMeasureRoundTrip = task.IsFirstTry && (_settings.DialRoundTrips == 0 || turn.Neighbours.HasLink(to.Id));
         task.Delegate = to;
-        task.Phase = SubtreePhase.Sent;
+        Enter(task, SubtreePhase.Sent);
+        task.Payload = _congestion.OnSent(task.Message.Held.Length, turn.Now);
         task.SentAt = turn.Now;
         task.FrameCountAtSend = _timeouts.FrameCountFrom(to);
         task.DeadlineExtensions = 0;
@@ -221,7 +236,7 @@ internal sealed class SubtreeFailover
         _counters.PayloadsSent += task.Message.Held.Count;
         Load.Add(turn.Now);
         var held = task.Message.Held;
-        if (held.IsChunk)
+        if (held.IsChunk || task.Payload.MayWait)
             _timeouts.InitialiseMinRoundTrip(to, turn.Neighbours.Table);
 
         // A peer without a region may run a version that cannot parse a scope.
@@ -232,7 +247,7 @@ internal sealed class SubtreeFailover
 
     private void BeginRound(SubtreeTask task, Turn turn)
     {
-        task.Phase = SubtreePhase.Offered;
+        Enter(task, SubtreePhase.Offered);
         (task.Offers ??= new OfferRound()).Begin(turn.Now);
     }
 
@@ -261,7 +276,7 @@ internal sealed class SubtreeFailover
     }
 
     /// <summary>
-    /// The contacts in a subtree, which are in one bucket. A chunk that another peer is to spread to everybody has the whole network as its
+    /// The contacts in a subtree, which are in one bucket. A message that another peer spreads to everybody has the whole network as its
     /// subtree. Any contact will do for it, and the highest bucket has the most. The few contacts of another region may be in any bucket.
     /// </summary>
     private static ReadOnlySpan<TableEntry> ContactsIn(SubtreeTask task, NeighbourSnapshot table) => task switch
@@ -364,7 +379,8 @@ internal sealed class SubtreeFailover
             GiveUp(task);
     }
 
-    private void GiveUp(SubtreeTask task)
+    /// <summary>Leaves a subtree to repair.</summary>
+    public void GiveUp(SubtreeTask task)
     {
         _counters.RegionsGivenUp++;
         Close(task);
@@ -385,7 +401,7 @@ internal sealed class SubtreeFailover
     {
         task.Delegate = contact;
         task.CanMeasureRoundTrip = false;
-        task.Phase = SubtreePhase.AskedToServe;
+        Enter(task, SubtreePhase.AskedToServe);
         _timers.Set(task, turn.Now + _timeouts.Of(contact, turn.Neighbours));
         _counters.ServesSent++;
         var subtree = task.Subtree;

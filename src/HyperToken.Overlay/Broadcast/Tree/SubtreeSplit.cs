@@ -206,7 +206,7 @@ internal sealed class SubtreeSplit
 /// <param name="RequiredPlans">The capabilities that they need.</param>
 /// <param name="Scope">Their regions, or null for all.</param>
 /// <param name="Origin">
-/// The origin of a chunk, which is skipped. Null for other messages, which return to their origin only by chance.
+/// The origin, which is skipped. It lies in the tree if another peer spreads the message for it. Null if unknown, or needed as a delegate.
 /// </param>
 internal readonly record struct ReceiverFilter(PlanSet RequiredPlans, RegionScope? Scope = null, PeerId? Origin = null)
 {

@@ -72,6 +72,9 @@ internal sealed class SubtreeTask
 
     public Instant SentAt { get; set; }
 
+    /// <summary>The latest payload. Its length is zero once it has left the backlog.</summary>
+    public QueuedPayload Payload { get; set; }
+
     /// <summary>The number of frames that the delegate had sent when it was given the subtree.</summary>
     public uint FrameCountAtSend { get; set; }
 

@@ -43,9 +43,14 @@ internal sealed class SubtreeTracker(
         }
 
         // Measure late acknowledgements too, so that time-outs grow if all responses are slow.
-        if (task is { IsFirstTry: true, CanMeasureRoundTrip: true, Phase: SubtreePhase.Sent or SubtreePhase.Offered }
-            && task.Delegate?.Id == from.Id)
-            failover.RecordRoundTrip(from, turn.Now - task.SentAt, turn, mayHaveWaited: delaysAcks);
+        if (task is { IsFirstTry: true, Phase: SubtreePhase.Sent or SubtreePhase.Offered } && task.Delegate?.Id == from.Id)
+        {
+            var roundTrip = turn.Now - task.SentAt;
+            if (task.Payload.MayWait)
+                memory.Congestion.OnAcknowledged(task.Payload, roundTrip - timeouts.ShortestOf(from, task.CanMeasureRoundTrip), turn.Now);
+            if (task.CanMeasureRoundTrip)
+                failover.RecordRoundTrip(from, roundTrip, turn, mayHaveWaited: delaysAcks);
+        }
 
         if (task.Message.Header.WantsReach && ack.Reached is null)
         {
@@ -154,7 +159,12 @@ internal sealed class SubtreeTracker(
     {
         while (timers.TryTake(turn.Now, out var task))
         {
-            failover.OnTimeout(task, turn);
+            // Receivers may have forgotten a message this old, and would deliver it again.
+            if (task.Message.Held.AgeAt(turn.Now) >= memory.Keeps)
+                failover.GiveUp(task);
+            else
+                failover.OnTimeout(task, turn);
+
             if (task.IsSilent)
                 own.OnProgress(task.Message, hasAnswered: false, turn.Now);
             ReportIfClosed(task, turn);

@@ -40,8 +40,8 @@ internal sealed class TreeBroadcasts
         Timeouts = new ResponseTimeouts(settings);
 
         var timers = new SubtreeTimers();
-        var failover = new SubtreeFailover(settings, Timeouts, timers, random, counters);
-        var checks = new SubtreeChecks(settings, Timeouts, memory.Scores, random, counters);
+        var failover = new SubtreeFailover(settings, Timeouts, memory.Congestion, timers, random, counters);
+        var checks = new SubtreeChecks(settings, Timeouts, memory, random, counters);
         _load = failover.Load;
         _delegator = new Delegator(settings, meshFanOut, memory, split, Timeouts, failover, random, counters);
         Subtrees = new SubtreeTracker(memory, Timeouts, timers, failover, _delegator, checks, own, counters, delaysAcks);
@@ -81,11 +81,11 @@ internal sealed class TreeBroadcasts
         return subtrees;
     }
 
-    /// <summary>Publishes a chunk of this peer: another peer spreads it to everybody.</summary>
-    public void PublishThrough(Contact firstHop, HeldMessage chunk, BroadcastPlan plan, Turn turn)
+    /// <summary>Publishes a message of this peer with one copy: another peer spreads it to everybody.</summary>
+    public void PublishThrough(Contact firstHop, HeldMessage held, BroadcastPlan plan, Turn turn)
     {
-        _delegator.DelegateWholeNetwork(firstHop, chunk, new HopHeader(chunk.Id, plan, MaxHops - 1, Hops: 1), turn);
-        Own.OnPublished((TreeMessage)chunk.ForwardingState!);
+        _delegator.DelegateWholeNetwork(firstHop, held, new HopHeader(held.Id, plan, MaxHops - 1, Hops: 1), turn);
+        Own.OnPublished((TreeMessage)held.ForwardingState!);
     }
 
     /// <summary>Acknowledges a chunk of a leaf, and lets another peer spread it to everybody.</summary>
@@ -188,5 +188,5 @@ internal sealed class TreeBroadcasts
     }
 
     private void Acknowledge(Contact to, MessageId id, ushort height, uint? reached, Turn turn, bool mayWait = false) =>
-        turn.Send(to, new AckFrame(id, height, _load.Read(turn.Now), reached) { MayWait = mayWait });
+        turn.Send(to, new AckFrame(id, height, _memory.Congestion.Weigh(_load.Read(turn.Now)), reached) { MayWait = mayWait });
 }

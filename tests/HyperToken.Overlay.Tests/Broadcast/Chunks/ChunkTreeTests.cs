@@ -40,8 +40,8 @@ public sealed class ChunkTreeTests
             rig.WaitUntilDue();
         while ((offers = rig.TakeOffers()).Count == 0);
 
-        // Twice the time for a contact whose round trip is unknown.
-        Assert.Equal(TimeSpan.FromMilliseconds(500), rig.Now - start);
+        // The time for a contact whose round trip is unknown, 250 ms, plus twice what the line needs for the chunks ahead.
+        Assert.InRange((rig.Now - start).TotalMilliseconds, 500, 750);
         Assert.Contains(offers, sent => sent.To != prompt);
     }
 

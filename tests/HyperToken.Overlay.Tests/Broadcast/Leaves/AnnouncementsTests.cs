@@ -1,5 +1,6 @@
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Broadcast.Leaves;
+using HyperToken.Overlay.Broadcast.Repair;
 using HyperToken.Overlay.Peer;
 using HyperToken.Overlay.Tests.Support;
 using HyperToken.Overlay.Wire;
@@ -11,7 +12,7 @@ public sealed class AnnouncementsTests
     private const int Messages = 30;
     private static readonly TimeSpan Wait = TimeSpan.FromMilliseconds(200);
     private readonly RecordingOutput _output = new();
-    private readonly Announcements _announcements = new(Wait, new PeerCounters());
+    private readonly Announcements _announcements = new(Wait, new MessageMemory(new RepairSettings()), new PeerCounters());
     private Instant _now;
 
     [Fact]

@@ -107,7 +107,8 @@ public sealed class DelegateSelectorTests
     private static Candidate[] ByDistance() => Contacts.Select((contact, i) => Candidate(contact, micros: 1_000 * (i + 1))).ToArray();
 
     private Contact? Choose(Candidate[] candidates, TreeSettings settings) =>
-        DelegateSelector.Choose(candidates, settings, new Turn(_neighbours, Instant.Zero, new RecordingOutput()), _random, _scores);
+        DelegateSelector.Choose(
+            candidates, settings, new Turn(_neighbours, Instant.Zero, new RecordingOutput()), _random, _scores, isCongested: false);
 
     private Dictionary<PeerId, int> Chosen(Candidate[] candidates, TreeSettings settings) =>
         Enumerable.Range(0, Draws).Select(_ => Choose(candidates, settings)!.Id).CountBy(id => id).ToDictionary();

@@ -51,7 +51,6 @@ public sealed class MessageMemory
         ArgumentOutOfRangeException.ThrowIfLessThan(settings.MaxGaps, 1);
         _settings = settings;
         _streams = new StreamTable(settings);
-        PendingFetches = new PendingFetches(settings.FetchTimeout);
     }
 
     /// <summary>The time for which a message is kept.</summary>
@@ -102,8 +101,28 @@ public sealed class MessageMemory
     /// <summary>The faults of the peer's neighbours. Each component that finds one reports it here.</summary>
     internal NeighbourScores Scores => _scores ??= new NeighbourScores(_settings.KeepsScores);
 
+    /// <summary>The congestion that the peer sees. A restarted peer replaces it.</summary>
+    internal Congestion Congestion
+    {
+        get => field ??= new Congestion(this, new RandomSource(0));
+        set;
+    }
+
+    /// <summary>
+    /// How much longer than usual to wait for a missing message. It is at most half the time for which messages are really kept, so that
+    /// others still have the message afterwards.
+    /// </summary>
+    internal TimeSpan Patience
+    {
+        get
+        {
+            var kept = _evictedUntil == Instant.Zero || _window.Count == 0 ? Keeps : LastArrivalAt - _evictedUntil;
+            return Durations.Shorter(Congestion.Patience, Durations.Shorter(kept, Keeps) / 2);
+        }
+    }
+
     /// <summary>The messages that were requested from neighbours.</summary>
-    internal PendingFetches PendingFetches { get; }
+    internal PendingFetches PendingFetches => field ??= new PendingFetches(_settings.FetchTimeout);
 
     /// <summary>The time at which the latest kept message arrived, or zero if none is kept.</summary>
     internal Instant LastArrivalAt => _window.Count == 0 ? Instant.Zero : _window.EntryAt(_window.Count - 1).ReceivedAt;
@@ -258,6 +277,9 @@ public sealed class MessageMemory
 
         return verdict;
     }
+
+    /// <summary>Returns when to look again for a message that was due, or null if <see cref="Patience"/> has run out.</summary>
+    internal Instant? Postpone(Instant dueAt, Instant now) => Congestion.NextLook(dueAt + Patience, now);
 
     /// <summary>Whether any message of a stream was received.</summary>
     internal bool Knows(in StreamId stream) => _streams.Find(stream) >= 0;

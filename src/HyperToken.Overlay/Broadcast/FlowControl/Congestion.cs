@@ -1,0 +1,186 @@
+using HyperToken.Overlay.Broadcast.Repair;
+using HyperToken.Overlay.Identity;
+using HyperToken.Overlay.Peer;
+using HyperToken.Overlay.Wire;
+using static HyperToken.Overlay.Durations;
+
+namespace HyperToken.Overlay.Broadcast;
+
+/// <summary>
+/// Congestion control (docs/explanation/congestion.md). Each peer measures how long payloads wait for its line, and tells others. From
+/// these delays it decides when a late message counts as lost, how many copies it sends itself, and whether it may publish.
+/// </summary>
+internal sealed class Congestion(MessageMemory memory, RandomSource random)
+{
+    /// <summary>A message is expected to wait in at most this many long queues on its way.</summary>
+    private const int QueuesPerPath = 8;
+
+    /// <summary>The share of the peak that is left after a tick: half after seven seconds.</summary>
+    private const double PeakDecay = 0.975;
+
+    /// <summary>The interval of updates while any line is busy.</summary>
+    public static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(250);
+
+    /// <summary>Even idle lines queue for this long after a large message. That must not delay the repair of a lost chunk.</summary>
+    private static readonly TimeSpan Noticeable = TimeSpan.FromMilliseconds(300);
+
+    /// <summary>No wait is longer, because a peer that lies about its queue gives no other evidence of a loss.</summary>
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(45);
+
+    private static readonly TimeSpan TargetDelay = PublishThrottle.TargetDelay;
+
+    // Allocated on first use: most peers have no leaves, and see no congestion.
+    private LeafBacklog? _leaves;
+    private QueueReports? _reports;
+    private PublishThrottle? _throttle;
+
+    private QueueReport _network;
+
+    public UplinkBacklog Uplink { get; } = new();
+
+    public Instant NextDeadline { get; private set; } = Instant.Never;
+
+    /// <summary>The time that a new payload would wait for this peer's line.</summary>
+    public TimeSpan OwnDelay => Longer(Uplink.Delay, _leaves?.Delay ?? default);
+
+    /// <summary>The longest <see cref="OwnDelay"/> lately.</summary>
+    public TimeSpan OwnPeak { get; private set; }
+
+    /// <summary>Whether payloads have waited for this peer's line lately.</summary>
+    public bool IsOwnLineBusy => OwnPeak > TimeSpan.Zero;
+
+    /// <summary>Whether payloads have waited for this peer's line lately, or for those of many others.</summary>
+    public bool IsCongested => IsOwnLineBusy || _network.Peak > TimeSpan.Zero;
+
+    /// <summary>
+    /// How much longer than usual a missing message may still be on its way. Zero on idle lines. A short burst on this peer's own line says
+    /// little about the others.
+    /// </summary>
+    public TimeSpan Patience => Capped(QueuesPerPath * Longer(_network.Peak, OwnPeak - Noticeable));
+
+    /// <summary>Whether this peer's next message has to wait, because the lines of most peers are full.</summary>
+    public bool HoldsPublisher => _throttle?.HoldsMessages == true;
+
+    /// <inheritdoc cref="PublishThrottle.HoldsChunks"/>
+    public bool HoldsChunks => _throttle?.HoldsChunks == true;
+
+    /// <summary>The bytes per second that repair may send: what the line has left, but at least a fifth of it.</summary>
+    public long RepairRate => IsCongested && (_leaves?.Rate ?? Uplink.Rate) is { } rate
+        ? (long)(rate * Math.Max(0.2, 1 - (OwnDelay / TargetDelay)))
+        : long.MaxValue;
+
+    public static TimeSpan Capped(TimeSpan wait) => Shorter(wait, MaxWait);
+
+    /// <summary>Returns null if a deadline has passed. Otherwise it returns a time soon, because estimates may shrink meanwhile.</summary>
+    public static Instant? NextLook(Instant deadline, Instant now) =>
+        deadline > now ? Instant.Min(deadline, now + Longer(Tick, (deadline - now) / 8)) : null;
+
+    /// <summary>Returns when to look again for an acknowledgement that was due, or null if its payload must have left long ago.</summary>
+    public Instant? Postpone(QueuedPayload payload, Instant dueAt, Instant now) =>
+        Longer(Uplink.LongestWaitOf(payload), Patience / 4) is var wait && wait > Noticeable ? NextLook(dueAt + wait, now) : null;
+
+    /// <summary>
+    /// Returns how many copies of a payload this peer should send. On full lines, that is as many as make its queue as long as most
+    /// others, so that the work moves to the peers with time to spare.
+    /// </summary>
+    public int LimitFanOut(int fanOut, int length)
+    {
+        if (!IsCongested && Uplink.TimeFor(Uplink.Bytes + ((long)fanOut * length)) <= Noticeable)
+            return fanOut;
+
+        var spare = _network.Delay + Noticeable - OwnDelay;
+        return (int)Math.Clamp(spare.TotalSeconds * (Uplink.Rate ?? 0) / length, 1, fanOut);
+    }
+
+    /// <summary>Raises the load that this peer reports while its queue is longer than most, so that it is chosen less often.</summary>
+    public ushort Weigh(ushort load) =>
+        IsOwnLineBusy ? ushort.CreateSaturating(load * Math.Clamp((OwnDelay + TargetDelay) / (_network.Delay + TargetDelay), 1, 2)) : load;
+
+    /// <summary>A leaf hears only from its supernodes, so they speak for the network too.</summary>
+    public QueueReport ReportFor(Contact to)
+    {
+        // A queue that was long a moment ago has only moved on to the next hop.
+        var own = OwnPeak == TimeSpan.Zero ? default : new QueueReport(Longer(OwnDelay, OwnPeak / 2), OwnPeak);
+        return to.Mode == ContactMode.Leaf ? new QueueReport(_network.Delay, Longer(own.Peak, _network.Peak)) : own;
+    }
+
+    public void OnReport(Contact from, QueueReport report, Turn turn)
+    {
+        if (from.Mode == ContactMode.Leaf || (_reports is null && report == default))
+            return;
+
+        _throttle ??= new PublishThrottle(random);
+        (_reports ??= new QueueReports()).Add(from.Id, report, turn.Now);
+        Tally(turn);
+        Wake(turn.Now);
+    }
+
+    /// <summary>Records a payload that its receiver will acknowledge.</summary>
+    public QueuedPayload OnSent(int length, Instant now)
+    {
+        var payload = Uplink.Add(length);
+        RaisePeak(Uplink.Delay, now);
+        return payload;
+    }
+
+    /// <inheritdoc cref="UplinkBacklog.Measure"/>
+    public void OnAcknowledged(QueuedPayload payload, TimeSpan lateness, Instant now)
+    {
+        Uplink.Measure(payload, lateness, areLinesFull: _network.Peak > TargetDelay);
+        RaisePeak(Uplink.Delay, now);
+    }
+
+    public void OnSentToLeaves(long bytes, Instant now)
+    {
+        (_leaves ??= new LeafBacklog()).Add(bytes);
+        if (_leaves.WantsSample)
+            Wake(now);
+    }
+
+    public void OnPublished(HeldMessage held, Instant now) => _throttle?.OnPublished(held.Length, held.IsChunk, now);
+
+    public void OnQueuesSampled(SendQueuesSampled sample, Turn turn)
+    {
+        if (_leaves is null)
+            return;
+
+        _leaves.Measure(sample, turn.Neighbours.Role?.PrimaryLeaves ?? []);
+        RaisePeak(_leaves.Delay, turn.Now);
+        if (_leaves.WantsSample)
+            Wake(turn.Now);
+    }
+
+    public void Advance(Turn turn)
+    {
+        if (turn.Now < NextDeadline)
+            return;
+
+        OwnPeak = OwnPeak < Noticeable ? TimeSpan.Zero : PeakDecay * OwnPeak;
+        RaisePeak(OwnDelay, turn.Now);
+        Tally(turn);
+        if (_reports?.AreAllIdle == true)
+            (_reports, _throttle, _network) = (null, null, default);
+
+        NextDeadline = _reports is null && OwnPeak == TimeSpan.Zero ? Instant.Never : turn.Now + Tick;
+        if (_leaves?.WantsSample == true)
+            turn.Signal(new SendQueuesWanted(ForBroadcasts: true));
+    }
+
+    private void Tally(Turn turn)
+    {
+        var contacts = turn.Neighbours.IsLeaf ? turn.Neighbours.Role?.Supernodes.Count ?? 0 : turn.Neighbours.Table.Count;
+        _network = _reports?.Tally(contacts, turn.Now) ?? default;
+        _throttle?.Update(_network.Delay, memory.LastArrivalAt, turn.Now);
+    }
+
+    private void RaisePeak(TimeSpan delay, Instant now)
+    {
+        if (delay < Noticeable)
+            return;
+
+        OwnPeak = Longer(OwnPeak, Capped(delay));
+        Wake(now);
+    }
+
+    private void Wake(Instant now) => NextDeadline = Instant.Min(NextDeadline, now + Tick);
+}

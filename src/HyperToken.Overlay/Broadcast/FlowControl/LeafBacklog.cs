@@ -1,0 +1,48 @@
+using HyperToken.Overlay.Identity;
+using HyperToken.Overlay.Peer;
+using HyperToken.Overlay.Supernode;
+
+namespace HyperToken.Overlay.Broadcast;
+
+/// <summary>Estimates how long payloads wait for a supernode's leaves. They acknowledge nothing, so it reads the send queues.</summary>
+internal sealed class LeafBacklog
+{
+    /// <summary>Traffic below this is not worth a sample.</summary>
+    private const int SampleBytes = 32 << 10;
+
+    /// <summary>The weight that earlier samples keep. Links write in batches, so one sample may show no progress.</summary>
+    private const double Decay = 0.75;
+
+    private Dictionary<PeerId, SendQueue> _previous = [];
+    private Instant _previousAt;
+    private long _unsampledBytes;
+    private (double Bytes, double Seconds) _sent;
+
+    /// <summary>The delay for the median leaf.</summary>
+    public TimeSpan Delay { get; private set; }
+
+    /// <inheritdoc cref="UplinkBacklog.Rate"/>
+    public double? Rate => Delay > TimeSpan.Zero ? _previous.Count * _sent.Bytes / _sent.Seconds : null;
+
+    public bool WantsSample => _unsampledBytes >= SampleBytes || Delay > TimeSpan.Zero;
+
+    public void Add(long bytes) => _unsampledBytes += bytes;
+
+    public void Measure(SendQueuesSampled sample, IEnumerable<Contact> leaves)
+    {
+        var queues = sample.Queues.IntersectBy(leaves.Select(leaf => leaf.Id), queue => queue.To)
+            .OrderBy(queue => queue.QueuedBytes).ToList();
+        var queued = queues.Count == 0 ? 0 : queues[(queues.Count - 1) / 2].QueuedBytes;
+
+        // A rate says something about the line only while the line is busy.
+        _sent = queued == 0 || _previous.Count == 0
+            ? default
+            : ((Decay * _sent.Bytes) + queues.Average(SentSincePrevious), (Decay * _sent.Seconds) + (sample.At - _previousAt).TotalSeconds);
+        Delay = _sent.Bytes >= 1 ? Congestion.Capped(TimeSpan.FromSeconds(queued / _sent.Bytes * _sent.Seconds)) : TimeSpan.Zero;
+        (_previous, _previousAt) = (queued == 0 ? [] : queues.ToDictionary(queue => queue.To), sample.At);
+        _unsampledBytes = queued * queues.Count;
+    }
+
+    private long SentSincePrevious(SendQueue queue) =>
+        Math.Max(0, queue.SentBytes - _previous.GetValueOrDefault(queue.To, queue).SentBytes);
+}

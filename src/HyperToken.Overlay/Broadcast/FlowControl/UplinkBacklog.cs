@@ -1,0 +1,77 @@
+namespace HyperToken.Overlay.Broadcast;
+
+/// <summary>
+/// Estimates how long this peer's line needs for the payloads that have not been acknowledged. The links' queues cannot tell, because most
+/// bytes wait in sockets and routers. The line's speed follows from how late acknowledgements are, and how many bytes were ahead.
+/// </summary>
+internal sealed class UplinkBacklog
+{
+    /// <summary>Fewer bytes than this delay a frame less than jitter does, so they reveal nothing.</summary>
+    public const int BurstBytes = 12 << 10;
+
+    private const int SampleCount = 9;
+
+    /// <summary>The guess before the first acknowledgement is slow, 1 Mbit/s, because a second copy costs a slow line most.</summary>
+    private const float UnknownMicrosPerByte = 8;
+
+    // Allocated on first use: most peers never fill their line.
+    private Queue<float>? _samples;
+    private long _removedBytes;
+    private float _microsPerByte;
+
+    public long Bytes { get; private set; }
+
+    /// <summary>The line's speed in bytes per second, or null if it has not been a limit.</summary>
+    public double? Rate => _microsPerByte > 0 ? 1e6 / _microsPerByte : null;
+
+    /// <summary>The time that a new payload would wait.</summary>
+    public TimeSpan Delay => TimeFor(Bytes);
+
+    /// <summary>Returns the time that the line needs for these bytes, or zero until it has been measured.</summary>
+    public TimeSpan TimeFor(long bytes) => TimeFor(bytes, _microsPerByte);
+
+    public QueuedPayload Add(int length) => new(length, Ahead: Bytes += length, _removedBytes);
+
+    /// <summary>Removes a payload that was acknowledged or counts as lost.</summary>
+    public void Remove(QueuedPayload payload) => (Bytes, _removedBytes) = (Bytes - payload.Length, _removedBytes + payload.Length);
+
+    /// <summary>Returns the longest that a payload may have waited. Links share the line, so later payloads count too.</summary>
+    public TimeSpan LongestWaitOf(QueuedPayload payload) =>
+        Congestion.Capped(2 * TimeFor(Math.Max(payload.Ahead, Bytes), _samples is null ? UnknownMicrosPerByte : _microsPerByte));
+
+    /// <summary>Records by how much an acknowledgement exceeded the round trip. The median ignores a few slow receivers.</summary>
+    public void Measure(QueuedPayload payload, TimeSpan lateness, bool areLinesFull)
+    {
+        if (!payload.MayWait)
+            return;
+
+        _samples ??= new Queue<float>(SampleCount);
+
+        // A payload overtakes the long queues of other links. It then has waited only for the bytes that have left meanwhile.
+        var isLongWait = (areLinesFull || lateness > Congestion.Tick) && _samples.Count == SampleCount;
+        var waitedFor = isLongWait ? Math.Min(payload.Ahead, _removedBytes - payload.RemovedBefore + BurstBytes) : payload.Ahead;
+        if (_samples.Count == SampleCount)
+            _samples.Dequeue();
+
+        _samples.Enqueue((float)Math.Max(0, lateness.TotalMicroseconds / waitedFor));
+        Span<float> sorted = stackalloc float[_samples.Count];
+        var index = 0;
+        foreach (var sample in _samples)
+            sorted[index++] = sample;
+
+        sorted.Sort();
+        _microsPerByte = sorted[sorted.Length / 2];
+    }
+
+    private static TimeSpan TimeFor(long bytes, float microsPerByte) =>
+        bytes <= BurstBytes ? TimeSpan.Zero : TimeSpan.FromMicroseconds((long)(bytes * microsPerByte));
+}
+
+/// <summary>A payload in the <see cref="UplinkBacklog"/>.</summary>
+/// <param name="Length">Its length.</param>
+/// <param name="Ahead">The backlog when it was sent, with itself.</param>
+/// <param name="RemovedBefore">The bytes that had left the backlog by then.</param>
+internal readonly record struct QueuedPayload(int Length, long Ahead, long RemovedBefore)
+{
+    public bool MayWait => Ahead > UplinkBacklog.BurstBytes;
+}

@@ -1,0 +1,50 @@
+using HyperToken.Overlay;
+using HyperToken.Simulation.Peers;
+using HyperToken.Simulation.Results;
+using HyperToken.Simulation.Runs;
+
+namespace HyperToken.Simulation.Measures;
+
+/// <summary>Measures a network whose lines or processors are limited, as its publishers see it.</summary>
+internal static class LoadStatistics
+{
+    /// <returns>Null if nothing was scarce.</returns>
+    public static LoadFigures? Of(SimulationWorld world, SimulatedPeer[] receivers, Traffic traffic)
+    {
+        var isUnlimited = world.Options is { Bandwidth: null, SlowLines: null, Processing: null } && traffic.Refused == 0;
+        if (isUnlimited || world.Deliveries is not { } log)
+            return null;
+
+        var calls = Enumerable.Range(0, log.Broadcasts).Where(number => log.CalledAt(number) != Instant.Never).ToArray();
+        if (calls.Length == 0)
+            return null;
+
+        // The first third of the calls fills the queues.
+        var (from, to) = (log.CalledAt(calls[calls.Length / 3]), log.CalledAt(calls[^1]));
+        var (latencies, bytes) = (new List<int>(), 0L);
+        foreach (var peer in receivers)
+        {
+            foreach (var number in calls.Where(number => log.LatencyMicros(peer.Index, number) > 0))
+            {
+                var arrival = log.PublishedAt(number) + TimeSpan.FromMicroseconds(log.LatencyMicros(peer.Index, number));
+                latencies.Add(int.CreateSaturating(arrival.Micros - log.CalledAt(number).Micros));
+                bytes += arrival >= from && arrival < to ? world.PayloadOf(number).Length : 0;
+            }
+        }
+
+        latencies.Sort();
+        var capacity = world.Options.Bandwidth is null
+            ? 0
+            : (to - from).TotalSeconds * receivers.Where(peer => !peer.IsLeaf).Sum(peer => world.Links.BandwidthOf(peer.Index) ?? 0);
+        var accepted = calls.GroupBy(log.OriginOf).Select(numbers => (double)numbers.Count(log.IsPublished) / numbers.Count()).ToArray();
+        return new LoadFigures(
+            traffic.Refused,
+            FairnessOf(accepted),
+            capacity > 0 ? bytes / capacity : null,
+            DeliveryStatistics.Percentiles(latencies),
+            traffic.DroppedFrames);
+    }
+
+    private static double FairnessOf(double[] shares) =>
+        shares.Sum() is > 0 and var sum ? sum * sum / (shares.Length * shares.Sum(share => share * share)) : 1;
+}

@@ -1,0 +1,52 @@
+using HyperToken.Overlay.Peer;
+using HyperToken.Overlay.Tests.Broadcast.Tree;
+using HyperToken.Overlay.Wire;
+
+namespace HyperToken.Overlay.Tests.Broadcast.FlowControl;
+
+public sealed class CongestionTests
+{
+    private static readonly QueueReport Lie = new(TimeSpan.FromDays(1), TimeSpan.FromDays(1));
+
+    private readonly TreeRig _rig = new(TreeTables.InBucket(255, 20));
+
+    public CongestionTests() => _rig.Receive(_rig.Neighbours.Linked.First(), _rig.Body(_rig.Neighbours.Linked.First().Id), height: 0);
+
+    [Theory]
+    [InlineData(2, 0, false)]
+    [InlineData(5, 45, false)]
+    [InlineData(6, 45, true)]
+    public void Only_a_majority_should_hold_a_publisher_and_patience_should_have_a_cap(int liars, int patienceSeconds, bool waits)
+    {
+        for (var i = 0; i < 10; i++)
+            ReportFrom(liars);
+
+        Assert.Equal((TimeSpan.FromSeconds(patienceSeconds), waits), (_rig.Memory.Patience, _rig.Router.IsWindowFull));
+    }
+
+    [Fact]
+    public void Reports_of_full_lines_should_not_stop_a_publisher_in_a_silent_network()
+    {
+        _rig.Now += TimeSpan.FromSeconds(5);
+        ReportFrom(20);
+
+        Assert.False(_rig.Router.IsWindowFull);
+    }
+
+    [Fact]
+    public void Reports_should_expire_and_leave_no_timer()
+    {
+        ReportFrom(20);
+        for (var until = _rig.Now + TimeSpan.FromSeconds(10); _rig.Now < until;)
+            _rig.WaitUntilDue();
+
+        Assert.Equal(TimeSpan.Zero, _rig.Memory.Patience);
+        _rig.AssertDone();
+    }
+
+    private void ReportFrom(int liars)
+    {
+        foreach (var contact in _rig.Neighbours.Linked.Take(liars))
+            _rig.Memory.Congestion.OnReport(contact, Lie, new Turn(_rig.Neighbours, _rig.Now, _rig.Output));
+    }
+}

@@ -1,0 +1,69 @@
+using HyperToken.Simulation.Options;
+
+namespace HyperToken.Simulation.Tests.Runs;
+
+public sealed class FullLineTests
+{
+    // The lines carry 6.25 broadcasts a second.
+    private static readonly SimulationOptions Options = new()
+    {
+        Peers = 40,
+        Threads = 1,
+        Bandwidth = 100_000,
+        Size = 16_000,
+        Duration = TimeSpan.FromSeconds(400),
+    };
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(40)]
+    public void Busy_lines_carry_one_copy_and_nothing_is_refused(int publishers)
+    {
+        var result = new GossipSimulator(Options with { Publishers = publishers, Rate = 4, Broadcasts = 160 }).Run();
+
+        Assert.Equal((1, 0), (result.DeliveryRate, result.Load!.Refused));
+        Assert.InRange(result.CopiesPerPeer!.Value, 1, 1.15);
+        Assert.InRange(result.Load.FromCallMs!.P99, 0, 20_000);
+    }
+
+    [Theory]
+    [InlineData(Topology.Kademlia, 100_000)]
+    [InlineData(Topology.Hybrid, 500_000)]
+    public void Overloaded_lines_stay_useful_and_all_that_was_accepted_arrives_once(Topology topology, long bandwidth)
+    {
+        var result = new GossipSimulator(Options with { Topology = topology, Bandwidth = bandwidth, Rate = 18, Broadcasts = 1080 }).Run();
+
+        Assert.Equal((1, 0), (result.DeliveryRate, result.DeliveredTwice));
+        Assert.InRange(result.CopiesPerPeer!.Value, 1, 1.3);
+        Assert.InRange(result.Load!.Refused, 400, 800);
+        Assert.InRange(result.Load.Goodput!.Value, 0.7, 1);
+        Assert.InRange(result.Load.Fairness, 0.8, 1);
+    }
+
+    [Fact]
+    public void Frames_that_get_lost_on_busy_lines_are_still_repaired()
+    {
+        var result = new GossipSimulator(Options with { Rate = 4, Broadcasts = 160, Loss = 0.03, Crash = 0.1 }).Run();
+
+        Assert.Equal((1, 0), (result.DeliveryRate, result.DeliveredTwice));
+        Assert.InRange(result.CopiesPerPeer!.Value, 1, 1.3);
+    }
+
+    [Fact]
+    public void A_large_message_arrives_although_it_takes_longer_than_gaps_are_remembered()
+    {
+        var result = new GossipSimulator(Options with { Peers = 2, Bandwidth = 40_000, Size = 12_000_000, Broadcasts = 1 }).Run();
+
+        Assert.Equal(1, result.DeliveryRate);
+    }
+
+    [Fact]
+    public void A_small_network_floods_only_if_that_is_asked_for_by_name()
+    {
+        static double CopiesWith(Topology topology) =>
+            new GossipSimulator(new SimulationOptions { Peers = 30, Threads = 1, Topology = topology }).Run().CopiesPerPeer!.Value;
+
+        Assert.InRange(CopiesWith(Topology.Auto), 1, 1.05);
+        Assert.InRange(CopiesWith(Topology.Naive), 20, 29);
+    }
+}
