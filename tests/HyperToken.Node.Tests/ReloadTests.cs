@@ -55,7 +55,8 @@ public sealed class ReloadTests
         await File.WriteAllTextAsync(config.Path, "hypertoken.relay.max-clients = many");
         Assert.Contains("nothing has changed, because hypertoken.relay.max-clients", await relay.AskAsync("reload"));
         await Assert.ThrowsAsync<WebSocketException>(() => ConnectAsync(New));
-        Assert.DoesNotContain("\"event\":\"log\"", relay.Process.Output);
+        await relay.Process.ShowsAsync("A client is refused with 401");
+        Assert.DoesNotMatch("\"level\":\"(debug|info|error)", relay.Process.Output);
 
         await File.WriteAllTextAsync(config.Path, "akka.loglevel = debug, hypertoken { relay.max-clients = 3, kademlia.k = 8 }");
         Assert.Equal(

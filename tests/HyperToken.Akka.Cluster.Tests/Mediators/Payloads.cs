@@ -1,4 +1,3 @@
-using System.Net;
 using System.Text;
 using Akka.Actor;
 using Akka.Event;
@@ -26,7 +25,7 @@ internal static class Payloads
         7 => new Quiet(id),
         8 => new Note(id, new Func<int>(() => 1)),
         9 => new Note(id, new MemoryStream()),
-        _ => new Note(id, IPAddress.Loopback),
+        _ => new Note(id, new Unreadable()),
     };
 
     /// <summary>Returns the id of an object or of its dead letter, or null if it is something else.</summary>
@@ -54,4 +53,14 @@ internal static class Payloads
     internal sealed record Note(string Id, object Attachment);
 
     internal sealed record Quiet(string Id) : IDeadLetterSuppression;
+}
+
+/// <summary>No serializer can write this, because a getter throws.</summary>
+internal sealed class Unreadable
+{
+    public string Text
+    {
+        get => field ?? throw new InvalidOperationException("The text is not set.");
+        set;
+    }
 }
