@@ -60,6 +60,8 @@ internal sealed class LinkBook : ILinkedContacts
 
     Contact? ILinkedContacts.Find(in PeerId id) => Find(id)?.Remote;
 
+    LinkAbilities ILinkedContacts.AbilitiesOf(in PeerId id) => Find(id)?.Abilities ?? LinkAbilities.None;
+
     public IEnumerator<Contact> GetEnumerator()
     {
         foreach (var (_, link) in _links)

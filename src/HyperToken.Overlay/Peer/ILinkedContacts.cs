@@ -1,4 +1,5 @@
 using HyperToken.Overlay.Identity;
+using HyperToken.Overlay.Wire;
 
 namespace HyperToken.Overlay.Peer;
 
@@ -7,4 +8,7 @@ internal interface ILinkedContacts : IReadOnlyCollection<Contact>
 {
     /// <summary>Returns the linked contact with this id, or null.</summary>
     Contact? Find(in PeerId id);
+
+    /// <summary>Returns what the link to a peer accepts. Unless the host knows better, all peers run this version.</summary>
+    LinkAbilities AbilitiesOf(in PeerId id) => Find(id) is null ? LinkAbilities.None : LinkAbilities.All;
 }

@@ -1,6 +1,7 @@
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Kademlia;
 using HyperToken.Overlay.Supernode;
+using HyperToken.Overlay.Wire;
 
 namespace HyperToken.Overlay.Peer;
 
@@ -34,6 +35,9 @@ public sealed class PeerNeighbours
     /// <summary>Returns the contact with this id if it is linked or in the table, otherwise null.</summary>
     public Contact? Find(in PeerId id) => _linked.Find(id) ?? Table.Find(id);
 
+    /// <inheritdoc cref="ILinkedContacts.AbilitiesOf"/>
+    internal LinkAbilities AbilitiesOf(in PeerId id) => _linked.AbilitiesOf(id);
+
     /// <summary>
     /// Reads the host's set of links from now on, instead of building one from <see cref="LinkOpened"/> and <see cref="LinkClosed"/>.
     /// </summary>
@@ -62,6 +66,8 @@ public sealed class PeerScratch
 
     /// <summary>Compares a received digest with this peer's messages.</summary>
     internal Broadcast.Repair.DigestComparer DigestComparer { get; } = new();
+
+    internal Broadcast.Repair.DigestSummarizer DigestSummarizer { get; } = new();
 
     /// <summary>The signals that have not been dispatched yet.</summary>
     internal Queue<PeerSignal> Signals { get; } = [];

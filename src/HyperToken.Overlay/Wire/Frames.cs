@@ -57,7 +57,10 @@ internal enum LinkAbilities : ulong
     /// </summary>
     LateAcks = 32,
 
-    All = Packs | Log | Sessions | HandOver | Steering | LateAcks,
+    /// <summary><see cref="DigestSummary"/>. Peers without this flag get every digest as a list.</summary>
+    Summaries = 128,
+
+    All = Packs | Log | Sessions | HandOver | Steering | LateAcks | Summaries,
 
     /// <summary>
     /// Broadcasts without a signature, from other members of a <see cref="Broadcast.Signatures.ClosedCluster"/>. It depends on settings, so

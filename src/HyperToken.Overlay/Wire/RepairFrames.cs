@@ -48,6 +48,24 @@ public sealed record DigestFrame(IReadOnlyList<StreamRanges> Streams, bool Wants
 
     /// <summary>The state of the sender's line.</summary>
     internal QueueReport Queue { get; init; }
+
+    /// <summary>Stands for the list of messages, which is then empty.</summary>
+    internal DigestSummary? Summary { get; init; }
+
+    /// <summary>The salt of a summary whose list the sender requests, or 0.</summary>
+    internal uint DiffersFrom { get; init; }
+}
+
+/// <summary>The short form of a digest. It shows whether two peers have the same messages, but does not name them.</summary>
+/// <param name="Salt">A random number other than 0, so that fingerprints that collide in one summary differ in the next.</param>
+/// <param name="Fingerprints">One for each pack or single message.</param>
+internal sealed record DigestSummary(uint Salt, ReadOnlyMemory<byte> Fingerprints)
+{
+    public const int FingerprintSize = 3;
+
+    public const int MaxFingerprints = 8192;
+
+    public bool IsWellFormed => Fingerprints.Length % FingerprintSize == 0 && Fingerprints.Length <= FingerprintSize * MaxFingerprints;
 }
 
 /// <summary>How long payloads wait for a peer's line. Every digest carries this.</summary>
@@ -92,6 +110,14 @@ internal static class RepairFrameCodec
         writer.WriteField(Digest.SpanMillisFieldNumber, digest.SpanMillis);
         writer.WriteField(Digest.QueueMillisFieldNumber, Millis(digest.Queue.Delay));
         writer.WriteField(Digest.PeakQueueMillisFieldNumber, Millis(digest.Queue.Peak));
+        if (digest.Summary is { } summary)
+        {
+            writer.WriteField(Digest.SaltFieldNumber, summary.Salt);
+            writer.BeginField(Digest.FingerprintsFieldNumber, summary.Fingerprints.Length);
+            summary.Fingerprints.Span.CopyTo(writer.Reserve(summary.Fingerprints.Length));
+        }
+
+        writer.WriteField(Digest.DiffersFromFieldNumber, digest.DiffersFrom);
         return bytes;
     }
 
@@ -103,13 +129,18 @@ internal static class RepairFrameCodec
         return bytes;
     }
 
-    public static DigestFrame? FromMessage(Digest message) =>
-        TryRead(message.Streams) is { } streams
+    public static DigestFrame? FromMessage(Digest message)
+    {
+        var summary = message.Salt == 0 ? null : new DigestSummary(message.Salt, message.Fingerprints.Memory);
+        return summary is not { IsWellFormed: false } && TryRead(message.Streams) is { } streams
             ? new DigestFrame(streams, message.WantsReply, message.HasMore, message.SpanMillis)
             {
                 Queue = new QueueReport(TimeSpan.FromMilliseconds(message.QueueMillis), TimeSpan.FromMilliseconds(message.PeakQueueMillis)),
+                Summary = summary,
+                DiffersFrom = message.DiffersFrom,
             }
             : null;
+    }
 
     public static FetchFrame? FromMessage(Fetch message) =>
         TryRead(message.Streams) is { } streams ? new FetchFrame(streams) : null;
@@ -117,7 +148,12 @@ internal static class RepairFrameCodec
     public static int LengthOf(DigestFrame digest) =>
         FrameLayout.PrefixBytes + LengthOf(digest.Streams) + (digest.WantsReply ? TrueFieldBytes : 0)
         + (digest.HasMore ? TrueFieldBytes : 0) + ProtobufWriter.LengthOfField(digest.SpanMillis)
-        + ProtobufWriter.LengthOfField(Millis(digest.Queue.Delay)) + ProtobufWriter.LengthOfField(Millis(digest.Queue.Peak));
+        + ProtobufWriter.LengthOfField(Millis(digest.Queue.Delay)) + ProtobufWriter.LengthOfField(Millis(digest.Queue.Peak))
+        + LengthOf(digest.Summary) + ProtobufWriter.LengthOfField(digest.DiffersFrom);
+
+    private static int LengthOf(DigestSummary? summary) => summary is null
+        ? 0
+        : ProtobufWriter.LengthOfField(summary.Salt) + ProtobufWriter.LengthOfDelimitedField(summary.Fingerprints.Length);
 
     private static uint Millis(TimeSpan time) => uint.CreateSaturating(time.Ticks / TimeSpan.TicksPerMillisecond);
 

@@ -16,7 +16,7 @@ internal sealed class DigestComparer
     private const int SampleSize = 64;
 
     /// <summary>Younger messages do not count as missing, because they may still be in flight to the sender.</summary>
-    private static readonly TimeSpan MinAge = TimeSpan.FromSeconds(2);
+    public static readonly TimeSpan MinAge = TimeSpan.FromSeconds(2);
 
     // The range of each stream's entries in the current digest. The end is exclusive.
     private readonly Dictionary<StreamId, (int First, int End)> _entriesByStream = [];

@@ -24,19 +24,15 @@ internal sealed class RepairExchange : IPeerFeature
 
     private static readonly TimeSpan ReconnectDigestInterval = TimeSpan.FromMilliseconds(500);
 
-    /// <summary>Carries only the <see cref="QueueReport"/>.</summary>
-    private static readonly DigestFrame EmptyDigest = new([], WantsReply: false);
-
     private readonly RepairSettings _settings;
     private readonly bool _catchesUp;
     private readonly MessageMemory _memory;
     private readonly RandomSource _random;
     private readonly PeerCounters _counters;
-    private readonly DigestBuilder _digests;
-    private readonly DigestComparer _comparer;
+    private readonly DigestSender _sender;
+    private readonly PeerScratch _scratch;
     private readonly MessageFetcher _fetcher;
     private ResendBudget? _budget;
-    private FullDigestCursors? _cursors;
     private Queue<Contact>? _reconnected;
     private Instant _nextLatestDigestAt = Instant.Never;
     private Instant _nextFullDigestAt = Instant.Never;
@@ -58,8 +54,8 @@ internal sealed class RepairExchange : IPeerFeature
         _memory = memory;
         _random = random;
         _counters = counters;
-        _digests = scratch.DigestBuilder;
-        _comparer = scratch.DigestComparer;
+        _sender = new DigestSender(_settings, memory, random, counters, scratch);
+        _scratch = scratch;
         _fetcher = new MessageFetcher(settings, memory, partialMessages, scratch.DigestComparer, counters);
     }
 
@@ -149,24 +145,20 @@ internal sealed class RepairExchange : IPeerFeature
             _memory.Congestion.OnReport(from, digest.Queue, turn);
 
         // Leaves get no regular digests, so they would not learn of congestion.
-        if (from.Mode == ContactMode.Leaf && !turn.Neighbours.IsLeaf && _memory.Congestion.IsCongested)
-            Send(from, EmptyDigest, turn.Output);
+        if (from.Mode == ContactMode.Leaf && !turn.Neighbours.IsLeaf)
+            _sender.SendQueueReport(from, turn);
 
         if (digest.Streams.Count > 0)
             _fetcher.OnDigest(from, digest, turn);
-        if (!digest.WantsReply)
-        {
-            OfferMissing(from, digest, turn);
-            return;
-        }
 
-        var cursor = _cursors?.Find(from.Id);
-        if (cursor is { IsDone: false })
-            SendNextPart(cursor, wantsReply: false, turn);
-        else if (!digest.IsNext && (cursor is null || turn.Now - cursor.StartedAt >= _settings.ReturnInterval))
-            SendNextPart(BeginFullDigest(from, turn.Now), wantsReply: false, turn);
-        else
-            _counters.DigestsRefused++;
+        if (digest.WantsReply)
+            _sender.OnReplyWanted(from, digest, turn);
+        else if (digest.DiffersFrom != 0)
+            _sender.OnListRequested(from, digest.DiffersFrom, turn);
+        else if (digest.Summary is { } summary)
+            Compare(from, summary, ComparableSpan(from, digest, turn.Now), turn);
+        else if (ComparableSpan(from, digest, turn.Now) is var span && span > TimeSpan.Zero)
+            OfferMissing(from, digest, span, turn);
     }
 
     /// <summary>Sends requested messages again, within the neighbour's rate limit.</summary>
@@ -218,29 +210,6 @@ internal sealed class RepairExchange : IPeerFeature
     }
 
     /// <summary>
-    /// Returns a digest of the latest messages, or null if there are none. The very latest are left out, because they are still
-    /// spreading.
-    /// </summary>
-    private DigestFrame? BuildLatestDigest(Contact to, Instant now)
-    {
-        var window = _memory.Window;
-        var end = EndOfSettled(now);
-        var since = now + -_settings.ActiveFor;
-        var first = window.FirstIndexSince(since);
-        if (end - first > _settings.MaxLatestMessages)
-        {
-            first = end - _settings.MaxLatestMessages;
-            since = window[first].ReceivedAt;
-        }
-
-        var streams = first < end ? _digests.Build(window, first, end, _settings.Window, now, _memory.FormsAcceptedBy(to)) : [];
-        if (streams.Length == 0)
-            return _memory.Congestion.IsCongested ? EmptyDigest : null;
-
-        return new DigestFrame(streams, WantsReply: false, SpanMillis: SpanSince(since, now));
-    }
-
-    /// <summary>
     /// Sends a digest of the latest messages to one of the closest contacts in rotation, and every other time to a random contact too.
     /// </summary>
     private void SendLatest(Turn turn)
@@ -251,21 +220,13 @@ internal sealed class RepairExchange : IPeerFeature
         var round = _round++;
         var closeContact = DigestPartnerSelector.PickNthClosest(turn.Neighbours, round, _random);
         var randomContact = round % 2 == 0 ? null : DigestPartnerSelector.PickRandom(turn.Neighbours, _random);
-        if ((closeContact ?? randomContact) is not { } first || BuildLatestDigest(first, turn.Now) is not { } digest)
-            return;
+        if (closeContact is not null)
+            _sender.SendLatest(closeContact, maySummarize: true, turn);
+        if (randomContact is not null && randomContact.Id != closeContact?.Id)
+            _sender.SendLatest(randomContact, maySummarize: true, turn);
 
-        Send(first, digest, turn.Output);
-
-        // A digest lists only envelopes in forms that its receiver accepts, so the second contact may need a different one.
-        if (randomContact is not null && randomContact.Id != first.Id
-            && (_memory.FormsAcceptedBy(randomContact) == _memory.FormsAcceptedBy(first)
-                ? digest
-                : BuildLatestDigest(randomContact, turn.Now)) is { } other)
-            Send(randomContact, other, turn.Output);
-
-        // During a burst, a digest of the latest messages cannot list all of them. Send a full digest soon instead of waiting for
-        // a quiet time.
-        if (_memory.Window.FirstIndexSince(turn.Now + -_settings.ActiveFor) < EndOfSettled(turn.Now) - _settings.MaxLatestMessages)
+        // The messages that were left out should not have to wait for a quiet time.
+        if (_sender.IsBurst(turn.Now))
             _nextFullDigestAt = Instant.Min(_nextFullDigestAt, turn.Now + Jittered(ScaleToWindow(_settings.WindowInterval / BurstFactor)));
     }
 
@@ -281,112 +242,77 @@ internal sealed class RepairExchange : IPeerFeature
         _fetcher.FetchMore(turn);
         var isEmpty = _memory.Window.Count == 0;
         _nextFullDigestAt = isEmpty ? Instant.Never : turn.Now + Jittered(FullDigestInterval);
-        if (!isEmpty
-            && DigestPartnerSelector.PickRandom(turn.Neighbours, _random) is { } partner
-            && _cursors?.Find(partner.Id) is null or { IsDone: true })
-            SendNextPart(BeginFullDigest(partner, turn.Now), wantsReply: false, turn);
+        if (!isEmpty && DigestPartnerSelector.PickRandom(turn.Neighbours, _random) is { } partner)
+            _sender.SendFull(partner, maySummarize: true, turn);
     }
 
     private void SendToReconnected(Turn turn)
     {
         var contact = _reconnected!.Dequeue();
         _nextReconnectDigestAt = _reconnected.Count > 0 ? turn.Now + Jittered(ReconnectDigestInterval) : Instant.Never;
-        if (_cursors?.Find(contact.Id) is not { } cursor || turn.Now - cursor.StartedAt >= _settings.ReturnInterval)
-            SendNextPart(BeginFullDigest(contact, turn.Now), wantsReply: true, turn);
+        _sender.TrySendExtraFull(contact, wantsReply: true, turn);
     }
 
-    /// <summary>Sends the next part of the window to a neighbour.</summary>
-    private void SendNextPart(FullDigestCursor cursor, bool wantsReply, Turn turn)
+    /// <summary>Returns how far back to look for messages that a digest's sender lacks. It is not positive if none can be offered.</summary>
+    private TimeSpan ComparableSpan(Contact from, DigestFrame digest, Instant now)
     {
-        var window = _memory.Window;
-        var first = (int)Math.Max(0, cursor.Listed - window.RemovedCount);
-        var settled = EndOfSettled(turn.Now);
-        var end = Math.Min(settled, first + _settings.MaxDigestMessages);
-        cursor.Listed = window.RemovedCount + Math.Max(first, end);
-        cursor.IsDone = end >= settled;
-        var streams = _digests.Build(window, first, end, _settings.Window, turn.Now, _memory.FormsAcceptedBy(cursor.Contact));
+        if (_responseLimiter?.MayRespond(from, now) == false)
+            return TimeSpan.Zero;
 
-        // Claim to be complete only for the last 7/8 of the window. Other peers may still keep messages that have just expired here,
-        // and would think that this peer lacks them.
-        var since = first > 0 && first < end ? window[first].ReceivedAt : turn.Now + (-_settings.Window * 7 / 8);
-        var span = cursor.IsDone ? SpanSince(since, turn.Now) : 0;
-        if (streams.Length > 0 || wantsReply || !cursor.IsDone)
-            Send(cursor.Contact, new DigestFrame(streams, wantsReply, !cursor.IsDone, span), turn.Output);
-    }
-
-    /// <summary>
-    /// Sends a digest at once to a neighbour whose own digest lacks messages. If its digest covers more than the latest messages, the
-    /// neighbour may lack older ones too, so it gets a digest of the whole window.
-    /// </summary>
-    private void OfferMissing(Contact from, DigestFrame digest, Turn turn)
-    {
         // Ignore the start of the span, because messages may have arrived in a different order here.
         var span = TimeSpan.FromMilliseconds(digest.SpanMillis) - _settings.DigestInterval;
-        _responseLimiter ??= new DigestResponseLimiter(_settings.DigestInterval);
-        if (span <= TimeSpan.Zero || !_responseLimiter.MayRespond(from, turn.Now))
-            return;
-
         if (from.Mode == ContactMode.Leaf)
-        {
-            OfferMissingToLeaf(from, digest, turn.Now + -span, turn);
-            return;
-        }
+            return span;
 
         // On full lines, every digest lacks messages that are still on their way.
         if (_memory.Congestion.IsCongested)
-            return;
+            return TimeSpan.Zero;
 
-        // Repaired messages reach two peers at very different times, so compare a digest of the latest messages only over the newer half of
-        // ActiveFor.
-        var isFullDigest = span > _settings.ActiveFor;
-        if (!isFullDigest && span > _settings.ActiveFor / 2)
-            span = _settings.ActiveFor / 2;
-        if (!_comparer.IsMissingAny(digest, _memory.Window, turn.Now + -span, isFullDigest, turn.Now, _memory.FormsAcceptedBy(from)))
-            return;
+        // Repaired messages reach two peers at very different times, so compare only the newer half of a digest of the latest messages.
+        return span > _settings.ActiveFor ? span : Durations.Shorter(span, _settings.ActiveFor / 2);
+    }
 
-        _responseLimiter.RecordResponse(from, turn.Now);
-        if (isFullDigest && (_cursors?.Find(from.Id) is not { } cursor || turn.Now - cursor.StartedAt >= _settings.ReturnInterval))
-            SendNextPart(BeginFullDigest(from, turn.Now), wantsReply: false, turn);
-        else if (BuildLatestDigest(from, turn.Now) is { } latest)
-            Send(from, latest, turn.Output);
+    /// <summary>Requests the list behind a summary if either peer seems to lack a message.</summary>
+    private void Compare(Contact from, DigestSummary summary, TimeSpan span, Turn turn)
+    {
+        var (since, until) = (turn.Now + -span, turn.Now + -(DigestComparer.MinAge + _memory.Patience));
+        if (_scratch.DigestSummarizer.Differs(summary, _memory.Window, since, until, _memory.FormsAcceptedBy(from)))
+            _sender.RequestList(from, summary, turn);
+    }
+
+    /// <summary>Sends a digest at once to a neighbour whose own digest lacks messages.</summary>
+    private void OfferMissing(Contact from, DigestFrame digest, TimeSpan span, Turn turn)
+    {
+        if (from.Mode == ContactMode.Leaf ? TryOfferToLeaf(from, digest, span, turn) : TryOfferToServer(from, digest, span, turn))
+            (_responseLimiter ??= new DigestResponseLimiter(_settings.DigestInterval)).RecordResponse(from, turn.Now);
+    }
+
+    /// <summary>If the digest covers more than the latest messages, its sender may lack older ones too, and gets a full digest.</summary>
+    private bool TryOfferToServer(Contact server, DigestFrame digest, TimeSpan span, Turn turn)
+    {
+        var (isFull, accepted) = (span > _settings.ActiveFor, _memory.FormsAcceptedBy(server));
+        if (!_scratch.DigestComparer.IsMissingAny(digest, _memory.Window, turn.Now + -span, isFull, turn.Now, accepted))
+            return false;
+
+        if (!isFull || !_sender.TrySendExtraFull(server, wantsReply: false, turn))
+            _sender.SendLatest(server, maySummarize: false, turn);
+
+        return true;
     }
 
     /// <summary>
     /// Sends a leaf a list of exactly the messages that it lacks. Nobody else sends digests to leaves, so this is their only
     /// way to repair. After a crash many leaves may lack messages that are too old for a digest of the latest ones.
     /// </summary>
-    private void OfferMissingToLeaf(Contact leaf, DigestFrame digest, Instant since, Turn turn)
+    private bool TryOfferToLeaf(Contact leaf, DigestFrame digest, TimeSpan span, Turn turn)
     {
-        var lacking = _comparer.FindMissing(digest, _memory.Window, since, _settings.MaxDigestMessages, turn.Now, leaf.Plans);
-        if (lacking.Count == 0)
-            return;
+        var lacking = _scratch.DigestComparer.FindMissing(
+            digest, _memory.Window, turn.Now + -span, _settings.MaxDigestMessages, turn.Now, leaf.Plans);
+        if (lacking.Count > 0)
+            _sender.SendSelected(leaf, lacking, turn);
 
-        _responseLimiter!.RecordResponse(leaf, turn.Now);
-        Send(leaf, new DigestFrame(_digests.Build(_memory.Window, lacking, turn.Now), WantsReply: false), turn.Output);
+        return lacking.Count > 0;
     }
-
-    private void Send(Contact to, DigestFrame digest, IPeerOutput output)
-    {
-        _counters.DigestsSent++;
-        output.Send(to, _memory.Congestion.IsCongested ? digest with { Queue = _memory.Congestion.ReportFor(to) } : digest);
-    }
-
-    // Allocated on first use: most peers send few full digests.
-    private FullDigestCursor BeginFullDigest(Contact contact, Instant now) => (_cursors ??= new()).Begin(contact, now);
-
-    /// <summary>
-    /// Returns the time in milliseconds for which a digest that begins at <paramref name="since"/> is complete. Messages from
-    /// before this peer joined do not count.
-    /// </summary>
-    private uint SpanSince(Instant since, Instant now)
-    {
-        var complete = _memory.CompleteSince;
-        return (uint)Math.Clamp((now - (since > complete ? since : complete)).TotalMilliseconds, 0, uint.MaxValue);
-    }
-
-    /// <summary>Returns the window index after the last settled message: one that should have reached all peers by now.</summary>
-    private int EndOfSettled(Instant now) =>
-        _memory.Window.FirstIndexSince(now + -(_settings.DigestAge + _memory.Patience) + TimeSpan.FromMicroseconds(1));
 
     /// <summary>
     /// Varies an interval by up to an eighth in either direction, so that peers that received the same message do not stay

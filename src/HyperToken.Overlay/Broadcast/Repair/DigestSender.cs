@@ -1,0 +1,166 @@
+using HyperToken.Overlay.Identity;
+using HyperToken.Overlay.Peer;
+using HyperToken.Overlay.Wire;
+
+namespace HyperToken.Overlay.Broadcast.Repair;
+
+/// <summary>Sends this peer's digests, as lists or as summaries. <see cref="RepairExchange"/> decides when, and to whom.</summary>
+internal sealed class DigestSender(
+    RepairSettings settings, MessageMemory memory, RandomSource random, PeerCounters counters, PeerScratch scratch)
+{
+    /// <summary>A list of fewer streams is so short that a summary is not worth the round trip that it adds to a repair.</summary>
+    private const int MinStreamsToSummarize = 12;
+
+    /// <summary>With more messages for each stream, a list of ranges is the shorter form.</summary>
+    private const int MaxSummarizedPerStream = 64;
+
+    /// <summary>The number of summaries whose lists can still be requested: those of about five seconds.</summary>
+    private const int MaxOpenSummaries = 16;
+
+    /// <summary>Carries only the <see cref="QueueReport"/>.</summary>
+    private static readonly DigestFrame Empty = new([], WantsReply: false);
+
+    // Allocated on first use: most peers send few full digests, and see few publishers.
+    private FullDigestCursors? _cursors;
+    private List<(uint Salt, bool IsFull)>? _openSummaries;
+
+    private MessageRing Window => memory.Window;
+
+    /// <summary>Whether a digest of the latest messages cannot cover all of them.</summary>
+    public bool IsBurst(Instant now) => Window.FirstIndexSince(now + -settings.ActiveFor) < EndOfSettled(now) - settings.MaxLatestMessages;
+
+    public void SendQueueReport(Contact to, Turn turn)
+    {
+        if (memory.Congestion.IsCongested)
+            Send(to, Empty, turn);
+    }
+
+    /// <summary>Sends a digest of the latest messages. The very latest are left out, because they are still spreading.</summary>
+    public void SendLatest(Contact to, bool maySummarize, Turn turn)
+    {
+        var since = turn.Now + -settings.ActiveFor;
+        var (first, end) = (Window.FirstIndexSince(since), EndOfSettled(turn.Now));
+        if (end - first > settings.MaxLatestMessages)
+        {
+            first = end - settings.MaxLatestMessages;
+            since = Window[first].ReceivedAt;
+        }
+
+        if (maySummarize && TrySendSummary(to, first, since, isFull: false, turn))
+            return;
+
+        if (List(first, end, to, turn.Now) is { Length: > 0 } streams)
+            Send(to, new DigestFrame(streams, WantsReply: false, SpanMillis: SpanSince(since, turn.Now)), turn);
+        else
+            SendQueueReport(to, turn);
+    }
+
+    /// <summary>Sends a digest of the whole window, unless the contact is still receiving one.</summary>
+    public void SendFull(Contact to, bool maySummarize, Turn turn)
+    {
+        if (_cursors?.Find(to.Id) is { IsDone: false })
+            return;
+
+        if (!maySummarize || !TrySendSummary(to, first: 0, StartOfFullSpan(turn.Now), isFull: true, turn))
+            BeginFull(to, wantsReply: false, turn);
+    }
+
+    /// <summary>Lists the whole window out of turn. Returns false if the contact has had such a list too recently.</summary>
+    public bool TrySendExtraFull(Contact to, bool wantsReply, Turn turn)
+    {
+        if (_cursors?.Find(to.Id) is { } cursor && turn.Now - cursor.StartedAt < settings.ReturnInterval)
+            return false;
+
+        BeginFull(to, wantsReply, turn);
+        return true;
+    }
+
+    /// <summary>Lists the messages at these indexes of the window.</summary>
+    public void SendSelected(Contact to, IReadOnlyList<int> indexes, Turn turn) =>
+        Send(to, new DigestFrame(scratch.DigestBuilder.Build(Window, indexes, turn.Now), WantsReply: false), turn);
+
+    public void RequestList(Contact from, DigestSummary summary, Turn turn) => Send(from, Empty with { DiffersFrom = summary.Salt }, turn);
+
+    /// <summary>Sends the list for a summary. Each is sent once, so that short requests cannot fill this peer's line.</summary>
+    public void OnListRequested(Contact from, uint salt, Turn turn)
+    {
+        if (_openSummaries?.Remove((salt, IsFull: true)) == true)
+            SendFull(from, maySummarize: false, turn);
+        else if (_openSummaries?.Remove((salt, IsFull: false)) == true)
+            SendLatest(from, maySummarize: false, turn);
+        else
+            counters.DigestsRefused++;
+    }
+
+    /// <summary>Responds to a request for a full digest, or for its next part.</summary>
+    public void OnReplyWanted(Contact from, DigestFrame request, Turn turn)
+    {
+        if (_cursors?.Find(from.Id) is { IsDone: false } cursor)
+            SendNextPart(cursor, wantsReply: false, turn);
+        else if (request.IsNext || !TrySendExtraFull(from, wantsReply: false, turn))
+            counters.DigestsRefused++;
+    }
+
+    private bool TrySendSummary(Contact to, int first, Instant since, bool isFull, Turn turn)
+    {
+        var end = EndOfSettled(turn.Now);
+        if (Math.Min(end - first, memory.Streams) < MinStreamsToSummarize
+            || end - first > Math.Min(DigestSummary.MaxFingerprints, MaxSummarizedPerStream * (long)memory.Streams)
+            || !turn.Neighbours.AbilitiesOf(to.Id).HasFlag(LinkAbilities.Summaries))
+            return false;
+
+        var salt = 1 + (uint)random.Next(int.MaxValue);
+        (_openSummaries ??= []).Add((salt, isFull));
+        if (_openSummaries.Count > MaxOpenSummaries)
+            _openSummaries.RemoveAt(0);
+
+        // The oldest messages may have just expired at the receiver, which would take that for a difference.
+        var maxAge = settings.Window * 31 / 32;
+        var summary = scratch.DigestSummarizer.Build(Window, first, end, maxAge, turn.Now, memory.FormsAcceptedBy(to), salt);
+        Send(to, Empty with { Summary = summary, SpanMillis = SpanSince(since, turn.Now) }, turn);
+        return true;
+    }
+
+    private void BeginFull(Contact to, bool wantsReply, Turn turn) =>
+        SendNextPart((_cursors ??= new FullDigestCursors()).Begin(to, turn.Now), wantsReply, turn);
+
+    private void SendNextPart(FullDigestCursor cursor, bool wantsReply, Turn turn)
+    {
+        var first = (int)Math.Max(0, cursor.Listed - Window.RemovedCount);
+        var settled = EndOfSettled(turn.Now);
+        var end = Math.Min(settled, first + settings.MaxDigestMessages);
+        cursor.Listed = Window.RemovedCount + Math.Max(first, end);
+        cursor.IsDone = end >= settled;
+        var streams = List(first, end, cursor.Contact, turn.Now);
+        var since = first > 0 && first < end ? Window[first].ReceivedAt : StartOfFullSpan(turn.Now);
+        var span = cursor.IsDone ? SpanSince(since, turn.Now) : 0;
+        if (streams.Length > 0 || wantsReply || !cursor.IsDone)
+            Send(cursor.Contact, new DigestFrame(streams, wantsReply, !cursor.IsDone, span), turn);
+    }
+
+    private StreamRanges[] List(int first, int end, Contact to, Instant now) =>
+        scratch.DigestBuilder.Build(Window, first, end, settings.Window, now, memory.FormsAcceptedBy(to));
+
+    private void Send(Contact to, DigestFrame digest, Turn turn)
+    {
+        counters.DigestsSent++;
+        turn.Output.Send(to, memory.Congestion.IsCongested ? digest with { Queue = memory.Congestion.ReportFor(to) } : digest);
+    }
+
+    /// <summary>
+    /// A full digest claims to be complete only for the last 7/8 of the window. Other peers may still keep messages that have just expired
+    /// here, and would think that this peer lacks them.
+    /// </summary>
+    private Instant StartOfFullSpan(Instant now) => now + (-settings.Window * 7 / 8);
+
+    /// <summary>
+    /// Returns the time in milliseconds for which a digest that begins at <paramref name="since"/> is complete. Messages from
+    /// before this peer joined do not count.
+    /// </summary>
+    private uint SpanSince(Instant since, Instant now) =>
+        (uint)Math.Clamp((now - Instant.Max(since, memory.CompleteSince)).TotalMilliseconds, 0, uint.MaxValue);
+
+    /// <summary>Returns the window index after the last settled message: one that should have reached all peers by now.</summary>
+    private int EndOfSettled(Instant now) =>
+        Window.FirstIndexSince(now + -(settings.DigestAge + memory.Patience) + TimeSpan.FromMicroseconds(1));
+}
