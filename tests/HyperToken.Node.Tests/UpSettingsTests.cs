@@ -4,6 +4,7 @@ using HyperToken.Node.Logs;
 using HyperToken.Node.Up;
 using HyperToken.Overlay.Strategy;
 using HyperToken.Overlay.Supernode;
+using HyperToken.Simulation.Scenarios;
 
 namespace HyperToken.Node.Tests;
 
@@ -83,6 +84,17 @@ public sealed class UpSettingsTests
 
         Assert.Equal(BroadcastPlan.Epidemic, broadcast.Plan);
         Assert.Equal((fanOut, timeToLive, catchesUp), (broadcast.FanOut, broadcast.TimeToLive, broadcast.CatchUp));
+    }
+
+    [Fact]
+    public void The_low_latency_example_should_have_the_values_that_its_scenario_checks()
+    {
+        var config = UpSettings.MergeConfig(Repository.PathOf("hocon/low-latency.conf"), null, null, null, null, null);
+        var live = HyperTokenSettings.Create(config).Peer;
+        var simulated = Scenario.Load("low-latency").ToOptions()[0];
+
+        Assert.Equal(simulated.ExtraCopies, live.Broadcast.Tree.ExtraCopies);
+        Assert.Equal(simulated.SupernodesPerLeaf, live.Supernode.SupernodesPerLeaf);
     }
 
     [Fact]

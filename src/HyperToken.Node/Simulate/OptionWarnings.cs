@@ -55,6 +55,8 @@ internal static partial class OptionWarnings
         "fanOut" when run.EffectivePlan != BroadcastPlan.Epidemic => "only --plan epidemic uses it",
         "ttl" when run.EffectivePlan is BroadcastPlan.Tree or BroadcastPlan.Supernode =>
             "broadcasts along a tree always have 64 hops; try --plan epidemic",
+        "extraCopies" when run.Topology == Topology.Naive => "topology naive already floods every link",
+        "supernodesPerLeaf" when run.Topology is Topology.Naive or Topology.Kademlia => "there are no leaves; try --topology supernode",
         "crashWindow" or "crashBefore" when run is { Crash: 0, CrashSupernodes: 0, CrashRegion: false } => "nobody crashes without --crash",
         "ignoreRegions" when run.Regions is null => "there are none without --regions",
         "claimTime" or "hostileKeepers" when run.Claims == 0 => "nothing is claimed without --claims",

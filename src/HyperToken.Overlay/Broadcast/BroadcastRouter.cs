@@ -73,9 +73,11 @@ public sealed class BroadcastRouter : IPeerFeature
         var meshFanOut = supernode?.MeshFanOut ?? settings.Tree.FanOut;
         _tree = new TreeBroadcasts(settings.Tree, meshFanOut, memory, random, counters, scratch.Subtrees, own, delaysAcks);
         _subtrees = _tree.Subtrees;
-        _uplink = new LeafUplink(_tree.Timeouts, memory.Congestion, counters, window, _large.OwnChunks);
 
-        var forwarder = new Forwarder(settings, _tree, memory, random, counters, scratch);
+        var extraCopies = settings.Tree.ExtraCopies is > 0 and var count ? new ExtraCopies(count, memory, random, counters, scratch) : null;
+        _uplink = new LeafUplink(_tree.Timeouts, memory.Congestion, counters, window, _large.OwnChunks) { ExtraCopies = extraCopies };
+
+        var forwarder = new Forwarder(settings, _tree, memory, random, counters, scratch) { ExtraCopies = extraCopies };
         var overloadDetector = delaysAcks ? new ClusterOverloadDetector() : null;
         Publisher = new BroadcastPublisher(settings, memory, _tree, forwarder, _uplink, _large, window, random, counters)
         {

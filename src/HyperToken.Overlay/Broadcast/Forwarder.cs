@@ -16,6 +16,9 @@ internal sealed class Forwarder(
     private static readonly NaivePlan Naive = new();
     private EpidemicPlan? _epidemic;
 
+    /// <summary>Null unless <see cref="TreeSettings.ExtraCopies"/> is set.</summary>
+    public ExtraCopies? ExtraCopies { get; init; }
+
     public static bool UsesTree(BroadcastPlan plan) => plan is BroadcastPlan.Tree or BroadcastPlan.Supernode;
 
     /// <summary>
@@ -40,7 +43,7 @@ internal sealed class Forwarder(
         return false;
     }
 
-    /// <summary>Returns the number of leaves that got the payload.</summary>
+    /// <summary>Returns the number of primary leaves that got the payload.</summary>
     public int SendToLeaves(HeldMessage held, in PeerId origin, in PeerId from, Turn turn)
     {
         if (turn.Neighbours.Role is not { } role
@@ -48,10 +51,11 @@ internal sealed class Forwarder(
             || !memory.TryPrepareForward(held))
             return 0;
 
-        var sentTo = LeafService.SendToLeaves(held, role, origin, from, turn);
-        memory.Congestion.OnSentToLeaves((long)sentTo * held.Length, turn.Now);
+        var sentTo = LeafService.SendToPrimaryLeaves(held, role, origin, from, turn);
+        var extra = LeafService.SendToStandbyLeaves(held, role, origin, from, ExtraCopies?.AreWanted(held, turn.Now) == true, turn);
+        memory.Congestion.OnSentToLeaves((long)(sentTo + extra) * held.Length, turn.Now);
         held.LeavesReached = (ushort)Math.Min(ushort.MaxValue, sentTo);
-        counters.PayloadsSent += sentTo * held.Count;
+        counters.PayloadsSent += (sentTo + extra) * held.Count;
         return sentTo;
     }
 
@@ -61,6 +65,8 @@ internal sealed class Forwarder(
             Serve(held, body, from, header, turn);
         else if (UsesTree(header.Plan))
             return;
+        else if (ExtraCopies is not null && ExtraCopies.IsExtraCopy(header))
+            ExtraCopies.SendToRandomContacts(held, body.Origin, from, turn);
         else if (header.TimeToLive == 0)
             counters.Expired += held.Count;
         else if (memory.TryPrepareForward(held))
@@ -81,6 +87,10 @@ internal sealed class Forwarder(
 
         if (from.Mode == ContactMode.Leaf)
             tree.Own.TakeOverFromLeaf(held);
+
+        // The count of reached peers omits those that had the message before the tree brought it.
+        if (!header.WantsReach)
+            ExtraCopies?.SendToRandomContacts(held, body.Origin, from, turn);
     }
 
     /// <summary>Sends a message by one of the plans without acknowledgements, and returns the number of receivers.</summary>

@@ -197,6 +197,12 @@ public sealed record SimulationOptions
     /// <summary>The maximum number of hops of a broadcast, 1 to 255. The tree and supernode plans always allow 64.</summary>
     public int TimeToLive { get; init; } = 10;
 
+    /// <summary>The maximum number of random contacts that also get each small broadcast of the tree or supernode plan, 0 to 255.</summary>
+    public int ExtraCopies { get; init; }
+
+    /// <summary>The number of supernodes that a leaf attaches to, 1 to 16.</summary>
+    public int SupernodesPerLeaf { get; init; } = 3;
+
     /// <summary>The random seed. It determines ids, links, losses and all other choices.</summary>
     public ulong Seed { get; init; } = 1;
 

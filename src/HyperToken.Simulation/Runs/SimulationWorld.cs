@@ -174,7 +174,11 @@ internal static class PeerSettingsOfRun
         return settings with
         {
             Strategy = Topologies.StrategyOf(options.Topology),
-            Supernode = SupernodePreset.Quick.Settings,
+            Supernode = SupernodePreset.Quick.Settings with
+            {
+                SupernodesPerLeaf = options.SupernodesPerLeaf,
+                MaxStandbyLeaves = SupernodePreset.Quick.Settings.MaxLeaves * (options.SupernodesPerLeaf - 1),
+            },
             Kademlia = ApplyUndefended(KademliaSettings.Of(options.ExplicitK, options.ExplicitAlpha), options.Undefended) with
             {
                 ProbeInterval = settings.Kademlia.ProbeInterval * options.MaintenancePause,
@@ -194,6 +198,7 @@ internal static class PeerSettingsOfRun
                 Tree = settings.Broadcast.Tree with
                 {
                     MinTimeout = options.Processing is null ? TimeSpan.FromMilliseconds(20) : settings.Broadcast.Tree.MinTimeout,
+                    ExtraCopies = options.ExtraCopies,
                     PeersPerCheck = options.Undefended ? 0 : settings.Broadcast.Tree.PeersPerCheck,
                     DialRoundTrips = options.DialCost ? settings.Broadcast.Tree.DialRoundTrips : 0,
                 },

@@ -55,6 +55,8 @@ public sealed class SimulationSettingTests
         { "slow", "0.1@5", new() { SlowPeers = new SlowPeerOptions(0.1, 5) } },
         { "hostile", "0.2", new() { Hostile = new HostileOptions(0.2) } },
         { "hostile", "0.2@drop+crowd", new() { Hostile = new HostileOptions(0.2, HostileConduct.Drop | HostileConduct.Crowd) } },
+        { "extraCopies", "4", new() { ExtraCopies = 4 } },
+        { "supernodesPerLeaf", "5", new() { SupernodesPerLeaf = 5 } },
         { "undefended", "true", new() { Undefended = true } },
         { "settle", "2", new() { Settle = 2 } },
         { "maintenancePause", "4", new() { MaintenancePause = 4 } },

@@ -26,34 +26,22 @@ internal sealed class LeafService
         _budget = new ResendBudget(settings);
     }
 
-    /// <summary>Sends a new message to the leaves.</summary>
-    /// <returns>The number of leaves that got the payload.</returns>
-    public static int SendToLeaves(HeldMessage held, RoleSnapshot role, in PeerId origin, in PeerId from, Turn turn)
-    {
-        var payload = PayloadOf(held, turn.Now);
-        var sent = 0;
-        foreach (var leaf in role.PrimaryLeaves)
-        {
-            if (leaf.Id == origin || leaf.Id == from || !held.MaySendTo(leaf.Plans))
-                continue;
+    /// <summary>Sends a new message, and returns the number of leaves that got it.</summary>
+    public static int SendToPrimaryLeaves(HeldMessage held, RoleSnapshot role, in PeerId origin, in PeerId from, Turn turn) =>
+        Send(PayloadOf(held, turn.Now), role.PrimaryLeaves, held, origin, from, turn);
 
-            turn.Send(leaf, payload);
-            sent++;
-        }
+    /// <summary>Announces a new message or sends <see cref="ExtraCopies"/> of it, and returns the number of copies.</summary>
+    public static int SendToStandbyLeaves(HeldMessage held, RoleSnapshot role, in PeerId origin, in PeerId from, bool asCopies, Turn turn)
+    {
+        if (asCopies)
+            return Send(PayloadOf(held, turn.Now), role.StandbyLeaves, held, origin, from, turn);
 
         // Do not announce chunks. They may take seconds to reach a slow leaf, which would then request chunks that are still in flight. A
         // leaf detects missing chunks by itself.
-        if (held.IsChunk)
-            return sent;
+        if (!held.IsChunk)
+            Send(new HaveFrame(held.Id, Served: 0), role.StandbyLeaves, held, origin, from, turn);
 
-        var have = new HaveFrame(held.Id, Served: 0);
-        foreach (var leaf in role.StandbyLeaves)
-        {
-            if (leaf.Id != origin && leaf.Id != from && held.MaySendTo(leaf.Plans))
-                turn.Send(leaf, have);
-        }
-
-        return sent;
+        return 0;
     }
 
     /// <summary>Sends an announced message to a leaf that requests it, within the leaf's rate limit.</summary>
@@ -73,6 +61,21 @@ internal sealed class LeafService
         _counters.Served += held.Count;
         _counters.PayloadsSent += held.Count;
         turn.Send(leaf, PayloadOf(held, turn.Now));
+    }
+
+    private static int Send(Frame frame, IReadOnlyList<Contact> leaves, HeldMessage held, in PeerId origin, in PeerId from, Turn turn)
+    {
+        var sent = 0;
+        foreach (var leaf in leaves)
+        {
+            if (leaf.Id == origin || leaf.Id == from || !held.MaySendTo(leaf.Plans))
+                continue;
+
+            turn.Send(leaf, frame);
+            sent++;
+        }
+
+        return sent;
     }
 
     /// <summary>Builds the frame for a leaf. An old message must have arrived here by repair, so it gets a repair header.</summary>

@@ -48,6 +48,9 @@ internal sealed class LeafUplink
         _counters = counters;
     }
 
+    /// <inheritdoc cref="Forwarder.ExtraCopies"/>
+    public ExtraCopies? ExtraCopies { get; init; }
+
     /// <summary>The time at which <see cref="Advance"/> has to be called next.</summary>
     public Instant NextDeadline { get; private set; } = Instant.Never;
 
@@ -79,6 +82,9 @@ internal sealed class LeafUplink
         _waiting.Add(pending);
         Count += held.Count;
         Send(pending, turn);
+        if (reachLimit is null && turn.Neighbours.Role is { } role)
+            ExtraCopies?.SendTo(role.Supernodes.Skip(1), held, turn);
+
         NextDeadline = Instant.Min(NextDeadline, pending.DueAt);
         return pending.To is null ? 0 : 1;
     }

@@ -46,7 +46,8 @@ internal sealed class Delegator(
         var served = held.Scope is null || held.Scope == header.Scope ? held.ServedHeight : 0;
 
         // If this peer got the message from another region's tree, the peers of this tree still lack it, so they get the payload.
-        var isNewTree = served == 0 && header.Scope is not null;
+        // They also get it if an extra copy may have come first, because offers would slow the tree down.
+        var isNewTree = served == 0 && (header.Scope is not null || (settings.ExtraCopies > 0 && ExtraCopies.Suit(held, turn.Now)));
         if (height > served)
             Serve(held, header, served, height, isNewTree ? ServeMode.Send : ServeMode.Offer, turn);
     }

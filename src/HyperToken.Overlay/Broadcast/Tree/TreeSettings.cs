@@ -12,6 +12,12 @@ public sealed record TreeSettings
     /// </summary>
     public int FanOut { get; init; } = 24;
 
+    /// <summary>
+    /// The maximum number of random contacts that also get each small message while no line is congested: 0 (the default) to 255. Above 0,
+    /// leaves and their standby supernodes send each other such messages too. That costs bandwidth and lowers the latency.
+    /// </summary>
+    public int ExtraCopies { get; init; }
+
     /// <summary>The number of random contacts in a subtree that are compared to find the nearest and least loaded: 1 to 255.</summary>
     public int DelegateSample { get; init; } = 20;
 

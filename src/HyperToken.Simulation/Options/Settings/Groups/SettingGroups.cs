@@ -56,6 +56,12 @@ internal static class NetworkSettings
             "3, and more while queries fail",
             o => o.ExplicitAlpha,
             (o, n) => o with { ExplicitAlpha = (int?)n }),
+        make.Whole(
+            "supernodesPerLeaf",
+            "Number of supernodes that a leaf attaches to; one is its primary, and the others are standbys",
+            new(1, 16),
+            o => o.SupernodesPerLeaf,
+            (o, n) => o with { SupernodesPerLeaf = (int)n }),
     ];
 }
 
@@ -202,6 +208,13 @@ internal static class BroadcastSettings
             new(1, 255),
             o => o.TimeToLive,
             (o, n) => o with { TimeToLive = (int)n }),
+        make.Whole(
+            "extraCopies",
+            "Maximum number of random contacts that also get each small broadcast of the tree or supernode plan, unless lines are "
+                + "congested; above 0, leaves and their standby supernodes also send each other copies",
+            new(0, 255),
+            o => o.ExtraCopies,
+            (o, n) => o with { ExtraCopies = (int)n }),
     ];
 }
 

@@ -1,0 +1,52 @@
+using HyperToken.Overlay.Broadcast.Repair;
+using HyperToken.Overlay.Identity;
+using HyperToken.Overlay.Peer;
+using HyperToken.Overlay.Strategy;
+using HyperToken.Overlay.Wire;
+
+namespace HyperToken.Overlay.Broadcast;
+
+/// <summary>
+/// Spends idle bandwidth on latency (docs/explanation/low-latency.md): unacknowledged copies of a small message race its tree. They are
+/// epidemic frames without hops left, which every version delivers, and only peers that send extra copies themselves pass on.
+/// </summary>
+internal sealed class ExtraCopies(int fanOut, MessageMemory memory, RandomSource random, PeerCounters counters, PeerScratch scratch)
+{
+    /// <summary>A longer envelope could fill a line with its copies before congestion control notices.</summary>
+    private const int MaxBytes = 2 << 10;
+
+    private static readonly TimeSpan MaxAge = TimeSpan.FromSeconds(1);
+
+    private readonly EpidemicPlan _plan = new(fanOut);
+
+    public static bool IsExtraCopy(in HopHeader header) => header is { Plan: BroadcastPlan.Epidemic, TimeToLive: 0 };
+
+    public static bool Suit(HeldMessage held, Instant now) => held is { IsChunk: false, Length: <= MaxBytes } && held.AgeAt(now) < MaxAge;
+
+    public bool AreWanted(HeldMessage held, Instant now) => Suit(held, now) && !memory.Congestion.IsCongested;
+
+    public void SendToRandomContacts(HeldMessage held, in PeerId origin, Contact from, Turn turn)
+    {
+        _plan.ChooseNextHops(turn.Neighbours, origin, from, random, scratch.Recipients);
+        SendTo(scratch.Recipients, held, turn);
+        scratch.Recipients.Clear();
+    }
+
+    public void SendTo(IEnumerable<Contact> contacts, HeldMessage held, Turn turn)
+    {
+        if (!AreWanted(held, turn.Now) || !memory.TryPrepareForward(held))
+            return;
+
+        var header = new HopHeader(held.Id, BroadcastPlan.Epidemic, TimeToLive: 0, byte.CreateSaturating(held.Hops + 1));
+        var frame = new BroadcastFrame(header, held.Envelope);
+        foreach (var contact in contacts)
+        {
+            // A copy that has to wait for a new link would lose the race.
+            if (!turn.Neighbours.HasLink(contact.Id) || !held.MaySendTo(contact.Plans))
+                continue;
+
+            turn.Send(contact, frame);
+            counters.PayloadsSent += held.Count;
+        }
+    }
+}
