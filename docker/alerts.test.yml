@@ -32,7 +32,7 @@ tests:
           - exp_labels: { job: hypertoken, instance: a }
             exp_annotations:
               summary: "The line of a is full: broadcasts wait for 8 seconds"
-              description: "Add bandwidth or supernodes, or publish less. A full processor at most of its receivers has the same effect."
+              description: "Add bandwidth or supernodes, or publish less. Busy receivers have the same effect. At a leaf, check its supernode."
 
   - name: a peer that is gone, one that is alone, and two pieces
     interval: 1m

@@ -56,11 +56,11 @@ groups:
           description: "The peer is overloaded or was disconnected. Check its CPU usage and 'hypertoken inspect links'."
 
       - alert: HyperTokenLineFull
-        expr: max_over_time(hypertoken_line_delay_seconds[1m]) >= 5
+        expr: max_over_time(hypertoken_line_delay_seconds[1m]) >= 2.5
         for: 2m
         annotations:
           summary: "The line of {{ $labels.instance }} is full: broadcasts wait for {{ $value | humanize }} seconds"
-          description: "Add bandwidth or supernodes, or publish less. A full processor at most of its receivers has the same effect."
+          description: "Add bandwidth or supernodes, or publish less. Busy receivers have the same effect. At a leaf, check its supernode."
 
       - alert: HyperTokenDrops
         expr: rate(hypertoken_link_dropped_total[5m]) > 1

@@ -67,7 +67,9 @@ internal sealed record EnvironmentHealth(HyperTokenPeer Peer, PeerReport Report)
             yield return sentence;
 
         if (Report.LineDelay >= FullLine.Delay)
-            yield return FullLine.Description;
+            yield return FullLine.Describe(Report.Role?.Snapshot);
+        if (Report.LatestLoss is { } loss && Report.Time - loss.At < LatestLoss.ShownFor)
+            yield return loss.Description;
         if (Peer.OpenAccess is { } openAccess)
             yield return openAccess;
         if (Peer is { CountClients: not null, Settings: { ChecksPeers: false, Link.HasOnlyClusterAddress: true } }

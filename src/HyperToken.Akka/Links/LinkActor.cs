@@ -67,6 +67,11 @@ internal sealed class LinkActor : UntypedActor, IWithTimers
                     _limitLog.WarnOfLimit(
                         "hypertoken.link.control-frames or link.control", "links to peers that do not keep up are closed");
                 break;
+            case Overrun:
+                _limitLog.WarnOfLimit(
+                    "hypertoken.link.queue or link.queue-frames",
+                    $"the link to {_link.KnownRemote} is too slow, and drops broadcasts. That peer has to fetch them before they expire");
+                break;
             case TimedOut { IsForHello: true } when _link.HasReceivedHello:
                 break;
             case TimedOut:
@@ -153,6 +158,9 @@ internal sealed class LinkActor : UntypedActor, IWithTimers
     }
 
     private void StartCloseTimer() => Timers.StartSingleTimer(TimeoutTimer, new TimedOut(IsForHello: false), _settings.CloseTimeout);
+
+    /// <summary>The send queue has begun to drop payloads.</summary>
+    internal sealed record Overrun : IInternalMessage;
 
     /// <summary>This side has closed the link.</summary>
     internal sealed record Closed(LinkCloseReason Reason) : IDeadLetterSuppression, INoSerializationVerificationNeeded;

@@ -58,7 +58,10 @@ internal sealed class PeerLinks(
                 // Skip in-process links: their queues indicate a busy receiver, not low bandwidth.
                 var queues = book.Report()
                     .Where(report => report.Carrier is not null)
-                    .Select(report => new SendQueue(report.Contact.Id, report.Traffic.BytesOut, report.QueuedBytes));
+                    .Select(report => new SendQueue(report.Contact.Id, report.Traffic.BytesOut, report.QueuedBytes)
+                    {
+                        ProbeTime = request.ForBroadcasts ? ProbeBuffersTo(report.Contact) : null,
+                    });
                 output.Signal(new SendQueuesSampled([.. queues], now) { ForBroadcasts = request.ForBroadcasts });
                 break;
         }
@@ -98,6 +101,10 @@ internal sealed class PeerLinks(
         link.Close(reason);
         OnLinkDown(link, reason);
     }
+
+    /// <summary>Only leaves need a probe, because other peers acknowledge payloads.</summary>
+    private TimeSpan? ProbeBuffersTo(Contact contact) =>
+        contact.Mode == ContactMode.Leaf && book.Find(contact.Id) is StreamLink link ? link.ProbeBuffers() : null;
 
     private void Open(Contact to, Frame? frame, Instant now)
     {

@@ -37,6 +37,7 @@ internal sealed class StreamLink : ILink, IThreadPoolWorkItem
     private volatile bool _isEnded;
     private volatile bool _isFaulty;
     private volatile List<Frame?>? _sentBeforeHello = [];
+    private volatile BufferProbe? _bufferProbe;
     private Action? _onCapacity;
 
     /// <param name="channel">The stream. The link owns it from now on.</param>
@@ -50,7 +51,10 @@ internal sealed class StreamLink : ILink, IThreadPoolWorkItem
     {
         _channel = channel;
         _proven = proven;
-        _queue = new LinkQueue(settings, dropped => self.Observer.ReportLost(dropped));
+        _queue = new LinkQueue(settings, dropped => self.Observer.ReportLost(dropped))
+        {
+            OnOverrun = () => _actor.Tell(new LinkActor.Overrun(), ActorRefs.NoSender),
+        };
         _writer = new FrameWriter(channel.Output, settings.BatchBytes);
         _reader = new LinkReader(this, self, new FrameReader(channel.Input, maxFrameBytes), settings);
         _self = self;
@@ -149,6 +153,16 @@ internal sealed class StreamLink : ILink, IThreadPoolWorkItem
         return verdict != KeepAlive.Verdict.Gone;
     }
 
+    /// <summary>Returns the round trip of the <see cref="BufferProbe"/>, and keeps it measuring. For the peer's actor alone.</summary>
+    public TimeSpan? ProbeBuffers()
+    {
+        var (roundTrip, mustPing) = (_bufferProbe ??= new BufferProbe(TimeProvider.System)).Sample(_writer.Bytes);
+        if (mustPing)
+            TryQueue(BufferProbe.Ping, LastUsed);
+
+        return roundTrip;
+    }
+
     /// <summary>Pings the other side, and closes the link unless a frame arrives in time.</summary>
     public void CheckLiveness() => _actor.Tell(LinkActor.CheckLiveness.Instance, ActorRefs.NoSender);
 
@@ -237,7 +251,7 @@ internal sealed class StreamLink : ILink, IThreadPoolWorkItem
     {
         _actor = actor;
         WakeWriter();
-        var reading = _reader.ReadAsync(OnHello, HandleKeepAlive);
+        var reading = _reader.ReadAsync(OnHello, frame => HandleKeepAlive(frame) || _bufferProbe?.TryAccept(frame) == true);
         Stopped = Task.WhenAll(reading, _writer.Ended);
         return reading;
     }

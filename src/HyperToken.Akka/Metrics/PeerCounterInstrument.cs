@@ -41,6 +41,12 @@ internal sealed record PeerCounterInstrument(string Counter, Func<PeerCounters, 
             Message,
             "Large messages abandoned because a chunk did not arrive, or too many arrived concurrently."),
         new(
+            nameof(PeerCounters.Missed),
+            c => c.Missed,
+            "hypertoken.broadcast.missed",
+            Message,
+            "Broadcasts that this peer knows of, but could not fetch while other peers kept them."),
+        new(
             nameof(PeerCounters.Expired),
             c => c.Expired,
             "hypertoken.broadcast.expired",

@@ -1,10 +1,21 @@
+using HyperToken.Overlay.Broadcast;
+using HyperToken.Overlay.Supernode;
+
 namespace HyperToken.Peers;
 
-/// <summary>When and how the log and <c>status</c> tell of a full line. <c>docker/alerts.yml</c> uses the same delay.</summary>
+/// <summary>When and how the log and <c>status</c> tell of a full line.</summary>
 internal static class FullLine
 {
-    public const string Description = "This peer's line is full, or most of its receivers are overloaded: broadcasts wait for over "
-        + "5 seconds. Add bandwidth or supernodes, or publish less.";
+    private const string Consequence = "broadcasts wait for seconds. Add bandwidth or supernodes, or publish less.";
 
-    public static readonly TimeSpan Delay = TimeSpan.FromSeconds(5);
+    /// <summary>Congestion control keeps a full line just above this delay. <c>docker/alerts.yml</c> uses it too.</summary>
+    public static readonly TimeSpan Delay = PublishThrottle.TargetDelay;
+
+    /// <summary>The log ignores short bursts.</summary>
+    public static readonly TimeSpan WarningDelay = 2 * Delay;
+
+    /// <summary>A leaf sees only late acknowledgements, and cannot tell in which direction they were delayed.</summary>
+    public static string Describe(RoleSnapshot? role) => role?.Primary is { } supernode
+        ? $"The line of supernode {supernode.Id.ShortId} is full, or that of this leaf: {Consequence}"
+        : $"This peer's line is full, or most of its receivers are overloaded: {Consequence}";
 }

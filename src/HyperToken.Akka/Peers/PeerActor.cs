@@ -121,7 +121,7 @@ internal sealed class PeerActor : UntypedActor, IWithTimers, IPeerOutput
         var limitLog = HyperTokenExtension.For(Context.System).LimitLog;
         _links = new PeerLinks(_blueprint, _book, endpoint, _children.Transport, this, limitLog, _log);
         _frames = new FrameReceiver(_blueprint, _peer, _links, this);
-        _signals = new SignalRouter(_blueprint, _peer, _children, _links, endpoint, _requestHandler, _publisher, this, _log);
+        _signals = new SignalRouter(_blueprint, _peer, _children, _links, endpoint, _requestHandler, _publisher, this, limitLog, _log);
         Parts.OnPeerStarted(_blueprint, Self, _book, onLogStarted: () => _peer.OnLogStarted(_blueprint.Clock.Now, this));
     }
 
@@ -302,8 +302,8 @@ internal sealed class PeerActor : UntypedActor, IWithTimers, IPeerOutput
         if (_departure.TryFinish(_now, out var leaver))
             Leave(leaver);
 
-        if (LineDelay >= FullLine.Delay)
-            HyperTokenExtension.For(Context.System).LimitLog.WarnOf(nameof(FullLine), FullLine.Description);
+        if (LineDelay >= FullLine.WarningDelay)
+            HyperTokenExtension.For(Context.System).LimitLog.WarnOf(nameof(FullLine), FullLine.Describe(_peer.Neighbours.Role));
 
         Parts.Flush(_peer.LastRecipientCount);
         _timer.Arm(Instant.Min(Instant.Min(_peer.NextDeadline, _publisher.NextDeadline), _departure.NextDeadline));
@@ -335,6 +335,7 @@ internal sealed class PeerActor : UntypedActor, IWithTimers, IPeerOutput
     {
         Time = _now,
         LineDelay = LineDelay,
+        LatestLoss = _signals.LatestLoss,
         Region = _blueprint.Settings.RegionName,
         Log = Parts.Log?.Report ?? LogReport.Idle,
         Topics = Parts.TopicReport,

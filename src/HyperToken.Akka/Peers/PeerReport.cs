@@ -50,6 +50,8 @@ public sealed record PeerReport(
     /// <summary>The longest that broadcasts have waited for the peer's line lately.</summary>
     internal TimeSpan LineDelay { get; init; }
 
+    internal LatestLoss? LatestLoss { get; init; }
+
     /// <summary>The name of the peer's region, or null.</summary>
     internal string? Region { get; init; }
 

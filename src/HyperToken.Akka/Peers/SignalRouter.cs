@@ -2,6 +2,7 @@ using Akka.Actor;
 using Akka.Event;
 using HyperToken.Links;
 using HyperToken.Overlay;
+using HyperToken.Overlay.Broadcast.Repair;
 using HyperToken.Overlay.Peer;
 using HyperToken.Overlay.Wire;
 using HyperToken.Publishing;
@@ -12,9 +13,11 @@ namespace HyperToken.Peers;
 /// <summary>Queues the signals inside a peer's actor, and dispatches each to the parts that <see cref="PeerWiring"/> names.</summary>
 internal sealed class SignalRouter(
     PeerBlueprint blueprint, PeerComponent peer, PeerChildren children, PeerLinks links, InProcessEndpoint endpoint,
-    PeerRequestHandler requestHandler, Publisher publisher, IPeerOutput output, ILoggingAdapter log)
+    PeerRequestHandler requestHandler, Publisher publisher, IPeerOutput output, LimitLog limitLog, ILoggingAdapter log)
 {
     private readonly Queue<PeerSignal> _signals = [];
+
+    public LatestLoss? LatestLoss { get; private set; }
 
     public void Add(PeerSignal signal)
     {
@@ -51,7 +54,7 @@ internal sealed class SignalRouter(
             if (to.HasFlag(PeerPart.Storage) && signal is KeptClaimsChanged kept)
                 blueprint.ClaimFile?.Tell(new KeyClaims(peer.Self.Id, kept.Key, kept.Claims));
             if (to.HasFlag(PeerPart.Application) || signal is ContactFailed { Refused: true })
-                PassToApplication(signal);
+                PassToApplication(signal, now);
         }
     }
 
@@ -91,10 +94,15 @@ internal sealed class SignalRouter(
             peer.CountUnmatchedReply();
     }
 
-    private void PassToApplication(PeerSignal signal)
+    private void PassToApplication(PeerSignal signal, Instant now)
     {
         switch (signal)
         {
+            case BroadcastsLost lost:
+                LatestLoss = new LatestLoss(lost, peer.Counters.Missed, now);
+                limitLog.WarnOf(nameof(LatestLoss), LatestLoss.Description);
+                requestHandler.NotifySubscribers(new MessagesMissed(lost.Origin, lost.First, lost.Last, lost.Count));
+                break;
             case RoleChanged changed:
                 log.Info("Peer {0} is a {1} now", peer.Self.Id.ShortId, changed.Role);
                 break;

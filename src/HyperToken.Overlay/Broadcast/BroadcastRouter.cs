@@ -93,7 +93,7 @@ public sealed class BroadcastRouter : IPeerFeature
 
     /// <summary>The time at which <see cref="Advance"/> has to be called next.</summary>
     public Instant NextDeadline => Instant.Min(
-        _memory.Congestion.NextDeadline,
+        Instant.Min(_memory.Congestion.NextDeadline, _memory.Losses?.NextDeadline ?? Instant.Never),
         Instant.EarliestOf(_subtrees.NextDeadline, _uplink.NextDeadline, Receiver.NextDeadline, _large.NextDeadline));
 
     /// <summary>
@@ -253,6 +253,7 @@ public sealed class BroadcastRouter : IPeerFeature
 
         Receiver.Advance(turn);
         _large.Advance(turn);
+        _memory.Losses?.Advance(turn);
         Publisher.PublishChunks(turn);
     }
 

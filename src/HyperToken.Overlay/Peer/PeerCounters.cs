@@ -29,6 +29,9 @@ public sealed class PeerCounters
     /// <summary>Large messages that were dropped, because some of their chunks did not arrive or the reassembly buffer was full.</summary>
     public long LargeGivenUp { get; internal set; }
 
+    /// <summary>Broadcasts that this peer knows of, but could not fetch while other peers kept them.</summary>
+    public long Missed { get; internal set; }
+
     /// <summary>Messages that this peer has broadcast.</summary>
     public long Published { get; internal set; }
 

@@ -55,7 +55,7 @@ public static class PeerWiring
         // In PartReceived and PartsGivenUp, a part is a chunk of a large broadcast.
         MaintenanceCompleted or SendCompleted or ReachKnown or BroadcastProgressed or PartReceived or PartsGivenUp or LocateCompleted =>
             PeerPart.Application,
-        ClaimCompleted or ClaimConflict => PeerPart.Application,
+        ClaimCompleted or ClaimConflict or Broadcast.Repair.BroadcastsLost => PeerPart.Application,
         KeptClaimsChanged => PeerPart.Storage,
         _ => throw new ArgumentOutOfRangeException(nameof(signal), signal, "This signal is not wired to any component."),
     };

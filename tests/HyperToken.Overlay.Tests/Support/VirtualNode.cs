@@ -46,6 +46,9 @@ internal sealed class VirtualNode : IPeerOutput
     /// </summary>
     public Func<Frame, Frame?>? Lie { get; set; }
 
+    /// <summary>If set, selects the incoming frames that are lost.</summary>
+    public Func<Frame, bool>? Drops { get; set; }
+
     /// <summary>If set, collects the peers that this node queries for contacts or claims.</summary>
     public HashSet<PeerId>? Asked { get; set; }
 
@@ -152,7 +155,7 @@ internal sealed class VirtualNode : IPeerOutput
     private void Arrive(Contact to, Frame frame, EncodedFrame encoded)
     {
         var receiver = _network.Find(to.Id);
-        if (!_network.CanReach(this, receiver))
+        if (!_network.CanReach(this, receiver) || receiver.Drops?.Invoke(frame) == true)
             return;
 
         if (!receiver.IsAlive)

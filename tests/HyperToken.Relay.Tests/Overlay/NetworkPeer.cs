@@ -13,13 +13,14 @@ namespace HyperToken.Relay.Tests.Overlay;
 /// <summary>A peer in an actor system of its own, which others reach over a socket of this machine.</summary>
 internal sealed class NetworkPeer : IAsyncDisposable
 {
-    private readonly ActorSystem _system;
     private readonly KeyPair _keys;
 
     private NetworkPeer(ActorSystem system, KeyPair keys, OverlayListener listener, HyperTokenPeer peer)
     {
-        (_system, _keys, Listener, Peer) = (system, keys, listener, peer);
+        (System, _keys, Listener, Peer) = (system, keys, listener, peer);
     }
+
+    public ActorSystem System { get; }
 
     public OverlayListener Listener { get; }
 
@@ -78,7 +79,7 @@ internal sealed class NetworkPeer : IAsyncDisposable
     {
         await Peer.KillAsync();
         await Listener.DisposeAsync();
-        await _system.Terminate();
+        await System.Terminate();
         _keys.Dispose();
     }
 

@@ -17,6 +17,7 @@ internal sealed class Wire : IAsyncDisposable
     private readonly ConcurrentBag<Task> _running = [];
     private CancellationTokenSource _cut = new();
     private Func<byte[], byte[]>? _changeOnce;
+    private volatile TaskCompletionSource? _stall;
 
     public Wire(IPEndPoint to)
     {
@@ -44,6 +45,11 @@ internal sealed class Wire : IAsyncDisposable
     /// <summary>Changes the next bytes for the listener.</summary>
     public void ChangeOnce(Func<byte[], byte[]> change) => _changeOnce = change;
 
+    /// <summary>Holds back all bytes until <see cref="Resume"/>.</summary>
+    public void Stall() => _stall = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    public void Resume() => _stall?.SetResult();
+
     public void Cut() => Interlocked.Exchange(ref _cut, new CancellationTokenSource()).Cancel();
 
     public async ValueTask DisposeAsync()
@@ -54,12 +60,15 @@ internal sealed class Wire : IAsyncDisposable
             await running.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
-    private static async Task CopyAsync(
+    private async Task CopyAsync(
         Stream from, Stream to, ConcurrentQueue<byte[]> record, Func<byte[], byte[]> change, CancellationToken stop)
     {
         var buffer = new byte[64 << 10];
         while (await from.ReadAsync(buffer, stop) is > 0 and var count)
         {
+            if (_stall is { } stall)
+                await stall.Task.WaitAsync(stop);
+
             record.Enqueue(buffer[..count]);
             await to.WriteAsync(change(buffer[..count]), stop);
         }

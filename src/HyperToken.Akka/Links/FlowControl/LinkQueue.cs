@@ -19,6 +19,7 @@ internal sealed class LinkQueue
     private bool _isPublisherWaiting;
     private LinkCloseReason? _closeReason;
     private bool _isClosed;
+    private bool _isOverrun;
 
     /// <param name="limits">The queue's limits.</param>
     /// <param name="onDropped">Called for every payload frame dropped; must be quick, and must not call the queue.</param>
@@ -43,6 +44,9 @@ internal sealed class LinkQueue
         /// <summary>The queue accepts nothing more.</summary>
         Closed,
     }
+
+    /// <summary>Called when the queue first evicts a frame since it was last empty. It must not call the queue.</summary>
+    public Action? OnOverrun { get; init; }
 
     /// <summary>The number of queued frames.</summary>
     public int Frames
@@ -75,8 +79,15 @@ internal sealed class LinkQueue
             if (_isClosed || _closeReason is not null)
                 return AddResult.Closed;
 
+            var droppedBefore = _dropped;
             if (!_frames.TryAdd(frame))
                 return AddResult.Overflow;
+
+            if (_dropped > droppedBefore && !_isOverrun)
+            {
+                _isOverrun = true;
+                OnOverrun?.Invoke();
+            }
 
             return TryMarkAwake() ? AddResult.Wake : AddResult.Queued;
         }
@@ -128,6 +139,7 @@ internal sealed class LinkQueue
             var freesCapacity = _isPublisherWaiting && _frames.IsAtLowWatermark;
             _isPublisherWaiting &= !freesCapacity;
             var isLast = _frames.Count == 0;
+            _isOverrun &= !isLast;
             return new Batch(batch, isLast ? _closeReason : null, freesCapacity);
         }
     }

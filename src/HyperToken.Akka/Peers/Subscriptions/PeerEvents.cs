@@ -31,6 +31,16 @@ public sealed record MessageReceived(MessageId Id, EnvelopeBody Body, int Hops) 
 public sealed record MessageArriving(MessageId Id, PeerId Origin, string Type, int Length, Stream Content) : IPeerEvent;
 
 /// <summary>
+/// Broadcasts have expired at other peers before this one could fetch them, because it was too slow or cut off. They may be of any type,
+/// including the overlay's own. A named subscription may still get them from a log file.
+/// </summary>
+/// <param name="Origin">Their publisher. It is null if none of its recent messages arrived; the numbers may then count chunks.</param>
+/// <param name="First">The <see cref="EnvelopeBody.Sequence"/> of the first missed message.</param>
+/// <param name="Last">That of the last.</param>
+/// <param name="Count">How many messages from the first to the last were missed.</param>
+public sealed record MessagesMissed(PeerId? Origin, ulong First, ulong Last, long Count) : IPeerEvent;
+
+/// <summary>
 /// An author has claimed two values for the same key, or two authors have claimed it. Every peer raises this event once for each pair of
 /// claims.
 /// </summary>

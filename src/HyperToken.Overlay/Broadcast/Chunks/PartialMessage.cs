@@ -28,6 +28,9 @@ internal sealed class PartialMessage
 
     public Identity.PeerId Origin => _first.Origin;
 
+    /// <summary>The incarnation of the chunks.</summary>
+    public ulong Incarnation => _first.Incarnation;
+
     /// <summary>The stream of the chunks.</summary>
     public StreamId Stream => StreamId.Of(_first.Origin, _first.Incarnation);
 

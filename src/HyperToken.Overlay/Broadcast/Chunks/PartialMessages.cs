@@ -216,6 +216,7 @@ internal sealed class PartialMessages
         _givenUp ??= new SeenCache(_memory.Keeps, MaxMessages);
         _givenUp.Add(id, now);
         _counters.LargeGivenUp++;
+        _memory.WatchLosses().OnAbandoned(message, now);
         Remove(id, message);
         output?.Signal(new PartsGivenUp(id));
     }

@@ -1,6 +1,7 @@
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Peer;
 using HyperToken.Overlay.Supernode;
+using static HyperToken.Overlay.Durations;
 
 namespace HyperToken.Overlay.Broadcast;
 
@@ -13,8 +14,15 @@ internal sealed class LeafBacklog
     /// <summary>The weight that earlier samples keep. Links write in batches, so one sample may show no progress.</summary>
     private const double Decay = 0.75;
 
+    /// <summary>A queue forms only once the buffers behind it hold at least this much.</summary>
+    private const int MinBufferBytes = 192 << 10;
+
+    /// <summary>Distance alone may explain a round trip of this length.</summary>
+    private static readonly TimeSpan IdleRoundTrip = TimeSpan.FromMilliseconds(500);
+
     private Dictionary<PeerId, SendQueue> _previous = [];
     private Instant _previousAt;
+    private TimeSpan? _probeTime;
     private long _unsampledBytes;
     private (double Bytes, double Seconds) _sent;
 
@@ -22,9 +30,9 @@ internal sealed class LeafBacklog
     public TimeSpan Delay { get; private set; }
 
     /// <inheritdoc cref="UplinkBacklog.Rate"/>
-    public double? Rate => Delay > TimeSpan.Zero ? _previous.Count * _sent.Bytes / _sent.Seconds : null;
+    public double? Rate => _sent.Bytes >= 1 ? _previous.Count * _sent.Bytes / _sent.Seconds : null;
 
-    public bool WantsSample => _unsampledBytes >= SampleBytes || Delay > TimeSpan.Zero;
+    public bool WantsSample => _unsampledBytes >= SampleBytes || Delay > TimeSpan.Zero || _probeTime is not null;
 
     public void Add(long bytes) => _unsampledBytes += bytes;
 
@@ -38,7 +46,14 @@ internal sealed class LeafBacklog
         _sent = queued == 0 || _previous.Count == 0
             ? default
             : ((Decay * _sent.Bytes) + queues.Average(SentSincePrevious), (Decay * _sent.Seconds) + (sample.At - _previousAt).TotalSeconds);
-        Delay = _sent.Bytes >= 1 ? Congestion.Capped(TimeSpan.FromSeconds(queued / _sent.Bytes * _sent.Seconds)) : TimeSpan.Zero;
+        _probeTime = queues.Select(queue => queue.ProbeTime).Order().ElementAtOrDefault((queues.Count - 1) / 2);
+        var delay = TimeSpan.FromSeconds(_sent.Bytes >= 1 ? queued / _sent.Bytes * _sent.Seconds : 0);
+
+        // A full socket takes bytes only every few seconds, so the rate may seem far too low. The probe gives it a lower bound.
+        if (_probeTime is { } probeTime)
+            delay = Shorter(delay, probeTime * queued / MinBufferBytes) + Longer(probeTime - IdleRoundTrip, TimeSpan.Zero);
+
+        Delay = Congestion.Capped(delay);
         (_previous, _previousAt) = (queued == 0 ? [] : queues.ToDictionary(queue => queue.To), sample.At);
         _unsampledBytes = queued * queues.Count;
     }

@@ -185,6 +185,9 @@ internal sealed class MessageFetcher
                 var next = range.First;
                 while (_memory.TryNextMissing(stream.Stream, next, range.Last, onlyLater, out var missing))
                 {
+                    if (turn.Now - publishedAt >= LastResortAge && publishedAt >= _memory.StartedAt)
+                        _memory.WatchLosses().OnListed(stream.Stream, missing, from, turn);
+
                     // The message is probably still in flight, because other messages were just as late. If it does not arrive, a later
                     // digest will list it again.
                     lag ??= _comparer.LocalLag(digest, _memory.Window, receivedAt);

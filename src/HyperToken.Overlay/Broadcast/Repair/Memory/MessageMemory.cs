@@ -124,6 +124,9 @@ public sealed class MessageMemory
     /// <summary>The messages that were requested from neighbours.</summary>
     internal PendingFetches PendingFetches => field ??= new PendingFetches(_settings.FetchTimeout);
 
+    /// <summary>Null while no message is missing, as at most peers.</summary>
+    internal LossDetector? Losses { get; set; }
+
     /// <summary>The time at which the latest kept message arrived, or zero if none is kept.</summary>
     internal Instant LastArrivalAt => _window.Count == 0 ? Instant.Zero : _window.EntryAt(_window.Count - 1).ReceivedAt;
 
@@ -149,26 +152,7 @@ public sealed class MessageMemory
     /// <summary>
     /// Like <see cref="Recent"/>, but does not decode packs. Packs can hold millions of short messages, so only the newest are returned.
     /// </summary>
-    internal List<Envelope> RecentEnvelopes()
-    {
-        var first = 0;
-        for (var left = Count; left > _settings.MaxMessages; first++)
-            left -= _window[first].Count;
-
-        var recent = new List<Envelope>(_window.Count - first);
-        var large = new Dictionary<(StreamId, ulong), PartialMessage>();
-        for (var i = first; i < _window.Count; i++)
-        {
-            var envelope = Envelope.FromWire(_window[i].Envelope.Bytes);
-            if (_window[i].IsWhole)
-                recent.Add(envelope);
-            else if (_window[i].Form == MessageForm.Chunk && envelope.TryOpen(out var chunk) && TryReassemble(large, chunk) is { } whole)
-                recent.Add(Envelope.Seal(whole));
-        }
-
-        recent.AddRange(SendBuffer?.Messages.Select(Envelope.Seal) ?? []);
-        return recent;
-    }
+    internal List<Envelope> RecentEnvelopes() => RecentMessages.Copy(this, _settings.MaxMessages);
 
     /// <summary>Returns the kept message with this id, or null.</summary>
     public HeldMessage? Find(MessageId id) => _window.Find(id);
@@ -201,14 +185,14 @@ public sealed class MessageMemory
         if (held is not null)
             return MemoryVerdict.Known;
 
-        var (stream, time) = (envelope.Stream, CoarseTime.Of(now));
+        var stream = envelope.Stream;
         var age = CompleteRequests(stream, messages, now);
-        var verdict = Admit(stream, messages[0], time);
+        var verdict = Admit(stream, messages[0], now);
         if (verdict != MemoryVerdict.New)
             return verdict;
 
         foreach (var message in messages[1..])
-            Admit(stream, message, time);
+            Admit(stream, message, now);
 
         // Use the greater of the two known ages: from a digest, or from the frame.
         held = Keep(new(envelope, now, age + AgeResolution > toldAge ? age : toldAge - AgeResolution, form ?? FormOf(messages[0])));
@@ -262,7 +246,7 @@ public sealed class MessageMemory
     internal void MarkReceived(in StreamId stream, EnvelopeBody message, Instant now)
     {
         CompleteRequests(stream, [message], now);
-        Admit(stream, message, CoarseTime.Of(now));
+        Admit(stream, message, now);
     }
 
     /// <summary>Marks a large message as received, after this peer has reassembled or published it.</summary>
@@ -271,7 +255,7 @@ public sealed class MessageMemory
     /// <param name="copy">The whole envelope, if it is to be kept for peers without chunk support, or null.</param>
     internal MemoryVerdict TryRecordReassembled(EnvelopeBody whole, Instant now, Envelope? copy)
     {
-        var verdict = Admit(StreamId.Of(whole.Origin, whole.Incarnation), whole, CoarseTime.Of(now));
+        var verdict = Admit(StreamId.Of(whole.Origin, whole.Incarnation), whole, now);
         if (verdict == MemoryVerdict.New && copy is not null)
             Keep(new HeldMessage(copy, now, TimeSpan.Zero, MessageForm.Reassembled));
 
@@ -280,6 +264,8 @@ public sealed class MessageMemory
 
     /// <summary>Returns when to look again for a message that was due, or null if <see cref="Patience"/> has run out.</summary>
     internal Instant? Postpone(Instant dueAt, Instant now) => Congestion.NextLook(dueAt + Patience, now);
+
+    internal LossDetector WatchLosses() => Losses ??= new LossDetector(this);
 
     /// <summary>Whether any message of a stream was received.</summary>
     internal bool Knows(in StreamId stream) => _streams.Find(stream) >= 0;
@@ -334,16 +320,6 @@ public sealed class MessageMemory
         _ => MessageForm.Chunk,
     };
 
-    private static EnvelopeBody? TryReassemble(Dictionary<(StreamId, ulong), PartialMessage> large, EnvelopeBody chunk)
-    {
-        var key = (StreamId.Of(chunk.Origin, chunk.Incarnation), chunk.Chunk!.MessageSequence);
-        if (!large.TryGetValue(key, out var message))
-            large.Add(key, message = new PartialMessage(chunk, Instant.Zero));
-
-        message.Add(chunk, Instant.Zero);
-        return message.Missing == 0 ? message.Reassemble() : null;
-    }
-
     /// <summary>
     /// Completes the requests for messages that have arrived, and returns their age according to the digest that listed them. With this
     /// age, a repaired message expires at the same time everywhere, and cannot circulate forever between peers that repair each other.
@@ -361,24 +337,33 @@ public sealed class MessageMemory
     }
 
     /// <summary>Records a message's sequence number as received, and returns whether it was new.</summary>
-    private MemoryVerdict Admit(in StreamId stream, EnvelopeBody body, CoarseTime now)
+    private MemoryVerdict Admit(in StreamId stream, EnvelopeBody body, Instant now)
     {
-        var index = _streams.Find(stream);
+        var (index, time) = (_streams.Find(stream), CoarseTime.Of(now));
         if (index < 0)
-            index = _streams.Add(stream, now);
+            index = _streams.Add(stream, time);
         if (index < 0)
             return MemoryVerdict.NoRoom;
 
         ref var record = ref _streams[index];
-        var gapsBefore = record.Received.GapCount;
-        var verdict = record.Admit(body, now, _settings.Retention);
+        var (gapsBefore, previous) = (record.Received.GapCount, record.Received.Last);
+        var verdict = record.Admit(body, time, _settings.Retention);
         if (verdict != MemoryVerdict.New)
             return verdict;
 
+        if (previous > 0 && body.Sequence > previous + 1 && body.Chunk is null)
+            WatchLosses().OnGap(body, previous, now);
+
+        Losses?.OnArrived(stream, body, now);
+        if (Losses is not null && record.Received.ExpiredUpTo(time, _settings.Retention) is { } expired)
+            Losses.GiveUp(stream, expired);
+
+        record.Received.ExpireGaps(time, _settings.Retention);
         _streams.Gaps += record.Received.GapCount - gapsBefore;
         var gaps = record.Received.GapCount;
         if (gaps > _settings.MaxStreamGaps || (gaps > 0 && _streams.Gaps > _settings.MaxGaps))
         {
+            Losses?.GiveUp(stream, record.Received.RangeAt(1).First - 1);
             record.Received.AbandonOldestGap();
             _streams.Gaps--;
             Counters.GapsGivenUp++;

@@ -56,12 +56,16 @@ internal struct SequenceSet
     /// </summary>
     public readonly void ExpireGaps(CoarseTime now, TimeSpan retention)
     {
-        if (_earlier is not { } earlier || (earlier.Mark != 0 && now - earlier.MarkedAt < retention))
+        if (ExpiredUpTo(now, retention) is not { } floor)
             return;
 
-        earlier.RaiseFloor(earlier.Mark);
-        earlier.SetMark(Last, now);
+        _earlier!.RaiseFloor(floor);
+        _earlier.SetMark(Last, now);
     }
+
+    /// <summary>Returns the floor that <see cref="ExpireGaps"/> would set, or null if it is not due.</summary>
+    public readonly ulong? ExpiredUpTo(CoarseTime now, TimeSpan retention) =>
+        _earlier is { } earlier && (earlier.Mark == 0 || now - earlier.MarkedAt >= retention) ? earlier.Mark : null;
 
     /// <summary>Finds the next missing numbers that would still be accepted.</summary>
     /// <param name="from">The first number to check.</param>

@@ -178,7 +178,6 @@ internal struct StreamRecord
 
         _newestCreated = Received.Last == 0 ? created : Math.Max(_newestCreated, created);
         Received.Add(sequence);
-        Received.ExpireGaps(now, retention);
         LastReceivedAt = now;
         return MemoryVerdict.New;
     }
