@@ -143,11 +143,7 @@ public sealed class MessageMemory
     /// Returns copies of the kept messages in order of arrival, followed by this peer's unsent ones. Large messages are reassembled.
     /// Another thread may read the copies.
     /// </summary>
-    public IReadOnlyList<Envelope> Recent() =>
-    [
-        .. RecentEnvelopes().SelectMany(envelope =>
-            envelope.IsPack ? envelope.OpenAll().Select(message => Envelope.Seal(message with { Proof = null })) : [envelope]),
-    ];
+    public IReadOnlyList<Envelope> Recent() => [.. RecentEnvelopes().SelectMany(RecentMessages.Unpack)];
 
     /// <summary>
     /// Like <see cref="Recent"/>, but does not decode packs. Packs can hold millions of short messages, so only the newest are returned.

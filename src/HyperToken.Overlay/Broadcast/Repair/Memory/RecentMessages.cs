@@ -26,6 +26,9 @@ internal static class RecentMessages
         return recent;
     }
 
+    public static IEnumerable<Envelope> Unpack(Envelope envelope) =>
+        envelope.IsPack ? envelope.OpenAll().Select(message => Envelope.Seal(message with { Proof = null })) : [envelope];
+
     private static EnvelopeBody? TryReassemble(Dictionary<(StreamId, ulong), PartialMessage> large, EnvelopeBody chunk)
     {
         var key = (StreamId.Of(chunk.Origin, chunk.Incarnation), chunk.Chunk!.MessageSequence);
