@@ -1,4 +1,3 @@
-using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Supernode;
 
 namespace HyperToken.Peers;
@@ -8,8 +7,8 @@ internal static class FullLine
 {
     private const string Consequence = "broadcasts wait for seconds. Add bandwidth or supernodes, or publish less.";
 
-    /// <summary>Congestion control keeps a full line just above this delay. <c>docker/alerts.yml</c> uses it too.</summary>
-    public static readonly TimeSpan Delay = PublishThrottle.TargetDelay;
+    /// <summary>Congestion control keeps a full line's peak just above this. <c>docker/alerts.yml</c> uses it too.</summary>
+    public static readonly TimeSpan Delay = TimeSpan.FromSeconds(2.5);
 
     /// <summary>The log ignores short bursts.</summary>
     public static readonly TimeSpan WarningDelay = 2 * Delay;

@@ -249,7 +249,9 @@ internal sealed class PublishQueue(PublishSettings settings)
     }
 
     private PeerBusyException BusyException() =>
-        new($"The peer is busy: {_waiting.Count} earlier messages wait for its links. Publish again later.");
+        new(_waiting.Count == 0
+            ? "The peer is busy: its line is full, or those of most other peers. Publish again later."
+            : $"The peer is busy: {_waiting.Count} earlier messages wait for its links. Publish again later.");
 
     /// <summary>The queue has something to take.</summary>
     internal sealed class ItemsAvailable : IDeadLetterSuppression, INoSerializationVerificationNeeded

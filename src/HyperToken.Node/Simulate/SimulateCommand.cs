@@ -25,7 +25,7 @@ internal sealed class SimulateCommand
 
     private readonly Option<string?> _plot = new("--plot")
     {
-        Description = "Write plots of connections, messages, latency and delivery to this folder, as SVG and PDF",
+        Description = "Write plots of connections, messages, latency, delivery and load to this folder, as SVG and PDF",
         HelpName = "DIR",
     };
 

@@ -23,6 +23,8 @@ internal sealed class BroadcastPublisher(
     RandomSource random,
     PeerCounters counters)
 {
+    private const int MinWindowOfSingleCopies = 8;
+
     /// <summary>Signs this peer's messages, or null if it does not sign.</summary>
     public MessageSigner? Signer { get; init; }
 
@@ -33,7 +35,7 @@ internal sealed class BroadcastPublisher(
     public int OwnUnacknowledged => tree.Own.Unacknowledged + uplink.Count + large.OwnChunks.PendingMessageCount + UnsentCount;
 
     /// <inheritdoc cref="BroadcastRouter.IsWindowFull"/>
-    public bool IsWindowFull => InFlight >= window.Size || MustWait;
+    public bool IsWindowFull => InFlight >= WindowSize || MustWait;
 
     /// <summary>The number of messages in the send buffer.</summary>
     public int UnsentCount => memory.SendBuffer?.Count ?? 0;
@@ -44,7 +46,12 @@ internal sealed class BroadcastPublisher(
     /// Whether this peer publishes faster than it can send several copies. Cluster members always send them themselves, because their
     /// messages may be unsigned, and their flow control needs every member's acknowledgement.
     /// </summary>
-    private bool IsOwnLineTheLimit => OverloadDetector is null && InFlight > 0 && memory.Congestion.IsOwnLineBusy && IsMajorPublisher;
+    private bool IsOwnLineTheLimit =>
+        OverloadDetector is null && (memory.Congestion.IsOwnLineBusy || memory.Congestion.Uplink.IsLongButUnmeasured)
+        && tree.Own.InFlight > 0 && IsMajorPublisher;
+
+    /// <summary>With one copy of each message, the smallest window would leave the line idle while acknowledgements return.</summary>
+    private int WindowSize => window.Size < MinWindowOfSingleCopies && IsOwnLineTheLimit ? MinWindowOfSingleCopies : window.Size;
 
     /// <summary>Whether an eighth of the latest messages are this peer's. Among many publishers, a first hop relieves nobody.</summary>
     private bool IsMajorPublisher =>
@@ -55,7 +62,7 @@ internal sealed class BroadcastPublisher(
 
     /// <summary>The time from which the host should send the next pack. Every input may change it.</summary>
     public Instant PackDueAt(TimeSpan linger) =>
-        InFlight < window.Size ? memory.SendBuffer!.DueAt(linger, BatchDelay(memory.SendBuffer)) : Instant.Never;
+        InFlight < WindowSize ? memory.SendBuffer!.DueAt(linger, BatchDelay(memory.SendBuffer)) : Instant.Never;
 
     /// <summary>Publishes a message of this peer.</summary>
     /// <param name="body">The message.</param>
@@ -85,7 +92,7 @@ internal sealed class BroadcastPublisher(
             return PublishCapacity.None;
 
         // One pack keeps filling while the window is full, so the busier the network, the more messages share a signature.
-        var capacity = InFlight < window.Size ? SendBuffer.Capacity : new PublishCapacity(Pack.MaxMessages, Pack.MaxBytes);
+        var capacity = InFlight < WindowSize ? SendBuffer.Capacity : new PublishCapacity(Pack.MaxMessages, Pack.MaxBytes);
         return capacity.Minus(UnsentCount, memory.SendBuffer?.Bytes ?? 0).AtMost(limits.MaxUnacknowledged - OwnUnacknowledged);
     }
 
@@ -100,7 +107,8 @@ internal sealed class BroadcastPublisher(
     /// <returns>The number of contacts that it was sent to.</returns>
     public int SendPack(BroadcastPlan plan, Turn turn)
     {
-        var messages = memory.SendBuffer!.Take(turn.Now);
+        // On slow lines, each hop takes as long as a pack does, and smaller packs spread the work more evenly.
+        var messages = memory.SendBuffer!.Take(turn.Now, memory.Congestion.IsOwnLineSlow ? Pack.MaxBytes / 2 : Pack.MaxBytes);
 
         // Date the pack from now. Otherwise other cluster members would mistake its time in the send buffer for queueing delay, and all
         // would keep throttling each other.

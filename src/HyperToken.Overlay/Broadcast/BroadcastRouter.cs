@@ -65,8 +65,8 @@ public sealed class BroadcastRouter : IPeerFeature
         _settings = settings;
         _memory = memory;
         _counters = counters;
-        memory.Congestion = new Congestion(memory, random);
         _large = new LargeMessages(settings, memory, random, counters);
+        memory.Congestion = new Congestion(memory, random) { Arriving = _large.PartialMessages };
 
         var window = new PublishWindow();
         var own = new OwnBroadcasts(window, _large.OwnChunks);
@@ -74,7 +74,9 @@ public sealed class BroadcastRouter : IPeerFeature
         _tree = new TreeBroadcasts(settings.Tree, meshFanOut, memory, random, counters, scratch.Subtrees, own, delaysAcks);
         _subtrees = _tree.Subtrees;
 
-        var extraCopies = settings.Tree.ExtraCopies is > 0 and var count ? new ExtraCopies(count, memory, random, counters, scratch) : null;
+        var extraCopies = settings is { Plan: not BroadcastPlan.Epidemic, Tree.ExtraCopies: > 0 and var count }
+            ? new ExtraCopies(count, memory, random, counters, scratch)
+            : null;
         _uplink = new LeafUplink(_tree.Timeouts, memory.Congestion, counters, window, _large.OwnChunks) { ExtraCopies = extraCopies };
 
         var forwarder = new Forwarder(settings, _tree, memory, random, counters, scratch) { ExtraCopies = extraCopies };

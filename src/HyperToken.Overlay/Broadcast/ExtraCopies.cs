@@ -42,7 +42,7 @@ internal sealed class ExtraCopies(int fanOut, MessageMemory memory, RandomSource
         foreach (var contact in contacts)
         {
             // A copy that has to wait for a new link would lose the race.
-            if (!turn.Neighbours.HasLink(contact.Id) || !held.MaySendTo(contact.Plans))
+            if (!turn.Neighbours.HasLink(contact.Id) || !held.MaySendTo(memory.FormsAcceptedBy(contact)))
                 continue;
 
             turn.Send(contact, frame);

@@ -159,6 +159,9 @@ internal sealed class PayloadReceiver(
         else
             tree.OnDuplicatePayload(kept, from, header, turn);
 
+        if (kept is not null && from.Mode == ContactMode.Leaf)
+            tree.Own.TakeOverFromLeaf(kept);
+
         return ReceiveOutcome.Duplicate;
     }
 
@@ -179,6 +182,11 @@ internal sealed class PayloadReceiver(
     private ReceiveOutcome RefuseTooLong(Contact from, BroadcastFrame frame, EnvelopeBody message, Turn turn)
     {
         memory.MarkReceived(frame.Envelope.Stream, message, turn.Now);
+
+        // A refused message must not be reported as missed.
+        if (message.Chunk is not null)
+            memory.TryRecordReassembled(Chunk.WholeOf(message, payload: default), turn.Now, copy: null);
+
         if (Forwarder.TryAcceptSubtree(from, frame.Header, turn))
             tree.AcknowledgeOnly(from, frame.Header, turn);
 

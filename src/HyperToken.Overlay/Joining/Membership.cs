@@ -237,7 +237,8 @@ internal sealed class Membership
 
             // A negative bucket means the lookup of this peer's own id. A peer with few contacts sends it to its bootstrap peers too.
             var extra = next.Bucket < 0 && turn.Neighbours.Table.Count < _settings.Kademlia.K ? _bootstrapPeers : [];
-            _lookups.StartTableFill(next.Target, next.Width, turn.Neighbours.Table, extra, turn.Output);
+            var isRoutine = next.Bucket < 0 && _activity == Activity.Refresh && extra.Count == 0;
+            _lookups.StartTableFill(next.Target, next.Width, turn.Neighbours.Table, extra, turn.Output, isRoutine);
         }
 
         if (fill.IsDone)

@@ -50,7 +50,7 @@ public sealed record KademliaSettings(int K = 20, int Alpha = 3)
 
     /// <summary>
     /// The time after which an unanswered query has failed. It must not be below <see cref="QueryTimeout"/>. If all contacts respond
-    /// quickly, a lookup may go on without the response after a quarter of this time.
+    /// quickly, a lookup may go on without the response after a quarter of this time. On full lines, it may wait four times as long.
     /// </summary>
     public TimeSpan QueryGiveUp { get; init; } = TimeSpan.FromSeconds(2);
 

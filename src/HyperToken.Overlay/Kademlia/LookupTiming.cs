@@ -38,6 +38,15 @@ internal sealed record LookupTiming(TimeSpan RetryAfter, TimeSpan FailAfter, ulo
     /// <summary>2^64, the size of the id space in the units of <see cref="Radius"/>.</summary>
     private const double IdSpace = 18446744073709551616.0;
 
+    /// <summary>The longest queue is expected to be at most this many times as long as one that has let a response through.</summary>
+    private const int QueueSpread = 6;
+
+    /// <summary>Bounds the delay that a slow or hostile contact can cause, in multiples of the configured time-out.</summary>
+    private const int MaxExtension = 4;
+
+    /// <summary>So many unanswered queries are unlikely to have all gone to dead contacts.</summary>
+    private const int ManyQueries = 10;
+
     /// <summary>Returns the timing for a peer with this routing table.</summary>
     /// <param name="table">The peer's routing table, which may be empty.</param>
     /// <param name="settings">The maximum time-outs. They apply unchanged while no round trip is known.</param>
@@ -58,6 +67,21 @@ internal sealed record LookupTiming(TimeSpan RetryAfter, TimeSpan FailAfter, ulo
         var failAfter = Clamp(minFailAfter, 2 * Margin * longest, settings.QueryGiveUp);
         return new LookupTiming(retryAfter, failAfter, radius);
     }
+
+    /// <summary>
+    /// Returns the timing after a response to a first query. If that was slow, lines are full, and silent contacts are more likely to have
+    /// a longer queue than to be dead.
+    /// </summary>
+    public LookupTiming AfterResponse(TimeSpan roundTrip, KademliaSettings settings) => roundTrip > RetryAfter
+        ? this with { FailAfter = Clamp(FailAfter, QueueSpread * roundTrip, MaxExtension * settings.QueryGiveUp) }
+        : this;
+
+    /// <summary>
+    /// Returns the time-out while nobody has responded. If many are silent, this peer's own line is the likely cause. A lookup for claims
+    /// does not replace silent contacts, and has a deadline of its own.
+    /// </summary>
+    public TimeSpan FailAfterWithoutResponse(int queries, KademliaSettings settings) =>
+        (ReplacesSilent && queries >= ManyQueries ? MaxExtension : 1) * settings.QueryGiveUp;
 
     /// <summary>Whether three quarters of the peers have responded, so that a search need not wait for the rest.</summary>
     public static bool HasQuorum(int responses, int asked) => 4 * responses >= 3 * asked;

@@ -60,7 +60,7 @@ public sealed class NodeLookup
     /// The timing of a lookup that a caller waits for. Without it, the lookup has at most α queries in flight, retries none, and takes its
     /// time-outs from the settings.
     /// </summary>
-    internal LookupTiming? Timing { get; init; }
+    internal LookupTiming? Timing { get; set; }
 
     /// <summary>The number of queries sent.</summary>
     public int Queries { get; private set; }
@@ -123,7 +123,7 @@ public sealed class NodeLookup
     {
         ArgumentNullException.ThrowIfNull(contacts);
         var index = _candidates.IndexOf(from);
-        if (index < 0 || _candidates[index].State is not (CandidateState.InFlight or CandidateState.Late))
+        if (index < 0 || !MayRespond(_candidates[index]))
             return null;
 
         var candidate = _candidates[index];
@@ -287,6 +287,11 @@ public sealed class NodeLookup
         candidate is { State: CandidateState.Late, WasRetried: false } && Timing is not null && !IsAtQueryLimit
         && (Timing.RetriesAll || _retriedQueries < LookupTiming.TrialRetries || _lateResponseAt != Instant.Never);
 
+    /// <summary>The time-outs of a <see cref="Timing"/> are short, so a contact that has missed them may only have a full line.</summary>
+    private bool MayRespond(in LookupCandidate candidate) =>
+        candidate.State is CandidateState.InFlight or CandidateState.Late
+        || (candidate.State == CandidateState.Failed && Timing is { ReplacesSilent: true });
+
     private void SetState(int index, CandidateState state)
     {
         if (_candidates[index].State == CandidateState.InFlight)
@@ -318,8 +323,7 @@ public sealed class NodeLookup
         if (Timing is null)
             return candidate.QueriedAt + (isLate ? _settings.QueryGiveUp : _settings.QueryTimeout);
 
-        // Before the first response, the delay may be due to this peer's own connection.
-        var giveUp = _longestResponse is null ? _settings.QueryGiveUp : Timing.FailAfter;
+        var giveUp = _longestResponse is null ? Timing.FailAfterWithoutResponse(Queries, _settings) : Timing.FailAfter;
         var deadline = isLate
             ? candidate.LateSince + LookupTiming.ExtendTimeout(giveUp - Timing.RetryAfter, _longestResponse ?? TimeSpan.Zero)
             : candidate.QueriedAt + LookupTiming.ExtendTimeout(Timing.RetryAfter, _longestResponse ?? TimeSpan.Zero);

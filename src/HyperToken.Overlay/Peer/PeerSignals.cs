@@ -167,6 +167,9 @@ public sealed record LookupRequested(
 
     /// <summary>The time-outs of a latency-sensitive lookup, or null for maintenance.</summary>
     internal LookupTiming? Timing { get; init; }
+
+    /// <summary>Whether this is a regular check of the peer's own neighbourhood, which it mostly knows already.</summary>
+    internal bool IsRoutine { get; init; }
 }
 
 /// <summary>A lookup has ended.</summary>

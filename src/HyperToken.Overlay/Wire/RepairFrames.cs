@@ -63,7 +63,7 @@ internal sealed record DigestSummary(uint Salt, ReadOnlyMemory<byte> Fingerprint
 {
     public const int FingerprintSize = 3;
 
-    public const int MaxFingerprints = 8192;
+    public const int MaxFingerprints = 16_384;
 
     public bool IsWellFormed => Fingerprints.Length % FingerprintSize == 0 && Fingerprints.Length <= FingerprintSize * MaxFingerprints;
 }

@@ -117,14 +117,16 @@ internal static class RepairInvariants
         var peersWithMisses = new HashSet<Peers.SimulatedPeer>();
         for (var number = 0; number < world.Options.Broadcasts; number++)
         {
-            if (!log.IsPublished(number) || !IsHeld(world, alive, number))
+            if (!log.IsPublished(number))
                 continue;
 
+            var holders = Array.FindAll(alive, peer => Holds(world, peer, number));
             foreach (var peer in alive)
             {
                 var (origin, publishedAt) = (log.OriginOf(number), log.PublishedAt(number));
                 if (origin == peer.Index || peer.UpSince > publishedAt
-                    || WasCutOffTooLong(world, origin, peer.Index, publishedAt, healedAt))
+                    || WasCutOffTooLong(world, origin, peer.Index, publishedAt, healedAt)
+                    || holders.All(holder => WasCutOffTooLong(world, holder.Index, peer.Index, publishedAt, healedAt)))
                     continue;
 
                 expected++;
@@ -143,12 +145,12 @@ internal static class RepairInvariants
             $"{missed} of {expected} missed, by peers {Findings.DescribePeers(peersWithMisses)}");
     }
 
-    /// <summary>Whether any live peer has the message: its origin, if it has not restarted, or a peer that received it.</summary>
-    private static bool IsHeld(SimulationWorld world, Peers.SimulatedPeer[] alive, int number)
+    /// <summary>Whether a live peer has received the message, or has published it and not restarted since.</summary>
+    private static bool Holds(SimulationWorld world, Peers.SimulatedPeer peer, int number)
     {
         var log = world.Deliveries!;
-        var origin = world.Peers[log.OriginOf(number)];
-        return (origin.IsUp && origin.UpSince <= log.PublishedAt(number)) || alive.Any(peer => log.LatencyMicros(peer.Index, number) != 0);
+        return log.LatencyMicros(peer.Index, number) != 0
+            || (log.OriginOf(number) == peer.Index && peer.UpSince <= log.PublishedAt(number));
     }
 
     private static bool WasCutOffTooLong(SimulationWorld world, int origin, int peer, Instant publishedAt, Instant healedAt) =>

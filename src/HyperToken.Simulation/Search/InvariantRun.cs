@@ -15,6 +15,9 @@ namespace HyperToken.Simulation.Search;
 internal sealed class InvariantRun
 {
     private const int Lookups = 200;
+
+    /// <summary>The lookups start at once. More would fill a limited line for longer than any lookup waits.</summary>
+    private const int MaxLookupsPerLine = 5;
     private static readonly TimeSpan DrainTimeout = TimeSpan.FromMinutes(10);
     private static readonly TimeSpan RecoveryTime = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan IdleTimeout = TimeSpan.FromMinutes(2);
@@ -56,7 +59,8 @@ internal sealed class InvariantRun
         RunUntil(() => world.Loop.Now >= recovered);
         _run.Maintain();
         _run.Maintain();
-        _run.LookUp(Lookups, TableInvariants.JoinedPeers(world, Ledger));
+        var lookups = _scenario.Bandwidth is null ? Lookups : Math.Min(Lookups, MaxLookupsPerLine * world.Alive.Count());
+        _run.LookUp(lookups, TableInvariants.JoinedPeers(world, Ledger));
         _run.FindClaims();
         WaitUntilIdle(findings);
         RunUntil(() => _scenario.Partition is null || world.Loop.Now >= HealedAt() + RepairInvariants.TimeToReconcile);

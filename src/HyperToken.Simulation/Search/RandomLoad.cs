@@ -6,17 +6,47 @@ using HyperToken.Simulation.Options;
 namespace HyperToken.Simulation.Search;
 
 /// <summary>
-/// Adds bursts, large messages and claims to some scenarios. It has its own random source, so a change here does not alter the network or
-/// the faults of any random seed.
+/// Adds bursts, large messages, claims, extra copies or full lines to some scenarios. It has its own random source, so a change here does
+/// not alter the network or the faults of any random seed.
 /// </summary>
 internal sealed class RandomLoad(ulong seed)
 {
     /// <summary>The bytes that the slowest links of a scenario can spread before messages expire.</summary>
     private const int BytesForSlowLinks = 80 << 10;
 
+    /// <summary>Larger networks take too long to simulate under load.</summary>
+    private const int MaxPeersOnFullLines = 120;
+
     private readonly RandomSource _random = new(seed ^ StatelessRandom.Salt("load"));
 
     public SimulationOptions AddTo(SimulationOptions scenario)
+    {
+        var loaded = WithShortLoad(scenario);
+        if (scenario.EffectivePlan != BroadcastPlan.Tree)
+            return loaded;
+
+        loaded = Chance(50) || scenario.Peers > MaxPeersOnFullLines ? loaded : WithFullLines(scenario);
+        return Chance(10) ? loaded with { ExtraCopies = Between(1, 4) } : loaded;
+    }
+
+    /// <summary>Offers limited lines 30 to 300 % of what they can carry, for long enough to fill all queues.</summary>
+    private SimulationOptions WithFullLines(SimulationOptions scenario)
+    {
+        var (bandwidth, size) = (Between(50, 150) * 1_000, Between(8_000, 60_000));
+        var rate = Math.Round(Between(30, 300) / 100.0 * bandwidth / size, 2);
+        return scenario with
+        {
+            Bandwidth = bandwidth,
+            Size = size,
+            Rate = rate,
+            Broadcasts = (int)(rate * Between(20, 40)),
+            Publishers = Chance(30) ? 1 : null,
+            Duration = TimeSpan.FromMinutes(3),
+        };
+    }
+
+    /// <summary>Adds only loads that the lines carry within seconds.</summary>
+    public SimulationOptions WithShortLoad(SimulationOptions scenario)
     {
         // Packs form only while earlier messages await their acknowledgements, which the naive and epidemic plans do not use.
         if (Chance(65) && scenario.EffectivePlan == BroadcastPlan.Tree)

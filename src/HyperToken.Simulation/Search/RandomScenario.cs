@@ -12,6 +12,7 @@ internal static class RandomScenario
 {
     private const int Smallest = 20;
     private const int Largest = 400;
+    private const int LargestLightSize = 4_096;
 
     /// <summary>
     /// The most peers in a full mesh. A mesh is costly, because the frames of each broadcast grow with the square of the peers.
@@ -60,7 +61,7 @@ internal static class RandomScenario
             ExplicitAlpha = Chance(75) ? null : Between(1, 8),
             Broadcasts = Between(1, 20),
             Rate = Chance(50) ? Between(1, 10) : Between(100, 5_000),
-            Size = Chance(75) ? 256 : Between(0, 4_096),
+            Size = Chance(75) ? 256 : Between(0, LargestLightSize),
             Latency = latency,
             LatencyScope = Chance(70) ? LatencyScope.Link : LatencyScope.Frame,
             Loss = Chance(50) ? 0 : Between(1, 20) / 100.0,
@@ -108,6 +109,8 @@ internal static class RandomScenario
                 parts.Add(part);
         }
 
+        Add(scenario.Size > LargestLightSize, Text($"size {scenario.Size}"));
+        Add(scenario.ExtraCopies > 0, Text($"{scenario.ExtraCopies} extra copies"));
         Add(scenario.Publishers is not null, Text($"publishers {scenario.Publishers}"));
         if (scenario.Large is { } large)
             parts.Add($"large {LargeBroadcastsText.Write(large)}");

@@ -47,12 +47,14 @@ public sealed class FullLineTests
 
         wire.Stall();
         for (var warned = log.WaitForTextAsync("is too slow, and drops broadcasts"); !warned.IsCompleted; sent++)
-            await publisher.BroadcastAsync(new string('x', 30_000));
+            await publisher.BroadcastAsync($"{sent,30000}");
 
         Assert.Contains(log.Warnings, warning => warning.Contains($"{slow.Peer.Contact} is too slow", StringComparison.Ordinal));
         wire.Resume();
         await slowLog.WaitForTextAsync("has missed");
         await Poll.UntilAsync(() => slow.Received.Count + Interlocked.Read(ref missed) >= sent, "each message is delivered or reported");
+        Assert.Distinct(slow.Received);
+        Assert.InRange(Interlocked.Read(ref missed), 1, sent - 1);
         Assert.Contains($"of {publisher.Peer.Contact.Id.ShortId}", await TroublesOfAsync(slow), StringComparison.Ordinal);
     }
 

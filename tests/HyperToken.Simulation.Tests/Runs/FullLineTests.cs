@@ -41,6 +41,32 @@ public sealed class FullLineTests
     }
 
     [Fact]
+    public void Large_messages_are_admitted_only_as_fast_as_they_arrive()
+    {
+        var result = new GossipSimulator(Options with { Size = 1_000_000, Rate = 0.3, Broadcasts = 60 }).Run();
+
+        Assert.Equal(1, result.DeliveryRate);
+        Assert.InRange(result.Load!.Goodput!.Value, 0.7, 1);
+    }
+
+    [Fact]
+    public void A_few_slow_peers_do_not_hold_the_publishers()
+    {
+        var options = Options with { Bandwidth = 1_000_000, SlowLines = new(0.1, 50_000), Rate = 5, Broadcasts = 200 };
+        var result = new GossipSimulator(options).Run();
+
+        Assert.Equal((1, 0, 0), (result.DeliveryRate, result.DeliveredTwice, result.Load!.Refused));
+    }
+
+    [Fact]
+    public void Digests_cost_little_even_if_everybody_publishes()
+    {
+        var result = new GossipSimulator(new SimulationOptions { Peers = 200, Threads = 1, Rate = 20, Broadcasts = 600 }).Run();
+
+        Assert.InRange(result.DigestBytesPerPeer!.Value, 1, 100);
+    }
+
+    [Fact]
     public void Frames_that_get_lost_on_busy_lines_are_still_repaired()
     {
         var result = new GossipSimulator(Options with { Rate = 4, Broadcasts = 160, Loss = 0.03, Crash = 0.1 }).Run();

@@ -30,7 +30,12 @@ public sealed class FaultSearchTests
 
     /// <summary>Few of the peers that have a message survive here, so the last repair takes almost a minute.</summary>
     [Fact]
-    public void Repair_gets_a_full_minute_after_a_partition() => Assert.Empty(new InvariantRun(FaultSearch.ScenarioOf(84), default).Run());
+    public void Repair_gets_a_full_minute_after_a_partition() =>
+        Assert.Empty(new InvariantRun(new RandomLoad(84).WithShortLoad(RandomScenario.WithLightLoad(84)), default).Run());
+
+    [Fact]
+    public void Lookups_that_fill_the_lines_do_not_take_late_contacts_for_dead() =>
+        Assert.Empty(new InvariantRun(RandomScenario.WithLightLoad(90) with { Bandwidth = 100_000 }, default).Run());
 
     [Fact]
     public void A_seed_really_sends_packs_chunks_and_contradictions()
@@ -87,6 +92,8 @@ public sealed class FaultSearchTests
             scenario => scenario.MaxLinks is not null,
             scenario => scenario.DialCost,
             scenario => scenario.Bandwidth is not null,
+            scenario => scenario.Rate * scenario.Size > scenario.Bandwidth && scenario.Broadcasts / scenario.Rate > 15,
+            scenario => scenario.ExtraCopies > 0,
             scenario => scenario.SlowPeers is not null,
             scenario => scenario.Latency is UniformLatency,
             scenario => scenario.Latency is LogNormalLatency,

@@ -66,6 +66,16 @@ internal sealed record Chunk(
     /// </summary>
     public static ulong PairedIncarnation(ulong incarnation) => ~incarnation;
 
+    /// <summary>Returns the message that a chunk belongs to, with this payload.</summary>
+    internal static EnvelopeBody WholeOf(EnvelopeBody chunk, ReadOnlyMemory<byte> payload) => chunk with
+    {
+        Incarnation = PairedIncarnation(chunk.Incarnation),
+        Sequence = chunk.Chunk!.MessageSequence,
+        Payload = payload,
+        Chunk = null,
+        Proof = null,
+    };
+
     /// <summary>Whether the chunk's fields are consistent, and the bytes match its length and hashes.</summary>
     public bool Matches(ReadOnlySpan<byte> bytes) =>
         Count > 1

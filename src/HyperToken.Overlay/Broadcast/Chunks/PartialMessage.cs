@@ -80,7 +80,7 @@ internal sealed class PartialMessage
     }
 
     /// <summary>Returns the whole message. All chunks must have arrived.</summary>
-    public EnvelopeBody Reassemble() => Reassemble(Join());
+    public EnvelopeBody Reassemble() => Chunk.WholeOf(_first, Join());
 
     /// <summary>
     /// Recovers the missing chunks from parity chunks. If the result does not match the Merkle root, a parity chunk is forged:
@@ -94,7 +94,7 @@ internal sealed class PartialMessage
             || ParityChunks.TryRecover(_chunks, Header.Count, Length) is not { } payload)
             return [];
 
-        var chunks = Chunk.Split(Reassemble(payload), FirstSequence);
+        var chunks = Chunk.Split(Chunk.WholeOf(_first, payload), FirstSequence);
         if (!chunks[0].Chunk!.IsOfSameMessage(Header))
         {
             _chunks.AsSpan(Header.Count).Clear();
@@ -135,15 +135,6 @@ internal sealed class PartialMessage
     }
 
     private ulong FirstSequence => _first.Sequence - (ulong)Header.Index;
-
-    private EnvelopeBody Reassemble(ReadOnlyMemory<byte> payload) => _first with
-    {
-        Incarnation = Chunk.PairedIncarnation(_first.Incarnation),
-        Sequence = Header.MessageSequence,
-        Payload = payload,
-        Chunk = null,
-        Proof = null,
-    };
 
     /// <summary>Copies the chunks into one array, unless they are already contiguous, as they are between peers of one process.</summary>
     private ReadOnlyMemory<byte> Join()

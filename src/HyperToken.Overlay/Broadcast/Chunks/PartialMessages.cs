@@ -59,6 +59,10 @@ internal sealed class PartialMessages
     /// <summary>The time at which <see cref="Advance"/> has to be called next.</summary>
     public Instant NextDeadline { get; private set; } = Instant.Never;
 
+    /// <summary>For each origin, the bytes of its messages that have yet to arrive.</summary>
+    public IEnumerable<long> MissingBytesByOrigin =>
+        _messages?.Values.GroupBy(message => message.Origin, (_, all) => all.Sum(one => (long)one.Missing) * Chunk.MaxBytes) ?? [];
+
     /// <summary>Whether a chunk is consistent with the earlier chunks of its message. If it is not, one of them is forged.</summary>
     public bool Accepts(EnvelopeBody chunk) =>
         _messages is null || !_messages.TryGetValue(chunk.WholeId, out var message) || message.Includes(chunk);

@@ -1,3 +1,5 @@
+using HyperToken.Overlay.Broadcast.Chunks;
+using HyperToken.Overlay.Broadcast.Packs;
 using HyperToken.Overlay.Broadcast.Repair;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Peer;
@@ -14,6 +16,12 @@ internal sealed class Congestion(MessageMemory memory, RandomSource random)
 {
     /// <summary>A message is expected to wait in at most this many long queues on its way.</summary>
     private const int QueuesPerPath = 8;
+
+    /// <summary>The bytes that are still on their way are spread over about this many queues in a row.</summary>
+    private const int TypicalHops = 3;
+
+    /// <summary>The number of latest messages that show how fast the network delivers.</summary>
+    private const int RateSamples = 64;
 
     /// <summary>The share of the peak that is left after a tick: half after seven seconds.</summary>
     private const double PeakDecay = 0.975;
@@ -38,6 +46,8 @@ internal sealed class Congestion(MessageMemory memory, RandomSource random)
 
     public UplinkBacklog Uplink { get; } = new();
 
+    public PartialMessages? Arriving { private get; init; }
+
     public Instant NextDeadline { get; private set; } = Instant.Never;
 
     /// <summary>The time that a new payload would wait for this peer's line.</summary>
@@ -48,6 +58,12 @@ internal sealed class Congestion(MessageMemory memory, RandomSource random)
 
     /// <summary>Whether payloads have waited for this peer's line lately.</summary>
     public bool IsOwnLineBusy => OwnPeak > TimeSpan.Zero;
+
+    /// <summary>Whether they have waited longer than any path could explain.</summary>
+    public bool IsOwnLineFull => OwnPeak > TargetDelay;
+
+    /// <summary>Whether the line is busy, and so slow that two full packs make a noticeable queue.</summary>
+    public bool IsOwnLineSlow => IsOwnLineBusy && Uplink.TimeFor(2 * Pack.MaxBytes) > Noticeable;
 
     /// <summary>Whether payloads have waited for this peer's line lately, or for those of many others.</summary>
     public bool IsCongested => IsOwnLineBusy || _network.Peak > TimeSpan.Zero;
@@ -64,9 +80,12 @@ internal sealed class Congestion(MessageMemory memory, RandomSource random)
     /// <inheritdoc cref="PublishThrottle.HoldsChunks"/>
     public bool HoldsChunks => _throttle?.HoldsChunks == true;
 
-    /// <summary>The bytes per second that repair may send: what the line has left, but at least a fifth of it.</summary>
-    public long RepairRate => IsCongested && (_leaves?.Rate ?? Uplink.Rate) is { } rate
-        ? (long)(rate * Math.Max(0.2, 1 - (OwnDelay / TargetDelay)))
+    /// <summary>
+    /// Returns the bytes per second that repair may send: what the line has left, but at least a fifth of it. Messages that expire soon
+    /// may take it all, and the longer queue then holds new ones back.
+    /// </summary>
+    public long RepairRateFor(TimeSpan age) => IsCongested && (_leaves?.Rate ?? Uplink.Rate) is { } rate
+        ? (long)(rate * Math.Max(age < memory.Keeps / 2 ? 0.2 : 1, 1 - (OwnDelay / TargetDelay)))
         : long.MaxValue;
 
     public static TimeSpan Capped(TimeSpan wait) => Shorter(wait, MaxWait);
@@ -99,8 +118,8 @@ internal sealed class Congestion(MessageMemory memory, RandomSource random)
     /// <summary>A leaf hears only from its supernodes, so they speak for the network too.</summary>
     public QueueReport ReportFor(Contact to)
     {
-        // A queue that was long a moment ago has only moved on to the next hop.
-        var own = OwnPeak == TimeSpan.Zero ? default : new QueueReport(Longer(OwnDelay, OwnPeak / 2), OwnPeak);
+        // A queue that was long a moment ago has only moved on to the next hop. But that alone must not hold publishers.
+        var own = OwnPeak == TimeSpan.Zero ? default : new QueueReport(Longer(OwnDelay, Shorter(OwnPeak / 2, TargetDelay / 2)), OwnPeak);
         return to.Mode == ContactMode.Leaf ? new QueueReport(_network.Delay, Longer(own.Peak, _network.Peak)) : own;
     }
 
@@ -169,8 +188,29 @@ internal sealed class Congestion(MessageMemory memory, RandomSource random)
     private void Tally(Turn turn)
     {
         var contacts = turn.Neighbours.IsLeaf ? turn.Neighbours.Role?.Supernodes.Count ?? 0 : turn.Neighbours.Table.Count;
-        _network = _reports?.Tally(contacts, turn.Now) ?? default;
-        _throttle?.Update(_network.Delay, memory.LastArrivalAt, turn.Now);
+
+        // The line of the only supernode is the whole network's.
+        var isAlone = contacts == 0 && _leaves is not null;
+        _network = isAlone ? new QueueReport(OwnDelay, OwnPeak) : _reports?.Tally(contacts, turn.Now) ?? default;
+
+        // A supernode has the same work for every message, so half of a tree's queue keeps its line busy.
+        var weight = turn.Neighbours.Role is null ? 1 : 2;
+        _throttle?.Update(weight * _network.Delay, ComingDelay(turn.Now), memory.LastArrivalAt, turn.Now);
+    }
+
+    /// <summary>
+    /// Returns the delay that the rest of the arriving large messages will cause. Reports would show it only after further ones had been
+    /// admitted. An origin may never send the rest, so it cannot exceed the target alone, and counts only while most lines are busy.
+    /// </summary>
+    private TimeSpan ComingDelay(Instant now)
+    {
+        if (_network.Delay == TimeSpan.Zero || memory.Count == 0 || Arriving is null)
+            return TimeSpan.Zero;
+
+        var latest = Math.Min(memory.Window.Count, RateSamples);
+        var secondsPerByte = (now - memory.Window[^latest].ReceivedAt).TotalSeconds / latest / (memory.Bytes / memory.Window.Count);
+        var seconds = Arriving.MissingBytesByOrigin.Sum(bytes => Math.Min(bytes * secondsPerByte / TypicalHops, TargetDelay.TotalSeconds));
+        return Shorter(TimeSpan.FromSeconds(seconds), QueuesPerPath * _network.Delay);
     }
 
     private void RaisePeak(TimeSpan delay, Instant now)

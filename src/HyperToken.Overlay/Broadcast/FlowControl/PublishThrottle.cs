@@ -9,10 +9,10 @@ namespace HyperToken.Overlay.Broadcast;
 internal sealed class PublishThrottle(RandomSource random)
 {
     /// <summary>Publishers are slowed from this delay on. With shorter queues, lines would often idle.</summary>
-    public static readonly TimeSpan TargetDelay = TimeSpan.FromSeconds(2.5);
+    public static readonly TimeSpan TargetDelay = TimeSpan.FromSeconds(3.5);
 
     /// <summary>Each further step of delay lets a publisher pass 1/e as often.</summary>
-    private static readonly TimeSpan DelayStep = TimeSpan.FromSeconds(0.7);
+    private static readonly TimeSpan DelayStep = TimeSpan.FromSeconds(0.6);
 
     private static readonly TimeSpan RedrawInterval = TimeSpan.FromSeconds(5);
 
@@ -25,6 +25,7 @@ internal sealed class PublishThrottle(RandomSource random)
     private static readonly TimeSpan MaxPause = TimeSpan.FromSeconds(1);
 
     private TimeSpan _delay;
+    private TimeSpan _coming;
     private TimeSpan _tolerance;
     private Instant _redrawAt;
     private Instant _publishedAt;
@@ -40,18 +41,19 @@ internal sealed class PublishThrottle(RandomSource random)
     public bool HoldsChunks { get; private set; }
 
     /// <param name="delay">The delay that most peers report.</param>
+    /// <param name="coming">The delay that admitted messages are about to cause.</param>
     /// <param name="lastMessageAt">The time at which this peer last received or published a message.</param>
     /// <param name="now">The current time.</param>
-    public void Update(TimeSpan delay, Instant lastMessageAt, Instant now)
+    public void Update(TimeSpan delay, TimeSpan coming, Instant lastMessageAt, Instant now)
     {
-        _delay = delay;
+        (_delay, _coming) = (delay, coming);
         _isPacing |= delay > TargetDelay;
-        if (delay > TargetDelay && now >= _redrawAt)
+        if (Longer(delay, coming) > TargetDelay && now >= _redrawAt)
             (_tolerance, _redrawAt) = (-Math.Log((1.0 + random.Next(int.MaxValue)) / int.MaxValue) * DelayStep, now + RedrawInterval);
 
-        var (excess, isPaused) = (delay - TargetDelay - _tolerance, now + Congestion.Tick < _pausedUntil);
-        HoldsMessages = now - lastMessageAt < MaxSilence && (isPaused || excess > TimeSpan.Zero);
-        HoldsChunks = isPaused || excess > TargetDelay;
+        var (limit, isPaused) = (TargetDelay + _tolerance, now + Congestion.Tick < _pausedUntil);
+        HoldsMessages = now - lastMessageAt < MaxSilence && (isPaused || Longer(delay, coming) > limit);
+        HoldsChunks = isPaused || delay > limit + (TargetDelay / 2);
     }
 
     /// <summary>A publisher that has waited may at most double its average rate, because reports take seconds to return.</summary>
@@ -63,6 +65,6 @@ internal sealed class PublishThrottle(RandomSource random)
         if (_isPacing || (isChunk && _delay > MaxPause))
             _pausedUntil = Instant.Max(now, _pausedUntil) + Shorter(MaxPause, bytes / (2 * _recentBytes) * _recentTime);
 
-        Update(_delay, now, now);
+        Update(_delay, _coming, now, now);
     }
 }

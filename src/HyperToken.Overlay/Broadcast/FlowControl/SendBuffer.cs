@@ -56,9 +56,9 @@ internal sealed class SendBuffer
     }
 
     /// <summary>Removes and returns the messages of the next pack, or a single message that is too long for a pack.</summary>
-    public EnvelopeBody[] Take(Instant now)
+    public EnvelopeBody[] Take(Instant now, int maxBytes = Pack.MaxBytes)
     {
-        var pack = new EnvelopeBody[CountOfNextPack()];
+        var pack = new EnvelopeBody[CountOfNextPack(maxBytes)];
         for (var i = 0; i < pack.Length; i++)
         {
             pack[i] = _messages.Dequeue();
@@ -69,13 +69,13 @@ internal sealed class SendBuffer
         return pack;
     }
 
-    private int CountOfNextPack()
+    private int CountOfNextPack(int maxBytes = Pack.MaxBytes)
     {
         var (count, bytes, last) = (0, 0, (EnvelopeBody?)null);
         foreach (var message in _messages)
         {
             bytes += PackCodec.LengthOf(message, last);
-            if (last is not null && (count == Pack.MaxMessages || bytes > Pack.MaxBytes || !Pack.MayFollow(message, last)))
+            if (last is not null && (count == Pack.MaxMessages || bytes > maxBytes || !Pack.MayFollow(message, last)))
                 break;
 
             (count, last) = (count + 1, message);

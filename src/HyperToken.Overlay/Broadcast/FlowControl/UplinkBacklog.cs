@@ -1,3 +1,5 @@
+using HyperToken.Overlay.Identity;
+
 namespace HyperToken.Overlay.Broadcast;
 
 /// <summary>
@@ -11,11 +13,14 @@ internal sealed class UplinkBacklog
 
     private const int SampleCount = 9;
 
+    private const int MaxReceivers = 1024;
+
     /// <summary>The guess before the first acknowledgement is slow, 1 Mbit/s, because a second copy costs a slow line most.</summary>
     private const float UnknownMicrosPerByte = 8;
 
     // Allocated on first use: most peers never fill their line.
     private Queue<float>? _samples;
+    private Dictionary<PeerId, (long Position, Instant At)>? _latestAcks;
     private long _removedBytes;
     private float _microsPerByte;
 
@@ -26,6 +31,9 @@ internal sealed class UplinkBacklog
 
     /// <summary>The time that a new payload would wait.</summary>
     public TimeSpan Delay => TimeFor(Bytes);
+
+    /// <summary>Whether the backlog would take seconds on a slow line, and too few acknowledgements have shown what this one is.</summary>
+    public bool IsLongButUnmeasured => _samples?.Count != SampleCount && TimeFor(Bytes, UnknownMicrosPerByte) > PublishThrottle.TargetDelay;
 
     /// <summary>Returns the time that the line needs for these bytes, or zero until it has been measured.</summary>
     public TimeSpan TimeFor(long bytes) => TimeFor(bytes, _microsPerByte);
@@ -38,6 +46,21 @@ internal sealed class UplinkBacklog
     /// <summary>Returns the longest that a payload may have waited. Links share the line, so later payloads count too.</summary>
     public TimeSpan LongestWaitOf(QueuedPayload payload) =>
         Congestion.Capped(2 * TimeFor(Math.Max(payload.Ahead, Bytes), _samples is null ? UnknownMicrosPerByte : _microsPerByte));
+
+    public void OnAcknowledged(Contact receiver, QueuedPayload payload, Instant now)
+    {
+        if (_latestAcks?.Count is null or MaxReceivers)
+            _latestAcks = [];
+
+        _latestAcks[receiver.Id] = (payload.Position, now);
+    }
+
+    /// <summary>
+    /// Returns when a payload's time-out starts. A link keeps its order, so the payload is still queued as long as its receiver
+    /// acknowledges earlier ones (RFC 6298, section 5.3). A busy link gets only a share of the line, and can lag far behind the others.
+    /// </summary>
+    public Instant StartOfTimeout(Contact receiver, QueuedPayload payload, Instant sentAt) =>
+        _latestAcks?.GetValueOrDefault(receiver.Id) is { } ack && ack.Position < payload.Position ? Instant.Max(sentAt, ack.At) : sentAt;
 
     /// <summary>Records by how much an acknowledgement exceeded the round trip. The median ignores a few slow receivers.</summary>
     public void Measure(QueuedPayload payload, TimeSpan lateness, bool areLinesFull)
@@ -74,4 +97,7 @@ internal sealed class UplinkBacklog
 internal readonly record struct QueuedPayload(int Length, long Ahead, long RemovedBefore)
 {
     public bool MayWait => Ahead > UplinkBacklog.BurstBytes;
+
+    /// <summary>The bytes sent up to this payload's end.</summary>
+    public long Position => RemovedBefore + Ahead;
 }

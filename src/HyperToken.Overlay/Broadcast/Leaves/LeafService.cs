@@ -51,7 +51,7 @@ internal sealed class LeafService
         // request for every message that is published.
         _budget.Renew(turn.Now);
         if (_memory.Find(id) is not { } held
-            || !_budget.TryConsume(leaf.Id, held.Length, _memory.Congestion.RepairRate)
+            || !_budget.TryConsume(leaf.Id, held.Length, _memory.Congestion.RepairRateFor(held.AgeAt(turn.Now)))
             || !_memory.TryPrepareForward(held))
         {
             _counters.ServesRefused++;

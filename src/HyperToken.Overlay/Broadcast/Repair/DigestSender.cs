@@ -14,8 +14,8 @@ internal sealed class DigestSender(
     /// <summary>With more messages for each stream, a list of ranges is the shorter form.</summary>
     private const int MaxSummarizedPerStream = 64;
 
-    /// <summary>The number of summaries whose lists can still be requested: those of about five seconds.</summary>
-    private const int MaxOpenSummaries = 16;
+    /// <summary>The number of summaries whose lists can still be requested: enough for a round trip on full lines.</summary>
+    private const int MaxOpenSummaries = 64;
 
     /// <summary>Carries only the <see cref="QueueReport"/>.</summary>
     private static readonly DigestFrame Empty = new([], WantsReply: false);
@@ -26,8 +26,12 @@ internal sealed class DigestSender(
 
     private MessageRing Window => memory.Window;
 
-    /// <summary>Whether a digest of the latest messages cannot cover all of them.</summary>
-    public bool IsBurst(Instant now) => Window.FirstIndexSince(now + -settings.ActiveFor) < EndOfSettled(now) - settings.MaxLatestMessages;
+    /// <summary>Younger messages are still spreading. The age counts, because a message that came late has little time left.</summary>
+    private TimeSpan MinAge => settings.DigestAge + memory.Patience;
+
+    /// <summary>Whether a digest of the latest messages covers less than half of its period.</summary>
+    public bool IsBurst(Instant now) =>
+        MinAge < settings.ActiveFor && EndOfSettled(now) - EndOfSettled(now + (-settings.ActiveFor / 2)) > settings.MaxLatestMessages;
 
     public void SendQueueReport(Contact to, Turn turn)
     {
@@ -39,14 +43,17 @@ internal sealed class DigestSender(
     public void SendLatest(Contact to, bool maySummarize, Turn turn)
     {
         var since = turn.Now + -settings.ActiveFor;
-        var (first, end) = (Window.FirstIndexSince(since), EndOfSettled(turn.Now));
-        if (end - first > settings.MaxLatestMessages)
+        var (first, settled) = (Window.FirstIndexSince(since + -memory.Patience), EndOfSettled(turn.Now));
+        if (settled - first > settings.MaxLatestMessages)
         {
-            first = end - settings.MaxLatestMessages;
-            since = Window[first].ReceivedAt;
+            first = settled - settings.MaxLatestMessages;
+            since = Instant.Max(since, Window[first].ReceivedAt);
         }
 
-        if (maySummarize && TrySendSummary(to, first, since, isFull: false, turn))
+        // On full lines, the digest omits the whole period, and so cannot show what this peer lacks.
+        since = MinAge < settings.ActiveFor ? since : turn.Now;
+        var end = Math.Min(EndOfAll(turn.Now), first + RepairFrameCodec.MaxStreams);
+        if (maySummarize && TrySendSummary(to, first, end, since, isFull: false, turn))
             return;
 
         if (List(first, end, to, turn.Now) is { Length: > 0 } streams)
@@ -58,10 +65,11 @@ internal sealed class DigestSender(
     /// <summary>Sends a digest of the whole window, unless the contact is still receiving one.</summary>
     public void SendFull(Contact to, bool maySummarize, Turn turn)
     {
-        if (_cursors?.Find(to.Id) is { IsDone: false })
+        if (maySummarize && TrySendSummary(to, first: 0, EndOfAll(turn.Now), StartOfFullSpan(turn.Now), isFull: true, turn))
             return;
 
-        if (!maySummarize || !TrySendSummary(to, first: 0, StartOfFullSpan(turn.Now), isFull: true, turn))
+        // The contact may never ask for the next part.
+        if (_cursors?.Find(to.Id) is not { IsDone: false } cursor || turn.Now - cursor.LastPartAt >= settings.WindowInterval)
             BeginFull(to, wantsReply: false, turn);
     }
 
@@ -101,11 +109,14 @@ internal sealed class DigestSender(
             counters.DigestsRefused++;
     }
 
-    private bool TrySendSummary(Contact to, int first, Instant since, bool isFull, Turn turn)
+    private bool TrySendSummary(Contact to, int first, int end, Instant since, bool isFull, Turn turn)
     {
-        var end = EndOfSettled(turn.Now);
-        if (Math.Min(end - first, memory.Streams) < MinStreamsToSummarize
-            || end - first > Math.Min(DigestSummary.MaxFingerprints, MaxSummarizedPerStream * (long)memory.Streams)
+        var count = end - first;
+        var isShorter = Math.Min(count, memory.Streams) >= MinStreamsToSummarize && count / MaxSummarizedPerStream < memory.Streams;
+
+        // On full lines, only a summary makes its receiver offer what this peer lacks.
+        if (!(isShorter || (isFull && memory.Congestion.IsCongested))
+            || count > DigestSummary.MaxFingerprints
             || !turn.Neighbours.AbilitiesOf(to.Id).HasFlag(LinkAbilities.Summaries))
             return false;
 
@@ -116,7 +127,7 @@ internal sealed class DigestSender(
 
         // The oldest messages may have just expired at the receiver, which would take that for a difference.
         var maxAge = settings.Window * 31 / 32;
-        var summary = scratch.DigestSummarizer.Build(Window, first, end, maxAge, turn.Now, memory.FormsAcceptedBy(to), salt);
+        var summary = scratch.DigestSummarizer.Build(Window, first, end, maxAge, turn.Now, memory.FormsAcceptedBy(to), MinAge, salt);
         Send(to, Empty with { Summary = summary, SpanMillis = SpanSince(since, turn.Now) }, turn);
         return true;
     }
@@ -127,11 +138,13 @@ internal sealed class DigestSender(
     private void SendNextPart(FullDigestCursor cursor, bool wantsReply, Turn turn)
     {
         var first = (int)Math.Max(0, cursor.Listed - Window.RemovedCount);
-        var settled = EndOfSettled(turn.Now);
+        var settled = EndOfAll(turn.Now);
         var end = Math.Min(settled, first + settings.MaxDigestMessages);
-        cursor.Listed = Window.RemovedCount + Math.Max(first, end);
-        cursor.IsDone = end >= settled;
+        (cursor.Listed, cursor.LastPartAt) = (Window.RemovedCount + Math.Max(first, end), turn.Now);
         var streams = List(first, end, cursor.Contact, turn.Now);
+
+        // Nobody asks for the part after an empty one.
+        cursor.IsDone = end >= settled || (streams.Length == 0 && end >= EndOfSettled(turn.Now));
         var since = first > 0 && first < end ? Window[first].ReceivedAt : StartOfFullSpan(turn.Now);
         var span = cursor.IsDone ? SpanSince(since, turn.Now) : 0;
         if (streams.Length > 0 || wantsReply || !cursor.IsDone)
@@ -139,7 +152,7 @@ internal sealed class DigestSender(
     }
 
     private StreamRanges[] List(int first, int end, Contact to, Instant now) =>
-        scratch.DigestBuilder.Build(Window, first, end, settings.Window, now, memory.FormsAcceptedBy(to));
+        scratch.DigestBuilder.Build(Window, first, end, settings.Window, now, memory.FormsAcceptedBy(to), MinAge);
 
     private void Send(Contact to, DigestFrame digest, Turn turn)
     {
@@ -161,6 +174,8 @@ internal sealed class DigestSender(
         (uint)Math.Clamp((now - Instant.Max(since, memory.CompleteSince)).TotalMilliseconds, 0, uint.MaxValue);
 
     /// <summary>Returns the window index after the last settled message: one that should have reached all peers by now.</summary>
-    private int EndOfSettled(Instant now) =>
-        Window.FirstIndexSince(now + -(settings.DigestAge + memory.Patience) + TimeSpan.FromMicroseconds(1));
+    private int EndOfSettled(Instant now) => EndOfAll(now + -memory.Patience);
+
+    /// <summary>Returns the window index after the last message that a digest considers.</summary>
+    private int EndOfAll(Instant now) => Window.FirstIndexSince(now + -settings.DigestAge + TimeSpan.FromMicroseconds(1));
 }

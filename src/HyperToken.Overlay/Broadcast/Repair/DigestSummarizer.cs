@@ -9,19 +9,21 @@ namespace HyperToken.Overlay.Broadcast.Repair;
 internal sealed class DigestSummarizer
 {
     /// <summary>Bounds the work that one summary can cause.</summary>
-    private const int MaxCompared = 2 * DigestSummary.MaxFingerprints;
+    private const int MaxCompared = DigestSummary.MaxFingerprints * 3 / 2;
 
     private readonly List<byte> _bytes = [];
-    private readonly HashSet<int> _unmatched = [];
+    private readonly Dictionary<int, bool> _isMatched = [];
+    private readonly List<int> _omitted = [];
 
     /// <summary>Summarizes the messages that <see cref="DigestBuilder"/> would list.</summary>
-    public DigestSummary Build(MessageRing window, int first, int end, TimeSpan maxAge, Instant now, AcceptedForms accepted, uint salt)
+    public DigestSummary Build(
+        MessageRing window, int first, int end, TimeSpan maxAge, Instant now, AcceptedForms accepted, TimeSpan minAge, uint salt)
     {
         _bytes.Clear();
         for (var index = first; index < end; index++)
         {
             ref readonly var message = ref window.EntryAt(index);
-            if (!message.MaySendTo(accepted) || message.AgeAt(now) >= maxAge)
+            if (!message.MaySendTo(accepted) || message.AgeAt(now) >= maxAge || message.AgeAt(now) < minAge)
                 continue;
 
             var fingerprint = FingerprintOf(message, salt);
@@ -31,32 +33,40 @@ internal sealed class DigestSummarizer
         return new DigestSummary(salt, _bytes.ToArray());
     }
 
-    /// <summary>Whether a summary has a message that the window lacks, or lacks one that it should have.</summary>
+    /// <summary>Compares a summary with the window.</summary>
     /// <param name="summary">The summary.</param>
     /// <param name="window">The messages that this peer has.</param>
     /// <param name="since">The summary should have the messages that arrived here from this time on.</param>
     /// <param name="until">The end of that period.</param>
     /// <param name="accepted">The forms that the summary's sender accepts. Other messages do not count as missing.</param>
-    public bool Differs(DigestSummary summary, MessageRing window, Instant since, Instant until, AcceptedForms accepted)
+    /// <returns>
+    /// Whether the summary has a message that the window lacks, and the ascending indexes of the messages that it should have but omits.
+    /// The list is valid until the next call.
+    /// </returns>
+    public (bool HasUnknown, List<int> Omitted) Compare(
+        DigestSummary summary, MessageRing window, Instant since, Instant until, AcceptedForms accepted)
     {
-        _unmatched.Clear();
+        _isMatched.Clear();
+        _omitted.Clear();
         for (var rest = summary.Fingerprints.Span; !rest.IsEmpty; rest = rest[DigestSummary.FingerprintSize..])
-            _unmatched.Add((rest[0] << 16) | (rest[1] << 8) | rest[2]);
+            _isMatched[(rest[0] << 16) | (rest[1] << 8) | rest[2]] = false;
 
-        // Messages can share a fingerprint. A few of them then find theirs used up, which is no difference.
-        var shared = (summary.Fingerprints.Length / DigestSummary.FingerprintSize) - _unmatched.Count;
+        var unknown = _isMatched.Count;
         for (var index = window.Count - 1; index >= Math.Max(0, window.Count - MaxCompared); index--)
         {
             ref readonly var message = ref window.EntryAt(index);
-            if (_unmatched.Count == 0 && message.ReceivedAt < since)
+            if (unknown == 0 && message.ReceivedAt < since)
                 break;
 
-            var isExpected = message.ReceivedAt >= since && message.ReceivedAt < until && message.MaySendTo(accepted);
-            if (!_unmatched.Remove(FingerprintOf(message, summary.Salt)) && isExpected && --shared < 0)
-                return true;
+            var fingerprint = FingerprintOf(message, summary.Salt);
+            if (_isMatched.TryGetValue(fingerprint, out var wasMatched))
+                (_isMatched[fingerprint], unknown) = (true, wasMatched ? unknown : unknown - 1);
+            else if (message.ReceivedAt >= since && message.ReceivedAt < until && message.MaySendTo(accepted))
+                _omitted.Add(index);
         }
 
-        return _unmatched.Count > 0;
+        _omitted.Reverse();
+        return (unknown > 0, _omitted);
     }
 
     /// <summary>A pack has the id of its last message, so the first sequence number tells the two apart.</summary>

@@ -191,7 +191,7 @@ internal sealed class MessageFetcher
                     // The message is probably still in flight, because other messages were just as late. If it does not arrive, a later
                     // digest will list it again.
                     lag ??= _comparer.LocalLag(digest, _memory.Window, receivedAt);
-                    if (turn.Now - publishedAt < lag + _memory.Patience)
+                    if (turn.Now - publishedAt < Durations.Shorter(lag.Value + _memory.Patience, _memory.Keeps / 2))
                         break;
 
                     // The same holds for a chunk while other chunks of its message are arriving, unless it would expire meanwhile.

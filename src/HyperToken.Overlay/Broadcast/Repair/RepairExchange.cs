@@ -33,11 +33,11 @@ internal sealed class RepairExchange : IPeerFeature
     private readonly PeerScratch _scratch;
     private readonly MessageFetcher _fetcher;
     private ResendBudget? _budget;
+    private ResendBudget? _summaryBudget;
     private Queue<Contact>? _reconnected;
     private Instant _nextLatestDigestAt = Instant.Never;
     private Instant _nextFullDigestAt = Instant.Never;
     private Instant _nextReconnectDigestAt = Instant.Never;
-    private DigestResponseLimiter? _responseLimiter;
     private int _round;
     private bool _wasStartedBefore;
 
@@ -68,6 +68,8 @@ internal sealed class RepairExchange : IPeerFeature
     public Instant NextDeadline =>
         Instant.Min(
             Instant.Min(_nextLatestDigestAt, _nextFullDigestAt), Instant.Min(_nextReconnectDigestAt, _memory.PendingFetches.NextDeadline));
+
+    private DigestResponseLimiter ResponseLimiter => field ??= new DigestResponseLimiter(_settings.DigestInterval);
 
     /// <summary>Records that the peer joins a network. It may have missed messages if it was started before.</summary>
     public void OnStarted(Instant now)
@@ -180,7 +182,8 @@ internal sealed class RepairExchange : IPeerFeature
             if (!wanted.AnyIn(message))
                 continue;
 
-            if (_budget.TryConsume(from.Id, message.Length, _memory.Congestion.RepairRate) && _memory.TryPrepareForward(message))
+            var lineRate = _memory.Congestion.RepairRateFor(message.AgeAt(turn.Now));
+            if (_budget.TryConsume(from.Id, message.Length, lineRate) && _memory.TryPrepareForward(message))
             {
                 _counters.Served += message.Count;
                 _counters.PayloadsSent += message.Count;
@@ -214,7 +217,7 @@ internal sealed class RepairExchange : IPeerFeature
     /// </summary>
     private void SendLatest(Turn turn)
     {
-        _nextLatestDigestAt = turn.Now < _memory.LastArrivalAt + _settings.ActiveFor || _memory.Congestion.IsOwnLineBusy
+        _nextLatestDigestAt = turn.Now < _memory.LastArrivalAt + _settings.ActiveFor + _memory.Patience || _memory.Congestion.IsOwnLineBusy
             ? turn.Now + Jittered(_settings.DigestInterval)
             : Instant.Never;
         var round = _round++;
@@ -230,7 +233,7 @@ internal sealed class RepairExchange : IPeerFeature
             _nextFullDigestAt = Instant.Min(_nextFullDigestAt, turn.Now + Jittered(ScaleToWindow(_settings.WindowInterval / BurstFactor)));
     }
 
-    /// <summary>On full lines, the latest messages are all still on their way, so repair depends on full digests.</summary>
+    /// <summary>On full lines, only full digests show others what this peer lacks.</summary>
     private TimeSpan FullDigestInterval =>
         ScaleToWindow(_memory.Patience > _settings.ActiveFor / 2 ? _settings.WindowInterval / 3 : _settings.WindowInterval);
 
@@ -253,10 +256,10 @@ internal sealed class RepairExchange : IPeerFeature
         _sender.TrySendExtraFull(contact, wantsReply: true, turn);
     }
 
-    /// <summary>Returns how far back to look for messages that a digest's sender lacks. It is not positive if none can be offered.</summary>
+    /// <summary>Returns how far back to look for messages that a digest's sender lacks: not at all unless it is positive.</summary>
     private TimeSpan ComparableSpan(Contact from, DigestFrame digest, Instant now)
     {
-        if (_responseLimiter?.MayRespond(from, now) == false)
+        if (!ResponseLimiter.MayRespond(from, now))
             return TimeSpan.Zero;
 
         // Ignore the start of the span, because messages may have arrived in a different order here.
@@ -264,19 +267,34 @@ internal sealed class RepairExchange : IPeerFeature
         if (from.Mode == ContactMode.Leaf)
             return span;
 
-        // On full lines, every digest lacks messages that are still on their way.
-        if (_memory.Congestion.IsCongested)
-            return TimeSpan.Zero;
-
         // Repaired messages reach two peers at very different times, so compare only the newer half of a digest of the latest messages.
         return span > _settings.ActiveFor ? span : Durations.Shorter(span, _settings.ActiveFor / 2);
     }
 
-    /// <summary>Requests the list behind a summary if either peer seems to lack a message.</summary>
+    /// <summary>Offers the messages that a summary's sender lacks, and requests its list if this peer lacks some.</summary>
     private void Compare(Contact from, DigestSummary summary, TimeSpan span, Turn turn)
     {
+        // Like a fetch, a short summary can make this peer search its whole window.
+        if (_memory.Window.Count > _settings.MaxDigestMessages && !(_summaryBudget ??= new(_settings)).TryAcceptRequest(from.Id, turn.Now))
+        {
+            _counters.DigestsDropped++;
+            return;
+        }
+
         var (since, until) = (turn.Now + -span, turn.Now + -(DigestComparer.MinAge + _memory.Patience));
-        if (_scratch.DigestSummarizer.Differs(summary, _memory.Window, since, until, _memory.FormsAcceptedBy(from)))
+        var (hasUnknown, omitted) = _scratch.DigestSummarizer.Compare(summary, _memory.Window, since, until, _memory.FormsAcceptedBy(from));
+
+        // Only a list shows whether the sender just lags behind. Messages that are much older leave no such doubt.
+        var margin = Durations.Shorter(_settings.ActiveFor, _memory.ReallyKeeps / 12);
+        var overdue = omitted.Take(_settings.MaxDigestMessages)
+            .TakeWhile(index => until - _memory.Window[index].ReceivedAt > margin).ToArray();
+        if (overdue.Length > 0)
+        {
+            ResponseLimiter.RecordResponse(from, turn.Now);
+            _sender.SendSelected(from, overdue, turn);
+        }
+
+        if (hasUnknown || (overdue.Length == 0 && omitted.Count > 0 && !_memory.Congestion.IsCongested))
             _sender.RequestList(from, summary, turn);
     }
 
@@ -284,12 +302,16 @@ internal sealed class RepairExchange : IPeerFeature
     private void OfferMissing(Contact from, DigestFrame digest, TimeSpan span, Turn turn)
     {
         if (from.Mode == ContactMode.Leaf ? TryOfferToLeaf(from, digest, span, turn) : TryOfferToServer(from, digest, span, turn))
-            (_responseLimiter ??= new DigestResponseLimiter(_settings.DigestInterval)).RecordResponse(from, turn.Now);
+            ResponseLimiter.RecordResponse(from, turn.Now);
     }
 
     /// <summary>If the digest covers more than the latest messages, its sender may lack older ones too, and gets a full digest.</summary>
     private bool TryOfferToServer(Contact server, DigestFrame digest, TimeSpan span, Turn turn)
     {
+        // On full lines, every digest lacks messages that are still on their way, and a whole list in return would cost too much.
+        if (_memory.Congestion.IsCongested)
+            return false;
+
         var (isFull, accepted) = (span > _settings.ActiveFor, _memory.FormsAcceptedBy(server));
         if (!_scratch.DigestComparer.IsMissingAny(digest, _memory.Window, turn.Now + -span, isFull, turn.Now, accepted))
             return false;

@@ -67,7 +67,7 @@ public sealed record RepairSettings
 
     /// <summary>
     /// The average interval between full digests, which list all kept messages: 15 s by default. It grows with the number of kept messages,
-    /// and shrinks to an eighth while the latest ones exceed <see cref="MaxLatestMessages"/>.
+    /// and shrinks to an eighth while more than <see cref="MaxLatestMessages"/> arrive in half of <see cref="ActiveFor"/>.
     /// </summary>
     public TimeSpan WindowInterval { get; init; } = TimeSpan.FromSeconds(15);
 

@@ -51,6 +51,9 @@ internal sealed class ResponseTimeouts
 
     public ResponseTimeouts(TreeSettings settings) => _settings = settings;
 
+    /// <summary>Tells a full line from a longer path.</summary>
+    public Congestion? Congestion { private get; init; }
+
     /// <summary>Whether recent responses were later than jitter can explain.</summary>
     public bool AreResponsesLate => _lateness >= LateMicros;
 
@@ -137,7 +140,7 @@ internal sealed class ResponseTimeouts
     private void UpdateLateness(ref Estimate estimate, int micros, CoarseTime now)
     {
         estimate.Shortest = estimate.Shortest == 0 ? micros : Math.Min(estimate.Shortest, micros);
-        if (micros - estimate.Shortest < LateMicros)
+        if (micros - estimate.Shortest < LateMicros || Congestion?.IsOwnLineFull == true)
             estimate.LateSince = default;
         else if (estimate.LateSince == default)
             estimate.LateSince = now;

@@ -158,12 +158,8 @@ internal sealed class SubtreeFailover
     {
         switch (task.Phase)
         {
-            case SubtreePhase.Sent when
-                _congestion.Postpone(task.Payload, task.SentAt + _timeouts.Of(task.Delegate!, turn.Neighbours), turn.Now) is { } later:
+            case SubtreePhase.Sent when LatePayload.Postpone(task, _timeouts, _congestion, turn) is { } later:
                 _timers.Set(task, later);
-                break;
-            case SubtreePhase.Sent when IsSlowButAlive(task) && task.CanExtendDeadline(turn.Now):
-                _timers.Set(task, task.ExtendDeadline(_timeouts.Of(task.Delegate!, turn.Neighbours), turn.Now));
                 break;
             case SubtreePhase.Sent:
                 _counters.Timeouts++;
@@ -188,13 +184,6 @@ internal sealed class SubtreeFailover
                 break;
         }
     }
-
-    /// <summary>
-    /// Whether a delegate keeps sending other frames while all responses are late, which means that it is busy rather than dead. Offers to
-    /// other contacts would only add load.
-    /// </summary>
-    private bool IsSlowButAlive(SubtreeTask task) =>
-        _timeouts.AreResponsesLate && _timeouts.FrameCountFrom(task.Delegate!) != task.FrameCountAtSend;
 
     /// <summary>
     /// Records a round trip. Also reports it to the routing table if the table's value is outdated, unless the acknowledgement may have

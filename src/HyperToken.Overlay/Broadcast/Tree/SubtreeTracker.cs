@@ -42,6 +42,9 @@ internal sealed class SubtreeTracker(
             return;
         }
 
+        if (memory.Congestion.IsOwnLineBusy && task is { Phase: SubtreePhase.Sent, IsFirstTry: true })
+            memory.Congestion.Uplink.OnAcknowledged(from, task.Payload, turn.Now);
+
         // Measure late acknowledgements too, so that time-outs grow if all responses are slow.
         if (task is { IsFirstTry: true, Phase: SubtreePhase.Sent or SubtreePhase.Offered } && task.Delegate?.Id == from.Id)
         {

@@ -37,7 +37,7 @@ internal sealed class TreeBroadcasts
         _memory = memory;
         _counters = counters;
         _delaysAcks = delaysAcks;
-        Timeouts = new ResponseTimeouts(settings);
+        Timeouts = new ResponseTimeouts(settings) { Congestion = memory.Congestion };
 
         var timers = new SubtreeTimers();
         var failover = new SubtreeFailover(settings, Timeouts, memory.Congestion, timers, random, counters);

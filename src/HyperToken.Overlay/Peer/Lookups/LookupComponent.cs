@@ -18,6 +18,9 @@ public sealed class LookupComponent
 
     private const int PingsToSilentClosePeer = 2;
 
+    /// <summary>A routine lookup asks one in this many known neighbours for a whole list of contacts.</summary>
+    private const int QueriesPerList = 4;
+
     private readonly PeerId _self;
     private readonly LookupRequested _request;
     private readonly KademliaSettings _settings;
@@ -60,6 +63,8 @@ public sealed class LookupComponent
                 {
                     _widener?.OnResponse(answer.From.Id, answer.Contacts);
                     var isFirstAttempt = answer.Request == Number;
+                    if (isFirstAttempt)
+                        _lookup.Timing = _lookup.Timing?.AfterResponse(roundTrip, _settings);
                     if (_widener?.IsWidened != true && isFirstAttempt)
                         output.Signal(new RoundTripMeasured(answer.From.Id, roundTrip));
                 }
@@ -149,7 +154,9 @@ public sealed class LookupComponent
 
     private void Query(Contact contact, ulong request, IPeerOutput output)
     {
-        output.Send(contact, new FindNodeFrame(request, _request.Target, _request.Wanted));
+        // Known neighbours would all send nearly the same list. They still get a query, from which they learn of this peer.
+        var isRedundant = _request.IsRoutine && _lookup.Queries % QueriesPerList != 1 && _request.Seeds.Contains(contact);
+        output.Send(contact, new FindNodeFrame(request, _request.Target, isRedundant ? 1 : _request.Wanted));
         if (_request.Range is { } range && range.SendsRequestTo(contact, _request.Target))
             output.Send(contact, range.Request);
     }

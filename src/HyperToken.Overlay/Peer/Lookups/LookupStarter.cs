@@ -65,7 +65,8 @@ internal sealed class LookupStarter
     /// <summary>
     /// Starts a lookup that fills the routing table. It begins with the table's closest contacts and <paramref name="extra"/>.
     /// </summary>
-    public void StartTableFill(in PeerId target, int width, NeighbourSnapshot table, IReadOnlyList<Contact> extra, IPeerOutput output)
+    public void StartTableFill(
+        in PeerId target, int width, NeighbourSnapshot table, IReadOnlyList<Contact> extra, IPeerOutput output, bool isRoutine = false)
     {
         IReadOnlyList<Contact> seeds = extra.Count == 0
             ? table.Closest(target, _settings.InitialContactsFor(width))
@@ -73,7 +74,7 @@ internal sealed class LookupStarter
 
         // Remember the number before the request goes out: a host may run the whole lookup synchronously.
         (_tableFills ??= []).Add(NextNumber);
-        Start(LookupPurpose.Maintenance, target, width, seeds, output);
+        Start(LookupPurpose.Maintenance, target, width, seeds, output, isRoutine: isRoutine);
     }
 
     /// <summary>Whether the lookup was one that fills the routing table. It is forgotten, so a second call returns false.</summary>
@@ -86,7 +87,8 @@ internal sealed class LookupStarter
         IReadOnlyList<Contact> seeds,
         IPeerOutput output,
         LookupRange? range = null,
-        LookupTiming? timing = null)
+        LookupTiming? timing = null,
+        bool isRoutine = false)
     {
         var number = ++_lastNumber;
         Counters.Lookups++;
@@ -102,7 +104,12 @@ internal sealed class LookupStarter
         // A latency-sensitive lookup queries k contacts at once. If each listed the whole mesh, the responses would time out on a slow
         // connection.
         var wanted = Math.Max(timing is null ? _meshReplySize : 0, _settings.ResponseSizeFor(width));
-        output.Signal(new LookupRequested(number, purpose, target, width, alpha, wanted, seeds) { Range = range, Timing = timing });
+        output.Signal(new LookupRequested(number, purpose, target, width, alpha, wanted, seeds)
+        {
+            Range = range,
+            Timing = timing,
+            IsRoutine = isRoutine,
+        });
         return number;
     }
 }

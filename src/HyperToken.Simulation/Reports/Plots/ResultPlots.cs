@@ -30,6 +30,8 @@ public static class ResultPlots
             ("messages", Messages(complete)),
             ("latency", Latency(complete)),
             ("delivery", Delivery(complete)),
+            ("goodput", Goodput(complete)),
+            ("copies", Copies(complete)),
         ];
         return plots.Where(plot => plot.Plot is not null).Select(plot => (plot.Name, plot.Plot!));
     }
@@ -55,6 +57,20 @@ public static class ResultPlots
         "share of the expected peers that were reached",
         result => result.DeliveryRate * 100,
         values => PercentAxis(values.Min()));
+
+    private static LinePlot? Goodput(IReadOnlyList<SimulationResult> results) => Figure(
+        results,
+        "Goodput",
+        "share of the limited lines that carries new payload",
+        result => result.Load?.Goodput * 100,
+        _ => PercentAxis(least: 0));
+
+    private static LinePlot? Copies(IReadOnlyList<SimulationResult> results) => Figure(
+        results,
+        "Copies on limited lines",
+        "payloads received per peer and broadcast",
+        result => result.Load?.Goodput is null ? null : result.CopiesPerPeer,
+        values => PlotAxis.FromZeroOrLogarithmic("copies", values));
 
     /// <summary>Draws one distribution for each point of the other plots.</summary>
     private static LinePlot? Latency(IReadOnlyList<SimulationResult> results)

@@ -44,6 +44,20 @@ public sealed class CongestionTests
         _rig.AssertDone();
     }
 
+    [Fact]
+    public void A_time_out_should_restart_only_while_the_same_receiver_acknowledges_earlier_payloads()
+    {
+        var (uplink, receiver, other) = (_rig.Memory.Congestion.Uplink, _rig.Neighbours.Linked.First(), _rig.Neighbours.Linked.Last());
+        var (earlier, payload, later) = (uplink.Add(16_000), uplink.Add(16_000), uplink.Add(16_000));
+        var (sentAt, now) = (_rig.Now, _rig.Now + TimeSpan.FromSeconds(30));
+
+        uplink.OnAcknowledged(receiver, earlier, now);
+        Assert.Equal((now, sentAt), (uplink.StartOfTimeout(receiver, payload, sentAt), uplink.StartOfTimeout(other, payload, sentAt)));
+
+        uplink.OnAcknowledged(receiver, later, now);
+        Assert.Equal(sentAt, uplink.StartOfTimeout(receiver, payload, sentAt));
+    }
+
     private void ReportFrom(int liars)
     {
         foreach (var contact in _rig.Neighbours.Linked.Take(liars))

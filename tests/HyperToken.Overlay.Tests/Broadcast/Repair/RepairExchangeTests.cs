@@ -54,9 +54,9 @@ public sealed class RepairExchangeTests : RepairTestKit
             Pass(TimeSpan.FromMilliseconds(10));
         }
 
-        // Mostly the newest messages, and from time to time all that are kept.
+        // Mostly the newest messages, and from time to time all that are kept. Just before second 1011, the newest drop out one by one.
         var told = Told(side, seconds: 15)
-            .Where(digest => digest.At > At(1002))
+            .Where(digest => digest.At > At(1002) && (digest.At < At(1010) || digest.At > At(1011)))
             .Select(digest => (digest.Frame.Streams[0].Ranges[0].First, Since(digest)));
         Assert.Equal(
             [(51UL, At(1000) + TimeSpan.FromMilliseconds(490)), (81UL, At(1000) + TimeSpan.FromMilliseconds(800))],

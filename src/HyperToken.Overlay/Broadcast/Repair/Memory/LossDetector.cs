@@ -27,7 +27,7 @@ internal sealed class LossDetector(MessageMemory memory)
     {
         // After a message from before this peer's start, the gap may predate the start too.
         var before = memory.Find(MessageId.Of(message.Origin, message.Incarnation, previous));
-        if (before is null || now + -before.AgeAt(now) >= memory.StartedAt)
+        if (memory.StartedAt is { } startedAt && (before is null || now + -before.AgeAt(now) >= startedAt))
             Expect(message.Origin, message.Incarnation, new SequenceRange(previous + 1, message.Sequence - 1), now);
     }
 

@@ -112,14 +112,11 @@ public sealed class MessageMemory
     /// How much longer than usual to wait for a missing message. It is at most half the time for which messages are really kept, so that
     /// others still have the message afterwards.
     /// </summary>
-    internal TimeSpan Patience
-    {
-        get
-        {
-            var kept = _evictedUntil == Instant.Zero || _window.Count == 0 ? Keeps : LastArrivalAt - _evictedUntil;
-            return Durations.Shorter(Congestion.Patience, Durations.Shorter(kept, Keeps) / 2);
-        }
-    }
+    internal TimeSpan Patience => Durations.Shorter(Congestion.Patience, ReallyKeeps / 2);
+
+    /// <summary>Less than <see cref="Keeps"/> while messages are evicted early.</summary>
+    internal TimeSpan ReallyKeeps =>
+        _evictedUntil == Instant.Zero || _window.Count == 0 ? Keeps : Durations.Shorter(LastArrivalAt - _evictedUntil, Keeps);
 
     /// <summary>The messages that were requested from neighbours.</summary>
     internal PendingFetches PendingFetches => field ??= new PendingFetches(_settings.FetchTimeout);

@@ -172,6 +172,8 @@ internal sealed class FullDigestCursor
 
     public Instant StartedAt { get; }
 
+    public Instant LastPartAt { get; set; }
+
     /// <summary>The number of messages covered, counted from the first message that was ever in the window.</summary>
     public long Listed { get; set; }
 

@@ -1,0 +1,21 @@
+using HyperToken.Overlay.Peer;
+
+namespace HyperToken.Overlay.Broadcast.Tree;
+
+/// <summary>Tells a late payload from a lost one. Offers for a payload that is only late would add to the load that delays it.</summary>
+internal static class LatePayload
+{
+    /// <summary>Returns when to look again for an overdue acknowledgement, or null if the payload counts as lost.</summary>
+    public static Instant? Postpone(SubtreeTask task, ResponseTimeouts timeouts, Congestion congestion, Turn turn)
+    {
+        var receiver = task.Delegate!;
+        var timeout = timeouts.Of(receiver, turn.Neighbours);
+        var dueAt = congestion.Uplink.StartOfTimeout(receiver, task.Payload, task.SentAt) + timeout;
+        if (congestion.Postpone(task.Payload, dueAt, turn.Now) is { } later)
+            return later;
+
+        // A busy processor fills no line. It shows in late responses, while the receiver keeps sending other frames.
+        var isBusy = timeouts.AreResponsesLate && timeouts.FrameCountFrom(receiver) != task.FrameCountAtSend;
+        return isBusy && task.CanExtendDeadline(turn.Now) ? task.ExtendDeadline(timeout, turn.Now) : null;
+    }
+}
