@@ -5,6 +5,7 @@ using HyperToken.Overlay.Records;
 using HyperToken.Overlay.Strategy;
 using HyperToken.Overlay.Supernode;
 using HyperToken.Overlay.Tests.Support;
+using HyperToken.Overlay.Topics;
 
 namespace HyperToken.Overlay.Tests;
 
@@ -14,16 +15,17 @@ public sealed class DependencyTests
     private const string Core = "HyperToken.Overlay";
 
     /// <summary>The lowest layer comes first. The core's own namespace contains time and randomness, which all others use.</summary>
-    private static readonly string[][] Layers =
+    private static readonly string[] Layers =
     [
-        [Core, "Strategy"],
-        ["Identity"],
-        ["Wire", "Ordering"],
-        ["Kademlia", "Handshake"],
-        ["Keepers"],
-        ["Records", "Claims", "Broadcast", "Supernode", "Joining"],
-        ["Peer"],
-        ["Clients", "Handlers", "Log", "Relaying", "Status", "Topics", "Wiring"],
+        // The overlay.
+        Core, "Strategy", "Identity", "Ordering", "Wire", "Kademlia", "Handshake", "Keepers",
+        "Supernode", "Records", "Broadcast", "Claims", "Joining", "Peer",
+
+        // Messaging.
+        "Wiring", "Payloads", "Handlers", "Log", "Topics", "Parts", "Status",
+
+        // Relays.
+        "Clients", "Relaying",
     ];
 
     /// <summary>Types that lower layers may use, down to the named one, each with its reason. Subtypes are included.</summary>
@@ -42,16 +44,16 @@ public sealed class DependencyTests
         ("Wire", typeof(ClaimTag), "names a claim in a list"),
 
         // Components reach the rest of their peer through them.
-        ("Records", typeof(IPeerFeature), "makes them a part of the peer"),
+        ("Supernode", typeof(IPeerFeature), "makes them a part of the peer"),
         ("Keepers", typeof(Turn), "brings time, neighbours and output"),
         ("Keepers", typeof(IPeerOutput), "takes what a component sends"),
         ("Keepers", typeof(PeerSignal), "connects components"),
-        ("Records", typeof(SettlePurpose), "says for what the routing table is waited for"),
+        ("Supernode", typeof(SettlePurpose), "says for what the routing table is waited for"),
         ("Keepers", typeof(LookupPurpose), "says which component started a lookup"),
         ("Keepers", typeof(PeerNeighbours), "shows the routing table and the links"),
-        ("Records", typeof(PeerCounters), "counts for all components"),
-        ("Records", typeof(PeerScratch), "lends working memory"),
-        ("Records", typeof(PeerSettings), "configures all components"),
+        ("Supernode", typeof(PeerCounters), "counts for all components"),
+        ("Supernode", typeof(PeerScratch), "lends working memory"),
+        ("Supernode", typeof(PeerSettings), "configures all components"),
         ("Keepers", typeof(LookupStarter), "numbers the lookups of all components"),
     ];
 
@@ -74,11 +76,13 @@ public sealed class DependencyTests
     private static bool Allows(string downTo, Type type, TypeUse use) =>
         type.IsAssignableFrom(use.Used) && LayerOf(use.User) >= LayerOf(downTo);
 
-    private static int LayerOf(Type type) => LayerOf(type.Namespace == Core ? Core : type.Namespace![(Core.Length + 1)..].Split('.')[0]);
+    /// <summary><see cref="TopicMessage"/> is public, so it keeps the namespace in which it was released.</summary>
+    private static int LayerOf(Type type) => LayerOf(
+        type == typeof(TopicMessage) ? "Payloads" : type.Namespace == Core ? Core : type.Namespace![(Core.Length + 1)..].Split('.')[0]);
 
     private static int LayerOf(string name)
     {
-        var layer = Array.FindIndex(Layers, names => names.Contains(name));
+        var layer = Array.IndexOf(Layers, name);
         return layer >= 0 ? layer : throw new InvalidOperationException($"{name} has no layer.");
     }
 }

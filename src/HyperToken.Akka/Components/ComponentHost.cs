@@ -1,5 +1,6 @@
 using Akka.Actor;
 using HyperToken.Overlay;
+using HyperToken.Overlay.Parts;
 using HyperToken.Overlay.Wiring;
 using HyperToken.Peers;
 

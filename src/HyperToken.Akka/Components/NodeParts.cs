@@ -6,6 +6,7 @@ using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Broadcast.Signatures;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Log;
+using HyperToken.Overlay.Parts;
 using HyperToken.Overlay.Peer;
 using HyperToken.Overlay.Topics;
 using HyperToken.Overlay.Wire;

@@ -1,5 +1,6 @@
 using Akka.Actor;
 using Akka.Event;
+using HyperToken.Overlay.Parts;
 using HyperToken.Overlay.Wiring;
 
 namespace HyperToken.Components;

@@ -8,10 +8,10 @@ using HyperToken.Overlay.Handshake;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Kademlia;
 using HyperToken.Overlay.Log;
+using HyperToken.Overlay.Payloads;
 using HyperToken.Overlay.Peer;
 using HyperToken.Overlay.Records;
 using HyperToken.Overlay.Strategy;
-using HyperToken.Overlay.Topics;
 using HyperToken.Overlay.Wire;
 
 namespace HyperToken.Configuration;

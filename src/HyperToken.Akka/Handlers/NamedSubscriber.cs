@@ -3,6 +3,7 @@ using Akka.Event;
 using HyperToken.Components;
 using HyperToken.Overlay.Handlers;
 using HyperToken.Overlay.Log;
+using HyperToken.Overlay.Payloads;
 using HyperToken.Overlay.Topics;
 using HyperToken.Overlay.Wire;
 using HyperToken.Overlay.Wiring;

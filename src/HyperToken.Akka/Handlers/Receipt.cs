@@ -1,5 +1,6 @@
 using Akka.Actor;
 using HyperToken.Overlay.Handlers;
+using HyperToken.Overlay.Payloads;
 using HyperToken.Overlay.Topics;
 
 namespace HyperToken.Handlers;

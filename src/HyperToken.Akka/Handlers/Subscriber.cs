@@ -245,7 +245,7 @@ internal sealed record SubscriberSetup(HandlerRules Rules, int Window)
     /// <summary>Whether no message may overtake another, not even one that has failed.</summary>
     public bool IsStrictlyOrdered { get; init; }
 
-    public static SubscriberSetup OfActor(LogSettings settings) => new(HandlerRules.OfActor(settings), settings.SubscriberWindow);
+    public static SubscriberSetup OfActor(LogSettings settings) => new(settings.ActorRules, settings.SubscriberWindow);
 
     /// <summary>Returns the ordering key of an object or a gap. Items with equal keys are handled in order.</summary>
     public object? OrderingKeyOf(object content) => IsStrictlyOrdered ? StrictOrderKey : OrderBy?.Invoke(content);

@@ -1,5 +1,6 @@
 using HyperToken.Overlay.Handlers;
 using HyperToken.Overlay.Log;
+using HyperToken.Overlay.Payloads;
 using HyperToken.Overlay.Topics;
 using HyperToken.Topics;
 

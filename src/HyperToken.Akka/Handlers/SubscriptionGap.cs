@@ -1,6 +1,7 @@
 using Akka.Actor;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Log;
+using HyperToken.Overlay.Payloads;
 using HyperToken.Overlay.Topics;
 using HyperToken.Topics;
 

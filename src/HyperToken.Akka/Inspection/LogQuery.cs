@@ -1,6 +1,6 @@
 using System.Text.Json.Serialization;
 using HyperToken.Overlay.Log;
-using HyperToken.Overlay.Topics;
+using HyperToken.Overlay.Payloads;
 using HyperToken.Peers;
 
 namespace HyperToken.Inspection;

@@ -4,6 +4,7 @@ using System.Reflection;
 using Akka.Actor;
 using HyperToken.Components;
 using HyperToken.Overlay.Identity;
+using HyperToken.Overlay.Payloads;
 using HyperToken.Overlay.Status;
 using HyperToken.Overlay.Topics;
 using HyperToken.Peers;

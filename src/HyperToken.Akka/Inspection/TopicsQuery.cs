@@ -1,3 +1,4 @@
+using HyperToken.Overlay.Payloads;
 using HyperToken.Overlay.Topics;
 using HyperToken.Topics;
 

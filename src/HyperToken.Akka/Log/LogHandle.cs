@@ -4,7 +4,7 @@ using HyperToken.Configuration;
 using HyperToken.Overlay.Broadcast.Signatures;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Log;
-using HyperToken.Overlay.Wiring;
+using HyperToken.Overlay.Parts;
 using HyperToken.Storage;
 using HyperToken.Topics;
 

@@ -1,9 +1,9 @@
 using HyperToken.Inspection;
 using HyperToken.Overlay.Kademlia;
 using HyperToken.Overlay.Log;
+using HyperToken.Overlay.Payloads;
 using HyperToken.Overlay.Strategy;
 using HyperToken.Overlay.Supernode;
-using HyperToken.Overlay.Topics;
 using HyperToken.Overlay.Wire;
 using HyperToken.Peers;
 

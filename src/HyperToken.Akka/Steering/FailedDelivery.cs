@@ -1,4 +1,5 @@
 using HyperToken.Overlay;
+using HyperToken.Overlay.Payloads;
 using HyperToken.Overlay.Topics;
 using HyperToken.Overlay.Wire.Messages;
 

@@ -1,6 +1,6 @@
 using HyperToken.Components;
 using HyperToken.Overlay.Log;
-using HyperToken.Overlay.Topics;
+using HyperToken.Overlay.Payloads;
 using HyperToken.Overlay.Wire.Messages;
 
 namespace HyperToken.Topics;

@@ -1,4 +1,4 @@
-using HyperToken.Overlay.Topics;
+using HyperToken.Overlay.Payloads;
 
 namespace HyperToken.Topics;
 

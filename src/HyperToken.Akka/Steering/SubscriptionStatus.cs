@@ -1,5 +1,5 @@
 using HyperToken.Overlay.Log;
-using HyperToken.Overlay.Topics;
+using HyperToken.Overlay.Payloads;
 
 namespace HyperToken.Topics;
 

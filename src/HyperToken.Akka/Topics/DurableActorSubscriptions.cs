@@ -1,7 +1,7 @@
 using Akka.Actor;
 using HyperToken.Handlers;
 using HyperToken.Overlay.Log;
-using HyperToken.Overlay.Topics;
+using HyperToken.Overlay.Payloads;
 
 namespace HyperToken.Topics;
 

@@ -1,6 +1,7 @@
 using Akka.Actor;
 using HyperToken.Components;
 using HyperToken.Handlers;
+using HyperToken.Overlay.Payloads;
 using HyperToken.Overlay.Peer;
 using HyperToken.Overlay.Topics;
 using HyperToken.Overlay.Wiring;

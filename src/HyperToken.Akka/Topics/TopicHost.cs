@@ -8,6 +8,7 @@ using HyperToken.Links;
 using HyperToken.Log;
 using HyperToken.Overlay;
 using HyperToken.Overlay.Identity;
+using HyperToken.Overlay.Parts;
 using HyperToken.Overlay.Topics;
 using HyperToken.Overlay.Wire;
 using HyperToken.Overlay.Wiring;

@@ -1,5 +1,6 @@
 using Akka.Actor;
 using HyperToken.Metrics;
+using HyperToken.Overlay.Payloads;
 using HyperToken.Overlay.Peer;
 using HyperToken.Overlay.Topics;
 using HyperToken.Overlay.Wiring;

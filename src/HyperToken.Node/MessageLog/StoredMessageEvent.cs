@@ -4,6 +4,7 @@ using System.Text.Unicode;
 using HyperToken.Node.Peer;
 using HyperToken.Node.Reporting;
 using HyperToken.Overlay.Broadcast;
+using HyperToken.Overlay.Payloads;
 using HyperToken.Overlay.Topics;
 using HyperToken.Topics;
 

@@ -3,6 +3,7 @@ using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Broadcast.Repair;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Log;
+using HyperToken.Overlay.Parts;
 using HyperToken.Overlay.Topics;
 using HyperToken.Overlay.Wire;
 using HyperToken.Overlay.Wiring;

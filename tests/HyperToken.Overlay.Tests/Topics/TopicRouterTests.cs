@@ -1,4 +1,5 @@
 using Google.Protobuf;
+using HyperToken.Overlay.Payloads;
 using HyperToken.Overlay.Peer;
 using HyperToken.Overlay.Topics;
 using HyperToken.Overlay.Wire.Messages;

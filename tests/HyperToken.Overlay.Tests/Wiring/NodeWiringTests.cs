@@ -1,5 +1,6 @@
 using System.Reflection;
 using System.Runtime.CompilerServices;
+using HyperToken.Overlay.Parts;
 using HyperToken.Overlay.Wiring;
 
 namespace HyperToken.Overlay.Tests.Wiring;

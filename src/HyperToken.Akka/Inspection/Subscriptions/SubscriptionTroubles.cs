@@ -1,6 +1,6 @@
 using System.Text.RegularExpressions;
 using HyperToken.Overlay.Log;
-using HyperToken.Overlay.Topics;
+using HyperToken.Overlay.Payloads;
 
 namespace HyperToken.Inspection;
 

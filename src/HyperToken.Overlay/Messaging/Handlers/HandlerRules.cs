@@ -27,13 +27,6 @@ internal sealed record HandlerRules
     /// <summary>The time after which an attempt fails, or null for no time-out.</summary>
     public TimeSpan? Timeout { get; init; }
 
-    /// <summary>
-    /// Returns the rules for an actor. It may collect several messages before it confirms them. It needs a time-out, because it loses them
-    /// silently if it crashes.
-    /// </summary>
-    public static HandlerRules OfActor(Log.LogSettings settings) =>
-        new() { MaxUnconfirmed = settings.SubscriberWindow, Timeout = settings.ConfirmTimeout };
-
     public TimeSpan BackoffAfter(int failures) =>
         TimeSpan.FromTicks(
             (long)Math.Min(Backoff.Ticks * Math.Pow(2, Math.Min(failures - 1, 60)), Math.Max(Backoff.Ticks, MaxBackoff.Ticks)));

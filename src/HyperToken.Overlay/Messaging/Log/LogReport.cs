@@ -55,7 +55,7 @@ internal sealed record SubscriptionReport(
 }
 
 /// <summary>A message for which a subscription waits.</summary>
-/// <param name="Id">See <see cref="Topics.ObjectStamp"/>.</param>
+/// <param name="Id">See <see cref="Payloads.ObjectStamp"/>.</param>
 /// <param name="For">How long it has waited.</param>
 internal sealed record StuckMessage(ulong Id, TimeSpan For);
 

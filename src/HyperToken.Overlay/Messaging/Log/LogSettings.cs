@@ -1,3 +1,5 @@
+using HyperToken.Overlay.Handlers;
+
 namespace HyperToken.Overlay.Log;
 
 /// <summary>The settings of a peer's log. <c>hypertoken.log</c> in <c>reference.conf</c> explains them.</summary>
@@ -20,6 +22,11 @@ internal sealed record LogSettings
     public int SubscriberWindow => MaxUnconfirmed ?? 64;
 
     public TimeSpan ConfirmTimeout { get; init; } = TimeSpan.FromSeconds(30);
+
+    /// <summary>
+    /// An actor may collect several messages before it confirms them. It needs a time-out, because it loses them silently if it crashes.
+    /// </summary>
+    public HandlerRules ActorRules => new() { MaxUnconfirmed = SubscriberWindow, Timeout = ConfirmTimeout };
 
     public TimeSpan GapTimeout { get; init; } = TimeSpan.FromSeconds(30);
 

@@ -1,6 +1,7 @@
 using Google.Protobuf;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Identity;
+using HyperToken.Overlay.Wire;
 using HyperToken.Overlay.Wire.Messages;
 
 namespace HyperToken.Overlay.Status;
@@ -12,7 +13,7 @@ namespace HyperToken.Overlay.Status;
 public sealed record StatusQuestion(ulong Number, double Share)
 {
     /// <summary>The message type of requests and responses. Neither applications nor clients of relays get such messages.</summary>
-    public const string MessageType = "hypertoken:status";
+    public const string MessageType = InternalMessageTypes.Status;
 
     /// <summary>The approximate sample size in networks with more peers than this.</summary>
     public const int MaxAnswers = 200;

@@ -1,4 +1,5 @@
 using Google.Protobuf;
+using HyperToken.Overlay.Payloads;
 using HyperToken.Overlay.Wire;
 using HyperToken.Overlay.Wire.Messages;
 

@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using HyperToken.Overlay.Payloads;
 
 namespace HyperToken.Overlay.Topics;
 

@@ -1,4 +1,5 @@
 using HyperToken.Overlay.Identity;
+using HyperToken.Overlay.Payloads;
 using HyperToken.Overlay.Wire;
 using HyperToken.Overlay.Wire.Messages;
 

@@ -217,7 +217,7 @@ public sealed record ClaimCompleted(uint Number, ClaimResult Result) : PeerSigna
 public sealed record ClaimConflict(Claim First, Claim Second) : PeerSignal
 {
     /// <summary>The type of the broadcasts that announce a conflict. Neither applications nor clients of relays receive them.</summary>
-    public const string MessageType = "hypertoken:conflict";
+    public const string MessageType = InternalMessageTypes.Conflict;
 }
 
 /// <summary>The claims that this peer keeps for a key have changed. A host can persist them for the next start.</summary>

@@ -3,6 +3,7 @@ using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Claims;
 using HyperToken.Overlay.Clients;
 using HyperToken.Overlay.Identity;
+using HyperToken.Overlay.Wire;
 using HyperToken.Overlay.Wire.Messages;
 using Claim = HyperToken.Overlay.Claims.Claim;
 
@@ -17,7 +18,7 @@ namespace HyperToken.Overlay.Relaying;
 public sealed class RelayComponent
 {
     /// <summary>The type of messages between relays; see <see cref="IsBetweenRelays"/>.</summary>
-    public const string MessageType = "hypertoken:relay";
+    public const string MessageType = InternalMessageTypes.Relay;
 
     private readonly PeerId _self;
     private readonly Func<ulong> _secrets;

@@ -1,4 +1,4 @@
-using HyperToken.Overlay.Topics;
+using HyperToken.Overlay.Payloads;
 using HyperToken.Overlay.Wire.Messages;
 using HyperToken.Overlay.Wiring;
 

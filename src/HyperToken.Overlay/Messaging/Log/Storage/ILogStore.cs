@@ -106,7 +106,7 @@ internal readonly record struct SubscriptionKey(string Topic, string Name)
     /// <summary>Whether the subscription has no cursor and ends with its subscriber. Its name is only a unique id.</summary>
     public bool IsTransient { get; init; }
 
-    public string DisplayTopic => Topics.TopicOrPattern.ToDisplayName(Topic);
+    public string DisplayTopic => Payloads.TopicOrPattern.ToDisplayName(Topic);
 
     public string DisplayName => IsGroup ? $"{Name} (group)" : Name;
 

@@ -1,6 +1,6 @@
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Handlers;
-using HyperToken.Overlay.Topics;
+using HyperToken.Overlay.Payloads;
 
 namespace HyperToken.Overlay.Log;
 

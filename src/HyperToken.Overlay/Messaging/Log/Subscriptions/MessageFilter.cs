@@ -1,9 +1,8 @@
 using System.Text;
 using HyperToken.Overlay.Broadcast;
-using HyperToken.Overlay.Peer;
-using HyperToken.Overlay.Relaying;
-using HyperToken.Overlay.Status;
+using HyperToken.Overlay.Payloads;
 using HyperToken.Overlay.Topics;
+using HyperToken.Overlay.Wire;
 
 namespace HyperToken.Overlay.Log;
 
@@ -18,8 +17,8 @@ internal sealed class MessageFilter(string topic)
     /// <summary>Whether a message is for the application, and not an internal message of relays, topics, status or claims.</summary>
     /// <remarks>A message with a client id comes from a relay's client, so the relays' own type does not make it internal.</remarks>
     public static bool IsForApplication(string type, string? clientId) =>
-        type is not (TopicMessage.MessageType or StatusQuestion.MessageType or ClaimConflict.MessageType)
-        && (type != RelayComponent.MessageType || clientId is not null);
+        type is not (InternalMessageTypes.Topic or InternalMessageTypes.Status or InternalMessageTypes.Conflict)
+        && (type != InternalMessageTypes.Relay || clientId is not null);
 
     public bool Wants(EnvelopeBody message) => _topic.Length == 0 ? IsForApplication(message.Type, message.ClientId)
         : TopicMessage.TopicOf(message) is { IsEmpty: false } name

@@ -1,5 +1,5 @@
 using HyperToken.Overlay.Broadcast;
-using HyperToken.Overlay.Topics;
+using HyperToken.Overlay.Payloads;
 using HyperToken.Overlay.Wire.Messages;
 
 namespace HyperToken.Overlay.Log;

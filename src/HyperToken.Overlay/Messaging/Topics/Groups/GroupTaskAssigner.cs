@@ -1,5 +1,6 @@
 using Google.Protobuf;
 using HyperToken.Overlay.Handlers;
+using HyperToken.Overlay.Payloads;
 using HyperToken.Overlay.Wire.Messages;
 
 namespace HyperToken.Overlay.Topics;

@@ -1,4 +1,4 @@
-namespace HyperToken.Overlay.Topics;
+namespace HyperToken.Overlay.Payloads;
 
 /// <summary>
 /// Patterns as in NATS: dots divide a topic into words, <c>*</c> stands for one word, and a final <c>&gt;</c> for one or more.

@@ -1,9 +1,10 @@
 using Google.Protobuf;
 using HyperToken.Overlay.Broadcast;
+using HyperToken.Overlay.Topics;
 using HyperToken.Overlay.Wire;
 using HyperToken.Overlay.Wire.Messages;
 
-namespace HyperToken.Overlay.Topics;
+namespace HyperToken.Overlay.Payloads;
 
 /// <summary>
 /// Describes the delayed broadcast of an object that was first sent only to nodes with subscribers (a selective topic). The publisher

@@ -1,4 +1,5 @@
 using HyperToken.Overlay.Broadcast;
+using HyperToken.Overlay.Payloads;
 using HyperToken.Overlay.Wire;
 using HyperToken.Overlay.Wire.Messages;
 
@@ -14,7 +15,7 @@ namespace HyperToken.Overlay.Topics;
 public sealed record TopicMessage(string Topic, int SerializerId, string Manifest, ReadOnlyMemory<byte> Content, string Sender)
 {
     /// <summary>The type of the broadcasts that carry such messages. Relays do not pass them to their clients.</summary>
-    public const string MessageType = "hypertoken:topic";
+    public const string MessageType = InternalMessageTypes.Topic;
 
     /// <summary>
     /// Whether it goes only to nodes with subscribers, through a <see cref="Session"/>. Its broadcast, if there is one, is for logs and

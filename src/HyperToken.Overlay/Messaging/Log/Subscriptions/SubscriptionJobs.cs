@@ -1,8 +1,9 @@
 using System.Runtime.CompilerServices;
+using HyperToken.Overlay.Handlers;
 using HyperToken.Overlay.Log;
 using HyperToken.Overlay.Wiring;
 
-namespace HyperToken.Overlay.Handlers;
+namespace HyperToken.Overlay.Log;
 
 /// <summary>Translates between the signals of a named subscription and the jobs of its subscriber's <see cref="Worker"/>.</summary>
 internal static class SubscriptionJobs

@@ -1,4 +1,4 @@
-namespace HyperToken.Overlay.Topics;
+namespace HyperToken.Overlay.Payloads;
 
 /// <summary>
 /// The topic of a named subscription or a group, which may stand for a pattern. A line break before a pattern keeps it apart from the topic

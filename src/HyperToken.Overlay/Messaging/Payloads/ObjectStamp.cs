@@ -1,9 +1,10 @@
 using System.Globalization;
 using HyperToken.Overlay.Broadcast;
+using HyperToken.Overlay.Topics;
 using HyperToken.Overlay.Wire;
 using HyperToken.Overlay.Wire.Messages;
 
-namespace HyperToken.Overlay.Topics;
+namespace HyperToken.Overlay.Payloads;
 
 /// <summary>
 /// The id and the time that a publisher has given an object. They travel in the payload, so they are the same on every route.

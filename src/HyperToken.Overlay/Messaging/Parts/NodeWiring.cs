@@ -1,7 +1,8 @@
 using HyperToken.Overlay.Log;
 using HyperToken.Overlay.Topics;
+using HyperToken.Overlay.Wiring;
 
-namespace HyperToken.Overlay.Wiring;
+namespace HyperToken.Overlay.Parts;
 
 /// <summary>
 /// Connects the parts of a node: its peer, its log and its topics. They share no state, and this is the only place that decides which
