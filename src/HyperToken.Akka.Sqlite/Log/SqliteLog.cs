@@ -57,6 +57,10 @@ internal sealed class SqliteLog : ILogStore
         }
     }
 
+    public IDurableStore Durable { get; } = new DurableMemory();
+
+    public IEvictionPolicy? EvictionPolicy { private get; set; }
+
     public long Bytes => _tables.Bytes;
 
     public bool KnowsAllCursors => _hadLocalCursor && !_tables.MayHaveDroppedCursors;

@@ -14,6 +14,10 @@ internal sealed class MemoryStore : ILogStore
     private readonly Dictionary<MemberCursorKey, byte[]> _memberCursors = [];
     private bool _hadCursors;
 
+    public IDurableStore Durable { get; } = new DurableMemory();
+
+    public IEvictionPolicy? EvictionPolicy { private get; set; }
+
     public bool IsFull { get; set; }
 
     public bool IsUnreadable { get; set; }

@@ -25,6 +25,7 @@ internal sealed class LogComponent : INodeComponent
     private readonly StreamCatalog _catalog;
     private readonly LogFile? _file;
     private readonly KeptCursors _cursors;
+    private readonly BacklogGuard _backlogs;
     private readonly LogMemory _memory;
     private readonly LocalLog _local;
     private readonly ChunkCollector _chunks;
@@ -33,6 +34,7 @@ internal sealed class LogComponent : INodeComponent
     private readonly HeadExchange _heads;
     private readonly PageSender _sender;
     private readonly PageFetcher _fetcher;
+    private readonly DurableTopics _durable;
     private readonly CursorKeepers _keepers;
     private readonly LogReader? _backfillReader;
     private readonly LogReaders _readers;
@@ -50,6 +52,7 @@ internal sealed class LogComponent : INodeComponent
     private readonly OrderedDictionary<(LogPeer From, LogMessage.SaysOneofCase Kind), LogMessage> _pendingQueries = [];
     private Instant _tickedAt;
     private long _bytesRead;
+    private bool _isHandedOver;
 
     /// <exception cref="IOException">The store cannot be read.</exception>
     public LogComponent(LogContext context, ILogStore? store)
@@ -59,8 +62,12 @@ internal sealed class LogComponent : INodeComponent
         _file = store is null ? null : new LogFile(context, store, _catalog);
         _partners = new LogPartners(context);
         _cursors = new KeptCursors(context, _file);
-        _memory = new LogMemory(context, _cursors, _partners, _file);
-        _local = new LocalLog(context, _catalog, _memory, _file);
+        _backlogs = new BacklogGuard(context, _catalog, _cursors, _file);
+        _catalog.HasBacklog = stream => _backlogs.HasUnread(stream.Id, first: 1, stream.Last);
+        store?.EvictionPolicy = _backlogs;
+        var storage = new DurableStorage(context, _catalog, store?.Durable ?? context.DurableMemory, isFile: store is not null);
+        _memory = new LogMemory(context, _catalog, _backlogs, _partners, _file);
+        _local = new LocalLog(context, _catalog, _memory, _file, storage);
         _chunks = new ChunkCollector(context);
         _requests = new LogRequests(context);
         if (context.ChecksSignatures)
@@ -71,11 +78,12 @@ internal sealed class LogComponent : INodeComponent
         _heads = new HeadExchange(context, _catalog, _ends, _partners, _requests, hasFile: store is not null);
         _sender = new PageSender(context, _catalog, _local, _partners, _requests, TrySignOrVerify);
         _fetcher = new PageFetcher(context, _local, _partners, _requests, _signatures);
-        _keepers = new CursorKeepers(context, _file, _cursors, _partners, _requests);
+        _durable = new DurableTopics(context, _catalog, _local, storage, _cursors, _partners, _requests, _fetcher);
+        _keepers = new CursorKeepers(context, _file, _cursors, _partners, _requests, _durable);
         _handOver = new HandOverSender(context, _catalog, _cursors, _keepers, _partners, _requests);
         _handOverReceiver = new HandOverReceiver(context, _catalog, _local, _file, _heads, _fetcher, _requests);
-        _readers = new LogReaders(context, _catalog, _local, _partners, _fetcher, _chunks);
-        _subscriptions = new SubscriptionTable(context, _catalog, _keepers, _readers);
+        _readers = new LogReaders(context, _catalog, _local, _partners, _fetcher, _chunks, _durable.Fetcher);
+        _subscriptions = new SubscriptionTable(context, _catalog, _keepers, _readers, _durable);
         var localSubscriptions = new LocalSubscriptions(context, _catalog, _subscriptions, _cursors);
         _survey = new SubscriptionSurvey(context, localSubscriptions, _partners, _requests);
         _steering = new SubscriptionSteering(context, _survey, localSubscriptions, _keepers, _partners, _requests);
@@ -84,6 +92,7 @@ internal sealed class LogComponent : INodeComponent
             return;
 
         _backfillReader = _readers.Open(
+            topic: null,
             new ReaderStart(Instant.Max(Instant.Zero, context.Now + -context.Settings.KeepFor), context.Now), onGap: static _ => { });
         foreach (var track in _backfillReader.Tracks)
             track.MarkRead(track.Stream.FileCompleteUpTo);
@@ -102,6 +111,7 @@ internal sealed class LogComponent : INodeComponent
     {
         (_context.Now, NextDeadline) = (now + _context.ClockOffset, Instant.Zero);
         _bytesRead += (signal as LogInput)?.Bytes ?? 0;
+        _durable.Members.IsStale |= signal is NeighbourUnlinked or ClusterMembersChanged or MemberHasNoPeer;
         switch (signal)
         {
             case BroadcastsKept kept:
@@ -110,11 +120,15 @@ internal sealed class LogComponent : INodeComponent
 
                 OnUpdate(kept.Update);
                 break;
+            case PublishDurably request:
+                _durable.Publish(request);
+                break;
             case LogFrameArrived arrived:
                 OnFrame(arrived.From, arrived.Frame);
                 break;
             case NeighbourLinked linked:
                 _partners.OnLinkOpened(linked.Contact, linked.ClusterAddress, linked.Abilities);
+                _durable.Members.OnLinkOpened(linked.Contact.Id);
                 break;
             case NeighbourUnlinked unlinked:
                 _partners.OnLinkClosed(unlinked.Id);
@@ -131,10 +145,12 @@ internal sealed class LogComponent : INodeComponent
             case PeerCrashed crashed:
                 _diskWaits.FailAll(crashed.Cause);
                 _handOver.Cancel();
+                _durable.SetLeaving(_isHandedOver = false);
                 break;
             case HandOverLog:
                 _ends.CloseOwn();
                 _handOver.Begin();
+                _durable.SetLeaving(true);
                 break;
             case SteeringRequest request:
                 _steering.Handle(request);
@@ -149,14 +165,18 @@ internal sealed class LogComponent : INodeComponent
     {
         _context.Now = now + _context.ClockOffset;
         AnswerQueries();
-        if (_context.Now >= _tickedAt + TickInterval || (_partners.IsStale && NeedsPartners))
+        var isTick = _context.Now >= _tickedAt + TickInterval;
+        _tickedAt = isTick ? _context.Now : _tickedAt;
+        if (isTick || (_partners.IsStale && NeedsPartners))
             Tick();
+        _durable.Advance(isTick);
 
         _survey.Advance();
         var hasMore = BackfillFile();
         _handOverReceiver.Advance(isLeaving: _handOver.HasBegun);
         _file?.Advance();
         _subscriptions.Advance();
+        _durable.Fetcher.Replicate();
         HandOver();
         _diskWaits.Advance();
         _sender.Advance();
@@ -178,6 +198,7 @@ internal sealed class LogComponent : INodeComponent
     /// <summary>Commits the pending changes to the file, and ends every subscription.</summary>
     public void Close()
     {
+        _durable.Close();
         if (_handOver.HasFailed && _file is null)
             _context.Warn(nameof(HandOver),
                 "This node stops before another one has taken over its messages and cursors. Offline subscriptions may miss messages.");
@@ -196,6 +217,8 @@ internal sealed class LogComponent : INodeComponent
         [.. _subscriptions.All.Where(each => !each.Key.IsTransient).Select(each => each.Report())
             .OrderByDescending(each => (each.Delay, each.Gaps))])
     {
+        DurableTopics = _durable.Reports,
+
         // The monitor may not have noticed yet that a subscription is running here again.
         Unattended = [.. _unattended.Reports.ExceptBy(_subscriptions.All.Select(each => (each.Key.DisplayTopic, each.Key.DisplayName)),
             each => (each.Topic, each.Name))],
@@ -243,6 +266,9 @@ internal sealed class LogComponent : INodeComponent
             case { ListSubscriptions: not null } or { Steer: not null }:
                 _steering.OnRequest(from, frame.Message);
                 break;
+            case { Greet: not null } or { Inventory: not null } or { Append: not null }:
+                _durable.OnRequest(from, frame.Message);
+                break;
             case { HandOver: not null }:
                 _handOverReceiver.OnOffer(from, frame.Message);
                 break;
@@ -256,7 +282,8 @@ internal sealed class LogComponent : INodeComponent
     {
         // The peer accepts unsigned messages in the name of publishers that it does not know, such as those from before its restart. The
         // log may remember that the stream is signed, and then rejects them as forged.
-        if (_context.ChecksSignatures && _catalog.Find(entry.Stream)?.IsSigned == true && !entry.IsSignedOrVouchedFor)
+        var known = _catalog.Find(entry.Stream);
+        if (known is DurableStream || (_context.ChecksSignatures && known?.IsSigned == true && !entry.IsSignedOrVouchedFor))
         {
             _context.Counters.Refused++;
             return;
@@ -274,11 +301,12 @@ internal sealed class LogComponent : INodeComponent
 
     private void HandOver()
     {
-        if (_handOver is not { HasBegun: true, HasEnded: false })
+        if (!_handOver.HasBegun || _isHandedOver)
             return;
 
         _handOver.Advance();
-        if (_handOver.HasEnded)
+        _isHandedOver = _handOver.HasEnded && _durable.IsHandedOver;
+        if (_isHandedOver)
             _context.Signal(new LogHandedOver());
     }
 
@@ -310,7 +338,7 @@ internal sealed class LogComponent : INodeComponent
 
     private void Tick()
     {
-        _tickedAt = _context.Now;
+        _backlogs.OnTick();
         _requests.Expire();
         _catalog.Expire();
         _chunks.Expire();

@@ -37,12 +37,27 @@ internal sealed record LogContext(Contact Self, string ClusterAddress, LogSettin
     /// <summary>Signs the messages that the peer has published unsigned in a <see cref="Broadcast.Signatures.ClosedCluster"/>.</summary>
     public MessageSigner? Signer { get; init; }
 
+    /// <summary>The limits for callers that wait to publish to a durable topic.</summary>
+    public PublishSettings Publish { get; init; } = new();
+
+    /// <summary>Holds the durable topics if there is no file.</summary>
+    public IDurableStore DurableMemory { get; init; } = new DurableMemory();
+
     public LogCounters Counters { get; } = new();
 
     public bool ChecksSignatures => Self.IsSigned && PeerSettings.Signatures != SignaturePolicy.Off;
 
     /// <summary>The maximum size of a response to a read request.</summary>
     public int MaxPageBytes => Math.Min(256 << 10, PeerSettings.Broadcast.MaxFramePayloadBytes);
+
+    /// <summary>The most bytes that are collected for an entry which arrives in parts.</summary>
+    public long MaxEntryBytes => (2L * PeerSettings.Broadcast.MaxPayloadBytes) + MaxPageBytes;
+
+    public void OnFileFailure(IOException failure)
+    {
+        Counters.FileFailures++;
+        Warn(nameof(LogFile), failure.Message);
+    }
 
     public long NextDeliveryNumber() => ++_lastDeliveryNumber;
 

@@ -14,6 +14,8 @@ internal sealed record LogReport(
 
     /// <summary>Subscriptions and groups that have a backlog and run nowhere. One node reports them for the whole network.</summary>
     public IReadOnlyList<SubscriptionReport> Unattended { get; init; } = [];
+
+    public IReadOnlyList<DurableTopicReport> DurableTopics { get; init; } = [];
 }
 
 /// <summary>How far a named subscription is behind.</summary>

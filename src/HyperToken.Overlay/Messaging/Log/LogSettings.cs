@@ -13,6 +13,8 @@ internal sealed record LogSettings
 
     public bool Sync { get; init; } = true;
 
+    public IReadOnlyList<DurableDeclaration> DurableTopics { get; init; } = [];
+
     public string NodeName { get; init; } = "";
 
     /// <summary>The user's limit on a subscription's messages, counted from its oldest unconfirmed one; null if none is set.</summary>

@@ -30,6 +30,10 @@ internal static class NodeWiring
         SubscriberSignal => NodePart.Application,
 
         TopicRequest => NodePart.Topics,
+
+        PublishDurably => NodePart.Log,
+        DurableObjectsAccepted or DurableRoleChanged => NodePart.Topics,
+        DurablePublishEnded => NodePart.Application,
         Answer or Warning or CursorResolved => NodePart.Application,
         _ => throw new ArgumentOutOfRangeException(nameof(signal), signal, "This signal is not wired to any part of a node."),
     };

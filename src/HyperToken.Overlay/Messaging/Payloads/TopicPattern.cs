@@ -10,6 +10,21 @@ internal static class TopicPattern
     public static bool IsValid(string pattern) =>
         pattern.Split('.') is var words && !words.Contains("") && !words.SkipLast(1).Contains(">");
 
+    /// <summary>Whether some topic matches both patterns.</summary>
+    public static bool Overlap(string one, string other)
+    {
+        var (words, otherWords) = (one.Split('.'), other.Split('.'));
+        foreach (var pair in words.Zip(otherWords))
+        {
+            if (pair.First == ">" || pair.Second == ">")
+                return true;
+            if (pair.First != pair.Second && pair.First != "*" && pair.Second != "*")
+                return false;
+        }
+
+        return words.Length == otherWords.Length;
+    }
+
     public static bool Matches(ReadOnlySpan<char> pattern, ReadOnlySpan<char> topic)
     {
         var words = topic.Split('.');

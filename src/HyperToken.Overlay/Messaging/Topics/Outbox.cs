@@ -39,16 +39,10 @@ internal sealed class Outbox(TopicContext context, IRouterOutput output, Session
     public (int Nodes, bool NeedsBroadcast) Publish(string topic, ReadOnlyMemory<byte> payload, bool isBroadcastAnyway)
     {
         CatchUpLogs();
-        var item = new SessionItem { Message = UnsafeByteOperations.UnsafeWrap(payload) }.ToByteArray();
         var (nodes, needsBroadcast) = registry.ReceiversOf(topic);
-        foreach (var node in nodes)
-            sessions.SendOrDrop(node, item);
-
         needsBroadcast |= isBroadcastAnyway;
         context.Counters.Broadcast += needsBroadcast ? 1 : 0;
-        _retained.Enqueue(new RetainedMessage(topic, item, context.Now) { SentTo = nodes, IsBroadcast = needsBroadcast });
-        _bytes += item.Length;
-        Expire();
+        SendAndRetain(topic, payload, nodes, reachesLogs: needsBroadcast);
         return (nodes.Length, needsBroadcast);
     }
 
@@ -77,9 +71,23 @@ internal sealed class Outbox(TopicContext context, IRouterOutput output, Session
         }
     }
 
+    /// <summary>Sends an accepted object of a durable topic to its plain subscribers. Logs get it from the replicas.</summary>
+    public void PublishDurable(string topic, ReadOnlyMemory<byte> payload) =>
+        SendAndRetain(topic, payload, registry.ReceiversOf(topic).Nodes, reachesLogs: true);
+
     public void Advance()
     {
         CatchUpLogs();
+        Expire();
+    }
+
+    private void SendAndRetain(string topic, ReadOnlyMemory<byte> payload, TopicNode[] nodes, bool reachesLogs)
+    {
+        var item = new SessionItem { Message = UnsafeByteOperations.UnsafeWrap(payload) }.ToByteArray();
+        foreach (var node in nodes)
+            sessions.SendOrDrop(node, item);
+        _retained.Enqueue(new RetainedMessage(topic, item, context.Now) { SentTo = nodes, ReachesLogs = reachesLogs });
+        _bytes += item.Length;
         Expire();
     }
 
@@ -95,7 +103,7 @@ internal sealed class Outbox(TopicContext context, IRouterOutput output, Session
             output.Broadcast(new LateBroadcast(context.Now - lastAt, count).ToDroppedNotice(topic));
         }
 
-        foreach (var retained in _retained.Where(each => !each.IsBroadcast && registry.IsLogged(each.Topic)))
+        foreach (var retained in _retained.Where(each => !each.ReachesLogs && registry.IsLogged(each.Topic)))
             Broadcast(retained);
     }
 
@@ -107,7 +115,7 @@ internal sealed class Outbox(TopicContext context, IRouterOutput output, Session
         {
             var oldest = _retained.Dequeue();
             _bytes -= oldest.Item.Length;
-            if (!oldest.IsBroadcast)
+            if (!oldest.ReachesLogs)
                 CountDropped(oldest);
         }
     }
@@ -135,10 +143,10 @@ internal sealed class Outbox(TopicContext context, IRouterOutput output, Session
     {
         // The item is an encoded SessionItem whose only field is the payload.
         ReadOnlyMemory<byte> item = retained.Item;
-        if (retained.IsBroadcast || !ProtobufReader.TryReadField(ref item, out _, out _, out var payload))
+        if (retained.ReachesLogs || !ProtobufReader.TryReadField(ref item, out _, out _, out var payload))
             return;
 
-        retained.IsBroadcast = true;
+        retained.ReachesLogs = true;
         context.Counters.Broadcast++;
         var fits = payload.Length + LateBytes <= context.PeerSettings.Broadcast.MaxPayloadBytes;
         output.Broadcast(fits ? new LateBroadcast(context.Now - retained.At, Dropped: 0).AddTo(payload.Span) : payload);
@@ -148,6 +156,6 @@ internal sealed class Outbox(TopicContext context, IRouterOutput output, Session
     {
         public required TopicNode[] SentTo { get; set; }
 
-        public bool IsBroadcast { get; set; }
+        public bool ReachesLogs { get; set; }
     }
 }

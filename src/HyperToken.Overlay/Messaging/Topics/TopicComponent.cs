@@ -75,6 +75,19 @@ internal sealed class TopicComponent : INodeComponent, IRouterOutput
             case OwnObjectBroadcast own:
                 _output.DeliverOwn(own.Object, _subscribers.Of(own.Topic, isUnordered: null));
                 return;
+            case DurableObjectsAccepted accepted:
+                foreach (var each in accepted.Objects)
+                {
+                    _router.PublishDurable(each.Topic, each.Payload);
+                    _output.DeliverOwn(each.Object, _subscribers.Of(each.Topic, isUnordered: null));
+                }
+
+                break;
+            case DurableRoleChanged role:
+                _router.Start();
+                _router.Register(DispatcherElection.RoleOf(role.Declaration, role.IsReplica), count: 1);
+                _router.Register(DispatcherElection.RoleOf(role.Declaration, !role.IsReplica), count: 0);
+                break;
             case PacketArrived arrived:
                 _router.OnPacket(arrived.From, arrived.Packet);
                 break;

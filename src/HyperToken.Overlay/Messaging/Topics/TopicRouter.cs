@@ -178,6 +178,9 @@ internal sealed class TopicRouter : ISessionHandler
     /// </summary>
     public bool HasSubscribers(string topic) => Registry.SubscribersOf(topic).Any(each => each.Registration.Kind != RegistrationKind.Queue);
 
+    /// <inheritdoc cref="Outbox.PublishDurable"/>
+    public void PublishDurable(string topic, ReadOnlyMemory<byte> payload) => _outbox.PublishDurable(topic, payload);
+
     /// <inheritdoc cref="ReceiverSelector.Send"/>
     public int Send(RoutedObject routed, ReceiverSelector.DeliverHere deliverHere) => _receivers.Send(routed, deliverHere);
 

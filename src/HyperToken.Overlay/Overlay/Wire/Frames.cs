@@ -60,7 +60,10 @@ internal enum LinkAbilities : ulong
     /// <summary><see cref="DigestSummary"/>. Peers without this flag get every digest as a list.</summary>
     Summaries = 128,
 
-    All = Packs | Log | Sessions | HandOver | Steering | LateAcks | Summaries,
+    /// <summary>The log's requests for durable topics.</summary>
+    DurableTopics = 256,
+
+    All = Packs | Log | Sessions | HandOver | Steering | LateAcks | Summaries | DurableTopics,
 
     /// <summary>
     /// Broadcasts without a signature, from other members of a <see cref="Broadcast.Signatures.ClosedCluster"/>. It depends on settings, so

@@ -29,6 +29,11 @@ internal sealed record LogFrame(LogMessage Message) : Frame
     /// <summary>The maximum length of the name of a node, a topic or a subscription.</summary>
     public const int MaxNameLength = 256;
 
+    /// <summary>The maximum number of durable topics, and the length of a name. A greeting with that many fits into any frame.</summary>
+    public const int MaxDurableTopics = 128, MaxDurableNameLength = 128;
+
+    public const int MaxReplicas = 9;
+
     public override FrameKind Kind => FrameKind.Log;
 
     /// <summary>
@@ -42,10 +47,16 @@ internal sealed record LogFrame(LogMessage Message) : Frame
         && cursor.Streams.DistinctBy(each => each.Stream).Count() == cursor.Streams.Count
         && cursor.Streams.All(
             each => IsValidPosition(each.Stream, each.Read | each.Skipped | each.Lease | each.Start | each.ResumeAfter | each.ResumeTo)
-                && AreRanges(each.Done) && AreRanges(each.Unreadable)
+                && AreRanges(each.Done) && AreRanges(each.Unreadable) && each.DurableTopic.Length <= MaxDurableNameLength
                 && each.Failures.All(failure => failure is { Attempts: >= 0 and < int.MaxValue / 2, At: >= 0 }))
         && cursor.Gaps.Count <= MaxGaps
         && cursor.Gaps.All(gap => gap.Publisher.Length is 0 or PeerId.Size && gap.First <= gap.Last && gap.Last <= long.MaxValue);
+
+    public static bool IsValid(ForeignRanges ranges) =>
+        ranges.ByTopic.All(each => each.Key.Length <= MaxNameLength && AreRanges(each.Value.Numbers));
+
+    public static bool IsValid(StreamCopy? copy) =>
+        copy is { Head: { } head } && IsValid(head) && AreRanges(copy.Held) && AreRanges(copy.Released);
 
     private static bool IsValid(LogMessage message) => message switch
     {
@@ -57,7 +68,8 @@ internal sealed record LogFrame(LogMessage Message) : Frame
         { Read: { } read } => IsValidPosition(read.Stream, read.First | read.Last),
 
         // Rest counts the bytes of an entry that did not fit. Such an entry must be alone on its page, with some of its content.
-        { Page: { } page } => page.LeftOut <= long.MaxValue && (page.Rest == 0 || page.Entries is [{ Content.IsEmpty: false }]),
+        { Page: { } page } => page.LeftOut <= long.MaxValue && (page.Rest == 0 || page.Entries is [{ Content.IsEmpty: false }])
+            && (page.Evicted is null || IsValid(page.Evicted)),
         { FindCursor: { } name } => IsValid(name),
         { KeepCursor: { } cursor } => IsValid(cursor),
         { Kept.Cursor: { } cursor } => IsValid(cursor),
@@ -71,7 +83,21 @@ internal sealed record LogFrame(LogMessage Message) : Frame
 
         // An operator's request to retry or skip a subscription's failed messages.
         { Steer: { } steer } => IsValid(steer.Name),
+        { Greet.Profile: { } profile } =>
+            profile is { Name.Length: <= MaxNameLength, Topics.Count: <= MaxDurableTopics } && profile.Topics.All(IsValid),
+        { Inventory: { } inventory } => inventory.Role is not null && inventory.Streams.All(IsValid),
+        { Receipt: { } receipt } => receipt.Settled.All(each => each.Stream.Length == StreamId.Size && AreRanges(each.Numbers)),
+        { Append: { } append } => append is { Stream.Length: StreamId.Size, Page.Entries.Count: > 0 },
         _ => true,
+    };
+
+    private static bool IsValid(DeclaredTopic topic) => topic is
+    {
+        Name.Length: > 0 and <= MaxDurableNameLength,
+        Replicas: > 0 and <= MaxReplicas,
+        Copies: > 0 and <= MaxReplicas,
+        KeepForMillis: >= 0 and < 1L << 40,
+        KeepBytes: >= 0 and < 1L << 50,
     };
 
     private static bool IsValid(Head head) => IsValidPosition(head.Stream, head.Last) && head.Publisher.Length is 0 or PeerId.Size;

@@ -80,10 +80,10 @@ internal sealed class HandOverReceiver(
         }
 
         if (fetch.Hole is not { } hole || (hole.Stream, hole.First) != (stream, range.First))
-        {
-            var last = Math.Min(range.Last, here.Count > 0 ? here[0].First - 1 : ulong.MaxValue);
-            fetch.Hole = hole = new Hole(stream, range.First, Since: Instant.Zero, context.Now) { Last = last };
-        }
+            fetch.Hole = hole = new Hole(stream, range.First, Since: Instant.Zero, context.Now);
+
+        // A peer that lacks the first message sends the next ones that it has, which shortens the hole.
+        hole.Last = Math.Min(range.Last, here.Count > 0 ? here[0].First - 1 : ulong.MaxValue);
 
         if (hole.LackingPeers.Contains(peer))
             range.First = hole.Last + 1;

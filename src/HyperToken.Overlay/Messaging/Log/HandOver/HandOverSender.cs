@@ -15,6 +15,7 @@ internal sealed class HandOverSender(
 
     private readonly Dictionary<LogPeer, Step> _receivers = [];
     private Instant _firstDoneAt = Instant.Never;
+    private bool _isTruncated;
 
     private enum Step
     {
@@ -35,7 +36,7 @@ internal sealed class HandOverSender(
     /// </summary>
     public bool HasFailed => HasBegun && (_firstDoneAt == Instant.Never
         ? !HasEnded || (context.IsClusterMember && UnreadRanges().Any())
-        : UnreadRanges().Skip(LogFrame.MaxHandOverItems).Any());
+        : _isTruncated);
 
     public void Begin() => HasBegun = true;
 
@@ -80,10 +81,12 @@ internal sealed class HandOverSender(
 
     private void Offer(LogPeer peer)
     {
+        KeptRange[] ranges = [.. (peer.SupportsDurableTopics ? UnreadSpans() : UnreadRanges()).Take(LogFrame.MaxHandOverItems + 1)];
+        _isTruncated = ranges.Length > LogFrame.MaxHandOverItems;
         var offer = new HandOver
         {
             Heads = { LatestStreams().Take(LogFrame.MaxHandOverItems).Select(stream => HeadExchange.HeadOf(stream, context)) },
-            Ranges = { UnreadRanges().Take(LogFrame.MaxHandOverItems) },
+            Ranges = { ranges.Take(LogFrame.MaxHandOverItems) },
         };
         _receivers[peer] = Step.Fetching;
         requests.Ask(peer, new LogMessage { HandOver = offer }, answer =>
@@ -104,6 +107,19 @@ internal sealed class HandOverSender(
     {
         var backlogs = new Backlogs(cursors.InMemory);
         return LatestStreams().SelectMany(stream => RangesOf(stream, backlogs.FirstUnreadOf(stream.Id)));
+    }
+
+    /// <summary>
+    /// Returns one range for each stream, including its holes, for which the receiver gets the <see cref="EvictionNotes"/>. Releases from
+    /// before durable topics would stop at the first hole.
+    /// </summary>
+    private IEnumerable<KeptRange> UnreadSpans()
+    {
+        var backlogs = new Backlogs(cursors.InMemory);
+        return from stream in LatestStreams()
+               let first = backlogs.FirstUnreadOf(stream.Id)
+               where first <= stream.Last && (stream.InMemory.Find(first) is not null || !stream.EvictionNotes.IsEmpty)
+               select new KeptRange { Stream = stream.Id.ToBytes(), First = first, Last = stream.Last };
     }
 
     private static IEnumerable<KeptRange> RangesOf(LogStream stream, ulong first)

@@ -69,6 +69,9 @@ internal sealed class HeadExchange(
 
     public void MergeHead(Head head)
     {
+        if (catalog.Find(head.Stream.ToStreamId()) is DurableStream)
+            return;
+
         var forgetAt = context.Now + TimeSpan.FromMicroseconds(Math.Min(head.RememberFor, MaxRemembered.TotalMicroseconds));
         if (catalog.Find(head.Stream.ToStreamId()) is null && !catalog.Admits(forgetAt))
         {

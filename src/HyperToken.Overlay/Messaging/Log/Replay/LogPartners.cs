@@ -35,6 +35,9 @@ internal sealed class LogPartners(LogContext context)
     /// <summary>Whether <see cref="Choose"/> has to be called again.</summary>
     public bool IsStale { get; set; } = true;
 
+    /// <summary>Whether this node has become a member of its cluster.</summary>
+    public bool HasJoined => _members is not null;
+
     /// <summary>Whether a member that should be a partner has no link.</summary>
     public bool LacksMembers => _unlinked.Length > 0;
 
@@ -92,6 +95,7 @@ internal sealed class LogPartners(LogContext context)
         (peer.Contact, peer.ClusterAddress, peer.Abilities, peer.IsLinked, peer.SilentSince) =
             (contact, clusterAddress, abilities, true, Instant.Never);
         (peer.HasListedStreams, peer.NextListingAt, IsStale) = (false, Instant.Zero, true);
+        _members?.FirstOrDefault(member => member.Node == clusterAddress)?.HasNoPeerUntil = Instant.Zero;
     }
 
     public void OnLinkClosed(PeerId id)
@@ -215,6 +219,8 @@ internal sealed class LogPartners(LogContext context)
 /// <summary>Another peer, as a log knows it.</summary>
 internal sealed class LogPeer(Contact contact)
 {
+    public const int MaxPageHalvings = 5;
+
     public Contact Contact { get; set; } = contact;
 
     /// <summary>Its address in this node's cluster, or null if it is not a member.</summary>
@@ -230,6 +236,8 @@ internal sealed class LogPeer(Contact contact)
     public bool SupportsHandOver => Abilities.HasFlag(LinkAbilities.HandOver);
 
     public bool SupportsSteering => Abilities.HasFlag(LinkAbilities.Steering);
+
+    public bool SupportsDurableTopics => Abilities.HasFlag(LinkAbilities.DurableTopics);
 
     /// <summary>The number of cursors sent to the peer in a hand-over and not yet acknowledged.</summary>
     public int CursorsInFlight { get; set; }
@@ -256,5 +264,8 @@ internal sealed class LogPeer(Contact contact)
     public (string Name, Instant FirstAt, Instant LastAt)? ReportedName { get; set; }
 
     /// <summary>How often the page size for this peer was halved because of slow responses.</summary>
-    public int PageHalvings { get; set; }
+    public int PageHalvings { get; private set; }
+
+    public void AdaptPageSize(TimeSpan responseTime) =>
+        PageHalvings = Math.Clamp(PageHalvings + (responseTime > LogRequests.Timeout / 3 ? 1 : -1), 0, MaxPageHalvings);
 }

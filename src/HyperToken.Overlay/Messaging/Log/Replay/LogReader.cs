@@ -11,6 +11,8 @@ internal sealed class LogReader(
     LogPartners partners,
     PageFetcher fetcher,
     ChunkCollector chunks,
+    DurableHoles durable,
+    string? topic,
     ReaderStart start,
     Action<LogGap> onGap)
 {
@@ -34,7 +36,12 @@ internal sealed class LogReader(
     public Track Follow(LogStream stream)
     {
         if (!_tracks.TryGetValue(stream, out var track))
+        {
             _tracks.Add(stream, track = new Track(stream));
+            if (Start != default && Start.SinceFor(stream) == Instant.Zero && stream is DurableStream { Released: var released })
+                track.ConfirmedAhead = released.Clone();
+        }
+
 
         if (_behind.Add(track) && track.Position.LastRead > 0)
             track.PositionTime = stream.LastAt;
@@ -59,6 +66,14 @@ internal sealed class LogReader(
         track.Seek(track.Position with { LastSkipped = track.StartsAfter });
     }
 
+    public void OnChanged(LogStream stream)
+    {
+        if (stream is not DurableStream { Topic.Declaration: var declaration })
+            Follow(stream);
+        else if (topic is not null && declaration.IsReadBy(topic))
+            durable.RewindToFound(Follow(stream));
+    }
+
     /// <summary>Clears the start time, so that the reader reads new streams from their beginning.</summary>
     public void ForgetStart() => Start = default;
 
@@ -72,8 +87,9 @@ internal sealed class LogReader(
         var unresolved = Start == default
             ? 0
             : _behind.Count(track =>
-                track.Position.LastRead == 0 && AdvanceToNextEntry(track) is null && track.IsBehind && !track.HasAskedAllPartners);
-        return unresolved == 0 || Start.Since == Instant.Zero;
+                track.Position.LastRead == 0 && AdvanceToNextEntry(track) is null && track.IsBehind && !track.HasAskedAllPartners
+                && Start.SinceFor(track.Stream) != Instant.Zero);
+        return unresolved == 0;
     }
 
     /// <summary>
@@ -124,10 +140,11 @@ internal sealed class LogReader(
     /// </summary>
     public void Skip(Track track, ulong last)
     {
+        var gap = new LogGap(track.Stream.Publisher, track.Next, last) { Foreign = ForeignOf(track)?.Between(track.Next, last).Count ?? 0 };
         if (IsHistory(track) && Start.Since == Instant.Zero)
             track.StartsAfter = last;
-        else if (last != track.LastGapEnd)
-            onGap(new LogGap(track.Stream.Publisher, track.Next, last));
+        else if (last != track.LastGapEnd && gap.Count != 0)
+            onGap(gap);
 
         track.LastGapEnd = last;
         track.Seek(track.Position with { LastSkipped = last });
@@ -185,7 +202,7 @@ internal sealed class LogReader(
             || track.LastSearchState == (track.Next, stream.EntriesAdded, stream.Version))
             return entry;
 
-        if (track.Position.LastRead == 0 && local.LastBefore(stream, Start.Since).Number is var older && older >= track.Next)
+        if (track.Position.LastRead == 0 && local.LastBefore(stream, Start.SinceFor(stream)).Number is var older && older >= track.Next)
             track.BeginAfter(older);
 
         track.LastSearchState = (track.Next, stream.EntriesAdded, stream.Version);
@@ -214,6 +231,14 @@ internal sealed class LogReader(
             return true;
         }
 
+        if (ForeignOf(track)?.EndOfRangeWith(hole.First) is { } lastForeign)
+        {
+            track.Seek(track.Position with { LastSkipped = Math.Min(lastForeign, last) });
+            return true;
+        }
+
+        if (track.Stream is DurableStream stream)
+            return durable.TryResolve(track, stream, hole, isNewReader: Start != default);
         if (!context.IsDueElseSchedule(hole.AskAt) || chunks.IsArriving(hole.Stream.Id, hole.First) || fetcher.TryFill(hole))
             return false;
 
@@ -247,13 +272,15 @@ internal sealed class LogReader(
         return false;
     }
 
+    private RangeSet? ForeignOf(Track track) => topic is null ? null : track.Stream.EvictionNotes.ForeignTo(topic);
+
     private Hole OpenHole(Track track)
     {
         // Holes that were discovered together share one time-out, instead of waiting one after the other.
         if (track.Next > track.HeadWhenHoleFound.Number)
             track.HeadWhenHoleFound = new TimestampedSequence(track.Stream.Last, track.Stream.GrewAt);
 
-        var since = track.Position.LastRead == 0 ? Start.Since : Instant.Zero;
+        var since = track.Position.LastRead == 0 ? Start.SinceFor(track.Stream) : Instant.Zero;
         return track.Hole = new Hole(track.Stream, track.Next, since, track.HeadWhenHoleFound.At)
         {
             AskAt = track.HeadWhenHoleFound.At + ReorderGracePeriod,
@@ -299,4 +326,10 @@ internal sealed class LogReader(
 /// <summary>Where a new reader begins in streams that it has not read yet. A reader that resumes from a cursor uses the default.</summary>
 /// <param name="Since">Earlier messages are skipped. Zero selects all retained messages.</param>
 /// <param name="CreatedAt">The time at which the reader was requested.</param>
-internal readonly record struct ReaderStart(Instant Since, Instant CreatedAt);
+internal readonly record struct ReaderStart(Instant Since, Instant CreatedAt)
+{
+    /// <summary>Whether the subscriber has chosen no start. It then reads durable topics from their beginning.</summary>
+    public bool IsDefault { get; init; }
+
+    public Instant SinceFor(LogStream stream) => IsDefault && stream is DurableStream ? Instant.Zero : Since;
+}

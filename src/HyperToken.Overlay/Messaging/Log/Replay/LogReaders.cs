@@ -5,21 +5,24 @@ internal sealed class LogReaders
 {
     private readonly List<LogReader> _readers = [];
     private readonly StreamCatalog _catalog;
-    private readonly Func<ReaderStart, Action<LogGap>, LogReader> _create;
+    private readonly Func<string?, ReaderStart, Action<LogGap>, LogReader> _create;
 
     public LogReaders(
-        LogContext context, StreamCatalog catalog, LocalLog local, LogPartners partners, PageFetcher fetcher, ChunkCollector chunks)
+        LogContext context, StreamCatalog catalog, LocalLog local, LogPartners partners, PageFetcher fetcher, ChunkCollector chunks,
+        DurableFetcher durable)
     {
         _catalog = catalog;
-        _create = (start, onGap) => new LogReader(context, local, partners, fetcher, chunks, start, onGap);
-        catalog.Changed += stream => _readers.ForEach(reader => reader.Follow(stream));
+        _create = (topic, start, onGap) =>
+            new LogReader(context, local, partners, fetcher, chunks, new DurableHoles(context, durable, onGap), topic, start, onGap);
+        catalog.Changed += stream => _readers.ForEach(reader => reader.OnChanged(stream));
         catalog.Forgotten += stream => _readers.ForEach(reader => reader.OnForgotten(stream));
     }
 
-    public LogReader Open(ReaderStart start, Action<LogGap> onGap)
+    /// <summary>Opens a reader for a subscription's topic, or without a topic for the file.</summary>
+    public LogReader Open(string? topic, ReaderStart start, Action<LogGap> onGap)
     {
-        var reader = _create(start, onGap);
-        foreach (var stream in _catalog.All)
+        var reader = _create(topic, start, onGap);
+        foreach (var stream in topic is null ? _catalog.All : _catalog.ReadBy(topic))
             reader.Follow(stream);
 
         _readers.Add(reader);

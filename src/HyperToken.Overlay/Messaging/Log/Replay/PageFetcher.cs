@@ -13,15 +13,18 @@ namespace HyperToken.Overlay.Log;
 internal sealed class PageFetcher(
     LogContext context, LocalLog local, LogPartners partners, LogRequests requests, SignatureChecks? signatures)
 {
-    /// <summary>How often the page size for a slow peer may be halved.</summary>
-    private const int MaxHalvings = 5;
 
     private readonly Dictionary<LogPeer, LogStream> _reading = [];
+
+    /// <summary>Called when a peer has responded without the first message of a hole.</summary>
+    public Action<LogPeer, Hole>? Lacking { get; set; }
+
+    public bool IsFetching(LogStream stream) => _reading.ContainsValue(stream);
 
     /// <summary>Asks the next peer that may have the beginning of a hole. Returns false if no peer is left to ask or to wait for.</summary>
     public bool TryFill(Hole hole)
     {
-        if (_reading.ContainsValue(hole.Stream))
+        if (IsFetching(hole.Stream))
             return true;
 
         var remaining = SourcesOf(hole.Stream).Except(hole.LackingPeers).ToArray();
@@ -37,7 +40,7 @@ internal sealed class PageFetcher(
     /// <summary>Requests a page from a given peer, unless a request to that peer or for that stream is in flight.</summary>
     public void FillFrom(LogPeer peer, Hole hole)
     {
-        if (!_reading.ContainsKey(peer) && !_reading.ContainsValue(hole.Stream))
+        if (!_reading.ContainsKey(peer) && !IsFetching(hole.Stream))
             Ask(peer, hole, partialEntry: null);
     }
 
@@ -69,10 +72,10 @@ internal sealed class PageFetcher(
         requests.Ask(peer, new LogMessage { Read = read }, answer =>
         {
             _reading.Remove(peer);
-            peer.PageHalvings = Math.Clamp(peer.PageHalvings + (context.Now - askedAt > LogRequests.Timeout / 3 ? 1 : -1), 0, MaxHalvings);
+            peer.AdaptPageSize(context.Now - askedAt);
             if (answer is not null)
                 OnPage(peer, hole, answer.Page ?? new Page(), partialEntry);
-            else if (++hole.Timeouts > 2 * MaxHalvings && context.Now - hole.KnownSince > context.Settings.GapTimeout)
+            else if (++hole.Timeouts > 2 * LogPeer.MaxPageHalvings && context.Now - hole.KnownSince > context.Settings.GapTimeout)
                 hole.LackingPeers.Add(peer);
         });
     }
@@ -80,6 +83,10 @@ internal sealed class PageFetcher(
     private void OnPage(LogPeer from, Hole hole, Page page, ArrayBufferWriter<byte>? partialEntry)
     {
         (hole.LastEvicted, hole.AwaitsOfflinePeer) = (Math.Max(hole.LastEvicted, page.Expired), hole.AwaitsOfflinePeer || page.AwaitsFile);
+
+        // Nothing proves such a note, so a stranger could hide a gap with it.
+        if (page.Evicted is { } notes && (context.IsClusterMember || context.IsPrivateNetwork))
+            local.AddEvictionNotes(hole.Stream, notes);
 
         // LeftOut is the last message that the sender omitted for being older than the requested MaxAge.
         if (page.LeftOut >= hole.First && context.TimeOf(page.LeftOutAge) < hole.Since)
@@ -92,8 +99,7 @@ internal sealed class PageFetcher(
         if (page.Entries is [var part] && (page.Rest > 0 || partialEntry is not null))
         {
             (partialEntry ??= new ArrayBufferWriter<byte>()).Write(part.Content.Span);
-            var fits =
-                partialEntry.WrittenCount + page.Rest <= (2L * context.PeerSettings.Broadcast.MaxPayloadBytes) + context.MaxPageBytes;
+            var fits = partialEntry.WrittenCount + page.Rest <= context.MaxEntryBytes;
             if (page.Rest > 0 && fits && part.Content.Length >= PageSender.MinBytes)
             {
                 Ask(from, hole, partialEntry);
@@ -112,13 +118,18 @@ internal sealed class PageFetcher(
                 break;
             }
 
-            local.Add(entry);
+            if (hole.Stream is DurableStream durable)
+                local.AddDurable(durable, entry, isToKeep: durable.Topic is { IsReplica: true, TakesCopies: true });
+            else
+                local.Add(entry);
             context.Counters.Replayed += (long)(entry.Last - entry.First + 1);
             isFilled |= entry.First <= hole.First && entry.Last >= hole.First;
         }
 
-        if (!isFilled)
-            hole.LackingPeers.Add(from);
+        if (isFilled)
+            return;
+        hole.LackingPeers.Add(from);
+        Lacking?.Invoke(from, hole);
     }
 
     /// <summary>Returns an entry with the sequence numbers that its publisher has signed, or null if it cannot be accepted.</summary>
@@ -131,7 +142,7 @@ internal sealed class PageFetcher(
 
         entry.IsVouchedFor = context.PeerSettings.IsInClosedCluster && stream.NeedsSignatures
             && from.ClusterAddress is not null && from.Abilities.HasFlag(LinkAbilities.ClosedCluster);
-        var isGenuine = signatures is null || entry.IsVouchedFor
+        var isGenuine = signatures is null || entry.IsVouchedFor || stream is DurableStream
             || entry.Envelopes().All(envelope => IsGenuine(envelope, entry.IsChunked ? envelope.OpenAll() : messages));
         return isGenuine ? entry with { First = messages[0].Sequence, Last = messages[^1].Sequence } : null;
 
@@ -163,6 +174,9 @@ internal sealed record Hole(LogStream Stream, ulong First, Instant Since, Instan
     public HashSet<LogPeer> LackingPeers { get; } = [];
 
     public int Timeouts { get; set; }
+
+    /// <summary>In a durable topic, the time since which all members have responded, and none has had the first message.</summary>
+    public Instant LackingSince { get; set; } = Instant.Never;
 
     public Instant AskAt { get; set; }
 }

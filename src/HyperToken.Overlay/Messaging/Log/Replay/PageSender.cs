@@ -34,6 +34,26 @@ internal sealed class PageSender(
 
     public Instant NextDeadline => _reads.Count == 0 ? Instant.Never : _nextSendAt;
 
+    /// <summary>Returns a page with as many entries as fit. If the first one does not, the page has a part of it.</summary>
+    public static Page Fill(IEnumerable<LogEntry> entries, uint offset, int remainingBytes, LogContext context)
+    {
+        var page = new Page();
+        foreach (var entry in entries)
+        {
+            var bytes = entry.LateSignedBytes ?? entry.Bytes;
+            if (page.Entries.Count > 0 && (offset > 0 || bytes.Length > remainingBytes))
+                break;
+
+            var rest = bytes[(int)Math.Min(offset, bytes.Length)..];
+            var part = UnsafeByteOperations.UnsafeWrap(rest[..Math.Min(rest.Length, remainingBytes)]);
+            page.Entries.Add(new PageEntry { Content = part, IsChunked = entry.IsChunked, Age = context.AgeOf(entry.At) });
+            page.Rest = (uint)(rest.Length - part.Length);
+            remainingBytes -= part.Length + EntryOverhead;
+        }
+
+        return page;
+    }
+
     public void OnReadRequest(LogPeer from, LogMessage request) => _reads[from] = request;
 
     public void Advance()
@@ -46,7 +66,8 @@ internal sealed class PageSender(
                 continue;
 
             _nextSendAt = Instant.Max(_nextSendAt, context.Now + -Burst);
-            var page = catalog.Find(request.Read.Stream.ToStreamId()) is { } stream ? PageOf(stream, request.Read, peer) : new Page();
+            var stream = catalog.Find(request.Read.Stream.ToStreamId());
+            var page = stream is null || (stream is DurableStream && peer.ClusterAddress is null) ? new Page() : PageOf(stream, request.Read, peer);
             page.AwaitsFile = partners.KnownPeers.Any(static each => each is { HasFile: true, IsSilent: true });
             var bytes = page.CalculateSize();
             context.Counters.BytesSent += bytes;
@@ -61,38 +82,22 @@ internal sealed class PageSender(
         if (lastTooOld.Number >= read.First)
             return new Page { LeftOut = lastTooOld.Number, LeftOutAge = context.AgeOf(lastTooOld.At) };
 
-        var page = new Page { Expired = stream.LastEvicted.Number };
-        var remainingBytes = (int)Math.Clamp(read.MaxBytes, MinBytes, context.MaxPageBytes);
-        var entries = ReadAndCharge(stream, read.First, remainingBytes);
-        foreach (var entry in entries.TakeWhile(each => each.First <= read.Last && mayPassOn(each)))
-        {
-            // A peer outside this node's members-only cluster would reject the unsigned entry as forged. That peer asks the publisher next,
-            // which signs the entry.
-            if (context.PeerSettings.IsInClosedCluster && stream.NeedsSignatures && !reader.Abilities.HasFlag(LinkAbilities.ClosedCluster)
-                && !entry.HasSignature)
-                break;
+        var bytes = (int)Math.Clamp(read.MaxBytes, MinBytes, context.MaxPageBytes);
+        var entries = ReadAndCharge(stream, read.First, bytes);
+        var lastAbsent = Math.Min(read.Last, entries is [var first, ..] ? first.First - 1 : ulong.MaxValue);
+        var notes = stream.EvictionNotes.Between(read.First, lastAbsent, maxBytes: context.MaxPageBytes / 2);
 
-            var bytes = entry.LateSignedBytes ?? entry.Bytes;
-            if (page.Entries.Count > 0 && (read.Offset > 0 || bytes.Length > remainingBytes))
-                break;
-
-            var rest = bytes[(int)Math.Min(read.Offset, bytes.Length)..];
-            var part = rest[..Math.Min(rest.Length, remainingBytes)];
-            page.Entries.Add(
-                new PageEntry
-                {
-                    Content = UnsafeByteOperations.UnsafeWrap(part),
-                    IsChunked = entry.IsChunked,
-                    Age = context.AgeOf(entry.At),
-                });
-            page.Rest = (uint)(rest.Length - part.Length);
-            remainingBytes -= part.Length + EntryOverhead;
-            if (page.Rest > 0)
-                _partialEntry = entry;
-            else if (ReferenceEquals(entry, _partialEntry))
-                _partialEntry = null;
-        }
-
+        // A peer outside this node's members-only cluster would reject an unsigned entry as forged. That peer asks the publisher next,
+        // which signs the entry.
+        var needsSignatures =
+            context.PeerSettings.IsInClosedCluster && stream.NeedsSignatures && !reader.Abilities.HasFlag(LinkAbilities.ClosedCluster);
+        var sendable = entries.TakeWhile(each => each.First <= read.Last && mayPassOn(each) && (!needsSignatures || each.HasSignature));
+        var page = Fill(sendable, read.Offset, Math.Min(bytes, context.MaxPageBytes - (notes?.CalculateSize() ?? 0)), context);
+        (page.Expired, page.Evicted) = (stream.LastEvicted.Number, notes);
+        if (page.Rest > 0)
+            _partialEntry = entries[0];
+        else if (ReferenceEquals(entries.FirstOrDefault(), _partialEntry))
+            _partialEntry = null;
         return page;
     }
 

@@ -15,6 +15,11 @@ internal sealed class RangeSet
     /// <summary>The first and the last number of each range, as a cursor keeps them.</summary>
     public IEnumerable<ulong> Bounds => _ranges.SelectMany(range => (ulong[])[range.First, range.Last]);
 
+    /// <summary>The highest number, or 0 if the set is empty.</summary>
+    public ulong Last => IsEmpty ? 0 : _ranges[^1].Last;
+
+    public long Count => _ranges.Sum(range => (long)(range.Last - range.First + 1));
+
     public static RangeSet Of(IEnumerable<ulong> bounds)
     {
         var set = new RangeSet();
@@ -28,6 +33,40 @@ internal sealed class RangeSet
     public ulong? EndOfRangeWith(ulong number) => Overlaps(number, number) ? _ranges[IndexOf(number)].Last : null;
 
     public bool Overlaps(ulong first, ulong last) => IndexOf(first) is var index && index < _ranges.Count && _ranges[index].First <= last;
+
+    public bool Contains(ulong first, ulong last) => EndOfRangeWith(first) >= last;
+
+    /// <summary>Returns the part of the set from one number to another.</summary>
+    public RangeSet Between(ulong first, ulong last)
+    {
+        var part = new RangeSet();
+        for (var i = IndexOf(first); i < _ranges.Count && _ranges[i].First <= last; i++)
+            part.Add(Math.Max(first, _ranges[i].First), Math.Min(last, _ranges[i].Last));
+        return part;
+    }
+
+    public RangeSet Union(RangeSet other)
+    {
+        var union = Clone();
+        other._ranges.ForEach(range => union.Add(range.First, range.Last));
+        return union;
+    }
+
+    public RangeSet Except(RangeSet other)
+    {
+        var rest = Clone();
+        other._ranges.ForEach(range => rest.Remove(range.First, range.Last));
+        return rest;
+    }
+
+    public RangeSet Intersect(RangeSet other) => Except(Except(other));
+
+    public RangeSet Clone()
+    {
+        var clone = new RangeSet();
+        clone._ranges.AddRange(_ranges);
+        return clone;
+    }
 
     public void Add(ulong first, ulong last)
     {

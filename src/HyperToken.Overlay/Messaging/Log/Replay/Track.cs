@@ -52,6 +52,9 @@ internal sealed class Track(LogStream stream)
     /// <summary>The messages that could not be read. The subscription retries them after each restart, but never waits for them.</summary>
     public RangeSet Unreadable { get; set; } = new();
 
+    /// <summary>Those of <see cref="Unreadable"/> that no member had. In a durable topic, they are delivered if they turn up.</summary>
+    public RangeSet Lost { get; set; } = new();
+
     /// <summary>The failures of an earlier run, until the reader reaches their messages.</summary>
     public Dictionary<ulong, Failure> RestoredFailures { get; } = [];
 

@@ -11,7 +11,7 @@ internal sealed class LocalSubscriptions(LogContext context, StreamCatalog catal
     private const int MaxShownBytes = 16 << 10;
 
     /// <summary>Whether a cursor is behind or has parked messages, and may have no subscriber.</summary>
-    public bool HasUnattendedCursor => Idle().Any(UnattendedSubscriptionMonitor.IsUnattended);
+    public bool HasUnattendedCursor => Idle().Any(each => UnattendedSubscriptionMonitor.IsUnattended(each) || MayBeBehindElsewhere(each));
 
     /// <param name="request">The request.</param>
     /// <param name="isVisible">Whether the requesting node may see a subscription.</param>
@@ -73,6 +73,10 @@ internal sealed class LocalSubscriptions(LogContext context, StreamCatalog catal
 
         return false;
     }
+
+    /// <summary>Only the replicas of a durable topic know its backlog.</summary>
+    private bool MayBeBehindElsewhere(SubscriptionInfo info) => info is { SeemsToRun: false, IsDeleted: false }
+        && catalog.DurableTopics.Any(topic => !topic.IsReplica && topic.Declaration.IsReadBy(info.Name.Topic));
 
     private NamedSubscription? Find(CursorName name) => running.All.FirstOrDefault(each => each.Name.Equals(name));
 
@@ -137,7 +141,7 @@ internal sealed class LocalSubscriptions(LogContext context, StreamCatalog catal
     {
         var saved = cursor.Streams.ToDictionary(each => each.Stream.ToStreamId());
         var (behind, oldest) = (0.0, context.Now);
-        foreach (var stream in catalog.All.Where(each => each.LastAt.Micros >= cursor.Since))
+        foreach (var stream in catalog.ReadBy(cursor.Name.Topic).Where(each => each is DurableStream || each.LastAt.Micros >= cursor.Since))
         {
             var read = saved.TryGetValue(stream.Id, out var place)
                 ? Math.Max(new Position(place.Read, place.Skipped).Next - 1, place.Done.LastOrDefault())

@@ -69,7 +69,7 @@ internal sealed class SubscriptionSurvey(LogContext context, LocalSubscriptions 
 
     private static SurveyedSubscription Merge(IEnumerable<SurveyedSubscription> copies, bool allResponded)
     {
-        var best = copies.MaxBy(each => (each.Info.RunsHere, each.Info.Cursor.Generation, each.Info.Cursor.Version))!;
+        var best = copies.MaxBy(each => (each.Info.RunsHere, each.Info.Cursor.Generation, each.Info.Cursor.Version, each.Info.Behind))!;
 
         // If every node has responded, the node that runs the subscription would have reported it.
         best.Info.SeemsToRun &= !allResponded;

@@ -3,46 +3,71 @@ using HyperToken.Overlay.Wire.Messages;
 
 namespace HyperToken.Overlay.Log;
 
-/// <summary>A snapshot of the messages that a set of cursors has yet to read.</summary>
-internal sealed class Backlogs
+/// <summary>A snapshot of the messages that a set of cursors has yet to read, by topic.</summary>
+internal sealed class Backlogs(IEnumerable<CursorCopy> copies)
 {
-    private readonly Cursor[] _cursors;
-    private readonly Dictionary<StreamId, (RangeSet Unread, int Cursors)> _streams = [];
+    private readonly Dictionary<string, TopicBacklog> _topics = copies.Select(copy => copy.Cursor).Where(cursor => !cursor.IsDeleted)
+        .GroupBy(cursor => cursor.Name.Topic).ToDictionary(topic => topic.Key, topic => new TopicBacklog(topic.Key, [.. topic]));
 
-    public Backlogs(IEnumerable<CursorCopy> copies)
+    public IReadOnlyCollection<TopicBacklog> All => _topics.Values;
+
+    public TopicBacklog? Of(string topic) => _topics.GetValueOrDefault(topic);
+
+    public ulong FirstUnreadOf(StreamId stream) => All.Select(each => each.FirstUnreadOf(stream)).DefaultIfEmpty(ulong.MaxValue).Min();
+
+    /// <summary>Whether a subscription has yet to read a part of a range, whatever topics that part has.</summary>
+    public bool HasUnread(StreamId stream, ulong first, ulong last)
     {
-        _cursors = [.. copies.Select(copy => copy.Cursor).Where(cursor => !cursor.IsDeleted)];
-        foreach (var saved in _cursors.SelectMany(cursor => cursor.Streams))
+        foreach (var backlog in _topics.Values)
         {
-            var (unread, cursors) = _streams.GetValueOrDefault(saved.Stream.ToStreamId());
-            _streams[saved.Stream.ToStreamId()] = (AddUnread(saved, unread ?? new RangeSet()), cursors + 1);
-        }
-    }
-
-    public bool IsEmpty => _cursors.Length == 0;
-
-    public ulong FirstUnreadOf(StreamId stream) => IsEmpty ? ulong.MaxValue : UnreadOf(stream)?.First ?? 1;
-
-    public bool Contains(LogEntry entry) => !IsEmpty && UnreadOf(entry.Stream)?.Overlaps(entry.First, entry.Last) != false;
-
-    /// <summary>Returns the name of a cursor that has not read an entry.</summary>
-    public CursorName ReaderOf(LogEntry entry) => _cursors.First(cursor => cursor.Streams.All(
-        saved => saved.Stream.ToStreamId() != entry.Stream || AddUnread(saved, new RangeSet()).Overlaps(entry.First, entry.Last))).Name;
-
-    private static RangeSet AddUnread(CursorStream saved, RangeSet unread)
-    {
-        var next = new Position(saved.Read, saved.Skipped).Next;
-        foreach (var (first, last) in SavedTrack.ConfirmedAheadOf(saved).Ranges)
-        {
-            unread.Add(next, first - 1);
-            next = Math.Max(next, last + 1);
+            if (!backlog.FinishedOf(stream).Contains(first, last))
+                return true;
         }
 
-        unread.Add(next, ulong.MaxValue);
-        return unread;
+        return false;
     }
 
-    /// <summary>Returns a stream's unread messages, or null if all are unread, because some cursor does not know the stream.</summary>
-    private RangeSet? UnreadOf(StreamId stream) =>
-        _streams.TryGetValue(stream, out var known) && known.Cursors >= _cursors.Length ? known.Unread : null;
+    /// <summary>Returns the last message of an entry that a subscription waits for, or null.</summary>
+    public AwaitedMessage? FindAwaited(LogEntry entry)
+    {
+        var messages = HasUnread(entry.Stream, entry.First, entry.Last) ? entry.DecodeMessages() ?? [] : [];
+        for (var i = messages.Length - 1; i >= 0; i--)
+        {
+            foreach (var backlog in _topics.Values)
+            {
+                if (backlog.Filter.Wants(messages[i]) && backlog.HasUnread(entry.Stream, messages[i].Sequence))
+                    return new AwaitedMessage(backlog.Topic, messages[i].Sequence);
+            }
+        }
+
+        return null;
+    }
 }
+
+/// <summary>The messages that the subscriptions to one topic or pattern have yet to read.</summary>
+internal sealed class TopicBacklog(string topic, Cursor[] cursors)
+{
+    private static readonly RangeSet Nothing = new();
+
+    private readonly Dictionary<StreamId, RangeSet> _finished = cursors.SelectMany(cursor => cursor.Streams)
+        .GroupBy(saved => saved.Stream.ToStreamId(), SavedTrack.FinishedOf).Where(stream => stream.Count() == cursors.Length)
+        .ToDictionary(stream => stream.Key, stream => stream.Aggregate((common, next) => common.Intersect(next)));
+
+    public string Topic => topic;
+
+    public MessageFilter Filter { get; } = new(topic);
+
+    /// <summary>Returns the messages that all of the subscriptions have finished with.</summary>
+    public RangeSet FinishedOf(StreamId stream) => _finished.GetValueOrDefault(stream, Nothing);
+
+    public ulong FirstUnreadOf(StreamId stream) => (FinishedOf(stream).EndOfRangeWith(1) ?? 0) + 1;
+
+    public bool HasUnread(StreamId stream, ulong number) => !FinishedOf(stream).Contains(number, number);
+
+    /// <summary>Returns the name of a cursor that has not read a message.</summary>
+    public CursorName ReaderOf(StreamId stream, ulong number) => cursors.First(cursor =>
+        !SavedTrack.FinishedOf(cursor.Streams.FirstOrDefault(saved => saved.Stream.ToStreamId() == stream)).Contains(number, number)).Name;
+}
+
+/// <summary>The reason for keeping an entry. Checking that it still holds needs no decoding.</summary>
+internal readonly record struct AwaitedMessage(string Topic, ulong Number);

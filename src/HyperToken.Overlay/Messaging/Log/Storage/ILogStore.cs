@@ -21,6 +21,12 @@ internal interface ILogStore : IDisposable
     /// <remarks>A store without cursors may have replaced a lost store, even if an earlier process has opened it.</remarks>
     bool KnowsAllCursors { get; }
 
+    /// <summary>The durable topics in the same file. They do not count towards <see cref="LogSettings.KeepBytes"/>.</summary>
+    IDurableStore Durable { get; }
+
+    /// <summary>Guides all evictions. Without it, the oldest entries go first.</summary>
+    IEvictionPolicy? EvictionPolicy { set; }
+
     IReadOnlyList<StreamHead> ReadHeads();
 
     /// <summary>
@@ -77,6 +83,9 @@ internal sealed record StreamHead(
 {
     /// <summary>How the stream ended. Valid only for this value of <see cref="Last"/>.</summary>
     public StreamEnd End { get; init; }
+
+    /// <summary>What the log has noted about evicted messages. Null if there is nothing or, in a batch, if it has not changed.</summary>
+    public byte[]? EvictionNotes { get; init; }
 }
 
 /// <summary>The log's knowledge of a stream's end. Files store these numbers.</summary>

@@ -1,11 +1,36 @@
+using HyperToken.Overlay.Wire.Messages;
+
 namespace HyperToken.Overlay.Log;
 
 /// <summary>The log entries that this peer has: the latest in memory, and all in the log file if there is one.</summary>
-internal sealed class LocalLog(LogContext context, StreamCatalog catalog, LogMemory memory, LogFile? file)
+internal sealed class LocalLog(LogContext context, StreamCatalog catalog, LogMemory memory, LogFile? file, DurableStorage storage)
 {
     public bool HasFile => file is not null;
 
-    /// <summary>Adds an entry, and returns its stream.</summary>
+    /// <summary>Adds an entry that another member has sent. Unless this node is to keep it, it is only cached for the readers.</summary>
+    public void AddDurable(DurableStream stream, LogEntry entry, bool isToKeep)
+    {
+        if (isToKeep)
+            storage.Add(stream, entry);
+        if (stream.Topic.IsRead && (!isToKeep || HasFile) && memory.TryAdd(stream, entry))
+            stream.EntriesAdded++;
+    }
+
+    /// <summary>Saves the reads of an entry that has just gone to the file.</summary>
+    public void Cache(DurableStream stream, LogEntry entry)
+    {
+        if (HasFile)
+            memory.TryAdd(stream, entry);
+    }
+
+    public void AddEvictionNotes(LogStream stream, ForeignRanges notes)
+    {
+        stream.EvictionNotes.Merge(notes);
+        if (catalog.Find(stream.Id) == stream)
+            file?.Save(stream);
+    }
+
+    /// <summary>Adds an entry of broadcasts, and returns its stream.</summary>
     public LogStream Add(LogEntry entry)
     {
         var stream = entry.IsSignedOrVouchedFor && context.ChecksSignatures ? catalog.GetSigned(entry.Stream) : catalog.Get(entry.Stream);
@@ -28,7 +53,7 @@ internal sealed class LocalLog(LogContext context, StreamCatalog catalog, LogMem
     public List<LogEntry> Read(LogStream stream, ulong from, int bytes)
     {
         var firstInMemory = stream.InMemory.Find(from)?.First ?? ulong.MaxValue;
-        var entries = firstInMemory > from && file?.Read(stream, from, bytes) is [var first, ..] stored && first.First < firstInMemory
+        var entries = firstInMemory > from && ReadStored(stream, from, bytes) is [var first, ..] stored && first.First < firstInMemory
             ? stored
             : stream.InMemory.From(from);
         var run = new List<LogEntry>();
@@ -53,7 +78,8 @@ internal sealed class LocalLog(LogContext context, StreamCatalog catalog, LogMem
             return new TimestampedSequence(stream.Last, stream.LastAt);
 
         var known = TimestampedSequence.Max(stream.InMemory.LastBefore(time), stream.LastEvicted.At < time ? stream.LastEvicted : default);
-        return TimestampedSequence.Max(known, file?.LastBefore(stream, time) ?? default);
+        var stored = stream is DurableStream durable ? storage.LastBefore(durable, time) : file?.LastBefore(stream, time);
+        return TimestampedSequence.Max(known, stored ?? default);
     }
 
     /// <summary>
@@ -78,4 +104,7 @@ internal sealed class LocalLog(LogContext context, StreamCatalog catalog, LogMem
 
         return recent;
     }
+
+    private IReadOnlyList<LogEntry>? ReadStored(LogStream stream, ulong from, int bytes) =>
+        stream is DurableStream durable ? storage.Read(durable, from, bytes) : file?.Read(stream, from, bytes);
 }

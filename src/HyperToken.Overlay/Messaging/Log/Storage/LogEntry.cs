@@ -95,6 +95,20 @@ internal sealed class EntryIndex
     public LogEntry? Find(ulong number) =>
         _ends.Count == 0 || number > _ends.Max ? null : _entries[_ends.GetViewBetween(number, ulong.MaxValue).Min];
 
+    /// <inheritdoc cref="ILogStore.Read"/>
+    public List<LogEntry> Read(ulong from, int bytes)
+    {
+        var entries = new List<LogEntry>();
+        foreach (var entry in From(from))
+        {
+            entries.Add(entry);
+            if ((bytes -= entry.Bytes.Length) <= 0)
+                break;
+        }
+
+        return entries;
+    }
+
     public TimestampedSequence LastBefore(Instant time) =>
         _ends.Reverse()
             .Where(end => _entries[end].At < time)

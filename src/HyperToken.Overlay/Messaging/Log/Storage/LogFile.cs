@@ -93,6 +93,8 @@ internal sealed class LogFile
 
     public void Save(LogStream stream)
     {
+        if (stream is DurableStream)
+            return;
         _heads.Add(stream);
         WriteSoon();
     }
@@ -131,22 +133,27 @@ internal sealed class LogFile
 
     public void Commit()
     {
+        // The store's evictions change streams, which then wait for the next commit.
+        LogStream[] streams = [.. _heads];
+        var heads = Array.ConvertAll(streams, stream => stream.ToHead());
+        Array.ForEach(streams, stream => stream.EvictionNotes.IsSaved = true);
+        _heads.Clear();
         try
         {
-            StreamHead[] heads = [.. _heads.Select(stream => stream.ToHead())];
             _store.Write(new LogBatch(_entries, heads, _forgotten, _cursors) { MemberCursors = _memberCursors }, _context.Now);
         }
         catch (IOException failure)
         {
+            Array.ForEach(streams, stream => stream.EvictionNotes.IsSaved = false);
+            _heads.UnionWith(streams);
             (Failure, _writeAt) = (failure, _context.Now + RetryAfter);
-            CountAndWarn(failure);
+            _context.OnFileFailure(failure);
             return;
         }
 
-        (Failure, _writeAt, _pendingBytes) = (null, _context.Now + MaxWriteInterval, 0);
-        _storedStreams.UnionWith(_heads.Select(stream => stream.Id));
+        (Failure, _writeAt, _pendingBytes) = (null, _context.Now + (_heads.Count > 0 ? Linger : MaxWriteInterval), 0);
+        _storedStreams.UnionWith(streams.Select(stream => stream.Id));
         _entries.Clear();
-        _heads.Clear();
         _forgotten.Clear();
         _cursors.Clear();
         _memberCursors.Clear();
@@ -192,14 +199,8 @@ internal sealed class LogFile
         }
         catch (IOException failure)
         {
-            CountAndWarn(failure);
+            _context.OnFileFailure(failure);
             return default;
         }
-    }
-
-    private void CountAndWarn(IOException failure)
-    {
-        _context.Counters.FileFailures++;
-        _context.Warn(nameof(LogFile), failure.Message);
     }
 }

@@ -2,48 +2,50 @@ namespace HyperToken.Overlay.Log;
 
 /// <summary>
 /// Decides how long entries stay in memory. It uses the limits of broadcast repair, because both hold the same message buffers. Without a
-/// working log file, the backlog of a running or recently stopped subscription outlasts the retention time, as far as capacity allows.
+/// working log file, what a known subscription waits for outlasts the retention time, and is evicted last.
 /// </summary>
-internal sealed class LogMemory(LogContext context, KeptCursors cursors, LogPartners partners, LogFile? file)
+internal sealed class LogMemory(LogContext context, StreamCatalog catalog, BacklogGuard guard, LogPartners partners, LogFile? file)
 {
+    /// <summary>Recent entries always get this fraction of the limits, for the readers that this node does not know.</summary>
+    private const int RecentShare = 8;
+
     private readonly Queue<(LogStream Stream, LogEntry Entry, Instant AddedAt)> _recent = [];
 
-    /// <summary>The entries that are past the retention time, and are kept only for a backlog.</summary>
-    private Queue<(LogStream Stream, LogEntry Entry, Instant AddedAt)> _overdue = [];
-    private Backlogs? _backlogs;
+    /// <summary>The entries that are kept only for a backlog.</summary>
+    private readonly Queue<(LogStream Stream, LogEntry Entry, AwaitedMessage Reason)> _awaited = [];
+
+    private readonly HashSet<LogStream> _awaitedStreams = [];
+    private Backlogs? _checkedWith;
     private long _bytes;
+    private long _recentBytes;
 
     private Broadcast.Repair.RepairSettings Limits => context.PeerSettings.Broadcast.Repair;
 
-    private int Count => _recent.Count + _overdue.Count;
-
-    private Backlogs Backlogs => _backlogs ??= new Backlogs(
-        file is { Failure: null } ? [] : cursors.InMemory.Where(copy => context.Now - copy.At < Limits.Window));
+    private int Count => _recent.Count + _awaited.Count;
 
     /// <summary>Returns false if another entry contains this one.</summary>
     public bool TryAdd(LogStream stream, LogEntry entry)
     {
         if (!stream.InMemory.TryAdd(entry))
             return false;
-
         _recent.Enqueue((stream, entry, context.Now));
-        _bytes += entry.Bytes.Length;
+        (_bytes, _recentBytes) = (_bytes + entry.Bytes.Length, _recentBytes + entry.Bytes.Length);
         return true;
     }
 
     /// <summary>Brings the memory within its limits. Call it after the readers have had their turn.</summary>
     public void Evict()
     {
-        while (Count > Limits.MaxMessages || (_bytes > Limits.MaxBytes && Count > 1))
-            Remove(_overdue.Count > 0 ? _overdue.Dequeue() : _recent.Dequeue());
+        while (Count > 1 && Exceeds(Count, _bytes, fraction: 1))
+        {
+            if (_awaited.Count == 0 || (_recent.Count > 1 && Exceeds(_recent.Count, _recentBytes, RecentShare)))
+                RetireOldest();
+            else if (_awaited.Dequeue() is var (stream, entry, _))
+                Remove(stream, entry);
+        }
 
         while (_recent.TryPeek(out var oldest) && context.Now - oldest.AddedAt >= Limits.Window)
-        {
-            if (Backlogs.Contains(_recent.Dequeue().Entry))
-                _overdue.Enqueue(oldest);
-            else
-                Remove(oldest);
-        }
+            RetireOldest();
     }
 
     /// <summary>
@@ -52,39 +54,74 @@ internal sealed class LogMemory(LogContext context, KeptCursors cursors, LogPart
     /// </summary>
     public void CheckBacklogs()
     {
-        _backlogs = null;
-        if (_overdue.Count > 0)
+        if (_awaitedStreams.Count > 0 && _checkedWith != guard.Backlogs)
         {
-            var overdue = _overdue.ToLookup(each => Backlogs.Contains(each.Entry));
-            _overdue = new(overdue[true]);
-            foreach (var read in overdue[false])
-                Remove(read);
+            _checkedWith = guard.Backlogs;
+            _awaitedStreams.Clear();
+            for (var left = _awaited.Count; left > 0; left--)
+            {
+                var (stream, entry, reason) = _awaited.Dequeue();
+                KeepOrRemove(stream, entry, _checkedWith.Of(reason.Topic)?.HasUnread(stream.Id, reason.Number) == true ? reason : null);
+            }
         }
 
-        if (ExceedsHalfCapacity(Count, _bytes) && !Backlogs.IsEmpty && !partners.KnownPeers.Any(peer => peer.HasFile))
+        foreach (var stream in _awaitedStreams.Where(each => catalog.Find(each.Id) == each))
+            catalog.Remember(stream);
+        if (Exceeds(Count, _bytes, fraction: 2) && guard.Backlogs.All.Count > 0 && !partners.KnownPeers.Any(peer => peer.HasFile))
             WarnOfBacklog();
     }
 
-    private bool ExceedsHalfCapacity(int count, long bytes) => count > Limits.MaxMessages / 2 || bytes > Limits.MaxBytes / 2;
+    private bool Exceeds(long count, long bytes, int fraction) => count > Limits.MaxMessages / fraction || bytes > Limits.MaxBytes / fraction;
+
+    /// <summary>Whether evicting an entry takes it from this node. Durable topics, and a working file, have their own copy.</summary>
+    private bool HasOnlyCopy(LogStream stream) => stream is not DurableStream && file is not { Failure: null };
+
+    private void RetireOldest()
+    {
+        var (stream, entry, _) = _recent.Dequeue();
+        _recentBytes -= entry.Bytes.Length;
+        KeepOrRemove(stream, entry, knownReason: null);
+    }
+
+    private void KeepOrRemove(LogStream stream, LogEntry entry, AwaitedMessage? knownReason)
+    {
+        if (HasOnlyCopy(stream) && (knownReason ?? guard.Backlogs.FindAwaited(entry)) is { } reason)
+        {
+            _awaited.Enqueue((stream, entry, reason));
+            _awaitedStreams.Add(stream);
+        }
+        else
+        {
+            Remove(stream, entry);
+        }
+    }
 
     private void WarnOfBacklog()
     {
-        var unread = _overdue.Concat(_recent).Select(each => each.Entry).Where(Backlogs.Contains).ToList();
-        if (!ExceedsHalfCapacity(unread.Count, unread.Sum(entry => (long)entry.Bytes.Length)))
+        // Decoding all recent entries at each tick would cost too much, so a sample stands for them.
+        var step = 1 + (_recent.Count / 64);
+        var sample = _recent.Where((each, index) => index % step == 0 && HasOnlyCopy(each.Stream))
+            .Select(each => each.Entry).Where(entry => guard.Backlogs.FindAwaited(entry) is not null).ToList();
+        var bytes = _bytes - _recentBytes + (step * sample.Sum(entry => (long)entry.Bytes.Length));
+        if (!Exceeds(_awaited.Count + (step * sample.Count), bytes, fraction: 2))
             return;
 
+        var oldest = _awaited.Count > 0 ? _awaited.Peek().Entry : sample[0];
+        if (guard.Backlogs.FindAwaited(oldest) is not var (topic, number))
+            return;
         context.Warn(
             nameof(WarnOfBacklog),
-            $"The backlog of {Backlogs.ReaderOf(unread[0]).Describe()} fills more than half of this node's message buffer. " +
-            "When the buffer is full, the oldest messages become a gap. Speed up the subscriber, set hypertoken.log.path, " +
-            "or raise the limits in hypertoken.broadcast.repair.");
+            $"The backlog of {guard.Backlogs.Of(topic)!.ReaderOf(oldest.Stream, number).Describe()} fills more than half of this node's " +
+            "message buffer. When the buffer is full, the oldest messages become a gap. Speed up the subscriber, " +
+            "set hypertoken.log.path, or raise the limits in hypertoken.broadcast.repair.");
     }
 
-    private void Remove((LogStream Stream, LogEntry Entry, Instant AddedAt) kept)
+    private void Remove(LogStream stream, LogEntry entry)
     {
-        var (stream, entry, _) = kept;
         _bytes -= entry.Bytes.Length;
         stream.InMemory.Remove(entry);
         stream.LastEvicted = TimestampedSequence.Max(stream.LastEvicted, new TimestampedSequence(entry.Last, entry.At));
+        if (HasOnlyCopy(stream))
+            guard.OnEvicted(entry);
     }
 }

@@ -8,12 +8,16 @@ namespace HyperToken.Overlay.Log;
 /// </summary>
 internal sealed class StreamCatalog(LogContext context)
 {
-    public const int MaxStreams = 4096;
+    public const int MaxStreams = 8192;
 
     /// <summary>This many streams are remembered however old they are, because a publisher may be silent for weeks.</summary>
     public const int MinStreams = 256;
 
     private readonly Dictionary<StreamId, LogStream> _streams = [];
+    private readonly Dictionary<StreamId, DurableStream> _durableStreams = [];
+
+    private readonly Dictionary<string, DurableTopic> _topics =
+        context.Settings.DurableTopics.ToDictionary(each => each.Name, each => new DurableTopic(each) { IsDeclared = true });
 
     // Starts at the current time, so that the version also grows across a restart.
     private ulong _version = (ulong)context.Now.Micros;
@@ -27,9 +31,50 @@ internal sealed class StreamCatalog(LogContext context)
 
     public Action<LogStream>? Forgotten { get; set; }
 
+    /// <summary>Whether a subscription has yet to read a part of a stream. Such streams are evicted last.</summary>
+    public Func<LogStream, bool> HasBacklog { get; set; } = static _ => false;
+
+    /// <summary>The streams of broadcasts.</summary>
     public IReadOnlyCollection<LogStream> All => _streams.Values;
 
-    public LogStream? Find(StreamId id) => _streams.GetValueOrDefault(id);
+    public IReadOnlyCollection<DurableTopic> DurableTopics => _topics.Values;
+
+    /// <summary>Returns the streams that a subscription reads. It reads all broadcasts, because any of them may have its topic.</summary>
+    public IEnumerable<LogStream> ReadBy(string topic) =>
+        All.Concat(DurableTopics.Where(each => each.Declaration.IsReadBy(topic)).SelectMany(each => each.Streams));
+
+    public LogStream? Find(StreamId id) => _streams.GetValueOrDefault(id) ?? _durableStreams.GetValueOrDefault(id);
+
+    public DurableTopic? FindTopic(string name) => _topics.GetValueOrDefault(name);
+
+    /// <summary>Records that a topic has become durable, as another member, a cursor or the file shows.</summary>
+    public DurableTopic ActivateTopic(string name)
+    {
+        var topic = FindTopic(name) ?? (_topics[name] = new DurableTopic(new DurableDeclaration(name)));
+        topic.IsActive = true;
+        return topic;
+    }
+
+    /// <summary>Gets or adds a stream of a durable topic. Only <see cref="DurableRetention"/> removes these.</summary>
+    public DurableStream GetDurable(StreamId id, string topic)
+    {
+        if (_durableStreams.TryGetValue(id, out var stream))
+            return stream;
+
+        // An earlier release takes every stream in a cursor for one of broadcasts, and lists it as such.
+        if (_streams.Remove(id, out var mistaken))
+            Forgotten?.Invoke(mistaken);
+        stream = new DurableStream(id, ActivateTopic(topic)) { ForgetAt = context.Now + DurablePublisher.MaxIdleTime };
+        stream.Topic.Streams.Add(stream);
+        return _durableStreams[id] = stream;
+    }
+
+    public void ForgetDurable(DurableStream stream)
+    {
+        _durableStreams.Remove(stream.Id);
+        stream.Topic.Streams.Remove(stream);
+        Forgotten?.Invoke(stream);
+    }
 
     /// <summary>
     /// Gets or adds a stream. Adding may evict the oldest stream, preferably one of which this log has never held a message.
@@ -45,7 +90,7 @@ internal sealed class StreamCatalog(LogContext context)
             context.Warn(
                 nameof(MaxStreams),
                 $"The log follows at most {MaxStreams} publisher incarnations, and evicts the oldest with its messages.");
-            Forget(All.MinBy(stream => (stream.HasHeldEntries, stream.ForgetAt))!);
+            Forget(All.MinBy(stream => (stream.HasHeldEntries, HasBacklog(stream), stream.ForgetAt))!);
         }
 
         return _streams[id] = new LogStream(id);
@@ -102,8 +147,14 @@ internal sealed class StreamCatalog(LogContext context)
 
         stream.ForgetAt = Instant.Max(stream.ForgetAt, forgetAt);
         stream.Version = ++_version;
+        if (stream is DurableStream { Topic.IsReplica: true } durable)
+            durable.Topic.Announce(durable);
         Changed?.Invoke(stream);
     }
+
+    /// <summary>Postpones the expiry of a stream whose messages are kept for a backlog.</summary>
+    public void Remember(LogStream stream) =>
+        Extend(stream, new TimestampedSequence(stream.Last, stream.LastAt), context.Now + context.Settings.RememberStreamsFor);
 
     public void SetEnd(LogStream stream, StreamEnd end)
     {
@@ -121,6 +172,7 @@ internal sealed class StreamCatalog(LogContext context)
             (head.Publisher, head.FirstAt, head.FileCompleteUpTo, head.IsOwn);
         Extend(stream, new TimestampedSequence(head.Last, head.LastAt), head.ForgetAt);
         stream.End = head.End;
+        stream.EvictionNotes.Restore(head.EvictionNotes);
     }
 
     public void Expire()
@@ -138,97 +190,5 @@ internal sealed class StreamCatalog(LogContext context)
         var forgetAt = Instant.Min(stream.ForgetAt, context.Now + context.Settings.RememberStreamsFor);
         _forgottenUntil = Instant.Max(_forgottenUntil, forgetAt + TimeSpan.FromMinutes(1));
         Forgotten?.Invoke(stream);
-    }
-}
-
-/// <summary>The broadcasts of one publisher from its start to its stop, as a log knows them.</summary>
-internal sealed class LogStream(StreamId id)
-{
-    public StreamId Id => id;
-
-    public PeerId? Publisher { get; set; }
-
-    /// <summary>Whether this node has published it, perhaps under an earlier peer id.</summary>
-    public bool IsOwn { get; set; }
-
-    /// <summary>Whether the stream's messages are signed. Null until a message, a member or the file has shown that.</summary>
-    public bool? IsSigned { get; set; }
-
-    public bool IsReportedSigned { get; set; }
-
-    /// <summary>
-    /// Whether unsigned entries from other logs are rejected. Until a message has arrived, one other log's report is enough for that.
-    /// </summary>
-    public bool NeedsSignatures => IsSigned ?? IsReportedSigned;
-
-    /// <summary>The highest sequence number that this log has seen, or that another log has reported.</summary>
-    public ulong Last { get; set; }
-
-    /// <summary>How the stream ended. Valid only for the current value of <see cref="Last"/>.</summary>
-    public StreamEnd End { get; set; }
-
-    /// <summary>The time of the earliest known message.</summary>
-    public Instant FirstAt { get; set; } = Instant.Never;
-
-    /// <summary>The time of the latest known message.</summary>
-    public Instant LastAt { get; set; }
-
-    /// <summary>The time at which this log learned of <see cref="Last"/>.</summary>
-    public Instant GrewAt { get; set; }
-
-    /// <summary>The time after which no log retains any message of the stream.</summary>
-    public Instant ForgetAt { get; set; }
-
-    /// <summary>Orders the changes of all streams, so that other logs can request only the latest changes.</summary>
-    public ulong Version { get; set; }
-
-    /// <summary>The sequence number up to which the file has received every message that any peer had.</summary>
-    public ulong FileCompleteUpTo { get; set; }
-
-    /// <summary>The last message that was dropped while the file was failing.</summary>
-    public ulong LastDropped { get; set; }
-
-    /// <summary>Whether this log has held one of the stream's messages. Otherwise another peer may have invented the stream.</summary>
-    public bool HasHeldEntries => EntriesAdded > 0 || FileCompleteUpTo > 0;
-
-    public EntryIndex InMemory { get; } = new();
-
-    /// <summary>The last message that was evicted from memory.</summary>
-    public TimestampedSequence LastEvicted { get; set; }
-
-    /// <summary>The number of entries added. A reader that lacks a message looks again when it changes.</summary>
-    public long EntriesAdded { get; set; }
-
-    /// <summary>Counts the messages that arrive as broadcasts.</summary>
-    public RecentCount Arrivals { get; } = new();
-
-    public StreamHead ToHead() =>
-        new(Id, Publisher, Last, FirstAt, LastAt, ForgetAt, FileCompleteUpTo, IsOwn, IsSigned == true) { End = End };
-}
-
-/// <summary>Counts events in this second and the one before.</summary>
-internal sealed class RecentCount
-{
-    private long _second;
-    private ulong _current;
-    private ulong _previous;
-
-    public void Add(ulong count, Instant now)
-    {
-        MoveTo(now);
-        _current += count;
-    }
-
-    public ulong At(Instant now)
-    {
-        MoveTo(now);
-        return _previous + _current;
-    }
-
-    private void MoveTo(Instant now)
-    {
-        var second = now.Micros / TimeSpan.MicrosecondsPerSecond;
-        if (second != _second)
-            (_previous, _current, _second) = (second == _second + 1 ? _current : 0, 0, second);
     }
 }

@@ -8,8 +8,10 @@ namespace HyperToken.Overlay.Log;
 /// <remarks>
 /// A cursor goes to three members and to all peers with a log file. Any node may run a group next, so a group's cursor goes to all
 /// <see cref="LogPartners"/>. They include the peers that every log queries: those with a file, and a few others called the directory.
+/// The replicas of a durable topic get the cursors of all its subscriptions.
 /// </remarks>
-internal sealed class CursorKeepers(LogContext context, LogFile? file, KeptCursors kept, LogPartners partners, LogRequests requests)
+internal sealed class CursorKeepers(
+    LogContext context, LogFile? file, KeptCursors kept, LogPartners partners, LogRequests requests, DurableTopics durable)
 {
     public const int Copies = 3;
 
@@ -17,7 +19,7 @@ internal sealed class CursorKeepers(LogContext context, LogFile? file, KeptCurso
     private const int MaxHandOvers = 8;
 
     /// <summary>A cursor of this node that was not saved for this long may belong to a subscription that has ended.</summary>
-    private static readonly TimeSpan IdleAfter = TimeSpan.FromSeconds(5);
+    public static readonly TimeSpan IdleAfter = TimeSpan.FromSeconds(5);
 
     private readonly Dictionary<CursorName, CursorSearch> _searches = [];
 
@@ -25,7 +27,8 @@ internal sealed class CursorKeepers(LogContext context, LogFile? file, KeptCurso
 
     /// <summary>Returns the peers that get the next save of a cursor.</summary>
     public IEnumerable<LogPeer> CurrentKeepersOf(CursorName name) =>
-        KeepersOf(name).Where(peer => !peer.IsSilent).Where((peer, rank) => name.IsGroup || rank < Copies || peer.HasFile);
+        KeepersOf(name).Where(peer => !peer.IsSilent).Where((peer, rank) => name.IsGroup || rank < Copies || peer.HasFile)
+            .Union(durable.ReplicasFor(name));
 
     public CursorSearch BeginSearch(CursorName name) => _searches[name] = new CursorSearch(name);
 
@@ -59,7 +62,8 @@ internal sealed class CursorKeepers(LogContext context, LogFile? file, KeptCurso
     /// </summary>
     public bool TrySettleSearch(CursorSearch search)
     {
-        if (!partners.HaveListedStreams || (search.KeepersKnownSince == Instant.Never && !kept.TryAddCopiesTo(search)))
+        if (!partners.HaveListedStreams || !durable.IsReadyFor(search.Name)
+            || (search.KeepersKnownSince == Instant.Never && !kept.TryAddCopiesTo(search)))
             return false;
 
         // A new cursor would skip the old cursor's backlog, so wait longer before concluding that there is no cursor.
@@ -205,7 +209,8 @@ internal sealed class CursorKeepers(LogContext context, LogFile? file, KeptCurso
     /// <summary>Whether a peer may read and move a cursor.</summary>
     public bool MayAccess(CursorName name, LogPeer peer) => peer.ClusterAddress is not null || (name.IsGroup && context.IsPrivateNetwork);
 
-    private IEnumerable<LogPeer> KeepersOf(CursorName name) => name.IsGroup ? partners.All.Where(peer => peer.IsLinked) : Members;
+    private IEnumerable<LogPeer> KeepersOf(CursorName name) =>
+        (name.IsGroup ? partners.All.Where(peer => peer.IsLinked) : Members).Union(durable.ReplicasFor(name));
 
     private void OnOtherCopy(Cursor? cursor)
     {

@@ -120,7 +120,7 @@ internal sealed class CursorLineage
 
         _reader.ForgetStart();
         (_head.Since, _head.MayHaveLostEarlier) = (Math.Min(_head.Since, other.Since), false);
-        foreach (var track in _reader.Tracks.ToArray())
+        foreach (var track in _reader.Tracks.Where(each => each is not { Stream: DurableStream, StartsAfter: 0 }).ToArray())
             Rewind(track, saved.GetValueOrDefault(track) ?? new CursorStream());
 
         return true;
@@ -158,7 +158,9 @@ internal sealed class CursorLineage
     private Track FollowSavedStream(CursorStream saved, Cursor cursor)
     {
         var (id, savedAt) = (saved.Stream.ToStreamId(), new Instant(Math.Min(cursor.Saved, _context.Now.Micros)));
-        var stream = saved.IsSigned ? _catalog.GetSigned(id) : _catalog.Get(id);
+        var stream = saved.DurableTopic.Length > 0 ? _catalog.GetDurable(id, saved.DurableTopic)
+            : saved.IsSigned ? _catalog.GetSigned(id)
+            : _catalog.Get(id);
         var isNewToCatalog = stream.Version == 0;
         if (stream.Last < saved.Read || isNewToCatalog)
             _catalog.Extend(stream, new TimestampedSequence(saved.Read, savedAt), _context.Now + _context.Settings.RememberStreamsFor);

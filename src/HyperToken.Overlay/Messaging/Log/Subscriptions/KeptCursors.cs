@@ -16,6 +16,12 @@ internal sealed class KeptCursors(LogContext context, LogFile? file)
     private bool _hasDropped;
     private CursorCopy[]? _stored;
 
+    /// <summary>Grows whenever a cursor changes.</summary>
+    public long Version { get; private set; }
+
+    /// <summary>Whether <see cref="Known"/> is complete. It is not while the file cannot be read.</summary>
+    public bool AreAllKnown => file is null || _stored is not null;
+
     public IReadOnlyCollection<CursorCopy> InMemory => _copies.Values;
 
     /// <summary>The cursors in memory, and the cursors in the file that have not been requested since the start.</summary>
@@ -97,7 +103,9 @@ internal sealed class KeptCursors(LogContext context, LogFile? file)
             ? cursor.Absorbed.Contains(kept.Created) || cursor.Generation > kept.Generation
             : cursor.Version >= kept.Version;
 
-    private CursorCopy[]? ReadStored() => file?.ReadAllCursors()?.Select(CopyOf).OfType<CursorCopy>().ToArray();
+    /// <summary>A cursor of this node is stored twice if another member has sent it back.</summary>
+    private CursorCopy[]? ReadStored() => file?.ReadAllCursors()?.Select(CopyOf).OfType<CursorCopy>()
+        .OrderByDescending(copy => copy.Cursor.Version).DistinctBy(copy => copy.Cursor.Name).ToArray();
 
     private CursorCopy? CopyOf((MemberCursorKey Key, byte[] Bytes) stored)
     {
@@ -134,9 +142,11 @@ internal sealed class KeptCursors(LogContext context, LogFile? file)
 
         var copy = _copies[cursor.Name] = new CursorCopy(cursor, cursor.CalculateSize(), from, context.Now);
         _bytes += copy.Bytes - (old?.Bytes ?? 0);
+        Version++;
         while (_copies.Count > MaxCursors || _bytes > context.PeerSettings.MemoryShare.Scale(MaxBytes))
         {
-            var (name, oldest) = _copies.MinBy(each => each.Value.At);
+            var (name, oldest) =
+                _copies.MinBy(each => (context.Settings.DurableTopics.Any(topic => topic.IsReadBy(each.Key.Topic)), each.Value.At));
             _copies.Remove(name);
             (_bytes, _hasDropped) = (_bytes - oldest.Bytes, true);
             context.Counters.Dropped++;
@@ -160,6 +170,9 @@ internal sealed record CursorCopy(Cursor Cursor, int Bytes, PeerId? From, Instan
 internal static class CursorNames
 {
     public static SubscriptionKey ToKey(this CursorName name) => new(name.Topic, name.Name) { IsGroup = name.IsGroup };
+
+    /// <summary>Whether the cursor's node has no stable name, so that its next process may not come back for the cursor.</summary>
+    public static bool IsNamedByAddress(this CursorName name) => name.Node.Contains("://", StringComparison.Ordinal);
 
     public static string Describe(this CursorName name) =>
         name.IsGroup ? $"{name.ToKey()}" : $"subscription {name.ToKey()}{(name.Node.Length == 0 ? "" : $" on {name.Node}")}";

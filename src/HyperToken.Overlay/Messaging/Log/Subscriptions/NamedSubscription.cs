@@ -128,7 +128,7 @@ internal sealed class NamedSubscription
         var tracks = _running?.Reader.Tracks ?? [];
         var behind = tracks.Sum(track => Math.Max(0, (double)track.Stream.Last + 1 - unconfirmed[track].Append(track.Next).Min()));
         var oldest = tracks.Where(track => track.IsBehind)
-            .Select(track => Instant.Max(track.PositionTime, Instant.Max(track.Stream.FirstAt, _running!.Reader.Start.Since)))
+            .Select(track => Instant.Max(track.PositionTime, Instant.Max(track.Stream.FirstAt, _running!.Reader.Start.SinceFor(track.Stream))))
             .Concat(_window.Open.Select(delivery => delivery.ArrivedAt))
             .Append(_running is null ? _start.CreatedAt : _context.Now)
             .Min();
@@ -167,7 +167,7 @@ internal sealed class NamedSubscription
             _ => (SubscriptionOrigin.Cursor, default(ReaderStart)),
         };
         var hasUnknownGap = found is null ? _search.HasDamagedCopy : origin == SubscriptionOrigin.Cursor && MayHaveForgotten(found);
-        var reader = _readers.Open(start, _subscriber.OnGap);
+        var reader = _readers.Open(Key.Topic, start, _subscriber.OnGap);
         var lineage = new CursorLineage(_context, _catalog, reader, _search, found);
         _resolveStartDeadline = origin != SubscriptionOrigin.Cursor && !IsStopping ? _context.Now + LogRequests.Timeout : Instant.Zero;
         _hadCursor = found is { IsDeleted: false };

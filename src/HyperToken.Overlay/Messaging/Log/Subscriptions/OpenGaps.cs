@@ -17,14 +17,26 @@ internal sealed record LogGap(PeerId? Publisher, ulong First, ulong Last, bool I
     /// <summary>The message that cannot be read, if it is available.</summary>
     public EnvelopeBody? Message { get; init; }
 
+    /// <summary>How many messages of the range are known to belong to other topics.</summary>
+    public long Foreign { get; init; }
+
     /// <summary>The number of messages, or null if it is unknown.</summary>
-    public long? Count => Last == 0 ? null : (long)(Last - Math.Max(First, 1) + 1);
+    public long? Count => Last == 0 ? null : (long)(Last - Math.Max(First, 1) + 1) - Foreign;
 
     public static LogGap Of(CursorGap saved) =>
-        new(saved.Publisher.IsEmpty ? null : new PeerId(saved.Publisher.Span), saved.First, saved.Last, saved.IsUnreadable);
+        new(saved.Publisher.IsEmpty ? null : new PeerId(saved.Publisher.Span), saved.First, saved.Last, saved.IsUnreadable)
+        {
+            Foreign = (long)Math.Min(saved.Foreign, saved.Last - saved.First),
+        };
 
-    public CursorGap ToSaved() =>
-        new() { Publisher = ByteString.CopyFrom(Publisher?.ToByteArray() ?? []), First = First, Last = Last, IsUnreadable = IsUnreadable };
+    public CursorGap ToSaved() => new()
+    {
+        Publisher = ByteString.CopyFrom(Publisher?.ToByteArray() ?? []),
+        First = First,
+        Last = Last,
+        IsUnreadable = IsUnreadable,
+        Foreign = (ulong)Foreign,
+    };
 }
 
 /// <summary>

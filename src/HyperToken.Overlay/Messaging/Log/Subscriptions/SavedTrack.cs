@@ -37,6 +37,7 @@ internal static class SavedTrack
             IsSigned = track.Stream.IsSigned == true,
             Start = track.StartsAfter,
             AwaitsEnd = track.AwaitsEnd,
+            DurableTopic = (track.Stream as DurableStream)?.Topic.Name ?? "",
             Done = { confirmed.Bounds.Take(2 * (DeliveryWindow.MaxOpen + DeliveryWindow.MaxParked)) },
             Unreadable = { track.Unreadable.Bounds },
             Failures = { failures },
@@ -68,8 +69,18 @@ internal static class SavedTrack
             track.Seek(new Position(track.Unreadable.First - 1, LastSkipped: 0));
     }
 
+    /// <summary>Returns the messages that a subscription needs no more: none if its cursor does not know the stream.</summary>
+    public static RangeSet FinishedOf(CursorStream? saved)
+    {
+        if (saved is null)
+            return new RangeSet();
+        var finished = ConfirmedAheadOf(saved);
+        finished.Add(1, new Position(saved.Read, saved.Skipped).Next - 1);
+        return saved.Unreadable.Count == 0 ? finished : finished.Except(RangeSet.Of(saved.Unreadable));
+    }
+
     /// <summary>Returns the messages beyond the position that the subscription has finished with.</summary>
-    public static RangeSet ConfirmedAheadOf(CursorStream saved)
+    private static RangeSet ConfirmedAheadOf(CursorStream saved)
     {
         var confirmed = RangeSet.Of(saved.Done);
 

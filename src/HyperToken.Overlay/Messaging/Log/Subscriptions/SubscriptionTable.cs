@@ -3,7 +3,8 @@ using HyperToken.Overlay.Wiring;
 namespace HyperToken.Overlay.Log;
 
 /// <summary>Holds the named subscriptions of one node, and carries out the requests of their subscribers.</summary>
-internal sealed class SubscriptionTable(LogContext context, StreamCatalog catalog, CursorKeepers keepers, LogReaders readers)
+internal sealed class SubscriptionTable(
+    LogContext context, StreamCatalog catalog, CursorKeepers keepers, LogReaders readers, DurableTopics durable)
 {
     public const int MaxSubscriptions = 256;
 
@@ -41,8 +42,10 @@ internal sealed class SubscriptionTable(LogContext context, StreamCatalog catalo
         foreach (var (key, subscription) in _subscriptions)
         {
             subscription.Advance();
-            if (subscription.HasEnded && _subscriptions.Remove(key))
-                subscription.Close();
+            if (!subscription.HasEnded || !_subscriptions.Remove(key))
+                continue;
+            subscription.Close();
+            durable.OnSubscriptionsChanged(_subscriptions.Keys.Select(each => each.Topic));
         }
 
         // A stop request is also complete for a subscription that a new subscriber has resumed meanwhile.
@@ -64,11 +67,15 @@ internal sealed class SubscriptionTable(LogContext context, StreamCatalog catalo
         }
 
         var at = request.At + context.ClockOffset;
-        var start = new ReaderStart(Instant.Max(Instant.Zero, Instant.Min(at, at + -request.Lookback)), at);
+        var start = new ReaderStart(Instant.Max(Instant.Zero, Instant.Min(at, at + -request.Lookback)), at)
+        {
+            IsDefault = request.Lookback == TimeSpan.Zero,
+        };
         if (!_subscriptions.ContainsKey(key))
             _subscriptions.Add(key, new NamedSubscription(context, key, start, catalog, keepers, readers));
 
         _subscriptions[key].Attach(request);
+        durable.OnSubscriptionsChanged(_subscriptions.Keys.Select(each => each.Topic));
     }
 
     private void Stop(StopSubscriptions request)

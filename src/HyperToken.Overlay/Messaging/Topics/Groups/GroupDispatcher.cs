@@ -4,7 +4,7 @@ using HyperToken.Overlay.Wiring;
 namespace HyperToken.Overlay.Topics;
 
 /// <summary>
-/// This node's part in running one group. A group is a named subscription whose cursor belongs to no node. The oldest node with a member
+/// This node's part in running one group. A group is a named subscription whose cursor belongs to no node. One node with a member
 /// runs it, and hands its messages to all members. That node claims the role first, and begins when no other claim is left, so two nodes
 /// never dispatch at once. A silent node keeps its claim until its <see cref="Session"/> ends.
 /// </summary>
@@ -26,6 +26,7 @@ internal sealed class GroupDispatcher(
     private static readonly TimeSpan TakeOverAfter = 2 * GroupTaskAssigner.LeaseTime;
 
     private readonly Instant _joinedAt = context.Now;
+    private readonly DispatcherElection _election = new(registry, key);
 
     /// <summary>The local members that supply ordering keys. While there is such a member, the group keeps the order per key.</summary>
     private readonly Dictionary<Registration, HostHandle> _ordering = [];
@@ -55,7 +56,7 @@ internal sealed class GroupDispatcher(
     public GroupJobs? Jobs { get; private set; }
 
     /// <summary>Whether this node has to dispatch, and has yet to save the group's cursor or to apply a change of ordering.</summary>
-    public bool IsStartPending => IsOldest && (_phase != Phase.Running || HasOrderingChanged);
+    public bool IsStartPending => IsElected && (_phase != Phase.Running || HasOrderingChanged);
 
     private bool IsStopping => _phase == Phase.Stopping;
 
@@ -78,13 +79,7 @@ internal sealed class GroupDispatcher(
 
     private Registration Claim => new(RegistrationKind.Dispatcher, key.Topic, key.Name);
 
-    /// <summary>
-    /// Whether this node is the oldest with a group member, and so has to dispatch. Nodes of an Akka cluster come first, because they keep
-    /// each other's cursors.
-    /// </summary>
-    private bool IsOldest =>
-        Members.Select(member => member.Node).MinBy(node => (node.ClusterAddress.Length == 0, node.Incarnation, node.Id.Prefix))
-        == context.Self;
+    private bool IsElected => _election.Winner == context.Self;
 
     public void OnOwnMember(Registration member, AddSubscriber request)
     {
@@ -128,12 +123,12 @@ internal sealed class GroupDispatcher(
 
         switch (_phase)
         {
-            case Phase.Following when IsOldest && context.IsDueElseSchedule(_retryAt):
+            case Phase.Following when IsElected && context.IsDueElseSchedule(_retryAt):
                 exchange.Register(Claim, count: 1);
                 (_phase, _claimSync, _retryAt) = (Phase.Claiming, exchange.BeginSync(), Instant.Zero);
                 break;
             case Phase.Stopped when Jobs?.HasAssignments != true:
-            case Phase.Claiming when !IsOldest:
+            case Phase.Claiming when !IsElected:
                 exchange.Register(Claim, count: 0);
                 (_phase, Jobs) = (Phase.Following, null);
                 break;
@@ -145,7 +140,7 @@ internal sealed class GroupDispatcher(
                 break;
 
             // Keys are assigned when messages are queued, so switching ordering on or off needs a restart of the subscription.
-            case Phase.Starting or Phase.Running when !IsOldest || HasOrderingChanged:
+            case Phase.Starting or Phase.Running when !IsElected || HasOrderingChanged:
                 _phase = Phase.Stopping;
                 Jobs!.Stop();
                 context.Signal(new LogRequest(new StopSubscriptions(Key)));

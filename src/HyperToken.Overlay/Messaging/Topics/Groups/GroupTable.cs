@@ -1,3 +1,4 @@
+using HyperToken.Overlay.Log;
 using HyperToken.Overlay.Wire.Messages;
 
 namespace HyperToken.Overlay.Topics;
@@ -9,6 +10,7 @@ internal sealed class GroupTable(
     private readonly Dictionary<(string Topic, string Name), GroupDispatcher> _groups = [];
     private readonly GroupTaskAssigner _assigner = new(context, sessions);
     private long _version;
+    private long _logsVersion;
 
     public int Count => _groups.Count;
 
@@ -34,6 +36,8 @@ internal sealed class GroupTable(
         var hasChanged = registry.GroupsVersion != _version;
         _version = registry.GroupsVersion;
         _assigner.CheckAssignments(hasChanged);
+        if (registry.DurableRoles.Count > 0 && (hasChanged || _logsVersion != registry.LogsVersion))
+            WarnOfOutsiders();
         foreach (var (key, group) in _groups)
         {
             if (hasChanged || group.IsChanging)
@@ -48,5 +52,22 @@ internal sealed class GroupTable(
 
         // A step that has claimed or released a dispatcher's role may allow the next step.
         context.WakeAt(registry.GroupsVersion != _version ? context.Now : _assigner.NextDeadline);
+    }
+
+    /// <summary>Both the cluster and the peer outside it warn, because that peer would wait in vain.</summary>
+    private void WarnOfOutsiders()
+    {
+        _logsVersion = registry.LogsVersion;
+        foreach (var listener in sessions.Nodes.Append(context.Self).Where(node => node.ClusterAddress.Length == 0).SelectMany(registry.Of))
+        {
+            var (kind, topic, name, _) = listener.Registration;
+            var readsOwnLog = kind == RegistrationKind.Named
+                || (kind == RegistrationKind.Member && registry.FindAll(kind, topic, name).All(each => each.Node.ClusterAddress.Length == 0));
+            if (readsOwnLog && registry.DurableRoles.Any(role => DurableDeclaration.IsReadBy(role.Registration.Name, topic)))
+            {
+                context.Warn(nameof(WarnOfOutsiders), $"Subscription {new SubscriptionKey(topic, name)} on {listener.Node.Name} gets no "
+                    + "messages of durable topics, because that peer is no member of the cluster.");
+            }
+        }
     }
 }

@@ -56,4 +56,7 @@ internal enum RegistrationKind
 
     /// <summary>The node has a neighbour that runs a version without sessions.</summary>
     OlderPeer = 9,
+
+    /// <summary>The node knows that a topic is durable. The label says whether it is one of its regular replicas.</summary>
+    Durable = 10,
 }

@@ -23,7 +23,7 @@ internal sealed class Registry(TopicContext context)
     private readonly HashSet<TopicNode> _found = [];
     private int _count;
 
-    /// <summary>Grows whenever a member or a dispatcher of any group is added or removed.</summary>
+    /// <summary>Grows whenever a member or a dispatcher of any group, or a durable role, is added or removed.</summary>
     public long GroupsVersion { get; private set; }
 
     /// <summary>Grows whenever <see cref="IsLogged"/> may have become true for a topic.</summary>
@@ -31,6 +31,9 @@ internal sealed class Registry(TopicContext context)
 
     /// <summary>The time of the last packet from a dispatcher that disappeared without releasing its group.</summary>
     public Instant? LostDispatcherLastSeenAt { get; private set; }
+
+    /// <summary>The registrations of kind <see cref="RegistrationKind.Durable"/>.</summary>
+    public HashSet<Listener> DurableRoles { get; } = [];
 
     public IEnumerable<Listener> All => _byNode.Values.SelectMany(listeners => listeners.Values);
 
@@ -133,6 +136,8 @@ internal sealed class Registry(TopicContext context)
         }
 
         _count++;
+        if (registration.Kind == RegistrationKind.Durable)
+            DurableRoles.Add(listener);
         (_byNode.GetValueOrDefault(node) ?? (_byNode[node] = [])).Add(registration, listener);
         if (registration.Kind == RegistrationKind.Pattern)
             _patterns.Add(registration.Name, listener);
@@ -149,6 +154,7 @@ internal sealed class Registry(TopicContext context)
     {
         var registration = listener.Registration;
         _count--;
+        DurableRoles.Remove(listener);
         _byNode[listener.Node].Remove(registration);
         if (registration.Kind == RegistrationKind.Pattern)
             _patterns.Remove(registration.Name, listener);
@@ -163,7 +169,7 @@ internal sealed class Registry(TopicContext context)
     }
 
     private void CountChange(Registration registration) =>
-        GroupsVersion += registration.Kind is RegistrationKind.Member or RegistrationKind.Dispatcher ? 1 : 0;
+        GroupsVersion += registration.Kind is RegistrationKind.Member or RegistrationKind.Dispatcher or RegistrationKind.Durable ? 1 : 0;
 }
 
 /// <summary>A registration of one node.</summary>

@@ -71,6 +71,7 @@ internal sealed class RegistryExchange(TopicContext context, SessionTable sessio
             Name = context.Self.Name,
             Member = context.Self.ClusterAddress,
             HasWorkers = context.Self.SupportsWorkers,
+            HasDurableTopics = context.Self.SupportsDurableTopics,
             Contact = ContactCodec.ToRecord(context.Contact).ToByteString(),
             Nodes = { others.Select(other => ByteString.CopyFrom(other.Id.ToByteArray())) },
             AbsentLogs =
@@ -91,6 +92,7 @@ internal sealed class RegistryExchange(TopicContext context, SessionTable sessio
             ContactCodec.Read(hello.Contact) is { } contact && contact.Id == from.Id && (!context.Contact.IsSigned || contact.Verify())
                 ? contact
                 : null;
+        from.SupportsDurableTopics = hello.HasDurableTopics;
         sessions.OnHello(from);
         foreach (var id in hello.Nodes.Where(each => each.Length == PeerId.Size))
             sessions.EnsureSession(new PeerId(id.Span));

@@ -30,6 +30,9 @@ internal sealed class TopicNode(PeerId id, Session? session)
     /// </summary>
     public bool SupportsWorkers { get; set; } = session is null;
 
+    /// <summary>Whether the node elects the dispatchers of durable topics as this one does.</summary>
+    public bool SupportsDurableTopics { get; set; } = session is null;
+
     /// <summary>The number of the last <see cref="RegistryExchange.BeginSync"/> that it has answered.</summary>
     public ulong LastAnsweredSync { get; set; }
 

@@ -1,0 +1,229 @@
+namespace HyperToken.Overlay.Log;
+
+/// <summary>
+/// Decides what a node deletes of one durable topic. A replica deletes only what all subscriptions have confirmed. Any other node deletes
+/// only what the replicas have acknowledged. If that frees too little, the topic is full.
+/// </summary>
+internal sealed class DurableRetention(
+    LogContext context, DurableTopic topic, StreamCatalog catalog, LogPartners partners, DurableMembers members, DurableStorage storage)
+{
+    /// <summary>A topic with this many streams counts as full, because each takes space in every cursor.</summary>
+    public const int MaxStreams = 8192;
+
+    /// <summary>Inventories list the ranges between parked messages. Beyond this many, the messages in between stay too.</summary>
+    private const int MaxReleasedRanges = 2048;
+
+    /// <summary>One commit deletes about this much, because publishers wait for it.</summary>
+    private const int StepBytes = 4 << 20;
+
+    /// <summary>After a change of replicas, the other members get this long to bring the cursors that they know.</summary>
+    private static readonly TimeSpan CursorWait = TimeSpan.FromSeconds(2);
+
+    private static readonly TimeSpan ExpiryInterval = TimeSpan.FromSeconds(10);
+
+    private DurableBacklog _backlog = new(topic, []);
+    private (CursorCopy[] Cursors, int Streams) _backlogOf = ([], 0);
+    private Instant _expireAt;
+
+    /// <summary>Whether the replicas have all unconfirmed messages of this node, which is none itself.</summary>
+    public bool IsHandedOver =>
+        topic.Streams.All(stream => stream.Held.Except(stream.Confirmed).Except(AcknowledgedOf(stream)).IsEmpty);
+
+    private TimeSpan KeepFor => topic.KeepsOnlyBacklog || topic.Streams.Count > MaxStreams / 4 ? TimeSpan.Zero
+        : topic.Declaration.KeepFor ?? (storage.IsFile ? context.Settings.KeepFor : context.PeerSettings.Broadcast.Repair.Window);
+
+    private bool IsFull => topic.Bytes >= topic.KeepBytes || topic.Streams.Count >= MaxStreams;
+
+    /// <summary>Whether a topic has so many streams that some node may have forgotten released ones early.</summary>
+    public static bool IsCrowded(DurableTopic topic) => topic.Streams.Count > MaxStreams / 8;
+
+    /// <param name="isLeaving">A node that leaves deletes nothing, because it may return with its file.</param>
+    public void Review(bool isLeaving)
+    {
+        if (topic.IsReplica || isLeaving)
+            FollowCursors();
+
+        var hasMore = !isLeaving && (topic.IsReplica ? context.Now >= topic.ReplicasSince + CursorWait && Release() : DeleteAcknowledged());
+        if (hasMore && storage.Failure is null)
+        {
+            topic.NeedsReview = true;
+            context.WakeAt(context.Now);
+            return;
+        }
+
+        var cause = !IsFull ? "" : topic.IsReplica ? _backlog.DescribeObstacle(topic.Streams) : "its replicas take no more copies";
+        if (cause.Length > 0 && cause != topic.FullBecause)
+        {
+            context.Warn($"full {topic.Name}", $"The durable topic '{topic.Name}' is full on this node, because {cause}. Publishers may be "
+                + "refused. Work off the backlog, delete subscriptions that are no longer used, or raise the topic's keep-bytes.");
+        }
+
+        topic.FullBecause = cause;
+    }
+
+    /// <summary>Forgets streams of which nothing is left. Call it at each tick.</summary>
+    public void ExpireStreams()
+    {
+        foreach (var stream in topic.Streams.ToArray())
+        {
+            stream.LastAtTicks = (stream.Last, stream.LastAtTicks.One, stream.LastAtTicks.Two);
+            var isSurplus = topic.Streams.Count > MaxStreams / 4 && stream.Released.Contains(1, stream.Last)
+                && !stream.IsOwn && (stream.Publisher is not { } publisher || partners.Find(publisher) is null);
+            var isExpiring = isSurplus || stream.ForgetAt < context.Now + DurablePublisher.MaxIdleTime;
+            if (!stream.Held.IsEmpty || (isExpiring && (topic.IsReplica || topic.IsRead) && members.All.Any(each => !each.HeldOf(stream).IsEmpty)))
+                stream.ForgetAt = context.Now + context.Settings.RememberStreamsFor;
+            else if ((isSurplus || stream.ForgetAt <= context.Now) && members.AllRespond)
+                Forget(stream);
+        }
+    }
+
+    /// <summary>Adds the figures of this node's copy to a report.</summary>
+    public DurableTopicReport Complete(DurableTopicReport report)
+    {
+        var (unconfirmed, missing, oldest) = (0L, 0L, context.Now);
+        var vacancies = Math.Max(0, Math.Min(topic.Declaration.Replicas, members.Count) - 1 - topic.OtherReplicas.Length);
+        foreach (var stream in topic.IsReplica ? topic.Streams : [])
+        {
+            var backlog = RangeSet.Of([1, stream.Last]).Except(stream.Confirmed).Except(stream.Released).Union(stream.Unclaimed);
+            var due = backlog.Between(1, stream.LastAtTicks.Three);
+            unconfirmed += backlog.Count;
+            missing += (vacancies * due.Count)
+                + topic.OtherReplicas.Select(member => member.HeldOf(stream)).Append(stream.Held).Sum(held => due.Except(held).Count);
+            if (backlog.IsEmpty)
+                continue;
+            if (stream.OldestUnconfirmed.Number != backlog.First && storage.Read(stream, backlog.First, bytes: 1) is [var entry])
+                stream.OldestUnconfirmed = new TimestampedSequence(backlog.First, entry.At);
+            oldest = Instant.Min(oldest, stream.OldestUnconfirmed.Number == backlog.First ? stream.OldestUnconfirmed.At : stream.LastAt);
+        }
+
+        return report with
+        {
+            Bytes = topic.Bytes,
+            Unconfirmed = unconfirmed,
+            OldestUnconfirmed = context.Now - oldest,
+            MissingCopies = missing,
+            FullBecause = topic.FullBecause,
+        };
+    }
+
+    private void FollowCursors()
+    {
+        if (_backlogOf.Streams == topic.Streams.Count && _backlogOf.Cursors.SequenceEqual(topic.Cursors, ReferenceEqualityComparer.Instance))
+            return;
+
+        var backlog = new DurableBacklog(topic, topic.Cursors);
+        var hasNewSubscription = backlog.Names.Except(_backlog.Names).Any();
+        (_backlog, _backlogOf) = (backlog, (topic.Cursors, topic.Streams.Count));
+        foreach (var stream in topic.Streams)
+            (stream.Confirmed, stream.Unclaimed) = (backlog.ConfirmedOf(stream), hasNewSubscription ? new RangeSet() : stream.Unclaimed);
+    }
+
+    /// <summary>Deletes confirmed messages that have expired or are in the way. Returns true if more is to be done.</summary>
+    private bool Release()
+    {
+        // Without a file, the confirmed messages of all topics share one budget.
+        var sharedExcess = storage.IsFile || topic.Declaration.KeepBytes is not null
+            ? 0
+            : catalog.DurableTopics.Sum(each => each.Declaration.KeepBytes is null ? each.Bytes : 0) - topic.KeepBytes;
+        var excess = Math.Max(sharedExcess, topic.IsNearlyFull ? topic.Bytes - (topic.KeepBytes * 3 / 4) : 0);
+        if (excess <= 0 && context.Now < _expireAt)
+            return false;
+        if (Release(stream => stream.Confirmed, excess, expiredBefore: context.Now + -KeepFor))
+            return true;
+
+        _expireAt = context.Now + ExpiryInterval;
+        if (!IsFull || !topic.Cursors.Any(IsOfDepartedNode))
+            return false;
+        var withoutDeparted = new DurableBacklog(topic, topic.Cursors.Where(copy => !IsOfDepartedNode(copy)));
+        return Release(withoutDeparted.ConfirmedOf, topic.KeepBytes / 8, expiredBefore: Instant.Zero);
+    }
+
+    private bool Release(Func<DurableStream, RangeSet> confirmedOf, long bytes, Instant expiredBefore)
+    {
+        var budget = StepBytes;
+        foreach (var (stream, entry) in OldestFirst(stream => confirmedOf(stream).Except(stream.Unclaimed)))
+        {
+            var isReleased = stream.Released.Contains(entry.First, entry.Last);
+            if (budget <= 0 || (bytes <= 0 && entry.At >= expiredBefore && !isReleased))
+                break;
+            if (stream.Released.Ranges.Count >= MaxReleasedRanges && !stream.Released.Overlaps(entry.First - 1, entry.Last + 1))
+                continue;
+
+            budget -= DurableStorage.SizeOf(entry);
+            if (!_backlog.Claims(entry))
+            {
+                stream.Unclaimed.Add(entry.First, entry.Last);
+                continue;
+            }
+
+            bytes -= DurableStorage.SizeOf(entry);
+            storage.Remove(stream, entry);
+            if (!topic.KeepsOnlyBacklog || !stream.Confirmed.Contains(entry.First, entry.Last))
+                stream.Released.Add(entry.First, entry.Last);
+        }
+
+        storage.Commit();
+        return budget <= 0;
+    }
+
+    private bool DeleteAcknowledged()
+    {
+        var budget = StepBytes;
+        foreach (var (stream, entry) in OldestFirst(AcknowledgedOf).TakeWhile(_ => budget > 0))
+        {
+            storage.Remove(stream, entry);
+            budget -= DurableStorage.SizeOf(entry);
+        }
+
+        storage.Commit();
+        return budget <= 0;
+    }
+
+    /// <summary>Returns what all replicas have. One that is full does not count while enough others have room, as when it has no file.</summary>
+    private RangeSet AcknowledgedOf(DurableStream stream)
+    {
+        var all = Array.ConvertAll(topic.OtherReplicas, member => member.CopyOf(topic));
+        var withRoom = Array.FindAll(all, copy => !copy.IsFull);
+        return (withRoom.Length >= topic.Declaration.Copies ? withRoom : all)
+            .Select(copy => copy.Settled.GetValueOrDefault(stream) ?? new RangeSet())
+            .DefaultIfEmpty(new RangeSet())
+            .Aggregate((common, next) => common.Intersect(next));
+    }
+
+    /// <summary>Enumerates the held entries that lie wholly within the given ranges.</summary>
+    private IEnumerable<(DurableStream Stream, LogEntry Entry)> OldestFirst(Func<DurableStream, RangeSet> rangesOf)
+    {
+        var fronts = new PriorityQueue<(DurableStream Stream, RangeSet Ranges, LogEntry Entry), Instant>();
+        foreach (var stream in topic.Streams.Where(each => !each.Held.IsEmpty))
+            EnqueueFirst(stream, stream.Held.Between(1, stream.Last).Intersect(rangesOf(stream)));
+        while (fronts.TryDequeue(out var front, out _))
+        {
+            if (front.Ranges.Contains(front.Entry.First, front.Entry.Last))
+                yield return (front.Stream, front.Entry);
+            front.Ranges.Remove(1, front.Entry.Last);
+            EnqueueFirst(front.Stream, front.Ranges);
+        }
+
+        void EnqueueFirst(DurableStream stream, RangeSet ranges)
+        {
+            if (storage.Read(stream, ranges.First, bytes: 1) is [var entry])
+                fronts.Enqueue((stream, ranges, entry), entry.At);
+        }
+    }
+
+    /// <summary>Whether a cursor is named by an address that has left the cluster. Where addresses change, nobody returns for it.</summary>
+    private bool IsOfDepartedNode(CursorCopy copy) => copy.Cursor.Name is var name
+        && name.IsNamedByAddress() && name.Node != context.ClusterAddress && !partners.MembersWithPeers.Contains(name.Node);
+
+    private void Forget(DurableStream stream)
+    {
+        foreach (var copy in members.All.Select(member => member.CopyOf(topic)))
+        {
+            copy.Held.Remove(stream);
+            copy.Settled.Remove(stream);
+        }
+
+        storage.Forget(stream);
+        catalog.ForgetDurable(stream);
+    }
+}
