@@ -168,9 +168,21 @@ internal sealed class GuaranteeExemptions(ServiceHistory history, SubscriptionKi
             && outages.All(outage => outage.To < message.At + (history.Retention / 2));
     }
 
+    /// <summary>
+    /// Whether a replica has to know a subscription at some time, because it is in touch with a node that has seen the subscription run.
+    /// A subscription of which the cluster knows nothing is a new one, and begins with the messages that are still there.
+    /// </summary>
+    public bool IsRegistered(List<SubscriptionRun> runs, ProcessHistory replica, Instant at) =>
+        history.Processes.Exists(witness => (witness == replica || history.AreInSync(witness, replica, at)) && runs.Exists(run =>
+            Instant.Max(run.StartedAt, CreatedAt) + history.SettleTime is var seenAt && seenAt <= at
+            && history.AreInSync(run.Process, witness, seenAt)));
+
     /// <summary>Whether a subscriber could have fetched a message at a time.</summary>
     public bool IsFetchable(MessageHistory message, ProcessHistory subscriber, Instant at)
     {
+        if (message.Copies is { } copies)
+            return history.Processes.Exists(process => copies.IsHeldBy(process) && history.AreInSync(process, subscriber, at));
+
         var isRecent = at - message.At < history.Retention - history.SettleTime;
         var holders = message.Holders.Append((Process: message.Publisher, message.At)).ToArray();
         var isHandedOver = isRecent && history.IsCluster && message.Publisher.Node != subscriber.Node

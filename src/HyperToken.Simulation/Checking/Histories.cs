@@ -63,6 +63,12 @@ internal class MessageHistory(ProcessHistory publisher, ulong number, string top
     /// <summary>Whether the publish call has succeeded.</summary>
     public bool IsAccepted { get; set; }
 
+    /// <summary>Whether the publish call has said that the message was not published.</summary>
+    public bool IsRefused { get; set; }
+
+    /// <summary>Null unless the message is in a durable topic, and the observer sees the nodes' stores.</summary>
+    public CopyHistory? Copies { get; set; }
+
     /// <summary>The sequence number of its broadcast, or 0 if the observer does not know it.</summary>
     public ulong Sequence { get; set; }
 
@@ -80,11 +86,14 @@ internal sealed record ReportedGap(ProcessHistory? Publisher, long? Count)
     /// <summary>The <see cref="MessageHistory.Sequence"/> of the first lost message, or 0 if the observer does not know it.</summary>
     public ulong FirstSequence { get; init; }
 
+    /// <summary>The messages within the gap's sequence numbers that it does not count, because they have other topics.</summary>
+    public long Foreign { get; init; }
+
     public bool Covers(MessageHistory message) =>
         Publisher == message.Publisher
         && FirstSequence > 0
         && message.Sequence >= FirstSequence
-        && message.Sequence - FirstSequence < (ulong)Count!;
+        && message.Sequence - FirstSequence < (ulong)(Count + Foreign)!;
 }
 
 internal enum SubscriptionKind

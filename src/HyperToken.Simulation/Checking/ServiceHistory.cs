@@ -21,6 +21,8 @@ internal sealed class ServiceHistory
 
     public List<ProcessHistory> Processes { get; } = [];
 
+    public DurableChecker Durable => field ??= new DurableChecker(this);
+
     public List<MessageHistory> Messages { get; } = [];
 
     public IReadOnlyList<SubscriptionChecker> Subscriptions => _subscriptions;
@@ -102,4 +104,7 @@ internal enum Exemption
 
     /// <summary>Only a file that was lost had the message.</summary>
     FileLost,
+
+    /// <summary>Faults have destroyed all copies of a message of a durable topic. No other exemption covers the loss of one.</summary>
+    AllCopiesLost,
 }

@@ -37,6 +37,7 @@ internal sealed class SubscriptionChecker(ServiceHistory history, SubscriptionKi
 
     /// <summary>The messages that were parked or unreadable, so that later ones need not wait for them.</summary>
     private readonly HashSet<MessageHistory> _setAside = [];
+    private readonly HashSet<MessageHistory> _unreadable = [];
     private readonly List<ReportedGap> _gaps = [];
     private readonly List<SubscriptionRun> _runs = [];
     private readonly GuaranteeExemptions _exemptions = new(history, kind);
@@ -81,6 +82,8 @@ internal sealed class SubscriptionChecker(ServiceHistory history, SubscriptionKi
     {
         LastProgressAt = at;
         _firstReceiptOf.TryAdd(message.Publisher, at);
+        if (message.IsRefused)
+            history.RecordViolation(DurableChecker.RefusedStaysUnpublished, at, $"{name} on {process} gets {message}");
         CheckOrder(process, message, isMarked, at);
         CheckKeyOrder(process, message, at);
         if (_receipts.TryGetValue(message, out var earlier))
@@ -116,6 +119,7 @@ internal sealed class SubscriptionChecker(ServiceHistory history, SubscriptionKi
         {
             _failedOrSlow.Add(message);
             _setAside.Add(message);
+            _unreadable.Add(message);
         }
     }
 
@@ -135,11 +139,24 @@ internal sealed class SubscriptionChecker(ServiceHistory history, SubscriptionKi
     public IEnumerable<(MessageHistory Message, Exemption? Excuse)> Missing()
     {
         var expectedSince = _exemptions.ExpectedSince(_runs);
-        return Outstanding().Where(message => !_gaps.Exists(gap => gap.Covers(message)))
+
+        // A gap excuses nothing in a durable topic. A message that cannot be read waits for the subscriber's next process.
+        var durable = Outstanding().Where(message => message.Copies is { } copies && !(_unreadable.Contains(message) && copies.Surviving > 0))
+            .Select(message => (message, message.Copies!.AreDestroyed ? Exemption.AllCopiesLost : (Exemption?)null));
+        return Outstanding().Where(message => message.Copies is null && !_gaps.Exists(gap => gap.Covers(message)))
             .Select(message => (Message: message, Excuse: message.At < expectedSince ? Exemption.CursorLost : ExemptionOf(message)))
             .GroupBy(each => each.Message.Publisher)
-            .SelectMany(lost => ExceptUnnumberedGaps(lost.Key, [.. lost]));
+            .SelectMany(lost => ExceptUnnumberedGaps(lost.Key, [.. lost]))
+            .Concat(durable);
     }
+
+    /// <summary>Whether the subscription has yet to handle a message.</summary>
+    public bool Awaits(MessageHistory message) => _runs.Count > 0 && message.IsAccepted && message.Topic == topic
+        && !(_failedOrSlow.Contains(message) ? _confirmed.Contains(message) : _receipts.ContainsKey(message))
+        && (message.Copies is { } copies && kind != SubscriptionKind.Plain
+            ? copies.Release is not var (replica, at) || _exemptions.IsRegistered(_runs, replica, at)
+            : message.At > DeliverFrom)
+        && (kind != SubscriptionKind.Plain || _exemptions.MustReachPlainSubscriber(message, _runs[0].Process));
 
     public void Finish(Instant now)
     {
@@ -148,7 +165,7 @@ internal sealed class SubscriptionChecker(ServiceHistory history, SubscriptionKi
             if (exemption is not null)
                 history.Count(exemption.Value);
             else
-                history.RecordViolation(NoSilentLoss, now, $"{name} lacks {message}");
+                history.RecordViolation(message.Copies is null ? NoSilentLoss : DurableChecker.NoLoss, now, $"{name} lacks {message}");
         }
     }
 
@@ -158,10 +175,7 @@ internal sealed class SubscriptionChecker(ServiceHistory history, SubscriptionKi
     private Instant DeliverFrom =>
         kind == SubscriptionKind.Group ? Instant.Max(_runs[0].DeliverFrom, _exemptions.CreatedAt) : _runs[0].DeliverFrom;
 
-    private IEnumerable<MessageHistory> Outstanding() => _runs.Count == 0 ? [] : history.Messages.Where(message =>
-        message.IsAccepted && message.Topic == topic && message.At > DeliverFrom
-        && !(_failedOrSlow.Contains(message) ? _confirmed.Contains(message) : _receipts.ContainsKey(message))
-        && (kind != SubscriptionKind.Plain || _exemptions.MustReachPlainSubscriber(message, _runs[0].Process)));
+    private IEnumerable<MessageHistory> Outstanding() => history.Messages.Where(Awaits);
 
     /// <summary>
     /// Removes the lost messages that gaps without sequence numbers account for. Gaps with counts cover all of them if the counts add up
@@ -196,7 +210,8 @@ internal sealed class SubscriptionChecker(ServiceHistory history, SubscriptionKi
         var mayGoBack = kind switch
         {
             SubscriptionKind.Named =>
-                KeyOf is not null || (isMarked && (_exemptions.HasRestartedWithoutCursor || _isRewound || _failedOrSlow.Contains(message))),
+                KeyOf is not null || (message.Copies is not null && _gaps.Exists(gap => gap.Covers(message)))
+                || (isMarked && (_exemptions.HasRestartedWithoutCursor || _isRewound || _failedOrSlow.Contains(message))),
             SubscriptionKind.Plain =>
                 process.HasOutage(message.At + -history.SettleTime, at) || !message.Publisher.IsHealthy(message.At, at),
             _ => true,

@@ -70,10 +70,13 @@ public sealed class FaultSearch
     /// <summary>Runs a second simulation from the same seed: a small application with all kinds of subscriptions.</summary>
     private static IEnumerable<FaultFinding> ExamineService(SimulationOptions scenario)
     {
-        var run = new RandomService(scenario.Seed);
-        run.Run();
-        return run.Service.History.Violations.Select(
-            each => new FaultFinding(scenario.Seed, each.Key, $"{each.Value}, in the seed's service [{run}]", scenario));
+        var (plain, durable) = (new RandomService(scenario.Seed), new RandomDurableService(scenario.Seed));
+        plain.Run();
+        durable.Run();
+        return FindingsOf(plain.Service, $"service [{plain}]").Concat(FindingsOf(durable.Service, $"durable service [{durable}]"));
+
+        IEnumerable<FaultFinding> FindingsOf(Services.SimulatedService service, string name) => service.History.Violations.Select(
+            each => new FaultFinding(scenario.Seed, each.Key, $"{each.Value}, in the seed's {name}", scenario));
     }
 
     private IReadOnlyList<FaultFinding> Examine(ulong seed, CancellationToken stop)

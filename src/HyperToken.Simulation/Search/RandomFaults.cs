@@ -31,6 +31,9 @@ internal sealed class RandomFaults
     /// <summary>The time at which all faults so far are over.</summary>
     public Instant EndAt { get; private set; }
 
+    /// <summary>Whether a node that the cluster has downed may run on for a while, as it does in Akka.NET after a pause.</summary>
+    public bool ExpelledNodesRunOn { get; init; }
+
     /// <summary>Starts a random fault, which may overlap earlier ones.</summary>
     public void InjectFault()
     {
@@ -56,10 +59,16 @@ internal sealed class RandomFaults
                 () => node.CutOff(length, side, _dice.OneOf(CutDirection.Incoming, CutDirection.Outgoing))),
             ($"{node} killed, its file lost or older", () => LoseFile(node, length)),
             ($"the clock of {node} set, and it restarts", () => SetClock(node, length)));
+        Record(name, length);
+        inject();
+    }
+
+    /// <summary>Adds a fault that begins now to the description.</summary>
+    public void Record(string name, TimeSpan length)
+    {
         _described.Add(FormattableString.Invariant($"{name} at {_service.Now.Micros / 1e6:0.0}+{length.TotalSeconds:0.0} s"));
         _service.WriteTrace("fault", _described[^1]);
         EndAt = Instant.Max(EndAt, _service.Now + length);
-        inject();
     }
 
     public override string ToString() => string.Join(", ", _described);
@@ -124,7 +133,20 @@ internal sealed class RandomFaults
     private void OnDowned(SimulatedProcess process)
     {
         process.History.Outages.Add((_service.Now, Instant.Never));
-        process.Do(() => Stop(process.Node, _dice.UpTo(15)));
+        process.Do(() =>
+        {
+            if (!ExpelledNodesRunOn || _dice.Chance(50))
+            {
+                Stop(process.Node, _dice.UpTo(15));
+                return;
+            }
+
+            // Akka.Remote quarantines the node, but direct links may stay open.
+            var length = _dice.UpTo(26);
+            if (_dice.Chance(50))
+                process.Node.CutOff(length, side: -_service.Processes.Count);
+            RestartAfter(process.Node, length);
+        });
     }
 
     /// <summary>
@@ -136,7 +158,7 @@ internal sealed class RandomFaults
         EndAt = Instant.Max(EndAt, _service.Now + delay);
         _service.After(delay, () =>
         {
-            if (node.Process != process)
+            if (node.Process != process || !_service.Nodes.Contains(node))
                 return;
 
             node.Crash();

@@ -50,7 +50,7 @@ internal sealed class RandomHandlers(SimulatedService service, Dice dice)
 
     /// <summary>
     /// Retries parked messages or rewinds each subscription at random intervals, sometimes through a node that does not run the
-    /// subscription. The operator does nothing if the failure rate is 0.
+    /// subscription. The operator does nothing if no handler can fail.
     /// </summary>
     public void ScheduleOperatorActions() => service.After(dice.UpTo(40), () =>
     {
@@ -61,7 +61,7 @@ internal sealed class RandomHandlers(SimulatedService service, Dice dice)
             SteeringRequest request = !HaveStoppedFailing && dice.Chance(_rewindPercent)
                 ? new RewindSubscription(name, Lookback: TimeSpan.FromDays(10))
                 : new RetryOrSkipMessages(name, Id: null, IsRetry: true);
-            if (_failurePercent > 0)
+            if (_failurePercent > 0 || service.LogSettings.DurableTopics.Count > 0)
                 asked.Do(() => asked.Components.Signal(new LogRequest(request)));
         }
 

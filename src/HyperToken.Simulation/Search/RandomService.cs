@@ -9,12 +9,6 @@ namespace HyperToken.Simulation.Search;
 /// <summary>Generates a small service with all kinds of subscriptions from a random seed, and runs it through overlapping faults.</summary>
 internal sealed class RandomService
 {
-    /// <summary>
-    /// How long a run waits without progress. It exceeds any time-out after which a subscription continues or reports a gap.
-    /// </summary>
-    private static readonly TimeSpan StallTimeout = TimeSpan.FromMinutes(4);
-    private static readonly TimeSpan Step = TimeSpan.FromSeconds(10);
-
     private readonly Dice _dice;
     private readonly RandomFaults _faults;
     private readonly RandomHandlers _handlers;
@@ -48,16 +42,6 @@ internal sealed class RandomService
 
     public SimulatedService Service { get; }
 
-    private IEnumerable<ServiceNode> NodesStillSubscribing =>
-        Service.Nodes.Where(node => node.Subscribers.Any(subscriber => !subscriber.HasBegun));
-
-    /// <summary>Whether all subscriptions have begun, and lack only messages that the guarantees allow them to lose.</summary>
-    private bool IsSettled =>
-        !NodesStillSubscribing.Any()
-        && Service.History.Subscriptions.All(subscription => subscription.Missing().All(each => each.Excuse is not null));
-
-    private Instant LastProgressAt => Service.History.Subscriptions.Max(subscription => subscription.LastProgressAt);
-
     /// <summary>Runs the service. Afterwards its history lists the <see cref="ServiceHistory.Violations"/>.</summary>
     public void Run()
     {
@@ -75,14 +59,7 @@ internal sealed class RandomService
         }
 
         Service.After(_dice.UpTo(20), () => (_isPublishing, _handlers.HaveStoppedFailing) = (false, true));
-        while (_isPublishing || Service.Now < _faults.EndAt + (3 * Step)
-            || (!IsSettled && Service.Now < Instant.Max(_faults.EndAt, LastProgressAt) + StallTimeout))
-            Service.RunFor(Step);
-
-        foreach (var node in NodesStillSubscribing)
-            Service.RecordViolation(SubscriptionChecker.Progress, $"a subscription of {node.Process.History} has not begun");
-
-        Service.History.Finish(Service.Now);
+        Settling.RunToEnd(Service, _faults, () => _isPublishing);
     }
 
     /// <summary>Describes the nodes, and the faults so far.</summary>

@@ -1,6 +1,7 @@
 using HyperToken.Overlay;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Log;
+using HyperToken.Overlay.Wire.Messages;
 
 namespace HyperToken.Simulation.Services;
 
@@ -14,7 +15,10 @@ internal sealed class MemoryStore : ILogStore
     private readonly Dictionary<MemberCursorKey, byte[]> _memberCursors = [];
     private bool _hadCursors;
 
-    public IDurableStore Durable { get; } = new DurableMemory();
+    public DurableMemory DurableTopics { get; } = new();
+
+    /// <summary>The current process's view of <see cref="DurableTopics"/>.</summary>
+    public IDurableStore Durable { get => field ?? DurableTopics; set; }
 
     public IEvictionPolicy? EvictionPolicy { private get; set; }
 
@@ -38,7 +42,15 @@ internal sealed class MemoryStore : ILogStore
         var copy = new MemoryStore();
         var entries = _streams.Values.SelectMany(stream => stream.Entries.From(0));
         copy.Write(new LogBatch([.. entries], ReadHeads(), Forgotten: [], _cursors) { MemberCursors = _memberCursors }, Instant.Zero);
+        copy.DurableTopics.Write(DurableContent(), Instant.Zero);
         return copy;
+    }
+
+    public DurableBatch DurableContent()
+    {
+        var streams = DurableTopics.ReadStreams()
+            .ToDictionary(bytes => StoredStream.Parser.ParseFrom(bytes).Copy.Head.Stream.ToStreamId(), byte[]? (bytes) => bytes);
+        return new DurableBatch([.. streams.Keys.SelectMany(id => DurableTopics.Read(id, from: 0, int.MaxValue))], Removed: [], streams);
     }
 
     public bool Has(StreamId stream, ulong number) => EntriesOf(stream).Find(number)?.First <= number;
@@ -55,22 +67,8 @@ internal sealed class MemoryStore : ILogStore
         .. _memberCursors.Select(each => (each.Key, each.Value)),
     ];
 
-    public IReadOnlyList<LogEntry> Read(StreamId stream, ulong from, int bytes)
-    {
-        if (IsUnreadable)
-            throw new IOException("The disk cannot be read.");
-
-        var entries = new List<LogEntry>();
-        foreach (var entry in EntriesOf(stream).From(from))
-        {
-            entries.Add(entry);
-            bytes -= entry.Bytes.Length;
-            if (bytes <= 0)
-                break;
-        }
-
-        return entries;
-    }
+    public IReadOnlyList<LogEntry> Read(StreamId stream, ulong from, int bytes) =>
+        IsUnreadable ? throw new IOException("The disk cannot be read.") : EntriesOf(stream).Read(from, bytes);
 
     public TimestampedSequence LastBefore(StreamId stream, Instant time) => EntriesOf(stream).LastBefore(time);
 

@@ -1,4 +1,5 @@
 using HyperToken.Overlay;
+using HyperToken.Overlay.Log;
 using HyperToken.Overlay.Wire.Messages;
 using HyperToken.Simulation.Checking;
 
@@ -19,6 +20,9 @@ internal sealed class ServiceNode(SimulatedService service, string label, bool i
 
     /// <summary>The node name under which its cursors are saved.</summary>
     public string Name { get; set; } = isMember ? label : "";
+
+    /// <summary>The declarations of the node's next process, or null for those of the service.</summary>
+    public IReadOnlyList<DurableDeclaration>? DurableTopics { get; set; }
 
     public bool IsClusterMember { get; } = isMember;
 
@@ -75,6 +79,14 @@ internal sealed class ServiceNode(SimulatedService service, string label, bool i
         _subscribers.Add(new SimulatedSubscriber(service, this, kind, topic, ago, handler ?? new SimulatedHandler()));
         _subscribers[^1].Start(Process);
         return _subscribers[^1];
+    }
+
+    /// <summary>Takes the node out of the service for good, and discards its file.</summary>
+    public void Remove()
+    {
+        Crash();
+        FileHistory?.LostAt = service.Now;
+        service.Nodes.Remove(this);
     }
 
     public void Crash() => Process.End(isGraceful: false);

@@ -38,23 +38,22 @@ internal sealed class SimulatedApplication(SimulatedService service, SimulatedPr
     public void Broadcast(int payloadLength, int copies = 0) =>
         RecordAndPublish(topic: "", payloadLength, message => Send(message, "event", new byte[payloadLength], copies));
 
-    /// <summary>Publishes an object to the topic.</summary>
-    public void Publish(int payloadLength) => RecordAndPublish(SimulatedService.Topic, payloadLength, message =>
-    {
-        Components.StartTopics();
-        if (service.IsSelective)
+    /// <summary>Publishes an object, and reports when the call has succeeded or failed.</summary>
+    public void Publish(int payloadLength, string topic = SimulatedService.Topic, Action<Publication>? onEnded = null) =>
+        RecordAndPublish(topic, payloadLength, message =>
         {
-            _awaitingRouting.Enqueue(message);
-            Components.Signal(new StartRouter());
-            return;
-        }
+            Components.StartTopics();
+            message.OnEnded = onEnded;
+            var handle = new HostHandle(message);
+            if (process.DeclarationOf(topic) is { } declaration)
+                Components.Signal(new PublishDurably(declaration, topic, PayloadOf(message), handle) { Object = handle });
+            else
+                RouteOrBroadcast(message);
+        });
 
-        Send(message, TopicMessage.MessageType, PayloadOf(message), copies: 0);
-        Components.Signal(new OwnObjectBroadcast(message.Topic, new HostHandle(message)));
-    });
-
-    /// <summary>Returns the publication that a broadcast of this process carries, if any.</summary>
-    public Publication? PublicationOf(EnvelopeBody body) => _broadcasts.GetValueOrDefault(body.Sequence);
+    /// <summary>Returns the publication that an object or a broadcast of this process carries, if any.</summary>
+    public Publication? PublicationOf(EnvelopeBody body) =>
+        TopicMessage.TryRead(body) is { } message ? Read(message) : _broadcasts.GetValueOrDefault(body.Sequence);
 
     /// <summary>Stops the subscriptions, then the topics, and then the peer, as <c>HyperTokenPeer.LeaveAsync</c> does.</summary>
     public void Leave()
@@ -84,7 +83,7 @@ internal sealed class SimulatedApplication(SimulatedService service, SimulatedPr
             if (topics.Route(routed, process.LocalNow).Broadcast is { } broadcast)
                 Components.Signal(broadcast);
             else
-                message.IsAccepted = true;
+                message.End(failure: null);
         }
 
         Components.Topics?.HasPendingObjects = _awaitingRouting.Count > 0;
@@ -118,7 +117,10 @@ internal sealed class SimulatedApplication(SimulatedService service, SimulatedPr
 
                 break;
             case DiskWaitEnded ended when _broadcasts.TryGetValue(ended.Wait.Number, out var message):
-                (message.IsAccepted, message.Failure) = (ended.Failure is null, ended.Failure);
+                message.End(ended.Failure);
+                break;
+            case DurablePublishEnded ended:
+                OnEnded((Publication)ended.Request.Caller.Target!, ended);
                 break;
             case LogHandedOver:
                 _departure.OnHandedOver();
@@ -172,6 +174,31 @@ internal sealed class SimulatedApplication(SimulatedService service, SimulatedPr
             SubscriberOf(receiver).Receive(message);
     }
 
+    private void RouteOrBroadcast(Publication message)
+    {
+        if (service.IsSelective)
+        {
+            _awaitingRouting.Enqueue(message);
+            Components.Signal(new StartRouter());
+            return;
+        }
+
+        Send(message, TopicMessage.MessageType, PayloadOf(message), copies: 0);
+        Components.Signal(new OwnObjectBroadcast(message.Topic, new HostHandle(message)));
+    }
+
+    private void OnEnded(Publication message, DurablePublishEnded ended)
+    {
+        service.WriteTrace(process.History, $"{message} {ended.Outcome} {ended.Reason}");
+        message.IsRefused = ended.Outcome is DurableOutcome.Refused or DurableOutcome.FileFailed;
+        if (ended.Outcome == DurableOutcome.Accepted)
+            service.History.Durable.OnAccepted(message, Math.Min(ended.Request.Declaration.Copies, process.MemberCount), service.Now);
+        if (ended.Outcome == DurableOutcome.NotDurableYet)
+            RouteOrBroadcast(message);
+        else
+            message.End(ended.Outcome == DurableOutcome.Accepted ? null : new InvalidOperationException(ended.Reason));
+    }
+
     private byte[] PayloadOf(Publication message)
     {
         var content = new byte[Math.Max(message.Bytes, sizeof(int))];
@@ -203,7 +230,7 @@ internal sealed class SimulatedApplication(SimulatedService service, SimulatedPr
         if (copies > 0 || process.History.File is not null)
             Components.StartLog().DeferReplyUntilCommit(new DiskWait(process.Stream, sequence, Math.Max(1, copies), DiskTimeout));
         else
-            message.IsAccepted = true;
+            message.End(failure: null);
     }
 
     private void LeaveTopics()
@@ -227,5 +254,18 @@ internal sealed class Publication(ProcessHistory publisher, ulong number, string
     public int Index => index;
 
     /// <summary>The reason why the publisher's wait for persistence failed, or null.</summary>
-    public Exception? Failure { get; set; }
+    public Exception? Failure { get; private set; }
+
+    /// <summary>The objects that handlers of this message have published.</summary>
+    public List<Publication> Results => field ??= [];
+
+    public Action<Publication>? OnEnded { private get; set; }
+
+    /// <summary>Completes the publish call.</summary>
+    public void End(Exception? failure)
+    {
+        (IsAccepted, Failure) = (failure is null, failure);
+        (var onEnded, OnEnded) = (OnEnded, null);
+        onEnded?.Invoke(this);
+    }
 }

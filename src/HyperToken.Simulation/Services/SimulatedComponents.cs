@@ -26,6 +26,8 @@ internal sealed class SimulatedComponents(SimulatedService service, SimulatedPro
 
     public Instant NextDeadline => Instant.Min(_log?.Mailbox.NextDeadline ?? Instant.Never, _topics?.Mailbox.NextDeadline ?? Instant.Never);
 
+    public WatchedStore DurableStore => field ??= new WatchedStore(service, process, _store ?? new MemoryStore());
+
     public LogComponent? Log => _log?.Component;
 
     public TopicComponent? Topics => _topics?.Component;
@@ -45,7 +47,7 @@ internal sealed class SimulatedComponents(SimulatedService service, SimulatedPro
         var context = new LogContext(
             process.Contact,
             Node.IsClusterMember ? process.Address : "",
-            service.LogSettings with { NodeName = Node.Name },
+            service.LogSettings with { NodeName = Node.Name, DurableTopics = process.DurableTopics },
             service.PeerSettings,
             this)
         {
@@ -53,8 +55,10 @@ internal sealed class SimulatedComponents(SimulatedService service, SimulatedPro
             Now = LogTime,
             StartedAt = Instant.Zero + _logClockOffset,
             IsPrivateNetwork = true,
+            DurableMemory = DurableStore,
         };
         _store?.Open();
+        _store?.Durable = DurableStore;
         var (log, feed) = (new LogComponent(context, _store), new LogFeed(memory, process.LocalNow, _logClockOffset));
         feed.Restore(log.ReadOwnRecent(), process.LocalNow);
         _log = (log, CreateMailbox(log), new LogGateway(process.Contact.Id, feed, _store is null ? null : memory, this));

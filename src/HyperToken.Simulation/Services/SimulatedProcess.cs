@@ -28,6 +28,7 @@ internal sealed class SimulatedProcess : IPeerOutput
     public SimulatedProcess(SimulatedService service, ServiceNode node, ProcessHistory history)
     {
         (_service, Node, History, Address) = (service, node, history, node.Address);
+        DurableTopics = node.DurableTopics ?? service.LogSettings.DurableTopics;
         var keys = service.UsesSignatures ? KeyPair.Generate() : null;
         Contact = keys is null ? new Contact(PeerId.Derive(service.Random.NextBits(), 0)) : Contact.Sign(keys, $"ws://{node}/overlay");
         Stream = StreamId.Of(Contact.Id, Incarnation);
@@ -50,6 +51,11 @@ internal sealed class SimulatedProcess : IPeerOutput
 
     public StreamId Stream { get; }
 
+    public IReadOnlyList<DurableDeclaration> DurableTopics { get; }
+
+    /// <summary>The size of the cluster, as this process has last heard.</summary>
+    public int MemberCount => 1 + (_members?.Length ?? 0);
+
     public LocalPeer Peer { get; }
 
     public ProcessLinks Links { get; }
@@ -68,6 +74,8 @@ internal sealed class SimulatedProcess : IPeerOutput
     /// <summary>Whether the process's only current outage is that it has not joined its cluster yet.</summary>
     public bool IsOnlyJoining => _members is null && History.Outages.Count(outage => outage.To >= _service.Now) == 1;
 
+    public DurableDeclaration? DeclarationOf(string topic) => DurableTopics.FirstOrDefault(each => each.Covers(topic));
+
     public void Start()
     {
         if (Node.IsClusterMember)
@@ -79,7 +87,9 @@ internal sealed class SimulatedProcess : IPeerOutput
         }
 
         _service.WriteTrace(History, "starts");
-        if (Node.Store is not null)
+        if (DurableTopics.Count > 0)
+            Do(() => Components.StartTopics());
+        if (Node.Store is not null || DurableTopics.Count > 0)
             Do(() => Components.StartLog());
 
         KeepJoined();

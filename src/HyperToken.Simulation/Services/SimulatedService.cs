@@ -12,11 +12,13 @@ namespace HyperToken.Simulation.Services;
 /// </summary>
 internal sealed class SimulatedService
 {
-    /// <summary>The one topic of the service.</summary>
+    /// <summary>The main topic of the service.</summary>
     public const string Topic = "orders";
 
     private readonly PriorityQueue<Action, (long Micros, long Order)> _events = new();
+    private readonly Dictionary<string, SubscriptionChecker> _groups = [];
     private long _scheduled;
+    private int _nodesAdded;
 
     public SimulatedService(ulong seed = 1)
     {
@@ -51,8 +53,8 @@ internal sealed class SimulatedService
 
     public ServiceHistory History { get; } = new();
 
-    /// <summary>The checker of the one group, which all nodes share.</summary>
-    public SubscriptionChecker GroupChecker => field ??= History.AddSubscription(SubscriptionKind.Group, "the group", Topic);
+    /// <summary>The size of all frames so far.</summary>
+    public long BytesSent { get; set; }
 
     public List<ServiceNode> Nodes { get; } = [];
 
@@ -62,10 +64,14 @@ internal sealed class SimulatedService
     /// <summary>Receives the nodes' warnings, deliveries and lifecycle events, for debugging a violated guarantee.</summary>
     public Action<string>? Trace { get; set; }
 
+    /// <summary>Returns the checker of a topic's one group, which all nodes share.</summary>
+    public SubscriptionChecker GroupCheckerOf(string topic) => _groups.GetValueOrDefault(topic)
+        ?? (_groups[topic] = History.AddSubscription(SubscriptionKind.Group, $"the group of {topic}", topic));
+
     public ServiceNode AddNode(bool isMember, bool hasFile)
     {
         History.IsCluster &= isMember;
-        Nodes.Add(new ServiceNode(this, $"node-{Nodes.Count}", isMember, hasFile));
+        Nodes.Add(new ServiceNode(this, $"node-{_nodesAdded++}", isMember, hasFile));
         return Nodes[^1];
     }
 

@@ -35,7 +35,7 @@ internal sealed class SimulatedSubscriber(
     {
         _checker = kind switch
         {
-            SubscriptionKind.Group => service.GroupChecker,
+            SubscriptionKind.Group => service.GroupCheckerOf(topic),
             SubscriptionKind.Plain => service.History.AddSubscription(kind, $"the plain subscription of {process.History}", topic),
             _ => _checker ?? service.History.AddSubscription(kind, $"the named subscription of {node}", topic),
         };
@@ -50,6 +50,9 @@ internal sealed record SimulatedHandler
 {
     /// <summary>The handler's rules, or null for the rules of an actor subscriber.</summary>
     public HandlerRules? Rules { get; init; }
+
+    /// <summary>An object that the handler publishes before it confirms. If that fails, the attempt fails.</summary>
+    public (string Topic, int Bytes)? Publishes { get; init; }
 
     /// <summary>Returns the key by which a message is ordered. Null if there are no keys.</summary>
     public Func<MessageHistory, int>? KeyOf { get; init; }

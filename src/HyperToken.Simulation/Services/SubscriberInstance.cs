@@ -118,7 +118,11 @@ internal sealed class SubscriberInstance : IWorkerOutput
         _subscriber.Gaps.Add(gap);
         var publisher = gap.Publisher is { } id ? _service.Processes.GetValueOrDefault(id) : null;
         _service.WriteTrace(_process.History, $"{_checker.Kind} hears of {gap with { Message = null }} of {publisher?.History}");
-        var reported = new ReportedGap(publisher?.History, gap.Count) { FirstSequence = publisher is null ? 0 : gap.First };
+        var reported = new ReportedGap(publisher?.History, gap.Count)
+        {
+            FirstSequence = publisher is null ? 0 : gap.First,
+            Foreign = gap.Foreign,
+        };
         if (gap.IsUnreadable)
             _checker.OnUnreadable(reported, _service.Now);
         else
@@ -205,9 +209,23 @@ internal sealed class SubscriberInstance : IWorkerOutput
     {
         OnReceived(message, attempt.MayBeRepeated || (attempt.Job.Id.Target as OpenTask)?.MayBeRepeatedAt(_process.LocalNow) == true);
         var reaction = Handler.React(message, attempt.Number);
-        if (reaction != default)
+        if (reaction != default || Handler.Publishes is not null)
             _checker.OnFailedOrSlow(message);
 
+        if (reaction.Outcome == AttemptOutcome.Confirms && Handler.Publishes is var (topic, bytes))
+            _process.DoAfter(TimeSpan.Zero, () => _process.Application.Publish(bytes, topic, OnPublished));
+        else
+            End(attempt, message, reaction);
+
+        void OnPublished(Publication result)
+        {
+            message.Results.Add(result);
+            End(attempt, message, result.IsAccepted ? reaction : new Reaction(AttemptOutcome.Throws));
+        }
+    }
+
+    private void End(Attempt attempt, Publication message, Reaction reaction)
+    {
         _process.DoAfter(reaction.Duration ?? _subscriber.HandlingTime, () => WithWorker(worker =>
         {
             _service.WriteTrace(_process.History, $"{_checker.Kind} {reaction.Outcome} {message}");

@@ -1,0 +1,74 @@
+using HyperToken.Overlay;
+
+namespace HyperToken.Simulation.Checking;
+
+/// <summary>Checks the guarantee of durable topics. The only excuse for a missing message is that faults have destroyed its copies.</summary>
+internal sealed class DurableChecker(ServiceHistory history)
+{
+    public const string AcceptedIsCopied = "an accepted durable message has two copies";
+    public const string NoLoss = "no durable message is lost while one of its copies survives";
+    public const string CopiesReplaced = "lost copies are replaced";
+    public const string FullRefuses = "a full topic refuses";
+    public const string RefusedStaysUnpublished = "a refused message is never delivered";
+
+    /// <summary>Long enough to notice that a node is gone, and to copy a small backlog.</summary>
+    private static readonly TimeSpan RepairTime = TimeSpan.FromSeconds(20);
+
+    public void OnAccepted(MessageHistory message, int neededCopies, Instant at)
+    {
+        var copies = message.Copies!;
+        copies.Needed = neededCopies;
+        if (copies.Made < neededCopies)
+            history.RecordViolation(AcceptedIsCopied, at, $"{message} has {copies.Made} of {neededCopies}");
+    }
+
+    /// <summary>Checks that each unconfirmed message has all its copies, if no fault has happened for a while.</summary>
+    public void CheckCopies(int replicas, Instant now)
+    {
+        var since = now + -RepairTime;
+        var running = history.Processes.FindAll(process => process.EndedAt >= since);
+        if (!running.TrueForAll(process => process.IsHealthy(since, now)))
+            return;
+
+        foreach (var message in history.Messages.Where(each => each is { IsAccepted: true, Copies.Release: null } && each.At < since))
+        {
+            var count = running.Count(message.Copies!.IsHeldBy);
+            if (count > 0 && count < Math.Min(replicas, running.Count) && history.Subscriptions.Any(each => each.Awaits(message)))
+                history.RecordViolation(CopiesReplaced, now, $"{message} has {count}");
+        }
+    }
+}
+
+/// <summary>The copies of a message of a durable topic.</summary>
+internal sealed class CopyHistory
+{
+    /// <summary>The processes that have stored it and not deleted it; for a file, only one of them.</summary>
+    private readonly List<ProcessHistory> _holders = [];
+
+    /// <summary>The number of copies that the publisher has promised.</summary>
+    public int Needed { get; set; } = 1;
+
+    public int Made { get; private set; }
+
+    public int Surviving => _holders.Count(holder => holder.IsRunningOrHasFile);
+
+    /// <summary>The first replica that deleted it as confirmed, and when.</summary>
+    public (ProcessHistory By, Instant At)? Release { get; set; }
+
+    /// <summary>Whether faults have taken all copies. Nodes that delete too many copies themselves have no such excuse.</summary>
+    public bool AreDestroyed => Surviving == 0 && _holders.Count >= Needed;
+
+    public bool IsHeldBy(ProcessHistory process) => _holders.Exists(holder => ShareStore(holder, process));
+
+    public void OnStored(ProcessHistory process)
+    {
+        if (IsHeldBy(process))
+            return;
+        _holders.Add(process);
+        Made++;
+    }
+
+    public void OnDeleted(ProcessHistory process) => _holders.RemoveAll(holder => ShareStore(holder, process));
+
+    private static bool ShareStore(ProcessHistory one, ProcessHistory other) => one == other || (one.File is not null && one.File == other.File);
+}

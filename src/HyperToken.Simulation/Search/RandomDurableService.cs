@@ -1,0 +1,157 @@
+using HyperToken.Overlay;
+using HyperToken.Overlay.Log;
+using HyperToken.Simulation.Checking;
+using HyperToken.Simulation.Engine;
+using HyperToken.Simulation.Services;
+
+namespace HyperToken.Simulation.Search;
+
+/// <summary>
+/// Generates a cluster with durable topics in which things are scarce, and runs it through the faults of a <see cref="RandomService"/>.
+/// Budgets are small, a noisy topic fills the memory, handlers publish, workers come late, and nodes are added, removed and replaced.
+/// </summary>
+internal sealed class RandomDurableService
+{
+    private const string Orders = SimulatedService.Topic, Invoices = "invoices.paid", Noise = "telemetry";
+
+    private readonly Dice _dice;
+    private readonly RandomFaults _faults;
+    private readonly RandomHandlers _handlers;
+    private readonly SimulatedHandler _billing;
+    private readonly DurableDeclaration _orders;
+    private readonly int _filePercent;
+    private bool _isPublishing = true;
+
+    public RandomDurableService(ulong seed)
+    {
+        _dice = new Dice(new RandomSource(seed ^ StatelessRandom.Salt("durable")));
+        _orders = new DurableDeclaration(Orders)
+        {
+            Replicas = _dice.OneOf(2, 3, 3, 3),
+            KeepBytes = _dice.OneOf(32 << 10, 1 << 20, 64 << 20),
+            KeepFor = _dice.OneOf<TimeSpan?>(TimeSpan.FromSeconds(1), null),
+        };
+        Service = new SimulatedService(_dice.Random.NextBits())
+        {
+            PeerSettings = new() { Broadcast = new() { Repair = new() { MaxBytes = _dice.OneOf(1 << 20, 64 << 20) } } },
+            LogSettings = new LogSettings
+            {
+                MaxUnconfirmed = _dice.OneOf<int?>(8, null, null),
+                DurableTopics = [_orders, _orders with { Name = "invoices.>" }],
+            },
+            LinkTimeout = TimeSpan.FromSeconds(40),
+        };
+
+        _filePercent = _dice.OneOf(0, 40, 100);
+        for (var nodes = _dice.Chance(2) ? 10 + _dice.Random.Next(20) : _dice.OneOf(3, 3, 4, 5, 7); nodes > 0; nodes--)
+            Service.AddNode(isMember: true, hasFile: _dice.Chance(_filePercent));
+        _faults = new RandomFaults(Service, _dice, (node, bytes) => node.Process.Application.Publish(bytes)) { ExpelledNodesRunOn = true };
+        _handlers = new RandomHandlers(Service, _dice);
+        _billing = _handlers.Generate() with { Publishes = _dice.Chance(30) ? (Invoices, 200) : null };
+    }
+
+    public SimulatedService Service { get; }
+
+    /// <inheritdoc cref="RandomService.Run"/>
+    public void Run()
+    {
+        Service.Nodes.ForEach(node => node.Start());
+        KeepPublishing(Orders, _dice.OneOf(0.5, 2, 10), bytes: 200, largePercent: _dice.OneOf(0, 0, 0, 2));
+        if (_dice.Chance(25))
+            KeepPublishing(Noise, maxPause: 4, bytes: 20_000, largePercent: 0);
+        KeepCheckingCopies(checksWithRoom: 0);
+
+        var workersDelay = _dice.UpTo(_dice.OneOf(1, 20, 100));
+        _faults.Record("no workers", workersDelay);
+        Service.After(workersDelay, Subscribe);
+        Service.RunFor(_dice.UpTo(_dice.OneOf(5, 40)));
+        for (var faults = 2 + _dice.Random.Next(6); faults > 0; faults--)
+        {
+            if (_dice.Chance(35))
+                ChangeNodes();
+            else
+                _faults.InjectFault();
+            Service.RunFor(_dice.UpTo(_dice.OneOf(2, 15, 60)));
+        }
+
+        Service.After(_dice.UpTo(20), () => (_isPublishing, _handlers.HaveStoppedFailing) = (false, true));
+        Settling.RunToEnd(Service, _faults, () => _isPublishing);
+        CheckThatPublishingResumes();
+    }
+
+    public override string ToString() =>
+        $"{_orders}: {string.Join(", ", Service.Nodes.Select(node => node.Store is null ? $"{node}" : $"{node} with a file"))}; {_faults}";
+
+    /// <summary>The first two nodes are never removed, so each subscription keeps a subscriber.</summary>
+    private void Subscribe()
+    {
+        var memberPercent = _dice.OneOf(0, 50, 100);
+        foreach (var node in Service.Nodes.Where((each, index) => each.Subscribers.Count == 0 && (index == 0 || _dice.Chance(memberPercent))))
+            node.Subscribe(SubscriptionKind.Group, Orders, handler: _billing).HandlingTime = DrawHandlingTime();
+        if (_dice.Chance(60))
+            Service.Nodes[1].Subscribe(SubscriptionKind.Named, Orders, handler: _handlers.Generate()).HandlingTime = DrawHandlingTime();
+        if (_billing.Publishes is not null)
+            Service.Nodes[1].Subscribe(SubscriptionKind.Group, Invoices);
+        _handlers.ScheduleOperatorActions();
+
+        TimeSpan DrawHandlingTime() => TimeSpan.FromMilliseconds(_dice.OneOf(0, 1, 80, 400));
+    }
+
+    private void ChangeNodes()
+    {
+        var (adds, removes) = Service.Nodes.Count < 3 ? (true, false) : _dice.OneOf((true, false), (false, true), (true, true));
+        if (removes)
+        {
+            var (node, grace) = (_dice.OneOf([.. Service.Nodes.Skip(2)]), TimeSpan.FromSeconds(_dice.OneOf(0, 10)));
+            _faults.Record($"{node} removed", grace);
+            node.Stop();
+            Service.After(grace, node.Remove);
+        }
+
+        if (adds)
+        {
+            var node = Service.AddNode(isMember: true, hasFile: _dice.Chance(_filePercent));
+            _faults.Record($"{node} added", TimeSpan.Zero);
+            node.Start();
+            if (_dice.Chance(50))
+                node.Subscribe(SubscriptionKind.Group, Orders, handler: _billing);
+        }
+    }
+
+    private void KeepPublishing(string topic, double maxPause, int bytes, int largePercent) => Service.After(_dice.UpTo(maxPause), () =>
+    {
+        if (!_isPublishing)
+            return;
+        var node = _dice.OneOf([.. Service.Nodes]);
+        for (var burst = _dice.OneOf(1, 1, 1, 6); burst > 0; burst--)
+            node.Process.Application.Publish(_dice.Chance(largePercent) ? 300_000 : bytes, topic);
+        KeepPublishing(topic, maxPause, bytes, largePercent);
+    });
+
+    /// <summary>Full replicas take no copies, so nothing is checked while a topic is full.</summary>
+    private void KeepCheckingCopies(int checksWithRoom) => Service.After(TimeSpan.FromSeconds(5), () =>
+    {
+        var isFull = IsAnyTopicFull();
+        if (!isFull && checksWithRoom > 2)
+            Service.History.Durable.CheckCopies(_orders.Replicas, Service.Now);
+        KeepCheckingCopies(isFull ? 0 : checksWithRoom + 1);
+    });
+
+    private bool IsAnyTopicFull() => Service.Nodes
+        .SelectMany(node => node.Process.Components.Log?.Report().DurableTopics ?? []).Any(each => each.FullBecause.Length > 0);
+
+    /// <summary>Refusing everything would lose nothing either. Only messages that still cannot be read may keep the topic full.</summary>
+    private void CheckThatPublishingResumes()
+    {
+        var mayBeFull = Service.Nodes.SelectMany(node => node.Subscribers).Any(each => each.Gaps.Exists(gap => gap.IsUnreadable));
+        Publication? last = null;
+        for (var tries = 0; tries < 20 && last?.IsAccepted != true; tries++)
+        {
+            _dice.OneOf([.. Service.Nodes]).Process.Application.Publish(payloadLength: 20, Orders, ended => last = ended);
+            Service.RunFor(TimeSpan.FromSeconds(1 + tries));
+        }
+
+        if (last?.IsAccepted != true && !(mayBeFull && IsAnyTopicFull()))
+            Service.RecordViolation("a durable topic accepts messages again after its faults", $"{last?.Failure?.Message}");
+    }
+}

@@ -1,0 +1,69 @@
+using HyperToken.Overlay;
+using HyperToken.Overlay.Broadcast;
+using HyperToken.Overlay.Log;
+using HyperToken.Overlay.Wire.Messages;
+using HyperToken.Simulation.Checking;
+
+namespace HyperToken.Simulation.Services;
+
+/// <summary>The store of one process's durable topics. It records each copy that is made or deleted in the service's history.</summary>
+internal sealed class WatchedStore : IDurableStore
+{
+    private readonly SimulatedService _service;
+    private readonly SimulatedProcess _process;
+    private readonly MemoryStore _disk;
+    private readonly Dictionary<string, long> _bytes = [];
+
+    public WatchedStore(SimulatedService service, SimulatedProcess process, MemoryStore disk)
+    {
+        (_service, _process, _disk) = (service, process, disk);
+        OnStored(disk.DurableContent().Added);
+    }
+
+    /// <summary>The size of the stored objects.</summary>
+    public long Bytes => _bytes.Values.Sum();
+
+    public IReadOnlyList<byte[]> ReadStreams() => _disk.DurableTopics.ReadStreams();
+
+    public IReadOnlyList<LogEntry> Read(StreamId stream, ulong from, int bytes) =>
+        _disk.IsUnreadable ? throw new IOException("The disk cannot be read.") : _disk.DurableTopics.Read(stream, from, bytes);
+
+    public TimestampedSequence LastBefore(StreamId stream, Instant time) => _disk.DurableTopics.LastBefore(stream, time);
+
+    public void Write(DurableBatch batch, Instant now)
+    {
+        if (_disk.IsFull)
+            throw new IOException("The disk is full.");
+
+        _disk.DurableTopics.Write(batch, now);
+        foreach (var removed in batch.Removed.GroupBy(entry => entry.Stream))
+        {
+            var released = RangeSet.Of(StoredStream.Parser.ParseFrom(batch.Streams[removed.Key]).Copy.Released);
+            foreach (var (message, number) in MessagesOf(removed))
+            {
+                _bytes[message.Topic] -= message.Bytes;
+                message.Copies!.OnDeleted(_process.History);
+                message.Copies.Release ??= released.Contains(number, number) ? (_process.History, _service.Now) : null;
+            }
+        }
+
+        OnStored(batch.Added);
+    }
+
+    private void OnStored(IEnumerable<LogEntry> entries)
+    {
+        foreach (var (message, number) in MessagesOf(entries))
+        {
+            message.Sequence = number;
+            (message.Copies ??= new CopyHistory()).OnStored(_process.History);
+            var bytes = _bytes[message.Topic] = _bytes.GetValueOrDefault(message.Topic) + message.Bytes;
+
+            // Pages that arrive in the same turn share one check of the budget.
+            if (bytes > (2 * _process.DeclarationOf(message.Topic)?.KeepBytes) + DurablePublisher.MaxBytesInFlight)
+                _service.RecordViolation(DurableChecker.FullRefuses, $"{_process.History} keeps {bytes} bytes of {message.Topic}");
+        }
+    }
+
+    private IEnumerable<(Publication Message, ulong Number)> MessagesOf(IEnumerable<LogEntry> entries) =>
+        entries.SelectMany(entry => entry.DecodeMessages()!).Select(body => (_process.Application.PublicationOf(body)!, body.Sequence));
+}
