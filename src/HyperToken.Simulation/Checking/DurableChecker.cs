@@ -33,7 +33,8 @@ internal sealed class DurableChecker(ServiceHistory history)
         foreach (var message in history.Messages.Where(each => each is { IsAccepted: true, Copies.Release: null } && each.At < since))
         {
             var count = running.Count(message.Copies!.IsHeldBy);
-            if (count > 0 && count < Math.Min(replicas, running.Count) && history.Subscriptions.Any(each => each.Awaits(message)))
+            if (count > 0 && count < Math.Min(replicas, running.Count)
+                && history.Subscriptions.Any(each => each.Awaits(message) && each.IsRegistered(running[0], now)))
                 history.RecordViolation(CopiesReplaced, now, $"{message} has {count}");
         }
     }

@@ -27,6 +27,9 @@ internal sealed class GuaranteeExemptions(ServiceHistory history, SubscriptionKi
     /// <summary>Whether the subscription has begun without a cursor more than once.</summary>
     public bool HasRestartedWithoutCursor => _freshStarts.Count > 1;
 
+    /// <summary>The processes that have found or created the cursor, and when.</summary>
+    public List<(ProcessHistory Process, Instant At)> CursorUses { get; } = [];
+
     public Instant CreatedAt => _freshStarts.Count > 0 ? _freshStarts[0].At : Instant.Never;
 
     private bool SharesCursors => history.IsCluster || kind == SubscriptionKind.Group;
@@ -172,10 +175,9 @@ internal sealed class GuaranteeExemptions(ServiceHistory history, SubscriptionKi
     /// Whether a replica has to know a subscription at some time, because it is in touch with a node that has seen the subscription run.
     /// A subscription of which the cluster knows nothing is a new one, and begins with the messages that are still there.
     /// </summary>
-    public bool IsRegistered(List<SubscriptionRun> runs, ProcessHistory replica, Instant at) =>
-        history.Processes.Exists(witness => (witness == replica || history.AreInSync(witness, replica, at)) && runs.Exists(run =>
-            Instant.Max(run.StartedAt, CreatedAt) + history.SettleTime is var seenAt && seenAt <= at
-            && history.AreInSync(run.Process, witness, seenAt)));
+    public bool IsRegistered(ProcessHistory replica, Instant at) =>
+        history.Processes.Exists(witness => (witness == replica || history.AreInSync(witness, replica, at)) && CursorUses.Exists(
+            use => use.At + history.SettleTime <= at && history.AreInSync(use.Process, witness, use.At + history.SettleTime)));
 
     /// <summary>Whether a subscriber could have fetched a message at a time.</summary>
     public bool IsFetchable(MessageHistory message, ProcessHistory subscriber, Instant at)

@@ -89,8 +89,12 @@ internal sealed record ReportedGap(ProcessHistory? Publisher, long? Count)
     /// <summary>The messages within the gap's sequence numbers that it does not count, because they have other topics.</summary>
     public long Foreign { get; init; }
 
+    /// <summary>Whether the numbers are those of a durable topic or of broadcasts; null if that is unknown.</summary>
+    public bool? IsDurable { get; init; }
+
     public bool Covers(MessageHistory message) =>
         Publisher == message.Publisher
+        && (IsDurable is null || IsDurable == message.Copies is not null)
         && FirstSequence > 0
         && message.Sequence >= FirstSequence
         && message.Sequence - FirstSequence < (ulong)(Count + Foreign)!;

@@ -106,6 +106,11 @@ internal sealed class SubscriptionChecker(ServiceHistory history, SubscriptionKi
     /// </summary>
     public void OnFailedOrSlow(MessageHistory message) => _failedOrSlow.Add(message);
 
+    public void OnCursorResolved(ProcessHistory process, Instant at) => _exemptions.CursorUses.Add((process, at));
+
+    /// <inheritdoc cref="GuaranteeExemptions.IsRegistered"/>
+    public bool IsRegistered(ProcessHistory replica, Instant at) => _exemptions.IsRegistered(replica, at);
+
     public void OnParked(MessageHistory message) => _setAside.Add(message);
 
     /// <summary>Records that an operator has rewound the subscription.</summary>
@@ -154,7 +159,7 @@ internal sealed class SubscriptionChecker(ServiceHistory history, SubscriptionKi
     public bool Awaits(MessageHistory message) => _runs.Count > 0 && message.IsAccepted && message.Topic == topic
         && !(_failedOrSlow.Contains(message) ? _confirmed.Contains(message) : _receipts.ContainsKey(message))
         && (message.Copies is { } copies && kind != SubscriptionKind.Plain
-            ? copies.Release is not var (replica, at) || _exemptions.IsRegistered(_runs, replica, at)
+            ? copies.Release is not var (replica, at) || IsRegistered(replica, at)
             : message.At > DeliverFrom)
         && (kind != SubscriptionKind.Plain || _exemptions.MustReachPlainSubscriber(message, _runs[0].Process));
 

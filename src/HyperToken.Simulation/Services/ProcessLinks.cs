@@ -46,7 +46,7 @@ internal sealed class ProcessLinks(SimulatedService service, SimulatedProcess pr
             return;
 
         var (other, encoded) = (service.Processes[to.Id], FrameCodec.Encode(frame));
-        service.BytesSent += encoded.Length;
+        service.FrameSent?.Invoke(encoded);
         if (!other.HasEnded && process.Node.Reaches(other.Node))
             other.DoAfter(process.Node.Latency, () => other.Links.OnFrame(process, encoded));
         if (IsReachableBothWays(other))

@@ -21,9 +21,6 @@ internal sealed class ServiceNode(SimulatedService service, string label, bool i
     /// <summary>The node name under which its cursors are saved.</summary>
     public string Name { get; set; } = isMember ? label : "";
 
-    /// <summary>The declarations of the node's next process, or null for those of the service.</summary>
-    public IReadOnlyList<DurableDeclaration>? DurableTopics { get; set; }
-
     public bool IsClusterMember { get; } = isMember;
 
     /// <summary>The simulated log file, or null if the node has none.</summary>

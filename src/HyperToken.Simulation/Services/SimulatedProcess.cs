@@ -28,7 +28,7 @@ internal sealed class SimulatedProcess : IPeerOutput
     public SimulatedProcess(SimulatedService service, ServiceNode node, ProcessHistory history)
     {
         (_service, Node, History, Address) = (service, node, history, node.Address);
-        DurableTopics = node.DurableTopics ?? service.LogSettings.DurableTopics;
+        DurableTopics = service.LogSettings.DurableTopics;
         var keys = service.UsesSignatures ? KeyPair.Generate() : null;
         Contact = keys is null ? new Contact(PeerId.Derive(service.Random.NextBits(), 0)) : Contact.Sign(keys, $"ws://{node}/overlay");
         Stream = StreamId.Of(Contact.Id, Incarnation);

@@ -2,6 +2,7 @@ using HyperToken.Overlay;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Log;
 using HyperToken.Overlay.Peer;
+using HyperToken.Overlay.Wire;
 using HyperToken.Simulation.Checking;
 
 namespace HyperToken.Simulation.Services;
@@ -53,8 +54,8 @@ internal sealed class SimulatedService
 
     public ServiceHistory History { get; } = new();
 
-    /// <summary>The size of all frames so far.</summary>
-    public long BytesSent { get; set; }
+    /// <summary>Called for each frame that any node sends.</summary>
+    public Action<EncodedFrame>? FrameSent { get; set; }
 
     public List<ServiceNode> Nodes { get; } = [];
 

@@ -95,6 +95,7 @@ internal sealed class SubscriberInstance : IWorkerOutput
 
     public void OnCursorResolved(SubscriptionOrigin origin)
     {
+        _checker.OnCursorResolved(_process.History, _service.Now);
         if (origin is SubscriptionOrigin.New or SubscriptionOrigin.NewOrLost)
             _checker.OnStartedWithoutCursor(_process.History, _service.Now, hasWarned: origin == SubscriptionOrigin.NewOrLost);
         else if (origin == SubscriptionOrigin.Rewound)
@@ -122,6 +123,7 @@ internal sealed class SubscriberInstance : IWorkerOutput
         {
             FirstSequence = publisher is null ? 0 : gap.First,
             Foreign = gap.Foreign,
+            IsDurable = gap.IsUnreadable ? null : gap.IsDurable,
         };
         if (gap.IsUnreadable)
             _checker.OnUnreadable(reported, _service.Now);

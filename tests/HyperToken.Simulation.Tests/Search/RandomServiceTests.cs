@@ -24,11 +24,26 @@ public sealed class RandomServiceTests
     [Trait("Category", "Slow")]
     public void No_random_service_breaks_a_promise()
     {
-        var seeds = int.Parse(Environment.GetEnvironmentVariable("HYPERTOKEN_SERVICE_SEEDS") ?? "500", CultureInfo.InvariantCulture);
-        var findings = Enumerable.Range(1, seeds)
+        var findings = Seeds(500)
             .SelectMany(seed => Run(seed).History.Violations, (seed, violation) => $"--search 1 --seed {seed}: {violation}");
 
         Assert.Equal("", string.Join('\n', findings));
+    }
+
+    [Fact]
+    [Trait("Category", "Slow")]
+    public void No_random_service_breaks_a_promise_of_durable_topics()
+    {
+        var findings = Seeds(150).SelectMany(ViolationsOf, (seed, violation) => $"--search 1 --seed {seed}: {violation}");
+
+        Assert.Equal("", string.Join('\n', findings));
+
+        static Dictionary<string, string> ViolationsOf(int seed)
+        {
+            var run = new RandomDurableService((ulong)seed);
+            run.Run();
+            return run.Service.History.Violations;
+        }
     }
 
     [Fact]
@@ -39,6 +54,9 @@ public sealed class RandomServiceTests
 
         static string DeliveriesOf(int seed) => string.Join(' ', SubscribersOf(Run(seed)).SelectMany(subscriber => subscriber.Deliveries));
     }
+
+    private static IEnumerable<int> Seeds(int byDefault) => Enumerable.Range(
+        1, Environment.GetEnvironmentVariable("HYPERTOKEN_SERVICE_SEEDS") is { } text ? int.Parse(text, CultureInfo.InvariantCulture) : byDefault);
 
     private static IEnumerable<SimulatedSubscriber> SubscribersOf(SimulatedService service) =>
         service.Nodes.SelectMany(node => node.Subscribers);

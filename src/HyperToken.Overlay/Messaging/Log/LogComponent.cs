@@ -102,7 +102,8 @@ internal sealed class LogComponent : INodeComponent
 
     /// <summary>Whether this log has to query other logs, and does not only respond to them.</summary>
     private bool NeedsPartners =>
-        _file is not null || _subscriptions.All.Count > 0 || _cursors.InMemory.Count > 0 || _diskWaits.NextDeadline != Instant.Never;
+        _file is not null || _subscriptions.All.Count > 0 || _cursors.InMemory.Count > 0 || _diskWaits.NextDeadline != Instant.Never
+        || _durable.IsInUse;
 
     /// <inheritdoc cref="LocalLog.ReadOwnRecent"/>
     public IReadOnlyCollection<LogEntry> ReadOwnRecent() => _local.ReadOwnRecent();
@@ -345,6 +346,8 @@ internal sealed class LogComponent : INodeComponent
         _diskWaits.Expire();
         _memory.CheckBacklogs();
         _partners.Expire();
+        if (_ends.OwnOpenStream is { } own && _durable.BroadcastsNone)
+            _catalog.SetWithoutTopics(own, _context.DurableTopicsId);
         if (!NeedsPartners)
             return;
 

@@ -2,6 +2,7 @@ using Google.Protobuf;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Broadcast.Signatures;
 using HyperToken.Overlay.Identity;
+using HyperToken.Overlay.Keepers;
 using HyperToken.Overlay.Peer;
 using HyperToken.Overlay.Wire;
 using HyperToken.Overlay.Wiring;
@@ -42,6 +43,10 @@ internal sealed record LogContext(Contact Self, string ClusterAddress, LogSettin
 
     /// <summary>Holds the durable topics if there is no file.</summary>
     public IDurableStore DurableMemory { get; init; } = new DurableMemory();
+
+    /// <summary>Identifies the set of durable topics that this node declares.</summary>
+    public ulong DurableTopicsId { get; } =
+        Settings.DurableTopics.Aggregate(0UL, (id, topic) => id ^ Placement.RankOf(topic.Name, node: ""));
 
     public LogCounters Counters { get; } = new();
 

@@ -8,9 +8,8 @@ internal sealed class DurableFetcher(DurableMembers members, PageFetcher pages)
     /// <summary>Whether every member of the cluster can be asked, so that a message which none of them has is lost.</summary>
     public bool ReachesAll => members.AllRespond;
 
-    /// <summary>Returns the messages that this node or a responsive member is known to hold.</summary>
-    public RangeSet AvailableOf(DurableStream stream) =>
-        members.All.Where(member => member.IsResponsive).Aggregate(stream.Held, (all, member) => all.Union(member.HeldOf(stream)));
+    /// <inheritdoc cref="DurableMembers.AvailableOf"/>
+    public RangeSet AvailableOf(DurableStream stream) => members.AvailableOf(stream);
 
     /// <summary>Asks the next member for a reader's hole, likely holders first. Returns false if all that respond lack it.</summary>
     public bool TryFill(DurableStream stream, Hole hole)

@@ -25,8 +25,7 @@ internal sealed class DurableHoles(LogContext context, DurableFetcher fetcher, A
 
         last = Math.Min(last, fetcher.AvailableOf(stream).Between(hole.First, last).First - 1);
         var isReported = track.Unreadable.Contains(hole.First, last);
-        hole.LackingSince = fetcher.ReachesAll && last >= hole.First ? Instant.Min(hole.LackingSince, context.Now) : Instant.Never;
-        if (last < hole.First || !(isReported || isReleased || context.Now >= hole.LackingSince + context.Settings.GapTimeout))
+        if (!IsOverdue(track, hole, isLacking: last >= hole.First) && (last < hole.First || !(isReported || isReleased)))
         {
             // The messages may have moved between two members while those were asked, or a read of the file may have failed.
             hole.LackingPeers.Clear();
@@ -36,7 +35,7 @@ internal sealed class DurableHoles(LogContext context, DurableFetcher fetcher, A
         }
 
         if (!isReported)
-            onGap(new LogGap(stream.Publisher, hole.First, last));
+            onGap(new LogGap(stream.Publisher, hole.First, last) { IsDurable = true });
         track.Unreadable.Add(hole.First, last);
         track.Lost.Add(hole.First, last);
         track.MarkRead(last);
@@ -53,5 +52,13 @@ internal sealed class DurableHoles(LogContext context, DurableFetcher fetcher, A
         (track.ConfirmedAhead, track.Lost) = (track.ConfirmedAhead.Except(found), track.Lost.Except(found));
         if (found.First < track.Next)
             track.Seek(new Position(found.First - 1, LastSkipped: 0));
+    }
+
+    private bool IsOverdue(Track track, Hole hole, bool isLacking)
+    {
+        hole.VainRounds = isLacking && fetcher.ReachesAll ? hole.VainRounds + 1 : 0;
+        if (hole.VainRounds == 0 || hole.First > track.FirstLack.Number)
+            track.FirstLack = new TimestampedSequence(track.Stream.Last, context.Now);
+        return hole.VainRounds > 1 && context.Now >= track.FirstLack.At + context.Settings.GapTimeout;
     }
 }

@@ -42,6 +42,11 @@ internal sealed class DurableMembers(LogContext context, LogPartners partners, L
 
     public DurableMember? Find(LogPeer peer) => _members.GetValueOrDefault(peer);
 
+    /// <summary>Returns the messages that this node or a responsive member is known to hold.</summary>
+    public RangeSet AvailableOf(DurableStream stream) => All.Where(member => member.IsResponsive)
+        .Select(member => member.CopyOf(stream.Topic).Held.GetValueOrDefault(stream)).OfType<RangeSet>()
+        .Aggregate(stream.Held, (all, held) => all.Union(held));
+
     /// <summary>Whether a member may get another request. A link closes if too many frames of the log wait in it.</summary>
     public bool MaySendTo(DurableMember member) => member.IsResponsive && member.BytesInFlight < context.MaxPageBytes;
 

@@ -36,6 +36,9 @@ internal sealed class DurablePublisher(
 
     public DurableTopic Topic => topic;
 
+    /// <summary>Whether this process has broadcast messages of the topic.</summary>
+    public bool HasDeclined { get; private set; }
+
     public bool HasOpenCalls => _waiting.Count + _inFlight.Count + _awaitingFiles.Count > 0;
 
     private int NeededCopies => Math.Min(topic.Declaration.Copies, members.Count);
@@ -55,6 +58,7 @@ internal sealed class DurablePublisher(
     /// <summary>Hands the waiting messages back, because the topic is not durable yet.</summary>
     public void Decline()
     {
+        HasDeclined = true;
         while (_waiting.TryDequeue(out var call))
             End(call, DurableOutcome.NotDurableYet);
     }

@@ -52,7 +52,7 @@ internal sealed class DurableRetention(
         }
 
         var cause = !IsFull ? "" : topic.IsReplica ? _backlog.DescribeObstacle(topic.Streams) : "its replicas take no more copies";
-        if (cause.Length > 0 && cause != topic.FullBecause)
+        if (cause.Length > 0 && cause != topic.FullBecause && !isLeaving)
         {
             context.Warn($"full {topic.Name}", $"The durable topic '{topic.Name}' is full on this node, because {cause}. Publishers may be "
                 + "refused. Work off the backlog, delete subscriptions that are no longer used, or raise the topic's keep-bytes.");
@@ -84,7 +84,7 @@ internal sealed class DurableRetention(
         var vacancies = Math.Max(0, Math.Min(topic.Declaration.Replicas, members.Count) - 1 - topic.OtherReplicas.Length);
         foreach (var stream in topic.IsReplica ? topic.Streams : [])
         {
-            var backlog = RangeSet.Of([1, stream.Last]).Except(stream.Confirmed).Except(stream.Released).Union(stream.Unclaimed);
+            var backlog = members.AvailableOf(stream).Except(stream.Confirmed).Except(stream.Released).Union(stream.Unclaimed);
             var due = backlog.Between(1, stream.LastAtTicks.Three);
             unconfirmed += backlog.Count;
             missing += (vacancies * due.Count)

@@ -56,6 +56,9 @@ internal sealed class DurableTopics
     public bool IsHandedOver => _publishers.Values.All(each => !each.HasOpenCalls)
         && _retentions.All(each => each.Key.OtherReplicas.Length == 0 || each.Value.IsHandedOver);
 
+    /// <summary>Whether this process has never broadcast a topic that it declares, and never will.</summary>
+    public bool BroadcastsNone => _publishers.Values.All(each => each is { Topic.IsActive: true, HasDeclined: false });
+
     private bool IsLeaving => _handOverAt != Instant.Never;
 
     public void Publish(PublishDurably request) => _publishers[request.Declaration.Name].Add(request);

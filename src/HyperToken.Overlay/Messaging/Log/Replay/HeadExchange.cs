@@ -59,6 +59,7 @@ internal sealed class HeadExchange(
         Publisher = ByteString.CopyFrom(stream.Publisher?.ToByteArray() ?? []),
         Last = stream.Last,
         IsSigned = stream.NeedsSignatures,
+        WithoutTopics = stream.EvictionNotes.WithoutTopics,
         FirstAge = context.AgeOf(stream.FirstAt),
         LastAge = context.AgeOf(stream.LastAt),
         RememberFor = (ulong)Math.Max(0, stream.ForgetAt.Micros - context.Now.Micros),
@@ -87,6 +88,7 @@ internal sealed class HeadExchange(
         stream.IsReportedSigned |= head.IsSigned;
         stream.FirstAt = Instant.Min(stream.FirstAt, context.TimeOf(head.FirstAge));
         catalog.Extend(stream, new TimestampedSequence(head.Last, context.TimeOf(head.LastAge)), forgetAt);
+        catalog.SetWithoutTopics(stream, head.WithoutTopics);
         ends.OnHead(stream, head);
     }
 

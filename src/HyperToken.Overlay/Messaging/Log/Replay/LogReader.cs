@@ -1,3 +1,5 @@
+using HyperToken.Overlay.Payloads;
+
 namespace HyperToken.Overlay.Log;
 
 /// <summary>
@@ -24,6 +26,11 @@ internal sealed class LogReader(
 
     private readonly Dictionary<LogStream, Track> _tracks = [];
     private readonly HashSet<Track> _behind = [];
+
+    /// <summary>Whether this node declares all that the reader wants as durable.</summary>
+    private readonly bool _wantsOnlyDurable = topic is { Length: > 0 } wanted && context.Settings.DurableTopics.Any(
+        each => TopicOrPattern.PatternOf(wanted) is { } pattern ? each.Name == pattern : each.Covers(wanted));
+
     private Instant _stuckSince = Instant.Never;
 
     public ReaderStart Start { get; private set; } = start;
@@ -41,7 +48,6 @@ internal sealed class LogReader(
             if (Start != default && Start.SinceFor(stream) == Instant.Zero && stream is DurableStream { Released: var released })
                 track.ConfirmedAhead = released.Clone();
         }
-
 
         if (_behind.Add(track) && track.Position.LastRead > 0)
             track.PositionTime = stream.LastAt;
@@ -143,7 +149,7 @@ internal sealed class LogReader(
         var gap = new LogGap(track.Stream.Publisher, track.Next, last) { Foreign = ForeignOf(track)?.Between(track.Next, last).Count ?? 0 };
         if (IsHistory(track) && Start.Since == Instant.Zero)
             track.StartsAfter = last;
-        else if (last != track.LastGapEnd && gap.Count != 0)
+        else if (last != track.LastGapEnd && gap.Count != 0 && !IsForeign(track.Stream))
             onGap(gap);
 
         track.LastGapEnd = last;
@@ -160,7 +166,7 @@ internal sealed class LogReader(
         Track? first = null;
         foreach (var track in _behind)
         {
-            if (!(first?.Stream.LastAt <= track.Stream.LastAt))
+            if (!(first?.Stream.LastAt <= track.Stream.LastAt) && !IsForeign(track.Stream))
                 first = track;
         }
 
@@ -271,6 +277,9 @@ internal sealed class LogReader(
         context.WakeAt(OpenHole(track).AskAt = context.Now + RetryInterval);
         return false;
     }
+
+    /// <summary>Whether a stream's publisher sends this reader's topic durably, so that its lost broadcasts are of no concern.</summary>
+    private bool IsForeign(LogStream stream) => _wantsOnlyDurable && stream.EvictionNotes.WithoutTopics == context.DurableTopicsId;
 
     private RangeSet? ForeignOf(Track track) => topic is null ? null : track.Stream.EvictionNotes.ForeignTo(topic);
 

@@ -175,8 +175,8 @@ internal sealed record Hole(LogStream Stream, ulong First, Instant Since, Instan
 
     public int Timeouts { get; set; }
 
-    /// <summary>In a durable topic, the time since which all members have responded, and none has had the first message.</summary>
-    public Instant LackingSince { get; set; } = Instant.Never;
+    /// <summary>In a durable topic, how often in a row all members have responded without the first message.</summary>
+    public int VainRounds { get; set; }
 
     public Instant AskAt { get; set; }
 }

@@ -16,6 +16,9 @@ internal sealed class EvictionNotes
     private readonly Dictionary<string, RangeSet> _foreign = [];
     private int _rangeCount;
 
+    /// <summary>Unless it is 0, the <see cref="LogContext.DurableTopicsId"/> of topics that the whole stream lacks.</summary>
+    public ulong WithoutTopics { get; set; }
+
     public bool IsEmpty => _rangeCount == 0;
 
     public bool IsSaved { get; set; } = true;
@@ -68,12 +71,15 @@ internal sealed class EvictionNotes
         }
     }
 
-    public byte[]? ToBytes() => Between(1, long.MaxValue, int.MaxValue)?.ToByteArray();
+    public byte[]? ToBytes() => IsEmpty && WithoutTopics == 0
+        ? null
+        : new ForeignRanges(Between(1, long.MaxValue, int.MaxValue) ?? new()) { WithoutTopics = WithoutTopics }.ToByteArray();
 
     public void Restore(byte[]? bytes)
     {
-        if (bytes is not null && ProtobufReader.TryParse(ForeignRanges.Parser, bytes) is { } notes && LogFrame.IsValid(notes))
-            Merge(notes);
-        IsSaved = true;
+        if (bytes is null || ProtobufReader.TryParse(ForeignRanges.Parser, bytes) is not { } notes || !LogFrame.IsValid(notes))
+            return;
+        Merge(notes);
+        (WithoutTopics, IsSaved) = (notes.WithoutTopics, true);
     }
 }

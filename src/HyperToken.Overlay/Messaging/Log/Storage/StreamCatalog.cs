@@ -156,6 +156,15 @@ internal sealed class StreamCatalog(LogContext context)
     public void Remember(LogStream stream) =>
         Extend(stream, new TimestampedSequence(stream.Last, stream.LastAt), context.Now + context.Settings.RememberStreamsFor);
 
+    /// <inheritdoc cref="EvictionNotes.WithoutTopics"/>
+    public void SetWithoutTopics(LogStream stream, ulong id)
+    {
+        if (id == 0 || stream.EvictionNotes.WithoutTopics != 0)
+            return;
+        (stream.EvictionNotes.WithoutTopics, stream.EvictionNotes.IsSaved, stream.Version) = (id, false, ++_version);
+        Changed?.Invoke(stream);
+    }
+
     public void SetEnd(LogStream stream, StreamEnd end)
     {
         if (stream.End == end)

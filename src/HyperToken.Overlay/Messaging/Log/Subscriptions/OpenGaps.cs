@@ -20,6 +20,9 @@ internal sealed record LogGap(PeerId? Publisher, ulong First, ulong Last, bool I
     /// <summary>How many messages of the range are known to belong to other topics.</summary>
     public long Foreign { get; init; }
 
+    /// <summary>Whether the messages belong to a durable topic, and are still delivered if they turn up.</summary>
+    public bool IsDurable { get; init; }
+
     /// <summary>The number of messages, or null if it is unknown.</summary>
     public long? Count => Last == 0 ? null : (long)(Last - Math.Max(First, 1) + 1) - Foreign;
 
@@ -27,6 +30,7 @@ internal sealed record LogGap(PeerId? Publisher, ulong First, ulong Last, bool I
         new(saved.Publisher.IsEmpty ? null : new PeerId(saved.Publisher.Span), saved.First, saved.Last, saved.IsUnreadable)
         {
             Foreign = (long)Math.Min(saved.Foreign, saved.Last - saved.First),
+            IsDurable = saved.IsDurable,
         };
 
     public CursorGap ToSaved() => new()
@@ -36,6 +40,7 @@ internal sealed record LogGap(PeerId? Publisher, ulong First, ulong Last, bool I
         Last = Last,
         IsUnreadable = IsUnreadable,
         Foreign = (ulong)Foreign,
+        IsDurable = IsDurable,
     };
 }
 

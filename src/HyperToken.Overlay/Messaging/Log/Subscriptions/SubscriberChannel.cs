@@ -192,6 +192,8 @@ internal sealed class SubscriberChannel(LogContext context, SubscriptionKey key,
         { Last: 0, Publisher: { } publisher } =>
             $"may have missed the last messages of {publisher.ShortId}, which stopped while no node could reach it",
         { Last: 0 } => "has missed an unknown number of broadcasts, which no peer keeps any more",
+        { IsDurable: true } =>
+            $"lacks {gap.Count} durable messages of {gap.Publisher?.ShortId}, which no member has. They follow if a node returns with them",
         { First: 0 } => $"has missed {gap.Last} objects that {gap.Publisher?.ShortId} has dropped before it learned of the subscription",
         _ => $"has missed broadcasts {gap.First} to {gap.Last} of {gap.Publisher?.ShortId ?? "a publisher"}, which no peer keeps any more",
     };
