@@ -23,6 +23,11 @@ public sealed class HyperTokenOptions
     /// <summary>The patterns of the topics that travel only to their subscribers (<c>hypertoken.topics.selective</c>).</summary>
     public IReadOnlyList<string>? SelectiveTopics { get; set; }
 
+    /// <summary>
+    /// The topics whose messages stay on replicas until they are confirmed, such as <c>["orders"]</c> (<c>hypertoken.topics.durable</c>).
+    /// </summary>
+    public IReadOnlyList<DurableTopicOptions>? DurableTopics { get; set; }
+
     /// <summary>The log file, which needs the package HyperToken.Akka.Sqlite (<c>hypertoken.log.path</c>).</summary>
     public string? LogPath { get; set; }
 

@@ -121,11 +121,15 @@ public sealed class HyperTokenExtension : IExtension
     /// <exception cref="ArgumentException">The id does not belong to the key, or the address is invalid or too long.</exception>
     /// <exception cref="ClaimFileException">The file in which the peer should keep claims cannot be used.</exception>
     /// <exception cref="LogFileException">The log file cannot be used.</exception>
+    /// <exception cref="HyperTokenConfigurationException">The settings declare durable topics, which need a cluster.</exception>
     public async Task<HyperTokenPeer> StartPeerAsync(PeerOptions? options = null)
     {
         options ??= new PeerOptions();
         var settings = options.Settings ?? Settings;
         settings.Warnings.WriteTo(LimitLog);
+        if (options.Cluster is null && settings.Log.DurableTopics.Count > 0)
+            throw DurableTopicsSetting.NeedsCluster();
+
         var keys = options.Keys ?? (options.Address is null ? null : KeyPair.Generate());
         if (keys is not null && options.Id is { } id && id != keys.Id)
             throw new ArgumentException($"The id {id} does not match the key's id, {keys.Id}.", nameof(options));

@@ -1,8 +1,8 @@
 namespace HyperToken;
 
 /// <summary>
-/// Thrown when a peer refuses to publish a message because its neighbours cannot keep up with the earlier ones. The application may publish
-/// the message again later.
+/// Thrown when a peer refuses to publish a message because its neighbours cannot keep up with the earlier ones, or because a durable topic
+/// is full or lacks replicas. The application may publish the message again later.
 /// </summary>
 public sealed class PeerBusyException : Exception
 {

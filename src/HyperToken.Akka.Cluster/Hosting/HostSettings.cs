@@ -32,6 +32,7 @@ internal sealed class HostSettings
         SetOption("network-secret", nameof(options.NetworkSecret), options.NetworkSecret);
         SetOption("link.cluster-port", nameof(options.ClusterPort), options.ClusterPort);
         SetOption("topics.selective", nameof(options.SelectiveTopics), options.SelectiveTopics);
+        SetOption("topics.durable", nameof(options.DurableTopics), options.DurableTopics?.Select(DurableEntryOf).ToArray());
         SetOption("log.path", nameof(options.LogPath), options.LogPath);
         SetOption("log.keep-for", nameof(options.KeepFor), HoconOf(options.KeepFor));
         SetOption("log.max-unconfirmed", nameof(options.MaxUnconfirmed), options.MaxUnconfirmed);
@@ -108,7 +109,7 @@ internal sealed class HostSettings
         if (mayBeList && setting.GetChildren().ToArray() is [_, ..] entries)
         {
             return entries.All(entry => entry.Key.All(char.IsAsciiDigit)) && string.IsNullOrEmpty(setting.Value)
-                ? entries.Select(TextOf).OfType<string>().ToArray()
+                ? entries.Select(entry => name == "durable" ? DurableEntryOf(entry) : TextOf(entry)).OfType<object>().ToArray()
                 : throw new HyperTokenConfigurationException(setting.Path, "a section, or both a value and a list", "a list, or one value");
         }
 
@@ -116,6 +117,31 @@ internal sealed class HostSettings
         return TextOf(setting) is { } text && defaultValue.IsString() && defaultValue.GetString() is { Length: > 0 } defaultText
             ? ToHoconValue(setting.Path, text, defaultText)
             : setting.Value;
+    }
+
+    private static Dictionary<string, object?> DurableEntryOf(DurableTopicOptions? topic) => new Dictionary<string, object?>
+    {
+        ["topic"] = topic?.Topic ?? "",
+        ["replicas"] = topic?.Replicas,
+        ["copies"] = topic?.Copies,
+        ["keep-for"] = HoconOf(topic?.KeepFor),
+        ["keep-bytes"] = topic?.KeepBytes,
+    }.Where(option => option.Value is not null).ToDictionary();
+
+    private static object? DurableEntryOf(IConfigurationSection entry)
+    {
+        // An environment variable may add an option to an entry that a file gives only by its name.
+        Dictionary<string, string> options = entry.Value is { Length: > 0 } topic ? new() { ["topic"] = topic } : [];
+        foreach (var option in entry.GetChildren())
+        {
+            var name = DurableTopicsSetting.Options.FirstOrDefault(name => IsSame(option.Key, name))
+                ?? throw new HyperTokenConfigurationException(
+                    option.Path, "not a setting", string.Join(", ", DurableTopicsSetting.Options.Select(PascalCase)));
+            if (TextOf(option) is { } text && !options.TryAdd(name, name == "keep-for" ? ToHoconValue(option.Path, text, "1 d") : text))
+                throw new HyperTokenConfigurationException(option.Path, "given twice", "one spelling");
+        }
+
+        return options.Count > 0 ? options : null;
     }
 
     private static string ToHoconValue(string source, string text, string defaultValue)

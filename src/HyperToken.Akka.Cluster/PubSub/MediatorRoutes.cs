@@ -32,6 +32,7 @@ internal sealed class MediatorRoutes(HyperTokenTopics topics, DistributedPubSubS
 
     public Task<SendOutcome> TrySendAsync(MediatorCommand command) =>
         string.IsNullOrEmpty(command.Name) || command.Original.Message is null ? Task.FromResult(SendOutcome.NoSubscribers)
+        : topics.IsDurable(command.Route, command.Name) ? SendDurablyAsync(command)
         : IsJoining ? SendWhileJoiningAsync(command)
         : OutcomeOfAsync(command, RouteAsync(command, scope: null));
 
@@ -39,6 +40,25 @@ internal sealed class MediatorRoutes(HyperTokenTopics topics, DistributedPubSubS
     {
         if (outcome != SendOutcome.Sent && (outcome != SendOutcome.NoSubscribers || settings.SendToDeadLettersWhenNoSubscribers))
             _system.DeadLetters.Tell(new DeadLetter(command.Original, command.Sender, mediator), command.Sender);
+    }
+
+    /// <summary>Takes no short cut to local receivers, because they must not get what the topic refuses.</summary>
+    private async Task<SendOutcome> SendDurablyAsync(MediatorCommand command)
+    {
+        try
+        {
+            var routing = topics.RouteAsync(command.Route, command.Name, command.Original.Message, SenderOf(command));
+            return await routing.ConfigureAwait(false) > 0 ? SendOutcome.Sent : SendOutcome.NoSubscribers;
+        }
+        catch (PeerUnavailableException)
+        {
+            return SendOutcome.Stopped;
+        }
+        catch (Exception failure)
+        {
+            Warn(command, failure);
+            return failure is PeerBusyException ? SendOutcome.Busy : SendOutcome.Failed;
+        }
     }
 
     /// <summary>Delivers to local receivers now, and to remote receivers once they are known.</summary>
@@ -98,7 +118,7 @@ internal sealed class MediatorRoutes(HyperTokenTopics topics, DistributedPubSubS
         }
         catch (Exception failure) when (failure is PeerBusyException or LogFileException)
         {
-            topics.Peer.Extension.LimitLog.WarnOf($"mediator {failure.GetType()}", $"An object for '{command.Name}': {failure.Message}");
+            Warn(command, failure);
 
             // A LogFileException means that the object was sent, but not saved.
             return failure is PeerBusyException ? SendOutcome.Busy : SendOutcome.Sent;
@@ -113,6 +133,9 @@ internal sealed class MediatorRoutes(HyperTokenTopics topics, DistributedPubSubS
         var payload = topics.Handle.Writer.Write(command.Name, Array.Empty<byte>(), sender: null, isSelective: true);
         return new RoutedPublication(command.Route, command.Name, command.Original.Message, SenderOf(command), payload) { Scope = scope };
     }
+
+    private void Warn(MediatorCommand command, Exception failure) =>
+        topics.Peer.Extension.LimitLog.WarnOf($"mediator {failure.GetType()}", $"An object for '{command.Name}': {failure.Message}");
 
     private IActorRef? SenderOf(MediatorCommand command) => command.Sender.Equals(_system.DeadLetters) ? null : command.Sender;
 }
@@ -130,4 +153,7 @@ internal enum SendOutcome
     NoSubscribers,
     Busy,
     Stopped,
+
+    /// <summary>A durable topic has not accepted the object, and another attempt would fail too or cause a duplicate.</summary>
+    Failed,
 }

@@ -19,8 +19,8 @@ namespace HyperToken.Components;
 
 /// <summary>
 /// Connects the peer's actor to the node's two other parts, the log and the topics, each of which has its own actor. Each part starts on
-/// first use, so it costs nothing in peers that do not need it; a log with a file starts with the peer. Only the peer's actor uses this
-/// class, which outlives that actor's crashes.
+/// first use, so it costs nothing in peers that do not need it; a log with a file starts with the peer, and with durable topics both do.
+/// Only the peer's actor uses this class, which outlives that actor's crashes.
 /// </summary>
 internal sealed class NodeParts
 {
@@ -57,7 +57,10 @@ internal sealed class NodeParts
         foreach (var id in _announcedLinks.Keys.ToArray())
             OnLinkChanged(id);
 
-        if (_log.HasFile)
+        // The topics come first, so that they miss none of the log's signals.
+        if (_log.HasDurableTopics)
+            StartTopics();
+        if (_log.HasFile || _log.HasDurableTopics)
             StartLog();
 
         _outbox.Flush();
@@ -196,7 +199,7 @@ internal sealed class NodeParts
         if (Log is not null)
             return Log;
 
-        Introduce(NodePart.Log, _log.Start(_self), other: NodePart.Topics);
+        Introduce(NodePart.Log, _log.Start(_self, Topics?.Actor), other: NodePart.Topics);
         _onLogStarted();
         return Log = new PeerLog(_log, _blueprint, _outbox);
     }

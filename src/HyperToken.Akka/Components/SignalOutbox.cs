@@ -10,7 +10,11 @@ internal sealed class SignalOutbox : INodeOutput
 {
     private readonly List<Addressee> _addressees = [];
 
-    public void AddPart(NodePart part, IActorRef actor) => _addressees.Add(new Addressee(part, actor));
+    public void AddPart(NodePart part, IActorRef actor)
+    {
+        if (!_addressees.Exists(each => each.Part == part))
+            _addressees.Add(new Addressee(part, actor));
+    }
 
     /// <summary>Returns the actor of a part, or nobody if that has not started.</summary>
     public IActorRef ActorOf(NodePart part) => _addressees.Find(each => each.Part == part)?.Actor ?? ActorRefs.Nobody;

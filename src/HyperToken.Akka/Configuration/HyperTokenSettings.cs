@@ -94,8 +94,8 @@ public sealed record HyperTokenSettings
     /// <summary>The step of the migration from DistributedPubSub (<c>hypertoken.topics.distributed-pub-sub</c>).</summary>
     internal PubSubMigrationStep DistributedPubSub { get; init; }
 
-    /// <summary>A copy for any further peers in the process, because only the application's own peer may use the log file.</summary>
-    internal HyperTokenSettings WithoutLogFile => this with { Log = Log with { Path = null } };
+    /// <summary>A copy for any further peers in the process: only the application's own has the log file and durable topics.</summary>
+    internal HyperTokenSettings WithoutLogFile => this with { Log = Log with { Path = null, DurableTopics = [] } };
 
     /// <summary>Whether the configuration changes an obsolete setting.</summary>
     internal bool HasObsoleteSettings => Peer.Broadcast.Tree.OfferFirstSilence != new TreeSettings().OfferFirstSilence;
@@ -137,7 +137,7 @@ public sealed record HyperTokenSettings
                 : null,
             AllowedPeers = ReadPeers(reader),
             ClaimsFile = reader.Section("claims").Text("file") is { Length: > 0 } file ? file : null,
-            Log = LogSection.Read(reader.Section("log")),
+            Log = LogSection.Read(reader.Section("log")) with { DurableTopics = DurableTopicsSetting.Read(config) },
             SelectiveTopics = ReadSelective(reader.Section("topics")),
             DistributedPubSub = reader.Section("topics").Choice("distributed-pub-sub", Enum.GetValues<PubSubMigrationStep>()),
             SupernodePreset = preset,

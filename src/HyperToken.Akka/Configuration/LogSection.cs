@@ -9,8 +9,8 @@ internal static class LogSection
     public static LogSettings Read(SettingsReader reader) => new()
     {
         Path = reader.Text("path") is { Length: > 0 } path ? path : null,
-        KeepFor = reader.Duration("keep-for", TimeSpan.FromSeconds(1), TimeSpan.FromDays(3650)),
-        KeepBytes = reader.LongSize("keep-bytes", 1 << 20, 1L << 44),
+        KeepFor = ReadKeepFor(reader),
+        KeepBytes = ReadKeepBytes(reader),
         Sync = reader.Flag("sync"),
         NodeName = reader.Text("node-name", LogFrame.MaxNameLength),
         MaxUnconfirmed = reader.IntOrDefault("max-unconfirmed", 1, 100_000),
@@ -18,4 +18,9 @@ internal static class LogSection
         GapTimeout = reader.Duration("gap-timeout", TimeSpan.FromMilliseconds(100), TimeSpan.FromDays(1)),
         ReplayBytesPerSecond = reader.Size("replay-rate", 256 << 10, 1 << 30),
     };
+
+    public static TimeSpan ReadKeepFor(SettingsReader reader) =>
+        reader.Duration("keep-for", TimeSpan.FromSeconds(1), TimeSpan.FromDays(3650));
+
+    public static long ReadKeepBytes(SettingsReader reader) => reader.LongSize("keep-bytes", 1 << 20, 1L << 44);
 }

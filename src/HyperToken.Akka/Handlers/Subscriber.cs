@@ -250,6 +250,13 @@ internal sealed record SubscriberSetup(HandlerRules Rules, int Window)
     /// <summary>Returns the ordering key of an object or a gap. Items with equal keys are handled in order.</summary>
     public object? OrderingKeyOf(object content) => IsStrictlyOrdered ? StrictOrderKey : OrderBy?.Invoke(content);
 
-    /// <summary>Returns how long ago <see cref="Start"/> is, or zero if the subscription starts now.</summary>
-    public TimeSpan GetLookback(TimeProvider wallClock) => (wallClock.GetUtcNow() - Start.Time) ?? TimeSpan.Zero;
+    /// <summary>
+    /// Returns how long ago <see cref="Start"/> is. Only the default gives zero, which on a durable topic stands for its beginning.
+    /// </summary>
+    public TimeSpan GetLookback(TimeProvider wallClock) => (wallClock.GetUtcNow() - Start.Time) switch
+    {
+        null => TimeSpan.Zero,
+        { Ticks: 0 } => TimeSpan.FromTicks(1),
+        { } lookback => lookback,
+    };
 }

@@ -16,7 +16,7 @@ namespace HyperToken;
 /// <param name="Name">The name of the subscription or the group, or empty if it has none.</param>
 /// <param name="Publisher">The peer that published the messages, if that is known.</param>
 /// <param name="Count">
-/// The number of missed messages, if known. It includes messages of other topics, because the topic of a lost message is unknown.
+/// The number of missed messages, if known. It includes messages of other topics only if no node remembers their topic.
 /// </param>
 public sealed record SubscriptionGap(string Topic, string Name, PeerId? Publisher, long? Count) : INoSerializationVerificationNeeded
 {

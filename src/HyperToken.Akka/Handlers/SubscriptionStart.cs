@@ -6,6 +6,7 @@ public readonly record struct SubscriptionStart
     private SubscriptionStart(DateTimeOffset time) => Time = time;
 
     /// <summary>Starts with the messages that are published from now on. This is the default.</summary>
+    /// <remarks>On a durable topic it means the topic's beginning. Use <see cref="At"/> to skip earlier messages there.</remarks>
     public static SubscriptionStart Now => default;
 
     /// <summary>Starts with the oldest messages that any peer retains.</summary>

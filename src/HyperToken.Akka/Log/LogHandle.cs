@@ -32,6 +32,10 @@ internal sealed class LogHandle(HyperTokenExtension extension, Contact self, Key
 
     public bool HasFile => Settings.Path is not null;
 
+    public bool HasDurableTopics => Settings.DurableTopics.Count > 0;
+
+    public DurableCalls DurableCalls { get; } = new(settings.Publish);
+
     /// <inheritdoc cref="LogContext.ClockOffset"/>
     public TimeSpan ClockOffset { get; } = extension.Clock.TimeOrigin - DateTimeOffset.UnixEpoch;
 
@@ -64,23 +68,29 @@ internal sealed class LogHandle(HyperTokenExtension extension, Contact self, Key
     public IReadOnlyCollection<LogEntry> TakeOwnRecent() => Interlocked.Exchange(ref _ownRecent, []);
 
     /// <summary>Starts the actor. The peer's actor calls this once.</summary>
-    public IActorRef Start(IActorRef peer)
+    /// <param name="peer">The peer's actor.</param>
+    /// <param name="topics">The topics' actor, if it runs. The log may have a signal for it in its very first turn.</param>
+    public IActorRef Start(IActorRef peer, IActorRef? topics)
     {
         var host = Interlocked.Exchange(ref _unstartedHost, null) ?? NewHost(store: null);
         host.Outbox.AddPart(NodePart.Peer, peer);
+        if (topics is not null)
+            host.Outbox.AddPart(NodePart.Topics, topics);
+
         var actor = ComponentActor.Start(
             host, extension.System, $"log-{self.Id.ShortId}", HasFile ? FileDispatcher : HyperTokenSettings.Dispatcher);
         _isStarted = true;
         return actor;
     }
 
-    private LogHost NewHost(ILogStore? store) => new(extension, settings.AskTimeout, store, _closed, output =>
+    private LogHost NewHost(ILogStore? store) => new(extension, settings.AskTimeout, store, DurableCalls, _closed, output =>
         new LogContext(self, ClusterAddress: cluster?.Self ?? "", Settings, settings.Peer, output)
         {
             ClockOffset = ClockOffset,
             Now = extension.Clock.Now + ClockOffset,
             StartedAt = _startedAt + ClockOffset,
             IsPrivateNetwork = TopicsHandle.IsPrivateNetwork(self, settings),
+            Publish = settings.Publish,
             Signer = keys is null ? null : new MessageSigner(keys),
         });
 }

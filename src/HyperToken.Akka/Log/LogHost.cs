@@ -9,6 +9,7 @@ using HyperToken.Overlay.Log;
 using HyperToken.Overlay.Peer;
 using HyperToken.Overlay.Wiring;
 using HyperToken.Peers;
+using HyperToken.Publishing;
 
 namespace HyperToken.Log;
 
@@ -21,37 +22,70 @@ internal sealed class LogHost : ComponentHost
     private readonly ILogStore? _store;
     private readonly TaskCompletionSource _closed;
     private readonly LogComponent _log;
+    private readonly DurableCalls _calls;
+    private readonly IReadOnlyList<DurableDeclaration> _durableTopics;
 
     /// <summary>Whether a named subscription's cursor can outlast the process. If not, its subscriber has been warned already.</summary>
     private readonly bool _keepsCursors;
     private readonly HashSet<string> _dialling = [];
+    private bool _hasCallsToTake;
 
     /// <param name="extension">The actor system's HyperToken extension.</param>
     /// <param name="askTimeout">The time-out for requests to the peer.</param>
     /// <param name="store">The file, or null.</param>
+    /// <param name="calls">The publish calls for durable topics.</param>
     /// <param name="closed">Completed when the file is released.</param>
     /// <param name="contextOf">Creates the log's context for a given output.</param>
     public LogHost(
-        HyperTokenExtension extension, TimeSpan askTimeout, ILogStore? store, TaskCompletionSource closed,
+        HyperTokenExtension extension, TimeSpan askTimeout, ILogStore? store, DurableCalls calls, TaskCompletionSource closed,
         Func<INodeOutput, LogContext> contextOf)
         : base(extension, "log")
     {
         (_askTimeout, _store, _closed) = (askTimeout, store, closed);
         var context = contextOf(this);
+        (_calls, _durableTopics) = (calls, context.Settings.DurableTopics);
         (_log, _keepsCursors) = (new LogComponent(context, store), store is not null || context.IsClusterMember);
     }
+
+    public override Instant NextDeadline => _hasCallsToTake ? Instant.Zero : base.NextDeadline;
 
     protected override INodeComponent Component => _log;
 
     /// <inheritdoc cref="LogComponent.ReadOwnRecent"/>
     public IReadOnlyCollection<LogEntry> ReadOwnRecent() => _log.ReadOwnRecent();
 
+    public override void OnStarted(IActorContext actor)
+    {
+        base.OnStarted(actor);
+        _hasCallsToTake = !_calls.Queue.RegisterWakeUpIfEmpty(actor.Self);
+    }
+
+    public override void Advance(Instant now)
+    {
+        // Counting first ends the loop even if callers outpace it.
+        for (var left = _calls.Queue.Count; left > 0 && _calls.TryTake(out var request); left--)
+            _log.Handle(request, now);
+
+        try
+        {
+            base.Advance(now);
+        }
+        finally
+        {
+            // The topics get the accepted objects first, so that a caller's next request cannot overtake them.
+            Outbox.Flush();
+            _calls.Complete();
+            _hasCallsToTake = !_calls.Queue.RegisterWakeUpIfEmpty(Actor.Self);
+        }
+    }
+
     public override bool TryReceive(object message, IActorRef sender, Instant now)
     {
         if (message is Dialled dialled)
             OnDialled(dialled, now);
 
-        return message is Dialled;
+        _hasCallsToTake |= message is PublishQueue.ItemsAvailable;
+        return message is Dialled or PublishQueue.ItemsAvailable;
     }
 
     public override void Signal(NodeSignal signal)
@@ -60,6 +94,9 @@ internal sealed class LogHost : ComponentHost
         {
             case SubscriberSignal { Subscriber.Target: NamedSubscriber subscriber } forSubscriber:
                 subscriber.Handle(forSubscriber, Actor.Self);
+                break;
+            case DurablePublishEnded ended:
+                _calls.OnEnded(ended);
                 break;
             case CursorResolved resolved:
                 LogStartingPoint(resolved);
@@ -88,6 +125,7 @@ internal sealed class LogHost : ComponentHost
         }
         finally
         {
+            _calls.Close();
             ReleaseFile();
         }
     }
@@ -104,7 +142,10 @@ internal sealed class LogHost : ComponentHost
     {
         var (log, key) = (Logging.GetLogger(Extension.System, this), resolved.Key);
         var subject = key.IsGroup ? $"This node dispatches {key}, which" : $"Subscription {key}";
-        if (resolved.Origin == SubscriptionOrigin.NewOrLost && (_keepsCursors || key.IsGroup))
+
+        // A durable topic keeps its cursors with its messages, and a new subscription starts at its beginning.
+        var isDurable = _durableTopics.Any(topic => topic.Covers(key.DisplayTopic));
+        if (resolved.Origin == SubscriptionOrigin.NewOrLost && (_keepsCursors || key.IsGroup) && !isDurable)
         {
             log.Warning(
                 "{Subject} has no earlier cursor, and begins anew. That is normal at its first start. Otherwise its cursor is lost, " +

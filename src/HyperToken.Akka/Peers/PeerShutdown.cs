@@ -92,6 +92,10 @@ internal sealed class PeerShutdown(HyperTokenPeer peer, PeerRequester requester)
             await drained.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
+        // The topics still have to pass these objects to plain subscribers. A full topic must leave time for the hand-over.
+        if (peer.Log.HasDurableTopics)
+            await peer.Log.DurableCalls.FinishAsync().WaitAsync(wait / 2).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+
         // Stop accepting broadcasts: the topics may use up the time that is needed to send them.
         _memory.Publications.SetLeaving(true);
         topics.Queue.SetLeaving(true);

@@ -196,18 +196,21 @@ public sealed class HyperTokenTopics : ITopics
 
     /// <summary>
     /// Publishes an object. The task completes at once while the send buffer has capacity. It waits under back-pressure, and until the
-    /// object is in the node's log file, if there is one.
+    /// object is in the node's log file, if there is one. On a durable topic (<c>hypertoken.topics.durable</c>) it completes when
+    /// enough nodes have a copy, by default two.
     /// </summary>
     /// <param name="topic">The topic.</param>
     /// <param name="message">The object.</param>
     /// <param name="sender">The sender that subscribers see; by default the actor that calls this, as with <c>Tell</c>.</param>
-    /// <exception cref="PeerBusyException">The object was not published: the queue is full, or the wait timed out.</exception>
+    /// <exception cref="PeerBusyException">It was not published: the queue or the topic is full, or the wait timed out.</exception>
+    /// <exception cref="TimeoutException">A durable topic has too few copies of the object. It may still be delivered.</exception>
     /// <exception cref="PeerUnavailableException">The peer has stopped, as it does when the node shuts down.</exception>
-    /// <exception cref="Storage.LogFileException">The object was sent, but the log file cannot be written.</exception>
+    /// <exception cref="Storage.LogFileException">The file cannot be written. Unless its topic is durable, it was sent.</exception>
     /// <exception cref="ArgumentException">The object is longer than <c>hypertoken.broadcast.max-payload</c>.</exception>
     public Task PublishAsync(string topic, object message, IActorRef? sender = null) => _publisher.PublishAsync(topic, message, sender);
 
     /// <summary>Publishes an object, and counts the nodes that have it. It goes to all nodes, even if its topic is selective.</summary>
+    /// <remarks>The object is a broadcast even on a durable topic, and is kept only as long as other broadcasts.</remarks>
     /// <param name="topic">The topic.</param>
     /// <param name="message">The object.</param>
     /// <param name="limit">How long to wait for the nodes: more than zero, and less than <c>hypertoken.ask-timeout</c>.</param>
@@ -286,6 +289,8 @@ public sealed class HyperTokenTopics : ITopics
 
     internal Task<int> RouteAsync(TopicRoute route, string name, object message, IActorRef? sender, RouteScope? scope = null) =>
         _publisher.RouteAsync(route, name, message, sender, scope: scope);
+
+    internal bool IsDurable(TopicRoute route, string name) => _publisher.FindDurable(route, name) is not null;
 
     internal void WarnIfPattern(string topic, string call) => _durable.WarnIfPattern(topic, call);
 

@@ -68,4 +68,8 @@ internal sealed class TopicDeliverer(TopicReader reader, SlowSubscribers slowSub
 }
 
 /// <summary>An object that this node publishes, as its own subscribers get it.</summary>
-internal sealed record OwnObject(string Topic, object Content, IActorRef? Sender, ReadOnlyMemory<byte> Payload);
+internal sealed record OwnObject(string Topic, object Content, IActorRef? Sender, ReadOnlyMemory<byte> Payload)
+{
+    /// <inheritdoc cref="TopicMessage.IsSelective"/>
+    public bool IsSelective { get; init; }
+}

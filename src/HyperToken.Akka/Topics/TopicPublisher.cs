@@ -1,5 +1,8 @@
 using Akka.Actor;
+using Akka.Event;
+using HyperToken.Log;
 using HyperToken.Metrics;
+using HyperToken.Overlay.Log;
 using HyperToken.Overlay.Payloads;
 using HyperToken.Overlay.Peer;
 using HyperToken.Overlay.Topics;
@@ -10,26 +13,48 @@ using HyperToken.Publishing;
 namespace HyperToken.Topics;
 
 /// <summary>
-/// Serializes outgoing objects on the caller's thread, and queues each either as a broadcast or for routing to the nodes with
-/// subscribers. Any thread may call it.
+/// Serializes outgoing objects on the caller's thread, and queues each as a broadcast, for routing to the nodes with subscribers, or
+/// for the replicas of its durable topic. Any thread may call it.
 /// </summary>
 internal sealed class TopicPublisher(HyperTokenPeer peer, TopicsHandle handle)
 {
+    private bool _hasWarnedOfAcknowledged;
+
     public Task PublishAsync(string topic, object message, IActorRef? sender)
     {
-        sender ??= ActorCell.GetCurrentSelfOrNoSender();
-        return IsSelective(topic)
-            ? RouteAsync(TopicRoute.Topic, topic, message, sender, mayCompleteBeforeRouting: !peer.Settings.Peer.HasLogFile)
-            : BroadcastAsync(topic, message, sender, static payload => new PlainPublication(TopicMessage.MessageType, payload));
+        using var span = MessageTraces.StartPublish(topic, peer.Id);
+        var own = Write(topic, message, sender ?? ActorCell.GetCurrentSelfOrNoSender(), IsSelective(topic));
+        return FindDurable(topic) is { } durable ? PublishDurablyAsync(durable, own) : PublishOrdinarilyAsync(own);
     }
 
-    public Task<ReachKnown> PublishAcknowledgedAsync(string topic, object message, TimeSpan limit, IActorRef? sender) => BroadcastAsync(
-        topic, message, sender ?? ActorCell.GetCurrentSelfOrNoSender(),
-        payload => new AcknowledgedPublication(TopicMessage.MessageType, payload, peer.Sender.CheckReachTimeout(limit)));
+    public Task<ReachKnown> PublishAcknowledgedAsync(string topic, object message, TimeSpan limit, IActorRef? sender)
+    {
+        using var span = MessageTraces.StartPublish(topic, peer.Id);
+        var own = Write(topic, message, sender ?? ActorCell.GetCurrentSelfOrNoSender(), IsSelective(topic));
+        if (FindDurable(topic) is not null && !Interlocked.Exchange(ref _hasWarnedOfAcknowledged, true))
+        {
+            Logging.GetLogger(peer.Extension.System, this).Warning(
+                "PublishAcknowledgedAsync broadcasts its message, so the durable topic '{Topic}' does not keep it until it is confirmed. "
+                + "Use PublishAsync, which waits for the copies",
+                topic);
+        }
 
-    public Task PublishStoredAsync(string topic, object message, int copies, TimeSpan limit) => BroadcastAsync(
-        topic, message, ActorCell.GetCurrentSelfOrNoSender(),
-        payload => new PlainPublication(TopicMessage.MessageType, payload) { RequiredDiskCopies = PeerSender.CheckCopies(copies, limit) });
+        var reachTimeout = peer.Sender.CheckReachTimeout(limit);
+        return BroadcastAsync(own, new AcknowledgedPublication(TopicMessage.MessageType, own.Payload, reachTimeout));
+    }
+
+    public Task PublishStoredAsync(string topic, object message, int copies, TimeSpan limit)
+    {
+        using var span = MessageTraces.StartPublish(topic, peer.Id);
+        var own = Write(topic, message, ActorCell.GetCurrentSelfOrNoSender(), IsSelective(topic));
+        var inFiles = PeerSender.CheckCopies(copies, limit);
+        return FindDurable(topic) is { } durable
+            ? QueueAsync(new DurablePublication(durable, own, StoreAsync) { RequiredDiskCopies = inFiles })
+            : StoreAsync();
+
+        Task StoreAsync() =>
+            BroadcastAsync(own, new PlainPublication(TopicMessage.MessageType, own.Payload) { RequiredDiskCopies = inFiles });
+    }
 
     public async Task<T> AskAsync<T>(string topic, object question, TimeSpan limit)
     {
@@ -64,11 +89,14 @@ internal sealed class TopicPublisher(HyperTokenPeer peer, TopicsHandle handle)
 
         using var span = MessageTraces.StartPublish(name, peer.Id);
         var payload = handle.Writer.Write(name, message, sender, isSelective: true);
-        return QueueAsync(new RoutedPublication(route, name, message, sender, payload)
+        var routed = new RoutedPublication(route, name, message, sender, payload)
         {
             MayCompleteBeforeRouting = mayCompleteBeforeRouting,
             Scope = scope,
-        });
+        };
+        return scope is null && FindDurable(route, name) is { } durable
+            ? RouteDurablyAsync(durable, new OwnObject(name, message, sender, payload), routed)
+            : QueueAsync(routed);
 
         async Task<int> PublishToAllAsync()
         {
@@ -77,6 +105,39 @@ internal sealed class TopicPublisher(HyperTokenPeer peer, TopicsHandle handle)
             return SessionTable.MaxNodes;
         }
     }
+
+    /// <summary>Returns the declaration that makes a route durable, or null.</summary>
+    public DurableDeclaration? FindDurable(TopicRoute route, string name) =>
+        route is TopicRoute.Topic or TopicRoute.TopicIfSubscribed ? FindDurable(name) : null;
+
+    private DurableDeclaration? FindDurable(string topic)
+    {
+        var declarations = peer.Settings.Log.DurableTopics;
+        for (var i = 0; i < declarations.Count; i++)
+        {
+            if (declarations[i].Covers(topic))
+                return declarations[i];
+        }
+
+        return null;
+    }
+
+    private OwnObject Write(string topic, object message, IActorRef? sender, bool isSelective) =>
+        new(topic, message, sender, handle.Writer.Write(topic, message, sender, isSelective)) { IsSelective = isSelective };
+
+    // These two are methods of their own, so that other topics do not pay for their closures.
+    private Task<int> PublishDurablyAsync(DurableDeclaration durable, OwnObject own) =>
+        QueueAsync(new DurablePublication(durable, own, () => PublishOrdinarilyAsync(own)));
+
+    private Task<int> RouteDurablyAsync(DurableDeclaration durable, OwnObject own, RoutedPublication ordinary) =>
+        QueueAsync(new DurablePublication(durable, own, () => QueueAsync(ordinary)));
+
+    private Task PublishOrdinarilyAsync(OwnObject own) => own.IsSelective
+        ? QueueAsync(new RoutedPublication(TopicRoute.Topic, own.Topic, own.Content, own.Sender, own.Payload)
+        {
+            MayCompleteBeforeRouting = !peer.Settings.Peer.HasLogFile,
+        })
+        : BroadcastAsync(own, new PlainPublication(TopicMessage.MessageType, own.Payload));
 
     private bool IsSelective(string topic)
     {
@@ -94,32 +155,26 @@ internal sealed class TopicPublisher(HyperTokenPeer peer, TopicsHandle handle)
     /// Broadcasts an object. If its topic is selective (sent only to nodes with subscribers), it is first routed to those nodes, so that it
     /// stays in order with the topic's other objects.
     /// </summary>
-    private Task<TResult> BroadcastAsync<TResult>(
-        string topic, object message, IActorRef? sender, Func<byte[], Publication<TResult>> publicationOf)
+    private Task<TResult> BroadcastAsync<TResult>(OwnObject own, Publication<TResult> broadcast)
     {
-        using var span = MessageTraces.StartPublish(topic, peer.Id);
-        var isSelective = IsSelective(topic);
-        var broadcast = publicationOf(handle.Writer.Write(topic, message, sender, isSelective));
-        (broadcast.WaitsIndefinitely, broadcast.OwnsPayload) = (isSelective, true);
-        broadcast.SignalForTopics = isSelective
-            ? null
-            : new OwnObjectBroadcast(topic, new HostHandle(new OwnObject(topic, message, sender, broadcast.Payload)));
-        return isSelective ? RouteFirstAsync() : peer.Sender.PublishAsync(broadcast);
-
-        async Task<TResult> RouteFirstAsync()
-        {
-            await QueueAsync(new RoutedPublication(TopicRoute.Topic, topic, message, sender, broadcast.Payload) { Broadcast = broadcast })
-                .ConfigureAwait(false);
-            return await broadcast.Task.ConfigureAwait(false);
-        }
+        (broadcast.WaitsIndefinitely, broadcast.OwnsPayload) = (own.IsSelective, true);
+        broadcast.SignalForTopics = own.IsSelective ? null : new OwnObjectBroadcast(own.Topic, new HostHandle(own));
+        return own.IsSelective ? RouteFirstAsync(own, broadcast) : peer.Sender.PublishAsync(broadcast);
     }
 
-    private Task<int> QueueAsync(RoutedPublication publication)
+    private async Task<TResult> RouteFirstAsync<TResult>(OwnObject own, Publication<TResult> broadcast)
+    {
+        await QueueAsync(new RoutedPublication(TopicRoute.Topic, own.Topic, own.Content, own.Sender, own.Payload) { Broadcast = broadcast })
+            .ConfigureAwait(false);
+        return await broadcast.Task.ConfigureAwait(false);
+    }
+
+    private Task<int> QueueAsync(Publication<int> publication)
     {
         if (MessageFactory.ValidateLength(publication.Payload, peer.Settings.Peer.Broadcast.MaxPayloadBytes) is { } refusal)
             publication.Fail(refusal);
         else
-            handle.Queue.Add(publication);
+            (publication is DurablePublication ? peer.Log.DurableCalls.Queue : handle.Queue).Add(publication);
 
         return publication.Task;
     }

@@ -1,0 +1,71 @@
+using System.Diagnostics.CodeAnalysis;
+using HyperToken.Overlay.Broadcast;
+using HyperToken.Overlay.Log;
+using HyperToken.Publishing;
+
+namespace HyperToken.Log;
+
+/// <summary>
+/// Follows the publish calls for durable topics from their queue to their outcome. Any thread may use <see cref="Queue"/> and
+/// <see cref="FinishAsync"/>; the rest is for the log's actor.
+/// </summary>
+internal sealed class DurableCalls(PublishSettings settings)
+{
+    private readonly HashSet<DurablePublication> _open = [];
+    private readonly Queue<DurablePublishEnded> _ended = [];
+    private EndMarker? _end;
+
+    /// <summary>Holds calls only until the log's next turn. They then wait in the log by topic, so a full topic blocks no other.</summary>
+    public PublishQueue Queue { get; } = new(settings);
+
+    /// <summary>Refuses further calls. The task ends when the earlier ones have.</summary>
+    public Task FinishAsync()
+    {
+        var end = new EndMarker { WaitsIndefinitely = true };
+        Queue.SetLeaving(true);
+        Queue.Add(end, isAlreadyAccepted: true);
+        return end.Task;
+    }
+
+    public bool TryTake([NotNullWhen(true)] out PublishDurably? request)
+    {
+        Queue.TryTake(out var next);
+        _end = next as EndMarker ?? _end;
+        request = next is DurablePublication call && _open.Add(call) ? call.ToRequest() : null;
+        return request is not null;
+    }
+
+    public void OnEnded(DurablePublishEnded ended) => _ended.Enqueue(ended);
+
+    /// <summary>Tells the callers the outcomes since the last time.</summary>
+    public void Complete()
+    {
+        while (_ended.TryDequeue(out var ended))
+        {
+            var call = (DurablePublication)ended.Request.Caller.Target!;
+            _open.Remove(call);
+            call.End(ended.Outcome, ended.Reason);
+        }
+
+        if (_open.Count == 0)
+            _end?.Succeed();
+    }
+
+    /// <summary>Ends all calls, including any that a crash has made the log forget.</summary>
+    public void Close()
+    {
+        Queue.Close("The peer has stopped. The message was not published.");
+        Complete();
+        foreach (var call in _open)
+            call.End(DurableOutcome.Stopped, "The peer has stopped. The message may or may not arrive.");
+
+        _end?.Succeed();
+    }
+
+    private sealed class EndMarker() : Publication<Akka.Done>(type: "", payload: default)
+    {
+        public override void Succeed(EnvelopeBody message, int sentTo) => Succeed();
+
+        public void Succeed() => Result.TrySetResult(Akka.Done.Instance);
+    }
+}

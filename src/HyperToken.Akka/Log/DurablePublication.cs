@@ -1,0 +1,60 @@
+using HyperToken.Overlay.Broadcast;
+using HyperToken.Overlay.Log;
+using HyperToken.Overlay.Topics;
+using HyperToken.Overlay.Wiring;
+using HyperToken.Publishing;
+using HyperToken.Storage;
+using HyperToken.Topics;
+
+namespace HyperToken.Log;
+
+/// <summary>An object for a durable topic. As with a <see cref="RoutedPublication"/>, its task returns 0 if no node gets it.</summary>
+/// <param name="declaration">The declaration that covers the topic.</param>
+/// <param name="own">The object.</param>
+/// <param name="publishOrdinarily">Queues the object as for any other topic, without blocking.</param>
+internal sealed class DurablePublication(DurableDeclaration declaration, OwnObject own, Func<Task> publishOrdinarily)
+    : Publication<int>(TopicMessage.MessageType, own.Payload)
+{
+    public PublishDurably ToRequest() => new(declaration, own.Topic, Payload, new HostHandle(this))
+    {
+        Object = new HostHandle(own),
+        InFiles = RequiredDiskCopies,
+    };
+
+    public override void Succeed(EnvelopeBody message, int sentTo) => Result.TrySetResult(sentTo);
+
+    public void End(DurableOutcome outcome, string reason)
+    {
+        if (outcome == DurableOutcome.Accepted)
+            Result.TrySetResult(declaration.Copies);
+        else if (outcome == DurableOutcome.NotDurableYet)
+            _ = FallBackAsync();
+        else if (outcome == DurableOutcome.Cancelled)
+            Result.TrySetCanceled();
+        else
+            Fail(FailureOf(outcome, reason));
+    }
+
+    private static Exception FailureOf(DurableOutcome outcome, string reason) => outcome switch
+    {
+        DurableOutcome.Refused => new PeerBusyException(reason),
+        DurableOutcome.TimedOut => new TimeoutException(reason),
+        DurableOutcome.FileFailed => new LogFileException(reason),
+        _ => new PeerUnavailableException(reason),
+    };
+
+    /// <summary>Queues the object before it first yields, so that objects stay in order.</summary>
+    private async Task FallBackAsync()
+    {
+        try
+        {
+            var publishing = publishOrdinarily();
+            await publishing.ConfigureAwait(false);
+            Result.TrySetResult(publishing is Task<int> routed ? await routed.ConfigureAwait(false) : 1);
+        }
+        catch (Exception failure)
+        {
+            Fail(failure);
+        }
+    }
+}

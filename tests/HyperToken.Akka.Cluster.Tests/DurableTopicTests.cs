@@ -1,0 +1,106 @@
+using System.Collections.Concurrent;
+using Akka.Actor;
+using Akka.Cluster.Tools.PublishSubscribe;
+using HyperToken.Topics;
+
+namespace HyperToken.Clustering.Tests;
+
+/// <summary>Every way to publish reaches a durable topic, and every call ends. The simulator tests the protocol itself.</summary>
+public sealed class DurableTopicTests
+{
+    private const string Durable = "hypertoken.topics.durable = [topic, other]";
+
+    private static readonly string[] Orders = [.. Enumerable.Range(0, 200).Select(number => $"order {number}")];
+
+    [Fact]
+    public async Task Plain_subscribers_and_a_later_group_should_get_all_of_a_publisher_that_leaves()
+    {
+        await using var first = await ClusterNode.StartAsync(config: Durable);
+        await using var second = await ClusterNode.StartAsync(first, config: Durable);
+        await Poll.UntilAsync(async () => (await second.Peer.Topics.SubscribersAsync("topic")).Count == 2, "both subscribers are known");
+        await second.PublishAsync(Orders[0]);
+        await Task.WhenAll([.. Orders[1..].Select(second.PublishAsync), second.Peer.Peer.LeaveAsync(Poll.Timeout)]);
+        await ExpectAsync(Orders, first.Received);
+        await ExpectAsync(Orders, second.Received);
+        await ExpectAsync(Orders, await JoinGroupAsync(first));
+    }
+
+    [Theory]
+    [InlineData("")]
+    [InlineData("hypertoken.topics.selective = [topic]")]
+    public async Task Until_all_members_declare_the_topic_it_should_work_as_any_other(string config)
+    {
+        await using var first = await ClusterNode.StartAsync();
+        await using var second = await ClusterNode.StartAsync(first, config: $"{Durable}\n{config}");
+        var handled = await JoinGroupAsync(first);
+        await Task.WhenAll(Orders.Select(second.PublishAsync));
+        await ExpectAsync(Orders, first.Received);
+        await ExpectAsync(Orders, second.Received);
+        await ExpectAsync(Orders, handled);
+    }
+
+    [Fact]
+    public async Task The_mediator_and_requests_should_publish_durably()
+    {
+        await using var node = await ClusterNode.StartAsync(config: Durable);
+        var mediator = HyperTokenPubSub.Get(node.System).Mediator;
+        mediator.Tell(new Publish("topic", "told"));
+        await mediator.Ask<PublishSucceeded>(new PublishWithAck("topic", "acknowledged", Poll.Timeout), Poll.Timeout);
+        await node.Peer.Topics.AskAllAsync<string>("topic", "asked", TimeSpan.FromMilliseconds(1));
+        await ExpectAsync(["told", "acknowledged", "asked"], await JoinGroupAsync(node));
+        await ExpectAsync(["told", "acknowledged", "asked"], node.Received);
+    }
+
+    [Fact]
+    public async Task A_start_time_should_skip_the_backlog()
+    {
+        await using var node = await ClusterNode.StartAsync(config: Durable);
+        await node.PublishAsync("before");
+        var handled = await JoinGroupAsync(node, SubscriptionStart.At(DateTimeOffset.MaxValue));
+        await node.PublishAsync("after");
+        await ExpectAsync(["after"], handled);
+    }
+
+    [Fact]
+    public async Task A_full_topic_should_refuse_and_leave_others_alone()
+    {
+        await using var node = await ClusterNode.StartAsync(
+            config: "hypertoken { topics.durable = [{topic = topic, keep-bytes = 1 MiB}, other], publish.max-waiting = 0 }");
+        var refusal = await Assert.ThrowsAsync<PeerBusyException>(async () =>
+        {
+            for (var i = 0; i < 100; i++)
+                await node.PublishAsync(new byte[50_000]);
+        });
+        Assert.Contains("is full", refusal.Message);
+        await node.Peer.Topics.PublishAsync("other", "fits");
+    }
+
+    [Fact]
+    public async Task A_call_that_waits_for_a_file_should_time_out_or_end_with_the_peer()
+    {
+        await using var node = await ClusterNode.StartAsync(config: Durable);
+        var topics = node.Peer.Topics;
+        var waiting = topics.PublishStoredAsync("topic", "patient", copies: 1, TimeSpan.FromHours(1));
+        await Assert.ThrowsAsync<TimeoutException>(() => topics.PublishStoredAsync("topic", "hasty", 1, TimeSpan.FromMilliseconds(1)));
+        await node.Peer.Peer.KillAsync();
+        await Assert.ThrowsAsync<PeerUnavailableException>(() => waiting.WaitAsync(Poll.Timeout));
+        await Assert.ThrowsAsync<PeerUnavailableException>(() => node.PublishAsync("late").WaitAsync(Poll.Timeout));
+    }
+
+    private static async Task<ConcurrentQueue<object>> JoinGroupAsync(ClusterNode node, SubscriptionStart start = default)
+    {
+        var handled = new ConcurrentQueue<object>();
+        await node.Peer.Topics.HandleAsync("topic", new SubscriptionOptions<string> { Group = "billing", Start = start }, (order, _) =>
+        {
+            handled.Enqueue(order.Message);
+            return Task.CompletedTask;
+        }).WaitAsync(Poll.Timeout);
+        return handled;
+    }
+
+    private static async Task ExpectAsync(string[] expected, ConcurrentQueue<object> received)
+    {
+        await Poll.UntilAsync(() => received.Count >= expected.Length, "all messages have arrived");
+        Assert.Equal(expected, received.Cast<string>());
+    }
+}
