@@ -200,7 +200,7 @@ public sealed class FailingHandlerTests : HandlerTest
     [Fact]
     public void Unreadable_messages_that_have_expired_should_not_delay_the_next_process()
     {
-        var (publisher, node) = (Member(), Member());
+        var (publisher, node) = MembersWhoseBacklogExpires();
         var subscriber = Handle(node, isGroup: false, new SimulatedHandler { CanRead = (message, _) => message.Number % 2 == 0 });
         PublishObjects(publisher, 20);
         Run(200);

@@ -2,6 +2,7 @@ using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Broadcast.Repair;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Log;
+using HyperToken.Overlay.Wire.Messages;
 using HyperToken.Simulation.Checking;
 using HyperToken.Simulation.Services;
 
@@ -66,6 +67,20 @@ public sealed class BacklogRetentionTests : OrdersTest
 
         Assert.InRange(Unbilled.Count(), 40, 70);
         Assert.Equal(Unbilled.Count(), Gaps.Sum(gap => gap.Count));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Broadcasts_that_nobody_has_seen_should_be_no_gap_of_a_durable_topic(bool isDurable)
+    {
+        var nodes = ClusterWithAbsentWorker(isDurable);
+        Order(nodes[0], 5, perSecond: 1, topic: "telemetry");
+        nodes[0].Tamper = message => message.Heads?.Heads.Add(new Head { Stream = nodes[0].Process.Stream.ToBytes(), Last = 10 });
+        Start(nodes[2]);
+        Run(45);
+
+        Assert.Equal(isDurable ? 0 : 5, Gaps.Sum(gap => gap.Count));
     }
 
     [Fact]

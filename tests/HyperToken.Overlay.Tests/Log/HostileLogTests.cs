@@ -147,7 +147,7 @@ public sealed class HostileLogTests : ServiceTest
     [Fact]
     public void A_subscription_should_hear_of_a_gap_if_too_many_streams_have_pushed_out_its_own()
     {
-        var (keeper, node) = (Member(), Member());
+        var (keeper, node) = MembersWhoseBacklogExpires();
         var subscriber = Subscribe(node);
         Publish(keeper, 1);
         Stop(node);
@@ -207,7 +207,7 @@ public sealed class HostileLogTests : ServiceTest
                 LastAge = ulong.MaxValue,
                 RememberFor = ulong.MaxValue,
             }));
-        Run(30);
+        Run(60);
         Publish(liar, 3);
 
         Assert.Equal(StreamCatalog.MaxStreams, node.Store!.ReadHeads().Count);

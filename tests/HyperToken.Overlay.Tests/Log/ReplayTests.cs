@@ -7,7 +7,7 @@ public sealed class ReplayTests : ServiceTest
     [Fact]
     public void Expired_messages_should_be_a_gap_before_the_next_ones_expire()
     {
-        var (publisher, node) = (Member(), Member());
+        var (publisher, node) = MembersWhoseBacklogExpires();
         var subscriber = Subscribe(node);
         Publish(publisher, 2);
         Stop(node);
@@ -24,7 +24,7 @@ public sealed class ReplayTests : ServiceTest
     [Fact]
     public void A_publisher_session_that_was_missed_entirely_should_be_a_gap()
     {
-        var (_, node) = (Member(), Member());
+        var (_, node) = MembersWhoseBacklogExpires();
         var subscriber = Subscribe(node);
         Stop(node);
         var publisher = Member();
@@ -39,7 +39,7 @@ public sealed class ReplayTests : ServiceTest
     [Fact]
     public void A_gap_should_be_reported_again_after_a_crash_only_if_the_crash_follows_the_report_closely()
     {
-        var (publisher, node) = (Member(), Member());
+        var (publisher, node) = MembersWhoseBacklogExpires();
         var subscriber = Subscribe(node);
         Stop(node);
         Publish(publisher, 3);
@@ -132,7 +132,7 @@ public sealed class ReplayTests : ServiceTest
     [Fact]
     public void A_subscription_from_the_beginning_should_report_later_losses()
     {
-        var (publisher, node) = (Member(), Member());
+        var (publisher, node) = MembersWhoseBacklogExpires();
         Publish(publisher, 3);
         Run(150);
         var subscriber = SubscribeFromBeginning(node);

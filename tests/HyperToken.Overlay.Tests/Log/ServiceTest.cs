@@ -28,6 +28,15 @@ public abstract class ServiceTest
         return Start(node);
     }
 
+    /// <summary>Starts two members. The second has no stable name, so the first soon stops keeping a backlog for it.</summary>
+    private protected (ServiceNode Other, ServiceNode Node) MembersWhoseBacklogExpires()
+    {
+        Service.LogSettings = Service.LogSettings with { KeepFor = TimeSpan.FromMinutes(1) };
+        var (other, node) = (Member(), Service.AddNode(isMember: true, hasFile: false));
+        node.Name = "akka.tcp://shop@10.0.0.9:4053";
+        return (other, Start(node));
+    }
+
     private protected ServiceNode FreePeer(bool hasFile = false) => Start(Service.AddNode(isMember: false, hasFile));
 
     private protected ServiceNode Start(ServiceNode node)

@@ -120,6 +120,26 @@ public sealed class ReplicaTests : OrdersTest
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
+    public void After_an_idle_day_only_streams_with_unconfirmed_messages_should_be_left()
+    {
+        Service.LogSettings = Service.LogSettings with { KeepFor = TimeSpan.FromMinutes(1) };
+        var nodes = Cluster(2, files: 2);
+        var worker = Bill(nodes[1])[0];
+        Order(nodes[0], 3, perSecond: 1);
+        worker.Handler = ParksAll;
+        Order(nodes[1], 2);
+        Run(TimeSpan.FromHours(26).TotalSeconds);
+        Assert.All(nodes, node => Assert.Single(node.Store!.DurableTopics.ReadStreams()));
+
+        worker.Handler = new SimulatedHandler();
+        Restart(nodes[1]);
+        Order(nodes[0], 1);
+        Steer(nodes[0], group => new RetryOrSkipMessages(group, Id: null, IsRetry: true));
+        AssertAllBilled(6);
+    }
+
+    [Fact]
     public void Nine_nodes_should_spend_little_more_on_an_order_than_three() =>
         Assert.InRange(CopiesOnTheWire(nodes: 9) / new ReplicaTests().CopiesOnTheWire(nodes: 3), 1, 1.5);
 

@@ -134,9 +134,11 @@ internal sealed class DurablePublisher(
         if (2 * members.ResponsiveCount < members.Count || 1 + topic.OtherReplicas.Length < NeededCopies)
             return $"only {members.ResponsiveCount} of {members.Count} members respond, or the others take no copies";
 
-        var full = topic.OtherReplicas.Select(member => member.CopyOf(topic)).Where(copy => copy.IsFull).ToArray();
-        var withRoom = topic.OtherReplicas.Length - full.Length + (topic.IsReplica ? 1 : 0);
-        var cause = full.Length > 0 && withRoom < NeededCopies ? full[0].Role.FullBecause : topic.FullBecause;
+        var causes = topic.OtherReplicas.Select(member => member.CopyOf(topic).Role.FullBecause)
+            .Concat(topic.IsReplica ? [topic.FullBecause] : []).ToArray();
+        var cause = causes.Count(each => each.Length == 0) < NeededCopies ? causes.FirstOrDefault(each => each.Length > 0, "")
+            : topic.Bytes >= 2 * topic.KeepBytes ? topic.FullBecause
+            : "";
         return cause.Length > 0 ? $"it is full, because {cause}" : null;
     }
 

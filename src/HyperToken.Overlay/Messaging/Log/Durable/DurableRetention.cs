@@ -43,8 +43,7 @@ internal sealed class DurableRetention(
         if (topic.IsReplica || isLeaving)
             FollowCursors();
 
-        var hasMore = !isLeaving && (topic.IsReplica ? context.Now >= topic.ReplicasSince + CursorWait && Release() : DeleteAcknowledged());
-        if (hasMore && storage.Failure is null)
+        if (!isLeaving && Delete() && storage.Failure is null)
         {
             topic.NeedsReview = true;
             context.WakeAt(context.Now);
@@ -118,6 +117,17 @@ internal sealed class DurableRetention(
             (stream.Confirmed, stream.Unclaimed) = (backlog.ConfirmedOf(stream), hasNewSubscription ? new RangeSet() : stream.Unclaimed);
     }
 
+    /// <summary>Returns true if more is to be done.</summary>
+    private bool Delete()
+    {
+        if (!topic.IsReplica)
+            return DeleteAcknowledged(topic.Bytes);
+
+        // Where enough files have room, a replica without one must not stop its own publisher.
+        var mayOverflow = topic is { KeepsOnlyBacklog: true, TakesCopies: false } && topic.OtherReplicas.Length >= topic.Declaration.Copies;
+        return (context.Now >= topic.ReplicasSince + CursorWait && Release()) || (mayOverflow && DeleteAcknowledged(topic.Overflow));
+    }
+
     /// <summary>Deletes confirmed messages that have expired or are in the way. Returns true if more is to be done.</summary>
     private bool Release()
     {
@@ -166,11 +176,13 @@ internal sealed class DurableRetention(
         return budget <= 0;
     }
 
-    private bool DeleteAcknowledged()
+    private bool DeleteAcknowledged(long bytes)
     {
         var budget = StepBytes;
-        foreach (var (stream, entry) in OldestFirst(AcknowledgedOf).TakeWhile(_ => budget > 0))
+        foreach (var (stream, entry) in OldestFirst(AcknowledgedOf))
         {
+            if (budget <= 0 || (bytes -= DurableStorage.SizeOf(entry)) < 0)
+                break;
             storage.Remove(stream, entry);
             budget -= DurableStorage.SizeOf(entry);
         }

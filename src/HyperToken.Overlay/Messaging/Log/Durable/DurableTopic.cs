@@ -43,7 +43,10 @@ internal sealed class DurableTopic(DurableDeclaration declaration)
     public bool IsNearlyFull => Bytes > KeepBytes - (KeepBytes / 8);
 
     /// <summary>Whether this node takes further copies. It exceeds its budget for messages that were numbered before it became full.</summary>
-    public bool TakesCopies => Bytes < KeepBytes + (KeepBytes / 2);
+    public bool TakesCopies => Overflow < 0;
+
+    /// <summary>The bytes beyond the limit of <see cref="TakesCopies"/>. They come from this node's own publisher.</summary>
+    public long Overflow => Bytes - KeepBytes - (KeepBytes / 2);
 
     /// <inheritdoc cref="DurableTopicReport.FullBecause"/>
     public string FullBecause { get; set; } = "";

@@ -17,8 +17,9 @@ internal sealed class InventoryExchange(
     /// <summary>Sends the inventories that are due. Changes of streams wait for a tick, because they never stop under load.</summary>
     public void Send(DurableTopic topic, bool isTick)
     {
-        // A node that is no replica keeps asking for receipts, until it may delete its copies.
-        foreach (var stream in isTick && !topic.IsReplica ? topic.Streams.Where(each => !each.Held.IsEmpty) : [])
+        // A node keeps asking for receipts, until it may delete its copies.
+        var needsReceipts = !topic.IsReplica || topic is { KeepsOnlyBacklog: true, TakesCopies: false };
+        foreach (var stream in isTick && needsReceipts ? topic.Streams.Where(each => !each.Held.IsEmpty) : [])
             topic.Announce(stream);
 
         var role = new TopicRole { IsReplica = topic.IsReplica, IsReading = topic.IsRead, FullBecause = topic.FullBecause };
@@ -41,9 +42,11 @@ internal sealed class InventoryExchange(
             (copy.Sent, topic.NeedsReview) = (copy.Sent with { Version = 0, IsComplete = false }, true);
         (copy.Role, copy.HasListedAll) = (inventory.Role, copy.HasListedAll || inventory.IsComplete);
 
+        // A node with a file never relies on one without while both are replicas, so it may vouch for that one's overflow too.
+        var givesReceipts = topic.IsReplica && (!copy.Role.IsReplica || (copy.IsFull && storage.IsFile && !from.Profile!.HasFile));
         foreach (var theirs in inventory.Streams)
         {
-            if (Merge(topic, theirs, copy) is { } stream && topic.IsReplica && !inventory.Role.IsReplica)
+            if (Merge(topic, theirs, copy) is { } stream && givesReceipts)
             {
                 var settled = copy.Held[stream].Intersect(stream.Settled).Bounds.Take(theirs.Held.Count + LogFrame.MaxGaps);
                 receipt.Settled.Add(new NumberList { Stream = theirs.Head.Stream, Numbers = { settled } });

@@ -80,16 +80,16 @@ internal sealed class HandOverReceiver(
         }
 
         if (fetch.Hole is not { } hole || (hole.Stream, hole.First) != (stream, range.First))
-            fetch.Hole = hole = new Hole(stream, range.First, Since: Instant.Zero, context.Now);
-
-        // A peer that lacks the first message sends the next ones that it has, which shortens the hole.
-        hole.Last = Math.Min(range.Last, here.Count > 0 ? here[0].First - 1 : ulong.MaxValue);
+        {
+            // Evictions can leave a hole after each entry. Fetching some entries again is quicker than a request for each hole.
+            var last = Math.Min(range.Last, here.Count > 0 && stream.EvictionNotes.IsEmpty ? here[0].First - 1 : ulong.MaxValue);
+            fetch.Hole = hole = new Hole(stream, range.First, Since: Instant.Zero, context.Now) { Last = last };
+        }
 
         if (hole.LackingPeers.Contains(peer))
-            range.First = hole.Last + 1;
+            range.First = (hole.LastReceived > hole.First ? hole.LastReceived : hole.Last) + 1;
         else
             fetcher.FillFrom(peer, hole);
-
         return hole.LackingPeers.Contains(peer);
     }
 

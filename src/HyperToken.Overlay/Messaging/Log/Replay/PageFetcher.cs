@@ -123,6 +123,7 @@ internal sealed class PageFetcher(
             else
                 local.Add(entry);
             context.Counters.Replayed += (long)(entry.Last - entry.First + 1);
+            hole.LastReceived = entry.Last;
             isFilled |= entry.First <= hole.First && entry.Last >= hole.First;
         }
 
@@ -172,6 +173,9 @@ internal sealed record Hole(LogStream Stream, ulong First, Instant Since, Instan
 
     /// <summary>The peers that did not have the first message.</summary>
     public HashSet<LogPeer> LackingPeers { get; } = [];
+
+    /// <summary>The end of the last page. The peer has sent all that it has up to there.</summary>
+    public ulong LastReceived { get; set; }
 
     public int Timeouts { get; set; }
 

@@ -76,6 +76,8 @@ internal sealed class PageSender(
         }
     }
 
+    private static int SizeInPage(LogEntry entry) => entry.Bytes.Length + EntryOverhead;
+
     private Page PageOf(LogStream stream, ReadPage read, LogPeer reader)
     {
         var lastTooOld = read.HasMaxAge ? local.LastBefore(stream, context.TimeOf(read.MaxAge)) : default;
@@ -84,8 +86,17 @@ internal sealed class PageSender(
 
         var bytes = (int)Math.Clamp(read.MaxBytes, MinBytes, context.MaxPageBytes);
         var entries = ReadAndCharge(stream, read.First, bytes);
-        var lastAbsent = Math.Min(read.Last, entries is [var first, ..] ? first.First - 1 : ulong.MaxValue);
-        var notes = stream.EvictionNotes.Between(read.First, lastAbsent, maxBytes: context.MaxPageBytes / 2);
+
+        // A backlog may have a hole after each entry, where another topic was evicted.
+        for (var left = bytes - entries.Sum(SizeInPage); left > 0 && entries is [.., var last] && last.Last < Math.Min(read.Last, stream.Last);)
+        {
+            var run = local.Read(stream, last.Last + 1, left);
+            entries.AddRange(run);
+            left = run.Count == 0 ? 0 : left - run.Sum(SizeInPage);
+        }
+
+        var lastNoted = Math.Min(read.Last, entries.Count > 0 ? entries[^1].Last : ulong.MaxValue);
+        var notes = stream.EvictionNotes.Between(read.First, lastNoted, maxBytes: context.MaxPageBytes / 2);
 
         // A peer outside this node's members-only cluster would reject an unsigned entry as forged. That peer asks the publisher next,
         // which signs the entry.
