@@ -42,16 +42,23 @@ internal sealed class LogFileReader(string path, DateTimeOffset since, Action<En
             using var connection = Connections.Create(_path, SqliteOpenMode.ReadOnly);
             using var sql = new Statements(connection);
             Open(connection, follows);
-            var entries = new EntryTable(sql, row => warn($"The log file {_path} has a damaged row ({row}), which is left out."));
-            var lastId = EmitRetained(entries, stop);
+            var broadcasts = new EntryTable(sql, OnDamage);
+            var durable = new EntryTable(sql, OnDamage, DurableTables.EntryTableName);
+            var lastIds = new Dictionary<EntryTable, long> { [broadcasts] = broadcasts.ReadLastId() };
+            if (sql.HasTable(DurableTables.EntryTableName))
+                lastIds[durable] = durable.ReadLastId();
+
+            EmitRetained(lastIds, stop);
             while (follows)
             {
                 await Task.Delay(PollInterval, stop).ConfigureAwait(false);
                 if (connection.HasMoved())
                     throw FileKind.Log.UnusableError(_path, "it was deleted, moved or replaced. Run the command again.");
 
-                for (long id; (id = entries.ReadIdAfter(lastId)) > lastId; lastId = id)
-                    Emit(entries.Read(id), stop);
+                if (sql.HasTable(DurableTables.EntryTableName))
+                    lastIds.TryAdd(durable, 0);
+                foreach (var (table, lastId) in lastIds.ToArray())
+                    lastIds[table] = EmitAfter(table, lastId, stop);
             }
         }
         catch (SqliteException failure)
@@ -82,17 +89,40 @@ internal sealed class LogFileReader(string path, DateTimeOffset since, Action<En
     }
 
     /// <summary>
-    /// Passes on the rows that exist now, and returns the id of the last one. Skips later rows, or a busy peer could keep this call from
-    /// returning.
+    /// Passes on the rows of all tables up to the given ids, by time. Skips later rows, or a busy peer could keep this call from returning.
     /// </summary>
-    private long EmitRetained(EntryTable entries, CancellationToken stop)
+    private void EmitRetained(Dictionary<EntryTable, long> lastIds, CancellationToken stop)
     {
-        var lastId = entries.ReadLastId();
-        foreach (var row in entries.OldestFirst(stream => entries.LastBefore(stream, _since).Number).Where(row => row.Id <= lastId))
-            Emit(entries.Read(row.Id), stop);
+        var fronts = new PriorityQueue<(EntryTable Table, IEnumerator<EntryRow> Rows), Instant>();
+        foreach (var (table, lastId) in lastIds)
+        {
+            var rows = table.OldestFirst((stream, after) => after > 0 ? after : table.LastBefore(stream, _since).Number);
+            EnqueueNext(table, rows.Where(row => row.Id <= lastId).GetEnumerator());
+        }
+
+        while (fronts.TryDequeue(out var front, out _))
+        {
+            Emit(front.Table.Read(front.Rows.Current.Id), stop);
+            EnqueueNext(front.Table, front.Rows);
+        }
+
+        void EnqueueNext(EntryTable table, IEnumerator<EntryRow> rows)
+        {
+            if (rows.MoveNext())
+                fronts.Enqueue((table, rows), rows.Current.At);
+        }
+    }
+
+    /// <summary>Passes on the new rows that exist now, so that a busy table cannot hold up the other. Returns the last id.</summary>
+    private long EmitAfter(EntryTable table, long lastId, CancellationToken stop)
+    {
+        for (long id, end = table.ReadLastId(); lastId < end && (id = table.ReadIdAfter(lastId)) > lastId; lastId = id)
+            Emit(table.Read(id), stop);
 
         return lastId;
     }
+
+    private void OnDamage(string row) => warn($"The log file {_path} has a damaged row ({row}), which is left out.");
 
     private void Emit(LogEntry? entry, CancellationToken stop)
     {

@@ -12,7 +12,8 @@ internal sealed class LogTables
     public const string Schema = EntryTable.Schema + StreamHeadTable.Schema + CursorTable.Schema + AddedSchema;
 
     /// <summary>The tables that were added after the first version of format 1. Earlier versions ignore them.</summary>
-    private const string AddedSchema = StreamEndTable.Schema + MemberCursorTable.Schema + MetadataTable.Schema + RunningTimeTable.Schema;
+    private const string AddedSchema = StreamEndTable.Schema + MemberCursorTable.Schema + MetadataTable.Schema + RunningTimeTable.Schema
+        + $"CREATE TABLE IF NOT EXISTS eviction_notes {StreamBlobTable.Columns};";
 
     private readonly SqliteConnection _connection;
     private readonly Statements _sql;
@@ -20,6 +21,7 @@ internal sealed class LogTables
     private readonly StoreWarning _warn;
     private readonly StreamHeadTable _heads;
     private readonly StreamEndTable _ends;
+    private readonly StreamBlobTable _notes;
     private readonly MemberCursorTable _memberCursors;
     private readonly MetadataTable _metadata;
     private readonly EntryAges _ages;
@@ -44,10 +46,12 @@ internal sealed class LogTables
         (Cursors, _memberCursors) = (new CursorTable(sql, OnDamage), new MemberCursorTable(sql, OnDamage));
         _metadata = new MetadataTable(sql, OnDamage);
         _ages = new EntryAges(new RunningTimeTable(sql, OnDamage), Entries, settings.KeepFor);
-        _retention = new Retention(Entries, _ages, settings);
+        _retention = new Retention(Entries, _ages, space, settings);
+        _notes = new StreamBlobTable(sql, "eviction_notes", () => OnDamage("the topics of evicted messages"));
+        Durable = new DurableTables(sql, space, _metadata, OnDamage);
 
-        // AddedSchema creates this table last, so it stands for all added tables.
-        _hasAddedTables = connection.QueryInt64("SELECT count(*) FROM sqlite_schema WHERE name = 'running_time'") > 0;
+        // This table stands for all that AddedSchema creates before it.
+        _hasAddedTables = sql.HasTable("running_time");
         if (_hasAddedTables)
             _ages.Load();
 
@@ -61,12 +65,22 @@ internal sealed class LogTables
 
     public CursorTable Cursors { get; }
 
+    public DurableTables Durable { get; }
+
+    /// <inheritdoc cref="ILogStore.EvictionPolicy"/>
+    public IEvictionPolicy? EvictionPolicy { set => _retention.Policy = value; }
+
     /// <inheritdoc cref="ILogStore.Bytes"/>
     public long Bytes { get; private set; }
 
     public bool MayHaveDroppedCursors { get; private set; }
 
-    public List<StreamHead> ReadHeads() => _heads.Read().ConvertAll(head => _hasAddedTables ? head with { End = _ends.Read(head) } : head);
+    public List<StreamHead> ReadHeads()
+    {
+        var notes = _notes.ReadAll();
+        return _heads.Read().ConvertAll(head =>
+            _hasAddedTables ? head with { End = _ends.Read(head), EvictionNotes = notes.GetValueOrDefault(head.Stream) } : head);
+    }
 
     public byte[]? ReadMemberCursor(MemberCursorKey key) => _hasAddedTables ? _memberCursors.Read(key) : null;
 
@@ -96,6 +110,8 @@ internal sealed class LogTables
         }
     }
 
+    public void Commit(DurableBatch batch, Instant now) => Durable.OnCommit(Transact(() => Durable.Apply(batch, now, Bytes)));
+
     /// <summary>Removes the oldest entries in a commit of their own. Returns false if there are none.</summary>
     public bool RemoveOldest(long bytes) => Transact(() => _retention.RemoveOldest(bytes));
 
@@ -119,6 +135,7 @@ internal sealed class LogTables
             // After some failures SQLite has rolled back already, and this statement fails harmlessly.
             sqlite3_exec(_connection.Handle, "ROLLBACK");
             Entries.OnRollback();
+            Durable.OnRollback();
             _ages.OnRollback();
             _retention.OnRollback();
             throw;
@@ -128,8 +145,9 @@ internal sealed class LogTables
     /// <summary>Migrates a file that an earlier version may have written.</summary>
     private void Upgrade()
     {
-        SqliteException.ThrowExceptionForRC(sqlite3_exec(_connection.Handle, AddedSchema), _connection.Handle);
+        _sql.RunScript(AddedSchema);
         _ends.RemoveOrphans();
+        _sql["DELETE FROM eviction_notes WHERE stream NOT IN (SELECT stream FROM heads)"].Run();
     }
 
     private void Apply(LogBatch batch, long stepBytes)
@@ -139,15 +157,18 @@ internal sealed class LogTables
             Entries.Remove(stream);
             _heads.Remove(stream);
             _ends.Remove(stream);
+            _notes.Remove(stream);
         }
 
-        _retention.EvictToFit(batch.Entries, batch.Forgotten.Count == 0 ? Bytes : _space.ReadSize().Used, stepBytes);
+        _retention.EvictToFit(batch.Entries, batch.Forgotten.Count == 0 ? Bytes : _space.ReadSize().Used, Durable.Bytes, stepBytes);
         foreach (var entry in batch.Entries)
             Entries.Add(entry);
         foreach (var head in batch.Heads)
         {
             _heads.Save(head);
             _ends.Save(head);
+            if (head.EvictionNotes is { } notes)
+                _notes.Save(head.Stream, notes);
         }
     }
 

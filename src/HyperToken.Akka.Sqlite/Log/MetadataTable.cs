@@ -10,6 +10,9 @@ internal sealed class MetadataTable(Statements sql, Action<string> onDamage)
     /// <summary>The name of the value that is 1 once a cursor has been evicted from a full table.</summary>
     public const string DroppedCursor = "dropped_cursor";
 
+    /// <summary>The name of <see cref="DurableTables.Bytes"/>.</summary>
+    public const string DurableBytes = "durable_bytes";
+
     public const string Schema = """
         CREATE TABLE IF NOT EXISTS facts (
             name TEXT PRIMARY KEY,

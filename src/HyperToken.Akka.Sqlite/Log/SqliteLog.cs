@@ -8,7 +8,7 @@ using static SQLitePCL.raw;
 namespace HyperToken.Sqlite;
 
 /// <summary>A peer's log in a SQLite file. Other programs may read the file meanwhile, but a second peer is refused.</summary>
-internal sealed class SqliteLog : ILogStore
+internal sealed class SqliteLog : ILogStore, IDurableStore
 {
     private const int PageBytes = 8 << 10;
     private const long MaxWalBytes = 8 << 20;
@@ -57,9 +57,9 @@ internal sealed class SqliteLog : ILogStore
         }
     }
 
-    public IDurableStore Durable { get; } = new DurableMemory();
+    public IDurableStore Durable => this;
 
-    public IEvictionPolicy? EvictionPolicy { private get; set; }
+    public IEvictionPolicy? EvictionPolicy { set => _tables.EvictionPolicy = value; }
 
     public long Bytes => _tables.Bytes;
 
@@ -80,6 +80,19 @@ internal sealed class SqliteLog : ILogStore
     public TimestampedSequence LastBefore(StreamId stream, Instant time) => Use(() => _tables.Entries.LastBefore(stream, time));
 
     public void Write(LogBatch batch, Instant now) => Use(() =>
+    {
+        _writer.Write(batch, now);
+        return true;
+    });
+
+    IReadOnlyList<byte[]> IDurableStore.ReadStreams() => Use(_tables.Durable.ReadStreams);
+
+    IReadOnlyList<LogEntry> IDurableStore.Read(StreamId stream, ulong from, int bytes) =>
+        Use(() => _tables.Durable.Read(stream, from, bytes));
+
+    TimestampedSequence IDurableStore.LastBefore(StreamId stream, Instant time) => Use(() => _tables.Durable.LastBefore(stream, time));
+
+    void IDurableStore.Write(DurableBatch batch, Instant now) => Use(() =>
     {
         _writer.Write(batch, now);
         return true;

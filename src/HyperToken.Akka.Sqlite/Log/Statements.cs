@@ -15,6 +15,11 @@ internal sealed class Statements(SqliteConnection connection) : IDisposable
 
     public Statement this[string text] => _prepared.GetValueOrDefault(text) ?? (_prepared[text] = new Statement(connection.Handle!, text));
 
+    public bool HasTable(string name) => this["SELECT count(*) FROM sqlite_schema WHERE name = ?"].Bind(name).Scalar() > 0;
+
+    /// <summary>Runs several statements, and keeps none of them prepared.</summary>
+    public void RunScript(string text) => SqliteException.ThrowExceptionForRC(sqlite3_exec(connection.Handle, text), connection.Handle);
+
     public void Dispose()
     {
         foreach (var statement in _prepared.Values)

@@ -1,3 +1,4 @@
+using System.Collections.ObjectModel;
 using HyperToken.Overlay;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Log;
@@ -6,7 +7,7 @@ using Microsoft.Data.Sqlite;
 namespace HyperToken.Sqlite;
 
 /// <summary>
-/// Commits batches. On a full disk it deletes the oldest entries first, and splits a batch that is too large for the -wal file. It
+/// Commits batches. On a full disk it deletes the oldest broadcasts first, and splits a batch that is too large for the -wal file. It
 /// remembers no limit, so the file grows again as soon as the disk has free space.
 /// </summary>
 /// <param name="tables">The file.</param>
@@ -39,6 +40,8 @@ internal sealed class BatchWriter(LogTables tables, DiskSpace space, StoreWarnin
     /// </summary>
     private long StepBytes => space.WalBytes / 8;
 
+    private int RowsPerStep => 1 + (int)(StepBytes / space.PageBytes);
+
     /// <inheritdoc cref="ILogStore.Write"/>
     public void Write(LogBatch batch, Instant now)
     {
@@ -54,6 +57,19 @@ internal sealed class BatchWriter(LogTables tables, DiskSpace space, StoreWarnin
         _refused.Clear();
     }
 
+    /// <inheritdoc cref="IDurableStore.Write"/>
+    public void Write(DurableBatch batch, Instant now)
+    {
+        try
+        {
+            tables.Commit(batch, now);
+        }
+        catch (SqliteException failure) when (space.IsCauseOf(failure))
+        {
+            WriteOnFullDisk(batch, now);
+        }
+    }
+
     private static bool IsLarge(LogEntry entry) => entry.Bytes.Length > DiskSpace.MinWalBytes / 4;
 
     private void WriteOnFullDisk(LogBatch batch, Instant now)
@@ -64,7 +80,7 @@ internal sealed class BatchWriter(LogTables tables, DiskSpace space, StoreWarnin
             {
                 do
                     space.RewindWal();
-                while (tables.RemoveFirst(stream, count: 1 + (StepBytes / space.PageBytes)));
+                while (tables.RemoveFirst(stream, RowsPerStep));
             }
 
             WriteInParts(batch, now);
@@ -73,6 +89,34 @@ internal sealed class BatchWriter(LogTables tables, DiskSpace space, StoreWarnin
         {
             _refused = [.. batch.Entries.Where(IsLarge).Select(entry => (entry.Stream, entry.Last))];
             throw;
+        }
+    }
+
+    /// <summary>
+    /// Commits all but the deletions, which may not fit into the -wal file together, and then those in steps. The streams' descriptions
+    /// say what the file holds, so a crash in between only wastes the space of some rows until their stream is removed.
+    /// </summary>
+    private void WriteOnFullDisk(DurableBatch batch, Instant now)
+    {
+        var bytes = batch.Added.Select(entry => entry.Bytes.Length).Concat(batch.Streams.Values.Select(each => each?.Length ?? 0))
+            .Sum(length => RowBytes + SizeOf(length));
+        var reserve = batch.Added.Count > 0 ? DurableTables.ReserveBytes : 0;
+        space.RewindWal();
+        MakeRoomFor(bytes, now, reserve);
+        tables.Commit(batch with { Removed = [] }, now);
+
+        var added = batch.Added.Select(entry => (entry.Stream, entry.Last));
+        try
+        {
+            foreach (var step in batch.Removed.ExceptBy(added, entry => (entry.Stream, entry.Last)).Chunk(RowsPerStep))
+            {
+                space.RewindWal();
+                tables.Commit(new DurableBatch([], step, ReadOnlyDictionary<StreamId, byte[]?>.Empty), now);
+            }
+        }
+        catch (SqliteException failure)
+        {
+            warn("not deleted", $"could not free the space of some confirmed messages: {failure.Message}");
         }
     }
 
@@ -116,9 +160,9 @@ internal sealed class BatchWriter(LogTables tables, DiskSpace space, StoreWarnin
     private bool IsKnownTooLarge(LogBatch batch) => batch.Entries is [var entry] && _refused.Contains((entry.Stream, entry.Last))
         && space.WalBytes >= DiskSpace.MinWalBytes && space.FileBytes >= MinFileBytes;
 
-    private void MakeRoomFor(long bytes, Instant now)
+    private void MakeRoomFor(long bytes, Instant now, long reserve = 0)
     {
-        var needed = bytes + SlackBytes;
+        var needed = bytes + SlackBytes + reserve;
         if (space.TryGrow(tables.Bytes + needed) || (space.TryShrinkWal() && space.TryGrow(tables.Bytes + needed)))
             return;
 
@@ -126,8 +170,12 @@ internal sealed class BatchWriter(LogTables tables, DiskSpace space, StoreWarnin
         if (space.FileBytes < MinFileBytes || needed > space.FileBytes * 3 / 4 || bytes + (SlackBytes / 2) > space.WalBytes)
             return;
 
+        var evictableBytes = space.FileBytes - tables.Durable.Bytes;
+        if (bytes + reserve > evictableBytes)
+            return;
+
         // Free more than this batch needs, so that most of the following commits succeed at once.
-        var target = space.FileBytes - needed - Math.Min(space.FileBytes / 32, Retention.MaxStepBytes);
+        var target = space.FileBytes - needed - Math.Min(evictableBytes / 32, Retention.MaxStepBytes);
         while (tables.Bytes > target && tables.RemoveOldest(Math.Min(StepBytes, tables.Bytes - target)))
         {
             WarnOfDeleting(now);
@@ -145,8 +193,12 @@ internal sealed class BatchWriter(LogTables tables, DiskSpace space, StoreWarnin
             "less than keep-bytes. Free disk space, or lower hypertoken.log.keep-bytes.");
     }
 
-    /// <summary>Returns an upper estimate of the space that a batch takes. A row can waste its own size, but at most a page.</summary>
+    /// <summary>Returns an upper estimate of the space that a batch takes.</summary>
     private long SizeOf(LogBatch batch) => (BatchParts.Count(batch) * (long)RowBytes) + batch.Entries.Select(entry => entry.Bytes.Length)
         .Concat(batch.Cursors.Values.Concat(batch.MemberCursors.Values).Select(cursor => cursor.Length))
-        .Sum(bytes => bytes + Math.Min(bytes, space.PageBytes));
+        .Concat(batch.Heads.Select(head => head.EvictionNotes?.Length ?? 0))
+        .Sum(SizeOf);
+
+    /// <summary>A value can waste its own size, but at most a page.</summary>
+    private long SizeOf(int bytes) => bytes + Math.Min(bytes, space.PageBytes);
 }
