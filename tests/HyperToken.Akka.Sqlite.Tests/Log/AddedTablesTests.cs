@@ -22,6 +22,24 @@ public sealed class AddedTablesTests : LogFileTest
     }
 
     [Fact]
+    public void Eviction_notes_should_be_added_to_a_file_without_their_table_and_stay_until_the_stream_is_forgotten()
+    {
+        Open().Dispose();
+        Run("DROP TABLE eviction_notes");
+        using (var log = Open())
+        {
+            Assert.Empty(log.ReadHeads());
+            log.Write(Nothing with { Heads = [Head with { EvictionNotes = [7] }] }, Second(1));
+            log.Write(Nothing with { Heads = [Head] }, Second(1));
+        }
+
+        using var next = Open();
+        Assert.Equal([7], next.ReadHeads()[0].EvictionNotes);
+        next.Write(Nothing with { Forgotten = [Alice], Heads = [Head] }, Second(1));
+        Assert.Equal([Head], next.ReadHeads());
+    }
+
+    [Fact]
     public void An_end_should_not_count_after_an_earlier_version_has_moved_or_forgotten_the_head()
     {
         using (var log = Open())

@@ -12,6 +12,8 @@ public abstract class LogPeerTest : LogFileTest, IAsyncLifetime
 
     protected ActorSystem Actors { get; } = ActorSystem.Create("test", $"akka.loglevel = ERROR\n{LongTimeouts.Queries}");
 
+    protected long? FileBudget { get; set; }
+
     public Task InitializeAsync() => Task.CompletedTask;
 
     public async Task DisposeAsync()
@@ -56,6 +58,7 @@ public abstract class LogPeerTest : LogFileTest, IAsyncLifetime
     {
         var settings = Actors.HyperToken().Settings;
         var log = settings.Log with { Path = file is null ? null : PathOf(file), Sync = false };
+        log = log with { KeepBytes = FileBudget ?? log.KeepBytes };
         var peer = await Actors.HyperToken().StartPeerAsync(new PeerOptions { Settings = settings with { Log = log } });
         _peers.Add(peer);
         await peer.JoinAsync([.. others.Select(other => other.Contact)]);
