@@ -169,14 +169,14 @@ tests:
           - exp_labels: { instance: a, hypertoken_subscription: billing }
             exp_annotations:
               summary: "Subscription billing has 2 parked messages"
-              description: "'hypertoken subscriptions failed NAME' shows them. Retry or skip them before they expire from the message log."
+              description: "'hypertoken subscriptions failed NAME' shows them. Retry or skip them before the message log is full."
       - eval_time: 2m
         alertname: HyperTokenSubscriptionUnattended
         exp_alerts:
           - exp_labels: { instance: a, hypertoken_subscription: billing }
             exp_annotations:
               summary: "Subscription billing has no subscriber, and is 40 broadcasts behind"
-              description: "Start a subscriber before the backlog expires, or run 'hypertoken subscriptions delete NAME'."
+              description: "Start a subscriber before the message log is full, or run 'hypertoken subscriptions delete NAME'."
       - eval_time: 2m
         alertname: HyperTokenSubscriberTooSlow
         exp_alerts:
@@ -286,3 +286,41 @@ tests:
               summary: "a fails handshakes with peers that use a different network secret"
               description: >-
                 'hypertoken status' lists the peers. If they are yours, give all peers the same secrets and run 'hypertoken reload'.
+
+  - name: A durable topic raises each alert once, and a restart or a deployment raises none
+    interval: 1m
+    input_series:
+      - { series: 'hypertoken_durable_full{instance="a", hypertoken_topic="orders"}', values: "1x31" }
+      - { series: 'hypertoken_durable_full{instance="b", hypertoken_topic="orders"}', values: "1x31" }
+      - { series: 'hypertoken_durable_full{instance="a", hypertoken_topic="invoices"}', values: "0x31" }
+      - { series: 'hypertoken_durable_missing_copies{instance="a", hypertoken_topic="orders"}', values: "1x31" }
+      - { series: 'hypertoken_durable_missing_copies{instance="b", hypertoken_topic="orders"}', values: "1x31" }
+      - { series: 'hypertoken_durable_missing_copies{instance="a", hypertoken_topic="invoices"}', values: "0x29 1 1" }
+      - { series: 'hypertoken_durable_mismatches{instance="a", hypertoken_topic="orders"}', values: "1x31" }
+      - { series: 'hypertoken_durable_mismatches{instance="b", hypertoken_topic="orders"}', values: "1x31" }
+      - { series: 'hypertoken_durable_mismatches{instance="a", hypertoken_topic="invoices"}', values: "0x29 1 1" }
+    alert_rule_test:
+      - eval_time: 31m
+        alertname: HyperTokenDurableTopicFull
+        exp_alerts:
+          - exp_labels: { hypertoken_topic: orders }
+            exp_annotations:
+              summary: "The durable topic orders is full"
+              description: >-
+                Publishers may be refused. 'hypertoken status' names the cause. Work off the backlog, or raise keep-bytes.
+      - eval_time: 31m
+        alertname: HyperTokenDurableTopicLacksCopies
+        exp_alerts:
+          - exp_labels: { hypertoken_topic: orders }
+            exp_annotations:
+              summary: "The replicas of orders lack copies of unconfirmed messages"
+              description: >-
+                Restore the nodes that 'hypertoken status' shows as missing, full or failing. Stop no other node until then.
+      - eval_time: 31m
+        alertname: HyperTokenDurableTopicMismatch
+        exp_alerts:
+          - exp_labels: { hypertoken_topic: orders }
+            exp_annotations:
+              summary: "The members disagree about the durable topic orders"
+              description: >-
+                Messages may not be durable. 'hypertoken status' names the members. Give all the same hypertoken.topics.durable.

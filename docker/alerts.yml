@@ -126,7 +126,7 @@ groups:
         expr: hypertoken_subscription_parked > 0
         annotations:
           summary: "Subscription {{ $labels.hypertoken_subscription }} has {{ $value }} parked messages"
-          description: "'hypertoken subscriptions failed NAME' shows them. Retry or skip them before they expire from the message log."
+          description: "'hypertoken subscriptions failed NAME' shows them. Retry or skip them before the message log is full."
 
       # One minute allows for a restart. Without a log file, messages are retained for two minutes.
       - alert: HyperTokenSubscriptionUnattended
@@ -134,7 +134,7 @@ groups:
         for: 1m
         annotations:
           summary: "Subscription {{ $labels.hypertoken_subscription }} has no subscriber, and is {{ $value }} broadcasts behind"
-          description: "Start a subscriber before the backlog expires, or run 'hypertoken subscriptions delete NAME'."
+          description: "Start a subscriber before the message log is full, or run 'hypertoken subscriptions delete NAME'."
 
       - alert: HyperTokenSubscriberTooSlow
         expr: hypertoken_topic_mailbox > 0
@@ -148,6 +148,26 @@ groups:
         annotations:
           summary: "A reader on {{ $labels.instance }} drops messages"
           description: "The process log names the topic. Speed up the reader, or give it a Name so that the message log holds its backlog."
+
+      - alert: HyperTokenDurableTopicFull
+        expr: max by (job, hypertoken_topic) (hypertoken_durable_full) > 0
+        annotations:
+          summary: "The durable topic {{ $labels.hypertoken_topic }} is full"
+          description: "Publishers may be refused. 'hypertoken status' names the cause. Work off the backlog, or raise keep-bytes."
+
+      - alert: HyperTokenDurableTopicLacksCopies
+        expr: max by (job, hypertoken_topic) (hypertoken_durable_missing_copies) > 0
+        for: 2m
+        annotations:
+          summary: "The replicas of {{ $labels.hypertoken_topic }} lack copies of unconfirmed messages"
+          description: "Restore the nodes that 'hypertoken status' shows as missing, full or failing. Stop no other node until then."
+
+      - alert: HyperTokenDurableTopicMismatch
+        expr: max by (job, hypertoken_topic) (hypertoken_durable_mismatches) > 0
+        for: 30m
+        annotations:
+          summary: "The members disagree about the durable topic {{ $labels.hypertoken_topic }}"
+          description: "Messages may not be durable. 'hypertoken status' names the members. Give all the same hypertoken.topics.durable."
 
       - alert: HyperTokenLogFileFails
         expr: increase(hypertoken_log_file_failures_total[5m]) > 0

@@ -34,7 +34,7 @@ internal static class HyperTokenPalette
         Query("stats", "stats", "Shows the peer's counters, and the resource usage of its process."),
         Query("log", "log", "Shows the backlog of the peer's named subscriptions, and the state of its log file."),
         new(
-            "topics", "Shows the subscribers of one topic or of all topics, on all nodes.",
+            "topics", "Shows the subscribers of one topic or of all topics, on all nodes, and the state of durable topics.",
             [new(NameSwitch, "name", "The topic. Without it, all are shown.", IsMandatory: false), Peer],
             invocation => AskAsync(invocation, "topics", invocation.ValueOf(NameSwitch))),
         .. SubscriptionCommands.All(Peer),

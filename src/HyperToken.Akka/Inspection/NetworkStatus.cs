@@ -139,7 +139,8 @@ public sealed class NetworkStatus
                 ? ([], [])
                 : UpdateMissing(inTime.ToDictionary(answer => answer.Key, answer => answer.Value.Status), report);
             var isolationReason = reach.Reached == 0 ? _peer.IsolationReason ?? _peer.NotReadyReason : null;
-            var self = NodeView.Of(_peer.Id, await DescribeAsync().ConfigureAwait(false), answerMs: 0);
+            var own = await DescribeAsync().ConfigureAwait(false);
+            var self = NodeView.Of(_peer.Id, own, answerMs: 0);
             return new NetworkView(
                 _peer.Id.ToString(), reach.Reached + 1, reach.IsComplete && missing.Length == 0 && isolationReason is null, isSample,
                 [self, .. nodes.OrderBy(node => node.Name, StringComparer.Ordinal).ThenBy(node => node.Id, StringComparer.Ordinal)],
@@ -148,6 +149,8 @@ public sealed class NetworkStatus
                 WhyAlone = isolationReason,
                 Left = left,
                 Region = report.Region,
+                DurableTopics = DurableTopicView.Merge(
+                    inTime.Select(answer => answer.Value.Status).Prepend(own).Select(status => (status.Name, status.DurableTopics))),
             };
         }
         finally
@@ -244,6 +247,7 @@ public sealed class NetworkStatus
             UnattendedCount = report.Log.Unattended.Count,
             Topics = [.. topics.Take(NodeStatus.MaxTopics)],
             TopicCount = topics.Length,
+            DurableTopics = report.Log.DurableTopics,
             Troubles = [.. new EnvironmentHealth(_peer, report).Problems()],
             SecretFingerprints = [.. _peer.Memory.Authentication?.Admission.Secret?.Fingerprints ?? []],
         };

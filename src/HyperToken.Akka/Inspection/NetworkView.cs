@@ -28,6 +28,11 @@ public sealed record NetworkView(
     [JsonInclude]
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     internal string? Region { get; init; }
+
+    /// <summary>The durable topics, or null if there are none.</summary>
+    [JsonInclude]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    internal IReadOnlyList<DurableTopicView>? DurableTopics { get; init; }
 }
 
 /// <summary>A peer that does not answer any more.</summary>

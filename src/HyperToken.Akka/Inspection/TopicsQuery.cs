@@ -1,10 +1,11 @@
+using System.Text.Json.Serialization;
 using HyperToken.Overlay.Payloads;
 using HyperToken.Overlay.Topics;
 using HyperToken.Topics;
 
 namespace HyperToken.Inspection;
 
-/// <summary>Shows who subscribes to the topics of a network.</summary>
+/// <summary>Shows who subscribes to the topics of a network, and the state of the durable ones.</summary>
 internal sealed class TopicsQuery(HyperTokenPeer peer) : IInspectionQuery
 {
     private const int MaxRows = 1000;
@@ -22,7 +23,8 @@ internal sealed class TopicsQuery(HyperTokenPeer peer) : IInspectionQuery
         if (!TopicsHandle.IsPrivateNetwork(peer.Contact, peer.Settings))
             throw new InspectionException(
                 "This network has no topics: they need a cluster, hypertoken.network-secret or hypertoken.allowed-peers.");
-        if ((await peer.InspectAsync().ConfigureAwait(false)).EstimatedPeers > SessionTable.MaxNodes)
+        var report = await peer.InspectAsync().ConfigureAwait(false);
+        if (report.EstimatedPeers > SessionTable.MaxNodes)
             throw new InspectionException(
                 $"Nodes share their subscriptions only in networks of up to {SessionTable.MaxNodes} peers. "
                 + "'hypertoken status' shows a sample.");
@@ -30,7 +32,21 @@ internal sealed class TopicsQuery(HyperTokenPeer peer) : IInspectionQuery
         var topics = await HyperTokenTopics.StartAsync(peer).ConfigureAwait(false);
         var listeners = await topics.ListenersAsync(new ListListeners(argument.Length > 0 ? argument : null)).ConfigureAwait(false);
         return new TopicsView(
-            peer.Id.ToString(), [.. listeners.Take(MaxRows).Select(ListenerView.Of)], Math.Max(0, listeners.Length - MaxRows));
+            peer.Id.ToString(), [.. listeners.Take(MaxRows).Select(ListenerView.Of)], Math.Max(0, listeners.Length - MaxRows))
+        {
+            DurableTopics = report.Log.DurableTopics.Any(each => Selects(argument, each.Name))
+                ? await AskReplicasAsync(argument, stop).ConfigureAwait(false)
+                : null,
+        };
+    }
+
+    private static bool Selects(string argument, string declared) =>
+        argument.Length == 0 || argument == declared || TopicPattern.Matches(declared, argument);
+
+    private async Task<DurableTopicView[]?> AskReplicasAsync(string argument, CancellationToken stop)
+    {
+        var status = await NetworkStatus.StartAsync(peer).ConfigureAwait(false);
+        return (await status.AskAsync(stop).ConfigureAwait(false)).DurableTopics?.Where(each => Selects(argument, each.Topic)).ToArray();
     }
 }
 
@@ -38,7 +54,12 @@ internal sealed class TopicsQuery(HyperTokenPeer peer) : IInspectionQuery
 /// <param name="Id">The peer that answers.</param>
 /// <param name="Subscribers">The subscribers, by topic and node.</param>
 /// <param name="More">The number of rows that are left out.</param>
-internal sealed record TopicsView(string Id, IReadOnlyList<ListenerView> Subscribers, int More);
+internal sealed record TopicsView(string Id, IReadOnlyList<ListenerView> Subscribers, int More)
+{
+    /// <summary>The durable topics, or null if there are none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<DurableTopicView>? DurableTopics { get; init; }
+}
 
 /// <summary>Shows the actors of one node that listen in the same way.</summary>
 /// <param name="Topic">The topic, the pattern, or the name under which they have registered.</param>

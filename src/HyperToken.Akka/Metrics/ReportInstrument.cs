@@ -191,7 +191,37 @@ internal sealed record ReportInstrument(
             "{message}",
             "Messages that this node delivered to group members as possible duplicates.",
             report => [report.Topics.Counters.Repeated]),
+        new(InstrumentKind.Gauge, "hypertoken.durable.replicas", "{node}",
+            "The replicas of a durable topic; 0 while it is still broadcast.",
+            report => Durable(report, each => each.Replicas.Count)),
+        new(InstrumentKind.UpDownCounter, "hypertoken.durable.size", "By",
+            "The size of this node's copy of a durable topic.",
+            report => Durable(report, each => each.Bytes)),
+        new(InstrumentKind.UpDownCounter, "hypertoken.durable.limit", "By",
+            "The keep-bytes of a durable topic on this node.",
+            report => Durable(report, each => each.KeepBytes)),
+        new(InstrumentKind.UpDownCounter, "hypertoken.durable.full", "{topic}",
+            "1 while unconfirmed messages fill this node's copy of a durable topic, otherwise 0.",
+            report => Durable(report, each => each.FullBecause.Length > 0 ? 1 : 0)),
+        new(InstrumentKind.Gauge, "hypertoken.durable.mismatches", "{node}",
+            "Members that lack a durable topic's declaration, or have a conflicting one.",
+            report => Durable(report, each => each.NotDeclaredBy.Count + each.ConflictsWith.Count)),
+        new(InstrumentKind.Gauge, "hypertoken.durable.unconfirmed", "{message}",
+            "Messages of a durable topic that a subscription has yet to confirm. Only replicas report it.",
+            report => Replicated(report, each => each.Unconfirmed)),
+        new(InstrumentKind.Gauge, "hypertoken.durable.oldest_unconfirmed", "s",
+            "The age of a durable topic's oldest unconfirmed message. Only replicas report it.",
+            report => Replicated(report, each => each.OldestUnconfirmed.TotalSeconds)),
+        new(InstrumentKind.Gauge, "hypertoken.durable.missing_copies", "{copy}",
+            "Copies of unconfirmed messages that a durable topic's replicas lack. Only replicas report it.",
+            report => Replicated(report, each => each.MissingCopies)),
     ];
+
+    private static IEnumerable<Reading> Durable(PeerReport report, Func<DurableTopicReport, double> read) =>
+        report.Log.DurableTopics.Select(each => new Reading(read(each), "hypertoken.topic", each.Name));
+
+    private static IEnumerable<Reading> Replicated(PeerReport report, Func<DurableTopicReport, double> read) =>
+        report.Log.DurableTopics.Where(each => each.IsReplica).Select(each => new Reading(read(each), "hypertoken.topic", each.Name));
 
     private static IEnumerable<Reading> Subscriptions(PeerReport report, Func<SubscriptionReport, double> read) =>
         report.Log.Subscriptions.Select(each => new Reading(read(each), TagsOf(each)));

@@ -31,6 +31,13 @@ internal static class StatusCommand
 
         The table 'unattended' has the subscriptions and groups that have a backlog and run nowhere.
 
+        The table 'durable topic' shows the worst figures that a topic's replicas report:
+          state       durable; alone, while a single member accepts with one copy; full;
+                      broadcast, until all members declare it; starting, until all have been heard from
+          size, of    the size of the fullest replica's copy, and its keep-bytes
+          oldest      the age of the oldest message that a subscription has yet to confirm
+          missing     copies of unconfirmed messages that the replicas have yet to fetch
+
         The problems of each process follow the tables, with their remedies.
         Fingerprints of the network secrets are shown while the secrets differ or are being rotated.
 

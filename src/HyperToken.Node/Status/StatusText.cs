@@ -22,6 +22,9 @@ internal static class StatusText
     private static readonly string[] RoomColumns = ["room", "members", "here", "state", "kept for"];
     private static readonly string[] UnattendedColumns = ["unattended", "topic", "behind", "delay", "failing", "parked"];
 
+    private static readonly string[] DurableColumns =
+        ["durable topic", "state", "replicas", "size", "of", "unconfirmed", "oldest", "missing copies"];
+
     private static readonly string[] SubscriptionColumns =
         ["subscription", "topic", "on", "state", "behind", "delay", "unconfirmed", "gaps", "failing", "parked"];
 
@@ -35,7 +38,9 @@ internal static class StatusText
 
         yield return "";
         var nodes = Table([Columns, .. network.Nodes.Select(Row)], textColumns: 3);
+        var durable = network.DurableTopics ?? [];
         foreach (var line in nodes.Concat(Topics(network.Nodes))
+            .Concat(durable.Count == 0 ? [] : ["", .. Table([DurableColumns, .. durable.Select(Row)], textColumns: 3)])
             .Concat(Subscriptions(network.Nodes))
             .Concat(SubscriptionsWithoutSubscriber(network.Nodes)))
             yield return line;
@@ -44,6 +49,7 @@ internal static class StatusText
         [
             .. Secrets(network.Nodes),
             .. Absent(network),
+            .. durable.SelectMany(topic => topic.Notes(), (topic, note) => $"durable topic {topic.Topic}: {note}"),
             .. network.Nodes.SelectMany(node => node.Troubles, (node, trouble) => $"trouble at {node.Name}: {trouble}"),
         ];
         if (notes.Length > 0)
@@ -192,6 +198,20 @@ internal static class StatusText
         Text($"{node.Dropped}"),
         Text($"{node.MemoryMiB} MiB"),
         Printable.Of(Encryption(node)),
+    ];
+
+    private static string[] Row(DurableTopicView topic) =>
+    [
+        Printable.Of(topic.Topic),
+        Printable.Of(topic.State),
+        // By default, a node's name is its cluster address. The table of nodes shows those without their scheme too.
+        topic.Replicas.Count > 0 ? Printable.Of(string.Join(", ", topic.Replicas.Select(name => name.Split("://")[^1])))
+            : NumberFormatter.Placeholder,
+        topic.Bytes is { } bytes ? NumberFormatter.Bytes(bytes) : NumberFormatter.Placeholder,
+        topic.KeepBytes is { } budget ? NumberFormatter.Bytes(budget) : NumberFormatter.Placeholder,
+        topic.Unconfirmed is { } count ? Text($"{count}") : NumberFormatter.Placeholder,
+        topic.Unconfirmed > 0 ? FormatDuration(TimeSpan.FromMilliseconds(topic.OldestUnconfirmedMs ?? 0)) : NumberFormatter.Placeholder,
+        topic.MissingCopies is { } missing ? Text($"{missing}") : NumberFormatter.Placeholder,
     ];
 
     private static string[] Row(ClientView client) =>

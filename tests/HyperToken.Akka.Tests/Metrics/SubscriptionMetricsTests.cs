@@ -66,6 +66,18 @@ public sealed class SubscriptionMetricsTests : LiveTestKit
         report = report with { Log = report.Log with { Subscriptions = [parked] } };
         Assert.Equal("", Read("subscription.oldest_failure"));
 
+        var other = new DurableTopicReport("a") { Replicas = ["x", "y"], KeepBytes = 9, NotDeclaredBy = ["x"], ConflictsWith = ["y", "z"] };
+        var replica = new DurableTopicReport("b") { IsReplica = true, Bytes = 4, Unconfirmed = 5, MissingCopies = 7, FullBecause = "why" };
+        report = report with { Log = report.Log with { DurableTopics = [other, replica with { OldestUnconfirmed = new(0, 0, 6) }] } };
+        Assert.Equal("2 a, 0 b", Read("durable.replicas"));
+        Assert.Equal("0 a, 4 b", Read("durable.size"));
+        Assert.Equal("9 a, 0 b", Read("durable.limit"));
+        Assert.Equal("0 a, 1 b", Read("durable.full"));
+        Assert.Equal("3 a, 0 b", Read("durable.mismatches"));
+        Assert.Equal("5 b", Read("durable.unconfirmed"));
+        Assert.Equal("6 b", Read("durable.oldest_unconfirmed"));
+        Assert.Equal("7 b", Read("durable.missing_copies"));
+
         string Read(string name) => string.Join(", ", ReportInstrument.All.Single(each => each.Name == $"hypertoken.{name}").Read(report)
             .Select(reading => string.Join(' ', (reading.Tags ?? []).Select(tag => tag.Value).Prepend(reading.Value))));
     }

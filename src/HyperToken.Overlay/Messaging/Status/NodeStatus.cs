@@ -97,6 +97,9 @@ public sealed record NodeStatus(string Name, string Version, string Role)
     /// <summary>The number of its topics, which includes those that the answer leaves out.</summary>
     internal int TopicCount { get; init; }
 
+    /// <summary>Its view of the durable topics. <see cref="DurableTopicStatus"/> selects those that an answer lists.</summary>
+    internal IReadOnlyList<DurableTopicReport> DurableTopics { get; init; } = [];
+
     /// <summary>Its problems, each with a remedy.</summary>
     internal IReadOnlyList<string> Troubles { get; init; } = [];
 
@@ -138,6 +141,7 @@ public sealed record NodeStatus(string Name, string Version, string Role)
                 .DistinctBy(topic => Truncate(topic.Key))
                 .ToDictionary(topic => Truncate(topic.Key), topic => (uint)topic.Value) },
             TopicCount = (uint)TopicCount,
+            DurableTopics = { DurableTopicStatus.Write(DurableTopics) },
             Troubles = { TruncateTroubles(Troubles) },
             Secrets = { SecretFingerprints },
         };
@@ -184,6 +188,7 @@ public sealed record NodeStatus(string Name, string Version, string Role)
                 .Take(MaxTopics)
                 .Select(topic => KeyValuePair.Create(topic.Key, Int(topic.Value)))],
             TopicCount = Int(wire.TopicCount),
+            DurableTopics = DurableTopicStatus.Read(wire.DurableTopics),
             Troubles = [.. TruncateTroubles(wire.Troubles)],
             SecretFingerprints = [.. wire.Secrets.Take(MaxSecretFingerprints).Select(Truncate)],
         };
@@ -198,6 +203,9 @@ public sealed record NodeStatus(string Name, string Version, string Role)
             ? ProtobufReader.TryParse(StatusPayload.Parser, message.Payload.Span)
             : null;
     }
+
+    internal static TimeSpan ClampToTimeSpan(ulong millis) =>
+        TimeSpan.FromMilliseconds(Math.Min(millis, (ulong)TimeSpan.MaxValue.TotalMilliseconds / 2));
 
     private static StatusSubscription Write(SubscriptionReport report) => new()
     {
@@ -239,9 +247,6 @@ public sealed record NodeStatus(string Name, string Version, string Role)
 
     private static IEnumerable<string> TruncateTroubles(IEnumerable<string> troubles) =>
         troubles.Take(MaxTroubles).Select(text => text[..Math.Min(text.Length, MaxTroubleLength)]);
-
-    private static TimeSpan ClampToTimeSpan(ulong millis) =>
-        TimeSpan.FromMilliseconds(Math.Min(millis, (ulong)TimeSpan.MaxValue.TotalMilliseconds / 2));
 
     private static int Int(uint value) => (int)Math.Min(value, int.MaxValue);
 
