@@ -12,9 +12,16 @@ internal sealed class AkkaCluster(ActorSystem system) : ICluster
 
     public string Self => _cluster.SelfAddress.ToString();
 
-    public void ReportMembersTo(IActorRef peer, Func<IEnumerable<string>> linked, TimeSpan grace) =>
-        ((ExtendedActorSystem)system).SystemActorOf(
-            Props.Create<MemberWatcher>(peer, linked, grace).WithDeploy(Deploy.Local), $"hypertoken-members-{peer.Path.Uid}");
+    public string? ExpulsionReason { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
+
+    public void ReportMembersTo(IActorRef peer, Func<IEnumerable<string>> linked, TimeSpan grace)
+    {
+        Start(Props.Create<MemberWatcher>(peer, linked, grace), "members");
+        Start(Props.Create<ExpulsionWatcher>(peer, this), "expulsion");
+
+        void Start(Props props, string name) =>
+            ((ExtendedActorSystem)system).SystemActorOf(props.WithDeploy(Deploy.Local), $"hypertoken-{name}-{peer.Path.Uid}");
+    }
 
     public string? NodeIn(string peerAddress) => MemberAddress.NodeIn(peerAddress)?.ToString();
 }

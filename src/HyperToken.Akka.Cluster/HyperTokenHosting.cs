@@ -43,6 +43,8 @@ public static class HyperTokenHosting
             return HealthCheckResult.Unhealthy("The HyperToken peer has not started yet.");
         if (peer.Stopped.IsCancellationRequested)
             return HealthCheckResult.Unhealthy("The HyperToken peer has stopped.");
+        if (peer.ExpulsionReason is { } expulsion)
+            return HealthCheckResult.Unhealthy(expulsion);
         if (Cluster.Get(system).State.Members.IsEmpty)
             return HealthCheckResult.Unhealthy("This node has not joined its cluster.");
 

@@ -74,6 +74,9 @@ public sealed class HyperTokenPeer : IAsyncDisposable
     /// <summary>Why the peer has not reached the network it should join; null if it has, or was given none.</summary>
     internal string? NotReadyReason { get; set; }
 
+    /// <inheritdoc cref="ICluster.ExpulsionReason"/>
+    internal string? ExpulsionReason => Log.Cluster?.ExpulsionReason;
+
     /// <summary>
     /// Why the peer is isolated now. Unlike <see cref="NotReadyReason"/>, it is set again when the peer loses all contacts.
     /// </summary>

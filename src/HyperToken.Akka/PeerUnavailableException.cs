@@ -2,6 +2,7 @@ namespace HyperToken;
 
 /// <summary>
 /// Thrown when a peer stops or crashes before it answers. After a crash the peer restarts at once and can be called again.
+/// Topics also throw it on a node that its cluster has expelled.
 /// </summary>
 public sealed class PeerUnavailableException : Exception
 {

@@ -31,6 +31,8 @@ internal sealed class HealthProbes
             return RefuseAsync(context, $"The {_name} has stopped.");
         if (context.Request.Path.StartsWithSegments("/health", StringComparison.Ordinal))
             return WriteAsync(context, createHealthBody());
+        if (peer.ExpulsionReason is { } expulsion)
+            return RefuseAsync(context, expulsion);
 
         return peer.NotReadyReason is { } reason
             ? RefuseAsync(context, $"The {_name} is alone. {reason}")

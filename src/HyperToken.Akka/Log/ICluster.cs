@@ -8,6 +8,9 @@ internal interface ICluster
     /// <summary>This node's address, without the UID that changes at each start.</summary>
     string Self { get; }
 
+    /// <summary>Why this node knows that the others have expelled it, or null.</summary>
+    string? ExpulsionReason { get; }
+
     /// <summary>Sends <see cref="Overlay.Wiring.ClusterMembersChanged"/> to a peer's actor until that actor stops.</summary>
     /// <param name="peer">The actor.</param>
     /// <param name="linked">Lists the addresses of the peer's neighbours.</param>

@@ -204,7 +204,7 @@ public sealed class HyperTokenTopics : ITopics
     /// <param name="sender">The sender that subscribers see; by default the actor that calls this, as with <c>Tell</c>.</param>
     /// <exception cref="PeerBusyException">It was not published: the queue or the topic is full, or the wait timed out.</exception>
     /// <exception cref="TimeoutException">A durable topic has too few copies of the object. It may still be delivered.</exception>
-    /// <exception cref="PeerUnavailableException">The peer has stopped, as it does when the node shuts down.</exception>
+    /// <exception cref="PeerUnavailableException">The peer has stopped, as at shutdown, or the cluster has expelled the node.</exception>
     /// <exception cref="Storage.LogFileException">The file cannot be written. Unless its topic is durable, it was sent.</exception>
     /// <exception cref="ArgumentException">The object is longer than <c>hypertoken.broadcast.max-payload</c>.</exception>
     public Task PublishAsync(string topic, object message, IActorRef? sender = null) => _publisher.PublishAsync(topic, message, sender);

@@ -40,7 +40,14 @@ internal sealed class TopicPublisher(HyperTokenPeer peer, TopicsHandle handle)
         }
 
         var reachTimeout = peer.Sender.CheckReachTimeout(limit);
-        return BroadcastAsync(own, new AcknowledgedPublication(TopicMessage.MessageType, own.Payload, reachTimeout));
+        return CountAsync(BroadcastAsync(own, new AcknowledgedPublication(TopicMessage.MessageType, own.Payload, reachTimeout)));
+
+        // A node that was expelled meanwhile has lost its neighbours, and would take itself for the whole network.
+        async Task<ReachKnown> CountAsync(Task<ReachKnown> counting)
+        {
+            var reach = await counting.ConfigureAwait(false);
+            return peer.ExpulsionReason is null ? reach : reach with { IsComplete = false };
+        }
     }
 
     public Task PublishStoredAsync(string topic, object message, int copies, TimeSpan limit)
@@ -157,6 +164,9 @@ internal sealed class TopicPublisher(HyperTokenPeer peer, TopicsHandle handle)
     /// </summary>
     private Task<TResult> BroadcastAsync<TResult>(OwnObject own, Publication<TResult> broadcast)
     {
+        if (RefusalIfExpelled() is { } refusal)
+            return Task.FromException<TResult>(refusal);
+
         (broadcast.WaitsIndefinitely, broadcast.OwnsPayload) = (own.IsSelective, true);
         broadcast.SignalForTopics = own.IsSelective ? null : new OwnObjectBroadcast(own.Topic, new HostHandle(own));
         return own.IsSelective ? RouteFirstAsync(own, broadcast) : peer.Sender.PublishAsync(broadcast);
@@ -171,13 +181,17 @@ internal sealed class TopicPublisher(HyperTokenPeer peer, TopicsHandle handle)
 
     private Task<int> QueueAsync(Publication<int> publication)
     {
-        if (MessageFactory.ValidateLength(publication.Payload, peer.Settings.Peer.Broadcast.MaxPayloadBytes) is { } refusal)
+        var maxBytes = peer.Settings.Peer.Broadcast.MaxPayloadBytes;
+        if (((Exception?)RefusalIfExpelled() ?? MessageFactory.ValidateLength(publication.Payload, maxBytes)) is { } refusal)
             publication.Fail(refusal);
         else
             (publication is DurablePublication ? peer.Log.DurableCalls.Queue : handle.Queue).Add(publication);
 
         return publication.Task;
     }
+
+    private PeerUnavailableException? RefusalIfExpelled() =>
+        peer.ExpulsionReason is { } reason ? new($"{reason} The message was not published, because no member would get it.") : null;
 
     private async Task<ResponseCollector<T>> PublishRequestAsync<T>(string topic, object question, TimeSpan limit)
     {

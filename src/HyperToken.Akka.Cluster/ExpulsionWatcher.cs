@@ -1,0 +1,56 @@
+using Akka.Actor;
+using Akka.Cluster;
+using Akka.Event;
+using Akka.Remote;
+
+namespace HyperToken.Clustering;
+
+/// <summary>Feeds an <see cref="Expulsion"/> with Akka's events, and publishes its verdict. It stops with the peer.</summary>
+internal sealed class ExpulsionWatcher(IActorRef peer, AkkaCluster view) : UntypedActor
+{
+    private readonly Cluster _cluster = Cluster.Get(Context.System);
+    private readonly Expulsion _expulsion = new(Cluster.Get(Context.System).SelfAddress);
+
+    protected override void PreStart()
+    {
+        Context.Watch(peer);
+        Context.System.EventStream.Subscribe(Self, typeof(ThisActorSystemQuarantinedEvent));
+        _cluster.Subscribe(
+            Self, ClusterEvent.InitialStateAsEvents, typeof(ClusterEvent.IMemberEvent), typeof(ClusterEvent.IReachabilityEvent));
+    }
+
+    /// <summary>The cluster's events come through the event stream too.</summary>
+    protected override void PostStop() => Context.System.EventStream.Unsubscribe(Self);
+
+    protected override void OnReceive(object message)
+    {
+        switch (message)
+        {
+            case ClusterEvent.IMemberEvent { Member: var member } when !IsPredecessor(member):
+                _expulsion.OnMember(member.Address, member.Status);
+                break;
+            case ClusterEvent.UnreachableMember { Member: var member } when !IsPredecessor(member):
+                _expulsion.OnUnreachable(member.Address);
+                break;
+            case ClusterEvent.ReachableMember reachable:
+                _expulsion.OnReachable(reachable.Member.Address);
+                break;
+            case ThisActorSystemQuarantinedEvent quarantined:
+                _expulsion.OnQuarantinedBy(quarantined.RemoteAddress);
+                break;
+            case Terminated:
+                Context.Stop(Self);
+                return;
+        }
+
+        // A cluster that shuts down reports all members as removed, which does not bring this node back.
+        var reason = _expulsion.Reason ?? (_cluster.IsTerminated ? view.ExpulsionReason : null);
+        if (reason is not null && view.ExpulsionReason is null)
+            Context.GetLogger().Warning("{Reason} It is not ready, and its topics refuse messages", reason);
+
+        view.ExpulsionReason = reason;
+    }
+
+    private bool IsPredecessor(Member member) =>
+        member.Address == _cluster.SelfAddress && member.UniqueAddress != _cluster.SelfUniqueAddress;
+}
