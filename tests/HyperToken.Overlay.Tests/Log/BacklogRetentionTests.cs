@@ -2,7 +2,6 @@ using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Broadcast.Repair;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Log;
-using HyperToken.Overlay.Wire.Messages;
 using HyperToken.Simulation.Checking;
 using HyperToken.Simulation.Services;
 
@@ -76,7 +75,8 @@ public sealed class BacklogRetentionTests : OrdersTest
     {
         var nodes = ClusterWithAbsentWorker(isDurable);
         Order(nodes[0], 5, perSecond: 1, topic: "telemetry");
-        nodes[0].Tamper = message => message.Heads?.Heads.Add(new Head { Stream = nodes[0].Process.Stream.ToBytes(), Last = 10 });
+        nodes[0].Tamper = message =>
+            message.Heads?.Heads.Add(new HyperToken.Overlay.Wire.Messages.Head { Stream = nodes[0].Process.Stream.ToBytes(), Last = 10 });
         Start(nodes[2]);
         Run(45);
 
