@@ -66,7 +66,8 @@ public static class PeerStreams
     /// A sink that publishes each element to a topic, in order. It applies back-pressure while the peer's links are full.
     /// </summary>
     /// <returns>
-    /// The sink. Its materialized task completes with the stream, and fails like <see cref="HyperTokenTopics.PublishAsync"/>.
+    /// The sink. Its materialized task completes with the stream, and fails like
+    /// <see cref="HyperTokenTopics.PublishAsync(string, object, IActorRef)"/>.
     /// </returns>
     public static Sink<T, Task<Done>> AsSink<T>(this HyperTokenTopics topics, string topic)
         where T : notnull

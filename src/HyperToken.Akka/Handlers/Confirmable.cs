@@ -1,8 +1,11 @@
 using System.Collections.Concurrent;
+using System.Collections.ObjectModel;
 using System.Diagnostics;
 using System.Reflection;
 using Akka.Actor;
 using HyperToken.Handlers;
+using HyperToken.Overlay.Wire.Messages;
+using HyperToken.Topics;
 
 namespace HyperToken;
 
@@ -32,6 +35,16 @@ public abstract class Confirmable : INoSerializationVerificationNeeded
     /// <summary>16 hexadecimal digits that identify the message on all nodes, and in all attempts.</summary>
     public string Id { get => field ??= Receipt?.Incoming.Stamp.ToString() ?? ""; init; }
 
+    /// <summary>The <see cref="PublishOptions.CallerId"/>, or null. Unlike <see cref="Id"/>, it survives a second publish call.</summary>
+    public string? CallerId { get => field ?? (Metadata is { CallerId: { Length: > 0 } id } ? id : null); init; }
+
+    /// <summary>The <see cref="PublishOptions.Headers"/>, if any. Their names are case-sensitive.</summary>
+    public IReadOnlyDictionary<string, string> Headers
+    {
+        get => field ??= Metadata?.Headers.AsReadOnly() ?? ReadOnlyDictionary<string, string>.Empty;
+        init;
+    }
+
     /// <summary>The topic that it was published to, or empty for a peer's broadcast.</summary>
     public string Topic { get; init; }
 
@@ -55,8 +68,7 @@ public abstract class Confirmable : INoSerializationVerificationNeeded
         _isMarked || (Receipt?.Incoming.Lease is { HasEnded: true } && (_isMarked = true));
 
     /// <summary>The context of the publishing span, or the default. Loops and handlers already run in a child of that span.</summary>
-    public ActivityContext TraceContext =>
-        ActivityContext.TryParse(Receipt?.Incoming.TraceParent, traceState: null, isRemote: true, out var parent) ? parent : default;
+    public ActivityContext TraceContext => ObjectMetadata.TraceContextOf(Receipt?.Incoming.TraceParent, Metadata);
 
     /// <summary>Null unless <see cref="Retry"/> was called.</summary>
     public TimeSpan? RetryDelay { get; private set; }
@@ -66,6 +78,8 @@ public abstract class Confirmable : INoSerializationVerificationNeeded
 
     /// <summary>Null if an application's test created the message.</summary>
     internal Receipt? Receipt { get; }
+
+    internal TopicMetadata? Metadata => field ??= ObjectMetadata.Read(Receipt?.Incoming.Metadata);
 
     /// <summary>
     /// Confirms that this message was handled. Messages may be confirmed in any order, more than once, and after a time-out.

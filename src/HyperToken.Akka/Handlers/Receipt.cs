@@ -75,9 +75,18 @@ internal sealed record Incoming(object Content)
 
     public string TraceParent { get; init; } = "";
 
+    /// <inheritdoc cref="TopicMessage.Metadata"/>
+    public byte[]? Metadata { get; init; }
+
     /// <summary>Null outside a group.</summary>
     public MemberLease? Lease { get; init; }
 
-    public static Incoming Of(TopicMessage message, (object Content, IActorRef? Sender) read) =>
-        new(read.Content) { Sender = read.Sender, Topic = message.Topic, Stamp = message.Stamp, TraceParent = message.TraceParent };
+    public static Incoming Of(TopicMessage message, (object Content, IActorRef? Sender) read) => new(read.Content)
+    {
+        Sender = read.Sender,
+        Topic = message.Topic,
+        Stamp = message.Stamp,
+        TraceParent = message.TraceParent,
+        Metadata = message.Metadata,
+    };
 }

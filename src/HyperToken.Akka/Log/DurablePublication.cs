@@ -19,6 +19,7 @@ internal sealed class DurablePublication(DurableDeclaration declaration, OwnObje
     {
         Object = new HostHandle(own),
         InFiles = RequiredDiskCopies,
+        Cancellation = Cancellation,
     };
 
     public override void Succeed(EnvelopeBody message, int sentTo) => Result.TrySetResult(sentTo);
@@ -30,7 +31,7 @@ internal sealed class DurablePublication(DurableDeclaration declaration, OwnObje
         else if (outcome == DurableOutcome.NotDurableYet)
             _ = FallBackAsync();
         else if (outcome == DurableOutcome.Cancelled)
-            Result.TrySetCanceled();
+            Cancel();
         else
             Fail(FailureOf(outcome, reason));
     }
@@ -51,6 +52,10 @@ internal sealed class DurablePublication(DurableDeclaration declaration, OwnObje
             var publishing = publishOrdinarily();
             await publishing.ConfigureAwait(false);
             Result.TrySetResult(publishing is Task<int> routed ? await routed.ConfigureAwait(false) : 1);
+        }
+        catch (OperationCanceledException)
+        {
+            Cancel();
         }
         catch (Exception failure)
         {

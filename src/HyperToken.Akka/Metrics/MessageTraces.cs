@@ -4,6 +4,7 @@ using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Log;
 using HyperToken.Overlay.Topics;
+using HyperToken.Topics;
 
 namespace HyperToken.Metrics;
 
@@ -37,8 +38,9 @@ internal static class MessageTraces
 
     /// <summary>Begins the span in which this node hands an object to its subscribers. Returns null if no listener samples it.</summary>
     public static Activity? StartReceive(TopicMessage message, in PeerId peer) =>
-        IsEnabled && ActivityContext.TryParse(message.TraceParent, traceState: null, isRemote: true, out var parent)
-            ? Describe(Source.StartActivity("receive", ActivityKind.Consumer, parent), message.Topic, peer)
+        IsEnabled && ObjectMetadata.Read(message.Metadata) is var metadata
+        && ObjectMetadata.TraceContextOf(message.TraceParent, metadata) is var parent && parent != default
+            ? Describe(Source.StartActivity("receive", ActivityKind.Consumer, parent), message.Topic, peer).WithBaggage(metadata)
             : null;
 
     /// <summary>Begins the span in which the application handles a message. Returns null if no listener samples it.</summary>
@@ -48,7 +50,8 @@ internal static class MessageTraces
         if (!IsEnabled || message.Topic.Length == 0)
             return null;
 
-        var span = Describe(Source.StartActivity("process", ActivityKind.Consumer, message.TraceContext), message.Topic, peer);
+        var span = Describe(Source.StartActivity("process", ActivityKind.Consumer, message.TraceContext), message.Topic, peer)
+            .WithBaggage(message.Metadata);
         var name = subscription is { Name.Length: > 0, IsTransient: false } ? subscription.Name : null;
         return span?.SetTag("messaging.message.id", message.Id).SetTag("hypertoken.attempt", message.Attempt)
             .SetTag(subscription.IsGroup ? "messaging.consumer.group.name" : "messaging.destination.subscription.name", name);

@@ -31,6 +31,9 @@ internal abstract class Publication(string type, ReadOnlyMemory<byte> payload)
     /// </summary>
     public (int Copies, TimeSpan Limit)? RequiredDiskCopies { get; init; }
 
+    /// <summary>Withdraws the publication while it waits.</summary>
+    public CancellationToken Cancellation { get; init; }
+
     /// <summary>Receives reports on how much of the message other peers have. Null if the caller wants none.</summary>
     public ProgressReporter? Progress { get; init; }
 
@@ -50,6 +53,9 @@ internal abstract class Publication(string type, ReadOnlyMemory<byte> payload)
 
     /// <summary>Reports to the caller why the message may not arrive. Thread-safe.</summary>
     public abstract void Fail(Exception cause);
+
+    /// <summary>Reports to the caller that the message was withdrawn. Thread-safe.</summary>
+    public virtual void Cancel() => Fail(new OperationCanceledException(Cancellation));
 }
 
 /// <summary>A publication whose caller awaits a task.</summary>
@@ -61,6 +67,8 @@ internal abstract class Publication<TResult>(string type, ReadOnlyMemory<byte> p
     protected TaskCompletionSource<TResult> Result { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     public sealed override void Fail(Exception cause) => Result.TrySetException(cause);
+
+    public sealed override void Cancel() => Result.TrySetCanceled(Cancellation);
 }
 
 /// <summary>A publication whose caller needs no id, which would cost a hash.</summary>

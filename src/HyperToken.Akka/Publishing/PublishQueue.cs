@@ -118,6 +118,9 @@ internal sealed class PublishQueue(PublishSettings settings)
             if (_isPaused || _admitted.Count > 0)
                 return false;
 
+            while (_waiting.TryPeek(out var oldest) && oldest.Publication.Cancellation.IsCancellationRequested)
+                _waiting.Dequeue().Publication.Cancel();
+
             publication = _waiting.TryDequeue(out var next) ? next.Publication
                 : _waitingIndefinitely.Count > 0 ? _waitingIndefinitely.Dequeue()
                 : null;

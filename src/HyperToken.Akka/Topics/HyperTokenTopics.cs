@@ -209,6 +209,15 @@ public sealed class HyperTokenTopics : ITopics
     /// <exception cref="ArgumentException">The object is longer than <c>hypertoken.broadcast.max-payload</c>.</exception>
     public Task PublishAsync(string topic, object message, IActorRef? sender = null) => _publisher.PublishAsync(topic, message, sender);
 
+    /// <summary>Like <see cref="PublishAsync(string, object, IActorRef)"/>, with headers or an id, and with cancellation.</summary>
+    /// <param name="topic">The topic.</param>
+    /// <param name="message">The object.</param>
+    /// <param name="options">What travels with the object.</param>
+    /// <param name="cancellationToken">Ends the wait. An object that still queues is withdrawn; any other may be delivered.</param>
+    /// <inheritdoc cref="PublishAsync(string, object, IActorRef)" path="/exception"/>
+    public Task PublishAsync(string topic, object message, PublishOptions options, CancellationToken cancellationToken) =>
+        _publisher.PublishAsync(topic, message, options, cancellationToken);
+
     /// <summary>Publishes an object, and counts the nodes that have it. It goes to all nodes, even if its topic is selective.</summary>
     /// <remarks>The object is a broadcast even on a durable topic, and is kept only as long as other broadcasts.</remarks>
     /// <param name="topic">The topic.</param>
@@ -272,7 +281,7 @@ public sealed class HyperTokenTopics : ITopics
     /// <param name="name">The name or the path.</param>
     /// <param name="message">The object.</param>
     /// <returns>False if no actor has that name.</returns>
-    /// <inheritdoc cref="PublishAsync" path="/exception"/>
+    /// <inheritdoc cref="PublishAsync(string, object, IActorRef)" path="/exception"/>
     public Task<bool> SendAsync(string name, object message) => SendAsync(name, message, default);
 
     /// <summary>Like <see cref="SendAsync(string, object)"/>, with options.</summary>

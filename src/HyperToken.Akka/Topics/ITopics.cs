@@ -87,8 +87,16 @@ public interface ITopics
     /// <inheritdoc cref="HyperTokenTopics.SubscribersAsync"/>
     Task<IReadOnlyList<TopicSubscribers>> SubscribersAsync(string topic);
 
-    /// <inheritdoc cref="HyperTokenTopics.PublishAsync"/>
+    /// <inheritdoc cref="HyperTokenTopics.PublishAsync(string, object, IActorRef)"/>
     Task PublishAsync(string topic, object message, IActorRef? sender = null);
+
+    /// <inheritdoc cref="HyperTokenTopics.PublishAsync(string, object, PublishOptions, CancellationToken)"/>
+    Task PublishAsync(string topic, object message, PublishOptions options, CancellationToken cancellationToken) => options switch
+    {
+        _ when cancellationToken.IsCancellationRequested => Task.FromCanceled(cancellationToken),
+        { CallerId: null, Headers: null } => PublishAsync(topic, message, options.Sender).WaitAsync(cancellationToken),
+        _ => throw new NotSupportedException($"{GetType()} does not implement {nameof(PublishAsync)} with an id or headers."),
+    };
 
     /// <inheritdoc cref="HyperTokenTopics.PublishAcknowledgedAsync"/>
     Task<ReachKnown> PublishAcknowledgedAsync(string topic, object message, TimeSpan limit, IActorRef? sender = null);

@@ -20,17 +20,24 @@ internal sealed class TopicPublisher(HyperTokenPeer peer, TopicsHandle handle)
 {
     private bool _hasWarnedOfAcknowledged;
 
-    public Task PublishAsync(string topic, object message, IActorRef? sender)
+    public Task PublishAsync(string topic, object message, IActorRef? sender) =>
+        PublishAsync(topic, message, new PublishOptions { Sender = sender }, CancellationToken.None);
+
+    public Task PublishAsync(string topic, object message, in PublishOptions options, CancellationToken stop)
     {
+        if (stop.IsCancellationRequested)
+            return Task.FromCanceled(stop);
+
         using var span = MessageTraces.StartPublish(topic, peer.Id);
-        var own = Write(topic, message, sender ?? ActorCell.GetCurrentSelfOrNoSender(), IsSelective(topic));
-        return FindDurable(topic) is { } durable ? PublishDurablyAsync(durable, own) : PublishOrdinarilyAsync(own);
+        var own = Write(topic, message, options);
+        var publishing = FindDurable(topic) is { } durable ? PublishDurablyAsync(durable, own, stop) : PublishOrdinarilyAsync(own, stop);
+        return publishing.WaitAsync(stop);
     }
 
     public Task<ReachKnown> PublishAcknowledgedAsync(string topic, object message, TimeSpan limit, IActorRef? sender)
     {
         using var span = MessageTraces.StartPublish(topic, peer.Id);
-        var own = Write(topic, message, sender ?? ActorCell.GetCurrentSelfOrNoSender(), IsSelective(topic));
+        var own = Write(topic, message, new PublishOptions { Sender = sender });
         if (FindDurable(topic) is not null && !Interlocked.Exchange(ref _hasWarnedOfAcknowledged, true))
         {
             Logging.GetLogger(peer.Extension.System, this).Warning(
@@ -53,7 +60,7 @@ internal sealed class TopicPublisher(HyperTokenPeer peer, TopicsHandle handle)
     public Task PublishStoredAsync(string topic, object message, int copies, TimeSpan limit)
     {
         using var span = MessageTraces.StartPublish(topic, peer.Id);
-        var own = Write(topic, message, ActorCell.GetCurrentSelfOrNoSender(), IsSelective(topic));
+        var own = Write(topic, message, options: default);
         var inFiles = PeerSender.CheckCopies(copies, limit);
         return FindDurable(topic) is { } durable
             ? QueueAsync(new DurablePublication(durable, own, StoreAsync) { RequiredDiskCopies = inFiles })
@@ -129,22 +136,26 @@ internal sealed class TopicPublisher(HyperTokenPeer peer, TopicsHandle handle)
         return null;
     }
 
-    private OwnObject Write(string topic, object message, IActorRef? sender, bool isSelective) =>
-        new(topic, message, sender, handle.Writer.Write(topic, message, sender, isSelective)) { IsSelective = isSelective };
+    private OwnObject Write(string topic, object message, in PublishOptions options)
+    {
+        var (sender, isSelective) = (options.Sender ?? ActorCell.GetCurrentSelfOrNoSender(), IsSelective(topic));
+        return new(topic, message, sender, handle.Writer.Write(topic, message, sender, isSelective, options)) { IsSelective = isSelective };
+    }
 
     // These two are methods of their own, so that other topics do not pay for their closures.
-    private Task<int> PublishDurablyAsync(DurableDeclaration durable, OwnObject own) =>
-        QueueAsync(new DurablePublication(durable, own, () => PublishOrdinarilyAsync(own)));
+    private Task<int> PublishDurablyAsync(DurableDeclaration durable, OwnObject own, CancellationToken stop) =>
+        QueueAsync(new DurablePublication(durable, own, () => PublishOrdinarilyAsync(own, stop)) { Cancellation = stop });
 
     private Task<int> RouteDurablyAsync(DurableDeclaration durable, OwnObject own, RoutedPublication ordinary) =>
         QueueAsync(new DurablePublication(durable, own, () => QueueAsync(ordinary)));
 
-    private Task PublishOrdinarilyAsync(OwnObject own) => own.IsSelective
+    private Task PublishOrdinarilyAsync(OwnObject own, CancellationToken stop) => own.IsSelective
         ? QueueAsync(new RoutedPublication(TopicRoute.Topic, own.Topic, own.Content, own.Sender, own.Payload)
         {
             MayCompleteBeforeRouting = !peer.Settings.Peer.HasLogFile,
+            Cancellation = stop,
         })
-        : BroadcastAsync(own, new PlainPublication(TopicMessage.MessageType, own.Payload));
+        : BroadcastAsync(own, new PlainPublication(TopicMessage.MessageType, own.Payload) { Cancellation = stop });
 
     private bool IsSelective(string topic)
     {

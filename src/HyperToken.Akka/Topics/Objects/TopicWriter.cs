@@ -19,16 +19,18 @@ internal sealed class TopicWriter(ExtendedActorSystem system)
     /// <summary>Returns a message's id and time of publication, or new ones if its publisher runs a release that sends none.</summary>
     public ObjectStamp StampOf(TopicMessage message) => message.Stamp.Id == 0 ? NextStamp() : message.Stamp;
 
-    /// <summary>Returns the payload. It includes the current span's id if tracing is on.</summary>
-    public byte[] Write(string topic, object message, IActorRef? sender, bool isSelective)
+    /// <summary>Returns the payload. It includes the current span's context if tracing is on.</summary>
+    public byte[] Write(string topic, object message, IActorRef? sender, bool isSelective, in PublishOptions options = default)
     {
         ArgumentException.ThrowIfNullOrEmpty(topic);
         ArgumentNullException.ThrowIfNull(message);
+        var span = MessageTraces.IsEnabled && Activity.Current is { IdFormat: ActivityIdFormat.W3C } current ? current : null;
+        var arguments = (system, _selector, topic, message, sender, isSelective, NextStamp(), span, ObjectMetadata.Write(options, span));
 
         // Actor references get the address at which other nodes reach this one.
-        return Serialization.WithTransport(system, (system, _selector, topic, message, sender, isSelective, NextStamp()), static state =>
+        return Serialization.WithTransport(system, arguments, static state =>
         {
-            var (system, selector, topic, message, sender, isSelective, stamp) = state;
+            var (system, selector, topic, message, sender, isSelective, stamp, span, metadata) = state;
             var serializer = selector.For(message);
             var content = serializer.GetType() == typeof(NewtonSoftJsonSerializer)
                 ? JsonTypeNames.ToStableNames(ExactJson.For((NewtonSoftJsonSerializer)serializer, system).Write(message))
@@ -38,7 +40,8 @@ internal sealed class TopicWriter(ExtendedActorSystem system)
             {
                 IsSelective = isSelective,
                 Stamp = stamp,
-                TraceParent = MessageTraces.IsEnabled && Activity.Current is { IdFormat: ActivityIdFormat.W3C, Id: { } id } ? id : "",
+                TraceParent = span?.Id ?? "",
+                Metadata = metadata,
             }.ToPayload();
         });
     }

@@ -26,6 +26,9 @@ public sealed record TopicMessage(string Topic, int SerializerId, string Manifes
     /// <summary>The trace context of the publishing span, or empty.</summary>
     internal string TraceParent { get; init; } = "";
 
+    /// <summary>The encoded <see cref="TopicMetadata"/>, or null.</summary>
+    internal byte[]? Metadata { get; init; }
+
     /// <summary>The object's id and publication time, or the default if the publisher runs an earlier version.</summary>
     internal ObjectStamp Stamp { get; init; }
 

@@ -25,6 +25,7 @@ internal static class TopicPayloadCodec
         var length = LengthOf(message.Topic) + LengthOf(message.Manifest) + LengthOf(message.Sender) + LengthOf(message.TraceParent)
             + ProtobufWriter.LengthOfField(serializer) + ProtobufWriter.LengthOfField(isSelective)
             + ProtobufWriter.LengthOfField(message.Stamp.Id) + ProtobufWriter.LengthOfField((ulong)message.Stamp.PublishedAt.Micros)
+            + (message.Metadata is null ? 0 : ProtobufWriter.LengthOfDelimitedField(message.Metadata.Length))
             + (message.Content.IsEmpty ? 0 : ProtobufWriter.LengthOfDelimitedField(message.Content.Length));
         var bytes = GC.AllocateUninitializedArray<byte>(length);
         var writer = new ProtobufWriter(bytes);
@@ -39,13 +40,16 @@ internal static class TopicPayloadCodec
         Write(ref writer, TopicPayload.TraceParentFieldNumber, message.TraceParent);
         writer.WriteField(TopicPayload.IdFieldNumber, message.Stamp.Id);
         writer.WriteField(TopicPayload.PublishedAtFieldNumber, (ulong)message.Stamp.PublishedAt.Micros);
+        if (message.Metadata is not null)
+            writer.WriteField(TopicPayload.MetadataFieldNumber, message.Metadata);
+
         return bytes;
     }
 
     /// <summary>Returns null if the payload is malformed. The content gets an array of its own, as serializers need it.</summary>
     public static TopicMessage? TryDecode(ReadOnlySpan<byte> payload)
     {
-        ReadOnlySpan<byte> topic = [], manifest = [], content = [], sender = [], traceParent = [];
+        ReadOnlySpan<byte> topic = [], manifest = [], content = [], sender = [], traceParent = [], metadata = [];
         ulong serializer = 0, isSelective = 0, id = 0, publishedAt = 0;
         var reader = new FieldReader(payload);
         while (reader.MoveNext())
@@ -73,6 +77,9 @@ internal static class TopicPayloadCodec
                 case (TopicPayload.TraceParentFieldNumber, WireType.LengthDelimited):
                     traceParent = reader.Content;
                     break;
+                case (TopicPayload.MetadataFieldNumber, WireType.LengthDelimited):
+                    metadata = reader.Content;
+                    break;
                 case (TopicPayload.IdFieldNumber, WireType.Varint):
                     id = reader.ValueOrLength;
                     break;
@@ -93,6 +100,7 @@ internal static class TopicPayloadCodec
         {
             IsSelective = isSelective != 0,
             TraceParent = last.TraceParent,
+            Metadata = metadata.IsEmpty ? null : metadata.ToArray(),
             Stamp = new ObjectStamp(id, new Instant((long)publishedAt)),
         };
     }
