@@ -1,6 +1,7 @@
 using Akka.Configuration;
 using HyperToken.MultiNode.Deployments;
 using HyperToken.MultiNode.Kit;
+using HyperToken.MultiNode.Orders;
 using HyperToken.MultiNode.Service;
 
 namespace HyperToken.MultiNode;
@@ -53,6 +54,7 @@ internal static class Program
     private static Task<int> RunServiceAsync(string node, int life, Config settings) =>
         settings.GetBoolean(PlainProgram.IsChosen) ? PlainProgram.RunAsync(node, life, settings)
         : settings.GetBoolean(ShardedProgram.IsChosen) ? ShardedProgram.RunAsync(node, life, settings)
+        : settings.GetBoolean(OrdersProgram.IsChosen) ? OrdersProgram.RunAsync(node, life, settings)
         : ServiceProgram.RunAsync(node, life, settings);
 
     private static int Refuse(string reason)

@@ -1,51 +1,40 @@
-using HyperToken.MultiNode.Service;
 using HyperToken.Overlay;
 
 namespace HyperToken.MultiNode.Faults;
 
 /// <summary>Runs the service of a <see cref="FaultPlan"/> through its faults, until each subscription has got what it is owed.</summary>
-internal sealed class FaultRun(FaultPlan plan, string logs)
+internal sealed class FaultRun(FaultPlan plan, string logs) : IFaultRun
 {
-    private static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(20);
-    private static readonly TimeSpan PublishInterval = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan JudgeInterval = TimeSpan.FromSeconds(2);
 
-    /// <summary>Longer than any time-out after which a subscription goes on or reports a gap.</summary>
-    private static readonly TimeSpan StallLimit = TimeSpan.FromMinutes(3);
+    private readonly SupervisedService _service = new(plan.Nodes, logs);
 
-    private readonly ClusterFormer _former = new(plan.Nodes);
-    private readonly Instant _origin = Report.Now;
-    private readonly DateTime _originUtc = DateTime.UtcNow;
-    private Instant _publishAt;
+    public string Plan => $"{plan}";
 
-    /// <summary>The time since the run began. The reports are moved to it as well, so that findings name short times.</summary>
-    private Instant Now => Instant.Zero + (Report.Now - _origin);
+    private Instant Now => _service.Now;
 
-    public async Task<Replay> RunAsync()
+    public async Task<(string Figures, string[] Findings)> RunAsync()
     {
         try
         {
-            await UntilAsync(() => plan.Nodes.All(node => node.IsReady));
+            await _service.UntilAsync(() => plan.Nodes.All(node => node.IsReady));
             var begin = Now;
             foreach (var fault in plan.Faults)
             {
-                await UntilAsync(() => Now >= begin + fault.At);
+                await _service.UntilAsync(() => Now >= begin + fault.At);
                 await fault.BeginAsync();
             }
 
             // Only messages of a calm service are owed to every subscription, and a downed node may not know its fate yet.
-            Assert.True(IsCalm(await JudgeUntilAsync(IsCalm)), $"The service does not become calm. {NotReady()}");
-            _publishAt = Instant.Never;
+            Assert.True(IsCalm(await JudgeUntilAsync(IsCalm)), $"The service does not become calm. {_service.NotReady()}");
+            _service.IsPublishing = false;
             var last = await JudgeUntilAsync(replay => replay.IsSettled(Now));
             last.History.Finish(Now);
-            return last;
+            return ($"{last}", [.. last.History.Violations.Select(violation => $"Broken: {violation.Key}: {violation.Value}")]);
         }
         finally
         {
-            await Task.WhenAll(plan.Nodes.Select(node => node.EndAsync()));
-            await File.WriteAllLinesAsync(
-                Path.Combine(logs, "history.log"),
-                Reports().Select(report => $"{_originUtc + (report.At - Instant.Zero):HH:mm:ss.fff} {report}").Prepend($"{plan}"));
+            await _service.EndAsync(Plan);
         }
     }
 
@@ -57,36 +46,11 @@ internal sealed class FaultRun(FaultPlan plan, string logs)
         var begin = Now;
         while (true)
         {
-            var next = Now + JudgeInterval;
-            await UntilAsync(() => Now >= next);
-            var replay = new Replay(Reports(), plan);
-            var movedAt = _publishAt == Instant.Never && replay.LastProgressAt > begin ? replay.LastProgressAt : begin;
-            if (isReached(replay) || Now > movedAt + StallLimit)
+            await _service.RunForAsync(JudgeInterval);
+            var replay = new Replay(_service.Reports(), plan);
+            var movedAt = !_service.IsPublishing && replay.LastProgressAt > begin ? replay.LastProgressAt : begin;
+            if (isReached(replay) || Now > movedAt + SupervisedService.StallLimit)
                 return replay;
         }
     }
-
-    private async Task UntilAsync(Func<bool> isReached)
-    {
-        for (var limit = Now + StallLimit; !isReached(); await Task.Delay(Tick))
-        {
-            Assert.True(Now < limit, $"The service does not start. {NotReady()}");
-            foreach (var node in plan.Nodes)
-                await node.SuperviseAsync();
-
-            await _former.JoinAsync();
-            if (Now < _publishAt)
-                continue;
-
-            _publishAt = Now + PublishInterval;
-            foreach (var node in plan.Nodes)
-                node.Publish(1);
-        }
-    }
-
-    private string NotReady() => string.Join(" ", plan.Nodes.Where(node => !node.IsReady)
-        .Select(node => $"{node.Node} {(node.IsUp ? "is up, but a subscription has not begun" : "is not up")}."));
-
-    private Report[] Reports() => [.. plan.Nodes.SelectMany(node => node.Reports)
-        .Select(report => report with { At = Instant.Zero + (report.At - _origin) }).OrderBy(report => report.At)];
 }

@@ -105,7 +105,7 @@ internal sealed class Replay
                 (process.EndedAt, process.HasStoppedGracefully) = (report.At, report.Kind == "stopped");
                 break;
             default:
-                return report.Kind is "up" or "joins" or "resumed" or "stopped" or "ended";
+                return report.Kind is "up" or "members" or "dispatches" or "joins" or "resumed" or "stopped" or "ended";
         }
 
         return true;

@@ -51,6 +51,12 @@ internal sealed class SupervisedNode
 
     public ConcurrentQueue<Report> Reports { get; } = [];
 
+    /// <summary>Whether it stays away once its process has ended.</summary>
+    public bool IsRemoved { get; set; }
+
+    /// <summary>The size of the cluster, as its process last saw it.</summary>
+    public int Members { get; private set; }
+
     public bool IsRunning { get; private set; }
 
     /// <summary>Whether its process has a peer, and so accepts commands.</summary>
@@ -87,7 +93,7 @@ internal sealed class SupervisedNode
             Assert.True(IsStopping, $"{Node} has crashed: see {Node.LogPath}.");
         if (IsRunning && (Node.HasEnded || (_killAt <= Report.Now && !IsPaused)))
             await EndAsync();
-        if (!IsRunning && _awayUntil <= Report.Now)
+        if (!IsRunning && !IsRemoved && _awayUntil <= Report.Now)
             Start();
     }
 
@@ -197,6 +203,9 @@ internal sealed class SupervisedNode
                 break;
             case "up":
                 (IsUp, _killAt) = (true, IsStopping ? _killAt : Instant.Never);
+                break;
+            case "members":
+                Members = int.Parse(report.Text);
                 break;
             case "begun":
                 _begun.Add(report.Text);

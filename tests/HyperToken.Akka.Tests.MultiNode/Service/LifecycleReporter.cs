@@ -14,6 +14,9 @@ internal sealed class LifecycleReporter(ExtendedActorSystem system, Reports repo
     /// <summary>A process that gets no CPU for so long is as good as paused: its leases end.</summary>
     private static readonly TimeSpan Stall = TimeSpan.FromSeconds(2);
 
+    /// <summary>Only the cluster's one publisher of events changes it.</summary>
+    private readonly Dictionary<UniqueAddress, MemberStatus> _members = [];
+
     public override ActorPath Path { get; } = system.Provider.TempPath();
 
     public override IActorRefProvider Provider => system.Provider;
@@ -42,6 +45,15 @@ internal sealed class LifecycleReporter(ExtendedActorSystem system, Reports repo
 
     protected override void TellInternal(object message, IActorRef sender)
     {
+        if (message is ClusterEvent.IMemberEvent { Member: var member })
+        {
+            _members[member.UniqueAddress] = member.Status;
+            reports.Write("members", _members.Values.Count(status => status != MemberStatus.Removed));
+        }
+
+        if (message is LogEvent logged && $"{logged.Message}".StartsWith("This node dispatches", StringComparison.Ordinal))
+            reports.Write("dispatches");
+
         switch (message)
         {
             case ClusterEvent.MemberDowned or ClusterEvent.MemberRemoved { PreviousStatus: MemberStatus.Down }:

@@ -7,12 +7,15 @@ namespace HyperToken.MultiNode.Specs;
 
 /// <summary>
 /// A random seed draws a service and overlapping faults: orderly stops, kills, pauses, lost files, wrong clocks and new addresses. The
-/// checker of the simulator judges what the named, plain and group subscribers have got.
+/// checker of the simulator judges what the named, plain and group subscribers have got. <see cref="DurableFaultRun"/> is the variant
+/// for a durable topic.
 /// </summary>
 internal sealed class RandomFaultsSpec(string logs, TextWriter output) : ServiceSpec(logs, output, nodes: 0)
 {
     private const string SeedsVariable = "HYPERTOKEN_FAULT_SEEDS";
     private const string DefaultSeed = "6";
+
+    private static readonly bool IsDurable = Environment.GetEnvironmentVariable("HYPERTOKEN_FAULT_TOPIC") == "durable";
 
     private readonly string _logs = logs;
 
@@ -25,11 +28,12 @@ internal sealed class RandomFaultsSpec(string logs, TextWriter output) : Service
             if (Directory.Exists(folder))
                 Directory.Delete(folder, recursive: true);
 
-            var plan = new FaultPlan(seed, Directory.CreateDirectory(folder).FullName);
-            if (await FindingsAsync(seed, new FaultRun(plan, folder)) is not { Length: > 0 } findings)
+            folder = Directory.CreateDirectory(folder).FullName;
+            IFaultRun run = IsDurable ? new DurableFaultRun(seed, folder) : new FaultRun(new FaultPlan(seed, folder), folder);
+            if (await FindingsAsync(seed, run) is not { Length: > 0 } findings)
                 continue;
 
-            failures.Add($"{SeedsVariable}={seed}: {plan}{string.Concat(findings.Select(finding => $"\n  {finding}"))}");
+            failures.Add($"{SeedsVariable}={seed}: {run.Plan}{string.Concat(findings.Select(finding => $"\n  {finding}"))}");
             Print(failures[^1]);
         }
 
@@ -45,15 +49,14 @@ internal sealed class RandomFaultsSpec(string logs, TextWriter output) : Service
             ? Enumerable.Range(from, to - from + 1).Select(seed => (ulong)seed)
             : throw FailException.ForFailure($"{SeedsVariable} must list numbers up to {ushort.MaxValue} or ranges, such as 1-10,14.");
 
-    private async Task<string[]> FindingsAsync(ulong seed, FaultRun run)
+    private async Task<string[]> FindingsAsync(ulong seed, IFaultRun run)
     {
         var clock = Stopwatch.StartNew();
         try
         {
-            var replay = await run.RunAsync();
-            var violations = replay.History.Violations;
-            Print($"seed {seed} {(violations.Count == 0 ? "passed" : "FAILED")} in {clock.Elapsed.TotalSeconds:0} s. {replay}");
-            return [.. violations.Select(violation => $"Broken: {violation.Key}: {violation.Value}")];
+            var (figures, findings) = await run.RunAsync();
+            Print($"seed {seed} {(findings.Length == 0 ? "passed" : "FAILED")} in {clock.Elapsed.TotalSeconds:0} s. {figures}");
+            return findings;
         }
         catch (XunitException failure)
         {
