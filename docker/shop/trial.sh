@@ -55,6 +55,11 @@ has_members() {
         [ "$(grep -o '"status":"[a-z]*"' "$work/members" | sort | uniq -c | xargs)" = "$1 status:up" ]
 }
 
+has_all_copies() {
+    in_a_node hypertoken status | tee "$work/status"
+    grep -qE '^orders +durable +[^,]+,[^,]+,[^,]+ 0$' "$work/status"
+}
+
 count_joins() { cat "$work/logs/containers"/* | grep -c 'has joined the cluster'; }
 has_more_joins() { [ "$(count_joins)" -gt "$1" ]; }
 
@@ -87,6 +92,7 @@ check() {
     until_ok 300 "$1: a cluster of ${2:-3} nodes" has_members "${2:-3}"
     until_ok 120 "$1: each node takes orders" take_orders "${2:-3}" "$(wc -l < "$work/logs/orders")"
     until_ok 120 "$1: a page hears the warehouse" page_hears_the_warehouse
+    until_ok 120 "$1: three replicas have the orders" has_all_copies
     until_ok 120 "$1: the judge is content" judge "$(now)"
     say "$1: $(cat "$work/attempt")"
 }

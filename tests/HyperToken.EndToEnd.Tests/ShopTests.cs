@@ -117,6 +117,9 @@ public sealed partial class ShopTests : IDisposable
         await ordering.WaitAsync(Poll.Timeout);
         foreach (var article in accepted)
             await PrintsAsync($"node 1 hears: {article} was ordered");
+        await Poll.UntilAsync(
+            () => _lines.Count(line => line.StartsWith("node 1 records", StringComparison.Ordinal)) >= accepted.Count,
+            () => string.Join('\n', _lines));
 
         async Task OrderForEverAsync()
         {

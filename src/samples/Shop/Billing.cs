@@ -15,10 +15,6 @@ internal sealed class Billing(PriceList prices, Ledger ledger) : ITopicHandler<O
         OnGap = Console.WriteLine,              // reports missed orders that no peer retains
     };
 
-    public async Task HandleAsync(Confirmable<Order> message, CancellationToken cancellationToken)
-    {
-        // The warehouse publishes each order a second time when it is packed.
-        if (message.Message is { IsPacked: false } order)
-            await ledger.ChargeAsync(message, prices.Of(order.Article), cancellationToken);
-    }
+    public Task HandleAsync(Confirmable<Order> message, CancellationToken cancellationToken) =>
+        ledger.ChargeAsync(message, prices.Of(message.Message.Article), cancellationToken);
 }

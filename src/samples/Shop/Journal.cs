@@ -9,7 +9,6 @@ internal sealed class Journal(IConfiguration settings) : ITopicHandler<Order>
 {
     public static readonly SubscriptionOptions<Order> Options = new() { Name = "journal", OnGap = Console.WriteLine };
 
-    public Task HandleAsync(Confirmable<Order> message, CancellationToken cancellationToken) => message.Message.IsPacked
-        ? Task.CompletedTask
-        : Console.Out.WriteLineAsync($"{settings["name"]} records {Order.Describe(message)}");
+    public Task HandleAsync(Confirmable<Order> message, CancellationToken cancellationToken) =>
+        Console.Out.WriteLineAsync($"{settings["name"]} records {Order.Describe(message)}");
 }

@@ -20,7 +20,7 @@ internal sealed class OrderBook : ReceiveActor
         Receive<GetRecentOrders>(_ => Sender.Tell(_recent.ToArray()));
     }
 
-    protected override void PreStart() => ClusterPeer.Of(Context.System).Topics.Subscribe(Order.Topic, Self);
+    protected override void PreStart() => ClusterPeer.Of(Context.System).Topics.Subscribe(Order.NewsTopic, Self);
 
     /// <summary>Requests the latest orders.</summary>
     public sealed record GetRecentOrders;

@@ -28,6 +28,7 @@ internal static class Service
             .AddHocon($$"""
                 akka.loglevel = {{settings["akka-log"] ?? "WARNING"}}
                 hypertoken { strategy = hybrid, supernode.permanent = on, relay.access = strict }
+                hypertoken.topics.durable = [{ topic = {{Order.Topic}}, keep-bytes = 256 MiB }]
                 {{settings.ClusterHocon()}}
                 {{settings.SecretHocon()}}
                 """, HoconAddMode.Prepend)
@@ -59,6 +60,7 @@ internal static class Service
         {
             var node = ClusterPeer.Of(system);
             var order = new Order(Guid.NewGuid(), article, customer ?? "a guest", name);
+            await node.Topics.PublishAsync(Order.Topic, order);     // completes when two nodes have the order
             await order.AnnounceAsync(node.Peer, node.Topics);
             return order;
         });

@@ -37,7 +37,7 @@ internal static class Warehouse
     {
         public Packer(HyperTokenPeer peer, HyperTokenTopics topics)
         {
-            topics.Subscribe(Order.Topic, Self);
+            topics.Subscribe(Order.NewsTopic, Self);
             Receive<Order>(order => !order.IsPacked, order =>
             {
                 Console.WriteLine($"warehouse hears: {order.Article} was ordered at {order.TakenBy}");
