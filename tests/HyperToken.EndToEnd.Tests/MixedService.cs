@@ -44,10 +44,12 @@ internal sealed class MixedService : IAsyncDisposable
         _settings[node] = $"""
             {QuickCluster}
             {ServiceProgram.InGroup} = {(isMember ? "on" : "off")}
-            {(hasFile ? $"hypertoken.log.path = \"{Path.Combine(_folder, $"{name}.db").Replace('\\', '/')}\"" : "")}
+            {(hasFile ? $"hypertoken.log.path = \"{FileOf(node).Replace('\\', '/')}\"" : "")}
             """;
         return node;
     }
+
+    public string FileOf(ServiceNode node) => Path.Combine(_folder, $"{node.Name}.db");
 
     /// <summary>Starts a node, and waits until it has joined the cluster of a seed node, which may be itself, and has subscribed.</summary>
     public Task StartAsync(ServiceNode node, Libraries libraries, ServiceNode seed, string settings = "")

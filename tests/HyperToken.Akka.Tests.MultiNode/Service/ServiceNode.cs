@@ -92,6 +92,9 @@ internal sealed class ServiceNode(string name, string logs)
     /// <summary>Gives a <see cref="PlainProgram"/> a named subscription from the beginning of the log.</summary>
     public void Replay() => _process!.Send("replay", "");
 
+    /// <summary>Lets a <see cref="ParkingProgram"/> handle all messages from now on, and retry those that its group has parked.</summary>
+    public void RetryParked() => _process!.Send("retry", "");
+
     /// <summary>Begins a graceful shutdown.</summary>
     public void Stop()
     {
