@@ -22,6 +22,13 @@ internal sealed class DurableChecker(ServiceHistory history)
             history.RecordViolation(AcceptedIsCopied, at, $"{message} has {copies.Made} of {neededCopies}");
     }
 
+    public void OnReleased(MessageHistory message, ProcessHistory replica, Instant at)
+    {
+        message.Copies!.Release ??= (replica, at);
+        if (!history.Subscriptions.Any(each => each.Topic == message.Topic))
+            history.RecordViolation(NoLoss, at, $"{replica} releases {message}, whose topic has never had a subscription");
+    }
+
     /// <summary>Checks that each unconfirmed message has all its copies, if no fault has happened for a while.</summary>
     public void CheckCopies(int replicas, Instant now)
     {

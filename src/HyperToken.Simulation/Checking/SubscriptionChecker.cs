@@ -47,6 +47,8 @@ internal sealed class SubscriptionChecker(ServiceHistory history, SubscriptionKi
 
     public SubscriptionKind Kind => kind;
 
+    public string Topic => topic;
+
     /// <summary>Returns the key by which a message is ordered. Null if there are no keys.</summary>
     public Func<MessageHistory, int>? KeyOf { get; set; }
 

@@ -12,7 +12,7 @@ namespace HyperToken.Simulation.Search;
 /// </summary>
 internal sealed class RandomDurableService
 {
-    private const string Orders = SimulatedService.Topic, Invoices = "invoices.paid", Noise = "telemetry";
+    private const string Orders = SimulatedService.Topic, Invoices = "invoices.paid", Drafts = "invoices.drafts", Noise = "telemetry";
 
     private readonly Dice _dice;
     private readonly RandomFaults _faults;
@@ -20,14 +20,17 @@ internal sealed class RandomDurableService
     private readonly SimulatedHandler _billing;
     private readonly DurableDeclaration _orders;
     private readonly int _filePercent;
+    private Instant _disksWorkAt;
     private bool _isPublishing = true;
 
     public RandomDurableService(ulong seed)
     {
         _dice = new Dice(new RandomSource(seed ^ StatelessRandom.Salt("durable")));
+        var (replicas, copies) = _dice.OneOf((2, 2), (3, 2), (3, 2), (3, 2), (3, 3));
         _orders = new DurableDeclaration(Orders)
         {
-            Replicas = _dice.OneOf(2, 3, 3, 3),
+            Replicas = replicas,
+            Copies = copies,
             KeepBytes = _dice.OneOf(32 << 10, 1 << 20, 64 << 20),
             KeepFor = _dice.OneOf<TimeSpan?>(TimeSpan.FromSeconds(1), null),
         };
@@ -59,6 +62,9 @@ internal sealed class RandomDurableService
         KeepPublishing(Orders, _dice.OneOf(0.5, 2, 10), bytes: 200, largePercent: _dice.OneOf(0, 0, 0, 2));
         if (_dice.Chance(25))
             KeepPublishing(Noise, maxPause: 4, bytes: 20_000, largePercent: 0);
+        var hasDrafts = _dice.Chance(20);
+        if (hasDrafts)
+            KeepPublishing(Drafts, maxPause: 10, bytes: 200, largePercent: 0);
         KeepCheckingCopies(checksWithRoom: 0);
 
         var workersDelay = _dice.UpTo(_dice.OneOf(1, 20, 100));
@@ -69,11 +75,16 @@ internal sealed class RandomDurableService
         {
             if (_dice.Chance(35))
                 ChangeNodes();
+            else if (_dice.Chance(10))
+                FillDisk();
             else
                 _faults.InjectFault();
             Service.RunFor(_dice.UpTo(_dice.OneOf(2, 15, 60)));
         }
 
+        // Until now, the other subscription of their pattern has only passed over the drafts.
+        if (hasDrafts)
+            Service.Nodes[0].Subscribe(SubscriptionKind.Group, Drafts);
         Service.After(_dice.UpTo(20), () => (_isPublishing, _handlers.HaveStoppedFailing) = (false, true));
         Settling.RunToEnd(Service, _faults, () => _isPublishing);
         CheckThatPublishingResumes();
@@ -86,7 +97,7 @@ internal sealed class RandomDurableService
     private void Subscribe()
     {
         var memberPercent = _dice.OneOf(0, 50, 100);
-        foreach (var node in Service.Nodes.Where((each, index) => each.Subscribers.Count == 0 && (index == 0 || _dice.Chance(memberPercent))))
+        foreach (var node in Service.Nodes.Where((each, index) => index == 0 || (each.Subscribers is [] && _dice.Chance(memberPercent))))
             node.Subscribe(SubscriptionKind.Group, Orders, handler: _billing).HandlingTime = DrawHandlingTime();
         if (_dice.Chance(60))
             Service.Nodes[1].Subscribe(SubscriptionKind.Named, Orders, handler: _handlers.Generate()).HandlingTime = DrawHandlingTime();
@@ -95,6 +106,16 @@ internal sealed class RandomDurableService
         _handlers.ScheduleOperatorActions();
 
         TimeSpan DrawHandlingTime() => TimeSpan.FromMilliseconds(_dice.OneOf(0, 1, 80, 400));
+    }
+
+    private void FillDisk()
+    {
+        var (node, length) = (_dice.OneOf([.. Service.Nodes]), _dice.UpTo(40));
+        if (node.Store is not { } disk)
+            return;
+        _faults.Record($"the disk of {node} full", length);
+        (disk.IsFull, _disksWorkAt) = (true, Instant.Max(_disksWorkAt, Service.Now + length + TimeSpan.FromSeconds(10)));
+        Service.After(length, () => disk.IsFull = false);
     }
 
     private void ChangeNodes()
@@ -131,7 +152,7 @@ internal sealed class RandomDurableService
     /// <summary>Full replicas take no copies, so nothing is checked while a topic is full.</summary>
     private void KeepCheckingCopies(int checksWithRoom) => Service.After(TimeSpan.FromSeconds(5), () =>
     {
-        var isFull = IsAnyTopicFull();
+        var isFull = IsAnyTopicFull() || Service.Now < _disksWorkAt;
         if (!isFull && checksWithRoom > 2)
             Service.History.Durable.CheckCopies(_orders.Replicas, Service.Now);
         KeepCheckingCopies(isFull ? 0 : checksWithRoom + 1);
@@ -144,14 +165,15 @@ internal sealed class RandomDurableService
     private void CheckThatPublishingResumes()
     {
         var mayBeFull = Service.Nodes.SelectMany(node => node.Subscribers).Any(each => each.Gaps.Exists(gap => gap.IsUnreadable));
-        Publication? last = null;
-        for (var tries = 0; tries < 20 && last?.IsAccepted != true; tries++)
+        var refusing = Service.Nodes.ToHashSet();
+        for (var tries = 0; tries < 20 && refusing.Count > 0; tries++)
         {
-            _dice.OneOf([.. Service.Nodes]).Process.Application.Publish(payloadLength: 20, Orders, ended => last = ended);
+            foreach (var node in refusing.ToArray())
+                node.Process.Application.Publish(payloadLength: 20, Orders, order => refusing.ExceptWith(order.IsAccepted ? [node] : []));
             Service.RunFor(TimeSpan.FromSeconds(1 + tries));
         }
 
-        if (last?.IsAccepted != true && !(mayBeFull && IsAnyTopicFull()))
-            Service.RecordViolation("a durable topic accepts messages again after its faults", $"{last?.Failure?.Message}");
+        if (refusing.Count > 0 && !(mayBeFull && IsAnyTopicFull()))
+            Service.RecordViolation("a durable topic accepts messages again after its faults", $"{refusing.First()} does not");
     }
 }

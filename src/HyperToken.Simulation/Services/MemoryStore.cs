@@ -24,6 +24,9 @@ internal sealed class MemoryStore : ILogStore
 
     public bool IsFull { get; set; }
 
+    /// <summary>The disk space for the objects of durable topics.</summary>
+    public long DurableCapacity { get; set; } = long.MaxValue;
+
     public bool IsUnreadable { get; set; }
 
     public bool KnowsAllCursors => _hadCursors;

@@ -32,7 +32,7 @@ internal sealed class WatchedStore : IDurableStore
 
     public void Write(DurableBatch batch, Instant now)
     {
-        if (_disk.IsFull)
+        if (_disk.IsFull || (batch.Added.Count > 0 && Bytes >= _disk.DurableCapacity))
             throw new IOException("The disk is full.");
 
         _disk.DurableTopics.Write(batch, now);
@@ -43,7 +43,8 @@ internal sealed class WatchedStore : IDurableStore
             {
                 _bytes[message.Topic] -= message.Bytes;
                 message.Copies!.OnDeleted(_process.History);
-                message.Copies.Release ??= released.Contains(number, number) ? (_process.History, _service.Now) : null;
+                if (released.Contains(number, number))
+                    _service.History.Durable.OnReleased(message, _process.History, _service.Now);
             }
         }
 

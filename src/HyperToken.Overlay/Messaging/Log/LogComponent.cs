@@ -61,7 +61,7 @@ internal sealed class LogComponent : INodeComponent
         _catalog = new StreamCatalog(context);
         _file = store is null ? null : new LogFile(context, store, _catalog);
         _partners = new LogPartners(context);
-        _cursors = new KeptCursors(context, _file);
+        _cursors = new KeptCursors(context, _catalog, _file);
         _backlogs = new BacklogGuard(context, _catalog, _cursors, _file);
         _catalog.HasBacklog = stream => _backlogs.HasUnread(stream.Id, first: 1, stream.Last);
         store?.EvictionPolicy = _backlogs;
@@ -207,7 +207,7 @@ internal sealed class LogComponent : INodeComponent
         foreach (var subscription in _subscriptions.All)
             subscription.SaveBeforeClose();
 
-        _file?.Commit();
+        _file?.CommitBeforeClose();
         _file?.Advance();
         foreach (var subscription in _subscriptions.All)
             subscription.Close();

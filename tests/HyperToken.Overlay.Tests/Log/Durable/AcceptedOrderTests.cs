@@ -115,5 +115,18 @@ public sealed class AcceptedOrderTests : OrdersTest
         Assert.Equal([(true, false), (false, true)], Published.Select(each => (each.IsAccepted, each.IsRefused)));
     }
 
+    [Fact]
+    public void An_order_that_is_too_long_for_another_member_should_not_hold_up_the_next()
+    {
+        DeclareOrdersIf(true);
+        var publisher = Member();
+        Service.PeerSettings = new() { Broadcast = new() { MaxPayloadBytes = 100_000 } };
+        Member();
+        Order(publisher, 1, bytes: 200_000);
+        Order(publisher, 1, perSecond: 1);
+
+        Assert.Equal([(false, true), (true, false)], Published.Select(each => (each.IsAccepted, each.IsRefused)));
+    }
+
     private static void LoseSocketBuffers(ServiceNode node) => node.CutOff(TimeSpan.FromSeconds(1), direction: CutDirection.Outgoing);
 }

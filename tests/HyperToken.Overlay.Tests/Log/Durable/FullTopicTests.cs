@@ -1,4 +1,6 @@
+using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Log;
+using HyperToken.Overlay.Wire.Messages;
 using HyperToken.Simulation.Checking;
 using HyperToken.Simulation.Services;
 
@@ -88,11 +90,45 @@ public sealed class FullTopicTests : OrdersTest
     public void A_replica_without_a_file_should_not_limit_a_topic_that_two_files_keep()
     {
         LimitMemory(100_000);
-        DeclareOrdersIf(true);
+        Declare(Small with { KeepBytes = 10L << 30 });
         var nodes = Cluster(3, files: 2);
         Array.ForEach(nodes, Overfill);
+        Assert.InRange(nodes[2].Process.Components.DurableStore.Bytes, 1, 200_000);
         Bill(nodes[2]);
         AssertAllBilled(600);
+    }
+
+    [Fact]
+    public void Confirmed_messages_should_make_room_on_a_disk_that_is_smaller_than_the_budget()
+    {
+        DeclareOrdersIf(true);
+        var node = Member(hasFile: true);
+        node.Store!.DurableCapacity = 100_000;
+        Bill(node);
+        Order(node, 400, bytes: 1000, perSecond: 5);
+
+        Assert.InRange(Published.Count(each => each.IsAccepted), 350, 400);
+        Assert.Empty(Unbilled);
+    }
+
+    [Fact]
+    public void A_backlog_should_stay_when_too_many_cursors_push_out_its_own()
+    {
+        var nodes = Cluster(2);
+        nodes[0].Subscribe(SubscriptionKind.Named, Orders);
+        Bill(nodes[1]);
+        Stop(nodes[1]);
+        var (sender, filler) = (Member(), new CursorFailure { Cause = new string('x', 900_000) });
+        for (var i = 0; i < 20; i++)
+        {
+            var stream = new CursorStream { Stream = new StreamId(1, 1).ToBytes(), Failures = { filler } };
+            Send(sender, nodes[0], new LogMessage { KeepCursor = new Cursor { Name = new() { Name = $"{i}" }, Version = 1, Streams = { stream } } });
+        }
+
+        sender.Remove();
+        Run(30);
+        Overfill(nodes[0]);
+        Assert.Contains("the group 'checked'", LastFailure, StringComparison.Ordinal);
     }
 
     private void Overfill(ServiceNode publisher)

@@ -127,6 +127,7 @@ public sealed class ReplicaTests : OrdersTest
         var nodes = Cluster(2, files: 2);
         var worker = Bill(nodes[1])[0];
         Order(nodes[0], 3, perSecond: 1);
+        var backup = nodes[0].Store!.Copy();
         worker.Handler = ParksAll;
         Order(nodes[1], 2);
         Run(TimeSpan.FromHours(26).TotalSeconds);
@@ -137,6 +138,12 @@ public sealed class ReplicaTests : OrdersTest
         Order(nodes[0], 1);
         Steer(nodes[0], group => new RetryOrSkipMessages(group, Id: null, IsRetry: true));
         AssertAllBilled(6);
+
+        Stop(nodes[0]);
+        nodes[0].ReplaceFile(backup);
+        Start(nodes[0]);
+        Run(5);
+        Assert.Equal([false, true], worker.Deliveries.Where(each => each.Message == Published.First()).Select(each => each.IsMarked));
     }
 
     [Fact]

@@ -8,11 +8,9 @@ namespace HyperToken.Overlay.Log;
 internal sealed class DurableBacklog
 {
     private readonly (CursorName Name, MessageFilter Filter, Dictionary<StreamId, CursorStream> Streams)[] _subscriptions;
-    private readonly bool _isPattern;
 
     public DurableBacklog(DurableTopic topic, IEnumerable<CursorCopy> copies)
     {
-        _isPattern = TopicOrPattern.HasWildcard(topic.Name);
         _subscriptions =
         [
             .. from copy in copies
@@ -20,7 +18,11 @@ internal sealed class DurableBacklog
                let streams = copy.Cursor.Streams.ToDictionary(saved => saved.Stream.ToStreamId())
                select (copy.Cursor.Name, new MessageFilter(copy.Cursor.Name.Topic), streams),
         ];
+        IsWhollyRead = Names.Any(name => topic.Declaration.IsWhollyReadBy(name.Topic));
     }
+
+    /// <inheritdoc cref="DurableTopic.IsWhollyRead"/>
+    public bool IsWhollyRead { get; }
 
     public IEnumerable<CursorName> Names => _subscriptions.Select(each => each.Name);
 
@@ -32,7 +34,7 @@ internal sealed class DurableBacklog
 
     /// <summary>Whether each message of an entry has a subscription to its own topic.</summary>
     public bool Claims(LogEntry entry) =>
-        !_isPattern || (entry.DecodeMessages() ?? []).All(message => _subscriptions.Any(each => each.Filter.Wants(message)));
+        IsWhollyRead || (entry.DecodeMessages() ?? []).All(message => _subscriptions.Any(each => each.Filter.Wants(message)));
 
     /// <summary>Says what keeps the most messages from being deleted.</summary>
     public string DescribeObstacle(IReadOnlyCollection<DurableStream> streams)

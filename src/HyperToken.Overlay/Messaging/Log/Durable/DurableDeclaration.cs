@@ -18,6 +18,10 @@ internal sealed record DurableDeclaration(string Name)
     /// <summary>The budget on each replica, or null for as much as broadcasts have.</summary>
     public long? KeepBytes { get; init; }
 
+    /// <summary>Whether a subscription to a <see cref="TopicOrPattern"/> is sure to read all of these topics.</summary>
+    public bool IsWhollyReadBy(string topicOrPattern) =>
+        TopicOrPattern.HasWildcard(Name) ? TopicOrPattern.PatternOf(topicOrPattern) == Name : IsReadBy(topicOrPattern);
+
     public bool Covers(string topic) => TopicPattern.Matches(Name, topic);
 
     /// <summary>Whether a subscription to a <see cref="TopicOrPattern"/> reads any of these topics.</summary>

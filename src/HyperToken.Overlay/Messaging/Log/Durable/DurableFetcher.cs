@@ -59,7 +59,7 @@ internal sealed class DurableFetcher(DurableMembers members, PageFetcher pages)
         foreach (var member in members.All.Where(each => each.IsResponsive && each.CopyOf(stream.Topic).Held.ContainsKey(stream)))
         {
             // Recent messages are on their way from their publisher. But a member that leaves cannot wait for that.
-            var upTo = member.Profile!.TakesCopies ? stream.LastAtTicks.Two : stream.Last;
+            var upTo = member.Profile!.IsLeaving ? stream.Last : stream.LastAtTicks.Two;
             if (member.HeldOf(stream).Between(1, upTo).Except(except).Ranges is not [var (first, last), ..])
                 continue;
             pages.FillFrom(member.Peer, new Hole(stream, first, Since: Instant.Zero, stream.GrewAt) { Last = last });

@@ -32,6 +32,9 @@ internal sealed class DurableMembers(LogContext context, LogPartners partners, L
     /// <summary>The number of those that respond, including this node.</summary>
     public int ResponsiveCount { get; private set; } = 1;
 
+    /// <summary>The longest message that all members take.</summary>
+    public int MaxPayloadBytes { get; private set; }
+
     public bool AllRespond => IsKnown && ResponsiveCount == Count;
 
     /// <summary>Whether this node has joined its cluster, and the other members have had time to greet it.</summary>
@@ -99,6 +102,7 @@ internal sealed class DurableMembers(LogContext context, LogPartners partners, L
 
         Array.ForEach(Listed, member => member.IsListed = true);
         (Count, ResponsiveCount) = (1 + addresses.Count - Outdated.Length, 1 + Listed.Count(member => member.IsResponsive));
+        MaxPayloadBytes = Listed.Min(member => member.Profile?.MaxPayload) ?? int.MaxValue;
         _joinedAt = partners.HasJoined ? Instant.Min(_joinedAt, context.Now) : Instant.Never;
 
         var (wasKnown, before) = (IsKnown, _view);

@@ -12,6 +12,7 @@ internal sealed class DurablePlacement(LogContext context, StreamCatalog catalog
     private readonly Dictionary<DurableTopic, bool> _signalledRoles = [];
     private readonly Dictionary<DurableTopic, DurableTopicReport> _reports = [];
     private MemberProfile _profile = new();
+    private bool _hasSeenFiles;
     private (int Count, int Outdated, int Topics) _placedFor;
 
     /// <summary>Returns the parts of a topic's report that follow from the members.</summary>
@@ -36,15 +37,16 @@ internal sealed class DurablePlacement(LogContext context, StreamCatalog catalog
         {
             Name = context.Settings.NodeName,
             HasFile = storage.IsFile,
-            TakesCopies = !isLeaving && storage.Failure is null,
+            IsLeaving = isLeaving,
+            IsFailing = storage.IsFailing,
+            MaxPayload = context.PeerSettings.Broadcast.MaxPayloadBytes,
             Topics = { catalog.DurableTopics.Where(IsInUse).Take(LogFrame.MaxDurableTopics).Select(Describe) },
         };
         if (!profile.Equals(_profile))
             (_profile, hasChanged) = (profile, true);
         foreach (var topic in hasChanged ? catalog.DurableTopics : [])
         {
-            topic.KeepBytes = topic.Declaration.KeepBytes
-                ?? (storage.IsFile ? context.Settings.KeepBytes : context.PeerSettings.Broadcast.Repair.MaxBytes);
+            SetBudget(topic);
             topic.NeedsReview = true;
             if (topic.IsActive && members.IsKnown)
                 Place(topic);
@@ -92,21 +94,34 @@ internal sealed class DurablePlacement(LogContext context, StreamCatalog catalog
             topic.IsActive = members.AllRespond && !NotDeclaredBy(topic).Any();
     }
 
+    /// <summary>A budget that is meant for files must not fill the memory of a node that stands in for one.</summary>
+    private void SetBudget(DurableTopic topic)
+    {
+        var (declared, memory) = (topic.Declaration.KeepBytes, (long)context.PeerSettings.Broadcast.Repair.MaxBytes);
+        topic.IsBesideFiles = !storage.IsFile && members.Listed.Any(member => member.Profile?.HasFile == true);
+        _hasSeenFiles |= topic.IsBesideFiles;
+        topic.KeepBytes = storage.IsFile ? declared ?? context.Settings.KeepBytes
+            : _hasSeenFiles ? Math.Min(declared ?? memory, memory)
+            : declared ?? memory;
+        if (_hasSeenFiles && !topic.IsBesideFiles && !_profile.IsLeaving)
+            context.Warn(nameof(SetBudget), "No member with a log file is left, so new messages of durable topics are kept only in memory.");
+    }
+
     private void Place(DurableTopic topic)
     {
         // Null stands for this node. All members have to use the same number, even if their declarations conflict.
         var count = members.Listed.Select(member => member.DeclarationOf(topic)).Where(each => each?.IsDeclared == true)
             .Select(each => each!.Replicas).Append(topic.Declaration.Replicas).Max();
-        var candidates = members.Listed.Append(null).Where(member => ProfileOf(member)?.TakesCopies == true)
+        var candidates = members.Listed.Append(null).Where(member => ProfileOf(member)?.IsLeaving == false)
             .OrderBy(member => member?.Peer.ClusterAddress ?? context.ClusterAddress, StringComparer.Ordinal).ToArray();
         var regular = Placement.Choose(topic.Name, candidates, count, Describe);
-        var replicas = regular.All(Responds) ? regular : Placement.Choose(topic.Name, candidates.Where(Responds), count, Describe);
+        var replicas = regular.All(IsAvailable) ? regular : Placement.Choose(topic.Name, candidates.Where(IsAvailable), count, Describe);
 
         if (!_signalledRoles.TryGetValue(topic, out var wasRegular) || wasRegular != regular.Contains(null))
             context.Signal(new DurableRoleChanged(topic.Declaration, _signalledRoles[topic] = regular.Contains(null)));
 
         DurableMember[] others = [.. replicas.OfType<DurableMember>()];
-        topic.KeepsOnlyBacklog = !storage.IsFile && members.Listed.Any(member => member.Profile?.HasFile == true);
+        topic.IsRegularReplica = regular.Contains(null);
         if (topic.IsReplica == replicas.Contains(null) && topic.OtherReplicas.SequenceEqual(others))
             return;
 
@@ -115,7 +130,7 @@ internal sealed class DurablePlacement(LogContext context, StreamCatalog catalog
             topic.Announce(stream);
         (topic.IsReplica, topic.OtherReplicas, topic.ReplicasSince) = (replicas.Contains(null), others, context.Now);
 
-        static bool Responds(DurableMember? member) => member?.IsResponsive != false;
+        bool IsAvailable(DurableMember? member) => member?.IsResponsive != false && !ProfileOf(member)!.IsFailing;
     }
 
     private MemberProfile? ProfileOf(DurableMember? member) => member is null ? _profile : member.Profile;

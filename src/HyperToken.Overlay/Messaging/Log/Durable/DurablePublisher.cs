@@ -75,13 +75,12 @@ internal sealed class DurablePublisher(
             && _waiting.TryDequeue(out var call))
         {
             if (call.Request.Cancellation.IsCancellationRequested)
-            {
                 End(call, DurableOutcome.Cancelled);
-                continue;
-            }
-
-            calls.Add(call);
-            bytes += call.Request.Payload.Length;
+            else if (call.Request.Payload.Length > members.MaxPayloadBytes)
+                Refuse(call, $"another member's hypertoken.broadcast.max-payload is only {members.MaxPayloadBytes} bytes");
+            else
+                calls.Add(call);
+            bytes += call.HasEnded ? 0 : call.Request.Payload.Length;
         }
 
         if (calls.Count == 0)
@@ -131,7 +130,7 @@ internal sealed class DurablePublisher(
             return "this node has not joined its cluster yet, or has not heard from all members";
 
         // The cluster is about to expel the smaller side of a partition, with all copies that were made there.
-        if (2 * members.ResponsiveCount < members.Count || 1 + topic.OtherReplicas.Length < NeededCopies)
+        if (2 * members.ResponsiveCount <= members.Count || 1 + topic.OtherReplicas.Length < NeededCopies)
             return $"only {members.ResponsiveCount} of {members.Count} members respond, or the others take no copies";
 
         var causes = topic.OtherReplicas.Select(member => member.CopyOf(topic).Role.FullBecause)
@@ -200,8 +199,12 @@ internal sealed class DurablePublisher(
 
         var holders = members.Listed.Select(member => (member.CopyOf(topic).Appends, HasFile: member.Profile?.HasFile == true))
             .Where(each => each.Appends.Kept.Last > 0).ToArray();
-        var last = holders.Where(each => each.Appends.HasKept(_stream!.Last + 1)).Select(each => each.Appends.Kept.Last)
-            .Append(_numbered).OrderDescending().ElementAtOrDefault(NeededCopies - 1);
+        var ahead = Array.FindAll(holders, each => each.Appends.HasKept(_stream!.Last + 1));
+        var last = ahead.Select(each => each.Appends.Kept.Last).Append(_numbered).OrderDescending().ElementAtOrDefault(NeededCopies - 1);
+
+        // A replica without a file responds first, and two copies in memory would not survive a stop of all nodes.
+        if (!storage.IsFile && topic.HasOtherReplicaWithFile)
+            last = Math.Min(last, ahead.Where(each => each.HasFile).Select(each => each.Appends.Kept.Last).DefaultIfEmpty().Max());
 
         var accepted = new List<PublishDurably>();
         while (_inFlight.TryPeek(out var call) && call.Number <= last)

@@ -27,7 +27,7 @@ internal sealed class DurableRetention(
 
     /// <summary>Whether the replicas have all unconfirmed messages of this node, which is none itself.</summary>
     public bool IsHandedOver =>
-        topic.Streams.All(stream => stream.Held.Except(stream.Confirmed).Except(AcknowledgedOf(stream)).IsEmpty);
+        topic.Streams.All(stream => stream.Held.Except(topic.IsWhollyRead ? stream.Confirmed : stream.Released).Except(AcknowledgedOf(stream)).IsEmpty);
 
     private TimeSpan KeepFor => topic.KeepsOnlyBacklog || topic.Streams.Count > MaxStreams / 4 ? TimeSpan.Zero
         : topic.Declaration.KeepFor ?? (storage.IsFile ? context.Settings.KeepFor : context.PeerSettings.Broadcast.Repair.Window);
@@ -40,10 +40,10 @@ internal sealed class DurableRetention(
     /// <param name="isLeaving">A node that leaves deletes nothing, because it may return with its file.</param>
     public void Review(bool isLeaving)
     {
-        if (topic.IsReplica || isLeaving)
+        if (topic.IsReplica || isLeaving || storage.IsFailing)
             FollowCursors();
 
-        if (!isLeaving && Delete() && storage.Failure is null)
+        if (!isLeaving && Delete() && !storage.IsFailing)
         {
             topic.NeedsReview = true;
             context.WakeAt(context.Now);
@@ -113,6 +113,7 @@ internal sealed class DurableRetention(
         var backlog = new DurableBacklog(topic, topic.Cursors);
         var hasNewSubscription = backlog.Names.Except(_backlog.Names).Any();
         (_backlog, _backlogOf) = (backlog, (topic.Cursors, topic.Streams.Count));
+        topic.IsWhollyRead = backlog.IsWhollyRead;
         foreach (var stream in topic.Streams)
             (stream.Confirmed, stream.Unclaimed) = (backlog.ConfirmedOf(stream), hasNewSubscription ? new RangeSet() : stream.Unclaimed);
     }
@@ -120,11 +121,16 @@ internal sealed class DurableRetention(
     /// <summary>Returns true if more is to be done.</summary>
     private bool Delete()
     {
+        // The disk may be full before the budget is.
+        if (storage.IsFailing)
+            Release(stream => stream.Confirmed, topic.Bytes / 4, expiredBefore: Instant.Zero);
+
+        var mayRelyOnOthers = topic.OtherReplicas.Length >= topic.Declaration.Copies && (!storage.IsFile || topic.HasOtherReplicaWithFile);
         if (!topic.IsReplica)
-            return DeleteAcknowledged(topic.Bytes);
+            return mayRelyOnOthers && !topic.IsRegularReplica && DeleteAcknowledged(topic.Bytes);
 
         // Where enough files have room, a replica without one must not stop its own publisher.
-        var mayOverflow = topic is { KeepsOnlyBacklog: true, TakesCopies: false } && topic.OtherReplicas.Length >= topic.Declaration.Copies;
+        var mayOverflow = topic is { IsBesideFiles: true, TakesCopies: false } && mayRelyOnOthers;
         return (context.Now >= topic.ReplicasSince + CursorWait && Release()) || (mayOverflow && DeleteAcknowledged(topic.Overflow));
     }
 

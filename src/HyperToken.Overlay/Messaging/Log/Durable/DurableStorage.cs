@@ -25,7 +25,7 @@ internal sealed class DurableStorage
     private readonly List<LogEntry> _removed = [];
     private readonly List<StreamId> _forgotten = [];
     private List<Action<IOException?>> _waiting = [];
-    private (IOException Cause, Instant At)? _failure;
+    private Instant _retryAt;
 
     /// <exception cref="IOException">The store cannot be read.</exception>
     public DurableStorage(LogContext context, StreamCatalog catalog, IDurableStore store, bool isFile)
@@ -40,8 +40,8 @@ internal sealed class DurableStorage
 
     public bool IsFile { get; }
 
-    /// <summary>Why a recent commit has failed, or null. Meanwhile other nodes stand in for this one.</summary>
-    public IOException? Failure => _failure is var (cause, at) && _context.Now < at + RetryAfter ? cause : null;
+    /// <summary>Whether a commit has failed recently, and none has made room since. Meanwhile another node stands in.</summary>
+    public bool IsFailing => _context.Now < _retryAt;
 
     public static int SizeOf(LogEntry entry) => entry.Bytes.Length + EntryOverhead;
 
@@ -71,6 +71,7 @@ internal sealed class DurableStorage
             return;
         change.Held.Add(entry.First, entry.Last);
         change.Bytes += SizeOf(entry);
+        stream.Topic.UncommittedBytes += SizeOf(entry);
         _added.Add(entry);
     }
 
@@ -110,18 +111,21 @@ internal sealed class DurableStorage
         try
         {
             _store.Write(new DurableBatch(_added, _removed, descriptions), _context.Now);
+            _retryAt = _removed.Count > 0 ? Instant.Zero : _retryAt;
             foreach (var (stream, change) in _changes)
                 Apply(stream, change);
             return null;
         }
         catch (IOException failure)
         {
-            _failure = (failure, _context.Now);
+            _retryAt = _context.Now + RetryAfter;
             _context.OnFileFailure(failure);
             return failure;
         }
         finally
         {
+            foreach (var stream in _changes.Keys)
+                stream.Topic.UncommittedBytes = 0;
             _changes.Clear();
             _added.Clear();
             _removed.Clear();

@@ -24,8 +24,13 @@ internal sealed class DurableTopic(DurableDeclaration declaration)
 
     public bool IsReplica { get; set; }
 
+    /// <summary>Whether this node would be a replica if all members responded, and all files worked.</summary>
+    public bool IsRegularReplica { get; set; }
+
     /// <summary>The other replicas. The next member in rank stands in for one that does not respond.</summary>
     public DurableMember[] OtherReplicas { get; set; } = [];
+
+    public bool HasOtherReplicaWithFile => Array.Exists(OtherReplicas, static member => member.Profile?.HasFile == true);
 
     /// <summary>The time at which the set of replicas last changed.</summary>
     public Instant ReplicasSince { get; set; }
@@ -36,6 +41,8 @@ internal sealed class DurableTopic(DurableDeclaration declaration)
     /// <summary>The size of this node's copy.</summary>
     public long Bytes { get; set; }
 
+    public long UncommittedBytes { get; set; }
+
     /// <summary>The budget that is in effect on this node.</summary>
     public long KeepBytes { get; set; }
 
@@ -43,7 +50,7 @@ internal sealed class DurableTopic(DurableDeclaration declaration)
     public bool IsNearlyFull => Bytes > KeepBytes - (KeepBytes / 8);
 
     /// <summary>Whether this node takes further copies. It exceeds its budget for messages that were numbered before it became full.</summary>
-    public bool TakesCopies => Overflow < 0;
+    public bool TakesCopies => Overflow + UncommittedBytes < 0;
 
     /// <summary>The bytes beyond the limit of <see cref="TakesCopies"/>. They come from this node's own publisher.</summary>
     public long Overflow => Bytes - KeepBytes - (KeepBytes / 2);
@@ -51,8 +58,14 @@ internal sealed class DurableTopic(DurableDeclaration declaration)
     /// <inheritdoc cref="DurableTopicReport.FullBecause"/>
     public string FullBecause { get; set; } = "";
 
-    /// <summary>Whether this node keeps only unconfirmed messages, because it has no file and another replica has one.</summary>
-    public bool KeepsOnlyBacklog { get; set; }
+    /// <summary>Whether this node has no file, and another member has one.</summary>
+    public bool IsBesideFiles { get; set; }
+
+    /// <summary>Whether some subscription reads all its topics. If not, a confirmed message may only have been passed over.</summary>
+    public bool IsWhollyRead { get; set; }
+
+    /// <summary>Whether this node leaves confirmed messages to the files.</summary>
+    public bool KeepsOnlyBacklog => IsBesideFiles && IsWhollyRead;
 
     /// <summary>Whether something has happened that should not wait for the log's next tick.</summary>
     public bool NeedsReview { get; set; }

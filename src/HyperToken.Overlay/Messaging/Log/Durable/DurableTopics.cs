@@ -110,7 +110,7 @@ internal sealed class DurableTopics
         else
         {
             _inventories.OnInventory(member, topic, request);
-            if (!member.Profile.TakesCopies)
+            if (member.Profile.IsLeaving)
                 Fetcher.Review(topic);
         }
     }

@@ -18,7 +18,7 @@ internal sealed class InventoryExchange(
     public void Send(DurableTopic topic, bool isTick)
     {
         // A node keeps asking for receipts, until it may delete its copies.
-        var needsReceipts = !topic.IsReplica || topic is { KeepsOnlyBacklog: true, TakesCopies: false };
+        var needsReceipts = !topic.IsReplica || topic is { IsBesideFiles: true, TakesCopies: false };
         foreach (var stream in isTick && needsReceipts ? topic.Streams.Where(each => !each.Held.IsEmpty) : [])
             topic.Announce(stream);
 

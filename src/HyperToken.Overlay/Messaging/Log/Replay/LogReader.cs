@@ -37,6 +37,9 @@ internal sealed class LogReader(
 
     public IReadOnlyCollection<Track> Tracks => _tracks.Values;
 
+    /// <summary>The end of the durable streams that this reader has forgotten. A file that returns may bring one back.</summary>
+    public Instant ForgottenUntil { get; set; }
+
     public bool IsBehind => _behind.Count > 0;
 
     /// <summary>Records that a stream may have more to read, and returns this reader's progress in it.</summary>
@@ -112,6 +115,9 @@ internal sealed class LogReader(
 
     public void OnForgotten(LogStream stream)
     {
+        // Another node may have received the last message a little later.
+        if (stream is DurableStream && _tracks.ContainsKey(stream))
+            ForgottenUntil = Instant.Max(ForgottenUntil, stream.LastAt + LogRequests.Timeout);
         if (_tracks.Remove(stream, out var track) && _behind.Remove(track) && track.IsBehind && stream.LastAt >= Start.Since)
             Skip(track, stream.Last);
     }

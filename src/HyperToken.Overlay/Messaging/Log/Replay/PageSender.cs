@@ -76,8 +76,6 @@ internal sealed class PageSender(
         }
     }
 
-    private static int SizeInPage(LogEntry entry) => entry.Bytes.Length + EntryOverhead;
-
     private Page PageOf(LogStream stream, ReadPage read, LogPeer reader)
     {
         var lastTooOld = read.HasMaxAge ? local.LastBefore(stream, context.TimeOf(read.MaxAge)) : default;
@@ -86,14 +84,6 @@ internal sealed class PageSender(
 
         var bytes = (int)Math.Clamp(read.MaxBytes, MinBytes, context.MaxPageBytes);
         var entries = ReadAndCharge(stream, read.First, bytes);
-
-        // A backlog may have a hole after each entry, where another topic was evicted.
-        for (var left = bytes - entries.Sum(SizeInPage); left > 0 && entries is [.., var last] && last.Last < Math.Min(read.Last, stream.Last);)
-        {
-            var run = local.Read(stream, last.Last + 1, left);
-            entries.AddRange(run);
-            left = run.Count == 0 ? 0 : left - run.Sum(SizeInPage);
-        }
 
         var lastNoted = Math.Min(read.Last, entries.Count > 0 ? entries[^1].Last : ulong.MaxValue);
         var notes = stream.EvictionNotes.Between(read.First, lastNoted, maxBytes: context.MaxPageBytes / 2);
@@ -118,7 +108,8 @@ internal sealed class PageSender(
         if (_partialEntry?.Stream == stream.Id && _partialEntry.First == first)
             return [_partialEntry];
 
-        var entries = local.Read(stream, first, bytes);
+        // A backlog may have a hole after each entry, where another topic was evicted.
+        var entries = local.Read(stream, first, bytes, stopsAtHole: false);
         _nextSendAt += TimeSpan.FromSeconds(Math.Max(0, entries.Sum(entry => entry.Bytes.Length) - bytes) / ReadBytesPerSecond);
         return entries;
     }

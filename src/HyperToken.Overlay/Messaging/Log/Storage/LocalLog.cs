@@ -50,7 +50,7 @@ internal sealed class LocalLog(LogContext context, StreamCatalog catalog, LogMem
     /// Returns the first entry that ends at or after a sequence number, and the contiguous entries after it, up to about
     /// <paramref name="bytes"/>.
     /// </summary>
-    public List<LogEntry> Read(LogStream stream, ulong from, int bytes)
+    public List<LogEntry> Read(LogStream stream, ulong from, int bytes, bool stopsAtHole = true)
     {
         var firstInMemory = stream.InMemory.Find(from)?.First ?? ulong.MaxValue;
         var entries = firstInMemory > from && ReadStored(stream, from, bytes) is [var first, ..] stored && first.First < firstInMemory
@@ -59,7 +59,7 @@ internal sealed class LocalLog(LogContext context, StreamCatalog catalog, LogMem
         var run = new List<LogEntry>();
         foreach (var entry in entries)
         {
-            if (run.Count > 0 && (bytes <= 0 || entry.First > run[^1].Last + 1))
+            if (run.Count > 0 && (bytes <= 0 || (stopsAtHole && entry.First > run[^1].Last + 1)))
                 break;
 
             run.Add(entry);

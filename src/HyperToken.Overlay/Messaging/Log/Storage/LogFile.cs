@@ -131,7 +131,15 @@ internal sealed class LogFile
         waiting.ForEach(report => report(Failure));
     }
 
-    public void Commit()
+    /// <summary>Commits everything, including the notes about what that commit evicts.</summary>
+    public void CommitBeforeClose()
+    {
+        Commit();
+        if (_heads.Count > 0 && Failure is null)
+            Commit();
+    }
+
+    private void Commit()
     {
         // The store's evictions change streams, which then wait for the next commit.
         LogStream[] streams = [.. _heads];

@@ -73,7 +73,7 @@ internal sealed class CursorLineage
         // After a partition with two dispatchers, the surviving dispatcher has to win.
         _head.Version = Math.Max(_head.Version + 1, _head.Name.IsGroup ? (ulong)_context.Now.Micros : 0);
         var cursor = _head.Clone();
-        (cursor.Saved, cursor.IsRunning) = (_context.Now.Micros, isRunning);
+        (cursor.Saved, cursor.IsRunning, cursor.ForgottenUntil) = (_context.Now.Micros, isRunning, _reader.ForgottenUntil.Micros);
 
         // A dispatcher that has not stopped gracefully may be partitioned, and may save longer leases on its side of the partition.
         cursor.MarkUntil = !cursor.Name.IsGroup ? 0 : isRunning ? long.MaxValue : MarkDuplicatesUntil.Micros;
@@ -149,6 +149,7 @@ internal sealed class CursorLineage
     private void MergeDuplicateMarks(Cursor cursor)
     {
         MarkDuplicatesUntil = Instant.Max(MarkDuplicatesUntil, new Instant(Math.Min(cursor.MarkUntil, _context.Now.Micros)));
+        _reader.ForgottenUntil = Instant.Max(_reader.ForgottenUntil, new Instant(Math.Min(cursor.ForgottenUntil, _context.Now.Micros)));
 
         // The maximum means that the cursor's leases are no limit, so any known message may have been delivered.
         foreach (var track in cursor.MarkUntil == long.MaxValue ? _reader.Tracks : [])
@@ -162,7 +163,7 @@ internal sealed class CursorLineage
             : saved.IsSigned ? _catalog.GetSigned(id)
             : _catalog.Get(id);
         var isNewToCatalog = stream.Version == 0;
-        if (stream.Last < saved.Read || isNewToCatalog)
+        if (stream is not DurableStream { IsOwn: true } && (stream.Last < saved.Read || isNewToCatalog))
             _catalog.Extend(stream, new TimestampedSequence(saved.Read, savedAt), _context.Now + _context.Settings.RememberStreamsFor);
 
         var track = _reader.Follow(stream);

@@ -6,7 +6,7 @@ using HyperToken.Overlay.Wire.Messages;
 namespace HyperToken.Overlay.Log;
 
 /// <summary>The cursors that this node keeps, its own and those of other nodes: in memory, and in its file if it has one.</summary>
-internal sealed class KeptCursors(LogContext context, LogFile? file)
+internal sealed class KeptCursors(LogContext context, StreamCatalog catalog, LogFile? file)
 {
     public const int MaxCursors = 10_000;
     private const int MaxBytes = 16 << 20;
@@ -144,16 +144,25 @@ internal sealed class KeptCursors(LogContext context, LogFile? file)
         _bytes += copy.Bytes - (old?.Bytes ?? 0);
         Version++;
         while (_copies.Count > MaxCursors || _bytes > context.PeerSettings.MemoryShare.Scale(MaxBytes))
-        {
-            var (name, oldest) =
-                _copies.MinBy(each => (context.Settings.DurableTopics.Any(topic => topic.IsReadBy(each.Key.Topic)), each.Value.At));
-            _copies.Remove(name);
-            (_bytes, _hasDropped) = (_bytes - oldest.Bytes, true);
-            context.Counters.Dropped++;
-            context.Warn(nameof(MaxCursors), $"This node keeps too many cursors, and drops the cursor of {name.Describe()}.");
-        }
+            EvictOldest();
 
         return null;
+    }
+
+    /// <summary>Of a durable topic's subscription the name stays, with no positions, so that the topic releases nothing.</summary>
+    private void EvictOldest()
+    {
+        var (name, oldest) = _copies.MinBy(each => (each.Value.Cursor.Version == 0, each.Value.At));
+        _copies.Remove(name);
+        (_bytes, _hasDropped) = (_bytes - oldest.Bytes, true);
+        context.Counters.Dropped++;
+        context.Warn(nameof(MaxCursors), $"This node keeps too many cursors, and drops the cursor of {name.Describe()}.");
+        if (oldest.Cursor is not { Version: > 0, IsDeleted: false } || !catalog.DurableTopics.Any(each => each.Declaration.IsReadBy(name.Topic)))
+            return;
+
+        var stub = new Cursor(oldest.Cursor) { Version = 0, MarkUntil = long.MaxValue };
+        stub.Streams.Clear();
+        _bytes += (_copies[name] = oldest with { Cursor = stub, Bytes = stub.CalculateSize() }).Bytes;
     }
 }
 

@@ -296,12 +296,15 @@ internal sealed class NamedSubscription
                 if (message.Sequence > lease.GrantedUpTo || !_window.HasCapacity)
                     return false;
 
-                var isPossibleDuplicate = message.Sequence <= lease.UsedUpTo || at < running.Lineage.MarkDuplicatesUntil;
+                var isPossibleDuplicate = message.Sequence <= lease.UsedUpTo || at < running.Lineage.MarkDuplicatesUntil
+                    || (track.Stream is DurableStream && at < running.Reader.ForgottenUntil);
                 _subscriber.Deliver(
                     new Delivery(_context.NextDeliveryNumber(), message, at, track) { IsPossibleDuplicate = isPossibleDuplicate });
                 track.AwaitsEnd = true;
             }
 
+            // The gap of a durable pattern may have included this message, whatever its topic.
+            track.Unreadable.Remove(message.Sequence, message.Sequence);
             track.MarkRead(message.Sequence);
             lease.RecentReads.Add(1, _context.Now);
             if (track.SkipConfirmed())
