@@ -159,7 +159,7 @@ internal sealed class StreamCatalog(LogContext context)
     /// <inheritdoc cref="EvictionNotes.WithoutTopics"/>
     public void SetWithoutTopics(LogStream stream, ulong id)
     {
-        if (id == 0 || stream.EvictionNotes.WithoutTopics != 0)
+        if (id == 0 || stream.EvictionNotes.WithoutTopics != 0 || Find(stream.Id) != stream)
             return;
         (stream.EvictionNotes.WithoutTopics, stream.EvictionNotes.IsSaved, stream.Version) = (id, false, ++_version);
         Changed?.Invoke(stream);
@@ -167,7 +167,8 @@ internal sealed class StreamCatalog(LogContext context)
 
     public void SetEnd(LogStream stream, StreamEnd end)
     {
-        if (stream.End == end)
+        // A reader must not follow a stream again that was reset or evicted.
+        if (stream.End == end || Find(stream.Id) != stream)
             return;
 
         (stream.End, stream.Version) = (end, ++_version);
