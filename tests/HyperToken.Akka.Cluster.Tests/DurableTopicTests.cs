@@ -52,6 +52,20 @@ public sealed class DurableTopicTests
     }
 
     [Fact]
+    public async Task Only_ways_that_cannot_be_durable_should_warn_and_only_once()
+    {
+        await using var node = await ClusterNode.StartAsync(config: Durable);
+        await JoinGroupAsync(node);
+        foreach (var order in Orders[..2])
+            await node.Peer.Topics.PublishAcknowledgedAsync("topic", order, TimeSpan.FromSeconds(1));
+
+        HyperTokenPubSub.Get(node.System).Mediator.Tell(new Publish("topic", "order", sendOneMessageToEachGroup: true));
+        await node.Log.WaitForTextAsync("at most once, even on the durable topic");
+        Assert.Single(node.Log.Warnings, warning => warning.StartsWith("PublishAcknowledgedAsync", StringComparison.Ordinal));
+        Assert.DoesNotContain(node.Log.Warnings, warning => warning.Contains("no earlier cursor", StringComparison.Ordinal));
+    }
+
+    [Fact]
     public async Task A_start_time_should_skip_the_backlog()
     {
         await using var node = await ClusterNode.StartAsync(config: Durable);

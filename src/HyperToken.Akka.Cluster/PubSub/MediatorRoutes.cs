@@ -18,6 +18,7 @@ internal sealed class MediatorRoutes(HyperTokenTopics topics, DistributedPubSubS
     private const int MaxQueuedWhileJoining = 16_384;
 
     private readonly ActorSystem _system = topics.Peer.Extension.System;
+    private bool _hasWarnedOfGroups;
 
     /// <summary>Whether the node does not know the remote subscribers yet. Until it does, sends must not overlap.</summary>
     public bool IsJoining => topics.Handle.Queue.IsPaused;
@@ -92,6 +93,14 @@ internal sealed class MediatorRoutes(HyperTokenTopics topics, DistributedPubSubS
 
     private async Task<int> RouteAsync(MediatorCommand command, RouteScope? scope)
     {
+        if (command.Route is TopicRoute.OneOfEachQueue or TopicRoute.AllOfEachQueue && topics.IsDurable(TopicRoute.Topic, command.Name)
+            && !Interlocked.Exchange(ref _hasWarnedOfGroups, true))
+        {
+            Logging.GetLogger(_system, this).Warning(
+                "The mediator's groups get a message at most once, even on the durable topic '{Topic}'. Use a handler with a Group",
+                command.Name);
+        }
+
         try
         {
             return await topics.RouteAsync(command.Route, command.Name, command.Original.Message, SenderOf(command), scope)
