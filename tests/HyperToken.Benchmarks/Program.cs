@@ -57,6 +57,10 @@ switch (args)
         return await CatchUpRun.RunAsync();
     case [CatchUpRun.ReturningVerb, var seed, var count] when int.TryParse(count, out var expected):
         return await CatchUpRun.ReturnAsync(seed, expected);
+    case ["backlog", ..]:
+        return await BacklogRun.RunAsync(args[1..]);
+    case [BacklogNode.Verb, var folder, .. var seeds]:
+        return await BacklogNode.RunAsync(folder, seeds.FirstOrDefault());
     case ["crowded", ..]:
         return await CrowdedRun.RunAsync(args[1..]);
     case ["large", ..]:

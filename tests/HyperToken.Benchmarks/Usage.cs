@@ -46,6 +46,7 @@ internal static class Usage
               log [NATS-SERVER]          the cost of log files; with the path of nats-server, beside JetStream
               groups [OPTIONS]           a group of four processes: its rate beside JetStream, and how busy it keeps its members
               catch-up                   a node comes back to a million messages: its time and memory, and the latency of the others
+              backlog [ORDERS]           a group works off a durable topic in three files: time and memory (ORDERS: ten million)
               crowded [CLIENTS]          the memory of a relay while clients join and leave at once (CLIENTS: {CrowdedRun.DefaultClients})
 
             {LiveOptions.Usage}

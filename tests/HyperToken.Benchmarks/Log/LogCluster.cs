@@ -38,11 +38,12 @@ internal sealed class LogNode(ActorSystem system, HyperTokenTopics topics) : IAs
     public static string WithFile(string folder, bool sync) =>
         $"path = \"\"\"{Path.Combine(folder, Path.GetRandomFileName())}\"\"\", sync = {(sync ? "on" : "off")}";
 
-    public static async Task<LogNode> StartAsync(Address? seed, string log)
+    public static async Task<LogNode> StartAsync(Address? seed, string log, string durable = "")
     {
         var system = ActorSystem.Create("log", $$"""
             akka { loglevel = OFF, stdout-loglevel = OFF, actor.provider = cluster, remote.dot-netty.tcp { hostname = 127.0.0.1, port = 0 } }
             hypertoken.log { {{log}} }
+            hypertoken.topics.durable = [{{durable}}]
             """);
         await Membership.Get(system).JoinAsync(seed ?? Membership.Get(system).SelfAddress);
         var peer = await ClusterPeer.StartAsync(system);
