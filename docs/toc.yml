@@ -38,6 +38,7 @@
     - href: reference/topics.md
     - href: reference/handlers.md
     - href: reference/guarantees.md
+    - href: reference/durable-topics.md
     - href: reference/log-file.md
     - href: reference/hosting.md
     - href: reference/mediator.md
@@ -67,6 +68,7 @@
     - href: explanation/low-latency.md
     - href: explanation/regions.md
     - href: explanation/log.md
+    - href: explanation/durable-topics.md
     - href: explanation/claims.md
     - href: explanation/federation.md
     - href: explanation/security.md

@@ -200,6 +200,8 @@ internal sealed class LogComponent : INodeComponent
     public void Close()
     {
         _durable.Close();
+        if (_handOver.HasBegun && !_isHandedOver)
+            _durable.WarnOfLastCopies();
         if (_handOver.HasFailed && _file is null)
             _context.Warn(nameof(HandOver),
                 "This node stops before another one has taken over its messages and cursors. Offline subscriptions may miss messages.");
@@ -307,8 +309,10 @@ internal sealed class LogComponent : INodeComponent
 
         _handOver.Advance();
         _isHandedOver = _handOver.HasEnded && _durable.IsHandedOver;
-        if (_isHandedOver)
-            _context.Signal(new LogHandedOver());
+        if (!_isHandedOver)
+            return;
+        _durable.WarnOfLastCopies();
+        _context.Signal(new LogHandedOver());
     }
 
     /// <summary>

@@ -68,6 +68,17 @@ public sealed class ReplicaTests : OrdersTest
     }
 
     [Fact]
+    public void Only_the_node_that_stops_with_the_last_copy_should_warn()
+    {
+        var nodes = Cluster(2);
+        Order(nodes[0], 1);
+        Array.ForEach(nodes, Stop);
+
+        var warnings = nodes.Select(node => string.Concat(node.Process.Application.Warnings));
+        Assert.Equal([false, true], warnings.Select(text => text.Contains("stops before all replicas", StringComparison.Ordinal)));
+    }
+
+    [Fact]
     public void Missing_copies_should_be_reported_until_they_are_replaced()
     {
         var nodes = Cluster(3);

@@ -115,9 +115,10 @@ internal sealed class DurablePublisher(
         _awaitingFiles.RemoveAll(call => call.HasEnded);
     }
 
+    /// <summary>Fails all open calls, because this node stops, and nobody will take their messages.</summary>
     public void Close()
     {
-        foreach (var call in _waiting)
+        while (_waiting.TryDequeue(out var call))
             End(call, DurableOutcome.Stopped, "The peer has stopped. The message was not published.");
         foreach (var call in _inFlight.Concat(_awaitingFiles))
             End(call, DurableOutcome.Stopped, "The peer has stopped before the message had enough copies. It may still be delivered.");
@@ -136,7 +137,7 @@ internal sealed class DurablePublisher(
         var causes = topic.OtherReplicas.Select(member => member.CopyOf(topic).Role.FullBecause)
             .Concat(topic.IsReplica ? [topic.FullBecause] : []).ToArray();
         var cause = causes.Count(each => each.Length == 0) < NeededCopies ? causes.FirstOrDefault(each => each.Length > 0, "")
-            : topic.Bytes >= 2 * topic.KeepBytes ? topic.FullBecause
+            : topic.Bytes >= 2 * topic.KeepBytes ? "its replicas have yet to take over this node's copies"
             : "";
         return cause.Length > 0 ? $"it is full, because {cause}" : null;
     }

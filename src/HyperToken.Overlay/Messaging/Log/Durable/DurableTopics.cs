@@ -127,6 +127,8 @@ internal sealed class DurableTopics
         {
             if (_placement.IsBroadcast(publisher.Topic))
                 publisher.Decline();
+            else if (IsLeaving && !_storage.IsFile && publisher.Topic.OtherReplicas.Length == 0)
+                publisher.Close();
             publisher.Number();
             if (isTick)
                 publisher.Expire();
@@ -153,7 +155,12 @@ internal sealed class DurableTopics
     {
         foreach (var publisher in _publishers.Values)
             publisher.Close();
-        if (IsLeaving && !_storage.IsFile && _retentions.FirstOrDefault(each => !each.Value.IsHandedOver).Key is { } topic)
+    }
+
+    /// <summary>Call it when the hand-over has ended, or has run out of time.</summary>
+    public void WarnOfLastCopies()
+    {
+        if (!_storage.IsFile && _retentions.FirstOrDefault(each => !each.Value.IsHandedOver).Key is { } topic)
         {
             _context.Warn(nameof(IsHandedOver), $"This node stops before all replicas of '{topic.Name}' have its unconfirmed messages. "
                 + "They are lost if no other node has a copy. Set hypertoken.log.path to keep them across a restart.");
