@@ -2,7 +2,9 @@ using HyperToken.Overlay;
 
 namespace HyperToken.Simulation.Checking;
 
-/// <summary>Checks the guarantee of durable topics. The only excuse for a missing message is that faults have destroyed its copies.</summary>
+/// <summary>
+/// Checks the guarantee of durable topics. The only excuse for a missing message is that faults have destroyed its copies.
+/// </summary>
 internal sealed class DurableChecker(ServiceHistory history)
 {
     public const string AcceptedIsCopied = "an accepted durable message has two copies";
@@ -78,5 +80,6 @@ internal sealed class CopyHistory
 
     public void OnDeleted(ProcessHistory process) => _holders.RemoveAll(holder => ShareStore(holder, process));
 
-    private static bool ShareStore(ProcessHistory one, ProcessHistory other) => one == other || (one.File is not null && one.File == other.File);
+    private static bool ShareStore(ProcessHistory one, ProcessHistory other) =>
+        one == other || (one.File is not null && one.File == other.File);
 }

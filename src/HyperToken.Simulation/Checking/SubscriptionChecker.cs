@@ -148,7 +148,8 @@ internal sealed class SubscriptionChecker(ServiceHistory history, SubscriptionKi
         var expectedSince = _exemptions.ExpectedSince(_runs);
 
         // A gap excuses nothing in a durable topic. A message that cannot be read waits for the subscriber's next process.
-        var durable = Outstanding().Where(message => message.Copies is { } copies && !(_unreadable.Contains(message) && copies.Surviving > 0))
+        var durable = Outstanding()
+            .Where(message => message.Copies is { } copies && !(_unreadable.Contains(message) && copies.Surviving > 0))
             .Select(message => (message, message.Copies!.AreDestroyed ? Exemption.AllCopiesLost : (Exemption?)null));
         return Outstanding().Where(message => message.Copies is null && !_gaps.Exists(gap => gap.Covers(message)))
             .Select(message => (Message: message, Excuse: message.At < expectedSince ? Exemption.CursorLost : ExemptionOf(message)))

@@ -1,5 +1,4 @@
 using HyperToken.Overlay;
-using HyperToken.Overlay.Log;
 using HyperToken.Overlay.Wire.Messages;
 using HyperToken.Simulation.Checking;
 

@@ -2,7 +2,6 @@ using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Broadcast.Repair;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Log;
-using HyperToken.Simulation.Checking;
 using HyperToken.Simulation.Services;
 
 namespace HyperToken.Overlay.Tests.Log;

@@ -12,7 +12,8 @@ public abstract class OrdersTest : ServiceTest
 
     private protected static readonly SimulatedHandler ParksAll = new() { React = (_, _) => new Reaction(AttemptOutcome.Parks) };
 
-    private protected IEnumerable<Publication> Published => Service.History.Messages.Cast<Publication>().Where(each => each.Topic == Orders);
+    private protected IEnumerable<Publication> Published =>
+        Service.History.Messages.Cast<Publication>().Where(each => each.Topic == Orders);
 
     private protected IEnumerable<SimulatedSubscriber> Subscribers => Service.Nodes.SelectMany(node => node.Subscribers);
 
@@ -23,7 +24,8 @@ public abstract class OrdersTest : ServiceTest
 
     private protected static DurableTopicReport TopicOf(ServiceNode node) => ReportOf(node).DurableTopics[0];
 
-    private protected void Declare(params DurableDeclaration[] topics) => Service.LogSettings = Service.LogSettings with { DurableTopics = topics };
+    private protected void Declare(params DurableDeclaration[] topics) =>
+        Service.LogSettings = Service.LogSettings with { DurableTopics = topics };
 
     private protected void DeclareOrdersIf(bool isDurable) => Declare(isDurable ? [new DurableDeclaration(Orders)] : []);
 

@@ -56,7 +56,7 @@ public sealed class RandomServiceTests
     }
 
     private static IEnumerable<int> Seeds(int byDefault) => Enumerable.Range(
-        1, Environment.GetEnvironmentVariable("HYPERTOKEN_SERVICE_SEEDS") is { } text ? int.Parse(text, CultureInfo.InvariantCulture) : byDefault);
+        1, int.Parse(Environment.GetEnvironmentVariable("HYPERTOKEN_SERVICE_SEEDS") ?? $"{byDefault}", CultureInfo.InvariantCulture));
 
     private static IEnumerable<SimulatedSubscriber> SubscribersOf(SimulatedService service) =>
         service.Nodes.SelectMany(node => node.Subscribers);

@@ -13,7 +13,9 @@ internal interface INodeComponent
     void Advance(Instant now);
 }
 
-/// <summary>Carries signals to the parts that <see cref="Parts.NodeWiring"/> names. An implementation must not re-enter the sender.</summary>
+/// <summary>
+/// Carries signals to the parts that <see cref="Parts.NodeWiring"/> names. An implementation must not re-enter the sender.
+/// </summary>
 internal interface INodeOutput
 {
     void Signal(NodeSignal signal);

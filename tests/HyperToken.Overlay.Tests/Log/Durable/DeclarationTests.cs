@@ -1,6 +1,5 @@
 using HyperToken.Overlay.Log;
 using HyperToken.Simulation.Checking;
-using HyperToken.Simulation.Services;
 
 namespace HyperToken.Overlay.Tests.Log;
 

@@ -51,7 +51,8 @@ public sealed class FullTopicTests : OrdersTest
     public void Confirmed_messages_should_make_room_around_parked_ones()
     {
         var nodes = Cluster(3);
-        var worker = Bill(new SimulatedHandler { React = (order, _) => order.Number % 50 == 1 ? new(AttemptOutcome.Parks) : default }, nodes[2]);
+        var parksSome = new SimulatedHandler { React = (order, _) => order.Number % 50 == 1 ? new(AttemptOutcome.Parks) : default };
+        var worker = Bill(parksSome, nodes[2]);
         Overfill(nodes[0]);
         Overfill(nodes[0]);
 
@@ -122,7 +123,8 @@ public sealed class FullTopicTests : OrdersTest
         for (var i = 0; i < 20; i++)
         {
             var stream = new CursorStream { Stream = new StreamId(1, 1).ToBytes(), Failures = { filler } };
-            Send(sender, nodes[0], new LogMessage { KeepCursor = new Cursor { Name = new() { Name = $"{i}" }, Version = 1, Streams = { stream } } });
+            var cursor = new Cursor { Name = new() { Name = $"{i}" }, Version = 1, Streams = { stream } };
+            Send(sender, nodes[0], new LogMessage { KeepCursor = cursor });
         }
 
         sender.Remove();

@@ -79,7 +79,8 @@ internal sealed class AppendExchange(
 
         var (offset, sentAt) = (progress.Partial?.Offset ?? 0, context.Now);
         var page = PageSender.Fill(entries, offset, pageBytes, context);
-        var append = new Append { Topic = stream.Topic.Name, Stream = stream.Id.ToBytes(), IsToKeep = isToKeep, Page = page, Offset = offset };
+        var append =
+            new Append { Topic = stream.Topic.Name, Stream = stream.Id.ToBytes(), IsToKeep = isToKeep, Page = page, Offset = offset };
         progress.IsInFlight = true;
         members.Ask(to, new LogMessage { Append = append }, answer =>
         {
@@ -124,7 +125,8 @@ internal sealed class AppendExchange(
                 || messages.Any(message => message.Payload.Length > context.PeerSettings.Broadcast.MaxPayloadBytes))
             {
                 context.Counters.Refused++;
-                context.Warn(nameof(AppendExchange), $"A message of '{append.Topic}' is damaged, or exceeds hypertoken.broadcast.max-payload.");
+                context.Warn(
+                    nameof(AppendExchange), $"A message of '{append.Topic}' is damaged, or exceeds hypertoken.broadcast.max-payload.");
                 return null;
             }
 

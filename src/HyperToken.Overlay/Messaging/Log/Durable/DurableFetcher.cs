@@ -47,7 +47,8 @@ internal sealed class DurableFetcher(DurableMembers members, PageFetcher pages)
     /// <summary>Corrects a member's inventory that a request has shown to be out of date. A new one is on its way.</summary>
     public void OnLacking(LogPeer peer, Hole hole)
     {
-        if (hole.Stream is DurableStream stream && members.Find(peer)?.HeldOf(stream) is { } held && held.EndOfRangeWith(hole.First) is { } last)
+        if (hole.Stream is DurableStream stream && members.Find(peer)?.HeldOf(stream) is { } held
+            && held.EndOfRangeWith(hole.First) is { } last)
             held.Remove(hole.First, last);
     }
 

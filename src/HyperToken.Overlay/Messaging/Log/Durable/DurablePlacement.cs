@@ -21,7 +21,9 @@ internal sealed class DurablePlacement(LogContext context, StreamCatalog catalog
     /// <summary>Whether a topic is known to be not durable yet. A member that has not been heard from decides nothing.</summary>
     public bool IsBroadcast(DurableTopic topic) => !topic.IsActive && members.IsKnown && ReportOf(topic).NotDeclaredBy.Count > 0;
 
-    /// <summary>Whether a topic is declared or holds messages. Otherwise it is passed on to nobody, and ends with the running nodes.</summary>
+    /// <summary>
+    /// Whether a topic is declared or holds messages. Otherwise it is passed on to nobody, and ends with the running nodes.
+    /// </summary>
     public bool IsInUse(DurableTopic topic) =>
         topic.IsDeclared || topic.Bytes > 0 || members.Listed.Any(member => member.DeclarationOf(topic)?.IsDeclared == true);
 
@@ -104,7 +106,7 @@ internal sealed class DurablePlacement(LogContext context, StreamCatalog catalog
             : _hasSeenFiles ? Math.Min(declared ?? memory, memory)
             : declared ?? memory;
         if (_hasSeenFiles && !topic.IsBesideFiles && !_profile.IsLeaving)
-            context.Warn(nameof(SetBudget), "No member with a log file is left, so new messages of durable topics are kept only in memory.");
+            context.Warn(nameof(SetBudget), "No member with a log file is left, so new durable messages are kept only in memory.");
     }
 
     private void Place(DurableTopic topic)
@@ -164,7 +166,7 @@ internal sealed class DurablePlacement(LogContext context, StreamCatalog catalog
         else if (report.NotDeclaredBy is [var lacking, ..] && members.IsKnown && IsInUse(topic))
         {
             var consequence = !topic.IsActive ? "Until all members have it, the topic is broadcast, and is not durable"
-                : members.Outdated.Contains(lacking) ? "It runs an earlier release, whose named subscriptions and groups cannot read the topic"
+                : members.Outdated.Contains(lacking) ? "It runs an earlier release, whose subscriptions cannot read the topic"
                 : "The messages that it publishes are broadcast, and are not durable";
             context.Warn(nameof(NotDeclaredBy), $"Member {lacking} lacks '{topic.Name}' in hypertoken.topics.durable. {consequence}.");
         }

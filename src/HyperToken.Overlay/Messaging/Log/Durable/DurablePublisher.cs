@@ -158,7 +158,8 @@ internal sealed class DurablePublisher(
         foreach (var (index, call) in calls.Index())
         {
             call.Number = _numbered + 1 + (ulong)index;
-            var message = new EnvelopeBody(context.Self.Id, _incarnation, call.Number, uptime, InternalMessageTypes.Topic, call.Request.Payload);
+            var message =
+                new EnvelopeBody(context.Self.Id, _incarnation, call.Number, uptime, InternalMessageTypes.Topic, call.Request.Payload);
             var length = PackCodec.LengthOf(message, previous: null);
             if (pack.Count > 0 && (pack.Count == Pack.MaxMessages || bytes + length > Pack.MaxBytes || !Pack.MayFollow(message, pack[^1])))
             {

@@ -26,8 +26,8 @@ internal sealed class DurableRetention(
     private Instant _expireAt;
 
     /// <summary>Whether the replicas have all unconfirmed messages of this node, which is none itself.</summary>
-    public bool IsHandedOver =>
-        topic.Streams.All(stream => stream.Held.Except(topic.IsWhollyRead ? stream.Confirmed : stream.Released).Except(AcknowledgedOf(stream)).IsEmpty);
+    public bool IsHandedOver => topic.Streams.All(stream =>
+        stream.Held.Except(topic.IsWhollyRead ? stream.Confirmed : stream.Released).Except(AcknowledgedOf(stream)).IsEmpty);
 
     private TimeSpan KeepFor => topic.KeepsOnlyBacklog || topic.Streams.Count > MaxStreams / 4 ? TimeSpan.Zero
         : topic.Declaration.KeepFor ?? (storage.IsFile ? context.Settings.KeepFor : context.PeerSettings.Broadcast.Repair.Window);
@@ -69,45 +69,18 @@ internal sealed class DurableRetention(
             var isSurplus = topic.Streams.Count > MaxStreams / 4 && stream.Released.Contains(1, stream.Last)
                 && !stream.IsOwn && (stream.Publisher is not { } publisher || partners.Find(publisher) is null);
             var isExpiring = isSurplus || stream.ForgetAt < context.Now + DurablePublisher.MaxIdleTime;
-            if (!stream.Held.IsEmpty || (isExpiring && (topic.IsReplica || topic.IsRead) && members.All.Any(each => !each.HeldOf(stream).IsEmpty)))
+            var getsInventories = topic.IsReplica || topic.IsRead;
+            if (!stream.Held.IsEmpty || (isExpiring && getsInventories && members.All.Any(each => !each.HeldOf(stream).IsEmpty)))
                 stream.ForgetAt = context.Now + context.Settings.RememberStreamsFor;
             else if ((isSurplus || stream.ForgetAt <= context.Now) && members.AllRespond)
                 Forget(stream);
         }
     }
 
-    /// <summary>Adds the figures of this node's copy to a report.</summary>
-    public DurableTopicReport Complete(DurableTopicReport report)
-    {
-        var (unconfirmed, missing, oldest) = (0L, 0L, context.Now);
-        var vacancies = Math.Max(0, Math.Min(topic.Declaration.Replicas, members.Count) - 1 - topic.OtherReplicas.Length);
-        foreach (var stream in topic.IsReplica ? topic.Streams : [])
-        {
-            var backlog = members.AvailableOf(stream).Except(stream.Confirmed).Except(stream.Released).Union(stream.Unclaimed);
-            var due = backlog.Between(1, stream.LastAtTicks.Three);
-            unconfirmed += backlog.Count;
-            missing += (vacancies * due.Count)
-                + topic.OtherReplicas.Select(member => member.HeldOf(stream)).Append(stream.Held).Sum(held => due.Except(held).Count);
-            if (backlog.IsEmpty)
-                continue;
-            if (stream.OldestUnconfirmed.Number != backlog.First && storage.Read(stream, backlog.First, bytes: 1) is [var entry])
-                stream.OldestUnconfirmed = new TimestampedSequence(backlog.First, entry.At);
-            oldest = Instant.Min(oldest, stream.OldestUnconfirmed.Number == backlog.First ? stream.OldestUnconfirmed.At : stream.LastAt);
-        }
-
-        return report with
-        {
-            Bytes = topic.Bytes,
-            Unconfirmed = unconfirmed,
-            OldestUnconfirmed = context.Now - oldest,
-            MissingCopies = missing,
-            FullBecause = topic.FullBecause,
-        };
-    }
-
     private void FollowCursors()
     {
-        if (_backlogOf.Streams == topic.Streams.Count && _backlogOf.Cursors.SequenceEqual(topic.Cursors, ReferenceEqualityComparer.Instance))
+        if (_backlogOf.Streams == topic.Streams.Count
+            && _backlogOf.Cursors.SequenceEqual(topic.Cursors, ReferenceEqualityComparer.Instance))
             return;
 
         var backlog = new DurableBacklog(topic, topic.Cursors);
@@ -197,7 +170,9 @@ internal sealed class DurableRetention(
         return budget <= 0;
     }
 
-    /// <summary>Returns what all replicas have. One that is full does not count while enough others have room, as when it has no file.</summary>
+    /// <summary>
+    /// Returns what all replicas have. One that is full does not count while enough others have room, as when it has no file.
+    /// </summary>
     private RangeSet AcknowledgedOf(DurableStream stream)
     {
         var all = Array.ConvertAll(topic.OtherReplicas, member => member.CopyOf(topic));

@@ -45,7 +45,9 @@ internal sealed class DurableStorage
 
     public static int SizeOf(LogEntry entry) => entry.Bytes.Length + EntryOverhead;
 
-    /// <summary>Reads entries, or none if the store fails. Damaged entries stop counting as held, so a replica fetches them again.</summary>
+    /// <summary>
+    /// Reads entries, or none if the store fails. Damaged entries stop counting as held, so a replica fetches them again.
+    /// </summary>
     public IReadOnlyList<LogEntry> Read(DurableStream stream, ulong from, int bytes)
     {
         if (from > stream.Held.Last || Try(() => _store.Read(stream.Id, from, bytes), stream) is not { } entries)

@@ -11,7 +11,9 @@ internal sealed class DurableTopic(DurableDeclaration declaration)
 
     public string Name => Declaration.Name;
 
-    /// <summary>False if this node only knows the topic from other members, or from its file. It then broadcasts what it publishes.</summary>
+    /// <summary>
+    /// False if this node only knows the topic from other members, or from its file. It then broadcasts what it publishes.
+    /// </summary>
     public bool IsDeclared { get; init; }
 
     /// <summary>Whether all members have declared the topic at some time. Until then it is broadcast.</summary>
@@ -49,7 +51,9 @@ internal sealed class DurableTopic(DurableDeclaration declaration)
     /// <summary>Whether confirmed messages have to make room.</summary>
     public bool IsNearlyFull => Bytes > KeepBytes - (KeepBytes / 8);
 
-    /// <summary>Whether this node takes further copies. It exceeds its budget for messages that were numbered before it became full.</summary>
+    /// <summary>
+    /// Whether this node takes further copies. It exceeds its budget for messages that were numbered before it became full.
+    /// </summary>
     public bool TakesCopies => Overflow + UncommittedBytes < 0;
 
     /// <summary>The bytes beyond the limit of <see cref="TakesCopies"/>. They come from this node's own publisher.</summary>
@@ -74,7 +78,9 @@ internal sealed class DurableTopic(DurableDeclaration declaration)
     public void Announce(DurableStream stream) => stream.InventoryVersion = ++_version;
 }
 
-/// <summary>The messages that one process has published to a durable topic. A publisher's <c>Last</c> is its last accepted message.</summary>
+/// <summary>
+/// The messages that one process has published to a durable topic. A publisher's <c>Last</c> is its last accepted message.
+/// </summary>
 internal sealed class DurableStream(StreamId id, DurableTopic topic) : LogStream(id)
 {
     public DurableTopic Topic => topic;

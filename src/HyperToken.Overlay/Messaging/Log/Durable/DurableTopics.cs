@@ -21,6 +21,7 @@ internal sealed class DurableTopics
     private readonly InventoryExchange _inventories;
     private readonly AppendExchange _appends;
     private readonly CursorSpreader _spreader;
+    private readonly DurableFigures _figures;
     private readonly Dictionary<string, DurablePublisher> _publishers;
     private readonly Dictionary<DurableTopic, DurableRetention> _retentions = [];
     private string[] _subscribedTopics = [];
@@ -38,6 +39,7 @@ internal sealed class DurableTopics
         _inventories = new InventoryExchange(context, catalog, Members, storage, requests);
         _appends = new AppendExchange(context, catalog, local, Members, storage, requests);
         _spreader = new CursorSpreader(context, Members);
+        _figures = new DurableFigures(context, Members, storage);
         _publishers = catalog.DurableTopics.Where(topic => topic.IsDeclared)
             .ToDictionary(topic => topic.Name, topic => new DurablePublisher(context, topic, catalog, local, Members, storage, _appends));
     }
@@ -148,7 +150,7 @@ internal sealed class DurableTopics
         }
 
         if (isTick)
-            Reports = [.. _catalog.DurableTopics.Where(_placement.IsInUse).Select(each => RetentionOf(each).Complete(_placement.ReportOf(each)))];
+            Reports = [.. _catalog.DurableTopics.Where(_placement.IsInUse).Select(ReportOf)];
     }
 
     public void Close()
@@ -196,7 +198,10 @@ internal sealed class DurableTopics
             copy.HasListedAll = false;
     }
 
-    private IEnumerable<DurableTopic> ReadBy(CursorName name) => _catalog.DurableTopics.Where(topic => topic.Declaration.IsReadBy(name.Topic));
+    private DurableTopicReport ReportOf(DurableTopic topic) => _figures.Complete(topic, _placement.ReportOf(topic));
+
+    private IEnumerable<DurableTopic> ReadBy(CursorName name) =>
+        _catalog.DurableTopics.Where(topic => topic.Declaration.IsReadBy(name.Topic));
 
     private DurableRetention RetentionOf(DurableTopic topic) => _retentions.GetValueOrDefault(topic)
         ?? (_retentions[topic] = new DurableRetention(_context, topic, _catalog, _partners, Members, _storage));

@@ -27,7 +27,8 @@ internal sealed class InventoryExchange(
         {
             var copy = member.CopyOf(topic);
             var wantsStreams = copy.Role.IsReplica || copy.Role.IsReading || topic.OtherReplicas.Contains(member);
-            var isDue = !role.Equals(copy.Sent.Role) || (wantsStreams && (!copy.Sent.IsComplete || (isTick && ChangedFor(copy, topic).Any())));
+            var isDue = !role.Equals(copy.Sent.Role)
+                || (wantsStreams && (!copy.Sent.IsComplete || (isTick && ChangedFor(copy, topic).Any())));
             if (isDue && !copy.AwaitsReceipt && members.MaySendTo(member))
                 Send(member, topic, role, wantsStreams);
             else if (isDue && !copy.AwaitsReceipt)

@@ -26,14 +26,13 @@ internal sealed class LogReader(
 
     private readonly Dictionary<LogStream, Track> _tracks = [];
     private readonly HashSet<Track> _behind = [];
-
-    /// <summary>Whether this node declares all that the reader wants as durable.</summary>
-    private readonly bool _wantsOnlyDurable = topic is { Length: > 0 } wanted && context.Settings.DurableTopics.Any(
-        each => TopicOrPattern.PatternOf(wanted) is { } pattern ? each.Name == pattern : each.Covers(wanted));
-
     private Instant _stuckSince = Instant.Never;
 
     public ReaderStart Start { get; private set; } = start;
+
+    /// <summary>Whether this node declares all that the reader wants as durable.</summary>
+    public bool WantsOnlyDurable { get; } = topic is { Length: > 0 } wanted && context.Settings.DurableTopics.Any(
+        each => TopicOrPattern.PatternOf(wanted) is { } pattern ? each.Name == pattern : each.Covers(wanted));
 
     public IReadOnlyCollection<Track> Tracks => _tracks.Values;
 
@@ -285,7 +284,7 @@ internal sealed class LogReader(
     }
 
     /// <summary>Whether a stream's publisher sends this reader's topic durably, so that its lost broadcasts are of no concern.</summary>
-    private bool IsForeign(LogStream stream) => _wantsOnlyDurable && stream.EvictionNotes.WithoutTopics == context.DurableTopicsId;
+    private bool IsForeign(LogStream stream) => WantsOnlyDurable && stream.EvictionNotes.WithoutTopics == context.DurableTopicsId;
 
     private RangeSet? ForeignOf(Track track) => topic is null ? null : track.Stream.EvictionNotes.ForeignTo(topic);
 

@@ -67,7 +67,9 @@ internal sealed class PageSender(
 
             _nextSendAt = Instant.Max(_nextSendAt, context.Now + -Burst);
             var stream = catalog.Find(request.Read.Stream.ToStreamId());
-            var page = stream is null || (stream is DurableStream && peer.ClusterAddress is null) ? new Page() : PageOf(stream, request.Read, peer);
+            var page = stream is null || (stream is DurableStream && peer.ClusterAddress is null)
+                ? new Page()
+                : PageOf(stream, request.Read, peer);
             page.AwaitsFile = partners.KnownPeers.Any(static each => each is { HasFile: true, IsSilent: true });
             var bytes = page.CalculateSize();
             context.Counters.BytesSent += bytes;

@@ -55,7 +55,9 @@ internal sealed class Track(LogStream stream)
     /// <summary>Those of <see cref="Unreadable"/> that no member had. In a durable topic, they are delivered if they turn up.</summary>
     public RangeSet Lost { get; set; } = new();
 
-    /// <summary>The stream's end when all members first lacked a message, and that time. The holes up to there share one time-out.</summary>
+    /// <summary>
+    /// The stream's end when all members first lacked a message, and that time. The holes up to there share one time-out.
+    /// </summary>
     public TimestampedSequence FirstLack { get; set; }
 
     /// <summary>The failures of an earlier run, until the reader reaches their messages.</summary>

@@ -5,7 +5,9 @@ namespace HyperToken.Overlay.Log;
 /// <summary>Tells the memory and the file which broadcasts the known subscriptions wait for, and takes notes of what they evict.</summary>
 internal sealed class BacklogGuard(LogContext context, StreamCatalog catalog, KeptCursors cursors, LogFile? file) : IEvictionPolicy
 {
-    /// <summary>For each stream and topic, the ranges in which the file has only awaited entries, so that it reads them only once.</summary>
+    /// <summary>
+    /// For each stream and topic, the ranges in which the file has only awaited entries, so that it reads them only once.
+    /// </summary>
     private readonly Dictionary<StreamId, Dictionary<string, RangeSet>> _kept = [];
 
     private Backlogs _backlogs = new([]);

@@ -71,7 +71,8 @@ internal sealed class LogMemory(LogContext context, StreamCatalog catalog, Backl
             WarnOfBacklog();
     }
 
-    private bool Exceeds(long count, long bytes, int fraction) => count > Limits.MaxMessages / fraction || bytes > Limits.MaxBytes / fraction;
+    private bool Exceeds(long count, long bytes, int fraction) =>
+        count > Limits.MaxMessages / fraction || bytes > Limits.MaxBytes / fraction;
 
     /// <summary>Whether evicting an entry takes it from this node. Durable topics, and a working file, have their own copy.</summary>
     private bool HasOnlyCopy(LogStream stream) => stream is not DurableStream && file is not { Failure: null };

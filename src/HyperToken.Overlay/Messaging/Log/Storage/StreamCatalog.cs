@@ -1,5 +1,4 @@
 using HyperToken.Overlay.Broadcast;
-using HyperToken.Overlay.Identity;
 
 namespace HyperToken.Overlay.Log;
 

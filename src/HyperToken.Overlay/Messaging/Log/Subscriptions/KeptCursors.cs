@@ -157,7 +157,8 @@ internal sealed class KeptCursors(LogContext context, StreamCatalog catalog, Log
         (_bytes, _hasDropped) = (_bytes - oldest.Bytes, true);
         context.Counters.Dropped++;
         context.Warn(nameof(MaxCursors), $"This node keeps too many cursors, and drops the cursor of {name.Describe()}.");
-        if (oldest.Cursor is not { Version: > 0, IsDeleted: false } || !catalog.DurableTopics.Any(each => each.Declaration.IsReadBy(name.Topic)))
+        if (oldest.Cursor is not { Version: > 0, IsDeleted: false }
+            || !catalog.DurableTopics.Any(each => each.Declaration.IsReadBy(name.Topic)))
             return;
 
         var stub = new Cursor(oldest.Cursor) { Version = 0, MarkUntil = long.MaxValue };

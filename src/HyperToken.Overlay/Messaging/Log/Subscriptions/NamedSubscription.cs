@@ -128,7 +128,8 @@ internal sealed class NamedSubscription
         var tracks = _running?.Reader.Tracks ?? [];
         var behind = tracks.Sum(track => Math.Max(0, (double)track.Stream.Last + 1 - unconfirmed[track].Append(track.Next).Min()));
         var oldest = tracks.Where(track => track.IsBehind)
-            .Select(track => Instant.Max(track.PositionTime, Instant.Max(track.Stream.FirstAt, _running!.Reader.Start.SinceFor(track.Stream))))
+            .Select(track =>
+                Instant.Max(track.PositionTime, Instant.Max(track.Stream.FirstAt, _running!.Reader.Start.SinceFor(track.Stream))))
             .Concat(_window.Open.Select(delivery => delivery.ArrivedAt))
             .Append(_running is null ? _start.CreatedAt : _context.Now)
             .Min();
@@ -141,7 +142,7 @@ internal sealed class NamedSubscription
             Key.DisplayTopic, Key.DisplayName, state, (long)behind + _window.FailingCount, _context.Now - oldest, _window.Open.Count,
                 _subscriber.GapCount)
         {
-            MayHaveLostCursor = _running?.Lineage.MayHaveLostCursor == true,
+            MayHaveLostCursor = _running is { Lineage.MayHaveLostCursor: true, Reader.WantsOnlyDurable: false },
             Failing = _window.FailingCount,
             Parked = _window.Parked.Count,
             Failures = _subscriber.FailureCount,

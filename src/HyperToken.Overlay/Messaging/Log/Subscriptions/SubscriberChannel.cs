@@ -141,7 +141,8 @@ internal sealed class SubscriberChannel(LogContext context, SubscriptionKey key,
                 OnFailed(delivery, outcome);
                 break;
             // A durable topic would release the oldest unreadable message if the cursor dropped it for this one.
-            case OutcomeKind.Unreadable when delivery.Track is { Stream: DurableStream, Unreadable.Ranges.Count: >= Track.MaxUnreadableRanges }:
+            case OutcomeKind.Unreadable
+                when delivery.Track is { Stream: DurableStream, Unreadable.Ranges.Count: >= Track.MaxUnreadableRanges }:
                 OnFailed(delivery, new Outcome(OutcomeKind.Parked) { Cause = "It cannot be read, like too many earlier messages." });
                 break;
             case OutcomeKind.Unreadable:

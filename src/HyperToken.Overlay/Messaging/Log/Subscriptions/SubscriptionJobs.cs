@@ -1,6 +1,5 @@
 using System.Runtime.CompilerServices;
 using HyperToken.Overlay.Handlers;
-using HyperToken.Overlay.Log;
 using HyperToken.Overlay.Wiring;
 
 namespace HyperToken.Overlay.Log;

@@ -30,6 +30,7 @@ internal sealed class DispatcherElection(Registry registry, SubscriptionKey grou
 
         var replicas = roles.Where(each => each.Registration.Label == ReplicaLabel).Select(each => each.Node).ToHashSet();
         return nodes.Where(node => node.ClusterAddress.Length > 0)
-            .MinBy(node => (!replicas.Contains(node), Placement.RankOf($"{group.Topic}\n{group.Name}", node.Name))) ?? nodes.FirstOrDefault();
+            .MinBy(node => (!replicas.Contains(node), Placement.RankOf($"{group.Topic}\n{group.Name}", node.Name)))
+            ?? nodes.FirstOrDefault();
     }
 }

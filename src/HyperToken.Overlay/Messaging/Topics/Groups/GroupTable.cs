@@ -62,7 +62,8 @@ internal sealed class GroupTable(
         {
             var (kind, topic, name, _) = listener.Registration;
             var readsOwnLog = kind == RegistrationKind.Named
-                || (kind == RegistrationKind.Member && registry.FindAll(kind, topic, name).All(each => each.Node.ClusterAddress.Length == 0));
+                || (kind == RegistrationKind.Member
+                    && registry.FindAll(kind, topic, name).All(each => each.Node.ClusterAddress.Length == 0));
             if (readsOwnLog && registry.DurableRoles.Any(role => DurableDeclaration.IsReadBy(role.Registration.Name, topic)))
             {
                 context.Warn(nameof(WarnOfOutsiders), $"Subscription {new SubscriptionKey(topic, name)} on {listener.Node.Name} gets no "
