@@ -116,6 +116,7 @@ public sealed class AddHyperTokenTests
             NetworkSecret = Secret,
             ClusterPort = 4054,
             SelectiveTopics = ["users.>"],
+            DurableTopics = ["orders"],
             LogPath = @"C:\shop\log.db",
             KeepFor = TimeSpan.FromHours(3),
             MaxUnconfirmed = 7,
@@ -128,8 +129,9 @@ public sealed class AddHyperTokenTests
         Assert.Equal(("web", "wss://shop.example", 4054), (host.Role, host.Address, settings.Link.ClusterPort));
         Assert.NotNull(settings.NetworkSecret);
         Assert.Equal(["users.>"], settings.SelectiveTopics);
+        Assert.Equal("orders", Assert.Single(settings.Log.DurableTopics).Name);
         var expected = HyperTokenSettings.Create("hypertoken.log { keep-for = 3 h, max-unconfirmed = 7, confirm-timeout = 2 m }");
-        Assert.Equal(expected.Log with { Path = options.LogPath }, settings.Log);
+        Assert.Equal(expected.Log with { Path = options.LogPath }, settings.Log with { DurableTopics = [] });
     }
 
     [Theory]
