@@ -1,7 +1,6 @@
 using System.Collections.Concurrent;
 using Akka.Actor;
 using Akka.Cluster.Tools.PublishSubscribe;
-using HyperToken.Topics;
 
 namespace HyperToken.Clustering.Tests;
 
