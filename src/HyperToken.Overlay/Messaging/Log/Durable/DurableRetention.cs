@@ -29,7 +29,7 @@ internal sealed class DurableRetention(
     public bool IsHandedOver => topic.Streams.All(stream =>
         stream.Held.Except(topic.IsWhollyRead ? stream.Confirmed : stream.Released).Except(AcknowledgedOf(stream)).IsEmpty);
 
-    private TimeSpan KeepFor => topic.KeepsOnlyBacklog || topic.Streams.Count > MaxStreams / 4 ? TimeSpan.Zero
+    private TimeSpan KeepFor => topic.KeepsOnlyBacklog || topic.Streams.Count > MaxStreams / 4 ? ExpiryInterval
         : topic.Declaration.KeepFor ?? (storage.IsFile ? context.Settings.KeepFor : context.PeerSettings.Broadcast.Repair.Window);
 
     private bool IsFull => topic.Bytes >= topic.KeepBytes || topic.Streams.Count >= MaxStreams;
@@ -147,13 +147,18 @@ internal sealed class DurableRetention(
 
             bytes -= DurableStorage.SizeOf(entry);
             storage.Remove(stream, entry);
-            if (!topic.KeepsOnlyBacklog || !stream.Confirmed.Contains(entry.First, entry.Last))
+            if (!IsLeftToFiles(stream, entry))
                 stream.Released.Add(entry.First, entry.Last);
         }
 
         storage.Commit();
         return budget <= 0;
     }
+
+    /// <summary>Whether a confirmed entry stays available to new subscriptions, although this node deletes it.</summary>
+    private bool IsLeftToFiles(DurableStream stream, LogEntry entry) =>
+        topic.KeepsOnlyBacklog && stream.Confirmed.Contains(entry.First, entry.Last)
+        && topic.OtherReplicas.Any(member => member.Profile?.HasFile == true && member.HeldOf(stream).Contains(entry.First, entry.Last));
 
     private bool DeleteAcknowledged(long bytes)
     {
