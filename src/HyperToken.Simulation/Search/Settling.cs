@@ -1,6 +1,5 @@
 using HyperToken.Overlay;
 using HyperToken.Simulation.Checking;
-using HyperToken.Simulation.Engine;
 using HyperToken.Simulation.Services;
 
 namespace HyperToken.Simulation.Search;
