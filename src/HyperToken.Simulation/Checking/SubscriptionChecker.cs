@@ -221,7 +221,8 @@ internal sealed class SubscriptionChecker(ServiceHistory history, SubscriptionKi
                 KeyOf is not null || (message.Copies is not null && _gaps.Exists(gap => gap.Covers(message)))
                 || (isMarked && (_exemptions.HasRestartedWithoutCursor || _isRewound || _failedOrSlow.Contains(message))),
             SubscriptionKind.Plain =>
-                process.HasOutage(message.At + -history.SettleTime, at) || !message.Publisher.IsHealthy(message.At, at),
+                process.HasOutage(message.At + -history.SettleTime, at) || !message.Publisher.IsHealthy(message.At, at)
+                || history.HasOutageBesidesJoining(message.Publisher, message.At + -history.SettleTime, at),
             _ => true,
         };
         if (message.Number < latest && !mayGoBack)
@@ -264,7 +265,8 @@ internal sealed class SubscriptionChecker(ServiceHistory history, SubscriptionKi
 
     private void CheckRedelivery(Receipt earlier, ProcessHistory process, MessageHistory message, bool isMarked, Instant at)
     {
-        var isNeedless = kind == SubscriptionKind.Named && earlier.IsFinal(history) && !_isRewound;
+        // A stop does not wait for the late confirmation of a message that is parked already.
+        var isNeedless = kind == SubscriptionKind.Named && earlier.IsFinal(history) && !_isRewound && !_setAside.Contains(message);
         if (isMarked && !isNeedless)
             return;
 

@@ -99,7 +99,7 @@ internal sealed class StreamEnds
 
         // The publisher is alive, but is not a partner of this log any more. Its new partners watch it.
         if (stream.Publisher is { } id && _partners.Find(id) is { IsSilent: false } linked && !_partners.All.Contains(linked)
-            && !_partners.IsReplaced(linked))
+            && (linked.ClusterAddress is null || _partners.IsMember(linked)))
             return StreamEnd.Unknown;
 
         // Outside a cluster, nothing declares a peer dead, so also wait for as long as the peer would retain its messages.
