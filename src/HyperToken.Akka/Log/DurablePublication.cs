@@ -19,7 +19,7 @@ internal sealed class DurablePublication(DurableDeclaration declaration, OwnObje
     {
         Object = new HostHandle(own),
         InFiles = RequiredDiskCopies,
-        Cancellation = Cancellation,
+        IsCancelled = Cancellation.CanBeCanceled ? () => Cancellation.IsCancellationRequested : null,
     };
 
     public override void Succeed(EnvelopeBody message, int sentTo) => Result.TrySetResult(sentTo);

@@ -269,7 +269,7 @@ internal sealed class LogComponent : INodeComponent
             case { ListSubscriptions: not null } or { Steer: not null }:
                 _steering.OnRequest(from, frame.Message);
                 break;
-            case { Greet: not null } or { Inventory: not null } or { Append: not null }:
+            case { MemberGreeting: not null } or { Inventory: not null } or { Append: not null }:
                 _durable.OnRequest(from, frame.Message);
                 break;
             case { HandOver: not null }:

@@ -83,7 +83,7 @@ internal sealed record LogFrame(LogMessage Message) : Frame
 
         // An operator's request to retry or skip a subscription's failed messages.
         { Steer: { } steer } => IsValid(steer.Name),
-        { Greet.Profile: { } profile } =>
+        { MemberGreeting.Profile: { } profile } =>
             profile is { Name.Length: <= MaxNameLength, Topics.Count: <= MaxDurableTopics } && profile.Topics.All(IsValid),
         { Inventory: { } inventory } => inventory.Role is not null && inventory.Streams.All(IsValid),
         { Receipt: { } receipt } => receipt.Settled.All(each => each.Stream.Length == StreamId.Size && AreRanges(each.Numbers)),

@@ -76,10 +76,10 @@ internal sealed class DurableMembers(LogContext context, LogPartners partners, L
     public void OnGreeting(LogPeer from, LogMessage request)
     {
         var member = GetOrAdd(from);
-        member.OnEpoch(request.Greet.Epoch);
-        member.Profile = request.Greet.Profile ?? member.Profile;
-        IsStale |= request.Greet.Profile is not null || !member.IsResponsive;
-        requests.Answer(from, request, new LogMessage { Greeted = member.OwnEpoch });
+        member.OnEpoch(request.MemberGreeting.Epoch);
+        member.Profile = request.MemberGreeting.Profile ?? member.Profile;
+        IsStale |= request.MemberGreeting.Profile is not null || !member.IsResponsive;
+        requests.Answer(from, request, new LogMessage { MemberEpoch = member.OwnEpoch });
     }
 
     /// <summary>Follows the cluster and the links. Returns true if the candidates for replicas or their profiles have changed.</summary>
@@ -139,12 +139,12 @@ internal sealed class DurableMembers(LogContext context, LogPartners partners, L
         var (sentAt, wasResponsive) = (context.Now, member.IsResponsive);
         var greeting = new Greeting { Epoch = member.OwnEpoch, Profile = member.SentProfile == own ? null : own };
         member.GreetedAt = Instant.Never;
-        requests.Ask(member.Peer, new LogMessage { Greet = greeting }, answer =>
+        requests.Ask(member.Peer, new LogMessage { MemberGreeting = greeting }, answer =>
         {
             member.GreetedAt = answer is null ? Instant.Zero : sentAt;
             if (answer is null)
                 return;
-            member.OnEpoch(answer.Greeted);
+            member.OnEpoch(answer.MemberEpoch);
             member.SentProfile = greeting.Profile ?? member.SentProfile;
             IsStale |= greeting.Profile is not null || member.IsResponsive != wasResponsive;
         });

@@ -92,7 +92,7 @@ internal sealed class DurableTopics
             return;
         }
 
-        if (request.Greet is not null)
+        if (request.MemberGreeting is not null)
         {
             Members.OnGreeting(from, request);
             return;
