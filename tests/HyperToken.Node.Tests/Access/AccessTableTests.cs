@@ -106,6 +106,9 @@ public sealed class AccessTableTests(Issuer issuer) : IClassFixture<Issuer>
         await room.SendAsync(witness.Socket.Id, "its-letter", 1);
         await witness.ReadUntilAsync("its-letter");
         await room.BroadcastAsync("its-broadcast", 1);
+
+        // Nothing promises an order between a broadcast and a write.
+        await witness.ReadUntilAsync("its-broadcast");
         await room.SetAsync($"its-key-{room.Id}", 1);
         await witness.ReadUntilAsync("its-key");
         return string.Join(' ', ["enter list read hear", .. SeenBy(witness)]);
