@@ -19,7 +19,6 @@ internal sealed class DurablePublication(DurableDeclaration declaration, OwnObje
     {
         Object = new HostHandle(own),
         InFiles = RequiredDiskCopies,
-        IsCancelled = Cancellation.CanBeCanceled ? () => Cancellation.IsCancellationRequested : null,
     };
 
     public override void Succeed(EnvelopeBody message, int sentTo) => Result.TrySetResult(sentTo);

@@ -91,6 +91,7 @@ internal sealed class LogHandle(HyperTokenExtension extension, Contact self, Key
             StartedAt = _startedAt + ClockOffset,
             IsPrivateNetwork = TopicsHandle.IsPrivateNetwork(self, settings),
             Publish = settings.Publish,
+            IsCancelled = static caller => caller.Target is DurablePublication { Cancellation.IsCancellationRequested: true },
             Signer = keys is null ? null : new MessageSigner(keys),
         });
 }

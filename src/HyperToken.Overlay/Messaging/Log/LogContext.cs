@@ -41,6 +41,9 @@ internal sealed record LogContext(Contact Self, string ClusterAddress, LogSettin
     /// <summary>The limits for callers that wait to publish to a durable topic.</summary>
     public PublishSettings Publish { get; init; } = new();
 
+    /// <summary>Asks the host whether such a caller has withdrawn its object, just before that gets its sequence number.</summary>
+    public Func<HostHandle, bool> IsCancelled { get; init; } = static _ => false;
+
     /// <summary>Holds the durable topics if there is no file.</summary>
     public IDurableStore DurableMemory { get; init; } = new DurableMemory();
 

@@ -74,7 +74,7 @@ internal sealed class DurablePublisher(
         while (_inFlight.Count + calls.Count < MaxInFlight && bytes < Math.Min(MaxBytesInFlight, topic.KeepBytes / 16)
             && _waiting.TryDequeue(out var call))
         {
-            if (call.Request.IsCancelled?.Invoke() == true)
+            if (context.IsCancelled(call.Request.Caller))
                 End(call, DurableOutcome.Cancelled);
             else if (call.Request.Payload.Length > members.MaxPayloadBytes)
                 Refuse(call, $"another member's hypertoken.broadcast.max-payload is only {members.MaxPayloadBytes} bytes");

@@ -13,9 +13,6 @@ internal sealed record PublishDurably(DurableDeclaration Declaration, string Top
     /// <summary>The object for this node's plain subscribers.</summary>
     public HostHandle Object { get; init; }
 
-    /// <summary>Whether the caller has withdrawn the object. It is asked just before the object gets its sequence number.</summary>
-    public Func<bool>? IsCancelled { get; init; }
-
     /// <summary>How many of the copies must be in files, and how long the caller waits for that. Null if any copies will do.</summary>
     public (int Copies, TimeSpan Limit)? InFiles { get; init; }
 }
