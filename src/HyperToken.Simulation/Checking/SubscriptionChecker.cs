@@ -283,7 +283,7 @@ internal sealed class SubscriptionChecker(ServiceHistory history, SubscriptionKi
 
         /// <summary>Whether the message was confirmed in time for the last cursor save of a graceful shutdown.</summary>
         public bool IsFinal(ServiceHistory history) =>
-            Process.HasStoppedGracefully && ConfirmedAt < Process.StoppingAt + (NamedSubscription.DrainTimeout * 0.9)
+            Process.HasStoppedGracefully && ConfirmedAt < Process.StoppingAt + (new LogSettings().DrainTimeout * 0.9)
             && !Process.HasOutage(Process.StoppingAt + -history.SettleTime, Process.EndedAt);
     }
 }

@@ -61,12 +61,12 @@ internal sealed class PeerSubscriptions(HyperTokenPeer peer, PeerRequester reque
     /// <summary>Stops all groups and named subscriptions gracefully, while the links can still carry their cursors.</summary>
     public Task StopAllAsync() => Task.WhenAll(
         peer.Memory.Topics is { } topics
-            ? requester.AskUnlessStoppedAsync(topics.Actor, new LeaveGroups(), NamedSubscription.StopTimeout)
+            ? requester.AskUnlessStoppedAsync(topics.Actor, new LeaveGroups(), peer.Log.Settings.StopTimeout)
             : Task.CompletedTask,
         peer.Log.IsStarted ? StopAsync(new StopSubscriptions(Key: null)) : Task.CompletedTask);
 
     public Task StopAsync(StopSubscriptions which) =>
-        requester.AskUnlessStoppedAsync(peer.Actor, new LogRequest(which), NamedSubscription.StopTimeout);
+        requester.AskUnlessStoppedAsync(peer.Actor, new LogRequest(which), peer.Log.Settings.StopTimeout);
 
     private Task AddAsync(IActorRef subscriber, Interest interest = default) =>
         requester.AskAsync<PeerRequests.Done>(new PeerRequests.Subscribe(subscriber, interest));

@@ -36,4 +36,13 @@ internal sealed record LogSettings
 
     /// <summary>How long a stream is remembered: longer than its messages are kept, so that their loss can be reported.</summary>
     public TimeSpan RememberStreamsFor => KeepFor + TimeSpan.FromDays(1);
+
+    /// <summary>How long the handlers of a stopping subscription may still confirm.</summary>
+    public TimeSpan DrainTimeout { get; init; } = TimeSpan.FromSeconds(3);
+
+    /// <summary>The time-out for a graceful stop, which drains and then saves the cursor.</summary>
+    public TimeSpan StopTimeout => DrainTimeout + TimeSpan.FromSeconds(1.5);
+
+    /// <summary>The number of messages that a group's dispatcher reads ahead.</summary>
+    public int GroupWindow { get; init; } = DeliveryWindow.MaxOpen;
 }

@@ -9,11 +9,7 @@ namespace HyperToken.Overlay.Log;
 /// </summary>
 internal sealed class NamedSubscription
 {
-    /// <summary>The time-out for a graceful stop. It fits into one phase of Akka.NET's coordinated shutdown.</summary>
-    public static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(4.5);
-
-    /// <summary>The part of <see cref="StopTimeout"/> in which the subscriber may still confirm.</summary>
-    public static readonly TimeSpan DrainTimeout = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan StopTimeoutWithoutCursor = TimeSpan.FromSeconds(1);
 
     private readonly LogContext _context;
     private readonly ReaderStart _start;
@@ -337,7 +333,7 @@ internal sealed class NamedSubscription
     private bool TryEnd(CursorWriter? writer)
     {
         var inFlight = _subscriber.IsAttached ? _window.Open.Count(delivery => delivery.IsInFlight) : 0;
-        var isDrained = inFlight == 0 || _context.IsDueElseSchedule(_stoppedAt + DrainTimeout);
+        var isDrained = inFlight == 0 || _context.IsDueElseSchedule(_stoppedAt + _context.Settings.DrainTimeout);
         if (isDrained && !_isDrained && inFlight > 0)
         {
             _context.Warn(
@@ -354,7 +350,7 @@ internal sealed class NamedSubscription
         _running?.Reader.TryResolveStart();
         writer?.Advance(isDelivering: false);
         return (isDrained && writer is { IsSaved: true } or { HasFailed: true })
-            || _context.IsDueElseSchedule(_stoppedAt + (writer is null ? DrainTimeout / 3 : StopTimeout));
+            || _context.IsDueElseSchedule(_stoppedAt + (writer is null ? StopTimeoutWithoutCursor : _context.Settings.StopTimeout));
     }
 
     private sealed record Running(LogReader Reader, CursorLineage Lineage, CursorWriter Writer);

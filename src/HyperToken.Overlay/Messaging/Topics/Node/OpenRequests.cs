@@ -36,7 +36,7 @@ internal sealed class OpenRequests(TopicContext context, TopicRouter router, ITo
     }
 
     public void OnMemberRemoved(RemoveSubscriber request, Registration member) =>
-        Begin(new Request(request, member) { Step = Step.Drain, Deadline = context.Now + NamedSubscription.DrainTimeout });
+        Begin(new Request(request, member) { Step = Step.Drain, Deadline = context.Now + context.LogSettings.DrainTimeout });
 
     public void OnListListeners(ListListeners listing) => Begin(new Request(listing, Registration: default) { Step = Step.AwaitListeners });
 

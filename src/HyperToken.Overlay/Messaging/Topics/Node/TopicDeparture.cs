@@ -30,7 +30,7 @@ internal sealed class TopicDeparture(TopicContext context, TopicRouter router)
     public bool HasLeft => _phase == Phase.Left;
 
     /// <summary>Starts waiting for this node's groups to move. Call it after the node's group members have been removed.</summary>
-    public void Begin(LeaveGroups request) => _leavingGroups.Add((request.Caller, context.Now + NamedSubscription.StopTimeout));
+    public void Begin(LeaveGroups request) => _leavingGroups.Add((request.Caller, context.Now + context.LogSettings.StopTimeout));
 
     public void Begin(LeaveTopics request)
     {
