@@ -33,6 +33,10 @@ internal sealed class GroupMember(HyperTokenPeer peer, TopicsHandle topics, Subs
         Add(task.ToJob(new HostHandle(Incoming.Of(message, read) with { Lease = lease, Stamp = stamp })));
     }
 
+    /// <inheritdoc cref="ITopicOutput.KeyOf"/>
+    public object? KeyOf(TopicMessage message) =>
+        topics.Reader.Read(message) is { } read ? Setup.OrderingKeyOf(read.Content) : QueuedJob.UnknownKey;
+
     public void ReportGap(LogGap gap) =>
         Add(new Job(SubscriptionJobs.IdOf(gap), new HostHandle(new Incoming(SubscriptionGap.Of(Key, gap)))) { IsNotice = true });
 

@@ -60,12 +60,6 @@ internal sealed class NamedSubscriber(HyperTokenPeer peer, TopicsHandle? topics,
             case GapFound found:
                 Add(NoticeOf(SubscriptionJobs.IdOf(found.Gap), SubscriptionGap.Of(Key, found.Gap)));
                 break;
-            case DeliveryWithdrawn withdrawn:
-                Withdraw(new HostHandle(withdrawn.DeliveryNumber));
-                break;
-            case RetryRequested retry:
-                UpdateWorker(static (worker, id, _) => worker.RetryNow(id), new HostHandle(retry.DeliveryNumber));
-                break;
             case SubscriptionBegun begun:
                 HadCursor = begun.HadCursor;
                 OnBegun();
@@ -80,8 +74,13 @@ internal sealed class NamedSubscriber(HyperTokenPeer peer, TopicsHandle? topics,
             case SubscriptionEnded:
                 Close();
                 break;
+            default:
+                UpdateWorker(static (worker, signal, _) => SubscriptionJobs.Apply(signal, worker), signal);
+                break;
         }
     }
+
+    public object? KeyOf(TopicMessage message) => topics?.Reader.Read(message) is { } read ? Setup.OrderingKeyOf(read.Content) : null;
 
     public override void Settle(Job job, Outcome outcome)
     {
@@ -106,6 +105,7 @@ internal sealed class NamedSubscriber(HyperTokenPeer peer, TopicsHandle? topics,
         {
             Window = Setup.Window,
             Timeout = Setup.Rules.Timeout,
+            OrderedBy = Setup.OrderBy is null ? HostHandle.None : self,
         });
     }
 

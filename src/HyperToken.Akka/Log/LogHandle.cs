@@ -1,10 +1,12 @@
 using Akka.Actor;
 using HyperToken.Components;
 using HyperToken.Configuration;
+using HyperToken.Handlers;
 using HyperToken.Overlay.Broadcast.Signatures;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Log;
 using HyperToken.Overlay.Parts;
+using HyperToken.Overlay.Topics;
 using HyperToken.Storage;
 using HyperToken.Topics;
 
@@ -92,6 +94,12 @@ internal sealed class LogHandle(HyperTokenExtension extension, Contact self, Key
             IsPrivateNetwork = TopicsHandle.IsPrivateNetwork(self, settings),
             Publish = settings.Publish,
             IsCancelled = static caller => caller.Target is DurablePublication { Cancellation.IsCancellationRequested: true },
+            KeyOf = static (subscriber, broadcast) => (subscriber.Target, TopicMessage.TryRead(broadcast)) switch
+            {
+                (GroupMember member, { } message) => member.KeyOf(message),
+                (NamedSubscriber named, { } message) => named.KeyOf(message),
+                _ => null,
+            },
             Signer = keys is null ? null : new MessageSigner(keys),
         });
 }

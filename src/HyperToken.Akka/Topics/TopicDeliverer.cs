@@ -1,7 +1,6 @@
 using Akka.Actor;
 using HyperToken.Handlers;
 using HyperToken.Metrics;
-using HyperToken.Overlay.Handlers;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Log;
 using HyperToken.Overlay.Topics;
@@ -55,8 +54,10 @@ internal sealed class TopicDeliverer(TopicReader reader, SlowSubscribers slowSub
 
     public void Withdraw(OpenTask task) => MemberOf(task.Subscriber).Withdraw(new HostHandle(task));
 
-    public object? KeyOf(TopicMessage message, HostHandle member) =>
-        reader.Read(message) is { } read ? MemberOf(member).Setup.OrderingKeyOf(read.Content) : QueuedJob.UnknownKey;
+    public void BeginSingleRun(OpenTask task) =>
+        MemberOf(task.Subscriber).UpdateWorker(static (worker, id, _) => worker.OnSingleRunRecorded(id), new HostHandle(task));
+
+    public object? KeyOf(TopicMessage message, HostHandle member) => MemberOf(member).KeyOf(message);
 
     public void ReportGap(SubscriptionKey group, LogGap gap, HostHandle member) => MemberOf(member).ReportGap(gap);
 

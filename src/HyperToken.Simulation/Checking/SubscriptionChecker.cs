@@ -13,6 +13,7 @@ internal sealed class SubscriptionChecker(ServiceHistory history, SubscriptionKi
     public const string RedeliveriesMarked = "every repetition is marked";
     public const string Order = "a subscriber gets each publisher's messages in order";
     public const string KeyOrder = "no message overtakes an unfinished one with its key";
+    public const string NotHeldUp = "a healthy message never waits for good for one with which it has no order";
     public const string Progress = "a subscription moves";
     public const string CursorFound = "a cursor that is kept is found";
     public const string LostCursorWarns = "a subscription that has lost its cursor warns";
@@ -157,6 +158,22 @@ internal sealed class SubscriptionChecker(ServiceHistory history, SubscriptionKi
             .SelectMany(lost => ExceptUnnumberedGaps(lost.Key, [.. lost]))
             .Concat(durable);
     }
+
+    /// <summary>Returns the healthy messages that are missing, and that have no order with an unhealthy one.</summary>
+    public IEnumerable<MessageHistory> HeldUp(Func<MessageHistory, bool> isHealthy, Func<MessageHistory, bool> isReadable)
+    {
+        var unhealthy = history.Messages.FindAll(each => KeyOf is not null && each.Topic == topic && !isHealthy(each));
+
+        // In a group, a message whose key cannot be read has an order with all others.
+        if (kind == SubscriptionKind.Group && !unhealthy.TrueForAll(each => isReadable(each)))
+            return [];
+
+        var blockedKeys = unhealthy.Where(isReadable).Select(each => KeyOf!(each)).ToHashSet();
+        return Missing().Where(each => each.Excuse is null).Select(each => each.Message)
+            .Where(each => isHealthy(each) && !_setAside.Contains(each) && (KeyOf is null || !blockedKeys.Contains(KeyOf(each))));
+    }
+
+    public override string ToString() => name;
 
     /// <summary>Whether the subscription has yet to handle a message.</summary>
     public bool Awaits(MessageHistory message) => _runs.Count > 0 && message.IsAccepted && message.Topic == topic

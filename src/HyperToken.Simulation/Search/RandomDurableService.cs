@@ -40,6 +40,7 @@ internal sealed class RandomDurableService
             LogSettings = new LogSettings
             {
                 MaxUnconfirmed = _dice.OneOf<int?>(8, null, null),
+                GroupWindow = _dice.OneOf(4, 32, DeliveryWindow.MaxOpen),
                 DurableTopics = [_orders, _orders with { Name = "invoices.>" }],
             },
             LinkTimeout = TimeSpan.FromSeconds(40),
@@ -85,8 +86,8 @@ internal sealed class RandomDurableService
         // Until now, the other subscription of their pattern has only passed over the drafts.
         if (hasDrafts)
             Service.Nodes[0].Subscribe(SubscriptionKind.Group, Drafts);
-        Service.After(_dice.UpTo(20), () => (_isPublishing, _handlers.HaveStoppedFailing) = (false, true));
-        Settling.RunToEnd(Service, _faults, () => _isPublishing);
+        Service.After(_dice.UpTo(20), () => (_isPublishing, _handlers.AreCalm) = (false, true));
+        Settling.RunToEnd(Service, _faults, _handlers, () => _isPublishing);
         CheckThatPublishingResumes();
     }
 

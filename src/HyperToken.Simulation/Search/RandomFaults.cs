@@ -24,6 +24,7 @@ internal sealed class RandomFaults
     {
         (_service, _dice, _publish, _changesAddresses) = (service, dice, publish, dice.Chance(25));
         service.Cluster.Downed = OnDowned;
+        service.HandlerCrashed = node => RestartAfter(node, dice.UpTo(dice.OneOf(2, 40)));
         foreach (var node in service.Nodes.Where(_ => dice.Chance(15)))
             node.ClockOffset += Skew();
     }

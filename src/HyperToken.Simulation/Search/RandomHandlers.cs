@@ -6,8 +6,8 @@ using HyperToken.Simulation.Services;
 namespace HyperToken.Simulation.Search;
 
 /// <summary>
-/// Generates random handlers for a <see cref="RandomService"/>: some throw, hang, park messages or cannot read them. Also acts as the
-/// operator, who retries parked messages, rewinds subscriptions, and finally deploys working handlers.
+/// Generates random handlers for a <see cref="RandomService"/>: some throw, hang, crash, park messages or cannot read them. Also acts as
+/// the operator, who retries parked messages, rewinds subscriptions, and finally deploys working handlers.
 /// </summary>
 internal sealed class RandomHandlers(SimulatedService service, Dice dice)
 {
@@ -18,6 +18,12 @@ internal sealed class RandomHandlers(SimulatedService service, Dice dice)
     private readonly int _failurePercent = dice.OneOf(0, 2, 2, 10);
     private readonly int _rewindPercent = dice.OneOf(0, 0, 20);
     private readonly int _unreadableEvery = dice.OneOf(int.MaxValue, int.MaxValue, 7, 40);
+    private int _crashesLeft = dice.OneOf(0, 0, 2, 4);
+    private int _hangsLeft = dice.OneOf(0, 1, 3);
+    private Instant _outageUntil;
+
+    /// <summary>Whether only poison messages still fail, and the operator does nothing.</summary>
+    public bool AreCalm { get; set; }
 
     /// <summary>Whether working handlers have been deployed, which read and confirm every message.</summary>
     public bool HaveStoppedFailing { get; set; }
@@ -30,27 +36,36 @@ internal sealed class RandomHandlers(SimulatedService service, Dice dice)
         {
             MaxConcurrency = concurrency,
             MaxUnconfirmed = concurrency,
+            MaxHung = 32,
             NeedsOrder = keys > 0,
             MaxAttempts = dice.OneOf(1, 3, int.MaxValue),
             Backoff = TimeSpan.FromSeconds(dice.OneOf(0.05, 1)),
             MaxBackoff = TimeSpan.FromSeconds(10),
             Timeout = Timeout,
         };
+        var isActor = keys == 0 && dice.Chance(50);
         return new SimulatedHandler
         {
-            Rules = keys == 0 && dice.Chance(50) ? null : rules,
+            Rules = isActor ? null : rules,
             KeyOf = keys == 0 ? null : message => (int)(message.Number % (ulong)keys),
-            // An old release cannot read one topic message in every _unreadableEvery. The remainder 3 is arbitrary.
-            // Broadcasts have an empty topic, and are always readable.
-            CanRead = (message, process) =>
-                HaveStoppedFailing || message.Topic.Length == 0 || message.Index % _unreadableEvery != 3 || !RunsOldRelease(process),
-            React = React,
+            CanRead = (message, process) => HaveStoppedFailing || IsReadable(message) || !RunsOldRelease(process),
+
+            // Nothing can help the only actor of a subscription once it hangs.
+            React = (message, _) => React(message) is var reaction && isActor && reaction.Outcome == AttemptOutcome.Hangs
+                ? new Reaction(AttemptOutcome.Throws)
+                : reaction,
         };
     }
 
+    /// <summary>Whether all handlers can read a message, and would confirm it.</summary>
+    public bool IsHealthy(MessageHistory message) => IsReadable(message) && PoisonOf((Publication)message) == default;
+
+    /// <summary>An old release cannot read one topic message in every few. The remainder 3 is arbitrary.</summary>
+    public bool IsReadable(MessageHistory message) => message.Topic.Length == 0 || ((Publication)message).Index % _unreadableEvery != 3;
+
     /// <summary>
     /// Retries parked messages or rewinds each subscription at random intervals, sometimes through a node that does not run the
-    /// subscription. The operator does nothing if no handler can fail.
+    /// subscription. The operator does nothing if no handler can fail. Now and then, an outage begins in which every attempt fails.
     /// </summary>
     public void ScheduleOperatorActions() => service.After(dice.UpTo(40), () =>
     {
@@ -61,9 +76,12 @@ internal sealed class RandomHandlers(SimulatedService service, Dice dice)
             SteeringRequest request = !HaveStoppedFailing && dice.Chance(_rewindPercent)
                 ? new RewindSubscription(name, Lookback: TimeSpan.FromDays(10))
                 : new RetryOrSkipMessages(name, Id: null, IsRetry: true);
-            if (_failurePercent > 0 || service.LogSettings.DurableTopics.Count > 0)
+            if ((_failurePercent > 0 || service.LogSettings.DurableTopics.Count > 0) && (HaveStoppedFailing || !AreCalm))
                 asked.Do(() => asked.Components.Signal(new LogRequest(request)));
         }
+
+        if (_failurePercent > 0 && dice.Chance(10))
+            _outageUntil = service.Now + dice.UpTo(40);
 
         ScheduleOperatorActions();
     });
@@ -74,15 +92,23 @@ internal sealed class RandomHandlers(SimulatedService service, Dice dice)
     /// <summary>
     /// Decides the outcome of an attempt. A poison message causes the same failure on every attempt. Other messages fail at random.
     /// </summary>
-    private Reaction React(Publication message, int attempt)
+    private Reaction React(Publication message) => PoisonOf(message) switch
     {
-        if (HaveStoppedFailing)
-            return default;
-        if (!_poisoned.TryGetValue(message, out var poison))
-            _poisoned[message] = poison = dice.Chance(_failurePercent / 2) ? RandomFailure() : default;
+        _ when HaveStoppedFailing => default,
 
-        return poison == default && dice.Chance(_failurePercent) ? RandomFailure() : poison;
-    }
+        // The back-off after more crashes would outlast the run.
+        { Outcome: AttemptOutcome.EndsProcess } when _crashesLeft-- <= 0 => new Reaction(AttemptOutcome.Throws),
+        var poison when poison != default || AreCalm => poison,
+        _ when service.Now < _outageUntil => new Reaction(AttemptOutcome.Throws),
+        _ => dice.Chance(_failurePercent) ? RandomFailure() : default,
+    };
+
+    private Reaction PoisonOf(Publication message) => _poisoned.TryGetValue(message, out var poison)
+        ? poison
+        : _poisoned[message] = !dice.Chance(_failurePercent / 2) ? default
+            : dice.Chance(25) ? new Reaction(AttemptOutcome.EndsProcess)
+            : dice.Chance(25) && _hangsLeft-- > 0 ? new Reaction(AttemptOutcome.Hangs)
+            : RandomFailure();
 
     private Reaction RandomFailure() => dice.OneOf(
         new Reaction(AttemptOutcome.Throws),

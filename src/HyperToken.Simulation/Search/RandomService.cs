@@ -24,7 +24,11 @@ internal sealed class RandomService
         {
             // With the shorter repair window, messages expire while a node is away.
             PeerSettings = new() { Broadcast = new() { Repair = new() { Window = TimeSpan.FromSeconds(_dice.OneOf(30, 120, 120)) } } },
-            LogSettings = new LogSettings { MaxUnconfirmed = _dice.OneOf<int?>(1, 8, null, null) },
+            LogSettings = new LogSettings
+            {
+                MaxUnconfirmed = _dice.OneOf<int?>(1, 8, null, null, null, null),
+                GroupWindow = _dice.OneOf(4, 32, DeliveryWindow.MaxOpen),
+            },
             LinkTimeout = TimeSpan.FromSeconds(40),
             IsSelective = _dice.Chance(30),
         };
@@ -58,8 +62,8 @@ internal sealed class RandomService
             Service.RunFor(_dice.UpTo(_dice.OneOf(2, 15, 40)));
         }
 
-        Service.After(_dice.UpTo(20), () => (_isPublishing, _handlers.HaveStoppedFailing) = (false, true));
-        Settling.RunToEnd(Service, _faults, () => _isPublishing);
+        Service.After(_dice.UpTo(20), () => (_isPublishing, _handlers.AreCalm) = (false, true));
+        Settling.RunToEnd(Service, _faults, _handlers, () => _isPublishing);
     }
 
     /// <summary>Describes the nodes, and the faults so far.</summary>

@@ -154,6 +154,9 @@ internal sealed class SimulatedApplication(SimulatedService service, SimulatedPr
 
     void ITopicOutput.Withdraw(OpenTask task) => SubscriberOf(task.Subscriber).WithWorker(worker => worker.Withdraw(new HostHandle(task)));
 
+    void ITopicOutput.BeginSingleRun(OpenTask task) =>
+        SubscriberOf(task.Subscriber).WithWorker(worker => worker.OnSingleRunRecorded(new HostHandle(task)));
+
     object? ITopicOutput.KeyOf(TopicMessage message, HostHandle member) => SubscriberOf(member).KeyOf(Read(message)!);
 
     void ITopicOutput.ReportGap(SubscriptionKey group, LogGap gap, HostHandle member)

@@ -56,6 +56,8 @@ internal sealed class SimulatedComponents(SimulatedService service, SimulatedPro
             StartedAt = Instant.Zero + _logClockOffset,
             IsPrivateNetwork = true,
             DurableMemory = DurableStore,
+            KeyOf = (subscriber, body) =>
+                ((SubscriberInstance)subscriber.Target!).KeyOf(service.Processes[body.Origin].Application.PublicationOf(body)!),
         };
         _store?.Open();
         _store?.Durable = DurableStore;

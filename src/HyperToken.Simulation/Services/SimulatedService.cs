@@ -57,6 +57,9 @@ internal sealed class SimulatedService
     /// <summary>Called for each frame that any node sends.</summary>
     public Action<EncodedFrame>? FrameSent { get; set; }
 
+    /// <summary>Called when a handler has ended the process of a node.</summary>
+    public Action<ServiceNode>? HandlerCrashed { get; set; }
+
     public List<ServiceNode> Nodes { get; } = [];
 
     /// <summary>All processes of all nodes, including those that have ended.</summary>

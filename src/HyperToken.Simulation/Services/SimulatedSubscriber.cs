@@ -76,4 +76,9 @@ internal enum AttemptOutcome
 
     /// <summary>The handler moves on to the next message without confirming or failing this one.</summary>
     Forgets,
+
+    /// <summary>The handler does not return for as long as it would react so. Then it throws.</summary>
+    Hangs,
+
+    EndsProcess,
 }

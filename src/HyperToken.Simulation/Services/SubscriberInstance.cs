@@ -56,9 +56,11 @@ internal sealed class SubscriberInstance : IWorkerOutput
         }
 
         if (_checker.Kind == SubscriptionKind.Named)
-            _process.Components.Signal(
-                new LogRequest(
-                    new StartSubscription(Key, self, _process.LocalNow, lookback) { Window = _service.LogSettings.SubscriberWindow }));
+            _process.Components.Signal(new LogRequest(new StartSubscription(Key, self, _process.LocalNow, lookback)
+            {
+                Window = _service.LogSettings.SubscriberWindow,
+                OrderedBy = Handler.KeyOf is null ? HostHandle.None : self,
+            }));
         if (_checker.Kind != SubscriptionKind.Plain)
             _process.Application.Subscribers[Key] = this;
     }
@@ -76,17 +78,14 @@ internal sealed class SubscriberInstance : IWorkerOutput
             case GapFound found:
                 _worker.Add(new Job(SubscriptionJobs.IdOf(found.Gap), new HostHandle(found.Gap)) { IsNotice = true }, _process.LocalNow);
                 break;
-            case DeliveryWithdrawn withdrawn:
-                _worker.Withdraw(new HostHandle(withdrawn.DeliveryNumber));
-                break;
-            case RetryRequested retry:
-                _worker.RetryNow(new HostHandle(retry.DeliveryNumber));
-                break;
             case SubscriptionStopping:
                 _worker.Stop();
                 break;
             case SubscriptionEnded:
                 _worker.Close();
+                break;
+            default:
+                SubscriptionJobs.Apply(signal, _worker);
                 break;
         }
 
@@ -132,7 +131,8 @@ internal sealed class SubscriberInstance : IWorkerOutput
     }
 
     /// <inheritdoc cref="ITopicOutput.KeyOf"/>
-    public object? KeyOf(Publication message) => Handler.CanRead(message, _process) ? Handler.KeyOf?.Invoke(message) : QueuedJob.UnknownKey;
+    public object? KeyOf(Publication message) =>
+        Handler.CanRead(message, _process) ? Handler.KeyOf?.Invoke(message) : Key.IsGroup ? QueuedJob.UnknownKey : null;
 
     public void WithWorker(Action<Worker> change)
     {
@@ -152,6 +152,8 @@ internal sealed class SubscriberInstance : IWorkerOutput
     void IWorkerOutput.Cancel(Attempt attempt)
     {
     }
+
+    void IWorkerOutput.OnSlotFreed() => _service.WriteTrace(_process.History, $"{_checker.Kind} gives up a hung handler");
 
     void IWorkerOutput.OnCapacityChanged(int capacity)
     {
@@ -188,7 +190,7 @@ internal sealed class SubscriberInstance : IWorkerOutput
 
     private void RunPendingJobs()
     {
-        while (_worker.Take(_process.LocalNow) is { } attempt)
+        while (!_process.HasEnded && _worker.Take(_process.LocalNow) is { } attempt)
         {
             if (attempt.Job.Content.Target is Publication message)
                 Begin(attempt, message);
@@ -238,7 +240,14 @@ internal sealed class SubscriberInstance : IWorkerOutput
                     _checker.OnConfirmed(_process.History, message, _service.Now);
                     worker.Confirm(attempt, _process.LocalNow);
                     break;
-                case AttemptOutcome.Throws:
+                case AttemptOutcome.EndsProcess:
+                    _process.End(isGraceful: false);
+                    _service.HandlerCrashed?.Invoke(_process.Node);
+                    return;
+                case AttemptOutcome.Hangs when Handler.React(message, attempt.Number).Outcome == AttemptOutcome.Hangs:
+                    End(attempt, message, reaction with { Duration = TimeSpan.FromSeconds(10) });
+                    return;
+                case AttemptOutcome.Throws or AttemptOutcome.Hangs:
                     worker.Fail(attempt, "The handler has thrown.", retryDelay: null, _process.LocalNow);
                     break;
                 case AttemptOutcome.Parks:

@@ -10,6 +10,15 @@ namespace HyperToken.Overlay.Tests.Handlers;
 /// <summary>A test of handlers on the simulator's one topic.</summary>
 public abstract class HandlerTest : ServiceTest
 {
+    /// <summary>Whether the subscription is a group, and whether its topic is durable.</summary>
+    public static TheoryData<bool, bool> Kinds => new() { { true, true }, { true, false }, { false, true }, { false, false } };
+
+    /// <summary>The report of the only subscription, wherever it runs.</summary>
+    private protected SubscriptionReport Report => Assert.Single(
+        Service.Nodes.Where(node => node.IsRunning).SelectMany(node => node.Process.Components.Log?.Report().Subscriptions ?? []));
+
+    private protected IEnumerable<string> Warnings => Service.Nodes.SelectMany(node => node.Process.Application.Warnings);
+
     private protected static IEnumerable<int> ConfirmedBy(params SimulatedSubscriber[] subscribers) =>
         subscribers.SelectMany(each => each.Confirmed).Select(message => (int)message.Number).Order();
 
@@ -54,5 +63,24 @@ public abstract class HandlerTest : ServiceTest
             node.Process.Components.Signal(new LogRequest(request with { Caller = new HostHandle((Action<object?>)answers.Add) })));
         Run(10);
         return Assert.Single(answers);
+    }
+
+    /// <summary>Starts three nodes. All are members of the group, or else the last has a named subscription.</summary>
+    private protected SimulatedSubscriber[] HandleOnThreeNodes(bool isGroup, bool isDurable, SimulatedHandler handler, double work = 0.001)
+    {
+        Service.LogSettings = Service.LogSettings with { DurableTopics = isDurable ? [new(SimulatedService.Topic)] : [] };
+        ServiceNode[] nodes = [Member(), Member(), Member()];
+        SimulatedSubscriber[] subscribers = [.. nodes.Skip(isGroup ? 0 : 2).Select(node => Handle(node, isGroup, handler, work))];
+        Run(10);
+        return subscribers;
+    }
+
+    private protected void PublishSteadily(int count, int perSecond)
+    {
+        for (var left = count; left > 0; left -= perSecond / 10)
+        {
+            PublishObjects(Service.Nodes[0], Math.Min(left, perSecond / 10));
+            Run(0.1);
+        }
     }
 }

@@ -34,7 +34,7 @@ public sealed class JobQueueTests
                     queue.Advance(now += TimeSpan.FromSeconds(1));
                     var expected = unfinished.Find(
                         job => !job.IsTaken && job.NotBefore <= now && !unfinished.TakeWhile(each => each != job).Any(job.WaitsFor));
-                    Assert.Same(expected, queue.Take());
+                    Assert.Same(expected, queue.Take(now));
                     expected?.IsTaken = true;
                     break;
             }

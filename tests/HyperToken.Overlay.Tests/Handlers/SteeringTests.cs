@@ -145,4 +145,25 @@ public sealed class SteeringTests : HandlerTest
         Assert.Equal(
             (1, 1L, 1), (ReportOf(node).Subscriptions.Single().Parked, ReportOf(node).Counters.Refused, subscriber.Deliveries.Count));
     }
+
+    [Theory]
+    [MemberData(nameof(Kinds))]
+    public void Unreadable_messages_should_be_listed_and_can_be_skipped_or_retried(bool isGroup, bool isDurable)
+    {
+        var canRead = false;
+        var subscribers = HandleOnThreeNodes(isGroup, isDurable, new SimulatedHandler { CanRead = (_, _) => canRead });
+        var (node, name) = (Service.Nodes[0], NameOf(Service.Nodes[2], isGroup));
+        PublishObjects(node, 150);
+        Run(40);
+        var listed = Assert.IsType<FailedMessage[]>(Ask(node, new ListFailedMessages(name)));
+        Assert.Equal((100, 150), (listed.Length, Report.Parked));
+        Assert.Contains("[StableName]", listed[0].Cause);
+
+        canRead = true;
+        Ask(node, new RetryOrSkipMessages(name, listed[0].Id, IsRetry: false));
+        Ask(node, new RetryOrSkipMessages(name, listed[1].Id, IsRetry: true));
+        Assert.Single(ConfirmedBy(subscribers));
+        Ask(node, new RetryOrSkipMessages(name, Id: null, IsRetry: true));
+        Assert.Equal((149, 0), (ConfirmedBy(subscribers).Count(), Report.Parked));
+    }
 }

@@ -54,6 +54,25 @@ public sealed class StuckHandlerTests : HandlerTest
         Assert.False(IsStuckAfter(300, node));
     }
 
+    [Theory]
+    [InlineData(1, 8)]
+    [InlineData(3, 8)]
+    [InlineData(2, 0)]
+    [InlineData(5, 0)]
+    public void A_message_that_always_hangs_should_be_named_and_leave_slots_for_later_ones(int nodes, int maxHung)
+    {
+        var handler = FailingAt(AttemptOutcome.Hangs, 1) with { Rules = new() { Timeout = TimeSpan.FromSeconds(5), MaxHung = maxHung } };
+        var members = Enumerable.Range(0, nodes).Select(_ => Handle(Member(), isGroup: true, handler)).ToArray();
+        PublishObjects(Service.Nodes[0], 1);
+        Run(600);
+        PublishObjects(Service.Nodes[0], 20);
+        Run(2);
+
+        Assert.Equal(Enumerable.Range(2, 20), ConfirmedBy(members));
+        Assert.InRange(members.SelectMany(NumbersOf).Count(number => number == 1), 1, Math.Min(nodes, 3));
+        Assert.Contains(Warnings, text => text.Contains($"{Report.OldestFailure!.Id:x16}"));
+    }
+
     private bool IsStuckAfter(int seconds, ServiceNode node)
     {
         Run(seconds);

@@ -45,6 +45,10 @@ public sealed class WorkerTests : IWorkerOutput
     {
     }
 
+    void IWorkerOutput.OnSlotFreed()
+    {
+    }
+
     void IWorkerOutput.OnCapacityChanged(int room)
     {
     }

@@ -189,6 +189,8 @@ internal sealed class RouterNode : IRouterOutput, INodeOutput
 
     void IRouterOutput.Withdraw(OpenTask task) => Withdrawn.Add(task);
 
+    void IRouterOutput.BeginSingleRun(OpenTask task) => throw new NotSupportedException("These members ask for none.");
+
     object? IRouterOutput.KeyOf(EnvelopeBody broadcast, HostHandle member) => null;
 
     void INodeOutput.Signal(NodeSignal signal)

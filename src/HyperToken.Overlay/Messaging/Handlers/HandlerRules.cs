@@ -16,6 +16,14 @@ internal sealed record HandlerRules
     /// </summary>
     public bool NeedsOrder { get; init; }
 
+    /// <summary>
+    /// The number of hung handlers that give their slots to other messages. An actor or a loop cannot take a message while it hangs.
+    /// </summary>
+    public int MaxHung { get; init; }
+
+    /// <summary>Whether it has a <see cref="CircuitBreaker"/>. Without a log behind it, slowing down would overflow its buffer.</summary>
+    public bool SlowsDown { get; init; } = true;
+
     /// <summary>The number of failed attempts after which a message is parked.</summary>
     public int MaxAttempts { get; init; } = int.MaxValue;
 
@@ -26,6 +34,10 @@ internal sealed record HandlerRules
 
     /// <summary>The time after which an attempt fails, or null for no time-out.</summary>
     public TimeSpan? Timeout { get; init; }
+
+    /// <summary>Returns the outcome of a failed attempt, whose number counts from 1.</summary>
+    public Outcome FailureOf(int attempt, string cause) =>
+        new(attempt >= MaxAttempts ? OutcomeKind.Parked : OutcomeKind.Failed) { Cause = cause, RetryDelay = BackoffAfter(attempt) };
 
     public TimeSpan BackoffAfter(int failures) =>
         TimeSpan.FromTicks(

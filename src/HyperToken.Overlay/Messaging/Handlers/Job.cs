@@ -28,8 +28,8 @@ internal sealed class Job(HostHandle id, HostHandle content) : QueuedJob
     /// <summary>Whether the message is marked as a possible duplicate: it may have been handled before it reached this worker.</summary>
     public bool IsPossibleDuplicate { get; init; }
 
-    /// <summary>The number of attempts that have failed, here or elsewhere.</summary>
-    public int Failures { get; set; }
+    /// <summary>Identifies a group's message, which arrives as a new job for each attempt.</summary>
+    public ulong MessageId { get; init; }
 
     public Instant AddedAt { get; set; }
 
@@ -70,6 +70,14 @@ internal sealed class Attempt(Job job, Instant at)
 
     /// <summary>Whether the subscriber was asked to stop, because the attempt timed out or the message was withdrawn.</summary>
     public bool IsCancelled { get; set; }
+
+    public int Timeouts { get; set; }
+
+    /// <summary>Whether the handler has ignored its cancellation for a whole time-out.</summary>
+    public bool Hangs => IsRunning && Timeouts >= 2;
+
+    /// <summary>Whether other messages have got its concurrency slot, because it hangs.</summary>
+    public bool HasLostSlot { get; set; }
 
     /// <summary>The host's object for this attempt. The host needs it for cancellation.</summary>
     public HostHandle HostObject { get; set; }

@@ -7,6 +7,9 @@ namespace HyperToken.Overlay.Handlers;
 internal sealed class JobQueue<TJob>
     where TJob : QueuedJob
 {
+    /// <summary>Most crashes are no message's fault. If one is, and its turn comes too late, the next crash starts this time anew.</summary>
+    private static readonly TimeSpan SuspicionTime = TimeSpan.FromMinutes(1);
+
     private readonly PriorityQueue<TJob, long> _ready = new();
     private readonly PriorityQueue<TJob, Instant> _awaitingRetry = new();
 
@@ -20,11 +23,18 @@ internal sealed class JobQueue<TJob>
     /// <summary>The number of unfinished jobs that have left <c>_awaitingAdmission</c>.</summary>
     private int _admitted;
     private bool _isBarrierAdmitted;
+    private Instant? _suspectsUntil;
 
-    /// <summary>The time at which the next retry delay ends.</summary>
-    public Instant NextDeadline => _awaitingRetry.TryPeek(out _, out var at) ? at : Instant.Never;
+    public CircuitBreaker Breaker { get; } = new();
 
-    public bool HasReady => _ready.Count > 0;
+    /// <summary>Whether probes are the newest jobs, which lie beyond a run of bad messages. Only a group may reorder so.</summary>
+    public bool ProbesNewest { get; init; }
+
+    public Instant NextDeadline => Instant.Min(NextRetryAt, Breaker.PausedUntil ?? Instant.Never);
+
+    public bool HasReady => _ready.Count > 0 && Breaker.PausedUntil is null;
+
+    private Instant NextRetryAt => _awaitingRetry.TryPeek(out _, out var at) ? at : Instant.Never;
 
     public void Add(TJob job)
     {
@@ -36,17 +46,31 @@ internal sealed class JobQueue<TJob>
     /// <summary>Releases the jobs whose retry delay is over.</summary>
     public void Advance(Instant now)
     {
-        while (NextDeadline <= now)
+        Breaker.Advance(now);
+        while (NextRetryAt <= now)
             MakeReady(_awaitingRetry.Dequeue());
     }
 
     /// <summary>Returns the next job, or null. The job blocks later jobs with the same key until it is finished.</summary>
-    public TJob? Take()
+    public TJob? Take(Instant now)
     {
-        _ready.TryDequeue(out var job, out _);
-        job?.State = JobState.Taken;
+        if (!HasReady)
+            return null;
+
+        var job = Breaker.IsOpen ? TakeProbe(now) : _ready.Dequeue();
+        job.State = JobState.Taken;
         return job;
     }
+
+    public bool NeedsSingleRun(TJob job, Instant now)
+    {
+        if (job.Suspicion == Suspicion.WasInFlight && now >= (_suspectsUntil ??= now + SuspicionTime))
+            job.Suspicion = Suspicion.None;
+
+        return job.Suspicion != Suspicion.None;
+    }
+
+    public void OnCrash() => _suspectsUntil = null;
 
     /// <summary>Requeues a taken job at its original position.</summary>
     public void PutBack(TJob job, Instant notBefore)
@@ -81,6 +105,14 @@ internal sealed class JobQueue<TJob>
             _admitted--;
 
         Admit();
+    }
+
+    private TJob TakeProbe(Instant now)
+    {
+        var probe = _ready.UnorderedItems.MinBy(each => (each.Element.Errors, ProbesNewest ? -each.Priority : each.Priority)).Element;
+        _ready.Remove(probe, out _, out _);
+        Breaker.OnProbe(now);
+        return probe;
     }
 
     /// <summary>Admits jobs in order. A barrier waits until all admitted jobs have finished, and later jobs wait for it.</summary>
@@ -149,6 +181,14 @@ internal abstract class QueuedJob
 
     /// <summary>The end of the retry delay, or zero if there is none.</summary>
     public Instant NotBefore { get; set; }
+
+    /// <summary>The number of attempts that have failed, here or elsewhere.</summary>
+    public int Failures { get; set; }
+
+    /// <summary>The number of errors that this queue's <see cref="CircuitBreaker"/> has seen.</summary>
+    public int Errors { get; set; }
+
+    public Suspicion Suspicion { get; set; }
 
     public JobState State { get; set; }
 

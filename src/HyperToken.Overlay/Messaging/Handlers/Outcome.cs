@@ -16,6 +16,8 @@ internal readonly record struct Outcome(OutcomeKind Kind)
 
     public static Outcome Unreadable => new(OutcomeKind.Unreadable);
 
+    public static Outcome Deferred => new(OutcomeKind.Deferred);
+
     /// <summary>The reason for the operator, or empty. It is truncated, because cursors store it.</summary>
     public string Cause
     {
@@ -27,6 +29,29 @@ internal readonly record struct Outcome(OutcomeKind Kind)
 
     /// <summary>The time before the next attempt.</summary>
     public TimeSpan RetryDelay { get; init => field = value < MaxRetryDelay ? value : MaxRetryDelay; }
+
+    /// <summary>Whether the handler has thrown or timed out, as opposed to asking for a retry or parking the message.</summary>
+    public bool IsError { get; init; }
+
+    /// <summary>Whether the attempt failed while the <see cref="CircuitBreaker"/> was open.</summary>
+    public bool IsOutage { get; init; }
+
+    /// <summary>Whether the process ended during a <see cref="SingleRun"/>.</summary>
+    public bool IsCrash { get; private init; }
+
+    /// <summary>For <see cref="OutcomeKind.SingleRunBegins"/>, whether a crash parks the message.</summary>
+    public bool IsLastAttempt { get; init; }
+
+    /// <summary>Whether this is only news of an attempt, whose outcome is still to come.</summary>
+    public bool IsInterim => Kind is OutcomeKind.Hangs or OutcomeKind.SingleRunBegins or OutcomeKind.SingleRunEnded;
+
+    /// <summary>A crash costs a restart, so the delay grows faster and further than a handler's own back-off.</summary>
+    public static Outcome OfCrash(bool isLastAttempt, int earlierCrashes) => new(isLastAttempt ? OutcomeKind.Parked : OutcomeKind.Failed)
+    {
+        Cause = "The process ended while its handler had only this message.",
+        RetryDelay = TimeSpan.FromSeconds(Math.Min(2 * Math.Pow(4, earlierCrashes), 3600)),
+        IsCrash = true,
+    };
 }
 
 internal enum OutcomeKind
@@ -46,4 +71,19 @@ internal enum OutcomeKind
     Parked,
 
     Unreadable,
+
+    /// <summary>The subscriber has no handler for the message's type. This confirms it, unless another member has one.</summary>
+    Unwanted,
+
+    /// <summary>The message waited behind another with its key, and is handed back because the subscription has recalled it.</summary>
+    Deferred,
+
+    /// <summary>The handler ignores its cancellation, and keeps the message's key blocked.</summary>
+    Hangs,
+
+    /// <summary>The subscriber is idle, and begins a <see cref="SingleRun"/> once that is recorded.</summary>
+    SingleRunBegins,
+
+    /// <summary>The subscriber has moved on without an outcome, so a crash is no longer this message's fault.</summary>
+    SingleRunEnded,
 }

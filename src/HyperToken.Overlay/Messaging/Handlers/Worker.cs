@@ -1,4 +1,3 @@
-using System.Numerics;
 using HyperToken.Overlay.Wiring;
 
 namespace HyperToken.Overlay.Handlers;
@@ -12,25 +11,11 @@ internal sealed class Worker(HandlerRules rules, IWorkerOutput output)
     /// <summary>A group's message that has waited here this long goes back to the dispatcher, because another member may be idle.</summary>
     public static readonly TimeSpan MaxWait = TimeSpan.FromMilliseconds(250);
 
-    private const int MaxPrefetch = 512;
-
-    /// <summary>A member prefetches as many messages as it handles in this time, so it never waits for the network.</summary>
-    private static readonly TimeSpan PrefetchTime = TimeSpan.FromMilliseconds(100);
-
     private readonly JobQueue<Job> _queue = new();
     private readonly Dictionary<HostHandle, Job> _jobs = [];
-
-    /// <summary>The attempts that await an outcome or are still running, oldest first.</summary>
-    private readonly LinkedList<Attempt> _attempts = [];
-
-    /// <summary>
-    /// The number of attempts in each state. A held attempt awaits its outcome but has stopped running. A cancelled attempt counts while it
-    /// still runs.
-    /// </summary>
-    private (int AwaitingOutcome, int Running, int Held, int Cancelled) _counts;
-
-    /// <summary>The moving average of the time from taking a message to confirming it.</summary>
-    private TimeSpan? _averageHandlingTime;
+    private readonly OpenAttempts _attempts = new();
+    private readonly Prefetch _prefetch = new();
+    private SingleRun? _single;
 
     /// <summary>
     /// Whether messages have waited too long, and the subscriber has not asked for one since. Prefetching is off in this state.
@@ -52,9 +37,14 @@ internal sealed class Worker(HandlerRules rules, IWorkerOutput output)
     /// Whether a waiting subscriber should call <see cref="Take"/>. If the worker is stuck, it should do so even without a ready message,
     /// because that call clears <see cref="_isStuck"/> and so restores the capacity.
     /// </summary>
-    public bool HasWork => MayBeginAttempt && (_queue.HasReady || _isStuck);
+    public bool HasWork => MayBeginAttempt && _single?.Step switch
+    {
+        null => _queue.HasReady || _isStuck,
+        SingleRunStep.AwaitsIdleSubscriber => _attempts.Running == 0,
+        var step => step == SingleRunStep.Recorded,
+    };
 
-    private bool MayBeginAttempt => _counts.Running < rules.MaxConcurrency && _counts.AwaitingOutcome < rules.MaxUnconfirmed;
+    private bool MayBeginAttempt => _attempts.Running < rules.MaxConcurrency && _attempts.AwaitingOutcome < rules.MaxUnconfirmed;
 
     public void Add(Job job, Instant now)
     {
@@ -63,6 +53,12 @@ internal sealed class Worker(HandlerRules rules, IWorkerOutput output)
             const string Refusal = "it asks for an order by key, which the group's dispatcher does not keep. " +
                 "That node runs an earlier version, or its own member has no OrderBy";
             output.Settle(job, IsStopping ? Outcome.Returned : Outcome.Returned with { Cause = Refusal, RetryDelay = MaxWait });
+            return;
+        }
+
+        if (job.MessageId != 0 && _attempts.HangsAt(job.MessageId))
+        {
+            output.Settle(job, rules.FailureOf(job.Failures + 1, "Its handler still hangs in an earlier attempt."));
             return;
         }
 
@@ -76,10 +72,10 @@ internal sealed class Worker(HandlerRules rules, IWorkerOutput output)
     /// <summary>Begins the next attempt. Returns null if no message is ready, or if the subscriber is at its limit.</summary>
     public Attempt? Take(Instant now)
     {
-        if (MayBeginAttempt)
+        if (MayBeginAttempt && _single is null)
             _isStuck = false;
 
-        var attempt = MayBeginAttempt && _queue.Take() is { } job ? job.LatestAttempt = new Attempt(job, now) : null;
+        var attempt = MayBeginAttempt && NextJob(now) is { } job ? job.LatestAttempt = new Attempt(job, now) : null;
         if (attempt?.Job.IsNotice == true)
         {
             (attempt.AwaitsOutcome, attempt.IsRunning) = (false, false);
@@ -87,8 +83,7 @@ internal sealed class Worker(HandlerRules rules, IWorkerOutput output)
         }
         else if (attempt is not null)
         {
-            _attempts.AddLast(attempt.ListNode);
-            Tally(attempt, 1);
+            _attempts.Add(attempt);
             ScheduleCheck(DueAt(attempt));
         }
 
@@ -104,7 +99,8 @@ internal sealed class Worker(HandlerRules rules, IWorkerOutput output)
         if (attempt.IsCancelled)
             FailOverdue(attempt, now);
 
-        Change(attempt, attempt.AwaitsOutcome, isRunning: false);
+        _attempts.Change(attempt, static each => each.IsRunning = false);
+        EndSingleRun(attempt);
         if (attempt is { AwaitsOutcome: false, Job.State: JobState.Taken })
             TryAgain(attempt.Job);
 
@@ -114,34 +110,23 @@ internal sealed class Worker(HandlerRules rules, IWorkerOutput output)
     public static void RestartTimeout(Attempt attempt, Instant now) => attempt.TimeoutStart = now;
 
     /// <summary>Confirms a message. A confirmation after a failure or a time-out still counts, and cancels the redelivery.</summary>
-    public void Confirm(Attempt attempt, Instant now)
-    {
-        if (attempt.Job.IsConfirmed)
-            return;
+    public void Confirm(Attempt attempt, Instant now) => Complete(attempt, Outcome.Confirmed, now);
 
-        attempt.Job.IsConfirmed = true;
-        if (attempt.AwaitsOutcome)
-        {
-            // Later messages may have been waiting in the subscriber's router or stash, so their time-outs count from now.
-            if (_counts.Held > 0)
-                attempt.ListNode.Next?.Value.PreviousConfirmedAt = now;
-
-            var taken = TimeSpan.FromTicks(Math.Min((now - attempt.TakenAt).Ticks, 2 * PrefetchTime.Ticks));
-            _averageHandlingTime = (((_averageHandlingTime ?? taken) * 7) + taken) / 8;
-            Change(attempt, awaitsOutcome: false, attempt.IsRunning);
-        }
-
-        FinishJob(attempt.Job, Outcome.Confirmed);
-    }
+    /// <summary>Reports that the subscriber has no handler for a message.</summary>
+    public void Decline(Attempt attempt, Instant now) => Complete(attempt, new Outcome(OutcomeKind.Unwanted), now);
 
     /// <param name="attempt">The attempt.</param>
     /// <param name="cause">The reason for the operator.</param>
     /// <param name="retryDelay">The time before the next attempt, or null for the back-off.</param>
     /// <param name="now">The time.</param>
-    public void Fail(Attempt attempt, string cause, TimeSpan? retryDelay, Instant now) =>
-        EndFailedAttempt(attempt, now, attempt.Number >= rules.MaxAttempts
-            ? new Outcome(OutcomeKind.Parked) { Cause = cause }
-            : new Outcome(OutcomeKind.Failed) { Cause = cause, RetryDelay = retryDelay ?? rules.BackoffAfter(attempt.Number) });
+    public void Fail(Attempt attempt, string cause, TimeSpan? retryDelay, Instant now)
+    {
+        var failure = rules.FailureOf(attempt.Number, cause);
+
+        // A subscriber that collects messages before it confirms them would never get enough of them from an open circuit breaker.
+        var isError = retryDelay is null && attempt.IsRunning;
+        EndFailedAttempt(attempt, now, failure with { RetryDelay = retryDelay ?? failure.RetryDelay, IsError = isError });
+    }
 
     public void Park(Attempt attempt, string cause, Instant now) =>
         EndFailedAttempt(attempt, now, new Outcome(OutcomeKind.Parked) { Cause = cause });
@@ -151,7 +136,7 @@ internal sealed class Worker(HandlerRules rules, IWorkerOutput output)
     /// </summary>
     public void FailHeld(string cause, Instant now)
     {
-        foreach (var attempt in _attempts.Where(each => !each.IsRunning).ToArray())
+        foreach (var attempt in _attempts.All.Where(each => !each.IsRunning).ToArray())
             Fail(attempt, cause, retryDelay: null, now);
     }
 
@@ -160,6 +145,19 @@ internal sealed class Worker(HandlerRules rules, IWorkerOutput output)
     {
         if (_jobs.TryGetValue(id, out var job))
             FinishJob(job, outcome: null);
+    }
+
+    /// <summary>Hands a message back if it still waits behind another with its key.</summary>
+    public void Recall(HostHandle id)
+    {
+        if (_jobs.GetValueOrDefault(id) is { State: JobState.BehindSameKey } job)
+            FinishJob(job, Outcome.Deferred);
+    }
+
+    public void OnSingleRunRecorded(HostHandle id)
+    {
+        if (_single is { Step: SingleRunStep.AwaitsRecord } && _single.Job.Id == id)
+            _single.Step = SingleRunStep.Recorded;
     }
 
     /// <summary>Ends the retry delay of a failed message.</summary>
@@ -190,14 +188,10 @@ internal sealed class Worker(HandlerRules rules, IWorkerOutput output)
             return;
 
         _checkAt = Instant.Never;
-
-        // A confirmation restarts the time-outs of all later attempts. Confirm has recorded it only on the next attempt.
-        var confirmedAt = Instant.Zero;
-        foreach (var attempt in _attempts)
-            attempt.TimeoutStart = Instant.Max(attempt.TimeoutStart, confirmedAt = Instant.Max(confirmedAt, attempt.PreviousConfirmedAt));
-        foreach (var attempt in _attempts.Where(each => DueAt(each) <= now && (each.AwaitsOutcome || each.IsCancelled)).ToArray())
+        _attempts.UpdateTimeoutStarts();
+        foreach (var attempt in _attempts.All.Where(each => DueAt(each) <= now && (each.AwaitsOutcome || each.IsCancelled)).ToArray())
             OnOverdue(attempt, now);
-        foreach (var attempt in _attempts.Where(each => each.AwaitsOutcome || each.IsCancelled))
+        foreach (var attempt in _attempts.All.Where(each => each.AwaitsOutcome || each.IsCancelled))
             ScheduleCheck(DueAt(attempt));
 
         var returnAt = _jobs.Values.Where(IsMovable).Select(job => job.AddedAt + MaxWait).DefaultIfEmpty(Instant.Never).Min();
@@ -211,14 +205,69 @@ internal sealed class Worker(HandlerRules rules, IWorkerOutput output)
         GiveBack(IsMovable);
     }
 
-    private static bool IsMovable(Job job) => job is { MayBeReassigned: true, LatestAttempt: null };
+    private bool IsMovable(Job job) => job is { MayBeReassigned: true, LatestAttempt: null } && job != _single?.Job;
 
     private Instant DueAt(Attempt attempt) => rules.Timeout is { } timeout ? attempt.TimeoutStart + timeout : Instant.Never;
 
     private void ScheduleCheck(Instant time) => _checkAt = Instant.Min(_checkAt, time);
 
+    private Job? NextJob(Instant now)
+    {
+        if (_single is null)
+        {
+            var job = _queue.Take(now);
+            if (job is null || !_queue.NeedsSingleRun(job, now))
+                return job;
+
+            _single = new SingleRun(job);
+        }
+
+        if (_single.Step == SingleRunStep.AwaitsIdleSubscriber && _attempts.Running == 0)
+        {
+            _single.Step = SingleRunStep.AwaitsRecord;
+            var isLast = _single.Job.Failures + 1 >= rules.MaxAttempts;
+            output.Settle(_single.Job, new Outcome(OutcomeKind.SingleRunBegins) { IsLastAttempt = isLast });
+        }
+
+        if (_single.Step != SingleRunStep.Recorded)
+            return null;
+
+        (_single.Step, _single.Job.Suspicion) = (SingleRunStep.Running, Suspicion.None);
+        return _single.Job;
+    }
+
+    private void EndSingleRun(Attempt attempt)
+    {
+        if (_single?.Job != attempt.Job)
+            return;
+
+        _single = null;
+        if (attempt.AwaitsOutcome)
+            output.Settle(attempt.Job, new Outcome(OutcomeKind.SingleRunEnded));
+    }
+
+    private void Complete(Attempt attempt, Outcome outcome, Instant now)
+    {
+        if (attempt.Job.IsConfirmed)
+            return;
+
+        attempt.Job.IsConfirmed = true;
+        if (attempt.AwaitsOutcome)
+        {
+            _prefetch.OnHandled(now - attempt.TakenAt);
+            _attempts.OnConfirmed(attempt, now);
+        }
+
+        FinishJob(attempt.Job, Judge(attempt.Job, outcome, now));
+    }
+
+    /// <summary>A group has one circuit breaker, at its dispatcher.</summary>
+    private Outcome Judge(Job job, Outcome outcome, Instant now) =>
+        rules.SlowsDown && !job.IsGroupJob ? _queue.Breaker.Judge(job, outcome, now) : outcome;
+
     private void OnOverdue(Attempt attempt, Instant now)
     {
+        attempt.Timeouts++;
         RestartTimeout(attempt, now);
         Cancel(attempt);
 
@@ -227,6 +276,22 @@ internal sealed class Worker(HandlerRules rules, IWorkerOutput output)
         var wouldFreeKey = attempt.Job.IsOrdered || (attempt.Job.OrderingKey is not null && attempt.Number >= rules.MaxAttempts);
         if (!attempt.IsRunning || !wouldFreeKey)
             FailOverdue(attempt, now);
+        if (attempt is { Hangs: true, HasLostSlot: false })
+            OnHanging(attempt);
+
+        ReportCapacity();
+    }
+
+    private void OnHanging(Attempt attempt)
+    {
+        EndSingleRun(attempt);
+        if (attempt.AwaitsOutcome)
+            output.Settle(attempt.Job, new Outcome(OutcomeKind.Hangs));
+        if (_attempts.Hung >= rules.MaxHung)
+            return;
+
+        _attempts.Change(attempt, static each => each.HasLostSlot = true);
+        output.OnSlotFreed();
     }
 
     private void FailOverdue(Attempt attempt, Instant now)
@@ -246,7 +311,8 @@ internal sealed class Worker(HandlerRules rules, IWorkerOutput output)
 
         var job = attempt.Job;
         job.Failures++;
-        Change(attempt, awaitsOutcome: false, attempt.IsRunning);
+        outcome = Judge(job, outcome, now);
+        _attempts.Change(attempt, static each => each.AwaitsOutcome = false);
         if (job.IsGroupJob || outcome.Kind == OutcomeKind.Parked)
         {
             FinishJob(job, outcome);
@@ -280,9 +346,11 @@ internal sealed class Worker(HandlerRules rules, IWorkerOutput output)
         if (job.LatestAttempt is { AwaitsOutcome: true } latest)
         {
             Cancel(latest);
-            Change(latest, awaitsOutcome: false, latest.IsRunning);
+            _attempts.Change(latest, static each => each.AwaitsOutcome = false);
         }
 
+        if (_single?.Job == job && _single.Step != SingleRunStep.Running)
+            _single = null;
         if (job.State != JobState.Finished)
             _jobs.Remove(job.Id);
 
@@ -296,32 +364,8 @@ internal sealed class Worker(HandlerRules rules, IWorkerOutput output)
 
     private void Cancel(Attempt attempt)
     {
-        Tally(attempt, -1);
-        attempt.IsCancelled = true;
-        Tally(attempt, 1);
+        _attempts.Change(attempt, static each => each.IsCancelled = true);
         output.Cancel(attempt);
-    }
-
-    private void Change(Attempt attempt, bool awaitsOutcome, bool isRunning)
-    {
-        Tally(attempt, -1);
-        (attempt.AwaitsOutcome, attempt.IsRunning) = (awaitsOutcome, isRunning);
-        Tally(attempt, 1);
-        if (awaitsOutcome || isRunning)
-            return;
-
-        if (attempt.ListNode.Next?.Value is { } next)
-            next.PreviousConfirmedAt = Instant.Max(next.PreviousConfirmedAt, attempt.PreviousConfirmedAt);
-
-        _attempts.Remove(attempt.ListNode);
-    }
-
-    private void Tally(Attempt attempt, int step)
-    {
-        _counts.AwaitingOutcome += attempt.AwaitsOutcome ? step : 0;
-        _counts.Running += attempt.IsRunning ? step : 0;
-        _counts.Held += attempt is { AwaitsOutcome: true, IsRunning: false } ? step : 0;
-        _counts.Cancelled += attempt is { IsCancelled: true, IsRunning: true } ? step : 0;
     }
 
     /// <summary>
@@ -330,31 +374,12 @@ internal sealed class Worker(HandlerRules rules, IWorkerOutput output)
     /// </summary>
     private void ReportCapacity()
     {
-        var usableSlots = rules.MaxConcurrency - _counts.Cancelled;
-        var wanted = _averageHandlingTime is { } average
-            ? Math.Min(usableSlots * PrefetchTime.Ticks / Math.Max(1, average.Ticks), MaxPrefetch)
-            : 0;
-
-        // Each change costs a message, and a power of two changes rarely.
-        var prefetch = wanted == 0 ? 0 : 1 << BitOperations.Log2((ulong)wanted);
-        var capacity = IsStopping ? 0
-            : _isStuck ? _counts.AwaitingOutcome
-            : Math.Min(rules.MaxUnconfirmed, _counts.Held + usableSlots) + prefetch;
+        var usableSlots = rules.MaxConcurrency - _attempts.Cancelled;
+        var room = _isStuck
+            ? _attempts.AwaitingOutcome
+            : Math.Min(rules.MaxUnconfirmed, _attempts.Held + usableSlots) + _prefetch.CountFor(usableSlots);
+        var capacity = IsStopping ? 0 : room + _attempts.HungWithMessage;
         if (capacity != Capacity)
             output.OnCapacityChanged(Capacity = capacity);
     }
-}
-
-/// <summary>Receives the decisions of a <see cref="Worker"/>. Implementations must not call back into the worker.</summary>
-internal interface IWorkerOutput
-{
-    void Settle(Job job, Outcome outcome);
-
-    /// <summary>
-    /// Asks the subscriber to cancel an attempt. The call is repeated after each time-out while the attempt keeps running.
-    /// </summary>
-    void Cancel(Attempt attempt);
-
-    /// <summary>Reports that <see cref="Worker.Capacity"/> has changed.</summary>
-    void OnCapacityChanged(int capacity);
 }

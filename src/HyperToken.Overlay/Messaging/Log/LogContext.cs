@@ -44,6 +44,9 @@ internal sealed record LogContext(Contact Self, string ClusterAddress, LogSettin
     /// <summary>Asks the host whether such a caller has withdrawn its object, just before that gets its sequence number.</summary>
     public Func<HostHandle, bool> IsCancelled { get; init; } = static _ => false;
 
+    /// <summary>Asks the host for a message's ordering key. That deserializes the message, so it is done only behind a failure.</summary>
+    public Func<HostHandle, EnvelopeBody, object?> KeyOf { get; init; } = static (_, _) => null;
+
     /// <summary>Holds the durable topics if there is no file.</summary>
     public IDurableStore DurableMemory { get; init; } = new DurableMemory();
 
@@ -60,6 +63,9 @@ internal sealed record LogContext(Contact Self, string ClusterAddress, LogSettin
 
     /// <summary>The most bytes that are collected for an entry which arrives in parts.</summary>
     public long MaxEntryBytes => (2L * PeerSettings.Broadcast.MaxPayloadBytes) + MaxPageBytes;
+
+    /// <summary><see cref="LogSettings.MaxDeferred"/>, or fewer if the cursor would not fit into a frame.</summary>
+    public int MaxDeferred => Math.Min(Settings.MaxDeferred, PeerSettings.Broadcast.MaxFramePayloadBytes / 16);
 
     public void OnFileFailure(IOException failure)
     {

@@ -30,6 +30,9 @@ internal sealed record LogSettings
     /// </summary>
     public HandlerRules ActorRules => new() { MaxUnconfirmed = SubscriberWindow, Timeout = ConfirmTimeout };
 
+    /// <summary>The number of messages that may wait in the log for failed ones with their keys. Each adds to the cursor.</summary>
+    public int MaxDeferred { get; init; } = 50_000;
+
     public TimeSpan GapTimeout { get; init; } = TimeSpan.FromSeconds(30);
 
     public int ReplayBytesPerSecond { get; init; } = 16 << 20;

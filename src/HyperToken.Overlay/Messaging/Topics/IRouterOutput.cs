@@ -31,6 +31,9 @@ internal interface IRouterOutput
     /// <summary>Takes a message away from the member that has it.</summary>
     void Withdraw(OpenTask task);
 
+    /// <inheritdoc cref="ITopicOutput.BeginSingleRun"/>
+    void BeginSingleRun(OpenTask task);
+
     /// <inheritdoc cref="ITopicOutput.KeyOf"/>
     object? KeyOf(EnvelopeBody broadcast, HostHandle member);
 }

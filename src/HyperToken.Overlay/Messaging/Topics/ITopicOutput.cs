@@ -21,6 +21,9 @@ internal interface ITopicOutput
     /// <inheritdoc cref="Worker.Withdraw"/>
     void Withdraw(OpenTask task);
 
+    /// <summary>Tells a member that its <see cref="SingleRun"/> is recorded.</summary>
+    void BeginSingleRun(OpenTask task);
+
     /// <summary>
     /// Returns the key by which a member orders an object, or <see cref="QueuedJob.UnknownKey"/> if the member cannot read the object.
     /// </summary>

@@ -165,6 +165,8 @@ internal sealed class TopicComponent : INodeComponent, IRouterOutput
 
     void IRouterOutput.Withdraw(OpenTask task) => _output.Withdraw(task);
 
+    void IRouterOutput.BeginSingleRun(OpenTask task) => _output.BeginSingleRun(task);
+
     object? IRouterOutput.KeyOf(EnvelopeBody broadcast, HostHandle member) =>
         TopicMessage.TryRead(broadcast) is { } message ? _output.KeyOf(message, member) : null;
 

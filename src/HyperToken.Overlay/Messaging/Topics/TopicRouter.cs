@@ -319,6 +319,9 @@ internal sealed class TopicRouter : ISessionHandler
             case { Renewal: { } renewal }:
                 Members.OnRenewal(from, renewal);
                 break;
+            case { SingleRunRecorded: > 0 }:
+                Members.OnSingleRunRecorded(from, item.SingleRunRecorded);
+                break;
             case { Revoke: > 0 }:
                 Members.OnRevoked(from, item.Revoke);
                 break;

@@ -48,6 +48,8 @@ internal sealed record LogFrame(LogMessage Message) : Frame
         && cursor.Streams.All(
             each => IsValidPosition(each.Stream, each.Read | each.Skipped | each.Lease | each.Start | each.ResumeAfter | each.ResumeTo)
                 && AreRanges(each.Done) && AreRanges(each.Unreadable) && each.DurableTopic.Length <= MaxDurableNameLength
+                && each.DoneSteps.Count % 2 == 0 && (each.DoneSteps.Count == 0 || each.Done.Count > 0)
+                && each.DoneSteps.Sum(step => (decimal)step) + each.Done.LastOrDefault() <= long.MaxValue
                 && each.Failures.All(failure => failure is { Attempts: >= 0 and < int.MaxValue / 2, At: >= 0 }))
         && cursor.Gaps.Count <= MaxGaps
         && cursor.Gaps.All(gap => gap.Publisher.Length is 0 or PeerId.Size && gap.First <= gap.Last && gap.Last <= long.MaxValue);

@@ -48,10 +48,8 @@ internal sealed class DurableHoles(LogContext context, DurableFetcher fetcher, A
         if (track.Lost.IsEmpty || track.Lost.Intersect(fetcher.AvailableOf((DurableStream)track.Stream)) is not { IsEmpty: false } found)
             return;
 
-        track.ConfirmedAhead.Add(found.First, track.Next - 1);
-        (track.ConfirmedAhead, track.Lost) = (track.ConfirmedAhead.Except(found), track.Lost.Except(found));
-        if (found.First < track.Next)
-            track.Seek(new Position(found.First - 1, LastSkipped: 0));
+        track.Lost.Remove(found);
+        track.ReadAgain(found);
     }
 
     private bool IsOverdue(Track track, Hole hole, bool isLacking)

@@ -82,6 +82,17 @@ internal sealed class LogReader(
             durable.RewindToFound(Follow(stream));
     }
 
+    /// <summary>Whether the log still knows a track's stream.</summary>
+    public bool Follows(Track track) => _tracks.GetValueOrDefault(track.Stream) == track;
+
+    /// <inheritdoc cref="Track.ReadAgain"/>
+    public void ReadAgain(Track track, RangeSet numbers)
+    {
+        track.ReadAgain(numbers);
+        if (Follows(track))
+            _behind.Add(track);
+    }
+
     /// <summary>Clears the start time, so that the reader reads new streams from their beginning.</summary>
     public void ForgetStart() => Start = default;
 
@@ -119,6 +130,8 @@ internal sealed class LogReader(
             ForgottenUntil = Instant.Max(ForgottenUntil, stream.LastAt + LogRequests.Timeout);
         if (_tracks.Remove(stream, out var track) && _behind.Remove(track) && track.IsBehind && stream.LastAt >= Start.Since)
             Skip(track, stream.Last);
+        if (track?.Deferred is { IsEmpty: false } lost)
+            onGap(new LogGap(stream.Publisher, lost.First, lost.Last) { Foreign = (long)(lost.Last - lost.First + 1) - lost.Count });
     }
 
     /// <summary>
@@ -143,6 +156,18 @@ internal sealed class LogReader(
         while (_behind.RemoveWhere(static track => !track.IsBehind) > 0);
 
         return oldest;
+    }
+
+    /// <summary>Like <see cref="Peek()"/>, but reads only some tracks.</summary>
+    public (Track Track, LogEntry Entry)? Peek(IEnumerable<Track> tracks)
+    {
+        foreach (var track in tracks)
+        {
+            if (AdvanceToNextEntry(track) is { } entry)
+                return (track, entry);
+        }
+
+        return null;
     }
 
     /// <summary>

@@ -45,6 +45,20 @@ internal sealed class RangeSet
         return part;
     }
 
+    /// <summary>Returns the lowest numbers.</summary>
+    public RangeSet Take(ulong count)
+    {
+        var part = new RangeSet();
+        for (var i = 0; i < _ranges.Count && count > 0; i++)
+        {
+            var length = Math.Min(count, _ranges[i].Last - _ranges[i].First + 1);
+            part.Add(_ranges[i].First, _ranges[i].First + length - 1);
+            count -= length;
+        }
+
+        return part;
+    }
+
     public RangeSet Union(RangeSet other)
     {
         var union = Clone();
@@ -55,7 +69,7 @@ internal sealed class RangeSet
     public RangeSet Except(RangeSet other)
     {
         var rest = Clone();
-        other._ranges.ForEach(range => rest.Remove(range.First, range.Last));
+        rest.Remove(other);
         return rest;
     }
 
@@ -80,6 +94,8 @@ internal sealed class RangeSet
         _ranges.RemoveRange(from, to - from);
         _ranges.Insert(from, (first, last));
     }
+
+    public void Remove(RangeSet other) => other._ranges.ForEach(range => Remove(range.First, range.Last));
 
     public void Remove(ulong first, ulong last)
     {

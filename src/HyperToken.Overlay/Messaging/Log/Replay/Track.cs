@@ -60,6 +60,15 @@ internal sealed class Track(LogStream stream)
     /// </summary>
     public TimestampedSequence FirstLack { get; set; }
 
+    /// <summary>The messages that the reader has passed over for now. See <see cref="BlockedKeys"/>.</summary>
+    public RangeSet Deferred { get; set; } = new();
+
+    /// <summary>The deferred messages that no subscriber has seen, although the <see cref="Lease"/> covers them.</summary>
+    public RangeSet Unseen { get; set; } = new();
+
+    /// <summary>The last message that may have been in flight when the previous run crashed.</summary>
+    public ulong LeaseAtCrash { get; set; }
+
     /// <summary>The failures of an earlier run, until the reader reaches their messages.</summary>
     public Dictionary<ulong, Failure> RestoredFailures { get; } = [];
 
@@ -94,6 +103,16 @@ internal sealed class Track(LogStream stream)
         Position = new Position(number, LastSkipped: 0);
         while (ReadAhead.TryPeek(out var entry) && entry.Last <= number)
             ReadAhead.Dequeue();
+    }
+
+    /// <summary>Goes back to some messages, and then skips those between them that were read.</summary>
+    public void ReadAgain(RangeSet numbers)
+    {
+        ConfirmedAhead.Add(numbers.First, Position.LastRead);
+        ConfirmedAhead.Remove(numbers);
+        Deferred.Remove(numbers);
+        if (numbers.First < Next)
+            Seek(new Position(numbers.First - 1, LastSkipped: 0));
     }
 
     public void Seek(Position position)

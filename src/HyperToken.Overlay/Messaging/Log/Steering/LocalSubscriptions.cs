@@ -25,17 +25,8 @@ internal sealed class LocalSubscriptions(LogContext context, StreamCatalog catal
     }
 
     /// <summary>Retries or skips one message, or all parked ones. Returns the number of messages affected.</summary>
-    public uint RetryOrSkip(Steer request)
-    {
-        if (Find(request.Name) is not { } subscription)
-            return 0;
-
-        Delivery[] chosen =
-            [.. request.HasId ? subscription.Window.All.Where(each => each.Stamp.Id == request.Id) : subscription.Window.Parked];
-        Array.ForEach(chosen, request.IsRetry ? subscription.Subscriber.Retry : subscription.Subscriber.Skip);
-        subscription.SaveSoon();
-        return (uint)chosen.Length;
-    }
+    public uint RetryOrSkip(Steer request) =>
+        uint.CreateSaturating(Find(request.Name)?.RetryOrSkip(request.HasId ? request.Id : null, request.IsRetry) ?? 0);
 
     private static FailedMessage Describe(Delivery delivery)
     {
@@ -81,7 +72,7 @@ internal sealed class LocalSubscriptions(LogContext context, StreamCatalog catal
     private NamedSubscription? Find(CursorName name) => running.All.FirstOrDefault(each => each.Name.Equals(name));
 
     private IEnumerable<FailedMessage> FailedOf(CursorName name) => Find(name) is { } subscription
-        ? subscription.Window.All.Where(each => each.Failure is not null).Select(Describe)
+        ? subscription.Failed.Select(Describe)
         : cursors.Known.Where(copy => copy.Cursor.Name.Equals(name))
             .SelectMany(copy => copy.Cursor.Streams).SelectMany(saved => saved.Failures)
             .Select(each => new FailedMessage { Id = each.Id, Attempts = each.Attempts, Cause = each.Cause, IsParked = each.IsParked });
@@ -144,7 +135,8 @@ internal sealed class LocalSubscriptions(LogContext context, StreamCatalog catal
         foreach (var stream in catalog.ReadBy(cursor.Name.Topic).Where(each => each is DurableStream || each.LastAt.Micros >= cursor.Since))
         {
             var read = saved.TryGetValue(stream.Id, out var place)
-                ? Math.Max(new Position(place.Read, place.Skipped).Next - 1, place.Done.LastOrDefault())
+                ? Math.Max(
+                    new Position(place.Read, place.Skipped).Next - 1, place.Done.Concat(SavedTrack.PackedBoundsOf(place)).LastOrDefault())
                 : 0;
             if (stream.Last > read)
                 (behind, oldest) =

@@ -51,7 +51,7 @@ internal sealed class CursorLineage
             return;
 
         foreach (var saved in found.Streams)
-            SavedTrack.Restore(FollowSavedStream(saved, found), saved, found.HasStarts);
+            SavedTrack.Restore(FollowSavedStream(saved, found), saved, found);
 
         MergeDuplicateMarks(found);
     }
@@ -99,6 +99,9 @@ internal sealed class CursorLineage
         _head.Version = Math.Min(Math.Max(_head.Version, other.Version), long.MaxValue - VersionsPerRun);
         foreach (var (track, theirs) in saved)
             track.Lease.Use(Math.Max(theirs.Lease, theirs.Read));
+
+        foreach (var track in _reader.Tracks)
+            track.Unseen = new RangeSet();
 
         MergeDuplicateMarks(other);
         var isOverruled = other.Generation < _head.Generation || other.IsDeleted;

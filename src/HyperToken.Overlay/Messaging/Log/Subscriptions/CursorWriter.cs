@@ -19,6 +19,7 @@ internal sealed class CursorWriter(
     private (Cursor Cursor, LogPeer[] Keepers, Instant At)? _saved;
     private Cursor? _saving;
     private Instant _saveAt;
+    private (long Saving, long Saved) _crashRecordsVersion;
 
     /// <inheritdoc cref="SubscriptionKey.IsTransient"/>
     public bool IsTransient { get; init; }
@@ -32,6 +33,8 @@ internal sealed class CursorWriter(
 
     /// <summary>Whether the cursor was saved at least once in this run.</summary>
     public bool HasSavedOnce { get; private set; }
+
+    public bool HasSavedCrashRecords => _crashRecordsVersion.Saved == window.CrashRecordsVersion;
 
     public Instant NextDeadline => IsSaving ? Instant.Never : _saveAt;
 
@@ -75,12 +78,17 @@ internal sealed class CursorWriter(
             cursor.Streams.Add(SavedTrack.Of(track, [.. unconfirmed[track]]));
         }
 
+        _crashRecordsVersion.Saving = window.CrashRecordsVersion;
+        SavedTrack.Pack(cursor, maxPackedRanges: 2 * context.MaxDeferred);
         Shorten(cursor);
         cursor.Gaps.Add(gaps.All.Select(gap => gap.ToSaved()));
         LogPeer[] currentKeepers = [.. keepers.CurrentKeepersOf(cursor.Name)];
         if (_saved is { } saved && HasSameContent(saved.Cursor, cursor) && saved.Keepers.SequenceEqual(currentKeepers)
             && !IsRefreshDue(saved.At, isDelivering))
+        {
+            _crashRecordsVersion.Saved = _crashRecordsVersion.Saving;
             return;
+        }
 
         _saving = cursor;
         if (IsTransient)
@@ -95,7 +103,7 @@ internal sealed class CursorWriter(
     /// </summary>
     private void Shorten(Cursor cursor)
     {
-        var failures = cursor.Streams.SelectMany(saved => saved.Failures).OrderBy(each => !each.IsParked).ToArray();
+        var failures = cursor.Streams.SelectMany(saved => saved.Failures).OrderBy(each => (each.Crashes == 0, !each.IsParked)).ToArray();
         foreach (var failure in failures.Skip(MaxCauses))
             failure.Cause = "";
         if (failures.Length == 0 || cursor.CalculateSize() <= context.PeerSettings.Broadcast.MaxFramePayloadBytes / 2)
@@ -104,7 +112,7 @@ internal sealed class CursorWriter(
         foreach (var saved in cursor.Streams)
         {
             CursorFailure[] parked =
-                [.. saved.Failures.Where(each => each.IsParked).Select(each => new CursorFailure(each) { Cause = "" })];
+                [.. saved.Failures.Where(each => each.IsParked || each.Crashes > 0).Select(each => new CursorFailure(each) { Cause = "" })];
             saved.Failures.Clear();
             saved.Failures.Add(parked);
         }
@@ -138,7 +146,7 @@ internal sealed class CursorWriter(
         if (HasFailed)
             return;
 
-        HasSavedOnce = true;
+        (HasSavedOnce, _crashRecordsVersion.Saved) = (true, _crashRecordsVersion.Saving);
         foreach (var track in Tracks)
             track.Lease.GrantedUpTo = track.Lease.RequestedUpTo;
     }

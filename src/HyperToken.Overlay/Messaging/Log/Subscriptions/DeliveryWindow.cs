@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Handlers;
 using HyperToken.Overlay.Payloads;
@@ -45,6 +46,9 @@ internal sealed class DeliveryWindow(LogContext context)
     public int FailingCount { get; private set; }
 
     public long TotalOpened { get; private set; }
+
+    /// <summary>Grows with each change that the cursor must hold before a <see cref="SingleRun"/> begins.</summary>
+    public long CrashRecordsVersion { get; set; }
 
     /// <summary>The number of messages opened before the oldest open one.</summary>
     public long OldestOpenIndex => _open.First?.Value.Index ?? TotalOpened;
@@ -139,6 +143,22 @@ internal sealed class Delivery(long number, EnvelopeBody message, Instant arrive
     public Failure? Failure { get; set; }
 
     public bool IsParked => Failure?.IsParked == true;
+
+    /// <summary>Whether the last process may have been handling the message when it crashed.</summary>
+    public bool WasInFlightAtCrash { get; set; }
+
+    /// <summary>During a <see cref="SingleRun"/> in this process, the failure that the cursor holds in advance.</summary>
+    public Failure? FailureIfCrashed { get; set; }
+
+    /// <summary>The ordering key, once it was needed.</summary>
+    public StrongBox<object?>? OrderingKey { get; set; }
+
+    /// <summary>Returns the failures so far, with one more.</summary>
+    public Failure FailureAfter(Outcome outcome, Instant at) =>
+        new(Stamp.Id, (Failure?.Attempts ?? 0) + 1, outcome.Cause, at, outcome.RetryDelay, outcome.Kind == OutcomeKind.Parked)
+        {
+            Crashes = outcome.IsCrash ? (Failure?.Crashes ?? 0) + 1 : 0,
+        };
 }
 
 /// <summary>
@@ -147,11 +167,14 @@ internal sealed class Delivery(long number, EnvelopeBody message, Instant arrive
 /// <param name="Id">See <see cref="ObjectStamp"/>.</param>
 /// <param name="Attempts">The number of failed attempts.</param>
 /// <param name="Cause">The reason for the last failure.</param>
-/// <param name="At">The time of the last failure.</param>
+/// <param name="At">The time of the last failure, or zero if it was recorded in advance.</param>
 /// <param name="RetryDelay">The delay before the next attempt.</param>
 /// <param name="IsParked">Whether the message is parked, so that no attempt follows.</param>
 internal sealed record Failure(ulong Id, int Attempts, string Cause, Instant At, TimeSpan RetryDelay, bool IsParked)
 {
+    /// <summary>The number of the last attempts that have ended their process.</summary>
+    public int Crashes { get; init; }
+
     /// <summary>Returns the remaining delay. It never exceeds the full delay, even if a clock was changed.</summary>
     public TimeSpan RemainingDelayAt(Instant now) =>
         TimeSpan.FromTicks(Math.Clamp((RetryDelay - (now - Instant.Min(At, now))).Ticks, 0, Outcome.MaxRetryDelay.Ticks));

@@ -1,4 +1,5 @@
 using HyperToken.Overlay.Broadcast;
+using HyperToken.Overlay.Handlers;
 using HyperToken.Overlay.Payloads;
 using HyperToken.Overlay.Wire.Messages;
 
@@ -49,7 +50,8 @@ internal sealed class NamedSubscription
 
     public CursorHead Head => _running?.Lineage.Head ?? new CursorHead();
 
-    public DeliveryWindow Window => _window;
+    /// <summary>The messages that are parked, failing or unreadable.</summary>
+    public IEnumerable<Delivery> Failed => _window.All.Where(each => each.Failure is not null).Concat(_subscriber.Unreadable.Listed);
 
     public SubscriberChannel Subscriber => _subscriber;
 
@@ -70,6 +72,22 @@ internal sealed class NamedSubscription
     {
         (_stoppedAt, _isAnnounced, _isDrained) = (Instant.Never, false, false);
         _subscriber.Attach(subscriber);
+        _running?.Keys.Reset();
+    }
+
+    public void Settle(long number, Outcome outcome)
+    {
+        if (outcome.Kind != OutcomeKind.Deferred || _running?.Keys.TryDeferRecalled(number) != true)
+            _subscriber.Settle(number, outcome);
+    }
+
+    /// <summary>Retries or skips one message, or all that are parked or unreadable. Returns the number of messages affected.</summary>
+    public long RetryOrSkip(ulong? id, bool isRetry)
+    {
+        Delivery[] chosen = [.. id is null ? _window.Parked : _window.All.Where(each => each.Stamp.Id == id)];
+        Array.ForEach(chosen, isRetry ? _subscriber.Retry : _subscriber.Skip);
+        _running?.Writer.SaveSoon();
+        return chosen.Length + (_running is null ? 0 : _subscriber.Unreadable.RetryOrSkip(_running.Reader, id, isRetry));
     }
 
     /// <summary>Stops delivering, waits for pending confirmations, and saves the cursor.</summary>
@@ -79,11 +97,10 @@ internal sealed class NamedSubscription
         _subscriber.Notify(new SubscriptionStopping());
     }
 
-    public void SaveSoon() => _running?.Writer.SaveSoon();
-
     /// <summary>Saves the cursor at once, because the log is about to close.</summary>
     public void SaveBeforeClose()
     {
+        _subscriber.ClearCrashRecords();
         _running?.Writer.RestartSave();
         _running?.Writer.Advance(isDelivering: false);
     }
@@ -134,18 +151,19 @@ internal sealed class NamedSubscription
             : _running.Writer.HasFailed ? SubscriptionState.CursorNotSaved
             : SubscriptionState.Running;
         var stuck = _subscriber.FindStuck();
+        var deferred = _running?.Keys.Count ?? 0;
         return new SubscriptionReport(
-            Key.DisplayTopic, Key.DisplayName, state, (long)behind + _window.FailingCount, _context.Now - oldest, _window.Open.Count,
-                _subscriber.GapCount)
+            Key.DisplayTopic, Key.DisplayName, state, (long)behind + _window.FailingCount + deferred, _context.Now - oldest,
+            _window.Open.Count, _subscriber.GapCount)
         {
             MayHaveLostCursor = _running is { Lineage.MayHaveLostCursor: true, Reader.WantsOnlyDurable: false },
             Failing = _window.FailingCount,
-            Parked = _window.Parked.Count,
+            Parked = int.CreateSaturating(_window.Parked.Count + UnreadableMessages.CountIn(tracks)),
             Failures = _subscriber.FailureCount,
-            IsStalled = _subscriber.IsStalled,
+            IsStalled = _subscriber.IsStalled || (deferred > 0 && _subscriber.HasOnlyFailedLately),
             IsStuck = stuck is not null,
             StuckAt = stuck,
-            OldestFailure = _window.Open.Concat(_window.Parked).FirstOrDefault(delivery => delivery.Failure is not null)?.Failure,
+            OldestFailure = _window.Open.Concat(Failed).FirstOrDefault(delivery => delivery.Failure is not null)?.Failure,
         };
     }
 
@@ -173,7 +191,7 @@ internal sealed class NamedSubscription
 
         ReportGapsOf(found, hasUnknownGap);
         var writer = new CursorWriter(_context, _keepers, lineage, reader, _window, _subscriber.Gaps) { IsTransient = Key.IsTransient };
-        return new Running(reader, lineage, writer);
+        return new Running(reader, lineage, writer, new BlockedKeys(_context, reader, _window, _subscriber));
     }
 
     /// <summary>
@@ -189,6 +207,7 @@ internal sealed class NamedSubscription
         }
 
         _readers.Close(running.Reader);
+        _subscriber.Unreadable.Clear();
 
         // Withdraw the latest message first, or the subscriber could take it as soon as its predecessor is withdrawn.
         foreach (var delivery in _window.All.Reverse())
@@ -227,9 +246,13 @@ internal sealed class NamedSubscription
 
     private void Run(Running running)
     {
-        var (reader, _, writer) = running;
+        var (reader, _, writer, _) = running;
         if (writer.HasSavedOnce && _subscriber.IsAttached)
             Deliver(running);
+        if (writer.HasSavedCrashRecords)
+            _subscriber.OnCrashRecordsSaved();
+        else
+            writer.SaveSoon();
         if (_context.Now < writer.NextDeadline)
             return;
 
@@ -243,7 +266,8 @@ internal sealed class NamedSubscription
         writer.Advance(isDelivering: IsDelivering);
 
         // A node with no file and no other members has saved its cursor already, and may be allowed to deliver more now.
-        _needsAnotherTurn |= writer.IsSaved && IsDelivering && (reader.IsBehind || !_isAnnounced || _subscriber.HasPendingRedeliveries);
+        _needsAnotherTurn |= writer.IsSaved && IsDelivering
+            && (reader.IsBehind || !_isAnnounced || _subscriber.HasPendingRedeliveries || _subscriber.AwaitsRecord);
     }
 
     private void Deliver(Running running)
@@ -260,7 +284,19 @@ internal sealed class NamedSubscription
             return;
         }
 
-        for (var budget = LogComponent.EntriesPerTurn; _window.HasCapacity && running.Reader.Peek() is var (track, entry); budget--)
+        Read(running);
+        running.Keys.RecallBlocked();
+        _needsAnotherTurn |= running.Keys.ReleaseFreeKeys();
+        if (running.Keys.IsFull)
+        {
+            _context.Warn($"deferred {Key}", $"Subscription {Key} stalls, because {_context.MaxDeferred} messages wait behind failed ones "
+                + "with their keys. 'hypertoken subscriptions failed' lists those.");
+        }
+    }
+
+    private void Read(Running running)
+    {
+        for (var budget = LogComponent.EntriesPerTurn; _window.HasCapacity && running.Keys.Peek() is var (track, entry); budget--)
         {
             _needsAnotherTurn |= budget == 0;
             if (budget == 0)
@@ -293,10 +329,12 @@ internal sealed class NamedSubscription
                 if (message.Sequence > lease.GrantedUpTo || !_window.HasCapacity)
                     return false;
 
-                var isPossibleDuplicate = message.Sequence <= lease.UsedUpTo || at < running.Lineage.MarkDuplicatesUntil
-                    || (track.Stream is DurableStream && at < running.Reader.ForgottenUntil);
-                _subscriber.Deliver(
-                    new Delivery(_context.NextDeliveryNumber(), message, at, track) { IsPossibleDuplicate = isPossibleDuplicate });
+                var isMarked = (message.Sequence <= lease.UsedUpTo && !track.Unseen.Contains(message.Sequence, message.Sequence))
+                    || at < running.Lineage.MarkDuplicatesUntil || (track.Stream is DurableStream && at < running.Reader.ForgottenUntil);
+                var delivery = new Delivery(_context.NextDeliveryNumber(), message, at, track) { IsPossibleDuplicate = isMarked };
+                if (!running.Keys.TryDefer(delivery))
+                    _subscriber.Deliver(delivery);
+
                 track.AwaitsEnd = true;
             }
 
@@ -332,6 +370,7 @@ internal sealed class NamedSubscription
 
     private bool TryEnd(CursorWriter? writer)
     {
+        _subscriber.ClearCrashRecords();
         var inFlight = _subscriber.IsAttached ? _window.Open.Count(delivery => delivery.IsInFlight) : 0;
         var isDrained = inFlight == 0 || _context.IsDueElseSchedule(_stoppedAt + _context.Settings.DrainTimeout);
         if (isDrained && !_isDrained && inFlight > 0)
@@ -353,5 +392,5 @@ internal sealed class NamedSubscription
             || _context.IsDueElseSchedule(_stoppedAt + (writer is null ? StopTimeoutWithoutCursor : _context.Settings.StopTimeout));
     }
 
-    private sealed record Running(LogReader Reader, CursorLineage Lineage, CursorWriter Writer);
+    private sealed record Running(LogReader Reader, CursorLineage Lineage, CursorWriter Writer, BlockedKeys Keys);
 }

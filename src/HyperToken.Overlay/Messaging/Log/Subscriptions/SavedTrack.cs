@@ -9,16 +9,23 @@ namespace HyperToken.Overlay.Log;
 /// </remarks>
 internal static class SavedTrack
 {
+    /// <summary>The ranges of a cursor that its keepers consider when they decide what to retain.</summary>
+    private const int MaxPlainRanges = DeliveryWindow.MaxOpen + DeliveryWindow.MaxParked;
+
     /// <param name="track">The track.</param>
     /// <param name="unconfirmed">Its messages that are unconfirmed or parked.</param>
     public static CursorStream Of(Track track, IReadOnlyList<Delivery> unconfirmed)
     {
-        var confirmed = RangeSet.Of(track.ConfirmedAhead.Bounds.Concat(track.Unreadable.Bounds));
+        var confirmed = track.ConfirmedAhead.Union(track.Unreadable);
         confirmed.Add(1, track.Position.LastRead);
+        confirmed.Remove(track.Deferred);
         foreach (var delivery in unconfirmed)
             confirmed.Remove(delivery.Message.Sequence, delivery.Message.Sequence);
 
         var position = unconfirmed.Select(delivery => delivery.PositionBefore).Append(track.Position).MinBy(each => each.Next);
+        if (track.Deferred.First < position.Next)
+            position = new Position(track.Deferred.First - 1, LastSkipped: 0);
+
         confirmed.Remove(1, position.Next - 1);
         if (confirmed.First == position.Next)
         {
@@ -26,8 +33,10 @@ internal static class SavedTrack
             confirmed.Remove(1, position.LastRead);
         }
 
-        var failures = unconfirmed.Where(each => each.Failure is not null).Select(each => Write(each.Message.Sequence, each.Failure!))
-            .Concat(track.RestoredFailures.Where(each => each.Key >= track.Next).Select(each => Write(each.Key, each.Value)));
+        var failures = unconfirmed.Where(each => (each.FailureIfCrashed ?? each.Failure) is not null)
+            .Select(each => Write(each.Message.Sequence, each.FailureIfCrashed ?? each.Failure!))
+            .Concat(track.RestoredFailures.Where(each => each.Key >= track.Next || track.Deferred.Contains(each.Key, each.Key))
+                .Select(each => Write(each.Key, each.Value)));
         return new CursorStream
         {
             Stream = track.Stream.Id.ToBytes(),
@@ -38,35 +47,56 @@ internal static class SavedTrack
             Start = track.StartsAfter,
             AwaitsEnd = track.AwaitsEnd,
             DurableTopic = (track.Stream as DurableStream)?.Topic.Name ?? "",
-            Done = { confirmed.Bounds.Take(2 * (DeliveryWindow.MaxOpen + DeliveryWindow.MaxParked)) },
+            Done = { confirmed.Bounds },
             Unreadable = { track.Unreadable.Bounds },
             Failures = { failures },
         };
     }
 
+    /// <summary>
+    /// Packs the ranges beyond <see cref="MaxPlainRanges"/>, which only deferred messages cause, into two or three bytes each. A cursor
+    /// names those messages and not their keys, because the release that fixes the handler may compute other keys.
+    /// </summary>
+    public static void Pack(Cursor cursor, int maxPackedRanges)
+    {
+        var total = cursor.Streams.Sum(saved => (long)saved.Done.Count / 2);
+        foreach (var saved in total > MaxPlainRanges ? cursor.Streams : [])
+        {
+            var bounds = saved.Done.ToArray();
+            var plain = ShareOf(MaxPlainRanges);
+            saved.Done.Clear();
+            saved.Done.Add(bounds[..plain]);
+            for (var (i, end) = (plain, ShareOf(MaxPlainRanges + maxPackedRanges)); i < end; i++)
+                saved.DoneSteps.Add(bounds[i] - bounds[i - 1]);
+
+            int ShareOf(long ranges) => (int)Math.Min(bounds.Length, 2 * (1 + (bounds.Length / 2 * ranges / total)));
+        }
+    }
+
+    /// <summary>Returns the first and the last number of each range that <see cref="Pack"/> has packed.</summary>
+    public static IEnumerable<ulong> PackedBoundsOf(CursorStream saved)
+    {
+        var bound = saved.Done.LastOrDefault();
+        foreach (var step in saved.DoneSteps)
+            yield return bound += step;
+    }
+
     /// <param name="track">A track that has not read anything yet.</param>
     /// <param name="saved">Its part of a cursor.</param>
-    /// <param name="hasStart">Whether the cursor records where the subscription began.</param>
-    public static void Restore(Track track, CursorStream saved, bool hasStart)
+    /// <param name="cursor">That cursor.</param>
+    public static void Restore(Track track, CursorStream saved, Cursor cursor)
     {
         track.Seek(new Position(saved.Read, saved.Skipped));
 
         // An earlier release does not record where the subscription began, so it may have skipped everything up to its position.
-        (track.StartsAfter, track.AwaitsEnd) = (hasStart ? saved.Start : track.Position.Next - 1, saved.AwaitsEnd);
-        (track.ConfirmedAhead, track.Unreadable) = (ConfirmedAheadOf(saved), RangeSet.Of(saved.Unreadable));
+        (track.StartsAfter, track.AwaitsEnd) = (cursor.HasStarts ? saved.Start : track.Position.Next - 1, saved.AwaitsEnd);
+        track.ConfirmedAhead = ConfirmedAheadOf(saved).Union(RangeSet.Of(PackedBoundsOf(saved)));
+        (track.Unreadable, track.LeaseAtCrash) = (RangeSet.Of(saved.Unreadable), cursor.IsRunning ? saved.Lease : 0);
         track.Lease.Use(saved.Lease);
         foreach (var failure in saved.Failures)
             track.RestoredFailures[failure.Number] = Read(failure);
 
-        if (track.Unreadable.IsEmpty)
-            return;
-
-        // Go back to retry the unreadable messages, and skip the ones between them that were read.
-        track.ConfirmedAhead.Add(track.Unreadable.First, saved.Read);
-        foreach (var (first, last) in track.Unreadable.Ranges)
-            track.ConfirmedAhead.Remove(first, last);
-        if (track.Unreadable.First < track.Next)
-            track.Seek(new Position(track.Unreadable.First - 1, LastSkipped: 0));
+        track.ReadAgain(track.Unreadable);
     }
 
     /// <summary>Returns the messages that a subscription needs no more: none if its cursor does not know the stream.</summary>
@@ -98,9 +128,13 @@ internal static class SavedTrack
         At = failure.At.Micros,
         PauseMillis = (uint)failure.RetryDelay.TotalMilliseconds,
         IsParked = failure.IsParked,
+        Crashes = (uint)failure.Crashes,
     };
 
     private static Failure Read(CursorFailure saved) =>
         new(saved.Id, saved.Attempts, saved.Cause, new Instant(saved.At), TimeSpan.FromMilliseconds((long)saved.PauseMillis),
-            saved.IsParked);
+            saved.IsParked)
+        {
+            Crashes = (int)Math.Min(saved.Crashes, (uint)saved.Attempts + 1),
+        };
 }

@@ -13,13 +13,17 @@ internal sealed class SubscriberChannel(LogContext context, SubscriptionKey key,
     private static readonly TimeSpan StalledAfter = TimeSpan.FromSeconds(5);
 
     private readonly Queue<Delivery> _redeliveries = [];
+    private readonly List<Delivery> _awaitingRecord = [];
     private StartSubscription? _subscriber;
 
     /// <summary>Whether the previous subscriber may have yet to hand back its messages.</summary>
     private bool _awaitsReturns;
     private Instant _lastProgressAt;
+    private bool _isOutage;
 
     public OpenGaps Gaps { get; } = new(context, window);
+
+    public UnreadableMessages Unreadable { get; } = new();
 
     /// <summary>The number of gaps since the start.</summary>
     public long GapCount { get; private set; }
@@ -29,12 +33,18 @@ internal sealed class SubscriberChannel(LogContext context, SubscriptionKey key,
 
     public bool IsAttached => _subscriber is not null;
 
+    public bool HasOrderingKeys => _subscriber?.OrderedBy.Target is not null;
+
+    /// <summary>Whether a <see cref="SingleRun"/> waits for a save of the cursor.</summary>
+    public bool AwaitsRecord => _awaitingRecord.Count > 0;
+
     /// <summary>Whether returned messages wait until a save of the cursor extends their <see cref="Lease"/>.</summary>
     public bool HasPendingRedeliveries => _redeliveries.Count > 0;
 
     public bool IsStalled => window.IsFullOfParked
-        || (window.FailingCount > 0 && (window.Open.Count > window.FailingCount || !window.HasCapacity)
-            && context.Now - _lastProgressAt >= StalledAfter);
+        || (HasOnlyFailedLately && (window.Open.Count > window.FailingCount || !window.HasCapacity || _isOutage));
+
+    public bool HasOnlyFailedLately => window.FailingCount > 0 && context.Now - _lastProgressAt >= StalledAfter;
 
     /// <summary>
     /// Returns the oldest unconfirmed message if its subscriber has had it for two time-outs without reporting an outcome.
@@ -51,6 +61,8 @@ internal sealed class SubscriberChannel(LogContext context, SubscriptionKey key,
 
     public bool IsAttachedTo(HostHandle subscriber) => _subscriber?.Subscriber == subscriber;
 
+    public object? KeyOf(Delivery delivery) => context.KeyOf(_subscriber!.OrderedBy, delivery.Message);
+
     public void Attach(StartSubscription subscriber)
     {
         Detach();
@@ -65,6 +77,25 @@ internal sealed class SubscriberChannel(LogContext context, SubscriptionKey key,
         Notify(new SubscriptionEnded());
         _subscriber = null;
         _redeliveries.Clear();
+        ClearCrashRecords();
+    }
+
+    /// <summary>Lets the single runs begin that the saved cursor names.</summary>
+    public void OnCrashRecordsSaved()
+    {
+        foreach (var delivery in _awaitingRecord)
+            Notify(new SingleRunRecorded(delivery.Number));
+
+        _awaitingRecord.Clear();
+    }
+
+    /// <summary>A process that was told to stop may end during an attempt, through no fault of the message.</summary>
+    public void ClearCrashRecords()
+    {
+        foreach (var delivery in window.Open)
+            SetCrashRecord(delivery, failure: null);
+
+        OnCrashRecordsSaved();
     }
 
     public void Notify(SubscriberSignal signal)
@@ -78,10 +109,14 @@ internal sealed class SubscriberChannel(LogContext context, SubscriptionKey key,
     {
         var (track, number) = (delivery.Track, delivery.Message.Sequence);
         track.Unreadable.Remove(number, number);
+        track.Unseen.Remove(number, number);
         if (track.RestoredFailures.Remove(number, out var failure))
             (delivery.Failure, delivery.IsPossibleDuplicate) = (failure, true);
 
+        delivery.WasInFlightAtCrash = number <= track.LeaseAtCrash;
         window.Add(delivery);
+        if (failure is { Crashes: > 0, At.Micros: 0 })
+            OnFailed(delivery, failure with { At = context.Now });
         if (!delivery.IsParked)
             Offer(delivery);
     }
@@ -118,16 +153,25 @@ internal sealed class SubscriberChannel(LogContext context, SubscriptionKey key,
         if (window.Find(number) is not { } delivery)
             return;
 
+        var crash = outcome.Kind == OutcomeKind.SingleRunBegins
+            ? delivery.FailureAfter(Outcome.OfCrash(outcome.IsLastAttempt, delivery.Failure?.Crashes ?? 0), Instant.Zero)
+            : null;
+        SetCrashRecord(delivery, crash);
+        if (outcome.Kind == OutcomeKind.Hangs)
+            OnHanging(delivery);
+
         // A failed message stays in flight, because the subscriber's worker or the group's dispatcher retries it.
-        delivery.IsInFlight &= outcome.Kind == OutcomeKind.Failed;
-        if (outcome.Kind == OutcomeKind.Returned)
+        delivery.IsInFlight &= outcome.Kind == OutcomeKind.Failed || outcome.IsInterim;
+        if (outcome.Kind is OutcomeKind.Returned or OutcomeKind.Deferred || outcome.IsInterim)
             return;
 
         delivery.IsPossibleDuplicate = true;
         delivery.Track.Lease.Use(delivery.Message.Sequence);
         switch (outcome.Kind)
         {
-            case OutcomeKind.Confirmed:
+            case OutcomeKind.Confirmed or OutcomeKind.Unwanted:
+                _isOutage &= outcome.Kind == OutcomeKind.Unwanted;
+
                 // A late confirmation may come from an earlier subscriber, while the current one has the message too.
                 Remove(delivery, notifiesSubscriber: delivery.OfferCount > 1);
                 break;
@@ -143,7 +187,7 @@ internal sealed class SubscriberChannel(LogContext context, SubscriptionKey key,
             // A durable topic would release the oldest unreadable message if the cursor dropped it for this one.
             case OutcomeKind.Unreadable
                 when delivery.Track is { Stream: DurableStream, Unreadable.Ranges.Count: >= Track.MaxUnreadableRanges }:
-                OnFailed(delivery, new Outcome(OutcomeKind.Parked) { Cause = "It cannot be read, like too many earlier messages." });
+                OnFailed(delivery, new Outcome(OutcomeKind.Parked) { Cause = UnreadableMessages.Cause });
                 break;
             case OutcomeKind.Unreadable:
                 OnUnreadable(delivery);
@@ -207,6 +251,8 @@ internal sealed class SubscriberChannel(LogContext context, SubscriptionKey key,
         {
             At = delivery.ArrivedAt,
             Failures = delivery.Failure?.Attempts ?? 0,
+            Crashes = delivery.Failure?.Crashes ?? 0,
+            Suspicion = delivery.Failure?.Crashes > 0 ? Suspicion.Strong : delivery.WasInFlightAtCrash ? Suspicion.WasInFlight : default,
             RetryDelay = retryDelay,
         });
     }
@@ -219,21 +265,49 @@ internal sealed class SubscriberChannel(LogContext context, SubscriptionKey key,
             Notify(new DeliveryWithdrawn(delivery.Number));
     }
 
+    private void SetCrashRecord(Delivery delivery, Failure? failure)
+    {
+        window.CrashRecordsVersion += delivery.FailureIfCrashed == failure ? 0 : 1;
+        delivery.FailureIfCrashed = failure;
+        if (failure is not null)
+            _awaitingRecord.Add(delivery);
+    }
+
+    /// <summary>Lists the message as failed. The attempt counts only when it ends.</summary>
+    private void OnHanging(Delivery delivery)
+    {
+        var failure = delivery.FailureAfter(new Outcome(OutcomeKind.Failed) { Cause = "Its handler hangs." }, context.Now);
+        window.SetFailure(delivery, failure with { Attempts = failure.Attempts - 1 });
+        context.Warn($"hangs {key}", $"Message {delivery.Stamp} of subscription {key} hangs in its handler, and holds up those with its key.");
+    }
+
     private void OnFailed(Delivery delivery, Outcome outcome)
     {
-        var (stamp, attempts) = (delivery.Stamp, (delivery.Failure?.Attempts ?? 0) + 1);
+        if (outcome.IsOutage && !_isOutage)
+            context.Warn($"outage {key}", $"Every message of subscription {key} fails, so it slows down until one succeeds. {outcome.Cause}");
+
+        _isOutage |= outcome.IsOutage;
+        OnFailed(delivery, delivery.FailureAfter(outcome, context.Now));
+    }
+
+    private void OnFailed(Delivery delivery, Failure failure)
+    {
         _lastProgressAt = window.FailingCount == 0 ? context.Now : _lastProgressAt;
-        window.SetFailure(
-            delivery, new Failure(stamp.Id, attempts, outcome.Cause, context.Now, outcome.RetryDelay, outcome.Kind == OutcomeKind.Parked));
-        delivery.AvailableSince = context.Now + outcome.RetryDelay;
+        window.SetFailure(delivery, failure);
+        window.CrashRecordsVersion += failure.Crashes > 0 ? 1 : 0;
+        (delivery.AvailableSince, delivery.WasInFlightAtCrash) = (context.Now + failure.RetryDelay, false);
         FailureCount++;
+        if (_isOutage && failure is { IsParked: false, Crashes: 0 })
+            return;
+
         var (kind, consequence) =
             window.IsFullOfParked ? ("full", "is parked, and the subscription stops until parked messages are retried or skipped")
             : delivery.IsParked ? ("parked", "is parked")
             : IsStalled ? ("stalled", "holds up later ones until it succeeds or is skipped")
-            : ("failed", FormattableString.Invariant($"will be redelivered in {outcome.RetryDelay.TotalSeconds:0.###} s"));
+            : ("failed", FormattableString.Invariant($"will be redelivered in {failure.RetryDelay.TotalSeconds:0.###} s"));
         context.Warn(
-            $"{kind} {key}", $"Message {stamp} of subscription {key} has failed in attempt {attempts}, and {consequence}. {outcome.Cause}");
+            $"{(failure.Crashes > 0 ? "crash" : "")}{kind} {key}",
+            $"Message {delivery.Stamp} of subscription {key} has failed in attempt {failure.Attempts}, and {consequence}. {failure.Cause}");
     }
 
     /// <summary>Skips the message, because it would block all later ones. The next process may be able to read it.</summary>
@@ -241,6 +315,7 @@ internal sealed class SubscriberChannel(LogContext context, SubscriptionKey key,
     {
         var (message, unreadable) = (delivery.Message, delivery.Track.Unreadable);
         Remove(delivery, notifiesSubscriber: false);
+        Unreadable.Add(delivery, context.Now);
         unreadable.Add(message.Sequence, message.Sequence);
         if (unreadable.Ranges.Count > Track.MaxUnreadableRanges)
         {

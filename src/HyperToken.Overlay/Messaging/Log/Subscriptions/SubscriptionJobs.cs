@@ -17,8 +17,29 @@ internal static class SubscriptionJobs
             OrderingKey = orderingKey,
             IsPossibleDuplicate = delivered.MayBeRepeated,
             Failures = delivered.Failures,
+            Suspicion = delivered.Suspicion,
             NotBefore = delivered.RetryDelay > TimeSpan.Zero ? now + delivered.RetryDelay : Instant.Zero,
         };
+
+    /// <summary>Passes on a signal about a message that the worker has already.</summary>
+    public static void Apply(SubscriberSignal signal, Worker worker)
+    {
+        switch (signal)
+        {
+            case DeliveryWithdrawn withdrawn:
+                worker.Withdraw(new HostHandle(withdrawn.DeliveryNumber));
+                break;
+            case DeliveryRecalled recalled:
+                worker.Recall(new HostHandle(recalled.DeliveryNumber));
+                break;
+            case RetryRequested retry:
+                worker.RetryNow(new HostHandle(retry.DeliveryNumber));
+                break;
+            case SingleRunRecorded recorded:
+                worker.OnSingleRunRecorded(new HostHandle(recorded.DeliveryNumber));
+                break;
+        }
+    }
 
     /// <summary>Creates the id for a gap's notice. Two gaps may be equal, so the box gives each its own identity.</summary>
     public static HostHandle IdOf(LogGap gap) => new(new StrongBox<LogGap>(gap));

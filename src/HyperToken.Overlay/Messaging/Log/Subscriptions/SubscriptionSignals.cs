@@ -16,6 +16,9 @@ internal sealed record StartSubscription(SubscriptionKey Key, HostHandle Subscri
 
     /// <summary>The subscriber's own time-out for a message, if it has one.</summary>
     public TimeSpan? Timeout { get; init; }
+
+    /// <summary>The subscriber that knows the messages' ordering keys, or none. See <see cref="LogContext.KeyOf"/>.</summary>
+    public HostHandle OrderedBy { get; init; }
 }
 
 /// <summary>Stops subscriptions gracefully, and then replies to the caller.</summary>
@@ -88,12 +91,23 @@ internal sealed record MessageDelivered(long DeliveryNumber, EnvelopeBody Messag
     /// <summary>The number of attempts that have failed.</summary>
     public int Failures { get; init; }
 
+    /// <inheritdoc cref="Failure.Crashes"/>
+    public int Crashes { get; init; }
+
+    public Suspicion Suspicion { get; init; }
+
     /// <summary>The time that has to pass before the next attempt.</summary>
     public TimeSpan RetryDelay { get; init; }
 }
 
 /// <summary>The subscription needs no outcome of a delivery any more.</summary>
 internal sealed record DeliveryWithdrawn(long DeliveryNumber) : SubscriberSignal;
+
+/// <summary>The subscription wants a message back if that still waits behind another with its key.</summary>
+internal sealed record DeliveryRecalled(long DeliveryNumber) : SubscriberSignal;
+
+/// <summary>The saved cursor names the message, so its <see cref="SingleRun"/> may begin.</summary>
+internal sealed record SingleRunRecorded(long DeliveryNumber) : SubscriberSignal;
 
 /// <summary>An operator wants the next attempt at a failed message now.</summary>
 internal sealed record RetryRequested(long DeliveryNumber) : SubscriberSignal;

@@ -18,7 +18,7 @@ internal sealed class SubscriptionTable(
         switch (signal)
         {
             case DeliverySettled settled:
-                _subscriptions.GetValueOrDefault(settled.Key)?.Subscriber.Settle(settled.DeliveryNumber, settled.Outcome);
+                _subscriptions.GetValueOrDefault(settled.Key)?.Settle(settled.DeliveryNumber, settled.Outcome);
                 break;
             case GapDelivered delivered:
                 _subscriptions.GetValueOrDefault(delivered.Key)?.Subscriber.Gaps.OnDelivered(delivered.Gap);

@@ -99,6 +99,12 @@ internal sealed class GroupDispatcher(
             case DeliveryWithdrawn withdrawn:
                 Jobs?.Withdraw(withdrawn.DeliveryNumber);
                 break;
+            case DeliveryRecalled recalled:
+                Jobs?.Recall(recalled.DeliveryNumber);
+                break;
+            case SingleRunRecorded recorded:
+                Jobs?.OnSingleRunRecorded(recorded.DeliveryNumber);
+                break;
             case RetryRequested retry:
                 Jobs?.RetryNow(retry.DeliveryNumber);
                 break;
@@ -135,8 +141,11 @@ internal sealed class GroupDispatcher(
             case Phase.Claiming when IsUncontested():
                 (_phase, Jobs) = (Phase.Starting, new GroupJobs(context, assigner, this) { IsOrdered = _ordering.Count > 0 });
                 _orderedBy = _ordering.Values.FirstOrDefault();
-                context.Signal(
-                    new LogRequest(new StartSubscription(Key, HostHandle.None, _joinedAt, _lookback) { Window = DeliveryWindow.MaxOpen }));
+                context.Signal(new LogRequest(new StartSubscription(Key, HostHandle.None, _joinedAt, _lookback)
+                {
+                    Window = context.LogSettings.GroupWindow,
+                    OrderedBy = _orderedBy,
+                }));
                 break;
 
             // Keys are assigned when messages are queued, so switching ordering on or off needs a restart of the subscription.

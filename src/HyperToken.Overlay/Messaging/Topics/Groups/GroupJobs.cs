@@ -10,13 +10,13 @@ namespace HyperToken.Overlay.Topics;
 /// </summary>
 internal sealed class GroupJobs(TopicContext context, GroupTaskAssigner assigner, GroupDispatcher group)
 {
-    private readonly JobQueue<GroupJob> _queue = new();
+    private readonly JobQueue<GroupJob> _queue = new() { ProbesNewest = true };
     private readonly Dictionary<long, GroupJob> _byDelivery = [];
 
     /// <summary>
-    /// The ready jobs that no member with capacity can read. They are kept separately, so that they do not block other jobs.
+    /// The ready jobs that no member with capacity can take. They are kept separately, so that they do not block other jobs.
     /// </summary>
-    private readonly List<GroupJob> _unreadable = [];
+    private readonly List<GroupJob> _unplaced = [];
     private readonly ConditionalWeakTable<Listener, MemberLoad> _loads = [];
     private bool _isStopping;
 
@@ -39,6 +39,7 @@ internal sealed class GroupJobs(TopicContext context, GroupTaskAssigner assigner
             OrderingKey = key,
             IsPossibleDuplicate = delivered.MayBeRepeated,
             Failures = delivered.Failures,
+            Suspicion = delivered.Suspicion,
             NotBefore = delivered.RetryDelay > TimeSpan.Zero ? context.Now + delivered.RetryDelay : Instant.Zero,
         };
 
@@ -53,6 +54,20 @@ internal sealed class GroupJobs(TopicContext context, GroupTaskAssigner assigner
     {
         if (_byDelivery.TryGetValue(delivery, out var job))
             End(job);
+    }
+
+    /// <inheritdoc cref="Worker.Recall"/>
+    public void Recall(long delivery)
+    {
+        if (_byDelivery.GetValueOrDefault(delivery) is { State: JobState.BehindSameKey } job)
+            Settle(job, Outcome.Deferred);
+    }
+
+    public void OnSingleRunRecorded(long delivery)
+    {
+        if (_byDelivery.GetValueOrDefault(delivery)?.Assignments is [.., { State: AssignmentState.Open } assignment]
+            && assignment.Member.Node == context.Self)
+            assigner.BeginSingleRun(assignment);
     }
 
     public void RetryNow(long delivery)
@@ -82,11 +97,22 @@ internal sealed class GroupJobs(TopicContext context, GroupTaskAssigner assigner
         if (job.HasEnded)
             return;
 
-        job.IsPossibleDuplicate |= outcome.Kind is not (OutcomeKind.Returned or OutcomeKind.Unreadable);
+        outcome = _queue.Breaker.Judge(job, outcome, context.Now);
+        job.IsPossibleDuplicate |= outcome.Kind is not (OutcomeKind.Returned or OutcomeKind.Unreadable or OutcomeKind.Unwanted);
         if (outcome.Kind is OutcomeKind.Confirmed or OutcomeKind.Parked or OutcomeKind.Failed)
             Settle(job, outcome);
+        else if (job.Suspicion != Suspicion.None)
+            Report(job, new Outcome(OutcomeKind.SingleRunEnded));
+
         if (outcome.Kind == OutcomeKind.Failed)
+        {
             (job.Failures, job.LastFailedMember) = (job.Failures + 1, member);
+            (job.Crashes, job.Suspicion) = outcome.IsCrash ? (job.Crashes + 1, Suspicion.Strong) : (0, Suspicion.None);
+            job.FailedAt = [.. job.FailedAt?.Where(HasNoSlot) ?? [], member];
+        }
+
+        if (outcome.Kind == OutcomeKind.Unwanted)
+            (job.UnwantedBy ??= []).Add(member);
         if (outcome.Kind == OutcomeKind.Unreadable)
             (job.UnreadableOn ??= []).Add(member.Node);
 
@@ -94,6 +120,34 @@ internal sealed class GroupJobs(TopicContext context, GroupTaskAssigner assigner
             Settle(job, job.IsPossibleDuplicate ? Outcome.Abandoned : Outcome.Returned);
         else
             _queue.PutBack(job, outcome.Kind == OutcomeKind.Failed ? context.Now + outcome.RetryDelay : Instant.Zero);
+    }
+
+    /// <summary>
+    /// A single run in this process is recorded in the cursor. One on another node is recorded only here, because a crash of the dispatcher
+    /// must not count against it.
+    /// </summary>
+    public void OnInterimOutcome(Assignment assignment, Outcome outcome)
+    {
+        assignment.OutcomeIfCrashed = null;
+        if (outcome.Kind == OutcomeKind.Hangs || assignment.Member.Node == context.Self)
+        {
+            Report(assignment.Job, outcome);
+        }
+        else if (outcome.Kind == OutcomeKind.SingleRunBegins)
+        {
+            assignment.OutcomeIfCrashed = Outcome.OfCrash(outcome.IsLastAttempt, assignment.Job.Crashes);
+            assigner.BeginSingleRun(assignment);
+        }
+    }
+
+    /// <summary>Takes a job back from a member whose node may have crashed.</summary>
+    public void OnMemberLost(Assignment assignment)
+    {
+        _queue.OnCrash();
+        if (assignment.Job.Suspicion == Suspicion.None)
+            assignment.Job.Suspicion = Suspicion.WasInFlight;
+
+        OnOutcome(assignment.Job, assignment.Member, assignment.OutcomeIfCrashed ?? Outcome.Abandoned);
     }
 
     /// <summary>Removes an ended job once no member holds it.</summary>
@@ -107,21 +161,30 @@ internal sealed class GroupJobs(TopicContext context, GroupTaskAssigner assigner
     {
         _queue.Advance(context.Now);
         context.WakeAt(_queue.NextDeadline);
-        if (!_queue.HasReady && _unreadable.Count == 0)
+        if (!_queue.HasReady && _unplaced.Count == 0)
             return;
 
         Listener[] members = [.. group.Members.Where(member => !member.Node.IsSilent)];
-        _unreadable.RemoveAll(job => job.State == JobState.Finished || TryDispatch(job, members));
-        while (Array.Exists(members, HasCapacity) && _queue.Take() is { } job)
+        _unplaced.RemoveAll(job => job.State == JobState.Finished || TryDispatch(job, members));
+        while (Array.Exists(members, HasCapacity) && _queue.Take(context.Now) is { } job)
         {
             if (!TryDispatch(job, members))
-                _unreadable.Add(job);
+                _unplaced.Add(job);
         }
+
+        context.WakeAt(_queue.NextDeadline);
     }
 
     private bool HasCapacity(Listener member) =>
         LoadOf(member) is var load
         && load.OpenTaskCount < (member.Node.SupportsWorkers ? load.Capacity ?? 1 : context.LogSettings.SubscriberWindow);
+
+    private bool HasNoSlot(Listener member) => !member.Node.IsGone && LoadOf(member).Capacity == 0;
+
+    /// <summary>An actor or a loop is lost while it hangs. So one job may take two members, but never the last.</summary>
+    private bool HasTakenEnoughMembers(GroupJob job, Listener[] members) =>
+        job.FailedAt?.Count(each => HasNoSlot(each) && members.Contains(each)) is > 0 and var hanging
+        && (hanging >= 2 || members.Count(each => !HasNoSlot(each)) <= 1);
 
     /// <summary>
     /// Assigns a job, or returns false if it has to wait. A job that no member can read is settled as unreadable only after a time-out,
@@ -129,10 +192,15 @@ internal sealed class GroupJobs(TopicContext context, GroupTaskAssigner assigner
     /// </summary>
     private bool TryDispatch(GroupJob job, Listener[] members)
     {
+        if (HasTakenEnoughMembers(job, members))
+            return false;
+
         if (Choose(job, members) is { } member)
             assigner.Assign(job, member);
-        else if (context.IsDueElseSchedule(job.AddedAt + context.LogSettings.GapTimeout)
-            && group.Members.All(each => job.UnreadableOn?.Contains(each.Node) == true))
+        else if (job.UnwantedBy is not null && group.Members.All(job.UnwantedBy.Contains))
+            Settle(job, new Outcome(OutcomeKind.Unwanted));
+        else if (job.UnreadableOn is not null && context.IsDueElseSchedule(job.AddedAt + context.LogSettings.GapTimeout)
+            && group.Members.All(job.WasRefusedBy))
             Settle(job, Outcome.Unreadable);
         else
             return false;
@@ -146,11 +214,12 @@ internal sealed class GroupJobs(TopicContext context, GroupTaskAssigner assigner
     /// </summary>
     private Listener? Choose(GroupJob job, Listener[] members)
     {
+        var spared = _queue.NeedsSingleRun(job, context.Now) ? NodeToSpare(job, members) : null;
         (Listener? Member, (bool, int, long) Rank) best = default;
         foreach (var member in members)
         {
             var rank = (member == job.LastFailedMember, LoadOf(member).OpenTaskCount, member.LastChosenRound);
-            if (HasCapacity(member) && job.UnreadableOn?.Contains(member.Node) != true
+            if (HasCapacity(member) && !job.WasRefusedBy(member) && member.Node != spared
                 && (best.Member is null || rank.CompareTo(best.Rank) < 0))
                 best = (member, rank);
         }
@@ -158,17 +227,23 @@ internal sealed class GroupJobs(TopicContext context, GroupTaskAssigner assigner
         return best.Member;
     }
 
+    private TopicNode? NodeToSpare(GroupJob job, Listener[] members) =>
+        assigner.Majority.Indispensable is { } node && members.Any(each => each.Node != node && !job.WasRefusedBy(each)) ? node : null;
+
     /// <summary>
     /// Reports a job's outcome to the subscription. A failed job stays for its retry, and a parked job because a late confirmation counts.
     /// </summary>
     private void Settle(GroupJob job, Outcome outcome)
     {
-        context.Signal(new DeliverySettled(group.Key, job.Delivered.DeliveryNumber, outcome));
+        Report(job, outcome);
         if (outcome.Kind == OutcomeKind.Parked)
             _queue.Finish(job);
         else if (outcome.Kind != OutcomeKind.Failed)
             End(job);
     }
+
+    private void Report(GroupJob job, Outcome outcome) =>
+        context.Signal(new DeliverySettled(group.Key, job.Delivered.DeliveryNumber, outcome));
 
     private void End(GroupJob job)
     {
@@ -177,45 +252,4 @@ internal sealed class GroupJobs(TopicContext context, GroupTaskAssigner assigner
         assigner.RevokeAll(job);
         Release(job);
     }
-}
-
-/// <summary>A message of a group, over all its assignments.</summary>
-internal sealed class GroupJob(GroupJobs owner, MessageDelivered delivered, Instant addedAt) : QueuedJob
-{
-    public GroupJobs Owner => owner;
-
-    public MessageDelivered Delivered => delivered;
-
-    public Instant AddedAt => addedAt;
-
-    public bool IsPossibleDuplicate { get; set; }
-
-    public int Failures { get; set; }
-
-    public Listener? LastFailedMember { get; set; }
-
-    public HashSet<TopicNode>? UnreadableOn { get; set; }
-
-    /// <summary>The assignments to members that hold the job or may still confirm it.</summary>
-    public List<Assignment> Assignments { get; } = [];
-
-    public bool IsAssigned => Assignments.Exists(each => each.State != AssignmentState.Revoked);
-
-    /// <summary>
-    /// Whether the group's subscription needs no outcome any more. A parked job is <see cref="JobState.Finished"/> for the queue, but has
-    /// not ended, because a late confirmation counts.
-    /// </summary>
-    public bool HasEnded { get; set; }
-}
-
-/// <summary>A dispatcher's view of one member.</summary>
-internal sealed class MemberLoad
-{
-    /// <summary>The number of its tasks (the messages assigned to it) without a result.</summary>
-    public int OpenTaskCount { get; set; }
-
-    /// <summary>The number of tasks that the member can hold, or null until it has reported that number.</summary>
-    public int? Capacity { get; set; }
-
-    public (ulong Number, Instant At)? LastConfirmed { get; set; }
 }

@@ -34,6 +34,8 @@ internal sealed class GroupMembers(TopicContext context, IRouterOutput output, S
         {
             Failures = Math.Clamp(task.Failures, 0, int.MaxValue / 2),
             IsOrdered = task.IsOrdered,
+            NeedsSingleRun = task.NeedsSingleRun,
+            MessageId = task.Id != 0 ? task.Id : message?.Stamp.Id ?? 0,
             HasLease = task.HasUnmarkedUntil,
             LeaseUntil = task.MayBeRepeated ? Instant.Zero : task.HasUnmarkedUntil ? new Instant(task.UnmarkedUntil) : Instant.Never,
         };
@@ -66,6 +68,15 @@ internal sealed class GroupMembers(TopicContext context, IRouterOutput output, S
 
     public void Settle(OpenTask task, Outcome outcome)
     {
+        if (outcome.IsInterim)
+        {
+            task.LeaseUntil = outcome.Kind == OutcomeKind.Hangs ? Instant.Zero : task.LeaseUntil;
+            if (!task.IsReported && task.Dispatcher is { IsGone: false, SupportsWorkers: true })
+                sessions.Send(task.Dispatcher, new SessionItem { Result = TaskResultCodec.Of(task.Number, outcome) });
+
+            return;
+        }
+
         // A returned message has a cause only if the member needs an order by key that the dispatcher does not keep.
         if (outcome is { Kind: OutcomeKind.Returned, Cause.Length: > 0 })
         {
@@ -94,6 +105,12 @@ internal sealed class GroupMembers(TopicContext context, IRouterOutput output, S
             _delayed.Dequeue();
             Report(result.Task, result.Outcome);
         }
+    }
+
+    public void OnSingleRunRecorded(TopicNode dispatcher, ulong number)
+    {
+        if (_openTasks.TryGetValue((dispatcher, number), out var task))
+            output.BeginSingleRun(task);
     }
 
     public void OnRenewal(TopicNode dispatcher, LeaseRenewal renewal)
@@ -192,6 +209,11 @@ internal sealed class OpenTask(TopicNode dispatcher, ulong number, Registration 
     /// <inheritdoc cref="Job.IsOrdered"/>
     public bool IsOrdered { get; init; }
 
+    public bool NeedsSingleRun { get; init; }
+
+    /// <inheritdoc cref="Job.MessageId"/>
+    public ulong MessageId { get; init; }
+
     /// <summary>The subscriber that received the message.</summary>
     public HostHandle Subscriber { get; set; }
 
@@ -227,6 +249,8 @@ internal sealed class OpenTask(TopicNode dispatcher, ulong number, Registration 
         MayBeReassigned = dispatcher.SupportsWorkers,
         IsOrdered = IsOrdered,
         Failures = Failures,
+        MessageId = MessageId,
+        Suspicion = NeedsSingleRun ? Suspicion.Strong : Suspicion.None,
     };
 }
 

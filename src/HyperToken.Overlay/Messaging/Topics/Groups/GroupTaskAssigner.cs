@@ -23,11 +23,16 @@ internal sealed class GroupTaskAssigner(TopicContext context, SessionTable sessi
 
     private static readonly TimeSpan RenewInterval = TimeSpan.FromSeconds(1);
 
+    /// <summary>By default, a cluster removes a crashed node within this time.</summary>
+    private static readonly TimeSpan RemovalTime = TimeSpan.FromSeconds(30);
+
     private readonly Dictionary<ulong, Assignment> _assignments = [];
     private ulong _lastNumber;
     private Instant _checkAt = Instant.Never;
 
     public Instant NextDeadline => _checkAt;
+
+    public ClusterMajority Majority { get; } = new(context, sessions);
 
     public void Assign(GroupJob job, Listener member)
     {
@@ -56,6 +61,7 @@ internal sealed class GroupTaskAssigner(TopicContext context, SessionTable sessi
             Message = UnsafeByteOperations.UnsafeWrap(message.Payload),
             Failures = job.Failures,
             IsOrdered = job.Owner.IsOrdered,
+            NeedsSingleRun = job.Suspicion != Suspicion.None,
             AsksRoom = load.Capacity is null,
             Id = stamp.Id,
             PublishedAt = stamp.PublishedAt.Micros,
@@ -70,10 +76,22 @@ internal sealed class GroupTaskAssigner(TopicContext context, SessionTable sessi
             Advance(job.Assignments[i]);
     }
 
+    public void BeginSingleRun(Assignment assignment) =>
+        sessions.Send(assignment.Member.Node, new SessionItem { SingleRunRecorded = assignment.Number });
+
     public void OnResult(TopicNode from, GroupTaskResult result)
     {
         if (_assignments.GetValueOrDefault(result.Number) is not { Job: var job } assignment || assignment.Member.Node != from)
             return;
+
+        var (outcome, wasAssigned) = (TaskResultCodec.OutcomeOf(result), assignment.State != AssignmentState.Revoked);
+        if (outcome.IsInterim)
+        {
+            if (assignment.State == AssignmentState.Open)
+                job.Owner.OnInterimOutcome(assignment, outcome);
+
+            return;
+        }
 
         if (result.IsRevoked)
         {
@@ -82,7 +100,6 @@ internal sealed class GroupTaskAssigner(TopicContext context, SessionTable sessi
             return;
         }
 
-        var (outcome, wasAssigned) = (TaskResultCodec.OutcomeOf(result), assignment.State != AssignmentState.Revoked);
         if (outcome.Kind is OutcomeKind.Failed or OutcomeKind.Parked && !job.HasEnded)
             SetRevoked(assignment);
         else
@@ -92,7 +109,7 @@ internal sealed class GroupTaskAssigner(TopicContext context, SessionTable sessi
             job.Owner.LoadOf(assignment.Member).LastConfirmed = (result.Number, context.Now);
 
         // After a revocation another member may have the job, so only a confirmation still counts.
-        if (result.IsConfirmed || wasAssigned)
+        if (outcome.Kind == OutcomeKind.Confirmed || wasAssigned)
             job.Owner.OnOutcome(job, assignment.Member, outcome);
     }
 
@@ -133,24 +150,36 @@ internal sealed class GroupTaskAssigner(TopicContext context, SessionTable sessi
         var (job, node, dueAt) = (assignment.Job, assignment.Member.Node, UpdateDueAt(assignment));
         if (assignment.State == AssignmentState.Open && (job.HasEnded || node.IsGone || node.IsSilent || context.Now >= dueAt))
         {
-            assignment.State = AssignmentState.Revoking;
+            (assignment.State, assignment.RevokingSince) = (AssignmentState.Revoking, context.Now);
             if (!node.IsGone)
                 sessions.Send(node, new SessionItem { Revoke = assignment.Number });
         }
 
-        if (assignment.State == AssignmentState.Revoking && context.Now >= assignment.LeaseUntil)
+        if (assignment.State == AssignmentState.Revoking && context.Now >= RevocationEndOf(assignment))
         {
             SetRevoked(assignment);
             var late = new Outcome(OutcomeKind.Failed) { Cause = $"A member on {node.Name} has not confirmed it in time." };
-            if (!job.HasEnded)
+            if (node.IsGone || node.IsSilent)
+                job.Owner.OnMemberLost(assignment);
+            else
                 job.Owner.OnOutcome(job, assignment.Member, context.Now >= dueAt ? late : Outcome.Abandoned);
         }
 
         if (assignment.State == AssignmentState.Revoked && (job.HasEnded || node.IsGone))
             Remove(assignment);
         else if (assignment.State != AssignmentState.Revoked)
-            ScheduleCheck(assignment.State == AssignmentState.Open ? dueAt : assignment.LeaseUntil);
+            ScheduleCheck(assignment.State == AssignmentState.Open ? dueAt : RevocationEndOf(assignment));
     }
+
+    /// <summary>
+    /// A silent node may have crashed because of the message. If another crash would be fatal, or if this one counts as an attempt, the
+    /// message waits until the node answers or is gone.
+    /// </summary>
+    private Instant RevocationEndOf(Assignment assignment) =>
+        assignment is { Job.HasEnded: false, Member.Node: { IsSilent: true, IsGone: false } }
+        && (assignment.OutcomeIfCrashed is not null || Majority.IsAtRisk)
+            ? Instant.Max(assignment.LeaseUntil, assignment.RevokingSince + RemovalTime)
+            : assignment.LeaseUntil;
 
     /// <summary>
     /// Renews a node's leases in one group. The leases of an unresponsive node are not renewed, so that other members can soon take over
@@ -202,6 +231,11 @@ internal sealed class Assignment(ulong number, GroupJob job, Listener member)
 
     /// <summary>The start of the confirmation time-out. It moves forward when the member confirms an earlier message.</summary>
     public Instant Since { get; set; }
+
+    public Instant RevokingSince { get; set; }
+
+    /// <summary>The record of a <see cref="SingleRun"/> on another node, or null.</summary>
+    public Outcome? OutcomeIfCrashed { get; set; }
 
     /// <summary>The end of the lease, or zero if the member already sees the message as a possible duplicate.</summary>
     public Instant LeaseUntil { get; set; }

@@ -1,0 +1,53 @@
+using HyperToken.Overlay.Handlers;
+using HyperToken.Overlay.Log;
+
+namespace HyperToken.Overlay.Topics;
+
+/// <summary>A message of a group, over all its assignments.</summary>
+internal sealed class GroupJob(GroupJobs owner, MessageDelivered delivered, Instant addedAt) : QueuedJob
+{
+    public GroupJobs Owner => owner;
+
+    public MessageDelivered Delivered => delivered;
+
+    public Instant AddedAt => addedAt;
+
+    public bool IsPossibleDuplicate { get; set; }
+
+    /// <inheritdoc cref="Failure.Crashes"/>
+    public int Crashes { get; set; } = delivered.Crashes;
+
+    public Listener? LastFailedMember { get; set; }
+
+    /// <summary>The members at which an attempt has failed. It may still hang there.</summary>
+    public HashSet<Listener>? FailedAt { get; set; }
+
+    public HashSet<TopicNode>? UnreadableOn { get; set; }
+
+    public HashSet<Listener>? UnwantedBy { get; set; }
+
+    /// <summary>The assignments to members that hold the job or may still confirm it.</summary>
+    public List<Assignment> Assignments { get; } = [];
+
+    public bool IsAssigned => Assignments.Exists(each => each.State != AssignmentState.Revoked);
+
+    /// <summary>
+    /// Whether the group's subscription needs no outcome any more. A parked job is <see cref="JobState.Finished"/> for the queue, but has
+    /// not ended, because a late confirmation counts.
+    /// </summary>
+    public bool HasEnded { get; set; }
+
+    public bool WasRefusedBy(Listener member) => UnreadableOn?.Contains(member.Node) == true || UnwantedBy?.Contains(member) == true;
+}
+
+/// <summary>A dispatcher's view of one member.</summary>
+internal sealed class MemberLoad
+{
+    /// <summary>The number of its tasks (the messages assigned to it) without a result.</summary>
+    public int OpenTaskCount { get; set; }
+
+    /// <summary>The number of tasks that the member can hold, or null until it has reported that number.</summary>
+    public int? Capacity { get; set; }
+
+    public (ulong Number, Instant At)? LastConfirmed { get; set; }
+}

@@ -1,0 +1,79 @@
+using HyperToken.Overlay.Handlers;
+using HyperToken.Simulation.Services;
+
+namespace HyperToken.Overlay.Tests.Handlers;
+
+/// <summary>A message ends the process that handles it.</summary>
+public sealed class CrashingHandlerTests : HandlerTest
+{
+    private int _crashes;
+
+    [Theory]
+    [MemberData(nameof(Kinds))]
+    public void The_message_should_be_parked_after_two_crashes_and_its_bystanders_be_handled(bool isGroup, bool isDurable)
+    {
+        var subscribers = HandleOnThreeNodes(isGroup, isDurable, CrashesAt(7, maxAttempts: 1), work: 0.5);
+        Supervise();
+        PublishObjects(Service.Nodes[0], 30);
+        Run(180);
+
+        Assert.Equal((2, 1, 0), (_crashes, Report.Parked, Report.Failing));
+        Assert.Equal(Enumerable.Range(1, 30).Except([7]), ConfirmedBy(subscribers).Distinct());
+        Assert.Contains(Warnings, text => text.Contains($"{Report.OldestFailure!.Id:x16}") && text.Contains("process"));
+    }
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    [InlineData(3)]
+    public void One_of_three_members_should_survive_without_a_supervisor(int poison)
+    {
+        var members = HandleOnThreeNodes(isGroup: true, isDurable: true, CrashesAt(poison, maxAttempts: 1), work: 0.5);
+        Service.Cluster.Downed = process => process.End(isGraceful: false);
+        PublishObjects(Service.Nodes[0], 30);
+        Run(180);
+
+        Assert.Single(Service.Nodes, node => node.IsRunning);
+        Assert.Equal(1, Report.Parked);
+        Assert.Equal(Enumerable.Range(1, 30).Except([poison]), ConfirmedBy(members).Distinct());
+    }
+
+    [Theory]
+    [MemberData(nameof(Kinds))]
+    public void Without_a_limit_the_message_should_back_off_and_be_listed_as_failed(bool isGroup, bool isDurable)
+    {
+        var subscribers = HandleOnThreeNodes(isGroup, isDurable, CrashesAt(7, int.MaxValue), work: 0.5);
+        Supervise();
+        PublishObjects(Service.Nodes[0], 30);
+        Run(600);
+
+        Assert.Equal((6, 1, 5), (_crashes, Report.Failing, Report.OldestFailure?.Attempts));
+        Assert.Equal(Enumerable.Range(1, 30).Except([7]), ConfirmedBy(subscribers).Distinct());
+    }
+
+    [Theory]
+    [MemberData(nameof(Kinds))]
+    public void A_kill_should_count_against_no_message_and_slow_a_backlog_down_for_a_minute_at_most(bool isGroup, bool isDurable)
+    {
+        var subscribers = HandleOnThreeNodes(isGroup, isDurable, CrashesAt(0, maxAttempts: 1), work: 20);
+        var count = 40 * subscribers.Length;
+        PublishObjects(Service.Nodes[0], count);
+        Run(5);
+        Restart(Service.Nodes.Single(node => node.Process.Components.Log?.Report().Subscriptions is [_]), crashes: true);
+        Run(270);
+
+        Assert.Equal(Enumerable.Range(1, count), ConfirmedBy(subscribers).Distinct());
+        Assert.Equal(0, Report.Failures);
+    }
+
+    private static SimulatedHandler CrashesAt(int number, int maxAttempts) => FailingAt(AttemptOutcome.EndsProcess, number) with
+    {
+        Rules = new HandlerRules { MaxAttempts = maxAttempts, MaxConcurrency = 4, MaxUnconfirmed = 4 },
+    };
+
+    private void Supervise() => Service.HandlerCrashed = node =>
+    {
+        _crashes++;
+        Service.After(TimeSpan.FromSeconds(2), node.Start);
+    };
+}
