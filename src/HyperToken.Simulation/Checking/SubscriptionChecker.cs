@@ -39,6 +39,7 @@ internal sealed class SubscriptionChecker(ServiceHistory history, SubscriptionKi
     /// <summary>The messages that were parked or unreadable, so that later ones need not wait for them.</summary>
     private readonly HashSet<MessageHistory> _setAside = [];
     private readonly HashSet<MessageHistory> _unreadable = [];
+    private readonly List<(ProcessHistory Process, MessageHistory Message, Instant At)> _lastAttempts = [];
     private readonly List<ReportedGap> _gaps = [];
     private readonly List<SubscriptionRun> _runs = [];
     private readonly GuaranteeExemptions _exemptions = new(history, kind);
@@ -116,6 +117,10 @@ internal sealed class SubscriptionChecker(ServiceHistory history, SubscriptionKi
 
     public void OnParked(MessageHistory message) => _setAside.Add(message);
 
+    /// <summary>Records a single run whose message is parked if the process is lost.</summary>
+    public void OnLastAttemptBegins(ProcessHistory process, MessageHistory message, Instant at) =>
+        _lastAttempts.Add((process, message, at));
+
     /// <summary>Records that an operator has rewound the subscription.</summary>
     public void OnRewound() => _isRewound = true;
 
@@ -168,9 +173,9 @@ internal sealed class SubscriptionChecker(ServiceHistory history, SubscriptionKi
         if (kind == SubscriptionKind.Group && !unhealthy.TrueForAll(each => isReadable(each)))
             return [];
 
-        var blockedKeys = unhealthy.Where(isReadable).Select(each => KeyOf!(each)).ToHashSet();
+        var blockedKeys = unhealthy.Select(each => KeyOf!(each)).ToHashSet();
         return Missing().Where(each => each.Excuse is null).Select(each => each.Message)
-            .Where(each => isHealthy(each) && !_setAside.Contains(each) && (KeyOf is null || !blockedKeys.Contains(KeyOf(each))));
+            .Where(each => isHealthy(each) && !MayBeSetAside(each) && (KeyOf is null || !blockedKeys.Contains(KeyOf(each))));
     }
 
     public override string ToString() => name;
@@ -199,6 +204,9 @@ internal sealed class SubscriptionChecker(ServiceHistory history, SubscriptionKi
     /// </summary>
     private Instant DeliverFrom =>
         kind == SubscriptionKind.Group ? Instant.Max(_runs[0].DeliverFrom, _exemptions.CreatedAt) : _runs[0].DeliverFrom;
+
+    private bool MayBeSetAside(MessageHistory message) => _setAside.Contains(message)
+        || _lastAttempts.Exists(each => each.Message == message && !each.Process.IsHealthy(each.At, each.At + (2 * history.SettleTime)));
 
     private IEnumerable<MessageHistory> Outstanding() => history.Messages.Where(Awaits);
 
@@ -254,7 +262,7 @@ internal sealed class SubscriptionChecker(ServiceHistory history, SubscriptionKi
         var publisherAndKey = (message.Publisher, KeyOf(message));
         var latest = _latestOfKey.GetValueOrDefault(publisherAndKey);
         _latestOfKey[publisherAndKey] = Math.Max(latest, message.Number);
-        if (message.Number < latest && !_confirmed.Contains(message) && !_setAside.Contains(message)
+        if (message.Number < latest && !_confirmed.Contains(message) && !MayBeSetAside(message)
             && !_gaps.Exists(gap => gap.Covers(message))
             && !_exemptions.HasRestartedWithoutCursor && !_isRewound)
             history.RecordViolation(KeyOrder, at, $"{name} on {process} gets {message} after number {latest}");

@@ -1,6 +1,8 @@
+using HyperToken.Overlay;
 using HyperToken.Overlay.Handlers;
 using HyperToken.Overlay.Log;
 using HyperToken.Overlay.Wire.Messages;
+using HyperToken.Simulation.Checking;
 using HyperToken.Simulation.Services;
 
 namespace HyperToken.Simulation.Search;
@@ -65,7 +67,7 @@ internal sealed class RandomHandlers(SimulatedService service, Dice dice)
 
     /// <summary>
     /// Retries parked messages or rewinds each subscription at random intervals, sometimes through a node that does not run the
-    /// subscription. The operator does nothing if no handler can fail. Now and then, an outage begins in which every attempt fails.
+    /// subscription.  Now and then, an outage begins in which every attempt fails.
     /// </summary>
     public void ScheduleOperatorActions() => service.After(dice.UpTo(40), () =>
     {
@@ -76,7 +78,7 @@ internal sealed class RandomHandlers(SimulatedService service, Dice dice)
             SteeringRequest request = !HaveStoppedFailing && dice.Chance(_rewindPercent)
                 ? new RewindSubscription(name, Lookback: TimeSpan.FromDays(10))
                 : new RetryOrSkipMessages(name, Id: null, IsRetry: true);
-            if ((_failurePercent > 0 || service.LogSettings.DurableTopics.Count > 0) && (HaveStoppedFailing || !AreCalm))
+            if (HaveStoppedFailing || (!AreCalm && (_failurePercent > 0 || service.LogSettings.DurableTopics.Count > 0)))
                 asked.Do(() => asked.Components.Signal(new LogRequest(request)));
         }
 

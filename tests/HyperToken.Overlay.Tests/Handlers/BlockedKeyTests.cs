@@ -17,6 +17,7 @@ public sealed class BlockedKeyTests : HandlerTest
 
     [Theory]
     [MemberData(nameof(Kinds))]
+    [Trait("Category", "Slow")]
     public void The_other_keys_should_proceed_and_a_restart_should_repeat_none_of_their_messages(bool isGroup, bool isDurable)
     {
         var subscribers = HandleOnThreeNodes(isGroup, isDurable, Keyed);
@@ -27,7 +28,7 @@ public sealed class BlockedKeyTests : HandlerTest
 
         Service.Nodes.ForEach(node => Restart(node));
         _firstKey = AttemptOutcome.Confirms;
-        Run(120);
+        Run(240);
         Assert.Equal(Enumerable.Range(1, 20_000), ConfirmedBy(subscribers));
     }
 

@@ -73,6 +73,17 @@ public sealed class StuckHandlerTests : HandlerTest
         Assert.Contains(Warnings, text => text.Contains($"{Report.OldestFailure!.Id:x16}"));
     }
 
+    [Fact]
+    public void Messages_that_keep_timing_out_should_not_take_every_turn()
+    {
+        var handler = FailingAt(AttemptOutcome.Forgets, 1, 2, 3, 4) with { Rules = new() { Timeout = TimeSpan.FromSeconds(30) } };
+        var member = Handle(Member(), isGroup: true, handler);
+        PublishObjects(Service.Nodes[0], 20);
+        Run(600);
+
+        Assert.Equal(Enumerable.Range(5, 16), ConfirmedBy(member));
+    }
+
     private bool IsStuckAfter(int seconds, ServiceNode node)
     {
         Run(seconds);

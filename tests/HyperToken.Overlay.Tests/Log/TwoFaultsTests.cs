@@ -54,7 +54,8 @@ public sealed class TwoFaultsTests : ServiceTest
     [InlineData(true)]
     public void A_returning_member_should_get_messages_that_another_has_finished_only_as_marked_redeliveries(bool isPaused)
     {
-        var (first, away, publisher) = (Member(), Member(), Member());
+        // In a cluster of fewer than five, the messages would wait for the member.
+        var (first, away, publisher, _, _) = (Member(), Member(), Member(), Member(), Member());
         SimulatedSubscriber[] members = [Join(first), Join(away)];
         members[1].HandlingTime = TimeSpan.FromMilliseconds(300);
         PublishObjects(publisher, 10);

@@ -7,6 +7,9 @@ namespace HyperToken.Overlay.Handlers;
 internal sealed class JobQueue<TJob>
     where TJob : QueuedJob
 {
+    /// <summary>Otherwise a few jobs that keep timing out would take turns, and later jobs would never begin.</summary>
+    private const int FailuresToLosePlace = 3;
+
     /// <summary>Most crashes are no message's fault. If one is, and its turn comes too late, the next crash starts this time anew.</summary>
     private static readonly TimeSpan SuspicionTime = TimeSpan.FromMinutes(1);
 
@@ -48,7 +51,11 @@ internal sealed class JobQueue<TJob>
     {
         Breaker.Advance(now);
         while (NextRetryAt <= now)
-            MakeReady(_awaitingRetry.Dequeue());
+        {
+            var job = _awaitingRetry.Dequeue();
+            job.Order = job.Failures < FailuresToLosePlace ? job.Order : ++_added;
+            MakeReady(job);
+        }
     }
 
     /// <summary>Returns the next job, or null. The job blocks later jobs with the same key until it is finished.</summary>
