@@ -32,9 +32,34 @@ internal static class MessageTraces
             RecordSpan("receive", ActivityKind.Consumer, body.Id, body.Type, peer, hops);
     }
 
-    /// <summary>Begins the span in which the caller publishes an object. Returns null if no listener samples it.</summary>
-    public static Activity? StartPublish(string topic, in PeerId peer) =>
-        IsEnabled ? Describe(Source.StartActivity("publish", ActivityKind.Producer), topic, peer) : null;
+    /// <summary>Runs a publish call in a span that ends with the call's task. What the call throws at once, this throws at once.</summary>
+    public static TTask TracePublish<TState, TTask>(string topic, in PeerId peer, TState state, Func<TState, TTask> publish)
+        where TTask : Task
+    {
+        if (!IsEnabled)
+            return publish(state);
+
+        var caller = Activity.Current;
+        if (Describe(Source.StartActivity("publish", ActivityKind.Producer), topic, peer) is not { } span)
+            return publish(state);
+
+        try
+        {
+            var publishing = publish(state);
+            _ = EndPublishAsync(span, publishing);
+            return publishing;
+        }
+        catch (Exception failure)
+        {
+            End(span, failure.GetType().FullName, failure.Message);
+            throw;
+        }
+        finally
+        {
+            // A span that has ended cannot become current again.
+            Activity.Current = caller is { IsStopped: true } ? null : caller;
+        }
+    }
 
     /// <summary>Begins the span in which this node hands an object to its subscribers. Returns null if no listener samples it.</summary>
     public static Activity? StartReceive(TopicMessage message, in PeerId peer) =>
@@ -73,8 +98,26 @@ internal static class MessageTraces
             { Receipt.Attempt: { AwaitsOutcome: false, Job.IsConfirmed: false } } => "unconfirmed",
             _ => null,
         };
+        End(span, error, failure?.Message ?? message?.ParkReason);
+    }
+
+    private static async Task EndPublishAsync(Activity span, Task publishing)
+    {
+        try
+        {
+            await publishing.ConfigureAwait(false);
+            span.Dispose();
+        }
+        catch (Exception failure)
+        {
+            End(span, failure.GetType().FullName, failure.Message);
+        }
+    }
+
+    private static void End(Activity span, string? error, string? description)
+    {
         if (error is not null)
-            span.SetTag("error.type", error).SetStatus(ActivityStatusCode.Error, failure?.Message ?? message?.ParkReason);
+            span.SetTag("error.type", error).SetStatus(ActivityStatusCode.Error, description);
 
         span.Dispose();
     }
@@ -90,7 +133,7 @@ internal static class MessageTraces
 
     private static void RecordSpan(string name, ActivityKind kind, in MessageId id, string type, string peer, int hops)
     {
-        // Topic messages get their spans from StartPublish and StartReceive.
+        // Topic messages get their spans from TracePublish and StartReceive.
         if (type == TopicMessage.MessageType)
             return;
 

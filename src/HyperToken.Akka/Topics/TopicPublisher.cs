@@ -28,47 +28,16 @@ internal sealed class TopicPublisher(HyperTokenPeer peer, TopicsHandle handle)
         if (stop.IsCancellationRequested)
             return Task.FromCanceled(stop);
 
-        using var span = MessageTraces.StartPublish(topic, peer.Id);
-        var own = Write(topic, message, options);
-        var publishing = FindDurable(topic) is { } durable ? PublishDurablyAsync(durable, own, stop) : PublishOrdinarilyAsync(own, stop);
-        return publishing.WaitAsync(stop);
+        return MessageTraces.TracePublish(
+            topic, peer.Id, (Self: this, topic, message, options, stop),
+            static call => call.Self.WriteAndPublishAsync(call.topic, call.message, call.options, call.stop));
     }
 
-    public Task<ReachKnown> PublishAcknowledgedAsync(string topic, object message, TimeSpan limit, IActorRef? sender)
-    {
-        using var span = MessageTraces.StartPublish(topic, peer.Id);
-        var own = Write(topic, message, new PublishOptions { Sender = sender });
-        if (FindDurable(topic) is not null && !Interlocked.Exchange(ref _hasWarnedOfAcknowledged, true))
-        {
-            Logging.GetLogger(peer.Extension.System, this).Warning(
-                "PublishAcknowledgedAsync broadcasts its message, so the durable topic '{Topic}' does not keep it until it is confirmed. "
-                + "Use PublishAsync, which waits for the copies",
-                topic);
-        }
+    public Task<ReachKnown> PublishAcknowledgedAsync(string topic, object message, TimeSpan limit, IActorRef? sender) =>
+        MessageTraces.TracePublish(topic, peer.Id, this, self => self.WriteAndCountAsync(topic, message, limit, sender));
 
-        var reachTimeout = peer.Sender.CheckReachTimeout(limit);
-        return CountAsync(BroadcastAsync(own, new AcknowledgedPublication(TopicMessage.MessageType, own.Payload, reachTimeout)));
-
-        // A node that was expelled meanwhile has lost its neighbours, and would take itself for the whole network.
-        async Task<ReachKnown> CountAsync(Task<ReachKnown> counting)
-        {
-            var reach = await counting.ConfigureAwait(false);
-            return peer.ExpulsionReason is null ? reach : reach with { IsComplete = false };
-        }
-    }
-
-    public Task PublishStoredAsync(string topic, object message, int copies, TimeSpan limit)
-    {
-        using var span = MessageTraces.StartPublish(topic, peer.Id);
-        var own = Write(topic, message, options: default);
-        var inFiles = PeerSender.CheckCopies(copies, limit);
-        return FindDurable(topic) is { } durable
-            ? QueueAsync(new DurablePublication(durable, own, StoreAsync) { RequiredDiskCopies = inFiles })
-            : StoreAsync();
-
-        Task StoreAsync() =>
-            BroadcastAsync(own, new PlainPublication(TopicMessage.MessageType, own.Payload) { RequiredDiskCopies = inFiles });
-    }
+    public Task PublishStoredAsync(string topic, object message, int copies, TimeSpan limit) =>
+        MessageTraces.TracePublish(topic, peer.Id, this, self => self.WriteAndStoreAsync(topic, message, copies, limit));
 
     public async Task<T> AskAsync<T>(string topic, object question, TimeSpan limit)
     {
@@ -101,16 +70,9 @@ internal sealed class TopicPublisher(HyperTokenPeer peer, TopicsHandle handle)
         if (route is TopicRoute.Topic or TopicRoute.TopicIfSubscribed && scope is null && handle.TooManyNodes.IsCompleted)
             return PublishToAllAsync();
 
-        using var span = MessageTraces.StartPublish(name, peer.Id);
-        var payload = handle.Writer.Write(name, message, sender, isSelective: true);
-        var routed = new RoutedPublication(route, name, message, sender, payload)
-        {
-            MayCompleteBeforeRouting = mayCompleteBeforeRouting,
-            Scope = scope,
-        };
-        return scope is null && FindDurable(route, name) is { } durable
-            ? RouteDurablyAsync(durable, new OwnObject(name, message, sender, payload), routed)
-            : QueueAsync(routed);
+        return MessageTraces.TracePublish(
+            name, peer.Id, (Self: this, route, name, message, sender, IsEarly: mayCompleteBeforeRouting, scope),
+            static call => call.Self.WriteAndRouteAsync(call.route, call.name, call.message, call.sender, call.IsEarly, call.scope));
 
         async Task<int> PublishToAllAsync()
         {
@@ -134,6 +96,61 @@ internal sealed class TopicPublisher(HyperTokenPeer peer, TopicsHandle handle)
         }
 
         return null;
+    }
+
+    private Task WriteAndPublishAsync(string topic, object message, in PublishOptions options, CancellationToken stop)
+    {
+        var own = Write(topic, message, options);
+        var publishing = FindDurable(topic) is { } durable ? PublishDurablyAsync(durable, own, stop) : PublishOrdinarilyAsync(own, stop);
+        return publishing.WaitAsync(stop);
+    }
+
+    private Task<ReachKnown> WriteAndCountAsync(string topic, object message, TimeSpan limit, IActorRef? sender)
+    {
+        var own = Write(topic, message, new PublishOptions { Sender = sender });
+        if (FindDurable(topic) is not null && !Interlocked.Exchange(ref _hasWarnedOfAcknowledged, true))
+        {
+            Logging.GetLogger(peer.Extension.System, this).Warning(
+                "PublishAcknowledgedAsync broadcasts its message, so the durable topic '{Topic}' does not keep it until it is confirmed. "
+                + "Use PublishAsync, which waits for the copies",
+                topic);
+        }
+
+        var reachTimeout = peer.Sender.CheckReachTimeout(limit);
+        return CountAsync(BroadcastAsync(own, new AcknowledgedPublication(TopicMessage.MessageType, own.Payload, reachTimeout)));
+
+        // A node that was expelled meanwhile has lost its neighbours, and would take itself for the whole network.
+        async Task<ReachKnown> CountAsync(Task<ReachKnown> counting)
+        {
+            var reach = await counting.ConfigureAwait(false);
+            return peer.ExpulsionReason is null ? reach : reach with { IsComplete = false };
+        }
+    }
+
+    private Task WriteAndStoreAsync(string topic, object message, int copies, TimeSpan limit)
+    {
+        var own = Write(topic, message, options: default);
+        var inFiles = PeerSender.CheckCopies(copies, limit);
+        return FindDurable(topic) is { } durable
+            ? QueueAsync(new DurablePublication(durable, own, StoreAsync) { RequiredDiskCopies = inFiles })
+            : StoreAsync();
+
+        Task StoreAsync() =>
+            BroadcastAsync(own, new PlainPublication(TopicMessage.MessageType, own.Payload) { RequiredDiskCopies = inFiles });
+    }
+
+    private Task<int> WriteAndRouteAsync(
+        TopicRoute route, string name, object message, IActorRef? sender, bool mayCompleteBeforeRouting, RouteScope? scope)
+    {
+        var payload = handle.Writer.Write(name, message, sender, isSelective: true);
+        var routed = new RoutedPublication(route, name, message, sender, payload)
+        {
+            MayCompleteBeforeRouting = mayCompleteBeforeRouting,
+            Scope = scope,
+        };
+        return scope is null && FindDurable(route, name) is { } durable
+            ? RouteDurablyAsync(durable, new OwnObject(name, message, sender, payload), routed)
+            : QueueAsync(routed);
     }
 
     private OwnObject Write(string topic, object message, in PublishOptions options)
