@@ -3,37 +3,47 @@ using HyperToken.Overlay.Log;
 namespace HyperToken.Handlers;
 
 /// <summary>
-/// Tracks the message type of each local group member. Members of one group with different types would confirm each other's messages
-/// unhandled. Thread-safe.
+/// Tracks the message types of the local group members. Unlike handlers, loops cannot share a member, so one that starts earlier would
+/// confirm the messages of another type unhandled. Thread-safe.
 /// </summary>
 internal sealed class GroupMessageTypes
 {
     private readonly Lock _lock = new();
-    private readonly Dictionary<GroupMember, Type> _types = [];
+    private readonly HashSet<GroupMember> _members = [];
 
-    /// <exception cref="InvalidOperationException">Another member of its group reads another type.</exception>
-    public GroupMember Add(GroupMember member, Type type)
+    /// <summary>The groups in which this node has a handler or a loop.</summary>
+    public SubscriptionKey[] ListGroups()
+    {
+        lock (_lock)
+            return [.. _members.Select(member => member.Key).Distinct()];
+    }
+
+    /// <exception cref="InvalidOperationException">A member of the group reads another type, and one of the two is a loop.</exception>
+    public void Check(SubscriptionKey group, Type type, bool isHandler)
     {
         lock (_lock)
         {
-            if (OtherTypeIn(member.Key, type) is { } other)
+            var rivals = _members.Where(each => each.Key == group && !(isHandler && each.Setup.IsShareable));
+            if (rivals.FirstOrDefault(each => !each.Setup.Types.IsOnly(type)) is { } other)
             {
                 throw new InvalidOperationException(
-                    $"A member of {member.Key} reads {other} already, and one that reads {type} would take its messages. " +
+                    $"A member of {group} reads {other.Setup.Types} already, and one that reads {type} would take its messages. " +
                     "Give each type a group of its own, or read a common base type.");
             }
-
-            _types.Add(member, type);
-            return member;
         }
+    }
+
+    public GroupMember Add(GroupMember member)
+    {
+        lock (_lock)
+            _members.Add(member);
+
+        return member;
     }
 
     public void Remove(GroupMember member)
     {
         lock (_lock)
-            _types.Remove(member);
+            _members.Remove(member);
     }
-
-    private Type? OtherTypeIn(SubscriptionKey group, Type type) =>
-        _types.FirstOrDefault(each => each.Key.Key == group && each.Value != type).Value;
 }

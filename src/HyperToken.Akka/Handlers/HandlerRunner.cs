@@ -4,10 +4,14 @@ using HyperToken.Metrics;
 namespace HyperToken.Handlers;
 
 /// <summary>Calls a method of the application for each message. Returning confirms the message, and throwing fails the attempt.</summary>
-internal sealed class HandlerRunner<T>(
-    Subscriber subscriber, Func<Confirmable<T>, CancellationToken, Task> handler, Action<SubscriptionGap>? onGap) : IAsyncDisposable
+/// <param name="subscriber">Supplies the messages.</param>
+/// <param name="handlers">One for each of the subscriber's <see cref="SubscriberSetup.Types"/>, in their order.</param>
+internal sealed class HandlerRunner(Subscriber subscriber, params TypedHandler[] handlers) : IAsyncDisposable
 {
     private readonly ILoggingAdapter _log = Logging.GetLogger(subscriber.Peer.Extension.System, typeof(Subscriber));
+
+    /// <summary>For each handler, why its latest attempt has failed, or null after a success.</summary>
+    private readonly string?[] _latestCauses = new string?[handlers.Length];
 
     public async Task<IAsyncDisposable> StartAsync()
     {
@@ -28,19 +32,24 @@ internal sealed class HandlerRunner<T>(
 
     private async Task RunAsync()
     {
-        var reader = new MessageReader<T>(subscriber, Report);
-        while (await reader.NextAsync().ConfigureAwait(false) is { } message)
-            await HandleAsync(message, message.Receipt!).ConfigureAwait(false);
+        var reader = new MessageReader<object>(subscriber, Report);
+        while (await reader.NextAsync(static receipt => receipt).ConfigureAwait(false) is { } receipt)
+            await HandleAsync(receipt).ConfigureAwait(false);
     }
 
-    private async ValueTask HandleAsync(Confirmable<T> message, Receipt receipt)
+    private async ValueTask HandleAsync(Receipt receipt)
     {
+        var index = subscriber.Setup.Types.IndexOf(receipt.Incoming.Content);
+        var message = handlers[index].Wrap(receipt);
         var span = MessageTraces.StartProcess(message, subscriber.Key, subscriber.Peer.Id);
         try
         {
-            await handler(message, receipt.Cancellation).ConfigureAwait(false);
+            await handlers[index].HandleAsync(message, receipt.Cancellation).ConfigureAwait(false);
             if (message is { RetryDelay: null, ParkReason: null })
+            {
+                Volatile.Write(ref _latestCauses[index], null);
                 Confirm(message, receipt);
+            }
 
             MessageTraces.EndProcess(span, message, failure: null);
         }
@@ -54,12 +63,24 @@ internal sealed class HandlerRunner<T>(
         }
         catch (Exception failure)
         {
-            _log.Error(
-                failure, "The handler of {Subscription} has failed on message {Id} in attempt {Attempt}",
-                subscriber.Key, message.Id, message.Attempt);
+            LogFailure(message, failure, ref _latestCauses[index]);
             receipt.Fail($"{failure.GetType().Name}: {failure.Message}", pause: null);
             MessageTraces.EndProcess(span, message, failure);
         }
+    }
+
+    /// <summary>Logs a stack trace only for a new cause, because an outage fails every message in the same way.</summary>
+    private void LogFailure(Confirmable message, Exception failure, ref string? latestCause)
+    {
+        const string Failed = "The handler of {Subscription} has failed on message {Id} in attempt {Attempt}";
+
+        // A wrapper, such as that of a database library, has the same text whatever went wrong.
+        var root = failure.GetBaseException();
+        var cause = $"{failure.GetType()}: {failure.Message}{(root == failure ? "" : $" ({root.GetType()}: {root.Message})")}";
+        if (Interlocked.Exchange(ref latestCause, cause) != cause)
+            _log.Error(failure, Failed, subscriber.Key, message.Id, message.Attempt);
+        else
+            _log.Debug(Failed + ", as before: {Cause}", subscriber.Key, message.Id, message.Attempt, cause);
     }
 
     private void Confirm(Confirmable message, Receipt receipt)
@@ -77,13 +98,16 @@ internal sealed class HandlerRunner<T>(
 
     private void Report(SubscriptionGap gap)
     {
-        try
+        foreach (var onGap in handlers.Select(each => each.OnGap).Distinct())
         {
-            onGap?.Invoke(gap);
-        }
-        catch (Exception failure)
-        {
-            _log.Error(failure, "The handler of {Subscription} has failed on {Gap}", subscriber.Key, gap);
+            try
+            {
+                onGap?.Invoke(gap);
+            }
+            catch (Exception failure)
+            {
+                _log.Error(failure, "The handler of {Subscription} has failed on {Gap}", subscriber.Key, gap);
+            }
         }
     }
 }

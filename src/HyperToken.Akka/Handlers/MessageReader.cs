@@ -3,7 +3,7 @@ using Akka.Event;
 namespace HyperToken.Handlers;
 
 /// <summary>
-/// Takes the messages of one type from a subscriber, one after the other. It reports gaps, and confirms objects of other types.
+/// Takes the messages of its types from a subscriber, one after the other. It reports gaps, and settles objects of other types.
 /// </summary>
 internal sealed class MessageReader<T>(Subscriber subscriber, Action<SubscriptionGap>? onGap)
 {
@@ -16,7 +16,11 @@ internal sealed class MessageReader<T>(Subscriber subscriber, Action<Subscriptio
     public bool AutoConfirms { get; init; }
 
     /// <summary>Returns the next message, or null when the subscription has ended. Exceptions of the gap callback propagate.</summary>
-    public async ValueTask<Confirmable<T>?> NextAsync()
+    public ValueTask<Confirmable<T>?> NextAsync() => NextAsync(static receipt => new Confirmable<T>(receipt));
+
+    /// <inheritdoc cref="NextAsync()"/>
+    public async ValueTask<TMessage?> NextAsync<TMessage>(Func<Receipt, TMessage> wrap)
+        where TMessage : class
     {
         if (AutoConfirms && _last is { Attempt.AwaitsOutcome: true })
             _last.Confirm();
@@ -25,24 +29,34 @@ internal sealed class MessageReader<T>(Subscriber subscriber, Action<Subscriptio
         {
             if (receipt.Gap is { } gap)
                 onGap?.Invoke(gap);
-            else if (receipt.Incoming.Content is T)
-                return new Confirmable<T>(receipt);
+            else if (receipt.Incoming.Content is T && subscriber.Setup.Types.Includes(receipt.Incoming.Content))
+                return wrap(receipt);
             else
-                ConfirmOtherType(receipt);
+                SettleOtherType(receipt);
         }
 
         return null;
     }
 
-    private void ConfirmOtherType(Receipt receipt)
+    private void SettleOtherType(Receipt receipt)
     {
-        receipt.Confirm();
+        var (types, type) = (subscriber.Setup.Types, receipt.Incoming.Content.GetType());
         var isNamedOrGroup = subscriber.Key is { Name.Length: > 0, IsTransient: false };
-        if (isNamedOrGroup && _warnedTypes.Count < MaxWarnings
-            && receipt.Incoming.Content.GetType() is var type && _warnedTypes.Add(type))
+        if (isNamedOrGroup && types.NamesakeOf(receipt.Incoming.Content) is { } own)
+        {
+            // The remedy comes first, because a cause is truncated.
+            receipt.Park(
+                $"Share one class, or give both the same [StableName]: it is a {type} of {type.Assembly.GetName().Name}, " +
+                $"but the handler reads {own} of {own.Assembly.GetName().Name}.");
+            return;
+        }
+
+        receipt.Confirm();
+        if (isNamedOrGroup && _warnedTypes.Count < MaxWarnings && _warnedTypes.Add(type))
         {
             Logging.GetLogger(subscriber.Peer.Extension.System, typeof(Subscriber)).Warning(
-                "Subscription {Subscription} reads {Wanted}, and so confirms each {Type} unhandled", subscriber.Key, typeof(T), type);
+                "Subscription {Subscription} reads {Wanted}, and so confirms each {Type} unhandled",
+                subscriber.Key, types == MessageTypes.All ? typeof(T) : (object)types, type);
         }
     }
 }

@@ -13,11 +13,18 @@ namespace HyperToken.Handlers;
 /// </summary>
 internal abstract class Subscriber : IWorkerOutput
 {
+    /// <summary>How long after its beginning a subscriber expects further handlers, which an application adds one by one.</summary>
+    private static readonly TimeSpan HoldTime = TimeSpan.FromSeconds(2);
+
     private readonly Lock _lock = new();
     private readonly Worker _worker;
     private readonly ITimer _timer;
     private readonly TaskCompletionSource<Exception?> _begun = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly Queue<TaskCompletionSource> _waiting = [];
+
+    /// <summary>A message whose handler may yet be added, and those behind it. The window or the member's capacity bounds them.</summary>
+    private readonly List<Job> _held = [];
+    private Instant _holdUntil = Instant.Never;
     private CancellationTokenRegistration _peerStopped;
     private Instant _timerDueAt = Instant.Never;
     private volatile bool _isClosed;
@@ -47,6 +54,9 @@ internal abstract class Subscriber : IWorkerOutput
     public Exception? StartFailure { get; private set; }
 
     protected int Count => _worker.Count;
+
+    /// <summary>Whether the subscriber handles an object, or parks it because its class only has the name of a handler's.</summary>
+    public bool Wants(object content) => Setup.Types.Includes(content) || Setup.Types.NamesakeOf(content) is not null;
 
     public void Start()
     {
@@ -99,14 +109,22 @@ internal abstract class Subscriber : IWorkerOutput
         OnClosed();
     }
 
-    public void Withdraw(HostHandle id) => UpdateWorker(static (worker, id, _) => worker.Withdraw(id), id);
+    public void Withdraw(HostHandle id) => UpdateWorker(static (worker, state, _) =>
+    {
+        if (state.Held.Count > 0)
+            state.Held.RemoveAll(job => job.Id == state.Id);
+
+        worker.Withdraw(state.Id);
+    }, (Held: _held, Id: id));
 
     public void UpdateWorker<TState>(WorkerUpdate<TState> change, TState state)
     {
         bool hasWork;
         lock (_lock)
         {
-            change(_worker, state, Peer.Extension.Clock.Now);
+            var now = Peer.Extension.Clock.Now;
+            change(_worker, state, now);
+            ReleaseHeld(now);
             hasWork = AfterUpdate();
         }
 
@@ -161,11 +179,15 @@ internal abstract class Subscriber : IWorkerOutput
     {
     }
 
-    protected void Add(Job job) => UpdateWorker(static (worker, job, now) => worker.Add(job, now), job);
+    protected void Add(Job job) => UpdateWorker(static (_, state, now) => state.Self.HoldOrAccept(state.job, now), (Self: this, job));
 
     protected void TellLog(NodeSignal request) => Peer.Actor.Tell(new ExternalSignal(new LogRequest(request)), ActorRefs.NoSender);
 
-    protected void OnBegun() => _begun.TrySetResult(null);
+    protected void OnBegun()
+    {
+        UpdateWorker(static (_, self, now) => self._holdUntil = Instant.Min(self._holdUntil, now + HoldTime), this);
+        _begun.TrySetResult(null);
+    }
 
     protected void OnRefused(Exception cause)
     {
@@ -193,6 +215,30 @@ internal abstract class Subscriber : IWorkerOutput
         }
     }
 
+    private static object ContentOf(Job job) => ((Incoming)job.Content.Target!).Content;
+
+    private void HoldOrAccept(Job job, Instant now)
+    {
+        if (_held.Count > 0 || (now < _holdUntil && Setup.IsShareable && !job.IsNotice && !Setup.Types.Includes(ContentOf(job))))
+            _held.Add(job);
+        else
+            Accept(job, now);
+    }
+
+    /// <summary>A stopping worker hands the messages back untouched, for the subscriber that has the further handler.</summary>
+    private void ReleaseHeld(Instant now)
+    {
+        if (_held.Count == 0 || (now < _holdUntil && !IsStopping))
+            return;
+
+        foreach (var job in _held)
+            Accept(job, now);
+
+        _held.Clear();
+    }
+
+    private void Accept(Job job, Instant now) => _worker.Add(job, now);
+
     private Receipt? Take(Receipt? previous)
     {
         var now = Peer.Extension.Clock.Now;
@@ -209,9 +255,10 @@ internal abstract class Subscriber : IWorkerOutput
     /// <summary>Sets the timer, and wakes a reader if there is work. Returns whether there is.</summary>
     private bool AfterUpdate()
     {
-        if (_worker.NextDeadline < _timerDueAt && !_isClosed)
+        var deadline = Instant.Min(_worker.NextDeadline, _held.Count > 0 ? _holdUntil : Instant.Never);
+        if (deadline < _timerDueAt && !_isClosed)
         {
-            _timerDueAt = _worker.NextDeadline;
+            _timerDueAt = deadline;
             var wait = Math.Ceiling((_timerDueAt - Peer.Extension.Clock.Now).TotalMilliseconds);
             _timer.Change(TimeSpan.FromMilliseconds(Math.Clamp(wait, 0, int.MaxValue)), Timeout.InfiniteTimeSpan);
         }
@@ -236,6 +283,11 @@ internal sealed record SubscriberSetup(HandlerRules Rules, int Window)
 {
     /// <summary>The key that all messages share when the order is strict.</summary>
     private static readonly object StrictOrderKey = new();
+
+    public MessageTypes Types { get; init; } = MessageTypes.All;
+
+    /// <summary>Whether handlers for further types can join. See <see cref="HandlerSet"/>.</summary>
+    public bool IsShareable { get; init; }
 
     public SubscriptionStart Start { get; init; }
 

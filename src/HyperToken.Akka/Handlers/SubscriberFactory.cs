@@ -48,17 +48,22 @@ internal sealed class SubscriberFactory<T>
     /// <summary>The topic as a <see cref="SubscriptionKey"/> holds it, where a pattern differs from a topic of the same text.</summary>
     private string EncodedTopic => TopicOrPattern.HasWildcard(_topic) ? TopicOrPattern.OfPattern(_topic) : _topic;
 
-    /// <param name="runsConcurrently">Whether handlers run concurrently. A loop always takes one message at a time.</param>
-    public Subscriber Create(bool runsConcurrently)
+    private SubscriptionKey? Key =>
+        (_options.Name ?? _options.Group) is { } name ? new(EncodedTopic, name) { IsGroup = _options.Group is not null } : null;
+
+    public Subscriber CreateForLoop() => Create(SetupOf(isHandler: false));
+
+    public HandlerRequest RequestFor(Func<Confirmable<T>, CancellationToken, Task> handler) =>
+        new(TypedHandler.Of(handler, _options.OnGap), Key, SetupOf(isHandler: true), Create);
+
+    private Subscriber Create(SubscriberSetup setup)
     {
-        var (peer, handle, setup) = (_topics.Peer, _topics.Handle, SetupOf(runsConcurrently));
+        var (peer, handle) = (_topics.Peer, _topics.Handle);
         var plain = new Registration(TopicOrPattern.HasWildcard(_topic) ? RegistrationKind.Pattern : RegistrationKind.Topic, _topic);
-        return _options switch
+        return Key switch
         {
-            { Group: { } group } =>
-                handle.GroupTypes.Add(
-                    new GroupMember(peer, handle, new SubscriptionKey(EncodedTopic, group) { IsGroup = true }, setup), typeof(T)),
-            { Name: { } name } => new NamedSubscriber(peer, handle, new SubscriptionKey(EncodedTopic, name), setup),
+            { IsGroup: true } group => handle.GroupTypes.Add(new GroupMember(peer, handle, group, setup)),
+            { } named => new NamedSubscriber(peer, handle, named, setup),
             _ when IsPlain => new PlainSubscriber(peer, handle, plain, setup with { Window = _options.BufferSize }),
             _ => new NamedSubscriber(
                 peer, handle, new SubscriptionKey(EncodedTopic, $"unnamed-{Guid.NewGuid():N}") { IsTransient = true }, setup),
@@ -72,13 +77,17 @@ internal sealed class SubscriberFactory<T>
         ArgumentOutOfRangeException.ThrowIfGreaterThan(value, max, option);
     }
 
-    private SubscriberSetup SetupOf(bool runsConcurrently)
+    /// <param name="isHandler">False for a loop, which always takes one message at a time.</param>
+    private SubscriberSetup SetupOf(bool isHandler)
     {
+        if (Key is { IsGroup: true } group)
+            _topics.Handle.GroupTypes.Check(group, typeof(T), isHandler);
+
         var settings = _topics.Peer.Log.Settings;
         var timeout = _options.Timeout ?? (_options.IsDurable ? settings.ConfirmTimeout : Timeout.InfiniteTimeSpan);
         var rules = new HandlerRules
         {
-            MaxConcurrency = runsConcurrently ? _options.Concurrency : 1,
+            MaxConcurrency = isHandler ? _options.Concurrency : 1,
             MaxUnconfirmed = _options.Concurrency,
             NeedsOrder = _options.OrderBy is not null,
             MaxAttempts = _options.MaxAttempts ?? (_options.IsDurable ? int.MaxValue : UnnamedAttempts),
@@ -91,6 +100,8 @@ internal sealed class SubscriberFactory<T>
         var window = _options.OrderBy is null ? Math.Max(settings.SubscriberWindow, 2 * _options.Concurrency) : DeliveryWindow.MaxOpen;
         return new SubscriberSetup(rules, window)
         {
+            Types = new MessageTypes(typeof(T)),
+            IsShareable = isHandler && _options.IsDurable,
             Start = _options.Start,
             OrderBy = _options.OrderBy is null ? null : OrderingKeyOf,
             IsStrictlyOrdered = _options is { Concurrency: 1, OrderBy: null, Group: null },

@@ -133,7 +133,7 @@ public sealed class HyperTokenTopics : ITopics
         string topic, SubscriptionOptions<T> options, CancellationToken cancellationToken = default)
     {
         var factory = new SubscriberFactory<T>(this, topic, options);
-        return new MessageLoop<T>(() => factory.Create(runsConcurrently: false), options, cancellationToken);
+        return new MessageLoop<T>(factory.CreateForLoop, options, cancellationToken);
     }
 
     /// <inheritdoc />
@@ -141,8 +141,7 @@ public sealed class HyperTokenTopics : ITopics
         string topic, SubscriptionOptions<T> options, Func<Confirmable<T>, CancellationToken, Task> handler)
     {
         ArgumentNullException.ThrowIfNull(handler);
-        return new HandlerRunner<T>(new SubscriberFactory<T>(this, topic, options).Create(runsConcurrently: true), handler, options.OnGap)
-            .StartAsync();
+        return Handle.Handlers.Start(new SubscriberFactory<T>(this, topic, options).RequestFor(handler))[0];
     }
 
     /// <summary>

@@ -23,7 +23,11 @@ public interface ITopics
         throw new NotSupportedException($"{GetType()} does not implement {nameof(ReadAsync)}.");
 
     /// <summary>Calls a method for each message of a topic or a pattern.</summary>
-    /// <typeparam name="T">The type of the objects. Subtypes match too, and objects of other types are skipped.</typeparam>
+    /// <remarks>
+    /// Handlers for different types can share a name or a group. Add them one right after the other: an object without a handler waits for
+    /// one during a subscriber's first two seconds, and is then skipped.
+    /// </remarks>
+    /// <typeparam name="T">The type of the objects. Subtypes match too.</typeparam>
     /// <param name="topic">A topic, or a pattern as for <see cref="SubscribePattern"/>.</param>
     /// <param name="options">The name or the group, the ordering, and the retry policy.</param>
     /// <param name="handler">The method, as <see cref="ITopicHandler{T}.HandleAsync"/> describes it.</param>

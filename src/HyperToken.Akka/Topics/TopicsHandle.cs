@@ -25,6 +25,8 @@ internal sealed record TopicsHandle(IActorRef Actor, PublishQueue Queue, TopicRe
 
     public GroupMessageTypes GroupTypes { get; } = new();
 
+    public HandlerSets Handlers { get; } = new();
+
     public required SlowSubscribers SlowSubscribers { get; init; }
 
     /// <summary>The DistributedPubSub-compatible mediator, or null. At shutdown its mailbox may still hold published objects.</summary>

@@ -281,11 +281,24 @@ public sealed class ReadingTests : HandlerTestKit
     }
 
     [Fact]
-    public async Task A_member_that_would_confirm_the_messages_of_another_one_unhandled_should_be_refused()
+    public async Task A_loop_that_would_confirm_the_messages_of_another_one_unhandled_should_be_refused()
     {
         var topics = (await StartTopicsAsync(1))[0];
         await CollectAsync<Order>(topics, Orders, new() { Group = Billing });
-        await Assert.ThrowsAsync<InvalidOperationException>(() => CollectAsync<int>(topics, Orders, new() { Group = Billing }));
+        Assert.Throws<InvalidOperationException>(() => topics.ReadAsync<int>(Orders, new() { Group = Billing }).GetAsyncEnumerator());
+    }
+
+    [Fact]
+    public async Task A_cause_that_repeats_should_be_logged_once_until_it_changes_or_a_message_succeeds()
+    {
+        var topics = (await StartTopicsAsync(1))[0];
+        Sys.EventStream.Subscribe(TestActor, typeof(Akka.Event.Error));
+        string?[] causes = ["away", "away", "away", "full", "full", null, "full", "last"];
+        await CollectAsync<int>(topics, Orders, new() { MaxAttempts = 1, Backoff = Moment }, (order, _) =>
+            causes[order.Message] is { } cause ? throw new IOException(cause) : Task.CompletedTask);
+        await PublishAsync(topics, 0, causes.Length);
+        foreach (var cause in new[] { "away", "full", "full", "last" })
+            Assert.Equal(cause, (await ExpectMsgAsync<Akka.Event.Error>(WaitTimeout)).Cause.Message);
     }
 
     [Fact]

@@ -55,7 +55,7 @@ internal sealed class PeerSubscriptions(HyperTokenPeer peer, PeerRequester reque
         var setup = new SubscriberSetup(rules, peer.Log.Settings.SubscriberWindow) { Start = start, IsStrictlyOrdered = true };
         // A subscription to the peer's broadcasts has no topic.
         var subscriber = new NamedSubscriber(peer, topics: null, new SubscriptionKey(Topic: "", name), setup);
-        return new HandlerRunner<EnvelopeBody>(subscriber, (message, _) => handler(message), onGap).StartAsync();
+        return new HandlerRunner(subscriber, TypedHandler.Of<EnvelopeBody>((message, _) => handler(message), onGap)).StartAsync();
     }
 
     /// <summary>Stops all groups and named subscriptions gracefully, while the links can still carry their cursors.</summary>

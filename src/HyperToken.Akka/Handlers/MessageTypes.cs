@@ -1,0 +1,47 @@
+namespace HyperToken.Handlers;
+
+/// <summary>The types that a subscriber has handlers for. Immutable.</summary>
+internal sealed class MessageTypes(params Type[] types)
+{
+    public static readonly MessageTypes All = new(typeof(object));
+
+    /// <summary>Returns the position of the most specific type that an object has, or -1.</summary>
+    public int IndexOf(object content)
+    {
+        var best = -1;
+        for (var i = 0; i < types.Length; i++)
+        {
+            if (types[i].IsInstanceOfType(content) && (best < 0 || types[best].IsAssignableFrom(types[i])))
+                best = i;
+        }
+
+        return best;
+    }
+
+    public bool Includes(object content) => IndexOf(content) >= 0;
+
+    public bool IsOnly(Type type) => types is [var only] && only == type;
+
+    /// <summary>Returns the type that is named like an object's class or one of its base classes, or null.</summary>
+    public Type? NamesakeOf(object content)
+    {
+        for (var type = content.GetType(); type is not null; type = type.BaseType)
+        {
+            foreach (var own in types)
+            {
+                if (AreNamedAlike(own, type))
+                    return own;
+            }
+        }
+
+        return null;
+    }
+
+    public override string ToString() => string.Join<Type>(" and ", types);
+
+    /// <summary><c>Order.Created</c> and <c>Refund.Created</c> differ on purpose, as do the envelopes of different types.</summary>
+    private static bool AreNamedAlike(Type one, Type other) =>
+        one.Name == other.Name
+        && (!one.IsNested || !other.IsNested || one.DeclaringType!.Name == other.DeclaringType!.Name)
+        && one.GenericTypeArguments.Zip(other.GenericTypeArguments).All(pair => AreNamedAlike(pair.First, pair.Second));
+}
