@@ -1,6 +1,6 @@
-using Akka.DependencyInjection;
-using Akka.Event;
+using Akka.Actor;
 using Akka.Hosting;
+using HyperToken.Clustering.Hosting;
 using HyperToken.Topics;
 using Microsoft.Extensions.DependencyInjection;
 
@@ -11,7 +11,8 @@ public static class TopicHandlerHosting
 {
     /// <summary>
     /// Subscribes a handler class to a topic or a pattern for as long as the node runs. The host needs
-    /// <c>AddHyperToken</c> or <see cref="HyperTokenHosting.WithHyperToken"/>. The class needs no registration.
+    /// <c>AddHyperToken</c> or <see cref="HyperTokenHosting.WithHyperToken"/>. The class needs no registration. Classes for different
+    /// types can share a name or a group.
     /// </summary>
     /// <typeparam name="THandler">The handler class. Each message gets its own instance and its own scope.</typeparam>
     /// <typeparam name="T">The type of the objects. Subtypes match too.</typeparam>
@@ -20,17 +21,21 @@ public static class TopicHandlerHosting
         where THandler : class, ITopicHandler<T>
     {
         ArgumentNullException.ThrowIfNull(akka);
-        return akka.StartActors((system, registry) =>
-        {
-            var services = DependencyResolver.For(system).Resolver.GetService<IServiceProvider>();
-            var subscribing = ClusterPeer.Of(system).Topics.HandleAsync<THandler, T>(topic, options, services);
+        return HostedHandlers.Add<THandler, T>(akka, topic, options);
+    }
 
-            // Not awaited: the subscription starts when the node has joined its cluster, which may need the host to finish starting.
-            _ = subscribing.ContinueWith(
-                failed =>
-                    system.Log.Warning("{Handler} has not begun: {Cause}", typeof(THandler), failed.Exception!.InnerException!.Message),
-                CancellationToken.None, TaskContinuationOptions.OnlyOnFaulted, TaskScheduler.Default);
-        });
+    /// <summary>
+    /// Adds the health check <c>hypertoken-handlers</c>, tagged <c>handlers</c>, for this node's named subscriptions and the groups that it
+    /// dispatches. It is unhealthy while one is stalled or stuck, and degraded while one is too far behind or has parked messages.
+    /// </summary>
+    /// <param name="akka">The actor system.</param>
+    /// <param name="maxDelay">How long a message may wait before its subscription is too far behind.</param>
+    public static AkkaConfigurationBuilder WithTopicHandlerHealthCheck(this AkkaConfigurationBuilder akka, TimeSpan maxDelay)
+    {
+        ArgumentNullException.ThrowIfNull(akka);
+        ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(maxDelay, TimeSpan.Zero);
+        return akka.WithHealthCheck(
+            "hypertoken-handlers", (system, _, stop) => HandlerHealth.CheckAsync(system, maxDelay, stop), tags: ["handlers"]);
     }
 
     /// <summary>Subscribes a handler class to a topic or a pattern.</summary>
@@ -43,33 +48,10 @@ public static class TopicHandlerHosting
     {
         ArgumentNullException.ThrowIfNull(topics);
         ArgumentNullException.ThrowIfNull(services);
-        var create = new Lazy<ObjectFactory<THandler>>(() => ActivatorUtilities.CreateFactory<THandler>([]));
-        return topics.HandleAsync(topic, options, async (message, cancellationToken) =>
-        {
-            var scope = services.CreateAsyncScope();
-            await using (scope.ConfigureAwait(false))
-            {
-                // The container disposes only the instances that it created.
-                var registered = scope.ServiceProvider.GetService<THandler>();
-                var own = registered is null ? create.Value(scope.ServiceProvider, arguments: null) : null;
-                try
-                {
-                    await (registered ?? own!).HandleAsync(message, cancellationToken).ConfigureAwait(false);
-                }
-                finally
-                {
-                    await DisposeAsync(own).ConfigureAwait(false);
-                }
-            }
-        });
-    }
+        var activator = new HandlerActivator<THandler, T>(services);
+        if (((topics as HyperTokenTopics)?.Peer.Extension.System ?? services.GetService<ActorSystem>()) is { } system)
+            _ = activator.CheckAsync(topic, system.Log);
 
-    private static ValueTask DisposeAsync(object? handler)
-    {
-        if (handler is IAsyncDisposable disposable)
-            return disposable.DisposeAsync();
-
-        (handler as IDisposable)?.Dispose();
-        return ValueTask.CompletedTask;
+        return topics.HandleAsync(topic, options, activator.HandleAsync);
     }
 }

@@ -15,6 +15,8 @@ internal sealed class RecordedLog : MinimalLogger
 
     public IEnumerable<string> Warnings => _events.OfType<Warning>().Select(warning => $"{warning.Message}");
 
+    public IEnumerable<string> Errors => _events.OfType<Error>().Select(error => $"{error.Message}");
+
     public static RecordedLog Start(ActorSystem system)
     {
         var log = (RecordedLog)system.Settings.StdoutLogger;
