@@ -4,6 +4,7 @@ using Akka.Configuration;
 using Akka.DependencyInjection;
 using Akka.Hosting;
 using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Options;
 
 namespace HyperToken.Clustering;
 
@@ -15,20 +16,34 @@ internal static class HostedShutdown
 {
     private const string Hook = "akka.coordinated-shutdown.run-by-clr-shutdown-hook";
 
+    private static readonly DrainPhase.HostSetup DrainSetup = new(ShutdownTimeoutOf);
+
     /// <summary>Adds the settings for a shutdown that the host controls. The application's own settings take precedence.</summary>
     public static AkkaConfigurationBuilder WithHostedShutdown(this AkkaConfigurationBuilder akka)
     {
         var config = akka.Configuration.GetOrElse(Config.Empty);
         akka.AddHocon(LeavePhase.TimeoutConfigFor(config), HoconAddMode.Append);
+        akka.AddHocon(DrainPhase.ConfigFor(config), HoconAddMode.Prepend).AddSetup(DrainSetup);
         return config.HasPath(Hook)
             ? akka
             : akka.AddHocon($"{Hook} = off", HoconAddMode.Append).AddStartup((system, _) => HandleHangUpAndExit(system));
     }
 
     /// <summary>Returns the lifetime of the host that has started an actor system; null if there is no host.</summary>
-    public static IHostApplicationLifetime? HostOf(ActorSystem system) =>
-        system.Settings.Setup.Get<DependencyResolverSetup>() is { HasValue: true } setup
-            ? setup.Value.DependencyResolver.GetService<IHostApplicationLifetime>()
+    public static IHostApplicationLifetime? HostOf(ActorSystem system) => ServicesOf(system)?.GetService<IHostApplicationLifetime>();
+
+    private static IDependencyResolver? ServicesOf(ActorSystem system) =>
+        system.Settings.Setup.Get<DependencyResolverSetup>().GetOrElse(null!)?.DependencyResolver;
+
+    /// <summary>
+    /// Reads <c>HostOptions.ShutdownTimeout</c> by name. Akka.Hosting depends only on the host's abstractions, and a reference to the host
+    /// itself would add its configuration and logging providers to every application.
+    /// </summary>
+    private static TimeSpan? ShutdownTimeoutOf(ActorSystem system) =>
+        HostOf(system) is not null
+        && Type.GetType("Microsoft.Extensions.Hosting.HostOptions, Microsoft.Extensions.Hosting") is { } type
+        && ServicesOf(system)!.GetService(typeof(IOptions<>).MakeGenericType(type)) is IOptions<object> options
+            ? type.GetProperty("ShutdownTimeout")?.GetValue(options.Value) as TimeSpan?
             : null;
 
     /// <summary>

@@ -64,7 +64,8 @@ public sealed class HyperTokenExtension : IExtension
 
         // Relays close first: they need a running peer to publish that their clients have disconnected.
         RelayShutdownTask = new ShutdownTask(system, CoordinatedShutdown.PhaseServiceUnbind, "hypertoken-close-relays");
-        _subscriptionShutdownTask = new ShutdownTask(system, CoordinatedShutdown.PhaseServiceRequestsDone, "hypertoken-save-cursors");
+        _subscriptionShutdownTask =
+            new ShutdownTask(system, CoordinatedShutdown.PhaseServiceRequestsDone, DrainPhase.NameIn(system), "hypertoken-save-cursors");
         PeerShutdownTask = new ShutdownTask(system, LeavePhase.OfPeers.Name, "hypertoken-leave");
         _memberShutdownTask = new ShutdownTask(system, LeavePhase.OfMembers.Name, "hypertoken-leave-cluster");
         CoordinatedShutdown.Get(system).AddTask(
@@ -182,7 +183,7 @@ public sealed class HyperTokenExtension : IExtension
         if (phase == LeavePhase.OfMembers)
             _memberShutdownTask.Add(peer, () => peer.LeaveAtShutdownAsync(phase), peer.Stopped);
 
-        _subscriptionShutdownTask.Add(peer, peer.StopSubscriptionsAsync, peer.Stopped);
+        _subscriptionShutdownTask.Add(peer, () => DrainPhase.DrainAsync(peer), peer.Stopped);
         return peer;
     }
 
@@ -237,13 +238,14 @@ public sealed class HyperTokenExtension : IExtension
     }
 
     /// <summary>Adjusts the settings to where a peer runs.</summary>
-    private static HyperTokenSettings SettingsOf(Contact self, HyperTokenSettings settings, PeerOptions options)
+    private HyperTokenSettings SettingsOf(Contact self, HyperTokenSettings settings, PeerOptions options)
     {
         var advertisesClusterAddress = options.Cluster?.Self == self.Address;
         var isInClosedCluster = advertisesClusterAddress && settings.Peer.Signatures == SignaturePolicy.On && !settings.ChecksPeers;
         return settings with
         {
             Link = settings.Link with { IsInClosedCluster = isInClosedCluster, HasOnlyClusterAddress = advertisesClusterAddress },
+            Log = settings.Log with { DrainTimeout = DrainPhase.DrainTimeoutFor(settings, System, LimitLog) },
             Publish = options.Cluster is null
                 ? settings.Publish
                 : settings.Publish.ForCluster(settings.Link.QueueFrames, settings.Link.QueueBytes),

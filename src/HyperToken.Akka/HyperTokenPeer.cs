@@ -13,6 +13,7 @@ using HyperToken.Overlay.Log;
 using HyperToken.Overlay.Peer;
 using HyperToken.Overlay.Records;
 using HyperToken.Overlay.Strategy;
+using HyperToken.Overlay.Topics;
 using HyperToken.Overlay.Wiring;
 using HyperToken.Peers;
 using HyperToken.Publishing;
@@ -349,7 +350,9 @@ public sealed class HyperTokenPeer : IAsyncDisposable
     internal Task<TResponse> AskAsync<TResponse>(IActorRef actor, object request, TimeSpan extraWait = default) =>
         _requester.AskAsync<TResponse>(actor, request, extraWait);
 
-    internal Task AskUnlessStoppedAsync(IActorRef actor, NodeSignal request) => _requester.AskUnlessStoppedAsync(actor, request);
+    /// <summary>Sends a request to the topics. The removal of a group's member takes as long as its handlers drain.</summary>
+    internal Task AskUnlessStoppedAsync(IActorRef actor, NodeSignal request) =>
+        _requester.AskUnlessStoppedAsync(actor, request, request is RemoveSubscriber ? Log.Settings.DrainTimeout : TimeSpan.Zero);
 
     /// <summary>Makes a claim that its author has signed elsewhere. The caller has verified the signature.</summary>
     internal async Task<ClaimResult> ClaimAsync(Claim claim) =>

@@ -86,6 +86,7 @@ public sealed class TopicHandlerTests : IAsyncLifetime
         var builder = Host.CreateEmptyApplicationBuilder(settings: null);
         builder.Services.AddSingleton(_journal).AddScoped<Session>().AddAkka("shop", akka => akka
             .AddHocon(ClusterNode.Config, HoconAddMode.Prepend)
+            .AddHocon("hypertoken.log.drain-timeout = 1 s", HoconAddMode.Prepend)
             .WithHyperToken()
             .WithTopicHandler<THandler, Order>("orders", new()
             {

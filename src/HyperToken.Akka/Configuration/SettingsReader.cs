@@ -53,7 +53,10 @@ internal sealed class SettingsReader
 
     /// <summary>A duration, or the given fallback for the word <c>default</c>.</summary>
     public TimeSpan Duration(string name, TimeSpan min, TimeSpan max, TimeSpan defaultValue) =>
-        IsDefault(name) ? defaultValue : Duration(name, min, max);
+        DurationOrDefault(name, min, max) ?? defaultValue;
+
+    /// <summary>A duration, or null for the word <c>default</c>.</summary>
+    public TimeSpan? DurationOrDefault(string name, TimeSpan min, TimeSpan max) => IsDefault(name) ? null : Duration(name, min, max);
 
     /// <summary>A number, or the given fallback for the word <c>default</c>.</summary>
     public double Number(string name, double min, double max, double defaultValue) => NumberOrDefault(name, min, max) ?? defaultValue;

@@ -19,10 +19,25 @@ internal sealed class ShutdownTask
     /// <param name="phase">The phase of the shutdown in which the task runs; the phase also limits its time.</param>
     /// <param name="name">The task's name in Akka.NET's log.</param>
     public ShutdownTask(ActorSystem system, string phase, string name)
+        : this(system, phase, lastPhase: phase, name)
+    {
+    }
+
+    /// <summary>Creates a task that begins in one phase, and is awaited in that or a later one.</summary>
+    public ShutdownTask(ActorSystem system, string firstPhase, string lastPhase, string name)
     {
         _name = name;
         _log = Logging.GetLogger(system, typeof(ShutdownTask));
-        CoordinatedShutdown.Get(system).AddTask(phase, name, StopAllAsync);
+        var (shutdown, stopping) = (CoordinatedShutdown.Get(system), new Lazy<Task<Done>>(StopAllAsync));
+        shutdown.AddTask(lastPhase, name, () => stopping.Value);
+        if (firstPhase == lastPhase)
+            return;
+
+        shutdown.AddTask(firstPhase, name, () =>
+        {
+            _ = stopping.Value;
+            return Task.FromResult(Done.Instance);
+        });
     }
 
     /// <summary>The running peers or relays.</summary>

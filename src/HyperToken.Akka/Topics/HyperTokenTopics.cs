@@ -170,7 +170,7 @@ public sealed class HyperTokenTopics : ITopics
     public Task SubscribeNamedAsync(string topic, string name, IActorRef subscriber, SubscriptionStart start) =>
         _durable.SubscribeNamedAsync(topic, name, subscriber, start);
 
-    /// <summary>Ends a named subscription. Waits up to 3 seconds for pending confirmations, and saves the cursor.</summary>
+    /// <summary>Ends a named subscription. Waits up to <c>log.drain-timeout</c> for confirmations, and saves the cursor.</summary>
     public Task UnsubscribeNamedAsync(string topic, string name) => _durable.UnsubscribeNamedAsync(topic, name);
 
     /// <summary>
@@ -190,7 +190,7 @@ public sealed class HyperTokenTopics : ITopics
     /// <remarks>In a cluster it completes after the node has joined, so do not await it in an earlier start-up step.</remarks>
     public Task SubscribeGroupAsync(string topic, string group, IActorRef member) => _durable.SubscribeGroupAsync(topic, group, member);
 
-    /// <summary>Removes a member from its group. Objects that it does not confirm within 3 seconds go to other members.</summary>
+    /// <summary>Removes a member from its group. What it does not confirm within <c>log.drain-timeout</c> goes to others.</summary>
     public Task UnsubscribeGroupAsync(string topic, string group, IActorRef member) => _durable.UnsubscribeGroupAsync(topic, group, member);
 
     /// <summary>

@@ -19,6 +19,7 @@ internal sealed class SimulatedApplication(SimulatedService service, SimulatedPr
     private readonly Dictionary<ulong, Publication> _broadcasts = [];
     private readonly Queue<Publication> _awaitingRouting = [];
     private readonly PeerDeparture _departure = new();
+    private bool _hasDrained;
 
     /// <summary>The messages that this process has published, in the order of their numbers.</summary>
     public List<Publication> Published { get; } = [];
@@ -55,7 +56,7 @@ internal sealed class SimulatedApplication(SimulatedService service, SimulatedPr
     public Publication? PublicationOf(EnvelopeBody body) =>
         TopicMessage.TryRead(body) is { } message ? Read(message) : _broadcasts.GetValueOrDefault(body.Sequence);
 
-    /// <summary>Stops the subscriptions, then the topics, and then the peer, as <c>HyperTokenPeer.LeaveAsync</c> does.</summary>
+    /// <summary>Drains the subscriptions, then stops the topics and the peer, as <c>HyperTokenPeer.LeaveAsync</c> does.</summary>
     public void Leave()
     {
         var componentsToStop = (Components.Log is null ? 0 : 1) + (Components.Topics is null ? 0 : 1);
@@ -210,10 +211,10 @@ internal sealed class SimulatedApplication(SimulatedService service, SimulatedPr
         return (written with { IsSelective = service.IsSelective }).ToPayload();
     }
 
-    /// <summary>Records a new message in the history and publishes it, unless the process has begun to stop.</summary>
+    /// <summary>Records a new message in the history and publishes it, unless the process stops and its handlers have ended.</summary>
     private void RecordAndPublish(string topic, int payloadLength, Action<Publication> publish) => process.Do(() =>
     {
-        if (process.History.StoppingAt != Instant.Never)
+        if (_hasDrained)
             return;
 
         var message = new Publication(
@@ -238,6 +239,7 @@ internal sealed class SimulatedApplication(SimulatedService service, SimulatedPr
 
     private void LeaveTopics()
     {
+        _hasDrained = true;
         var (began, deadline) = (process.LocalNow, process.LocalNow + LeaveWait);
         var beginDeparture = () => _departure.Begin(process.LocalNow + PeerDeparture.TimeLeft(LeaveWait, process.LocalNow - began));
         if (Components.Topics is null)

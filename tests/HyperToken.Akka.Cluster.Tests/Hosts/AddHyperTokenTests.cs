@@ -102,7 +102,7 @@ public sealed class AddHyperTokenTests
               broadcast { catch-up = on, max-payload = 2 MiB, max-whole = 20000 B, linger = 5 ms }
             }
             """);
-        Assert.Equal(expected.Log, settings.Log);
+        Assert.Equal(expected.Log with { DrainTimeout = TimeSpan.FromSeconds(20) }, settings.Log);
         Assert.Equal((expected.Peer.Broadcast, expected.Peer.Signatures), (settings.Peer.Broadcast, settings.Peer.Signatures));
     }
 

@@ -43,6 +43,7 @@ internal sealed class LogComponent : INodeComponent
     private readonly DiskWaitTracker _diskWaits;
     private readonly StreamEnds _ends;
     private readonly HandOverSender _handOver;
+    private readonly EarlyHandOver _earlyHandOver;
     private readonly HandOverReceiver _handOverReceiver;
     private readonly SubscriptionSurvey _survey;
     private readonly SubscriptionSteering _steering;
@@ -80,7 +81,8 @@ internal sealed class LogComponent : INodeComponent
         _fetcher = new PageFetcher(context, _local, _partners, _requests, _signatures);
         _durable = new DurableTopics(context, _catalog, _local, storage, _cursors, _partners, _requests, _fetcher);
         _keepers = new CursorKeepers(context, _file, _cursors, _partners, _requests, _durable);
-        _handOver = new HandOverSender(context, _catalog, _cursors, _keepers, _partners, _requests);
+        var newSender = () => new HandOverSender(context, _catalog, _cursors, _keepers, _partners, _requests);
+        (_handOver, _earlyHandOver) = (newSender(), new EarlyHandOver(context, newSender));
         _handOverReceiver = new HandOverReceiver(context, _catalog, _local, _file, _heads, _fetcher, _requests);
         _readers = new LogReaders(context, _catalog, _local, _partners, _fetcher, _chunks, _durable.Fetcher);
         _subscriptions = new SubscriptionTable(context, _catalog, _keepers, _readers, _durable);
@@ -145,11 +147,18 @@ internal sealed class LogComponent : INodeComponent
                 break;
             case PeerCrashed crashed:
                 _diskWaits.FailAll(crashed.Cause);
+                _earlyHandOver.End();
                 _handOver.Cancel();
                 _durable.SetLeaving(_isHandedOver = false);
                 break;
+            case StopSubscriptions { Key: null }: // The first step of a node's shutdown.
+                _earlyHandOver.Begin();
+                _durable.BeginDraining();
+                _subscriptions.Handle(signal);
+                break;
             case HandOverLog:
                 _ends.CloseOwn();
+                _earlyHandOver.End();
                 _handOver.Begin();
                 _durable.SetLeaving(true);
                 break;
@@ -304,6 +313,7 @@ internal sealed class LogComponent : INodeComponent
 
     private void HandOver()
     {
+        _earlyHandOver.Advance();
         if (!_handOver.HasBegun || _isHandedOver)
             return;
 

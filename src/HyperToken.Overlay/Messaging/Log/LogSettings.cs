@@ -25,6 +25,9 @@ internal sealed record LogSettings
 
     public TimeSpan ConfirmTimeout { get; init; } = TimeSpan.FromSeconds(30);
 
+    /// <summary>The time to drain that the user has set, if any. A starting peer derives <see cref="DrainTimeout"/> from it.</summary>
+    public TimeSpan? WantedDrainTimeout { get; init; }
+
     /// <summary>
     /// An actor may collect several messages before it confirms them. It needs a time-out, because it loses them silently if it crashes.
     /// </summary>

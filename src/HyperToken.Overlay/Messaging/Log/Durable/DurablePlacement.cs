@@ -15,6 +15,14 @@ internal sealed class DurablePlacement(LogContext context, StreamCatalog catalog
     private bool _hasSeenFiles;
     private (int Count, int Outdated, int Topics) _placedFor;
 
+    /// <summary>
+    /// A node that waits for its last handlers may be killed, so it resigns as a replica, and others copy its messages. But it stays a
+    /// replica if publishers need it for their copies.
+    /// </summary>
+    public bool WantsToResign { get; set; }
+
+    public bool HasResigned { get; private set; }
+
     /// <summary>Returns the parts of a topic's report that follow from the members.</summary>
     public DurableTopicReport ReportOf(DurableTopic topic) => _reports.GetValueOrDefault(topic) ?? new DurableTopicReport(topic.Name);
 
@@ -35,11 +43,12 @@ internal sealed class DurablePlacement(LogContext context, StreamCatalog catalog
         if (hasChanged)
             Activate();
 
+        UpdateResignation();
         var profile = new MemberProfile
         {
             Name = context.Settings.NodeName,
             HasFile = storage.IsFile,
-            IsLeaving = isLeaving,
+            IsLeaving = isLeaving || HasResigned,
             IsFailing = storage.IsFailing,
             MaxPayload = context.PeerSettings.Broadcast.MaxPayloadBytes,
             Topics = { catalog.DurableTopics.Where(IsInUse).Take(LogFrame.MaxDurableTopics).Select(Describe) },
@@ -76,6 +85,17 @@ internal sealed class DurablePlacement(LogContext context, StreamCatalog catalog
         KeepFor = topic.KeepForMillis == 0 ? null : TimeSpan.FromMilliseconds(topic.KeepForMillis),
         KeepBytes = topic.KeepBytes == 0 ? null : topic.KeepBytes,
     };
+
+    private void UpdateResignation()
+    {
+        var mayResign = WantsToResign && catalog.DurableTopics.All(topic => topic.Declaration.Copies <= members.Listed.Count(IsStaying));
+
+        // A node that had to return stays. Otherwise nodes that stop together would resign and return in turn.
+        WantsToResign &= mayResign || !HasResigned;
+        HasResigned = mayResign;
+
+        static bool IsStaying(DurableMember member) => member is { IsResponsive: true, Profile: { IsLeaving: false, IsFailing: false } };
+    }
 
     private void Activate()
     {

@@ -65,7 +65,11 @@ internal sealed class DurableTopics
 
     public void Publish(PublishDurably request) => _publishers[request.Declaration.Name].Add(request);
 
-    public void SetLeaving(bool isLeaving) => (_handOverAt, Members.IsStale) = (isLeaving ? _context.Now : Instant.Never, true);
+    /// <inheritdoc cref="DurablePlacement.WantsToResign"/>
+    public void BeginDraining() => (_placement.WantsToResign, Members.IsStale) = (true, true);
+
+    public void SetLeaving(bool isLeaving) =>
+        (_handOverAt, _placement.WantsToResign, Members.IsStale) = (isLeaving ? _context.Now : Instant.Never, false, true);
 
     /// <summary>Sets the topics and patterns of the subscriptions that this node runs.</summary>
     public void OnSubscriptionsChanged(IEnumerable<string> topics)
@@ -175,7 +179,7 @@ internal sealed class DurableTopics
         topic.NeedsReview = false;
         topic.Cursors = [.. _cursors.Known.Where(copy => topic.Declaration.IsReadBy(copy.Cursor.Name.Topic))];
         if (_cursors.AreAllKnown)
-            RetentionOf(topic).Review(IsLeaving);
+            RetentionOf(topic).Review(IsLeaving || (_placement.HasResigned && _storage.IsFile));
         if (isTick)
         {
             RetentionOf(topic).ExpireStreams();
