@@ -1,4 +1,3 @@
-using HyperToken.Overlay.Log;
 using HyperToken.Overlay.Wiring;
 
 namespace HyperToken.Overlay.Topics;
