@@ -34,8 +34,14 @@ internal sealed class GroupMember(HyperTokenPeer peer, TopicsHandle topics, Subs
     }
 
     /// <inheritdoc cref="ITopicOutput.KeyOf"/>
-    public object? KeyOf(TopicMessage message) =>
-        topics.Reader.Read(message) is { } read ? Setup.OrderingKeyOf(read.Content) : QueuedJob.UnknownKey;
+    public object? KeyOf(TopicMessage message) => topics.Reader.Read(message)?.Content switch
+    {
+        null => QueuedJob.UnknownKey,
+
+        // Another member may handle this type, with keys that are unknown here.
+        var content when !Setup.Types.Includes(content) => content.GetType(),
+        var content => Setup.OrderingKeyOf(content),
+    };
 
     public void ReportGap(LogGap gap) =>
         Add(new Job(SubscriptionJobs.IdOf(gap), new HostHandle(new Incoming(SubscriptionGap.Of(Key, gap)))) { IsNotice = true });

@@ -15,14 +15,10 @@ internal sealed class HandlerRunner(Subscriber subscriber, params TypedHandler[]
 
     public async Task<IAsyncDisposable> StartAsync()
     {
+        subscriber.AddReader = AddReader;
         subscriber.Start();
-
-        // The handlers outlive the caller, so they must not see its span or its logging scope.
-        using (ExecutionContext.SuppressFlow())
-        {
-            for (var loops = subscriber.Setup.Rules.MaxConcurrency; loops > 0; loops--)
-                _ = Task.Run(RunAsync);
-        }
+        for (var readers = subscriber.Setup.Rules.MaxConcurrency; readers > 0; readers--)
+            AddReader();
 
         await subscriber.WaitUntilStartedAsync().ConfigureAwait(false);
         return this;
@@ -30,11 +26,21 @@ internal sealed class HandlerRunner(Subscriber subscriber, params TypedHandler[]
 
     public ValueTask DisposeAsync() => new(subscriber.StopAsync());
 
+    /// <summary>The handlers outlive the caller, so they must not see its span or its logging scope.</summary>
+    private void AddReader() => ThreadPool.UnsafeQueueUserWorkItem(static runner => _ = runner.RunAsync(), this, preferLocal: false);
+
     private async Task RunAsync()
     {
         var reader = new MessageReader<object>(subscriber, Report);
         while (await reader.NextAsync(static receipt => receipt).ConfigureAwait(false) is { } receipt)
+        {
             await HandleAsync(receipt).ConfigureAwait(false);
+            if (receipt.Attempt.HasLostSlot)
+            {
+                receipt.OnSubscriberMovedOn();
+                return;
+            }
+        }
     }
 
     private async ValueTask HandleAsync(Receipt receipt)

@@ -61,7 +61,19 @@ internal sealed class MessageLoop<T>(Func<Subscriber> create, SubscriptionOption
             _current?.Receipt!.OnSubscriberMovedOn();
             EndSpan();
             _stop.Dispose();
-            return new ValueTask(_unsubscribeOnce.Value);
+            return new ValueTask(UnsubscribeAsync());
+        }
+
+        /// <summary>A cancelled loop has most likely dropped its one message, so it does not get the whole time to drain.</summary>
+        private async Task UnsubscribeAsync()
+        {
+            if (_subscriber.Setup.Rules.MaxUnconfirmed == 1)
+            {
+                await _unsubscribeOnce.Value.WaitAsync(TimeSpan.FromSeconds(3)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                _subscriber.Close();
+            }
+
+            await _unsubscribeOnce.Value.ConfigureAwait(false);
         }
 
         private async ValueTask<bool> ReadAsync()

@@ -51,12 +51,13 @@ internal sealed class MessageReader<T>(Subscriber subscriber, Action<Subscriptio
             return;
         }
 
-        receipt.Confirm();
+        receipt.Decline();
         if (isNamedOrGroup && _warnedTypes.Count < MaxWarnings && _warnedTypes.Add(type))
         {
             Logging.GetLogger(subscriber.Peer.Extension.System, typeof(Subscriber)).Warning(
-                "Subscription {Subscription} reads {Wanted}, and so confirms each {Type} unhandled",
-                subscriber.Key, types == MessageTypes.All ? typeof(T) : (object)types, type);
+                "Subscription {Subscription} reads {Wanted}, and so confirms each {Type} unhandled{Unless}",
+                subscriber.Key, types == MessageTypes.All ? typeof(T) : (object)types, type,
+                subscriber.Key.IsGroup ? ", unless another member reads it" : "");
         }
     }
 }

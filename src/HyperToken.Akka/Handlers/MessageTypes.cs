@@ -1,9 +1,15 @@
+using HyperToken.Overlay.Handlers;
+using HyperToken.Overlay.Keepers;
+
 namespace HyperToken.Handlers;
 
 /// <summary>The types that a subscriber has handlers for. Immutable.</summary>
 internal sealed class MessageTypes(params Type[] types)
 {
     public static readonly MessageTypes All = new(typeof(object));
+
+    /// <inheritdoc cref="Outcome.TypesId"/>
+    public ulong Id { get; } = types.Aggregate(0UL, (id, type) => id ^ Placement.RankOf($"{type}", node: ""));
 
     /// <summary>Returns the position of the most specific type that an object has, or -1.</summary>
     public int IndexOf(object content)

@@ -31,6 +31,10 @@ internal sealed class Receipt(Subscriber subscriber, Attempt attempt)
 
     public void Confirm() => subscriber.UpdateWorker(static (worker, attempt, now) => worker.Confirm(attempt, now), attempt);
 
+    /// <inheritdoc cref="Worker.Decline"/>
+    public void Decline() => subscriber.UpdateWorker(
+        static (worker, state, now) => worker.Decline(state.attempt, state.Id, now), (attempt, subscriber.Setup.Types.Id));
+
     /// <inheritdoc cref="Worker.OnSubscriberMovedOn"/>
     public void OnSubscriberMovedOn() =>
         subscriber.UpdateWorker(static (worker, attempt, now) => worker.OnSubscriberMovedOn(attempt, now), attempt);
@@ -55,7 +59,7 @@ internal sealed class Receipt(Subscriber subscriber, Attempt attempt)
             subscriber.Peer.Extension.LimitLog.WarnOf(
                 $"hangs {subscriber.Key}",
                 $"The handler of {subscriber.Key} is still handling message {Incoming.Stamp}, although that attempt was cancelled. " +
-                "It keeps its concurrency slot, and later messages with the same key wait.");
+                $"It {(attempt.HasLostSlot ? "loses" : "keeps")} its concurrency slot, and later messages with the same key wait.");
         }
 
         // Unlike Cancel, CancelAsync does not throw the exceptions of the application's callbacks here.

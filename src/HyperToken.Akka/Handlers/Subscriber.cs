@@ -48,15 +48,15 @@ internal abstract class Subscriber : IWorkerOutput
     /// <summary>Null unless the messages go to an actor.</summary>
     public ActorFeeder? Feeder { get; set; }
 
+    /// <summary>Starts a reader in place of one that hangs. It is called under the lock.</summary>
+    public Action? AddReader { get; set; }
+
     public bool IsStopping => _worker.IsStopping;
 
     /// <summary>Why the subscription could not begin, or null.</summary>
     public Exception? StartFailure { get; private set; }
 
     protected int Count => _worker.Count;
-
-    /// <summary>Whether the subscriber handles an object, or parks it because its class only has the name of a handler's.</summary>
-    public bool Wants(object content) => Setup.Types.Includes(content) || Setup.Types.NamesakeOf(content) is not null;
 
     public void Start()
     {
@@ -169,6 +169,8 @@ internal abstract class Subscriber : IWorkerOutput
     void IWorkerOutput.Cancel(Attempt attempt) =>
         ThreadPool.UnsafeQueueUserWorkItem(static receipt => receipt.Cancel(), (Receipt)attempt.HostObject.Target!, preferLocal: false);
 
+    void IWorkerOutput.OnSlotFreed() => AddReader?.Invoke();
+
     protected abstract void Subscribe();
 
     protected abstract Task UnsubscribeAsync();
@@ -222,7 +224,7 @@ internal abstract class Subscriber : IWorkerOutput
         if (_held.Count > 0 || (now < _holdUntil && Setup.IsShareable && !job.IsNotice && !Setup.Types.Includes(ContentOf(job))))
             _held.Add(job);
         else
-            Accept(job, now);
+            _worker.Add(job, now);
     }
 
     /// <summary>A stopping worker hands the messages back untouched, for the subscriber that has the further handler.</summary>
@@ -232,12 +234,10 @@ internal abstract class Subscriber : IWorkerOutput
             return;
 
         foreach (var job in _held)
-            Accept(job, now);
+            _worker.Add(job, now);
 
         _held.Clear();
     }
-
-    private void Accept(Job job, Instant now) => _worker.Add(job, now);
 
     private Receipt? Take(Receipt? previous)
     {

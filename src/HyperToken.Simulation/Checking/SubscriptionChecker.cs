@@ -39,7 +39,7 @@ internal sealed class SubscriptionChecker(ServiceHistory history, SubscriptionKi
     /// <summary>The messages that were parked or unreadable, so that later ones need not wait for them.</summary>
     private readonly HashSet<MessageHistory> _setAside = [];
     private readonly HashSet<MessageHistory> _unreadable = [];
-    private readonly List<(ProcessHistory Process, MessageHistory Message, Instant At)> _lastAttempts = [];
+    private readonly Dictionary<MessageHistory, (ProcessHistory Process, bool IsLast, Instant At)[]> _singleRuns = [];
     private readonly List<ReportedGap> _gaps = [];
     private readonly List<SubscriptionRun> _runs = [];
     private readonly GuaranteeExemptions _exemptions = new(history, kind);
@@ -117,9 +117,9 @@ internal sealed class SubscriptionChecker(ServiceHistory history, SubscriptionKi
 
     public void OnParked(MessageHistory message) => _setAside.Add(message);
 
-    /// <summary>Records a single run whose message is parked if the process is lost.</summary>
-    public void OnLastAttemptBegins(ProcessHistory process, MessageHistory message, Instant at) =>
-        _lastAttempts.Add((process, message, at));
+    /// <summary>Records a single run, which counts as a failed attempt if the process is lost.</summary>
+    public void OnSingleRun(ProcessHistory process, MessageHistory message, bool isLastAttempt, Instant at) =>
+        _singleRuns[message] = [.. _singleRuns.GetValueOrDefault(message, []), (process, isLastAttempt, at)];
 
     /// <summary>Records that an operator has rewound the subscription.</summary>
     public void OnRewound() => _isRewound = true;
@@ -205,8 +205,10 @@ internal sealed class SubscriptionChecker(ServiceHistory history, SubscriptionKi
     private Instant DeliverFrom =>
         kind == SubscriptionKind.Group ? Instant.Max(_runs[0].DeliverFrom, _exemptions.CreatedAt) : _runs[0].DeliverFrom;
 
-    private bool MayBeSetAside(MessageHistory message) => _setAside.Contains(message)
-        || _lastAttempts.Exists(each => each.Message == message && !each.Process.IsHealthy(each.At, each.At + (2 * history.SettleTime)));
+    private bool MayBeSetAside(MessageHistory message) => _setAside.Contains(message) || MayHaveCrashed(message, onlyLastAttempt: true);
+
+    private bool MayHaveCrashed(MessageHistory message, bool onlyLastAttempt) => _singleRuns.GetValueOrDefault(message, [])
+        .Any(run => (run.IsLast || !onlyLastAttempt) && !run.Process.IsHealthy(run.At, run.At + (2 * history.SettleTime)));
 
     private IEnumerable<MessageHistory> Outstanding() => history.Messages.Where(Awaits);
 
@@ -244,7 +246,8 @@ internal sealed class SubscriptionChecker(ServiceHistory history, SubscriptionKi
         {
             SubscriptionKind.Named =>
                 KeyOf is not null || (message.Copies is not null && _gaps.Exists(gap => gap.Covers(message)))
-                || (isMarked && (_exemptions.HasRestartedWithoutCursor || _isRewound || _failedOrSlow.Contains(message))),
+                || (isMarked && (_exemptions.HasRestartedWithoutCursor || _isRewound || _failedOrSlow.Contains(message)
+                    || MayHaveCrashed(message, onlyLastAttempt: false))),
             SubscriptionKind.Plain =>
                 process.HasOutage(message.At + -history.SettleTime, at) || !message.Publisher.IsHealthy(message.At, at)
                 || history.HasOutageBesidesJoining(message.Publisher, message.At + -history.SettleTime, at),

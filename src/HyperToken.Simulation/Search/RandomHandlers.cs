@@ -38,7 +38,7 @@ internal sealed class RandomHandlers(SimulatedService service, Dice dice)
         {
             MaxConcurrency = concurrency,
             MaxUnconfirmed = concurrency,
-            MaxHung = 32,
+            MaxHung = HandlerRules.MaxHungHandlers,
             NeedsOrder = keys > 0,
             MaxAttempts = dice.OneOf(1, 3, int.MaxValue),
             Backoff = TimeSpan.FromSeconds(dice.OneOf(0.05, 1)),

@@ -144,8 +144,8 @@ internal sealed class SubscriberInstance : IWorkerOutput
     {
         if (job.Content.Target is Publication message && outcome.Kind == OutcomeKind.Parked)
             _checker.OnParked(message);
-        else if (outcome.IsLastAttempt)
-            _checker.OnLastAttemptBegins(_process.History, (Publication)job.Content.Target!, _service.Now);
+        else if (outcome.Kind == OutcomeKind.SingleRunBegins)
+            _checker.OnSingleRun(_process.History, (Publication)job.Content.Target!, outcome.IsLastAttempt, _service.Now);
         if ((job.Id.Target is OpenTask task ? new SettleTask(task, outcome) : SubscriptionJobs.SignalOf(Key, job, outcome)) is { } signal)
             _process.Components.Signal(signal);
     }

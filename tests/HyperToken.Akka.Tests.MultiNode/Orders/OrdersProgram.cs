@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using Akka.Actor;
 using Akka.Cluster;
 using Akka.Configuration;
@@ -9,12 +10,15 @@ using HyperToken.Topics;
 namespace HyperToken.MultiNode.Orders;
 
 /// <summary>README's service: every node takes orders, and a group bills them. It may publish invoices for a second group.</summary>
-internal sealed class OrdersProgram(HyperTokenTopics topics, Reports reports, Number published, int invoiceLength)
+internal sealed class OrdersProgram(HyperTokenTopics topics, Reports reports, Number published, int invoiceLength, int fatalOrder)
 {
     public const string IsChosen = "service.takes-orders";
 
     /// <summary>The setting with the length of an invoice. Without it, there are none.</summary>
     public const string InvoiceLength = "service.invoice-length";
+
+    /// <summary>The setting with the number of an order that kills the process which bills it. Orders then get one attempt.</summary>
+    public const string FatalOrder = "service.fatal-order";
 
     public static async Task<int> RunAsync(string node, int life, Config settings)
     {
@@ -23,7 +27,8 @@ internal sealed class OrdersProgram(HyperTokenTopics topics, Reports reports, Nu
         var system = ActorSystem.Create(ServiceProgram.SystemName, settings);
         var peer = await ClusterPeer.StartAsync(system);
         LifecycleReporter.Start(system, peer.Peer, reports);
-        var program = new OrdersProgram(peer.Topics, reports, new Number(node, life, Value: 0), settings.GetInt(InvoiceLength));
+        var program = new OrdersProgram(
+            peer.Topics, reports, new Number(node, life, Value: 0), settings.GetInt(InvoiceLength), settings.GetInt(FatalOrder));
         new Thread(program.Obey) { IsBackground = true }.Start();
         await program.SubscribeAsync();
         Cluster.Get(system).RegisterOnMemberUp(() => reports.Write("ready"));
@@ -33,8 +38,15 @@ internal sealed class OrdersProgram(HyperTokenTopics topics, Reports reports, Nu
 
     private async Task SubscribeAsync()
     {
-        await topics.HandleAsync("orders", OptionsOf("billing"), async (order, _) =>
+        var billing = fatalOrder > 0 ? OptionsOf("billing") with { MaxAttempts = 1, Concurrency = 4 } : OptionsOf("billing");
+        await topics.HandleAsync("orders", billing, async (order, _) =>
         {
+            if (fatalOrder > 0 && Number.Parse(order.Message).Value == fatalOrder)
+            {
+                reports.Write("fatal", order.Id);
+                Process.GetCurrentProcess().Kill();
+            }
+
             if (invoiceLength > 0)
                 await topics.PublishAsync("invoices", order.Message.PadRight(invoiceLength));
 

@@ -26,23 +26,28 @@ internal abstract class OrdersSpec(string logs, TextWriter output) : ServiceSpec
     protected Task StartAsync(IReadOnlyList<ServiceNode> nodes, ServiceNode seed)
     {
         foreach (var node in nodes)
-        {
-            if (node.Life == 0)
-                Array.ForEach(Directory.GetFiles(_logs, $"{node.Name}.db*"), File.Delete);
+            Start(node, [seed]);
 
-            node.Observer = report => Reported(report.Kind).Add(report);
-            node.Start([seed], $"""
-                {OrdersProgram.IsChosen} = on
-                hypertoken.log.path = "{(HasFiles ? Path.Combine(_logs, $"{node.Name}.db").Replace('\\', '/') : "")}"
-                akka.cluster.retry-unsuccessful-join-after = 2 s
-                akka.cluster.seed-node-timeout = 2 s
-                akka.remote.retry-gate-closed-for = 500 ms
-                {Settings}
-                {(Variant == "broadcast" ? "hypertoken.topics.durable = none" : "")}
-                """);
-        }
+        return UntilAsync("the nodes are ready", () => nodes.All(IsReady));
+    }
 
-        return UntilAsync("the nodes are ready", () => nodes.All(node => Reported("ready").Exists(each => each.Process == $"{node}")));
+    protected bool IsReady(ServiceNode node) => Reported("ready").Exists(each => each.Process == $"{node}");
+
+    protected void Start(ServiceNode node, IEnumerable<ServiceNode> seeds)
+    {
+        if (node.Life == 0)
+            Array.ForEach(Directory.GetFiles(_logs, $"{node.Name}.db*"), File.Delete);
+
+        node.Observer = report => Reported(report.Kind).Add(report);
+        node.Start(seeds, $"""
+            {OrdersProgram.IsChosen} = on
+            hypertoken.log.path = "{(HasFiles ? Path.Combine(_logs, $"{node.Name}.db").Replace('\\', '/') : "")}"
+            akka.cluster.retry-unsuccessful-join-after = 2 s
+            akka.cluster.seed-node-timeout = 2 s
+            akka.remote.retry-gate-closed-for = 500 ms
+            {Settings}
+            {(Variant == "broadcast" ? "hypertoken.topics.durable = none" : "")}
+            """);
     }
 
     protected Task UntilMoreAsync(string kind, int count)

@@ -26,6 +26,17 @@ public sealed class SharedSubscriptionTests : HandlerTestKit
             Assert.Equal(all, _handled.Select(each => each.Message));
     }
 
+    [Fact]
+    public async Task Members_on_different_nodes_should_each_get_their_type()
+    {
+        var nodes = await StartTopicsAsync(2);
+        await HandleAsync<Order>(nodes[0], new() { Group = Billing });
+        await HandleAsync<Refund>(nodes[1], new() { Group = Billing });
+
+        await HandledAsync(await PublishPairsAsync(nodes[0], 50));
+        Assert.DoesNotContain(_handled, each => each.IsMarked);
+    }
+
     [Theory]
     [MemberData(nameof(Kinds))]
     public async Task A_handler_should_miss_nothing_while_others_come_and_go(string? name, string? group)

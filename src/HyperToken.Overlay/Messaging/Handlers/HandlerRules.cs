@@ -3,6 +3,8 @@ namespace HyperToken.Overlay.Handlers;
 /// <summary>The concurrency, retry and time-out rules of one subscriber.</summary>
 internal sealed record HandlerRules
 {
+    public const int MaxHungHandlers = 32;
+
     /// <summary>The maximum number of messages that the subscriber handles concurrently.</summary>
     public int MaxConcurrency { get; init; } = 1;
 

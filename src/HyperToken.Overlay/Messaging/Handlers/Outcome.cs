@@ -42,6 +42,9 @@ internal readonly record struct Outcome(OutcomeKind Kind)
     /// <summary>For <see cref="OutcomeKind.SingleRunBegins"/>, whether a crash parks the message.</summary>
     public bool IsLastAttempt { get; init; }
 
+    /// <summary>For <see cref="OutcomeKind.Unwanted"/>, a hash of the types that the subscriber wants.</summary>
+    public ulong TypesId { get; init; }
+
     /// <summary>Whether this is only news of an attempt, whose outcome is still to come.</summary>
     public bool IsInterim => Kind is OutcomeKind.Hangs or OutcomeKind.SingleRunBegins or OutcomeKind.SingleRunEnded;
 

@@ -113,7 +113,8 @@ internal sealed class Worker(HandlerRules rules, IWorkerOutput output)
     public void Confirm(Attempt attempt, Instant now) => Complete(attempt, Outcome.Confirmed, now);
 
     /// <summary>Reports that the subscriber has no handler for a message.</summary>
-    public void Decline(Attempt attempt, Instant now) => Complete(attempt, new Outcome(OutcomeKind.Unwanted), now);
+    public void Decline(Attempt attempt, ulong typesId, Instant now) =>
+        Complete(attempt, new Outcome(OutcomeKind.Unwanted) { TypesId = typesId }, now);
 
     /// <param name="attempt">The attempt.</param>
     /// <param name="cause">The reason for the operator.</param>

@@ -13,6 +13,8 @@ namespace HyperToken.Overlay.Log;
 /// </remarks>
 internal sealed class BlockedKeys(LogContext context, LogReader reader, DeliveryWindow window, SubscriberChannel subscriber)
 {
+    public const int MaxDeferred = 50_000;
+
     /// <summary>A key catches up in batches, because its next message may fail too.</summary>
     private const int BatchSize = 256;
 
@@ -72,7 +74,8 @@ internal sealed class BlockedKeys(LogContext context, LogReader reader, Delivery
             while (backlog.Open.TryPeek(out var number) && window.Find(number) is not { IsParked: false })
                 backlog.Open.Dequeue();
 
-            backlog.IsBlocked &= backlog.Open.Count > 0;
+            // The rest of a batch must not overtake its recalled part.
+            backlog.IsBlocked &= backlog.Open.Count > 0 || IsCatchingUp(backlog);
             if (key == QueuedJob.UnknownKey || backlog.IsBlocked || IsCatchingUp(backlog))
                 continue;
             if (backlog.Deferred.Count == 0)

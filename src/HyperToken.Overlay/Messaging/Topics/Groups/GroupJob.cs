@@ -24,7 +24,8 @@ internal sealed class GroupJob(GroupJobs owner, MessageDelivered delivered, Inst
 
     public HashSet<TopicNode>? UnreadableOn { get; set; }
 
-    public HashSet<Listener>? UnwantedBy { get; set; }
+    /// <summary>The <see cref="MemberLoad.TypesId"/> of the members that have no handler for it. Their like need not be asked.</summary>
+    public HashSet<ulong>? UnwantedBy { get; set; }
 
     /// <summary>The assignments to members that hold the job or may still confirm it.</summary>
     public List<Assignment> Assignments { get; } = [];
@@ -37,7 +38,9 @@ internal sealed class GroupJob(GroupJobs owner, MessageDelivered delivered, Inst
     /// </summary>
     public bool HasEnded { get; set; }
 
-    public bool WasRefusedBy(Listener member) => UnreadableOn?.Contains(member.Node) == true || UnwantedBy?.Contains(member) == true;
+    public bool WasRefusedBy(Listener member) => UnreadableOn?.Contains(member.Node) == true || IsUnwantedBy(member);
+
+    public bool IsUnwantedBy(Listener member) => UnwantedBy is not null && owner.LoadOf(member).TypesId is { } id && UnwantedBy.Contains(id);
 }
 
 /// <summary>A dispatcher's view of one member.</summary>
@@ -48,6 +51,9 @@ internal sealed class MemberLoad
 
     /// <summary>The number of tasks that the member can hold, or null until it has reported that number.</summary>
     public int? Capacity { get; set; }
+
+    /// <summary>Identifies the types that it handles. Null until it has declined a message.</summary>
+    public ulong? TypesId { get; set; }
 
     public (ulong Number, Instant At)? LastConfirmed { get; set; }
 }

@@ -112,7 +112,11 @@ internal sealed class GroupJobs(TopicContext context, GroupTaskAssigner assigner
         }
 
         if (outcome.Kind == OutcomeKind.Unwanted)
-            (job.UnwantedBy ??= []).Add(member);
+        {
+            LoadOf(member).TypesId = outcome.TypesId;
+            (job.UnwantedBy ??= []).Add(outcome.TypesId);
+        }
+
         if (outcome.Kind == OutcomeKind.Unreadable)
             (job.UnreadableOn ??= []).Add(member.Node);
 
@@ -197,7 +201,7 @@ internal sealed class GroupJobs(TopicContext context, GroupTaskAssigner assigner
 
         if (Choose(job, members) is { } member)
             assigner.Assign(job, member);
-        else if (job.UnwantedBy is not null && group.Members.All(job.UnwantedBy.Contains))
+        else if (job.UnwantedBy is not null && group.Members.All(job.IsUnwantedBy))
             Settle(job, new Outcome(OutcomeKind.Unwanted));
         else if (job.UnreadableOn is not null && context.IsDueElseSchedule(job.AddedAt + context.LogSettings.GapTimeout)
             && group.Members.All(job.WasRefusedBy))

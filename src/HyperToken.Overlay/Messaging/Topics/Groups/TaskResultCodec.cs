@@ -11,6 +11,7 @@ internal static class TaskResultCodec
         Number = number,
         IsConfirmed = outcome.Kind is OutcomeKind.Confirmed or OutcomeKind.Unwanted,
         IsUnwanted = outcome.Kind == OutcomeKind.Unwanted,
+        TypesId = outcome.TypesId,
         WasDelivered = outcome.Kind is OutcomeKind.Abandoned or OutcomeKind.Failed or OutcomeKind.Parked,
         HasFailed = outcome.Kind == OutcomeKind.Failed,
         IsParked = outcome.Kind == OutcomeKind.Parked,
@@ -29,7 +30,7 @@ internal static class TaskResultCodec
 
     public static Outcome OutcomeOf(GroupTaskResult result) => result switch
     {
-        { IsUnwanted: true } => new Outcome(OutcomeKind.Unwanted),
+        { IsUnwanted: true } => new Outcome(OutcomeKind.Unwanted) { TypesId = result.TypesId },
         { IsConfirmed: true } => Outcome.Confirmed,
         { IsParked: true } or { HasFailed: true } => new Outcome(result.IsParked ? OutcomeKind.Parked : OutcomeKind.Failed)
         {
