@@ -92,7 +92,8 @@ internal sealed class SubscriptionChecker(ServiceHistory history, SubscriptionKi
         CheckKeyOrder(process, message, at);
         if (_receipts.TryGetValue(message, out var earlier))
             CheckRedelivery(earlier, process, message, isMarked, at);
-        else if (kind == SubscriptionKind.Named && !_failedOrSlow.Contains(message) && !_isRewound)
+        else if (kind == SubscriptionKind.Named && !_failedOrSlow.Contains(message)
+            && !_isRewound && !(isMarked && MayHaveWaited(message)))
             CheckMarks(process, isMarked, at);
 
         _receipts[message] = new Receipt(process, at);
@@ -204,6 +205,9 @@ internal sealed class SubscriptionChecker(ServiceHistory history, SubscriptionKi
     /// </summary>
     private Instant DeliverFrom =>
         kind == SubscriptionKind.Group ? Instant.Max(_runs[0].DeliverFrom, _exemptions.CreatedAt) : _runs[0].DeliverFrom;
+
+    /// <summary>A lease has one end, so it also covers the messages of a blocked key that other keys have overtaken.</summary>
+    private bool MayHaveWaited(MessageHistory message) => KeyOf is not null && _failedOrSlow.Any(each => KeyOf(each) == KeyOf(message));
 
     private bool MayBeSetAside(MessageHistory message) => _setAside.Contains(message) || MayHaveCrashed(message, onlyLastAttempt: true);
 

@@ -1,4 +1,3 @@
-using HyperToken.Overlay.Handlers;
 using HyperToken.Simulation.Services;
 
 namespace HyperToken.Overlay.Tests.Handlers;
@@ -10,7 +9,7 @@ public sealed class BlockedKeyTests : HandlerTest
 
     private SimulatedHandler Keyed => new()
     {
-        Rules = new HandlerRules { NeedsOrder = true, MaxHung = 1, Timeout = TimeSpan.FromSeconds(5), MaxBackoff = TimeSpan.FromSeconds(5) },
+        Rules = new() { NeedsOrder = true, MaxHung = 1, Timeout = TimeSpan.FromSeconds(5), MaxBackoff = TimeSpan.FromSeconds(5) },
         KeyOf = message => (int)message.Number % 5,
         React = (message, _) => message.Number % 5 == 1 ? new Reaction(_firstKey) : default,
     };

@@ -10,7 +10,7 @@ internal sealed class JobQueue<TJob>
     /// <summary>Otherwise a few jobs that keep timing out would take turns, and later jobs would never begin.</summary>
     private const int FailuresToLosePlace = 3;
 
-    /// <summary>Most crashes are no message's fault. If one is, and its turn comes too late, the next crash starts this time anew.</summary>
+    /// <summary>Most crashes are no message's fault. If one is, and its turn comes too late, the next crash restarts this time.</summary>
     private static readonly TimeSpan SuspicionTime = TimeSpan.FromMinutes(1);
 
     private readonly PriorityQueue<TJob, long> _ready = new();

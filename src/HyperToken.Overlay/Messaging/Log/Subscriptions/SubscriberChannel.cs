@@ -278,13 +278,14 @@ internal sealed class SubscriberChannel(LogContext context, SubscriptionKey key,
     {
         var failure = delivery.FailureAfter(new Outcome(OutcomeKind.Failed) { Cause = "Its handler hangs." }, context.Now);
         window.SetFailure(delivery, failure with { Attempts = failure.Attempts - 1 });
-        context.Warn($"hangs {key}", $"Message {delivery.Stamp} of subscription {key} hangs in its handler, and holds up those with its key.");
+        context.Warn($"hangs {key}", $"Message {delivery.Stamp} of subscription {key} hangs in its handler, and blocks its key.");
     }
 
     private void OnFailed(Delivery delivery, Outcome outcome)
     {
         if (outcome.IsOutage && !_isOutage)
-            context.Warn($"outage {key}", $"Every message of subscription {key} fails, so it slows down until one succeeds. {outcome.Cause}");
+            context.Warn(
+                $"outage {key}", $"Every message of subscription {key} fails, so it slows down until one succeeds. {outcome.Cause}");
 
         _isOutage |= outcome.IsOutage;
         OnFailed(delivery, delivery.FailureAfter(outcome, context.Now));

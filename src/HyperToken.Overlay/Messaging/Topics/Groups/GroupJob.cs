@@ -40,7 +40,8 @@ internal sealed class GroupJob(GroupJobs owner, MessageDelivered delivered, Inst
 
     public bool WasRefusedBy(Listener member) => UnreadableOn?.Contains(member.Node) == true || IsUnwantedBy(member);
 
-    public bool IsUnwantedBy(Listener member) => UnwantedBy is not null && owner.LoadOf(member).TypesId is { } id && UnwantedBy.Contains(id);
+    public bool IsUnwantedBy(Listener member) =>
+        UnwantedBy is not null && owner.LoadOf(member).TypesId is { } id && UnwantedBy.Contains(id);
 }
 
 /// <summary>A dispatcher's view of one member.</summary>
