@@ -47,6 +47,9 @@ public sealed class RandomServiceTests
     }
 
     [Fact]
+    public void A_plain_subscriber_gets_nothing_twice_when_its_session_begins_anew() => Assert.Empty(Run(1811).History.Violations);
+
+    [Fact]
     public void A_seed_gives_one_run()
     {
         Assert.Equal(DeliveriesOf(1), DeliveriesOf(1));

@@ -132,7 +132,9 @@ internal sealed class Outbox(TopicContext context, IRouterOutput output, Session
 
     private void Send(RetainedMessage retained, TopicNode to)
     {
-        if (retained.SentTo.Contains(to))
+        // A process that joins at its predecessor's address may get a second session, after the first has delivered the message.
+        if (Array.Exists(retained.SentTo, each => each == to
+            || ((each.Id, each.Incarnation) == (to.Id, to.Incarnation) && each.WasRemovedWhileUpToDate)))
             return;
 
         retained.SentTo = [.. retained.SentTo, to];

@@ -286,6 +286,7 @@ internal sealed class SessionTable(TopicContext context, IRouterOutput output, I
     private void RemoveMember(TopicNode node)
     {
         _removedMembers[node.ClusterAddress] = node.Id;
+        node.WasRemovedWhileUpToDate = node.Session is { IsSilent: false, UnsentBytes: 0 };
         RemoveIncarnation(node, hasLeft: false);
     }
 
