@@ -44,8 +44,17 @@ internal sealed class DurableChecker(ServiceHistory history)
             var count = running.Count(message.Copies!.IsHeldBy);
             if (count > 0 && count < Math.Min(replicas, running.Count)
                 && history.Subscriptions.Any(each => each.Awaits(message) && each.IsRegistered(running[0], now)))
-                history.RecordViolation(CopiesReplaced, now, $"{message} has {count}");
+                OnTooFewCopies(message, count, now);
         }
+    }
+
+    /// <summary>A reader's cache may only just have brought a lost message back, so it takes two checks.</summary>
+    private void OnTooFewCopies(MessageHistory message, int count, Instant now)
+    {
+        if (message.Copies!.WereTooFew)
+            history.RecordViolation(CopiesReplaced, now, $"{message} has {count}");
+
+        message.Copies.WereTooFew = true;
     }
 }
 
@@ -59,6 +68,8 @@ internal sealed class CopyHistory
     public int Needed { get; set; } = 1;
 
     public int Made { get; private set; }
+
+    public bool WereTooFew { get; set; }
 
     public int Surviving => _holders.Count(holder => holder.IsRunningOrHasFile);
 

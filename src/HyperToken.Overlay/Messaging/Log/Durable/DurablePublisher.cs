@@ -31,7 +31,6 @@ internal sealed class DurablePublisher(
     private DurableStream? _stream;
     private ulong _incarnation;
     private ulong _numbered;
-    private long _bytesInFlight;
     private bool _isSending;
 
     public DurableTopic Topic => topic;
@@ -70,7 +69,7 @@ internal sealed class DurablePublisher(
         if (_waiting.Count == 0 || FindObstacle() is not null)
             return;
 
-        var (calls, bytes) = (new List<Call>(), _bytesInFlight);
+        var (calls, bytes) = (new List<Call>(), topic.UnacceptedBytes);
         while (_inFlight.Count + calls.Count < MaxInFlight && bytes < Math.Min(MaxBytesInFlight, topic.KeepBytes / 16)
             && _waiting.TryDequeue(out var call))
         {
@@ -185,7 +184,7 @@ internal sealed class DurablePublisher(
         foreach (var call in calls)
         {
             call.Deadline = context.Now + (call.Request.InFiles?.Limit ?? CopyTimeout);
-            _bytesInFlight += call.Request.Payload.Length;
+            topic.UnacceptedBytes += call.Request.Payload.Length;
             _inFlight.Enqueue(call);
         }
 
@@ -212,7 +211,7 @@ internal sealed class DurablePublisher(
         while (_inFlight.TryPeek(out var call) && call.Number <= last)
         {
             accepted.Add(_inFlight.Dequeue().Request);
-            _bytesInFlight -= call.Request.Payload.Length;
+            topic.UnacceptedBytes -= call.Request.Payload.Length;
             _awaitingFiles.Add(call);
         }
 

@@ -45,6 +45,9 @@ internal sealed class DurableTopic(DurableDeclaration declaration)
 
     public long UncommittedBytes { get; set; }
 
+    /// <summary>Own messages that wait for their copies. If they counted, two replicas could wait for each other for good.</summary>
+    public long UnacceptedBytes { get; set; }
+
     /// <summary>The budget that is in effect on this node.</summary>
     public long KeepBytes { get; set; }
 
@@ -54,7 +57,7 @@ internal sealed class DurableTopic(DurableDeclaration declaration)
     /// <summary>
     /// Whether this node takes further copies. It exceeds its budget for messages that were numbered before it became full.
     /// </summary>
-    public bool TakesCopies => Overflow + UncommittedBytes < 0;
+    public bool TakesCopies => Overflow + UncommittedBytes - UnacceptedBytes < 0;
 
     /// <summary>The bytes beyond the limit of <see cref="TakesCopies"/>. They come from this node's own publisher.</summary>
     public long Overflow => Bytes - KeepBytes - (KeepBytes / 2);
