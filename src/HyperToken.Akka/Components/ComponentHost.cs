@@ -1,6 +1,8 @@
 using Akka.Actor;
+using HyperToken.Links;
 using HyperToken.Overlay;
 using HyperToken.Overlay.Parts;
+using HyperToken.Overlay.Wire;
 using HyperToken.Overlay.Wiring;
 using HyperToken.Peers;
 
@@ -83,4 +85,8 @@ internal abstract class ComponentHost(HyperTokenExtension extension, string name
     /// Creates a status report for the peer. The peer caches it, so that queries need not wait for this actor, which may be blocked.
     /// </summary>
     protected abstract NodeSignal Report();
+
+    /// <summary>Writes a frame straight to its link, which saves the peer's mailbox. Returns false without an open link.</summary>
+    protected bool TrySend(ILink? link, Frame frame) =>
+        link is { IsOpen: true } && link.TrySendInline(FrameCodec.Encode(frame) with { Decoded = frame }, Clock.Now);
 }

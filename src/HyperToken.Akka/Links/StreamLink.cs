@@ -135,9 +135,10 @@ internal sealed class StreamLink : ILink, IThreadPoolWorkItem
 
         MarkUsed(now);
 
-        // Only payload frames come here, and they never cause an overflow: the queue evicts older ones.
         var result = _queue.Add(frame);
-        if (result == LinkQueue.AddResult.Wake || _ackDelay!.TryEndDelay())
+        if (result == LinkQueue.AddResult.Overflow)
+            Close(LinkCloseReason.Overflow);
+        else if (result == LinkQueue.AddResult.Wake || _ackDelay!.TryEndDelay())
             _ = WriteAsync();
 
         return result != LinkQueue.AddResult.Closed;

@@ -28,6 +28,7 @@ internal sealed class LogHost : ComponentHost
     /// <summary>Whether a named subscription's cursor can outlast the process. If not, its subscriber has been warned already.</summary>
     private readonly bool _keepsCursors;
     private readonly HashSet<string> _dialling = [];
+    private readonly Dictionary<PeerId, ILink?> _links = [];
     private bool _hasCallsToTake;
 
     /// <param name="extension">The actor system's HyperToken extension.</param>
@@ -58,6 +59,16 @@ internal sealed class LogHost : ComponentHost
     {
         base.OnStarted(actor);
         _hasCallsToTake = !_calls.Queue.RegisterWakeUpIfEmpty(actor.Self);
+    }
+
+    public override void Handle(NodeSignal signal, Instant now)
+    {
+        if (signal is NeighbourLinked linked)
+            _links[linked.Contact.Id] = linked.Link.Target as ILink;
+        else if (signal is NeighbourUnlinked unlinked)
+            _links.Remove(unlinked.Id);
+
+        base.Handle(signal, now);
     }
 
     public override void Advance(Instant now)
@@ -94,6 +105,8 @@ internal sealed class LogHost : ComponentHost
         {
             case SubscriberSignal { Subscriber.Target: NamedSubscriber subscriber } forSubscriber:
                 subscriber.Handle(forSubscriber, Actor.Self);
+                break;
+            case SendLogFrame send when TrySend(_links.GetValueOrDefault(send.To), send.Frame):
                 break;
             case DurablePublishEnded ended:
                 _calls.OnEnded(ended);

@@ -162,8 +162,10 @@ internal sealed class TopicHost : ComponentHost
     {
         switch (signal)
         {
+            case SendPacket send when TrySend(send.Link.Target as ILink, new SessionFrame(send.Packet)):
+                break;
             case SendPacket send:
-                Send(send);
+                Peer.Tell(new PeerRequests.Send(send.To, TopicMessage.MessageType, send.Packet.ToByteArray()), ActorRefs.Nobody);
                 break;
             case BroadcastObject broadcast:
                 Broadcast(new SelectiveBroadcast(broadcast.Payload, caller: null), broadcast);

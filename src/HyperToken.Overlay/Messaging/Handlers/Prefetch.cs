@@ -12,6 +12,12 @@ internal sealed class Prefetch
     /// <summary>The moving average of the time from taking a message to confirming it.</summary>
     private TimeSpan? _averageHandlingTime;
 
+    /// <summary>
+    /// Returns how many messages a member with some capacity handles in a few milliseconds. With a full stock, handling a message costs
+    /// about as much as sending it.
+    /// </summary>
+    public static int HeadStartOf(int capacity) => capacity > MaxCount ? capacity : capacity / 32;
+
     public void OnHandled(TimeSpan time)
     {
         var taken = TimeSpan.FromTicks(Math.Min(time.Ticks, 2 * StockTime.Ticks));

@@ -18,6 +18,9 @@ internal sealed class LogComponent : INodeComponent
     /// <summary>A reader yields after this many entries, so that a long replay does not block other work.</summary>
     public const int EntriesPerTurn = 64;
 
+    /// <summary>Each <see cref="LogInputRead"/> wakes the peer, and its bound on the mailbox is far higher.</summary>
+    private const int MaxUnreportedBytes = 256 << 10;
+
     /// <summary>The interval of housekeeping, which expires old state and polls the partners (see <see cref="LogPartners"/>).</summary>
     private static readonly TimeSpan TickInterval = TimeSpan.FromSeconds(1);
 
@@ -191,10 +194,12 @@ internal sealed class LogComponent : INodeComponent
         _diskWaits.Advance();
         _sender.Advance();
         _memory.Evict();
-        if (_bytesRead > 0)
+        if (_bytesRead > (isTick ? 0 : MaxUnreportedBytes))
+        {
             _context.Signal(new LogInputRead(_bytesRead));
+            _bytesRead = 0;
+        }
 
-        _bytesRead = 0;
         NextDeadline = Instant.EarliestOf(
             hasMore ? _context.Now : Instant.Never,
             _context.TakeDeadline(),

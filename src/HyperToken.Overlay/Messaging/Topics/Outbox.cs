@@ -81,13 +81,17 @@ internal sealed class Outbox(TopicContext context, IRouterOutput output, Session
         Expire();
     }
 
+    private static byte[] ItemOf(ReadOnlyMemory<byte> payload) =>
+        new SessionItem { Message = UnsafeByteOperations.UnsafeWrap(payload) }.ToByteArray();
+
     private void SendAndRetain(string topic, ReadOnlyMemory<byte> payload, TopicNode[] nodes, bool reachesLogs)
     {
-        var item = new SessionItem { Message = UnsafeByteOperations.UnsafeWrap(payload) }.ToByteArray();
+        var item = nodes.Length == 0 ? [] : ItemOf(payload);
         foreach (var node in nodes)
             sessions.SendOrDrop(node, item);
-        _retained.Enqueue(new RetainedMessage(topic, item, context.Now) { SentTo = nodes, ReachesLogs = reachesLogs });
-        _bytes += item.Length;
+
+        _retained.Enqueue(new RetainedMessage(topic, payload, context.Now) { SentTo = nodes, ReachesLogs = reachesLogs });
+        _bytes += payload.Length;
         Expire();
     }
 
@@ -114,7 +118,7 @@ internal sealed class Outbox(TopicContext context, IRouterOutput output, Session
             || NextDeadline <= context.Now)
         {
             var oldest = _retained.Dequeue();
-            _bytes -= oldest.Item.Length;
+            _bytes -= oldest.Payload.Length;
             if (!oldest.ReachesLogs)
                 CountDropped(oldest);
         }
@@ -138,14 +142,13 @@ internal sealed class Outbox(TopicContext context, IRouterOutput output, Session
             return;
 
         retained.SentTo = [.. retained.SentTo, to];
-        sessions.SendOrDrop(to, retained.Item);
+        sessions.SendOrDrop(to, ItemOf(retained.Payload));
     }
 
     private void Broadcast(RetainedMessage retained)
     {
-        // The item is an encoded SessionItem whose only field is the payload.
-        ReadOnlyMemory<byte> item = retained.Item;
-        if (retained.ReachesLogs || !ProtobufReader.TryReadField(ref item, out _, out _, out var payload))
+        var payload = retained.Payload;
+        if (retained.ReachesLogs)
             return;
 
         retained.ReachesLogs = true;
@@ -154,7 +157,7 @@ internal sealed class Outbox(TopicContext context, IRouterOutput output, Session
         output.Broadcast(fits ? new LateBroadcast(context.Now - retained.At, Dropped: 0).AddTo(payload.Span) : payload);
     }
 
-    private sealed record RetainedMessage(string Topic, byte[] Item, Instant At)
+    private sealed record RetainedMessage(string Topic, ReadOnlyMemory<byte> Payload, Instant At)
     {
         public required TopicNode[] SentTo { get; set; }
 

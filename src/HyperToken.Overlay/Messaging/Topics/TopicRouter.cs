@@ -252,6 +252,8 @@ internal sealed class TopicRouter : ISessionHandler
         }
     }
 
+    void ISessionHandler.OnOwnItem(SessionItem item) => OnItem(_context.Self, item);
+
     void ISessionHandler.OnEnded(TopicNode node, IReadOnlyList<byte[]> undelivered)
     {
         if (node.Incarnation == 0)

@@ -222,7 +222,7 @@ internal sealed class GroupJobs(TopicContext context, GroupTaskAssigner assigner
         (Listener? Member, (bool, int, long) Rank) best = default;
         foreach (var member in members)
         {
-            var rank = (member == job.LastFailedMember, LoadOf(member).OpenTaskCount, member.LastChosenRound);
+            var rank = (member == job.LastFailedMember, IsFreeHere(member) ? -1 : LoadOf(member).OpenTaskCount, member.LastChosenRound);
             if (HasCapacity(member) && !job.WasRefusedBy(member) && member.Node != spared
                 && (best.Member is null || rank.CompareTo(best.Rank) < 0))
                 best = (member, rank);
@@ -230,6 +230,10 @@ internal sealed class GroupJobs(TopicContext context, GroupTaskAssigner assigner
 
         return best.Member;
     }
+
+    /// <summary>Whether a member on this node would begin a job sooner than the network could take it to another one.</summary>
+    private bool IsFreeHere(Listener member) =>
+        member.Node == context.Self && LoadOf(member) is var load && load.OpenTaskCount <= Prefetch.HeadStartOf(load.Capacity ?? 1);
 
     private TopicNode? NodeToSpare(GroupJob job, Listener[] members) =>
         assigner.Majority.Indispensable is { } node && members.Any(each => each.Node != node && !job.WasRefusedBy(each)) ? node : null;

@@ -33,7 +33,7 @@ internal sealed class SessionTable(TopicContext context, IRouterOutput output, I
     private readonly HashSet<TopicNode> _touched = [];
     private readonly HashSet<TopicNode> _full = [];
     private readonly PriorityQueue<TopicNode, Instant> _batching = new();
-    private readonly Queue<byte[]> _loopbackItems = [];
+    private readonly Queue<SessionItem> _loopbackItems = [];
     private IReadOnlyCollection<string> _clusterMembers = [];
     private ulong _lastNumber = context.Self.Incarnation;
     private Instant _advanceAt = Instant.Never;
@@ -136,7 +136,13 @@ internal sealed class SessionTable(TopicContext context, IRouterOutput output, I
     }
 
     /// <summary>Sends an item that must not get lost, to another node or to this one.</summary>
-    public void Send(TopicNode to, SessionItem item) => Add(to, item.ToByteArray());
+    public void Send(TopicNode to, SessionItem item)
+    {
+        if (to.Session is null)
+            _loopbackItems.Enqueue(item);
+        else
+            Add(to, item.ToByteArray());
+    }
 
     public void SendToAll(SessionItem item)
     {
@@ -166,7 +172,7 @@ internal sealed class SessionTable(TopicContext context, IRouterOutput output, I
     {
         var hadAny = _loopbackItems.Count > 0;
         while (_loopbackItems.TryDequeue(out var item))
-            handler.OnItem(context.Self, item);
+            handler.OnOwnItem(item);
 
         return hadAny;
     }
@@ -231,7 +237,7 @@ internal sealed class SessionTable(TopicContext context, IRouterOutput output, I
     {
         if (to.Session is not { } session)
         {
-            _loopbackItems.Enqueue(item);
+            _loopbackItems.Enqueue(SessionItem.Parser.ParseFrom(item));
             return;
         }
 
@@ -317,6 +323,9 @@ internal interface ISessionHandler
 
     /// <summary>An encoded <see cref="SessionItem"/> has arrived.</summary>
     void OnItem(TopicNode from, ReadOnlyMemory<byte> item);
+
+    /// <summary>This node has sent an item to itself.</summary>
+    void OnOwnItem(SessionItem item);
 
     /// <param name="node">The node, which is gone.</param>
     /// <param name="undelivered">The items that certainly have not reached it.</param>
