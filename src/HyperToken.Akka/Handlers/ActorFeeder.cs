@@ -71,6 +71,8 @@ internal sealed class ActorFeeder(Subscriber subscriber, IActorRef actor)
 
     private void Tell(Receipt receipt)
     {
+        if (!receipt.TryRead())
+            return;
         if (receipt.Gap is { } gap)
         {
             actor.Tell(gap, ActorRefs.NoSender);

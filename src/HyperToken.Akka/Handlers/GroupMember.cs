@@ -21,16 +21,10 @@ internal sealed class GroupMember(HyperTokenPeer peer, TopicsHandle topics, Subs
         if (_registration != task.Member)
             UpdateWorker(static (worker, state, _) => state.Self.SetRegistration(state.Member, worker.Capacity), (Self: this, task.Member));
 
-        if (topics.Reader.Read(message) is not { } read)
-        {
-            topics.Tell(new SettleTask(task, Outcome.Unreadable));
-            return;
-        }
-
         // The stamp (id and time of publication) is missing only if both the publisher and the dispatcher run an earlier version.
         var (lease, stamp) = (new MemberLease(task.LeaseUntil, Peer.Extension.Clock), topics.Writer.StampOf(message));
         task.LeaseCopy = lease;
-        Add(task.ToJob(new HostHandle(Incoming.Of(message, read) with { Lease = lease, Stamp = stamp })));
+        Add(task.ToJob(new HostHandle(new Incoming(message, topics.Reader) { Lease = lease, Stamp = stamp })));
     }
 
     /// <inheritdoc cref="ITopicOutput.KeyOf"/>

@@ -1,4 +1,5 @@
 using Akka.Event;
+using HyperToken.Overlay.Handlers;
 
 namespace HyperToken.Handlers;
 
@@ -27,6 +28,8 @@ internal sealed class MessageReader<T>(Subscriber subscriber, Action<Subscriptio
 
         while ((_last = await subscriber.TakeAsync(_last).ConfigureAwait(false)) is { } receipt)
         {
+            if (!receipt.TryRead())
+                continue;
             if (receipt.Gap is { } gap)
                 onGap?.Invoke(gap);
             else if (receipt.Incoming.Content is T && subscriber.Setup.Types.Includes(receipt.Incoming.Content))
@@ -51,7 +54,7 @@ internal sealed class MessageReader<T>(Subscriber subscriber, Action<Subscriptio
             return;
         }
 
-        receipt.Decline();
+        receipt.Decline(new Outcome(OutcomeKind.Unwanted) { TypesId = types.Id });
         if (isNamedOrGroup && _warnedTypes.Count < MaxWarnings && _warnedTypes.Add(type))
         {
             Logging.GetLogger(subscriber.Peer.Extension.System, typeof(Subscriber)).Warning(

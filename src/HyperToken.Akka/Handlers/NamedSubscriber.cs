@@ -126,7 +126,7 @@ internal sealed class NamedSubscriber(HyperTokenPeer peer, TopicsHandle? topics,
         var (broadcast, stamp) = (delivered.Message, ObjectStamp.Of(delivered.Message, delivered.At));
         var incoming = topics is null ? new Incoming(broadcast) { Stamp = stamp }
             : TopicMessage.TryRead(broadcast) is { } message
-                && topics.Reader.Read(message) is { } read ? Incoming.Of(message, read) with { Stamp = stamp }
+                && topics.Reader.Read(message) is { } read ? new Incoming(message, read) { Stamp = stamp }
             : null;
         if (incoming is not null)
             return SubscriptionJobs.Of(

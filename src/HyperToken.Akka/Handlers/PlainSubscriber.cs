@@ -24,7 +24,7 @@ internal sealed class PlainSubscriber(HyperTokenPeer peer, TopicsHandle topics, 
         if (Count < Setup.Window)
         {
             _overflowCounter = null;
-            Add(Incoming.Of(message, read) with { Stamp = topics.Writer.StampOf(message) }, isNotice: false);
+            Add(new Incoming(message, read) { Stamp = topics.Writer.StampOf(message) }, isNotice: false);
             return;
         }
 

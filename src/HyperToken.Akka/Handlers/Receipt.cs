@@ -1,7 +1,4 @@
-using Akka.Actor;
 using HyperToken.Overlay.Handlers;
-using HyperToken.Overlay.Payloads;
-using HyperToken.Overlay.Topics;
 
 namespace HyperToken.Handlers;
 
@@ -31,9 +28,20 @@ internal sealed class Receipt(Subscriber subscriber, Attempt attempt)
 
     public void Confirm() => subscriber.UpdateWorker(static (worker, attempt, now) => worker.Confirm(attempt, now), attempt);
 
+    /// <summary>Deserializes a group's message on the subscriber's own thread. If that fails, it hands the message back.</summary>
+    public bool TryRead()
+    {
+        if (Incoming.TryRead())
+            return true;
+
+        Decline(Outcome.Unreadable);
+        OnSubscriberMovedOn();
+        return false;
+    }
+
     /// <inheritdoc cref="Worker.Decline"/>
-    public void Decline() => subscriber.UpdateWorker(
-        static (worker, state, now) => worker.Decline(state.attempt, state.Id, now), (attempt, subscriber.Setup.Types.Id));
+    public void Decline(Outcome outcome) =>
+        subscriber.UpdateWorker(static (worker, state, now) => worker.Decline(state.attempt, state.outcome, now), (attempt, outcome));
 
     /// <inheritdoc cref="Worker.OnSubscriberMovedOn"/>
     public void OnSubscriberMovedOn() =>
@@ -65,32 +73,4 @@ internal sealed class Receipt(Subscriber subscriber, Attempt attempt)
         // Unlike Cancel, CancelAsync does not throw the exceptions of the application's callbacks here.
         _ = Source.CancelAsync();
     }
-}
-
-/// <summary>A message or a gap on its way to a subscriber.</summary>
-/// <param name="Content">The object, the broadcast or the gap.</param>
-internal sealed record Incoming(object Content)
-{
-    public IActorRef? Sender { get; init; }
-
-    public string Topic { get; init; } = "";
-
-    public ObjectStamp Stamp { get; init; }
-
-    public string TraceParent { get; init; } = "";
-
-    /// <inheritdoc cref="TopicMessage.Metadata"/>
-    public byte[]? Metadata { get; init; }
-
-    /// <summary>Null outside a group.</summary>
-    public MemberLease? Lease { get; init; }
-
-    public static Incoming Of(TopicMessage message, (object Content, IActorRef? Sender) read) => new(read.Content)
-    {
-        Sender = read.Sender,
-        Topic = message.Topic,
-        Stamp = message.Stamp,
-        TraceParent = message.TraceParent,
-        Metadata = message.Metadata,
-    };
 }

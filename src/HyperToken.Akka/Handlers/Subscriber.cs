@@ -217,11 +217,12 @@ internal abstract class Subscriber : IWorkerOutput
         }
     }
 
-    private static object ContentOf(Job job) => ((Incoming)job.Content.Target!).Content;
+    private bool LacksHandler(Job job) =>
+        !job.IsNotice && job.Content.Target is Incoming incoming && incoming.TryRead() && !Setup.Types.Includes(incoming.Content);
 
     private void HoldOrAccept(Job job, Instant now)
     {
-        if (_held.Count > 0 || (now < _holdUntil && Setup.IsShareable && !job.IsNotice && !Setup.Types.Includes(ContentOf(job))))
+        if (_held.Count > 0 || (now < _holdUntil && Setup.IsShareable && LacksHandler(job)))
             _held.Add(job);
         else
             _worker.Add(job, now);

@@ -223,17 +223,6 @@ internal sealed class TopicHost : ComponentHost
         _broadcasts.Add(publication, isAlreadyAccepted: true);
     }
 
-    /// <summary>
-    /// Sends a packet straight to its link, bypassing the peer's mailbox. Without an open link, sends it as a direct message.
-    /// </summary>
-    private void Send(SendPacket send)
-    {
-        var frame = new SessionFrame(send.Packet);
-        if (send.Link.Target is not ILink { IsOpen: true } link
-            || !link.TrySend(FrameCodec.Encode(frame) with { Decoded = frame }, _context.Now))
-            Peer.Tell(new PeerRequests.Send(send.To, TopicMessage.MessageType, send.Packet.ToByteArray()), ActorRefs.Nobody);
-    }
-
     /// <summary>The last request before the peer stops. Answered when all admitted objects have been sent.</summary>
     internal sealed record SendAdmitted : TopicRequest;
 

@@ -112,9 +112,8 @@ internal sealed class Worker(HandlerRules rules, IWorkerOutput output)
     /// <summary>Confirms a message. A confirmation after a failure or a time-out still counts, and cancels the redelivery.</summary>
     public void Confirm(Attempt attempt, Instant now) => Complete(attempt, Outcome.Confirmed, now);
 
-    /// <summary>Reports that the subscriber has no handler for a message.</summary>
-    public void Decline(Attempt attempt, ulong typesId, Instant now) =>
-        Complete(attempt, new Outcome(OutcomeKind.Unwanted) { TypesId = typesId }, now);
+    /// <summary>Reports a message as <see cref="OutcomeKind.Unwanted"/> or <see cref="OutcomeKind.Unreadable"/>.</summary>
+    public void Decline(Attempt attempt, Outcome outcome, Instant now) => Complete(attempt, outcome, now);
 
     /// <param name="attempt">The attempt.</param>
     /// <param name="cause">The reason for the operator.</param>
