@@ -54,7 +54,8 @@ internal sealed class TopicHost : ComponentHost
         (_broadcasts, _hasFile, _hasSelectiveTopics) = (broadcasts, log.HasFile, settings.SelectiveTopics.Count > 0);
         _context = new TopicContext(self, node, settings.Peer, log.Settings, this) { Now = Clock.Now, MaxLinks = settings.MaxLinks };
         _slowSubscribers = new SlowSubscribers(extension);
-        _deliverer = new TopicDeliverer(new TopicReader((ExtendedActorSystem)extension.System), _slowSubscribers, self.Id);
+        var reader = new TopicReader((ExtendedActorSystem)extension.System, settings.UsesFastJson);
+        _deliverer = new TopicDeliverer(reader, _slowSubscribers, self.Id);
         _topics = new TopicComponent(_context, _deliverer, log.HasFile);
         _queue = new PublishQueue(settings.Publish);
 
@@ -74,7 +75,7 @@ internal sealed class TopicHost : ComponentHost
         var host = new TopicHost(extension, self, settings, log, broadcasts);
         host.Outbox.AddPart(NodePart.Peer, peer);
         var actor = ComponentActor.Start(host, extension.System, $"topics-{self.Id.ShortId}", Dispatchers.DefaultDispatcherId);
-        var writer = new TopicWriter((ExtendedActorSystem)extension.System);
+        var writer = new TopicWriter((ExtendedActorSystem)extension.System) { UsesFastJson = settings.UsesFastJson };
         var handle = new TopicsHandle(actor, host._queue, host._deliverer.Reader, writer, host._tooManyNodes.Task)
         {
             Feeders = host._feeders,

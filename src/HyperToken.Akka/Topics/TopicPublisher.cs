@@ -100,15 +100,15 @@ internal sealed class TopicPublisher(HyperTokenPeer peer, TopicsHandle handle)
 
     private Task WriteAndPublishAsync(string topic, object message, in PublishOptions options, CancellationToken stop)
     {
-        var own = Write(topic, message, options);
-        var publishing = FindDurable(topic) is { } durable ? PublishDurablyAsync(durable, own, stop) : PublishOrdinarilyAsync(own, stop);
+        var own = Write(topic, message, options, out var durable);
+        var publishing = durable is not null ? PublishDurablyAsync(durable, own, stop) : PublishOrdinarilyAsync(own, stop);
         return publishing.WaitAsync(stop);
     }
 
     private Task<ReachKnown> WriteAndCountAsync(string topic, object message, TimeSpan limit, IActorRef? sender)
     {
-        var own = Write(topic, message, new PublishOptions { Sender = sender });
-        if (FindDurable(topic) is not null && !Interlocked.Exchange(ref _hasWarnedOfAcknowledged, true))
+        var own = Write(topic, message, new PublishOptions { Sender = sender }, out var durable);
+        if (durable is not null && !Interlocked.Exchange(ref _hasWarnedOfAcknowledged, true))
         {
             Logging.GetLogger(peer.Extension.System, this).Warning(
                 "PublishAcknowledgedAsync broadcasts its message, so the durable topic '{Topic}' does not keep it until it is confirmed. "
@@ -129,9 +129,9 @@ internal sealed class TopicPublisher(HyperTokenPeer peer, TopicsHandle handle)
 
     private Task WriteAndStoreAsync(string topic, object message, int copies, TimeSpan limit)
     {
-        var own = Write(topic, message, options: default);
+        var own = Write(topic, message, options: default, out var durable);
         var inFiles = PeerSender.CheckCopies(copies, limit);
-        return FindDurable(topic) is { } durable
+        return durable is not null
             ? QueueAsync(new DurablePublication(durable, own, StoreAsync) { RequiredDiskCopies = inFiles })
             : StoreAsync();
 
@@ -142,21 +142,25 @@ internal sealed class TopicPublisher(HyperTokenPeer peer, TopicsHandle handle)
     private Task<int> WriteAndRouteAsync(
         TopicRoute route, string name, object message, IActorRef? sender, bool mayCompleteBeforeRouting, RouteScope? scope)
     {
-        var payload = handle.Writer.Write(name, message, sender, isSelective: true);
+        var durable = scope is null ? FindDurable(route, name) : null;
+        var payload = handle.Writer.Write(name, message, sender, isSelective: true, isDurable: durable is not null);
         var routed = new RoutedPublication(route, name, message, sender, payload)
         {
             MayCompleteBeforeRouting = mayCompleteBeforeRouting,
             Scope = scope,
         };
-        return scope is null && FindDurable(route, name) is { } durable
+        return durable is not null
             ? RouteDurablyAsync(durable, new OwnObject(name, message, sender, payload), routed)
             : QueueAsync(routed);
     }
 
-    private OwnObject Write(string topic, object message, in PublishOptions options)
+    private OwnObject Write(string topic, object message, in PublishOptions options, out DurableDeclaration? durable)
     {
+        ArgumentException.ThrowIfNullOrEmpty(topic);
+        durable = FindDurable(topic);
         var (sender, isSelective) = (options.Sender ?? ActorCell.GetCurrentSelfOrNoSender(), IsSelective(topic));
-        return new(topic, message, sender, handle.Writer.Write(topic, message, sender, isSelective, options)) { IsSelective = isSelective };
+        var payload = handle.Writer.Write(topic, message, sender, isSelective, options, isDurable: durable is not null);
+        return new(topic, message, sender, payload) { IsSelective = isSelective };
     }
 
     // These two are methods of their own, so that other topics do not pay for their closures.

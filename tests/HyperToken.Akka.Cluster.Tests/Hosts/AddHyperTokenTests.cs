@@ -117,6 +117,7 @@ public sealed class AddHyperTokenTests
             ClusterPort = 4054,
             SelectiveTopics = ["users.>"],
             DurableTopics = ["orders"],
+            FastJson = true,
             LogPath = @"C:\shop\log.db",
             KeepFor = TimeSpan.FromHours(3),
             MaxUnconfirmed = 7,
@@ -128,6 +129,7 @@ public sealed class AddHyperTokenTests
         var settings = HyperTokenSettings.Create(host.ToHocon(fallback: Akka.Configuration.Config.Empty));
         Assert.Equal(("web", "wss://shop.example", 4054), (host.Role, host.Address, settings.Link.ClusterPort));
         Assert.NotNull(settings.NetworkSecret);
+        Assert.True(settings.UsesFastJson);
         Assert.Equal(["users.>"], settings.SelectiveTopics);
         Assert.Equal("orders", Assert.Single(settings.Log.DurableTopics).Name);
         var expected = HyperTokenSettings.Create("hypertoken.log { keep-for = 3 h, max-unconfirmed = 7, confirm-timeout = 2 m }");

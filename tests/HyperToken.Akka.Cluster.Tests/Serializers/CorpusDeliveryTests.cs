@@ -15,6 +15,7 @@ public sealed class CorpusDeliveryTests : IDisposable
 
     [Theory]
     [InlineData(Format.Json)]
+    [InlineData(Format.FastJson)]
     [InlineData(Format.Hyperion)]
     public async Task Every_sample_should_arrive_through_topics_replies_the_mediator_and_the_log(Format format)
     {

@@ -7,6 +7,7 @@ public sealed class CorpusTests
 {
     [Theory]
     [InlineData(Format.Json)]
+    [InlineData(Format.FastJson)]
     [InlineData(Format.Hyperion)]
     public void Every_sample_should_arrive_equal_without_a_warning(Format format)
     {
@@ -21,6 +22,28 @@ public sealed class CorpusTests
             }
         });
         Assert.All(codec.Warnings, Assert.Fail);
+    }
+
+    [Fact]
+    [Trait("Category", "Slow")]
+    public void Fast_JSON_should_carry_the_plain_samples_to_readers_of_every_release()
+    {
+        using TopicCodec codec = new(Format.FastJson), standard = new(Format.Json);
+        var messages = MessageCorpus.All.SelectMany(sample => Enumerable.Range(0, 8).Select(sample.Create)).ToList();
+        var fast = messages.FindAll(message => TopicCodec.IsFast(codec.Write(message)));
+        Assert.All(fast, message =>
+        {
+            var written = codec.Write(message);
+            State.AssertEqual(message, codec.ReadFast(written));
+            State.AssertEqual(message, standard.ReadWithJsonNet(written));
+
+            // Akka.NET's own reader loses some values in either format.
+            object? before = null;
+            if (Record.Exception(() => before = standard.ReadWithAkka(standard.Write(message))) is null)
+                State.AssertEqual(before!, standard.ReadWithAkka(written));
+        });
+        Assert.Empty(standard.Warnings);
+        Assert.Equal(1197, fast.Count);
     }
 
     [Fact]

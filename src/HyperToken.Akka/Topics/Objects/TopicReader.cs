@@ -11,7 +11,7 @@ using Serialization = Akka.Serialization.Serialization;
 namespace HyperToken.Topics;
 
 /// <summary>Deserializes topic messages. Any thread may call it.</summary>
-internal sealed class TopicReader(ExtendedActorSystem system)
+internal sealed class TopicReader(ExtendedActorSystem system, bool repliesWithFastJson = false)
 {
     /// <summary>The maximum length of remote text in a log line.</summary>
     private const int MaxLogged = 200;
@@ -23,9 +23,10 @@ internal sealed class TopicReader(ExtendedActorSystem system)
 
     private readonly ILoggingAdapter _log = Logging.GetLogger(system, typeof(TopicReader));
     private readonly ConcurrentDictionary<string, long> _unreadable = new();
-    private readonly Lazy<TopicWriter> _responseWriter = new(() => new TopicWriter(system));
+    private readonly Lazy<TopicWriter> _responseWriter = new(() => new TopicWriter(system) { UsesFastJson = repliesWithFastJson });
     private readonly string _localRoot = $"akka://{system.Name}/";
     private readonly int _jsonId = SerializerIdentifierHelper.GetSerializerIdentifierFromConfig(typeof(NewtonSoftJsonSerializer), system);
+    private ExactJson? _json;
 
     /// <summary>The numbers of objects that no serializer of this node could read.</summary>
     public IReadOnlyList<KeyValuePair<string, long>> UnreadableByType => _unreadable.ToArray();
@@ -47,8 +48,13 @@ internal sealed class TopicReader(ExtendedActorSystem system)
     /// <summary>Reads an object, and throws whatever its serializer throws.</summary>
     public object? ContentOf(TopicMessage message)
     {
+        // Warn of this process's malformed stable type names here too, because it may never publish.
+        if (message.SerializerId == _jsonId && StableNameSearch.Names.Problem is { } problem)
+            HyperTokenExtension.For(system).LimitLog.WarnOf(nameof(StableNames), problem);
+
         var content = JsonFor(message) is { } json
-            ? Serialization.WithTransport(system, (json, bytes: BytesOf(message)), static state => state.json.Read(state.bytes))
+            ? json.Fast.TryRead(message.Content.Span)
+                ?? Serialization.WithTransport(system, (json, bytes: BytesOf(message)), static state => state.json.Read(state.bytes))
             : system.Serialization.Deserialize(BytesOf(message), message.SerializerId, message.Manifest);
         return content is IPossiblyHarmful or ISystemMessage
             ? throw new SerializationException($"{content.GetType()} is for Akka.NET itself.")
@@ -82,24 +88,12 @@ internal sealed class TopicReader(ExtendedActorSystem system)
     }
 
     /// <summary>Asks for the serializer by name, because an application may have bound <c>object</c> to another one.</summary>
-    private ExactJson? JsonFor(TopicMessage message) =>
-        message.SerializerId == _jsonId
-        && system.Serialization.FindSerializerForType(typeof(ExactJson), defaultSerializerName: "json") is NewtonSoftJsonSerializer akka
-        && akka.GetType() == typeof(NewtonSoftJsonSerializer)
-            ? ExactJson.For(akka, system)
-            : null;
+    private ExactJson? JsonFor(TopicMessage message) => message.SerializerId == _jsonId
+        ? _json ?? ExactJson.For(system.Serialization.FindSerializerForType(typeof(ExactJson), "json"), system, ref _json)
+        : null;
 
-    private byte[] BytesOf(TopicMessage message)
-    {
-        if (message.SerializerId != _jsonId)
-            return ArrayOf(message.Content);
-
-        // Warn of this process's malformed stable type names here too, because it may never publish.
-        if (StableNameSearch.Names.Problem is { } problem)
-            HyperTokenExtension.For(system).LimitLog.WarnOf(nameof(StableNames), problem);
-
-        return JsonTypeNames.ToClrNames(ArrayOf(message.Content));
-    }
+    private byte[] BytesOf(TopicMessage message) =>
+        message.SerializerId == _jsonId ? JsonTypeNames.ToClrNames(ArrayOf(message.Content)) : ArrayOf(message.Content);
 
     private void Report(TopicMessage message, Exception cause)
     {

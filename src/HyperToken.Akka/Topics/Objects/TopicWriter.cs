@@ -15,36 +15,53 @@ internal sealed class TopicWriter(ExtendedActorSystem system)
     private readonly PeerClock _clock = HyperTokenExtension.For(system).Clock;
     private readonly SerializerSelector _selector = new(system);
     private ulong _lastId = (ulong)Random.Shared.NextInt64();
+    private ExactJson? _json;
+
+    /// <summary>Whether <see cref="FastJson"/> also serves the topics that are not durable.</summary>
+    public bool UsesFastJson { get; init; }
 
     /// <summary>Returns a message's id and time of publication, or new ones if its publisher runs a release that sends none.</summary>
     public ObjectStamp StampOf(TopicMessage message) => message.Stamp.Id == 0 ? NextStamp() : message.Stamp;
 
     /// <summary>Returns the payload. It includes the current span's context if tracing is on.</summary>
-    public byte[] Write(string topic, object message, IActorRef? sender, bool isSelective, in PublishOptions options = default)
+    public byte[] Write(
+        string topic, object message, IActorRef? sender, bool isSelective, in PublishOptions options = default, bool isDurable = false)
     {
         ArgumentException.ThrowIfNullOrEmpty(topic);
         ArgumentNullException.ThrowIfNull(message);
         var span = MessageTraces.IsEnabled && Activity.Current is { IdFormat: ActivityIdFormat.W3C } current ? current : null;
-        var arguments = (system, _selector, topic, message, sender, isSelective, NextStamp(), span, ObjectMetadata.Write(options, span));
+        var (stamp, metadata, serializer) = (NextStamp(), ObjectMetadata.Write(options, span), _selector.For(message));
+        var json = ExactJson.For(serializer, system, ref _json);
+        using var output = json is not null && (isDurable || UsesFastJson) ? JsonOutput.Rent() : null;
+        var isFast = output is not null && json!.Fast.TryWrite(message, output);
+
+        // Json.NET still sees the first message that holds a type, to warn of code that changes or refuses its values.
+        var (manifest, content) = isFast && !output!.HasNewType ? ("", []) : Serialize(message, serializer, json);
+        return new TopicMessage(topic, serializer.Identifier, manifest, isFast ? output!.Content : content, PathOf(sender))
+        {
+            IsSelective = isSelective,
+            Stamp = stamp,
+            TraceParent = span?.Id ?? "",
+            Metadata = metadata,
+        }.ToPayload();
+    }
+
+    private (string Manifest, byte[] Content) Serialize(object message, Serializer serializer, ExactJson? json)
+    {
+        if (serializer.GetType() == typeof(ByteArraySerializer))
+            return ("", serializer.ToBinary(message));
 
         // Actor references get the address at which other nodes reach this one.
-        return Serialization.WithTransport(system, arguments, static state =>
+        return Serialization.WithTransport(system, (message, serializer, json), static state =>
         {
-            var (system, selector, topic, message, sender, isSelective, stamp, span, metadata) = state;
-            var serializer = selector.For(message);
-            var content = serializer.GetType() == typeof(NewtonSoftJsonSerializer)
-                ? JsonTypeNames.ToStableNames(ExactJson.For((NewtonSoftJsonSerializer)serializer, system).Write(message))
-                : serializer.ToBinary(message);
-            var path = sender is null || sender.IsNobody() ? "" : Serialization.SerializedActorPath(sender);
-            return new TopicMessage(topic, serializer.Identifier, Serialization.ManifestFor(serializer, message), content, path)
-            {
-                IsSelective = isSelective,
-                Stamp = stamp,
-                TraceParent = span?.Id ?? "",
-                Metadata = metadata,
-            }.ToPayload();
+            var (message, serializer, json) = state;
+            var content = json is null ? serializer.ToBinary(message) : JsonTypeNames.ToStableNames(json.Write(message));
+            return (Serialization.ManifestFor(serializer, message), content);
         });
     }
+
+    private string PathOf(IActorRef? sender) =>
+        sender is null || sender.IsNobody() ? "" : Serialization.WithTransport(system, sender, Serialization.SerializedActorPath);
 
     private ObjectStamp NextStamp() =>
         new(Interlocked.Increment(ref _lastId), Overlay.Instant.Zero + (_clock.WallClock.GetUtcNow() - DateTimeOffset.UnixEpoch));

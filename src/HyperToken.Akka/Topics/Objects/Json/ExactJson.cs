@@ -49,9 +49,18 @@ internal sealed class ExactJson
         (_akka, _system, _log) = (akka, system, Logging.GetLogger(system, typeof(ExactJson)));
         _writing = new JsonContracts(this, isReading: false);
         _reading = new JsonContracts(this, isReading: true);
+        Fast = new FastJson(Settings);
     }
 
+    public FastJson Fast { get; }
+
     public JsonSerializerSettings Settings => _akka.Settings;
+
+    /// <summary>Returns null unless the serializer is Akka.NET's own for JSON. Callers keep the last result to save a lookup.</summary>
+    public static ExactJson? For(Serializer serializer, ActorSystem system, ref ExactJson? last) =>
+        last is { } known && known._akka == serializer ? known
+        : serializer.GetType() == typeof(NewtonSoftJsonSerializer) ? last = For((NewtonSoftJsonSerializer)serializer, system)
+        : null;
 
     public static ExactJson For(NewtonSoftJsonSerializer akka, ActorSystem system) =>
         Instances.GetOrAdd(akka, static (akka, system) => new ExactJson(akka, system), system);
