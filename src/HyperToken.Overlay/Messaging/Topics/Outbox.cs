@@ -24,6 +24,9 @@ internal sealed class Outbox(TopicContext context, IRouterOutput output, Session
     /// <summary>An upper estimate of the bytes that <see cref="LateBroadcast"/> adds to a payload.</summary>
     private const int LateBytes = 16;
 
+    /// <summary>This much of durable topics stays in any case, for the subscribers of a node that has no session yet.</summary>
+    private const int MinDurableBytes = 256 << 10;
+
     private const string TooManyTopics = "This node has published too many selective topics to count the expired objects of each. " +
         "A named subscription or group that is unknown here may miss some without a gap.";
 
@@ -32,6 +35,7 @@ internal sealed class Outbox(TopicContext context, IRouterOutput output, Session
     private readonly Queue<string> _countedTopics = [];
     private long _bytes;
     private long _logsVersion;
+    private long _unprobedBytes;
 
     public Instant NextDeadline => _retained.TryPeek(out var oldest) ? oldest.At + context.RepairSettings.Window : Instant.Never;
 
@@ -42,7 +46,7 @@ internal sealed class Outbox(TopicContext context, IRouterOutput output, Session
         var (nodes, needsBroadcast) = registry.ReceiversOf(topic);
         needsBroadcast |= isBroadcastAnyway;
         context.Counters.Broadcast += needsBroadcast ? 1 : 0;
-        SendAndRetain(topic, payload, nodes, reachesLogs: needsBroadcast);
+        SendAndRetain(new RetainedMessage(topic, payload, context.Now) { SentTo = nodes, ReachesLogs = needsBroadcast });
         return (nodes.Length, needsBroadcast);
     }
 
@@ -72,27 +76,51 @@ internal sealed class Outbox(TopicContext context, IRouterOutput output, Session
     }
 
     /// <summary>Sends an accepted object of a durable topic to its plain subscribers. Logs get it from the replicas.</summary>
-    public void PublishDurable(string topic, ReadOnlyMemory<byte> payload) =>
-        SendAndRetain(topic, payload, registry.ReceiversOf(topic).Nodes, reachesLogs: true);
+    public void PublishDurable(string topic, ReadOnlyMemory<byte> payload)
+    {
+        var nodes = registry.ReceiversOf(topic).Nodes;
+        SendAndRetain(new RetainedMessage(topic, payload, context.Now) { SentTo = nodes, ReachesLogs = true, IsDurable = true });
+        _unprobedBytes += payload.Length;
+    }
 
     public void Advance()
     {
         CatchUpLogs();
         Expire();
+        if (_bytes > MinDurableBytes && _retained.Peek().IsDurable)
+            ReleaseDurable();
     }
 
     private static byte[] ItemOf(ReadOnlyMemory<byte> payload) =>
         new SessionItem { Message = UnsafeByteOperations.UnsafeWrap(payload) }.ToByteArray();
 
-    private void SendAndRetain(string topic, ReadOnlyMemory<byte> payload, TopicNode[] nodes, bool reachesLogs)
+    private void SendAndRetain(RetainedMessage message)
     {
-        var item = nodes.Length == 0 ? [] : ItemOf(payload);
-        foreach (var node in nodes)
+        var item = message.SentTo.Length == 0 ? [] : ItemOf(message.Payload);
+        foreach (var node in message.SentTo)
             sessions.SendOrDrop(node, item);
 
-        _retained.Enqueue(new RetainedMessage(topic, payload, context.Now) { SentTo = nodes, ReachesLogs = reachesLogs });
-        _bytes += payload.Length;
+        _retained.Enqueue(message);
+        _bytes += message.Payload.Length;
         Expire();
+    }
+
+    /// <summary>
+    /// A durable message is retained here only for registrations that are on their way. None is once all nodes have answered a later packet.
+    /// </summary>
+    private void ReleaseDurable()
+    {
+        var knownUntil = Instant.EarliestOf(
+            sessions.Nodes, static node => node.LastAnsweredSync > 0 ? node.Session!.LastAckedSendTime : default);
+        while (_bytes > MinDurableBytes && _retained.Peek() is { IsDurable: true } oldest && oldest.At < knownUntil)
+            _bytes -= _retained.Dequeue().Payload.Length;
+
+        if (_unprobedBytes < MinDurableBytes / 2 * sessions.Nodes.Count)
+            return;
+
+        _unprobedBytes = 0;
+        foreach (var node in sessions.Nodes.Where(each => each.Session!.SilentFor == TimeSpan.Zero))
+            node.Session!.Probe();
     }
 
     private void CatchUpLogs()
@@ -162,5 +190,7 @@ internal sealed class Outbox(TopicContext context, IRouterOutput output, Session
         public required TopicNode[] SentTo { get; set; }
 
         public bool ReachesLogs { get; set; }
+
+        public bool IsDurable { get; init; }
     }
 }

@@ -6,10 +6,14 @@ namespace HyperToken.Overlay.Log;
 internal sealed class DurableMemory : IDurableStore
 {
     private readonly Dictionary<StreamId, (byte[] Description, EntryIndex Entries)> _streams = [];
+    private readonly EntryBlocks _blocks = new();
+
+    public long BlockBytes => _blocks.Bytes;
 
     public IReadOnlyList<byte[]> ReadStreams() => [.. _streams.Values.Select(stream => stream.Description)];
 
-    public IReadOnlyList<LogEntry> Read(StreamId stream, ulong from, int bytes) => EntriesOf(stream).Read(from, bytes);
+    public IReadOnlyList<LogEntry> Read(StreamId stream, ulong from, int bytes) =>
+        EntriesOf(stream).Read(from, bytes).ConvertAll(EntryBlocks.CopyOut);
 
     public TimestampedSequence LastBefore(StreamId stream, Instant time) => EntriesOf(stream).LastBefore(time);
 
@@ -24,9 +28,36 @@ internal sealed class DurableMemory : IDurableStore
         }
 
         foreach (var entry in batch.Removed)
-            EntriesOf(entry.Stream).Remove(entry);
+            Remove(entry);
         foreach (var entry in batch.Added)
-            EntriesOf(entry.Stream).TryAdd(entry);
+            Add(entry);
+
+        _blocks.Compact(Move);
+    }
+
+    private void Add(LogEntry entry)
+    {
+        var stored = _blocks.CopyIn(entry);
+        if (!EntriesOf(entry.Stream).TryAdd(stored))
+            _blocks.Remove(stored);
+    }
+
+    private void Remove(LogEntry entry)
+    {
+        if (EntriesOf(entry.Stream).Find(entry.Last) is not { } stored || stored.First != entry.First)
+            return;
+
+        EntriesOf(entry.Stream).Remove(stored);
+        _blocks.Remove(stored);
+    }
+
+    private void Move(LogEntry entry)
+    {
+        if (!ReferenceEquals(EntriesOf(entry.Stream).Find(entry.Last), entry))
+            return;
+
+        Remove(entry);
+        Add(entry);
     }
 
     private EntryIndex EntriesOf(StreamId stream) => _streams.GetValueOrDefault(stream).Entries ?? new EntryIndex();
