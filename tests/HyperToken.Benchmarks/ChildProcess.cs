@@ -22,6 +22,17 @@ internal sealed class ChildProcess(string[] args, IReadOnlyDictionary<string, st
 
     public int Id => _process.Id;
 
+    public TimeSpan CpuTime => _process.TotalProcessorTime;
+
+    public long PeakBytes
+    {
+        get
+        {
+            _process.Refresh();
+            return _process.PeakWorkingSet64;
+        }
+    }
+
     /// <summary>Runs in the child, and answers commands until the input closes.</summary>
     /// <param name="start">Starts the child's work, and returns the handler that maps the words of a command to a response.</param>
     public static async Task<int> ServeAsync(Func<Task<Func<string[], Task<object?>>>> start)

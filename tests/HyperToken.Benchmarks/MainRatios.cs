@@ -1,5 +1,6 @@
 using System.Text.Json;
 using HyperToken.Benchmarks.Cluster;
+using HyperToken.Benchmarks.Orders;
 using HyperToken.Benchmarks.Overload;
 using HyperToken.Benchmarks.Publishing;
 using HyperToken.Benchmarks.Steady;
@@ -32,8 +33,10 @@ internal static class MainRatios
         var results = new RecordedFigures(await File.ReadAllLinesAsync(Path.Combine(own, "tests", "HyperToken.Benchmarks", "RESULTS.md")));
         var report = await PublishRun.MeasureAsync(options);
         report.Print();
+        var orders = await OrdersAsync(options).ToListAsync();
+        orders.ForEach(each => each.Print());
 
-        var isFine = report.Faults is [];
+        var isFine = report.Faults is [] && orders.All(each => each.Faults is []);
         Console.WriteLine("\n| figure | the other | HyperToken | ratio | worst round | in RESULTS.md | |\n|---|--:|--:|--:|--:|--:|---|");
         foreach (var system in Table.Compared(report.Systems))
         {
@@ -41,6 +44,9 @@ internal static class MainRatios
             foreach (var (table, ratio) in report.Tables.Where(table => table.IsMain).SelectMany(table => table.RatiosOf(system), Pair))
                 isFine &= Judge(ratio with { Name = $"{column}, {table}: {ratio.Name}" }, results.Find(table, ratio.Name, column));
         }
+
+        foreach (var ratio in orders.SelectMany(each => each.Ratios))
+            isFine &= Judge(ratio, results.Find("figure", ratio.Name, "ratio"));
 
         await foreach (var ratio in InOneProcessAsync(options.Rounds))
             isFine &= Judge(ratio, results.Find("figure", ratio.Name, "ratio"));
@@ -61,6 +67,19 @@ internal static class MainRatios
         double?[] figures = [ratio.Theirs, ratio.Ours, ratio.Median, ratio.Worst, recorded];
         Console.WriteLine(Table.Line([ratio.Name, .. figures.Select(Table.Cell), verdict]));
         return gain >= 1 / Noise;
+    }
+
+    /// <summary>Each system takes a minute or two, so only those run that a ratio needs. All of these ratios need NATS.</summary>
+    private static async IAsyncEnumerable<OrdersReport> OrdersAsync(PublishOptions given)
+    {
+        if (!given.Systems.Contains(Contender.Nats) || NatsServer.Find(given.NatsServer) is not { } server)
+            yield break;
+
+        var options = new OrdersOptions { Rounds = given.Rounds, WarmUp = given.WarmUp, Hocon = given.Hocon, NatsServer = server };
+        OrderSystem[] withFiles = [OrderSystem.Files, OrderSystem.JetStream3];
+        yield return await OrdersRun.MeasureAsync(
+            options with { Systems = [OrderSystem.Plain, OrderSystem.JetStream1, OrderSystem.Memory, .. withFiles] });
+        yield return await OrdersRun.MeasureAsync(options with { Systems = withFiles, Nodes = 9 });
     }
 
     /// <summary>Twenty nodes are too many for a process each.</summary>

@@ -10,6 +10,7 @@ using HyperToken.Benchmarks.Groups;
 using HyperToken.Benchmarks.Large;
 using HyperToken.Benchmarks.Live;
 using HyperToken.Benchmarks.Log;
+using HyperToken.Benchmarks.Orders;
 using HyperToken.Benchmarks.Overload;
 using HyperToken.Benchmarks.Publishing;
 using HyperToken.Benchmarks.SlowLinks;
@@ -37,8 +38,10 @@ switch (args)
     case [PublishNode.Verb, var system, var number, var total, var board, var hocon]
         when Contender.Named(system) is { } contender && int.TryParse(number, out var node) && int.TryParse(total, out var nodes):
         return await PublishNode.RunAsync(contender, node, nodes, board, hocon);
-    case ["log"] or ["log", _]:
-        return await LogRun.RunAsync(args.ElementAtOrDefault(1));
+    case ["orders", ..]:
+        return await OrdersRun.RunAsync(args[1..]);
+    case [OrdersNode.Verb, var name, var setup] when OrderSystem.Named(name) is { } system:
+        return await OrdersNode.RunAsync(system, setup);
     case ["groups", ..]:
         return await GroupsRun.RunAsync(args[1..]);
     case [GroupNode.Verb, var name, var port, var role] when Enum.TryParse<MemberKind>(name, out var kind):

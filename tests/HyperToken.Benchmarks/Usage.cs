@@ -7,6 +7,7 @@ using HyperToken.Benchmarks.CutOff;
 using HyperToken.Benchmarks.Groups;
 using HyperToken.Benchmarks.Large;
 using HyperToken.Benchmarks.Live;
+using HyperToken.Benchmarks.Orders;
 using HyperToken.Benchmarks.Overload;
 using HyperToken.Benchmarks.Publishing;
 using HyperToken.Benchmarks.SlowLinks;
@@ -43,7 +44,7 @@ internal static class Usage
               caches [ROUNDS]            the backplane for FusionCache beside the one for Redis: rate, latency, and a cut of 10 s
               signalr [ROUNDS]           the same for the backplane for SignalR
               encryption                 encrypted links beside plain ones: deliveries, and the cost of opening one
-              log [NATS-SERVER]          the cost of log files; with the path of nats-server, beside JetStream
+              orders [OPTIONS]           README's example beside JetStream: records, a handler class and a group
               groups [OPTIONS]           a group of four processes: its rate beside JetStream, and how busy it keeps its members
               catch-up                   a node comes back to a million messages: its time and memory, and the latency of the others
               backlog [ORDERS]           a group works off a durable topic in three files: time and memory (ORDERS: ten million)
@@ -55,6 +56,7 @@ internal static class Usage
             {SteadyRun.Usage}
             {LargeOptions.Usage}
             {PublishOptions.Usage}
+            {OrdersOptions.Usage}
             {ClusterOptions.Usage}
             {GroupsOptions.Usage}
 

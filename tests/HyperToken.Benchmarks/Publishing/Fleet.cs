@@ -42,7 +42,7 @@ internal sealed class Fleet(Contender contender, PublishOptions options) : IDisp
 
     public Task<string> CollectorAsync() => _nodes[0].AskAsync<string>("collector");
 
-    public async Task<double> PeakMiBAsync() => (await AskAllAsync<long>("peak")).Max() / 1048576.0;
+    public double PeakMiB() => _nodes.Max(node => node.PeakBytes) / 1048576.0;
 
     public async Task<Figures> MeasureAsync(Case load, TimeSpan time)
     {

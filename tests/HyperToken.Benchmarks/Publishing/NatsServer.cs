@@ -3,7 +3,7 @@ using HyperToken.Tests.Shared;
 
 namespace HyperToken.Benchmarks.Publishing;
 
-/// <summary>One server of core NATS with default settings.</summary>
+/// <summary>One server of NATS, with default settings except for the given arguments.</summary>
 internal sealed class NatsServer : IDisposable
 {
     private static readonly TimeSpan StartTimeout = TimeSpan.FromSeconds(30);
@@ -12,9 +12,10 @@ internal sealed class NatsServer : IDisposable
     private readonly int _port = Ports.Free();
     private readonly Process _process;
 
-    public NatsServer(string program)
+    public NatsServer(string program, params string[] args)
     {
-        _process = Process.Start(new ProcessStartInfo(program, ["-a", "127.0.0.1", "-p", $"{_port}"]) { RedirectStandardError = true })!;
+        var start = new ProcessStartInfo(program, ["-a", "127.0.0.1", "-p", $"{_port}", .. args]) { RedirectStandardError = true };
+        _process = Process.Start(start)!;
         _process.ErrorDataReceived += (_, line) => OnLogged(line.Data);
         _process.BeginErrorReadLine();
     }

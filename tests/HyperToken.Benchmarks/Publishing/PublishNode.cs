@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Globalization;
 using System.Runtime;
 
@@ -45,9 +44,6 @@ internal static class PublishNode
                     return new ResourceUsage(Environment.CpuUsage.TotalTime, GC.GetTotalAllocatedBytes(precise: true));
                 case ["delays"]:
                     return inboxes.SelectMany(inbox => inbox.TakeDelays()).ToArray();
-                case ["peak"]:
-                    using (var process = Process.GetCurrentProcess())
-                        return process.PeakWorkingSet64;
                 case ["collector"]:
                     var mode = GCSettings.LatencyMode == GCLatencyMode.Batch ? "non-concurrent" : "concurrent";
                     return $"{mode} {(GCSettings.IsServerGC ? "server" : "workstation")} GC";

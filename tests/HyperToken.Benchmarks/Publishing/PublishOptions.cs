@@ -31,12 +31,12 @@ internal sealed record PublishOptions
     /// <summary>Whether process ids and single measurements go to the error output.</summary>
     public bool IsVerbose { get; private init; }
 
+    public TimeSpan? WarmUp { get; private init; }
+
     /// <summary>The cases share the warm-up of a system. On two busy cores, the runtime needs about 25 s to optimize all code.</summary>
     public TimeSpan WarmUpOfCase => (WarmUp ?? TimeSpan.FromSeconds(36)) / Cases.Count;
 
     private static string CaseNames => string.Join(',', Case.All.Select(load => load.Name));
-
-    private TimeSpan? WarmUp { get; init; }
 
     /// <summary>Parses the command line. Returns null if it is invalid.</summary>
     public static PublishOptions? Read(ReadOnlySpan<string> args)
@@ -63,7 +63,7 @@ internal sealed record PublishOptions
         };
     }
 
-    private static List<T>? ListOf<T>(string names, Func<string, T?> find)
+    public static List<T>? ListOf<T>(string names, Func<string, T?> find)
         where T : class
     {
         var found = names.Split(',').Distinct().Select(find).ToList();

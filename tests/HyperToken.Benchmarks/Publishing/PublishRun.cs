@@ -99,7 +99,7 @@ internal sealed class PublishRun(PublishOptions options, IReadOnlyList<Fleet> fl
             }
 
             foreach (var fleet in readsPeaks ? fleets : [])
-                report.AddPeak(fleet.Contender, await fleet.PeakMiBAsync());
+                report.AddPeak(fleet.Contender, fleet.PeakMiB());
         }
     }
 

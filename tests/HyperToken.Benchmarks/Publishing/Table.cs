@@ -64,8 +64,10 @@ internal sealed class Table(string title, bool moreIsBetter = false, bool isMain
         }
     }
 
-    private Ratio? RatioOf(string row, Contender system) =>
-        _rows[row].TryGetValue(system, out var ours) && _rows[row].TryGetValue(system.Baseline!, out var theirs)
+    public Ratio? RatioOf(string row, Contender system, Contender baseline) =>
+        _rows.TryGetValue(row, out var rounds) && rounds.TryGetValue(system, out var ours) && rounds.TryGetValue(baseline, out var theirs)
             ? new Ratio(row, moreIsBetter, [.. theirs.Zip(ours)])
             : null;
+
+    private Ratio? RatioOf(string row, Contender system) => RatioOf(row, system, system.Baseline!);
 }

@@ -1,30 +1,9 @@
 using Akka.Actor;
-using HyperToken.Benchmarks.Cluster;
 using HyperToken.Clustering;
 using HyperToken.Topics;
 using Membership = Akka.Cluster.Cluster;
 
 namespace HyperToken.Benchmarks.Log;
-
-/// <summary>Three nodes of a cluster, each with a named subscriber. The first publishes.</summary>
-internal sealed class LogCluster(LogNode[] nodes) : IDurableSystem
-{
-    public TimeSpan OtherCpuTime => TimeSpan.Zero;
-
-    public static async Task<IDurableSystem> StartAsync(string folder, int files, bool sync, DeliveryCount count)
-    {
-        var nodes = new List<LogNode>();
-        for (var i = 0; i < LogRun.Subscribers; i++)
-            nodes.Add(await LogNode.StartAsync(nodes.FirstOrDefault()?.Address, i < files ? LogNode.WithFile(folder, sync) : ""));
-
-        await Task.WhenAll(nodes.Select(node => node.SubscribeNamedAsync(count.OnReceived)));
-        return new LogCluster([.. nodes]);
-    }
-
-    public Task PublishAsync(byte[] message) => nodes[0].Topics.PublishAsync(LogNode.Topic, message);
-
-    public async ValueTask DisposeAsync() => await Task.WhenAll(nodes.Select(node => node.DisposeAsync().AsTask()));
-}
 
 /// <summary>A cluster node with default settings, except for its log.</summary>
 internal sealed class LogNode(ActorSystem system, HyperTokenTopics topics) : IAsyncDisposable

@@ -1,0 +1,111 @@
+using System.Diagnostics;
+using System.Net.NetworkInformation;
+using System.Text.Json;
+using HyperToken.Benchmarks.Publishing;
+using HyperToken.Tests.Shared;
+
+namespace HyperToken.Benchmarks.Orders;
+
+/// <summary>The result of one load. Costs are for one order, and CPU time is listed by process. Delays are sorted milliseconds.</summary>
+internal sealed record OrderFigures(double PerSecond, double[] CpuMicros, double WireBytes, double[] Delays);
+
+/// <summary>The processes and files of one system.</summary>
+internal sealed class OrdersFleet : IDisposable
+{
+    private static readonly TimeSpan BillingTimeout = TimeSpan.FromSeconds(30);
+
+    /// <summary>Without spinning, idle threads do not take the few cores from busy ones. Without PGO, the warm-up is shorter.</summary>
+    private static readonly Dictionary<string, string> Runtime = new(Fleet.RuntimeDefaults)
+    {
+        ["DOTNET_ThreadPool_UnfairSemaphoreSpinLimit"] = "0",
+        ["DOTNET_TieredPGO"] = "0",
+        ["DOTNET_SYSTEM_GLOBALIZATION_INVARIANT"] = "1",
+    };
+
+    private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("hypertoken-orders");
+    private readonly List<ChildProcess> _nodes = [];
+    private readonly List<NatsServer> _servers = [];
+    private readonly string _countersFile;
+    private readonly SharedCounters _counters;
+    private readonly Ledger _ledger;
+
+    public OrdersFleet(int nodes)
+    {
+        _countersFile = SharedCounters.CreateFile(nodes);
+        _counters = new SharedCounters(_countersFile, nodes);
+        _ledger = new Ledger(_counters, node: 0);
+    }
+
+    public string ProcessIds => string.Join(' ', _nodes.Select(node => node.Id));
+
+    public double PeakMiB => _nodes.Max(node => node.PeakBytes) / 1048576.0;
+
+    /// <summary>SQLite's write-ahead log is left out, because it does not grow with the orders.</summary>
+    public double DiskBytesOfOrder => _folder.EnumerateFiles("*", SearchOption.AllDirectories)
+        .Where(file => file.Exists && !file.Name.EndsWith("-wal", StringComparison.Ordinal))
+        .Sum(file => (double)file.Length) / _ledger.Accepted;
+
+    public async Task StartAsync(OrderSystem system, string? natsServer, string hocon)
+    {
+        string[] routes = [.. Enumerable.Range(0, system.Servers).Select(_ => $"nats://127.0.0.1:{Ports.Free()}")];
+        foreach (var (i, route) in routes.Index())
+        {
+            string[] cluster = routes is [_] ? [] : ["--cluster_name", "c", "--cluster", route, "--routes", string.Join(',', routes)];
+            _servers.Add(new NatsServer(natsServer!, ["-n", $"s{i}", "-js", "-sd", Path.Combine(_folder.FullName, $"{i}"), .. cluster]));
+        }
+
+        var urls = await Task.WhenAll(_servers.Select(server => server.UrlAsync()));
+        var firstPort = Ports.FreeInARow(_counters.Nodes);
+        for (var node = 0; node < _counters.Nodes; node++)
+        {
+            var url = urls is [] ? null : urls[node % urls.Length];
+            var setup = new NodeSetup(node, _counters.Nodes, _countersFile, _folder.FullName, firstPort, url, hocon);
+            _nodes.Add(new ChildProcess([OrdersNode.Verb, system.Column.Name, JsonSerializer.Serialize(setup)], Runtime));
+        }
+
+        await AskAllAsync<object?>("ready");
+    }
+
+    public Task<OrderFigures> FloodAsync(TimeSpan time) => MeasureAsync($"flood {time:c}");
+
+    public Task<OrderFigures> SteadyAsync(TimeSpan time) => MeasureAsync($"steady {time:c}");
+
+    public void Dispose()
+    {
+        // Kill all nodes at once. Otherwise the last ones would log the loss of the first.
+        _nodes.ForEach(node => node.Kill());
+        _nodes.ForEach(node => node.Dispose());
+        _servers.ForEach(server => server.Dispose());
+        _counters.Dispose();
+        File.Delete(_countersFile);
+        _folder.Delete(recursive: true);
+    }
+
+    /// <summary>This includes the headers of TCP and IP, and the traffic of all other programs on the machine.</summary>
+    private static long LoopbackBytes() => NetworkInterface.GetAllNetworkInterfaces()
+        .Where(each => each.NetworkInterfaceType == NetworkInterfaceType.Loopback)
+        .Sum(each => each.GetIPStatistics().BytesReceived);
+
+    private async Task<OrderFigures> MeasureAsync(string command)
+    {
+        var (accepted, wire, cpu, clock) = (_ledger.Accepted, LoopbackBytes(), CpuTimes(), Stopwatch.StartNew());
+        await AskAllAsync<object?>(command);
+        var deadline = clock.Elapsed + BillingTimeout;
+        while (_ledger.Backlog > 0 && clock.Elapsed < deadline)
+            await Task.Delay(5);
+
+        double orders = _ledger.Accepted - accepted;
+        var figures = new OrderFigures(
+            orders / clock.Elapsed.TotalSeconds,
+            [.. CpuTimes().Zip(cpu, (after, before) => (after - before).TotalMicroseconds / orders)],
+            (LoopbackBytes() - wire) / orders,
+            [.. (await AskAllAsync<double[]>("delays")).SelectMany(delays => delays).Order()]);
+        return _ledger.Backlog == 0
+            ? figures
+            : throw new InvalidOperationException($"{_ledger.Accepted} orders were accepted, but {_ledger.Billed} were billed.");
+    }
+
+    private TimeSpan[] CpuTimes() => [.. _nodes.Select(node => node.CpuTime), .. _servers.Select(server => server.CpuTime)];
+
+    private Task<T[]> AskAllAsync<T>(string command) => Task.WhenAll(_nodes.Select(node => node.AskAsync<T>(command)));
+}

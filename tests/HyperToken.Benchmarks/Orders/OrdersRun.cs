@@ -1,0 +1,70 @@
+using HyperToken.Benchmarks.Publishing;
+
+namespace HyperToken.Benchmarks.Orders;
+
+/// <summary>
+/// Compares README's example with JetStream: every node accepts orders, and one member of a group bills each. The systems run one after
+/// the other, because the idle nodes of one would add to the delay of another.
+/// </summary>
+internal static class OrdersRun
+{
+    /// <returns>1 if a system could not be measured, or has not billed as many orders as it accepted.</returns>
+    public static async Task<int> RunAsync(string[] args)
+    {
+        if (OrdersOptions.Read(args) is not { } options)
+        {
+            await Console.Error.WriteLineAsync(OrdersOptions.Usage);
+            return 2;
+        }
+
+        var report = await MeasureAsync(options);
+        report.Print();
+        return report.Faults is [] ? 0 : 1;
+    }
+
+    public static async Task<OrdersReport> MeasureAsync(OrdersOptions options)
+    {
+        var report = new OrdersReport(options);
+        foreach (var system in options.Systems)
+        {
+            try
+            {
+                await MeasureAsync(system, options, report);
+            }
+            catch (Exception failure) when (failure is InvalidOperationException or IOException or TimeoutException)
+            {
+                report.Faults.Add($"{system.Column.Title}: {failure.Message}");
+            }
+        }
+
+        return report;
+    }
+
+    private static async Task MeasureAsync(OrderSystem system, OrdersOptions options, OrdersReport report)
+    {
+        var natsServer = NatsServer.Find(options.NatsServer);
+        if (system.Servers > 0 && natsServer is null)
+            throw new FileNotFoundException($"'{options.NatsServer}' was not found. Install it, or name it with --nats-server.");
+
+        using var fleet = new OrdersFleet(options.Nodes);
+        await fleet.StartAsync(system, natsServer, options.Hocon);
+        await Console.Error.WriteLineAsync($"{system.Column.Name}: processes {fleet.ProcessIds}");
+
+        // Subscriptions need a moment to be known everywhere, and the nodes share the cores while the runtime optimizes their code.
+        await Task.Delay(TimeSpan.FromSeconds(4));
+        if (options.WarmUp != TimeSpan.Zero)
+        {
+            await fleet.SteadyAsync(TimeSpan.FromSeconds(3));
+            await fleet.FloodAsync(options.WarmUp ?? TimeSpan.FromSeconds(((system.Servers > 0 ? 1 : 4) * options.Nodes) + 4));
+            await fleet.SteadyAsync(TimeSpan.FromSeconds(4));
+        }
+
+        for (var round = 1; round <= options.Rounds; round++)
+        {
+            await Console.Error.WriteLineAsync($"round {round} of {options.Rounds}: {system.Column.Name}");
+            report.AddRound(system.Column, await fleet.SteadyAsync(options.Time), await fleet.FloodAsync(options.Time));
+        }
+
+        report.AddTotals(system.Column, fleet.PeakMiB, system.HasFiles ? fleet.DiskBytesOfOrder : null);
+    }
+}

@@ -1,0 +1,57 @@
+using Akka.Actor;
+using Akka.Cluster;
+using Akka.Hosting;
+using HyperToken.Clustering;
+using HyperToken.Topics;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Membership = Akka.Cluster.Cluster;
+
+namespace HyperToken.Benchmarks.Orders;
+
+/// <summary>README's example without its web server.</summary>
+internal static class TopicsShop
+{
+    /// <summary>Returns the call that publishes an order, once all nodes are up.</summary>
+    public static async Task<Func<Order, Task>> StartAsync(OrderSystem system, NodeSetup setup, Ledger ledger)
+    {
+        var file = Path.Combine(setup.Folder, $"{setup.Node}.db");
+        var hocon = $$"""
+            akka {
+              loglevel = ERROR
+              stdout-loglevel = ERROR
+              actor.provider = cluster
+              remote.dot-netty.tcp { hostname = 127.0.0.1, port = {{setup.FirstPort + setup.Node}} }
+              cluster.seed-nodes = ["akka.tcp://shop@127.0.0.1:{{setup.FirstPort}}"]
+            }
+            {{ReadmeSettings.Hocon}}
+            {{(system.IsDurable ? ReadmeSettings.Durable : "")}}
+            {{(system.HasFiles ? $"hypertoken.log {{ path = \"\"\"{file}\"\"\", sync = {system.Sync} }}" : "")}}
+            {{setup.Hocon}}
+            """;
+        var builder = Host.CreateEmptyApplicationBuilder(null);
+        builder.Services.AddSingleton(ledger).AddAkka("shop", akka => akka
+            .AddHocon(hocon, HoconAddMode.Prepend)
+            .WithTopicHandler<Billing, Order>(
+                ReadmeSettings.Topic, new() { Group = ReadmeSettings.Group, OrderBy = system.IsOrdered ? order => order.Customer : null }));
+        builder.Services.AddHyperToken();
+        var host = builder.Build();
+        await host.StartAsync();
+
+        var membership = Membership.Get(host.Services.GetRequiredService<ActorSystem>());
+        while (membership.State.Members.Count(member => member.Status == MemberStatus.Up) < setup.Nodes)
+            await Task.Delay(200);
+
+        var topics = host.Services.GetRequiredService<ITopics>();
+        return order => topics.PublishAsync(ReadmeSettings.Topic, order);
+    }
+
+    private sealed class Billing(Ledger ledger) : ITopicHandler<Order>
+    {
+        public Task HandleAsync(Confirmable<Order> order, CancellationToken stop)
+        {
+            ledger.CountBilled(order.Message);
+            return Task.CompletedTask;
+        }
+    }
+}
