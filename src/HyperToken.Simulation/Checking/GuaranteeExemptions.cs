@@ -70,7 +70,7 @@ internal sealed class GuaranteeExemptions(ServiceHistory history, SubscriptionKi
     /// </summary>
     public bool MustFindLastSave(ProcessHistory last, ProcessHistory next, Instant at)
     {
-        if (last.File is not null && last.File == next.File)
+        if (last.File is not null && last.File == next.File && last.File.FullUntil <= last.EndedAt)
             return true;
 
         var end = Instant.Min(Instant.Min(last.StoppingAt, last.EndedAt), at);

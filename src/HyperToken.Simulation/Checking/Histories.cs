@@ -42,6 +42,9 @@ internal sealed class FileHistory
 {
     public Instant LostAt { get; set; } = Instant.Never;
 
+    /// <summary>The time at which its disk last had no room.</summary>
+    public Instant FullUntil { get; set; }
+
     public bool IsIntact => LostAt == Instant.Never;
 }
 

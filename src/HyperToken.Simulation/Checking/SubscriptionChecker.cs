@@ -40,6 +40,7 @@ internal sealed class SubscriptionChecker(ServiceHistory history, SubscriptionKi
     private readonly HashSet<MessageHistory> _setAside = [];
     private readonly HashSet<MessageHistory> _unreadable = [];
     private readonly Dictionary<MessageHistory, (ProcessHistory Process, bool IsLast, Instant At)[]> _singleRuns = [];
+    private readonly List<(ProcessHistory Process, MessageHistory Message)> _refusals = [];
     private readonly List<ReportedGap> _gaps = [];
     private readonly List<SubscriptionRun> _runs = [];
     private readonly GuaranteeExemptions _exemptions = new(history, kind);
@@ -117,6 +118,9 @@ internal sealed class SubscriptionChecker(ServiceHistory history, SubscriptionKi
     public bool IsRegistered(ProcessHistory replica, Instant at) => _exemptions.IsRegistered(replica, at);
 
     public void OnParked(MessageHistory message) => _setAside.Add(message);
+
+    /// <summary>Records that a member cannot read a message. If its process crashes, it may never hear of the gap.</summary>
+    public void OnRefusedAsUnreadable(ProcessHistory process, MessageHistory message) => _refusals.Add((process, message));
 
     /// <summary>Records a single run, which counts as a failed attempt if the process is lost.</summary>
     public void OnSingleRun(ProcessHistory process, MessageHistory message, bool isLastAttempt, Instant at) =>
@@ -209,7 +213,8 @@ internal sealed class SubscriptionChecker(ServiceHistory history, SubscriptionKi
     /// <summary>A lease has one end, so it also covers the messages of a blocked key that other keys have overtaken.</summary>
     private bool MayHaveWaited(MessageHistory message) => KeyOf is not null && _failedOrSlow.Any(each => KeyOf(each) == KeyOf(message));
 
-    private bool MayBeSetAside(MessageHistory message) => _setAside.Contains(message) || MayHaveCrashed(message, onlyLastAttempt: true);
+    private bool MayBeSetAside(MessageHistory message) => _setAside.Contains(message) || MayHaveCrashed(message, onlyLastAttempt: true)
+        || _refusals.Exists(each => each.Message == message && each.Process.EndedAt != Instant.Never && !each.Process.HasStoppedGracefully);
 
     private bool MayHaveCrashed(MessageHistory message, bool onlyLastAttempt) => _singleRuns.GetValueOrDefault(message, [])
         .Any(run => (run.IsLast || !onlyLastAttempt) && !run.Process.IsHealthy(run.At, run.At + (2 * history.SettleTime)));

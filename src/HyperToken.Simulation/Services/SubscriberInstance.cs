@@ -108,9 +108,13 @@ internal sealed class SubscriberInstance : IWorkerOutput
     {
         _registration = task.Member;
         if (Handler.CanRead(message, _process))
+        {
             WithWorker(worker => worker.Add(task.ToJob(new HostHandle(message)), _process.LocalNow));
-        else
-            _process.Components.Signal(new SettleTask(task, Outcome.Unreadable));
+            return;
+        }
+
+        _checker.OnRefusedAsUnreadable(_process.History, message);
+        _process.Components.Signal(new SettleTask(task, Outcome.Unreadable));
     }
 
     public void Receive(LogGap gap)

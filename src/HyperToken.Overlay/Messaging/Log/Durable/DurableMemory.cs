@@ -8,12 +8,10 @@ internal sealed class DurableMemory : IDurableStore
     private readonly Dictionary<StreamId, (byte[] Description, EntryIndex Entries)> _streams = [];
     private readonly EntryBlocks _blocks = new();
 
-    public long BlockBytes => _blocks.Bytes;
-
     public IReadOnlyList<byte[]> ReadStreams() => [.. _streams.Values.Select(stream => stream.Description)];
 
     public IReadOnlyList<LogEntry> Read(StreamId stream, ulong from, int bytes) =>
-        EntriesOf(stream).Read(from, bytes).ConvertAll(EntryBlocks.CopyOut);
+        EntryIndex.FirstOf(EntriesOf(stream).From(from).Select(_blocks.Read), bytes);
 
     public TimestampedSequence LastBefore(StreamId stream, Instant time) => EntriesOf(stream).LastBefore(time);
 
@@ -22,7 +20,7 @@ internal sealed class DurableMemory : IDurableStore
         foreach (var (stream, description) in batch.Streams)
         {
             if (description is null)
-                _streams.Remove(stream);
+                Forget(stream);
             else
                 _streams[stream] = (description, EntriesOf(stream));
         }
@@ -32,12 +30,20 @@ internal sealed class DurableMemory : IDurableStore
         foreach (var entry in batch.Added)
             Add(entry);
 
-        _blocks.Compact(Move);
+        _blocks.Compact();
+    }
+
+    private void Forget(StreamId stream)
+    {
+        foreach (var stored in EntriesOf(stream).From(0))
+            _blocks.Remove(stored);
+
+        _streams.Remove(stream);
     }
 
     private void Add(LogEntry entry)
     {
-        var stored = _blocks.CopyIn(entry);
+        var stored = _blocks.Add(entry);
         if (!EntriesOf(entry.Stream).TryAdd(stored))
             _blocks.Remove(stored);
     }
@@ -49,15 +55,6 @@ internal sealed class DurableMemory : IDurableStore
 
         EntriesOf(entry.Stream).Remove(stored);
         _blocks.Remove(stored);
-    }
-
-    private void Move(LogEntry entry)
-    {
-        if (!ReferenceEquals(EntriesOf(entry.Stream).Find(entry.Last), entry))
-            return;
-
-        Remove(entry);
-        Add(entry);
     }
 
     private EntryIndex EntriesOf(StreamId stream) => _streams.GetValueOrDefault(stream).Entries ?? new EntryIndex();

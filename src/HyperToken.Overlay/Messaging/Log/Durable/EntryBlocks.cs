@@ -1,93 +1,125 @@
-using System.Runtime.InteropServices;
+using System.IO.Compression;
 
 namespace HyperToken.Overlay.Log;
 
 /// <summary>
-/// Holds the bytes of entries in blocks that it uses again. Arrays of their own would live just long enough to reach the oldest generation,
-/// where the garbage collector lets as many dead ones pile up as there are live ones.
+/// Holds the bytes of entries in blocks, and compresses all but the latest few. Most entries are never read again, and as arrays of their
+/// own they would cost twice their size, because the garbage collector lets as many dead ones pile up as there are live ones.
 /// </summary>
 internal sealed class EntryBlocks
 {
-    private const int BlockBytes = 256 << 10, MaxEntryBytes = BlockBytes / 4;
+    private const int BlockBytes = 64 << 10, MaxEntryBytes = BlockBytes / 2, MaxOpenBlocks = 48;
 
-    private readonly Dictionary<byte[], Block> _blocks = [];
+    private readonly Dictionary<LogEntry, (Block Block, int Start, int Length)> _places = new(ReferenceEqualityComparer.Instance);
     private readonly HashSet<Block> _sparse = [];
-    private readonly Stack<byte[]> _free = [];
+
+    /// <summary>The full blocks that are not only compressed. The oldest gives its buffer to the next.</summary>
+    private readonly Queue<Block> _open = [];
     private Block? _current;
+    private byte[]? _scratch;
 
-    public long Bytes => (long)(_blocks.Count + _free.Count) * BlockBytes;
-
-    /// <summary>Returns the entry with its bytes in a block, unless it is long. Only <see cref="CopyOut"/> may pass it on.</summary>
-    public LogEntry CopyIn(LogEntry entry)
+    /// <summary>Stores an entry's bytes, and returns the entry that stands for them. A long one stays as it is.</summary>
+    public LogEntry Add(LogEntry entry)
     {
-        var length = entry.Bytes.Length;
-        if (length > MaxEntryBytes)
+        if (entry.Bytes.Length > MaxEntryBytes)
             return entry;
-        if (_current is null || _current.Written + length > BlockBytes)
-            _current = NextBlock();
 
-        var place = _current.Array.AsMemory(_current.Written, length);
-        entry.Bytes.CopyTo(place);
-        (_current.Written, _current.Live) = (_current.Written + length, _current.Live + length);
-        var stored = entry with { Bytes = place };
-        _current.Entries.Add(stored);
+        var stored = entry with { Bytes = default };
+        Place(stored, entry.Bytes.Span);
         return stored;
     }
 
-    public static LogEntry CopyOut(LogEntry stored) =>
-        stored.Bytes.Length > MaxEntryBytes ? stored : stored with { Bytes = stored.Bytes.ToArray() };
+    /// <summary>Returns an entry with a copy of its bytes.</summary>
+    public LogEntry Read(LogEntry stored) => _places.TryGetValue(stored, out var place)
+        ? stored with { Bytes = Open(place.Block).AsSpan(place.Start, place.Length).ToArray() }
+        : stored;
 
     public void Remove(LogEntry stored)
     {
-        if (MemoryMarshal.TryGetArray(stored.Bytes, out var place) && _blocks.TryGetValue(place.Array!, out var block))
-        {
-            block.Live -= place.Count;
-            if (block != _current)
-                CheckSparse(block);
-        }
+        if (!_places.Remove(stored, out var place))
+            return;
+
+        place.Block.Live -= place.Length;
+        if (place.Block != _current && place.Block.IsSparse)
+            _sparse.Add(place.Block);
     }
 
-    /// <summary>Frees the blocks that are at least half empty, so that a few waiting messages cannot hold many.</summary>
-    /// <param name="move">Gets each entry that such a block has held, and has to copy it in again if it is still stored.</param>
-    public void Compact(Action<LogEntry> move)
+    /// <summary>Empties the blocks of which little is left, so that a few waiting messages cannot hold many.</summary>
+    public void Compact()
     {
         while (_sparse.Count > 0 && _sparse.First() is var block)
         {
             _sparse.Remove(block);
-            _blocks.Remove(block.Array);
-            if (block.Live > 0)
-                block.Entries.ForEach(move);
+            foreach (var stored in block.Entries.Where(_places.ContainsKey))
+                Place(stored, Read(stored).Bytes.Span);
 
-            _free.Push(block.Array);
+            block.Live = 0;
+        }
+    }
+
+    private void Place(LogEntry stored, ReadOnlySpan<byte> bytes)
+    {
+        if (_current is { } full && full.Written + bytes.Length > BlockBytes)
+        {
+            _open.Enqueue(full);
+            _current = null;
+            if (full.IsSparse)
+                _sparse.Add(full);
         }
 
-        while (_free.Count > _blocks.Count)
-            _free.Pop();
+        _current ??= new Block { Buffer = TakeBuffer() };
+        bytes.CopyTo(_current.Buffer.AsSpan(_current.Written));
+        _places[stored] = (_current, _current.Written, bytes.Length);
+        _current.Entries.Add(stored);
+        (_current.Written, _current.Live) = (_current.Written + bytes.Length, _current.Live + bytes.Length);
     }
 
-    private Block NextBlock()
+    private byte[] Open(Block block)
     {
-        if (_current is not null)
-            CheckSparse(_current);
+        if (block.Buffer is not null)
+            return block.Buffer;
 
-        var array = _free.TryPop(out var free) ? free : GC.AllocateUninitializedArray<byte>(BlockBytes);
-        return _blocks[array] = new Block(array);
+        block.Buffer = TakeBuffer();
+        _open.Enqueue(block);
+        return BrotliDecoder.TryDecompress(block.Compressed, block.Buffer, out _)
+            ? block.Buffer
+            : throw new InvalidOperationException("A block does not fit its buffer.");
     }
 
-    private void CheckSparse(Block block)
+    private byte[] TakeBuffer()
     {
-        if (block.Live < BlockBytes / 2)
-            _sparse.Add(block);
+        if (_open.Count < MaxOpenBlocks)
+            return GC.AllocateUninitializedArray<byte>(BlockBytes);
+
+        var oldest = _open.Dequeue();
+        var buffer = oldest.Buffer!;
+        if (oldest is { Compressed: null, Live: > 0 })
+            oldest.Compressed = Compress(buffer.AsSpan(0, oldest.Written));
+
+        oldest.Buffer = null;
+        return buffer;
     }
 
-    private sealed class Block(byte[] array)
+    private byte[] Compress(ReadOnlySpan<byte> bytes)
     {
-        public byte[] Array => array;
+        _scratch ??= new byte[BrotliEncoder.GetMaxCompressedLength(BlockBytes)];
+        return BrotliEncoder.TryCompress(bytes, _scratch, out var length, quality: 1, window: 18)
+            ? _scratch[..length]
+            : throw new InvalidOperationException("A block does not fit its buffer.");
+    }
+
+    private sealed class Block
+    {
+        public byte[]? Buffer { get; set; }
+
+        public byte[]? Compressed { get; set; }
 
         public List<LogEntry> Entries { get; } = [];
 
         public int Written { get; set; }
 
         public int Live { get; set; }
+
+        public bool IsSparse => Live < Written / 2;
     }
 }

@@ -96,10 +96,13 @@ internal sealed class EntryIndex
         _ends.Count == 0 || number > _ends.Max ? null : _entries[_ends.GetViewBetween(number, ulong.MaxValue).Min];
 
     /// <inheritdoc cref="ILogStore.Read"/>
-    public List<LogEntry> Read(ulong from, int bytes)
+    public List<LogEntry> Read(ulong from, int bytes) => FirstOf(From(from), bytes);
+
+    /// <summary>Returns as many entries as it takes to reach some bytes.</summary>
+    public static List<LogEntry> FirstOf(IEnumerable<LogEntry> all, int bytes)
     {
         var entries = new List<LogEntry>();
-        foreach (var entry in From(from))
+        foreach (var entry in all)
         {
             entries.Add(entry);
             if ((bytes -= entry.Bytes.Length) <= 0)

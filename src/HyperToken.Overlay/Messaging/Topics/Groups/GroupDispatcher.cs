@@ -39,6 +39,7 @@ internal sealed class GroupDispatcher(
     /// <summary>The number of the registry sync that began with this node's claim. A node that has answered it knows the claim.</summary>
     private ulong _claimSync;
     private Instant _retryAt;
+    private (Listener[] All, long Version) _members = ([], -1);
 
     private enum Phase
     {
@@ -63,7 +64,9 @@ internal sealed class GroupDispatcher(
     /// <summary>Whether the dispatcher is in transition, so that any input may allow its next step.</summary>
     public bool IsChanging => _phase is Phase.Claiming or Phase.Stopped || (_phase == Phase.Following && _retryAt > Instant.Zero);
 
-    public IEnumerable<Listener> Members => registry.FindAll(RegistrationKind.Member, key.Topic, key.Name);
+    public Listener[] Members => _members.Version == registry.GroupsVersion
+        ? _members.All
+        : (_members = ([.. registry.FindAll(RegistrationKind.Member, key.Topic, key.Name)], registry.GroupsVersion)).All;
 
     /// <summary>
     /// The time until which no other node can have taken over the group. After a process pause or in a partition this time may have passed,
@@ -71,7 +74,7 @@ internal sealed class GroupDispatcher(
     /// take over.
     /// </summary>
     public Instant ExclusiveUntil =>
-        Members.Select(member => member.Node.Session?.LastAckedSendTime ?? Instant.Never).DefaultIfEmpty(Instant.Never).Min()
+        Instant.EarliestOf(Members, static member => member.Node.Session?.LastAckedSendTime ?? Instant.Never)
         + (context.Self.ClusterAddress.Length > 0 ? TakeOverAfter : context.RepairSettings.Window);
 
     /// <summary>Whether the jobs are ordered although no local member supplies keys, or the other way round.</summary>
