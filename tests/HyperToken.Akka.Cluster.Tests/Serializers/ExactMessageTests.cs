@@ -9,11 +9,12 @@ using HyperToken.Clustering.Tests.Serializers.Corpus;
 namespace HyperToken.Clustering.Tests.Serializers;
 
 /// <summary>A message arrives equal, or its publisher learns which member does not.</summary>
-public sealed class ExactMessageTests : IDisposable
+public abstract class ExactMessageTests(Format json) : IDisposable
 {
     private static readonly List<string> NoLabels = [];
 
-    private readonly TopicCodec _json = new(Format.Json);
+    private readonly Format _format = json;
+    private readonly TopicCodec _json = new(json);
 
     [Fact]
     public void False_zero_and_null_should_win_over_initializers()
@@ -148,7 +149,7 @@ public sealed class ExactMessageTests : IDisposable
     [Fact]
     public void A_receiver_should_not_create_a_type_that_its_binder_refuses()
     {
-        using var codec = new TopicCodec(Format.Json, settings => settings.SerializationBinder = new WithoutArraysAndPairs());
+        using var codec = new TopicCodec(_format, settings => settings.SerializationBinder = new WithoutArraysAndPairs());
         Assert.Throws<Newtonsoft.Json.JsonSerializationException>(() => codec.Copy(new Positional<object>(new int[1])));
     }
 
@@ -199,7 +200,7 @@ public sealed class ExactMessageTests : IDisposable
     [Fact]
     public void The_converters_of_an_application_should_keep_their_format()
     {
-        using var codec = new TopicCodec(Format.Json, settings => settings.Converters.Add(new AsTicks()));
+        using var codec = new TopicCodec(_format, settings => settings.Converters.Add(new AsTicks()));
         var message = new Positional<TimeOnly>(new(4, 5, 6));
         Assert.Equal([message, message], [codec.Copy(message), codec.ReadWithAkka(codec.Write(message))]);
     }
@@ -207,12 +208,20 @@ public sealed class ExactMessageTests : IDisposable
     [Fact]
     public void The_binder_of_an_application_should_not_be_asked_for_undeclared_types()
     {
-        using var codec = new TopicCodec(Format.Json, settings => settings.SerializationBinder = new WithoutArraysAndPairs());
+        using var codec = new TopicCodec(_format, settings => settings.SerializationBinder = new WithoutArraysAndPairs());
         object[] messages = [new Positional<Memory<byte>>(new byte[1]), new Positional<KeyValuePair<int, long>>(new(1, 2))];
         Assert.All(messages, message => State.AssertEqual(message, codec.Copy(message)));
     }
 
-    public void Dispose() => _json.Dispose();
+    public void Dispose()
+    {
+        _json.Dispose();
+        GC.SuppressFinalize(this);
+    }
+
+    public sealed class WithJsonNet() : ExactMessageTests(Format.Json);
+
+    public sealed class WithFastJson() : ExactMessageTests(Format.FastJson);
 
     private void AssertArrives(object message) => State.AssertEqual(message, _json.Copy(message));
 
