@@ -55,6 +55,10 @@ public sealed class PurityTests
         "System.IO.IOException",
         "System.IO.MemoryStream",
         "System.IO.Stream",
+
+        // Durable topics in memory are compressed, from one buffer into another.
+        "System.IO.Compression.BrotliDecoder",
+        "System.IO.Compression.BrotliEncoder",
     ];
 
     [Fact]

@@ -66,11 +66,13 @@ internal sealed class DurablePublisher(
     public void Number()
     {
         Accept();
-        if (_waiting.Count == 0 || FindObstacle() is not null)
+
+        // A replica takes one page at a time. Messages that come meanwhile share the next pack, and the next commit.
+        if (_waiting.Count == 0 || _inFlight.Count > 0 || FindObstacle() is not null)
             return;
 
-        var (calls, bytes) = (new List<Call>(), topic.UnacceptedBytes);
-        while (_inFlight.Count + calls.Count < MaxInFlight && bytes < Math.Min(MaxBytesInFlight, topic.KeepBytes / 16)
+        var (calls, bytes) = (new List<Call>(), 0L);
+        while (calls.Count < MaxInFlight && bytes < Math.Min(MaxBytesInFlight, topic.KeepBytes / 16)
             && _waiting.TryDequeue(out var call))
         {
             if (context.IsCancelled(call.Request.Caller))
@@ -84,7 +86,7 @@ internal sealed class DurablePublisher(
 
         if (calls.Count == 0)
             return;
-        var stream = _stream is null || (_inFlight.Count == 0 && context.Now - _stream.GrewAt > MaxIdleTime) ? BeginStream() : _stream;
+        var stream = _stream is null || context.Now - _stream.GrewAt > MaxIdleTime ? BeginStream() : _stream;
         LogEntry[] entries = [.. PacksOf(calls).Select(pack => new LogEntry(
             stream.Id, pack[0].Sequence, pack[^1].Sequence, context.Now, Envelope.Seal(pack, proof: null).Bytes, IsChunked: false))];
         Array.ForEach(entries, entry => storage.Add(stream, entry));
