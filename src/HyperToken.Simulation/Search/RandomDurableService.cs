@@ -60,7 +60,7 @@ internal sealed class RandomDurableService
     public void Run()
     {
         Service.Nodes.ForEach(node => node.Start());
-        KeepPublishing(Orders, _dice.OneOf(0.5, 2, 10), bytes: 200, largePercent: _dice.OneOf(0, 0, 0, 2));
+        KeepPublishing(Orders, _dice.OneOf(0.5, 2, 10), bytes: _filePercent == 40 ? 1100 : 200, largePercent: _dice.OneOf(0, 0, 0, 2));
         if (_dice.Chance(25))
             KeepPublishing(Noise, maxPause: 4, bytes: 20_000, largePercent: 0);
         var hasDrafts = _dice.Chance(20);

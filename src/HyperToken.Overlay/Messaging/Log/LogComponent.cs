@@ -129,6 +129,9 @@ internal sealed class LogComponent : INodeComponent
             case PublishDurably request:
                 _durable.Publish(request);
                 break;
+            case ReadPayload read:
+                _context.Signal(new PayloadRead(read.For, _local.PayloadOf(read.Stream, read.Sequence)));
+                break;
             case LogFrameArrived arrived:
                 OnFrame(arrived.From, arrived.Frame);
                 break;

@@ -58,3 +58,9 @@ internal sealed record LogReported(LogReport Report) : NodeSignal;
 /// Routes a request to the log through the peer. The peer starts the log if necessary, and first passes it all earlier broadcasts.
 /// </summary>
 internal sealed record LogRequest(NodeSignal Request) : NodeSignal;
+
+/// <summary>Asks for the payload of a message that this node may have. The response is <see cref="PayloadRead"/>.</summary>
+internal sealed record ReadPayload(StreamId Stream, ulong Sequence, HostHandle For) : NodeSignal;
+
+/// <summary>The payload is empty if this node lacks the message.</summary>
+internal sealed record PayloadRead(HostHandle For, ReadOnlyMemory<byte> Payload) : NodeSignal;

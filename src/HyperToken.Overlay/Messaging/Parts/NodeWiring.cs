@@ -31,8 +31,8 @@ internal static class NodeWiring
 
         TopicRequest => NodePart.Topics,
 
-        PublishDurably => NodePart.Log,
-        DurableObjectsAccepted or DurableRoleChanged => NodePart.Topics,
+        PublishDurably or ReadPayload => NodePart.Log,
+        DurableObjectsAccepted or DurableRoleChanged or PayloadRead => NodePart.Topics,
         DurablePublishEnded => NodePart.Application,
         Answer or Warning or CursorResolved => NodePart.Application,
         _ => throw new ArgumentOutOfRangeException(nameof(signal), signal, "This signal is not wired to any part of a node."),

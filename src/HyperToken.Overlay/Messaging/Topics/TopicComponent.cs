@@ -88,6 +88,9 @@ internal sealed class TopicComponent : INodeComponent, IRouterOutput
                 _router.Register(DispatcherElection.RoleOf(role.Declaration, role.IsReplica), count: 1);
                 _router.Register(DispatcherElection.RoleOf(role.Declaration, !role.IsReplica), count: 0);
                 break;
+            case PayloadRead read:
+                _router.Members.OnPayloadRead(read);
+                break;
             case PacketArrived arrived:
                 _router.OnPacket(arrived.From, arrived.Packet);
                 break;

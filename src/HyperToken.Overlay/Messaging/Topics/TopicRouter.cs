@@ -310,7 +310,7 @@ internal sealed class TopicRouter : ISessionHandler
             case { Task: { } task }:
                 // A result must not overtake the member's deregistration, or the dispatcher would choose it again.
                 _exchange.Flush();
-                Members.OnTask(from, task, ReadOrDrop(from, task.Message.Span));
+                Members.OnTask(from, task, task.Sequence > 0 ? null : ReadOrDrop(from, task.Message.Span));
                 break;
             case { Result: { } result }:
                 Groups.OnResult(from, result);

@@ -1,3 +1,4 @@
+using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Wire.Messages;
 
 namespace HyperToken.Overlay.Log;
@@ -68,6 +69,12 @@ internal sealed class LocalLog(LogContext context, StreamCatalog catalog, LogMem
 
         return run;
     }
+
+    /// <summary>Returns a message's payload, or no bytes.</summary>
+    public ReadOnlyMemory<byte> PayloadOf(StreamId id, ulong number) =>
+        catalog.Find(id) is { } stream && Read(stream, number, bytes: 1) is [var entry, ..]
+            ? entry.DecodeMessages()?.FirstOrDefault(each => each.Sequence == number)?.Payload ?? default
+            : default;
 
     /// <summary>Returns the last message that is known to be from before a time, retained or not; the default if there is none.</summary>
     public TimestampedSequence LastBefore(LogStream stream, Instant time)

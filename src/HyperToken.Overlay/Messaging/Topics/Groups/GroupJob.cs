@@ -17,6 +17,9 @@ internal sealed class GroupJob(GroupJobs owner, MessageDelivered delivered, Inst
     /// <inheritdoc cref="Failure.Crashes"/>
     public int Crashes { get; set; } = delivered.Crashes;
 
+    /// <summary>Whether a member's log has lacked the message, so that its tasks carry it from now on.</summary>
+    public bool NeedsPayload { get; set; }
+
     public Listener? LastFailedMember { get; set; }
 
     /// <summary>The members at which an attempt has failed. It may still hang there.</summary>
@@ -52,6 +55,12 @@ internal sealed class MemberLoad
 
     /// <summary>The number of tasks that the member can hold, or null until it has reported that number.</summary>
     public int? Capacity { get; set; }
+
+    /// <summary>Whether it can take a task's message from its own log.</summary>
+    public bool ReadsLog { get; set; }
+
+    /// <summary>After its log has lacked a message, it gets payloads until this time. It may be no replica, or lag behind.</summary>
+    public Instant NeedsPayloadsUntil { get; set; }
 
     /// <summary>Identifies the types that it handles. Null until it has declined a message.</summary>
     public ulong? TypesId { get; set; }

@@ -1,3 +1,4 @@
+using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Handlers;
 using HyperToken.Overlay.Log;
 using HyperToken.Overlay.Payloads;
@@ -25,7 +26,7 @@ internal sealed class GroupMembers(TopicContext context, IRouterOutput output, S
     /// <param name="dispatcher">The node that sent the task.</param>
     /// <param name="task">The task.</param>
     /// <param name="message">
-    /// The task's message, or null if it is malformed. A malformed message counts as confirmed, or it would block the group indefinitely.
+    /// The task's message, or null if it is in the log or malformed. A malformed one counts as confirmed, or it would block the group.
     /// </param>
     public void OnTask(TopicNode dispatcher, GroupTask task, TopicMessage? message)
     {
@@ -35,13 +36,15 @@ internal sealed class GroupMembers(TopicContext context, IRouterOutput output, S
             Failures = Math.Clamp(task.Failures, 0, int.MaxValue / 2),
             IsOrdered = task.IsOrdered,
             NeedsSingleRun = task.NeedsSingleRun,
-            MessageId = task.Id != 0 ? task.Id : message?.Stamp.Id ?? 0,
+            Stamp = task.Id != 0 ? new ObjectStamp(task.Id, new Instant(task.PublishedAt)) : message?.Stamp ?? default,
+            AwaitsPayload = task is { Sequence: > 0 and <= long.MaxValue, Stream.Length: StreamId.Size },
             HasLease = task.HasUnmarkedUntil,
             LeaseUntil = task.MayBeRepeated ? Instant.Zero : task.HasUnmarkedUntil ? new Instant(task.UnmarkedUntil) : Instant.Never,
         };
-        if (message is null || registry.Find(context.Self, open.Member) is null)
+        var isMalformed = message is null && !open.AwaitsPayload;
+        if (isMalformed || registry.Find(context.Self, open.Member) is null)
         {
-            Report(open, message is null ? Outcome.Confirmed : Outcome.Returned);
+            Report(open, isMalformed ? Outcome.Confirmed : Outcome.Returned);
             return;
         }
 
@@ -52,7 +55,26 @@ internal sealed class GroupMembers(TopicContext context, IRouterOutput output, S
         if (needsCapacityReport)
             OnCapacityChanged(open.Member, capacity);
 
-        output.Deliver(task.Id == 0 ? message : message with { Stamp = new ObjectStamp(task.Id, new Instant(task.PublishedAt)) }, open);
+        if (message is null)
+            context.Signal(new LogRequest(new ReadPayload(task.Stream.ToStreamId(), task.Sequence, new HostHandle(open))));
+        else
+            Deliver(message, open);
+    }
+
+    public void OnPayloadRead(PayloadRead read)
+    {
+        if (read.For.Target is not OpenTask task || !_openTasks.ContainsKey((task.Dispatcher, task.Number)))
+            return;
+
+        if (!read.Payload.IsEmpty && TopicMessage.TryRead(read.Payload.Span) is { } message
+            && registry.Find(context.Self, task.Member) is not null)
+        {
+            Deliver(message, task);
+            return;
+        }
+
+        _openTasks.Remove((task.Dispatcher, task.Number));
+        sessions.Send(task.Dispatcher, new SessionItem { Result = new GroupTaskResult { Number = task.Number, LacksMessage = true } });
     }
 
     /// <summary>Reports a member's capacity to the dispatcher that sent the member's last task.</summary>
@@ -63,7 +85,7 @@ internal sealed class GroupMembers(TopicContext context, IRouterOutput output, S
 
         _capacities[member] = known with { Capacity = capacity };
         if (known.Dispatcher is { SupportsWorkers: true, IsGone: false } dispatcher)
-            sessions.Send(dispatcher, new SessionItem { Room = new MemberRoom { Member = member.ToMessage(), Room = capacity } });
+            sessions.Send(dispatcher, new SessionItem { Room = new() { Member = member.ToMessage(), Room = capacity, ReadsLog = true } });
     }
 
     public void Settle(OpenTask task, Outcome outcome)
@@ -109,7 +131,7 @@ internal sealed class GroupMembers(TopicContext context, IRouterOutput output, S
 
     public void OnSingleRunRecorded(TopicNode dispatcher, ulong number)
     {
-        if (_openTasks.TryGetValue((dispatcher, number), out var task))
+        if (_openTasks.TryGetValue((dispatcher, number), out var task) && !task.AwaitsPayload)
             output.BeginSingleRun(task);
     }
 
@@ -132,7 +154,7 @@ internal sealed class GroupMembers(TopicContext context, IRouterOutput output, S
             return;
 
         task.LeaseUntil = Instant.Zero;
-        output.Withdraw(task);
+        Withdraw(task);
         sessions.Send(dispatcher, new SessionItem { Result = new GroupTaskResult { Number = number, IsRevoked = true } });
     }
 
@@ -156,7 +178,19 @@ internal sealed class GroupMembers(TopicContext context, IRouterOutput output, S
     private void GiveBack(OpenTask task)
     {
         Report(task, Outcome.Abandoned);
-        output.Withdraw(task);
+        Withdraw(task);
+    }
+
+    private void Deliver(TopicMessage message, OpenTask task)
+    {
+        task.AwaitsPayload = false;
+        output.Deliver(message.Stamp == task.Stamp ? message : message with { Stamp = task.Stamp }, task);
+    }
+
+    private void Withdraw(OpenTask task)
+    {
+        if (!task.AwaitsPayload)
+            output.Withdraw(task);
     }
 
     /// <summary>
@@ -188,76 +222,4 @@ internal sealed class GroupMembers(TopicContext context, IRouterOutput output, S
         task.IsReported = true;
         _openTasks.Remove((task.Dispatcher, task.Number));
     }
-}
-
-/// <summary>A message that a member of a group on this node has to confirm.</summary>
-internal sealed class OpenTask(TopicNode dispatcher, ulong number, Registration member, Instant receivedAt)
-{
-    public TopicNode Dispatcher => dispatcher;
-
-    public ulong Number => number;
-
-    public Registration Member => member;
-
-    public SubscriptionKey Group => new(member.Name, member.Label) { IsGroup = true };
-
-    public Instant ReceivedAt => receivedAt;
-
-    /// <summary>The number of attempts that have failed, with this member or with others.</summary>
-    public int Failures { get; init; }
-
-    /// <inheritdoc cref="Job.IsOrdered"/>
-    public bool IsOrdered { get; init; }
-
-    public bool NeedsSingleRun { get; init; }
-
-    /// <inheritdoc cref="Job.MessageId"/>
-    public ulong MessageId { get; init; }
-
-    /// <summary>The subscriber that received the message.</summary>
-    public HostHandle Subscriber { get; set; }
-
-    /// <summary>Whether its dispatcher grants leases. An earlier version does not.</summary>
-    public bool HasLease { get; init; }
-
-    public bool IsReported { get; set; }
-
-    /// <summary>
-    /// The end of the lease: no other member gets the message before this time. Zero means that the message is permanently marked as a
-    /// possible duplicate.
-    /// </summary>
-    public Instant LeaseUntil
-    {
-        get;
-        set
-        {
-            field = value;
-            LeaseCopy?.Update(value);
-        }
-    }
-
-    /// <summary>The lease as the member reads it, perhaps in another thread and long after the message has reached its mailbox.</summary>
-    public ILeaseCopy? LeaseCopy { private get; set; }
-
-    public bool MayBeRepeatedAt(Instant now) => now >= LeaseUntil;
-
-    public Job ToJob(HostHandle content) => new(new HostHandle(this), content)
-    {
-        IsGroupJob = true,
-
-        // An earlier version would hand a returned message to the same member again.
-        MayBeReassigned = dispatcher.SupportsWorkers,
-        IsOrdered = IsOrdered,
-        Failures = Failures,
-        MessageId = MessageId,
-        Suspicion = NeedsSingleRun ? Suspicion.Strong : Suspicion.None,
-    };
-}
-
-/// <summary>
-/// A member's copy of <see cref="OpenTask.LeaseUntil"/>. A revocation reaches this copy before the dispatcher gets its acknowledgement.
-/// </summary>
-internal interface ILeaseCopy
-{
-    void Update(Instant leaseUntil);
 }

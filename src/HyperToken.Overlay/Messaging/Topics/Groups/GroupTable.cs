@@ -27,8 +27,9 @@ internal sealed class GroupTable(
 
     public void OnCapacityChanged(TopicNode from, MemberRoom update)
     {
-        if (registry.Find(from, Registration.Of(update.Member)) is { Registration: var (_, topic, name, _) } member)
-            Find(topic, name)?.Jobs?.LoadOf(member).Capacity = update.Room;
+        if (registry.Find(from, Registration.Of(update.Member)) is { Registration: var (_, topic, name, _) } member
+            && Find(topic, name)?.Jobs?.LoadOf(member) is { } load)
+            (load.Capacity, load.ReadsLog) = (update.Room, update.ReadsLog);
     }
 
     public void Advance()

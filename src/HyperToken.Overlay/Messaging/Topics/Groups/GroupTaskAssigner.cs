@@ -1,5 +1,7 @@
 using Google.Protobuf;
+using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Handlers;
+using HyperToken.Overlay.Log;
 using HyperToken.Overlay.Payloads;
 using HyperToken.Overlay.Wire.Messages;
 
@@ -21,6 +23,10 @@ internal sealed class GroupTaskAssigner(TopicContext context, SessionTable sessi
     /// <summary>The maximum number of attempts at one message whose late confirmation still counts.</summary>
     private const int MaxAssignments = 16;
 
+    /// <summary>A shorter payload costs less on the wire than the member's detour through its log.</summary>
+    private const int MinOmittedBytes = 1 << 10;
+
+    private static readonly TimeSpan PayloadsAfterMiss = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan RenewInterval = TimeSpan.FromSeconds(1);
 
     /// <summary>By default, a cluster removes a crashed node within this time.</summary>
@@ -50,15 +56,17 @@ internal sealed class GroupTaskAssigner(TopicContext context, SessionTable sessi
         context.Counters.Repeated += job.IsPossibleDuplicate ? 1 : 0;
         var message = job.Delivered.Message;
 
-        // The task carries a stamp only if the payload has none, because its publisher runs an earlier version.
-        var stamp = ObjectStamp.FromPayload(message.Payload).Id == 0 ? ObjectStamp.Of(message, job.Delivered.At) : default;
+        var omitsPayload = message.Payload.Length >= MinOmittedBytes && member.Node != context.Self
+            && load.ReadsLog && context.Now >= load.NeedsPayloadsUntil && !job.NeedsPayload;
+
+        // A payload has the stamp, unless its publisher runs an earlier version.
+        var stamp = omitsPayload || ObjectStamp.FromPayload(message.Payload).Id == 0 ? ObjectStamp.Of(message, job.Delivered.At) : default;
         var task = new GroupTask
         {
             Number = assignment.Number,
             To = member.Registration.ToMessage(),
             MayBeRepeated = job.IsPossibleDuplicate,
             UnmarkedUntil = job.IsPossibleDuplicate ? 0 : member.Node.RemoteTimeOf(until),
-            Message = UnsafeByteOperations.UnsafeWrap(message.Payload),
             Failures = job.Failures,
             IsOrdered = job.Owner.IsOrdered,
             NeedsSingleRun = job.Suspicion != Suspicion.None,
@@ -66,6 +74,11 @@ internal sealed class GroupTaskAssigner(TopicContext context, SessionTable sessi
             Id = stamp.Id,
             PublishedAt = stamp.PublishedAt.Micros,
         };
+        if (omitsPayload)
+            (task.Stream, task.Sequence) = (StreamId.Of(message.Origin, message.Incarnation).ToBytes(), message.Sequence);
+        else
+            task.Message = UnsafeByteOperations.UnsafeWrap(message.Payload);
+
         sessions.Send(member.Node, new SessionItem { Task = task });
     }
 
@@ -105,6 +118,8 @@ internal sealed class GroupTaskAssigner(TopicContext context, SessionTable sessi
         else
             Remove(assignment);
 
+        if (result.LacksMessage)
+            (job.NeedsPayload, job.Owner.LoadOf(assignment.Member).NeedsPayloadsUntil) = (true, context.Now + PayloadsAfterMiss);
         if (result.IsConfirmed)
             job.Owner.LoadOf(assignment.Member).LastConfirmed = (result.Number, context.Now);
 
