@@ -55,7 +55,9 @@ internal static class OrdersRun
         if (options.WarmUp != TimeSpan.Zero)
         {
             await fleet.SteadyAsync(TimeSpan.FromSeconds(3));
-            await fleet.FloodAsync(options.WarmUp ?? TimeSpan.FromSeconds(((system.Servers > 0 ? 1 : 4) * options.Nodes) + 4));
+            // The processes share the cores while they compile. After 40 s, nine Akka nodes on two cores still spent half their time so.
+            var seconds = ((system.Servers > 0 ? 2 : 10) * options.Nodes) + 4;
+            await fleet.FloodAsync(options.WarmUp ?? TimeSpan.FromSeconds(seconds));
             await fleet.SteadyAsync(TimeSpan.FromSeconds(4));
         }
 

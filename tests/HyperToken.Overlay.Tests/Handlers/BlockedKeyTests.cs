@@ -28,6 +28,7 @@ public sealed class BlockedKeyTests : HandlerTest
         Service.Nodes.ForEach(node => Restart(node));
         _firstKey = AttemptOutcome.Confirms;
         Run(240);
+        Assert.Empty(subscribers.SelectMany(each => each.Gaps));
         Assert.Equal(Enumerable.Range(1, 20_000), ConfirmedBy(subscribers));
     }
 

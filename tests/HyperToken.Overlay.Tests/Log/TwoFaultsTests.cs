@@ -57,7 +57,7 @@ public sealed class TwoFaultsTests : ServiceTest
         // In a cluster of fewer than five, the messages would wait for the member.
         var (first, away, publisher, _, _) = (Member(), Member(), Member(), Member(), Member());
         SimulatedSubscriber[] members = [Join(first), Join(away)];
-        members[1].HandlingTime = TimeSpan.FromMilliseconds(300);
+        (members[0].HandlingTime, members[1].HandlingTime) = (TimeSpan.FromMilliseconds(150), TimeSpan.FromMilliseconds(300));
         PublishObjects(publisher, 10);
         (isPaused ? away.Pause : (Action<TimeSpan>)(length => away.CutOff(length)))(TimeSpan.FromSeconds(11));
         PublishObjects(publisher, 100);

@@ -102,9 +102,10 @@ public sealed class GroupTests
     public void Members_should_share_the_messages_and_a_slow_one_should_get_fewer()
     {
         var (network, nodes) = StartGroup(3);
-        for (var i = 0; i < 30; i++)
+        for (var i = 0; i < 30; i += 2)
         {
             nodes[0].Dispatch($"{i}");
+            nodes[0].Dispatch($"{i + 1}");
             network.Run(0.1);
             Array.ForEach(nodes[..2], ConfirmAll);
         }
@@ -124,11 +125,11 @@ public sealed class GroupTests
     {
         var (network, nodes) = StartGroup(2, haveWorkers: fault != "is late, and of an earlier version");
         nodes[0].Dispatch("for the first");
-        ConfirmAll(nodes[0]);
         if (fault == "has left before")
             nodes[1].Do(router => router.Register(Member, 0));
 
         var delivery = nodes[0].Dispatch("order");
+        ConfirmAll(nodes[0]);
         network.Run(0.05);
         nodes[1].IsCutOff = fault == "falls silent";
         if (fault == "stops")

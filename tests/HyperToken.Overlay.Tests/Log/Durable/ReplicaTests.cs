@@ -163,7 +163,7 @@ public sealed class ReplicaTests : OrdersTest
 
     [Fact]
     [Trait("Category", "Slow")]
-    public void An_order_should_cost_four_copies_among_a_hundred_nodes() => Assert.InRange(CopiesOnTheWire(nodes: 100), 3.5, 4);
+    public void An_order_should_cost_three_copies_among_a_hundred_nodes() => Assert.InRange(CopiesOnTheWire(nodes: 100), 2.9, 3.1);
 
     [Fact]
     [Trait("Category", "Slow")]

@@ -72,6 +72,12 @@ internal sealed class HandOverReceiver(
     /// </summary>
     private bool TryAdvanceRange(LogPeer peer, Fetch fetch, LogStream stream, KeptRange range)
     {
+        if (fetch.Hole is { } page && page.Stream == stream && page.First <= range.First && range.First <= page.LastReceived)
+        {
+            range.First = page.LastReceived + 1;
+            return true;
+        }
+
         var here = local.Read(stream, range.First, context.MaxPageBytes);
         if (here.Count > 0 && here[0].First <= range.First)
         {
@@ -82,12 +88,13 @@ internal sealed class HandOverReceiver(
         if (fetch.Hole is not { } hole || (hole.Stream, hole.First) != (stream, range.First))
         {
             // Evictions can leave a hole after each entry. Fetching some entries again is quicker than a request for each hole.
-            var last = Math.Min(range.Last, here.Count > 0 && stream.EvictionNotes.IsEmpty ? here[0].First - 1 : ulong.MaxValue);
+            var isSparse = !stream.EvictionNotes.IsEmpty || fetch.Hole is { LackingPeers.Count: > 0 };
+            var last = Math.Min(range.Last, here.Count > 0 && !isSparse ? here[0].First - 1 : ulong.MaxValue);
             fetch.Hole = hole = new Hole(stream, range.First, Since: Instant.Zero, context.Now) { Last = last };
         }
 
         if (hole.LackingPeers.Contains(peer))
-            range.First = (hole.LastReceived > hole.First ? hole.LastReceived : hole.Last) + 1;
+            range.First = hole.Last + 1;
         else
             fetcher.FillFrom(peer, hole);
         return hole.LackingPeers.Contains(peer);

@@ -218,11 +218,14 @@ internal sealed class GroupJobs(TopicContext context, GroupTaskAssigner assigner
     /// </summary>
     private Listener? Choose(GroupJob job, Listener[] members)
     {
-        var spared = _queue.NeedsSingleRun(job, context.Now) ? NodeToSpare(job, members) : null;
+        var isSuspect = _queue.NeedsSingleRun(job, context.Now);
+        var spared = isSuspect ? NodeToSpare(job, members) : null;
         (Listener? Member, (bool, int, long) Rank) best = default;
         foreach (var member in members)
         {
-            var rank = (member == job.LastFailedMember, IsFreeHere(member) ? -1 : LoadOf(member).OpenTaskCount, member.LastChosenRound);
+            // A crash of the dispatcher would pause the whole group.
+            var isLastChoice = isSuspect ? member.Node == context.Self : member == job.LastFailedMember;
+            var rank = (isLastChoice, IsFreeHere(member) ? -1 : LoadOf(member).OpenTaskCount, member.LastChosenRound);
             if (HasCapacity(member) && !job.WasRefusedBy(member) && member.Node != spared
                 && (best.Member is null || rank.CompareTo(best.Rank) < 0))
                 best = (member, rank);
