@@ -60,6 +60,12 @@ internal sealed class NamedSubscriber(HyperTokenPeer peer, TopicsHandle? topics,
             case GapFound found:
                 Add(NoticeOf(SubscriptionJobs.IdOf(found.Gap), SubscriptionGap.Of(Key, found.Gap)));
                 break;
+            case DeliveryWithdrawn withdrawn:
+                Withdraw(new HostHandle(withdrawn.DeliveryNumber));
+                break;
+            case DeliveryRecalled recalled:
+                Recall(new HostHandle(recalled.DeliveryNumber));
+                break;
             case SubscriptionBegun begun:
                 HadCursor = begun.HadCursor;
                 OnBegun();

@@ -117,6 +117,15 @@ internal abstract class Subscriber : IWorkerOutput
         worker.Withdraw(state.Id);
     }, (Held: _held, Id: id));
 
+    /// <inheritdoc cref="Worker.Recall"/>
+    public void Recall(HostHandle id) => UpdateWorker(static (worker, state, _) =>
+    {
+        if (state.Self._held.Find(job => job.Id == state.Id) is { } held && state.Self._held.Remove(held))
+            state.Self.Settle(held, Outcome.Deferred);
+
+        worker.Recall(state.Id);
+    }, (Self: this, Id: id));
+
     public void UpdateWorker<TState>(WorkerUpdate<TState> change, TState state)
     {
         bool hasWork;

@@ -139,7 +139,7 @@ internal sealed class StreamLink : ILink, IThreadPoolWorkItem
         if (result == LinkQueue.AddResult.Overflow)
             Close(LinkCloseReason.Overflow);
         else if (result == LinkQueue.AddResult.Wake || _ackDelay!.TryEndDelay())
-            _ = WriteAsync();
+            _ = WriteAsync(isInline: true);
 
         return result != LinkQueue.AddResult.Closed;
     }
@@ -271,7 +271,7 @@ internal sealed class StreamLink : ILink, IThreadPoolWorkItem
     }
 
     /// <summary>The thread pool calls this after <see cref="WakeWriter"/>.</summary>
-    void IThreadPoolWorkItem.Execute() => _ = WriteAsync();
+    void IThreadPoolWorkItem.Execute() => _ = WriteAsync(isInline: false);
 
     /// <summary>Returns false only if the queue was closed already.</summary>
     private bool TryQueue(in EncodedFrame frame, Instant now)
@@ -318,7 +318,7 @@ internal sealed class StreamLink : ILink, IThreadPoolWorkItem
     /// <summary>
     /// Writes batches until the queue is empty. It waits for a slow receiver, so that the backlog stays in the bounded queue.
     /// </summary>
-    private async Task WriteAsync()
+    private async Task WriteAsync(bool isInline)
     {
         do
         {
@@ -334,7 +334,11 @@ internal sealed class StreamLink : ILink, IThreadPoolWorkItem
                 return;
             }
         }
-        while (_queue.TryStayAwake());
+        while (!isInline && _queue.TryStayAwake());
+
+        // An actor writes only one batch, or other senders could keep it here.
+        if (isInline && _queue.TryStayAwake())
+            WakeWriter();
     }
 
     private void SignalCapacity() => Interlocked.Exchange(ref _onCapacity, null)?.Invoke();

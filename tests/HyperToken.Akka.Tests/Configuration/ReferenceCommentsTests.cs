@@ -39,6 +39,7 @@ public sealed class ReferenceCommentsTests
         var expected = new Dictionary<string, string>
         {
             ["max-unacknowledged"] = $"By default {publish.MaxUnacknowledged}, and {publish.ForCluster(1, 1).MaxUnacknowledged} in",
+            ["drain-timeout"] = $"Without a host it is {settings.Log.DrainTimeout.TotalSeconds} s",
             ["plan"] = $"(?i)for kademlia it is {StrategyPlans.DefaultPlan(RoutingStrategy.Kademlia)}",
             ["max-unconfirmed"] = $@"up to {settings.Log.SubscriberWindow} unconfirmed .* a group up to {DeliveryWindow.MaxOpen}\.",
         };

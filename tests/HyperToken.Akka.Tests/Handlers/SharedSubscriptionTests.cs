@@ -27,13 +27,16 @@ public sealed class SharedSubscriptionTests : HandlerTestKit
     }
 
     [Fact]
-    public async Task Members_on_different_nodes_should_each_get_their_type()
+    public async Task Members_on_different_nodes_should_each_get_their_type_even_across_a_restart()
     {
         var nodes = await StartTopicsAsync(2);
         await HandleAsync<Order>(nodes[0], new() { Group = Billing });
+        await (await HandleAsync<Refund>(nodes[1], new() { Group = Billing })).DisposeAsync();
+        var all = await PublishPairsAsync(nodes[0], 50);
+        await UntilAsync(() => Assert.Equal(50, _handled.Count));
         await HandleAsync<Refund>(nodes[1], new() { Group = Billing });
 
-        await HandledAsync(await PublishPairsAsync(nodes[0], 50));
+        await HandledAsync(all);
         Assert.DoesNotContain(_handled, each => each.IsMarked);
     }
 

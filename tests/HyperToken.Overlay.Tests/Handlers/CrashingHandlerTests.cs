@@ -1,4 +1,5 @@
 using HyperToken.Overlay.Handlers;
+using HyperToken.Simulation.Checking;
 using HyperToken.Simulation.Services;
 
 namespace HyperToken.Overlay.Tests.Handlers;
@@ -64,6 +65,39 @@ public sealed class CrashingHandlerTests : HandlerTest
 
         Assert.Equal(Enumerable.Range(1, count), ConfirmedBy(subscribers).Distinct());
         Assert.Equal(0, Report.Failures);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_crash_should_not_count_against_another_subscription_of_the_process(bool hasFile)
+    {
+        var (publisher, node) = (Member(), Member(hasFile));
+        Handle(node, isGroup: false, CrashesAt(7, maxAttempts: 1), work: 0.5);
+        var other = node.Subscribe(SubscriptionKind.Named, "invoices", handler: CrashesAt(0, maxAttempts: 1));
+        other.HandlingTime = TimeSpan.FromSeconds(0.7);
+        Supervise();
+        Run(10);
+        PublishObjects(publisher, 20);
+        for (var i = 0; i < 20; i++)
+            publisher.Process.Application.Publish(payloadLength: 10, "invoices");
+        Run(60);
+
+        Assert.Equal((2, 1), (_crashes, ReportOf(node).Subscriptions.Sum(each => each.Parked)));
+        Assert.Equal(Enumerable.Range(21, 20), ConfirmedBy(other).Distinct());
+    }
+
+    [Fact]
+    public void A_suspect_should_not_wait_for_good_for_a_member_with_an_endless_job()
+    {
+        var handler = FailingAt(AttemptOutcome.Hangs, 1) with { Rules = new HandlerRules { MaxConcurrency = 4, MaxUnconfirmed = 4 } };
+        var (stays, _) = (Handle(Member(), isGroup: true, handler), Handle(Member(), isGroup: true, handler, work: 100));
+        PublishObjects(Service.Nodes[0], 2);
+        Run(5);
+        Service.Nodes[1].Crash();
+        Run(90);
+
+        Assert.Equal([2], ConfirmedBy(stays));
     }
 
     private static SimulatedHandler CrashesAt(int number, int maxAttempts) => FailingAt(AttemptOutcome.EndsProcess, number) with

@@ -36,6 +36,10 @@ internal sealed class CircuitBreaker
     {
         if (outcome.Kind == OutcomeKind.Confirmed)
             (_failuresInARow, PausedUntil) = (0, null);
+
+        // Such a message has probed nothing.
+        if (outcome.Kind is OutcomeKind.Unwanted or OutcomeKind.Unreadable)
+            PausedUntil = null;
         if (!outcome.IsError)
             return outcome;
 

@@ -23,7 +23,7 @@ internal sealed class Worker(HandlerRules rules, IWorkerOutput output)
     private bool _isStuck;
     private Instant _checkAt = Instant.Never;
 
-    public Instant NextDeadline => Instant.Min(_checkAt, _queue.NextDeadline);
+    public Instant NextDeadline => Instant.EarliestOf(_checkAt, _queue.NextDeadline, _single?.GivesUpAt ?? Instant.Never);
 
     /// <summary>The number of messages that wait or are unconfirmed.</summary>
     public int Count => _jobs.Count;
@@ -183,6 +183,13 @@ internal sealed class Worker(HandlerRules rules, IWorkerOutput output)
 
     public void Advance(Instant now)
     {
+        if (_single?.GivesUpAt <= now)
+        {
+            (_single.Job.Suspicion, _single.Job.AddedAt) = (Suspicion.None, now);
+            _queue.PutBack(_single.Job, notBefore: Instant.Zero);
+            _single = null;
+        }
+
         _queue.Advance(now);
         if (now < _checkAt)
             return;
@@ -219,7 +226,7 @@ internal sealed class Worker(HandlerRules rules, IWorkerOutput output)
             if (job is null || !_queue.NeedsSingleRun(job, now))
                 return job;
 
-            _single = new SingleRun(job);
+            _single = new SingleRun(job, now);
         }
 
         if (_single.Step == SingleRunStep.AwaitsIdleSubscriber && _attempts.Running == 0)

@@ -157,7 +157,7 @@ internal sealed class LogComponent : INodeComponent
                 _handOver.Cancel();
                 _durable.SetLeaving(_isHandedOver = false);
                 break;
-            case StopSubscriptions { Key: null }: // The first step of a node's shutdown.
+            case StopSubscriptions { Key: null } when !_handOver.HasBegun: // The first step of a node's shutdown.
                 _earlyHandOver.Begin();
                 _durable.BeginDraining();
                 _subscriptions.Handle(signal);

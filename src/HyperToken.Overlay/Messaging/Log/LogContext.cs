@@ -54,6 +54,9 @@ internal sealed record LogContext(Contact Self, string ClusterAddress, LogSettin
     public ulong DurableTopicsId { get; } =
         Settings.DurableTopics.Aggregate(0UL, (id, topic) => id ^ Placement.RankOf(topic.Name, node: ""));
 
+    /// <summary>The subscriptions that want a single run. The first may have one.</summary>
+    public List<CrashRecords> SingleRunTurns { get; } = [];
+
     public LogCounters Counters { get; } = new();
 
     public bool ChecksSignatures => Self.IsSigned && PeerSettings.Signatures != SignaturePolicy.Off;

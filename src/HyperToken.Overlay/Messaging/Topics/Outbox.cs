@@ -1,6 +1,5 @@
 using Google.Protobuf;
 using HyperToken.Overlay.Payloads;
-using HyperToken.Overlay.Wire;
 using HyperToken.Overlay.Wire.Messages;
 
 namespace HyperToken.Overlay.Topics;
@@ -14,7 +13,8 @@ namespace HyperToken.Overlay.Topics;
 /// A newly discovered log may have been offline for a long time, and all nodes that knew of it may have restarted. So that log is sent all
 /// retained messages, and the count of the dropped ones. A subscription that is really new skips both, because they predate it.
 /// </remarks>
-internal sealed class Outbox(TopicContext context, IRouterOutput output, SessionTable sessions, Registry registry)
+internal sealed class Outbox(
+    TopicContext context, IRouterOutput output, SessionTable sessions, Registry registry, RegistryExchange exchange)
 {
     /// <summary>
     /// The maximum number of topics whose dropped messages are counted. Beyond it, the topic that was counted first is forgotten.
@@ -35,7 +35,7 @@ internal sealed class Outbox(TopicContext context, IRouterOutput output, Session
     private readonly Queue<string> _countedTopics = [];
     private long _bytes;
     private long _logsVersion;
-    private long _unprobedBytes;
+    private (ulong Number, Instant At)? _sync;
 
     public Instant NextDeadline => _retained.TryPeek(out var oldest) ? oldest.At + context.RepairSettings.Window : Instant.Never;
 
@@ -80,7 +80,6 @@ internal sealed class Outbox(TopicContext context, IRouterOutput output, Session
     {
         var nodes = registry.ReceiversOf(topic).Nodes;
         SendAndRetain(new RetainedMessage(topic, payload, context.Now) { SentTo = nodes, ReachesLogs = true, IsDurable = true });
-        _unprobedBytes += payload.Length;
     }
 
     public void Advance()
@@ -106,21 +105,20 @@ internal sealed class Outbox(TopicContext context, IRouterOutput output, Session
     }
 
     /// <summary>
-    /// A durable message is retained here only for registrations that are on their way. None is once all nodes have answered a later packet.
+    /// A durable message is retained here only for registrations that are on their way. None is once all nodes have answered a later sync.
     /// </summary>
     private void ReleaseDurable()
     {
-        var knownUntil = Instant.EarliestOf(
-            sessions.Nodes, static node => node.LastAnsweredSync > 0 ? node.Session!.LastAckedSendTime : default);
-        while (_bytes > MinDurableBytes && _retained.Peek() is { IsDurable: true } oldest && oldest.At < knownUntil)
-            _bytes -= _retained.Dequeue().Payload.Length;
+        if (_sync is var (number, at) && sessions.Nodes.All(node => node.LastAnsweredSync >= number))
+        {
+            while (_bytes > MinDurableBytes && _retained.Peek() is { IsDurable: true } oldest && oldest.At < at)
+                _bytes -= _retained.Dequeue().Payload.Length;
 
-        if (_unprobedBytes < MinDurableBytes / 2 * sessions.Nodes.Count)
-            return;
+            _sync = null;
+        }
 
-        _unprobedBytes = 0;
-        foreach (var node in sessions.Nodes.Where(each => each.Session!.SilentFor == TimeSpan.Zero))
-            node.Session!.Probe();
+        if (_bytes > MinDurableBytes / 2 * (3 + sessions.Nodes.Count))
+            _sync ??= (exchange.BeginSync(), context.Now);
     }
 
     private void CatchUpLogs()

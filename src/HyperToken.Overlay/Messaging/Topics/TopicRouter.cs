@@ -39,7 +39,7 @@ internal sealed class TopicRouter : ISessionHandler
         _sessions = new SessionTable(context, output, this);
         Registry = new Registry(context);
         _exchange = new RegistryExchange(context, _sessions, Registry);
-        _outbox = new Outbox(context, output, _sessions, Registry);
+        _outbox = new Outbox(context, output, _sessions, Registry, _exchange);
         _receivers = new ReceiverSelector(context, _sessions, Registry);
         Groups = new GroupTable(context, output, _sessions, Registry, _exchange);
         Members = new GroupMembers(context, output, _sessions, Registry);

@@ -5,7 +5,7 @@ using System.Text.Json;
 
 namespace HyperToken.Topics;
 
-/// <summary>The form of an array, a list or a set. It names the collection's type only if the member is an interface.</summary>
+/// <summary>The form of an array, a list or a set. It names the collection's type only for a set or an interface.</summary>
 internal sealed class ListForm<TList, T>(JsonForm<T> item) : JsonForm<TList>
     where TList : IEnumerable<T>
 {
@@ -20,7 +20,7 @@ internal sealed class ListForm<TList, T>(JsonForm<T> item) : JsonForm<TList>
 
     /// <summary>The program's types limit its size.</summary>
     private readonly ConcurrentDictionary<Type, Kind?> _kinds = new();
-    private readonly Kind? _declared = KindOf(typeof(TList));
+    private readonly Kind? _declared = typeof(TList) == typeof(HashSet<T>) ? null : KindOf(typeof(TList));
 
     public override bool TryWrite(JsonOutput output, TList value)
     {
@@ -54,7 +54,10 @@ internal sealed class ListForm<TList, T>(JsonForm<T> item) : JsonForm<TList>
             items.Add(read);
         }
 
-        value = (TList)kind.Create(items);
+        if (kind.Create(items) is not TList created)
+            return false;
+
+        value = created;
         return _declared is not null || reader.TryClose();
     }
 

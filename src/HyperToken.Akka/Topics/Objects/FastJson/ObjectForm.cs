@@ -34,6 +34,9 @@ internal sealed class ObjectForm<T> : JsonForm<T>, IMessageForm
 
     private delegate bool Reading(ref Utf8JsonReader reader, out T value);
 
+    /// <summary>A struct's two comparisons may differ.</summary>
+    public override bool IsZero(T value) => base.IsZero(value) && Equals(value, default(T));
+
     public bool TryWriteMessage(JsonOutput output, object message) => TryWrite(output, (T)message);
 
     public object? TryReadMessage(ref Utf8JsonReader reader) => TryRead(ref reader, out var message) ? message : null;

@@ -88,7 +88,8 @@ internal sealed class DurablePlacement(LogContext context, StreamCatalog catalog
 
     private void UpdateResignation()
     {
-        var mayResign = WantsToResign && catalog.DurableTopics.All(topic => topic.Declaration.Copies <= members.Listed.Count(IsStaying));
+        var mayResign = WantsToResign && catalog.DurableTopics.All(topic => topic.Declaration.Copies <= members.Listed.Count(IsStaying))
+            && (!storage.IsFile || members.Listed.Any(member => IsStaying(member) && member.Profile!.HasFile));
 
         // A node that had to return stays. Otherwise nodes that stop together would resign and return in turn.
         WantsToResign &= mayResign || !HasResigned;

@@ -34,7 +34,8 @@ internal sealed class CursorWriter(
     /// <summary>Whether the cursor was saved at least once in this run.</summary>
     public bool HasSavedOnce { get; private set; }
 
-    public bool HasSavedCrashRecords => _crashRecordsVersion.Saved == window.CrashRecordsVersion;
+    /// <summary>The <see cref="CrashRecords.Version"/> in the saved cursor.</summary>
+    public long SavedCrashRecords => _crashRecordsVersion.Saved;
 
     public Instant NextDeadline => IsSaving ? Instant.Never : _saveAt;
 
@@ -78,7 +79,7 @@ internal sealed class CursorWriter(
             cursor.Streams.Add(SavedTrack.Of(track, [.. unconfirmed[track]]));
         }
 
-        _crashRecordsVersion.Saving = window.CrashRecordsVersion;
+        _crashRecordsVersion.Saving = window.CrashRecords.Version;
         SavedTrack.Pack(cursor, maxPackedRanges: 2 * context.MaxDeferred);
         Shorten(cursor);
         cursor.Gaps.Add(gaps.All.Select(gap => gap.ToSaved()));

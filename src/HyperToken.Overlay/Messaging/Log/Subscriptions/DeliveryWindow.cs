@@ -47,8 +47,7 @@ internal sealed class DeliveryWindow(LogContext context)
 
     public long TotalOpened { get; private set; }
 
-    /// <summary>Grows with each change that the cursor must hold before a <see cref="SingleRun"/> begins.</summary>
-    public long CrashRecordsVersion { get; set; }
+    public CrashRecords CrashRecords { get; } = new(context);
 
     /// <summary>The number of messages opened before the oldest open one.</summary>
     public long OldestOpenIndex => _open.First?.Value.Index ?? TotalOpened;
@@ -63,6 +62,7 @@ internal sealed class DeliveryWindow(LogContext context)
 
     public void Remove(Delivery delivery)
     {
+        CrashRecords.End(delivery);
         if (_byNumber.Remove(delivery.Number, out var node))
             Unlink(node);
     }

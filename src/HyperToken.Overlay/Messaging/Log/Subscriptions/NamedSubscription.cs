@@ -249,9 +249,10 @@ internal sealed class NamedSubscription
         var (reader, _, writer, _) = running;
         if (writer.HasSavedOnce && _subscriber.IsAttached)
             Deliver(running);
-        if (writer.HasSavedCrashRecords)
-            _subscriber.OnCrashRecordsSaved();
-        else
+
+        _subscriber.BeginSingleRuns(_window.CrashRecords.Advance(writer.SavedCrashRecords));
+        var hasUnsavedRecords = writer.SavedCrashRecords != _window.CrashRecords.Version;
+        if (hasUnsavedRecords)
             writer.SaveSoon();
         if (_context.Now < writer.NextDeadline)
             return;
@@ -267,7 +268,7 @@ internal sealed class NamedSubscription
 
         // A node with no file and no other members has saved its cursor already, and may be allowed to deliver more now.
         _needsAnotherTurn |= writer.IsSaved && IsDelivering
-            && (reader.IsBehind || !_isAnnounced || _subscriber.HasPendingRedeliveries || _subscriber.AwaitsRecord);
+            && (reader.IsBehind || !_isAnnounced || _subscriber.HasPendingRedeliveries || hasUnsavedRecords);
     }
 
     private void Deliver(Running running)

@@ -13,7 +13,6 @@ internal sealed class SubscriberChannel(LogContext context, SubscriptionKey key,
     private static readonly TimeSpan StalledAfter = TimeSpan.FromSeconds(5);
 
     private readonly Queue<Delivery> _redeliveries = [];
-    private readonly List<Delivery> _awaitingRecord = [];
     private StartSubscription? _subscriber;
 
     /// <summary>Whether the previous subscriber may have yet to hand back its messages.</summary>
@@ -34,9 +33,6 @@ internal sealed class SubscriberChannel(LogContext context, SubscriptionKey key,
     public bool IsAttached => _subscriber is not null;
 
     public bool HasOrderingKeys => _subscriber?.OrderedBy.Target is not null;
-
-    /// <summary>Whether a <see cref="SingleRun"/> waits for a save of the cursor.</summary>
-    public bool AwaitsRecord => _awaitingRecord.Count > 0;
 
     /// <summary>Whether returned messages wait until a save of the cursor extends their <see cref="Lease"/>.</summary>
     public bool HasPendingRedeliveries => _redeliveries.Count > 0;
@@ -80,23 +76,14 @@ internal sealed class SubscriberChannel(LogContext context, SubscriptionKey key,
         ClearCrashRecords();
     }
 
-    /// <summary>Lets the single runs begin that the saved cursor names.</summary>
-    public void OnCrashRecordsSaved()
+    public void BeginSingleRuns(Delivery[] deliveries)
     {
-        foreach (var delivery in _awaitingRecord)
+        foreach (var delivery in deliveries)
             Notify(new SingleRunRecorded(delivery.Number));
-
-        _awaitingRecord.Clear();
     }
 
     /// <summary>A process that was told to stop may end during an attempt, through no fault of the message.</summary>
-    public void ClearCrashRecords()
-    {
-        foreach (var delivery in window.Open)
-            SetCrashRecord(delivery, failure: null);
-
-        OnCrashRecordsSaved();
-    }
+    public void ClearCrashRecords() => BeginSingleRuns(window.CrashRecords.Clear());
 
     public void Notify(SubscriberSignal signal)
     {
@@ -153,10 +140,9 @@ internal sealed class SubscriberChannel(LogContext context, SubscriptionKey key,
         if (window.Find(number) is not { } delivery)
             return;
 
-        var crash = outcome.Kind == OutcomeKind.SingleRunBegins
-            ? delivery.FailureAfter(Outcome.OfCrash(outcome.IsLastAttempt, delivery.Failure?.Crashes ?? 0), Instant.Zero)
-            : null;
-        SetCrashRecord(delivery, crash);
+        window.CrashRecords.End(delivery);
+        if (outcome.Kind == OutcomeKind.SingleRunBegins)
+            window.CrashRecords.Begin(delivery, outcome.IsLastAttempt);
         if (outcome.Kind == OutcomeKind.Hangs)
             OnHanging(delivery);
 
@@ -265,14 +251,6 @@ internal sealed class SubscriberChannel(LogContext context, SubscriptionKey key,
             Notify(new DeliveryWithdrawn(delivery.Number));
     }
 
-    private void SetCrashRecord(Delivery delivery, Failure? failure)
-    {
-        window.CrashRecordsVersion += delivery.FailureIfCrashed == failure ? 0 : 1;
-        delivery.FailureIfCrashed = failure;
-        if (failure is not null)
-            _awaitingRecord.Add(delivery);
-    }
-
     /// <summary>Lists the message as failed. The attempt counts only when it ends.</summary>
     private void OnHanging(Delivery delivery)
     {
@@ -295,7 +273,7 @@ internal sealed class SubscriberChannel(LogContext context, SubscriptionKey key,
     {
         _lastProgressAt = window.FailingCount == 0 ? context.Now : _lastProgressAt;
         window.SetFailure(delivery, failure);
-        window.CrashRecordsVersion += failure.Crashes > 0 ? 1 : 0;
+        window.CrashRecords.Version += failure.Crashes > 0 ? 1 : 0;
         (delivery.AvailableSince, delivery.WasInFlightAtCrash) = (context.Now + failure.RetryDelay, false);
         FailureCount++;
         if (_isOutage && failure is { IsParked: false, Crashes: 0 })

@@ -18,6 +18,10 @@ internal sealed class GroupJobs(TopicContext context, GroupTaskAssigner assigner
     /// </summary>
     private readonly List<GroupJob> _unplaced = [];
     private readonly ConditionalWeakTable<Listener, MemberLoad> _loads = [];
+
+    /// <summary>The members that have left recently. One may return with the only handler for a type.</summary>
+    private readonly List<(Listener Member, Instant AwaitedUntil)> _departed = [];
+    private Listener[] _knownMembers = [];
     private bool _isStopping;
 
     public GroupDispatcher Group => group;
@@ -163,6 +167,13 @@ internal sealed class GroupJobs(TopicContext context, GroupTaskAssigner assigner
 
     public void Dispatch()
     {
+        if (_knownMembers != group.Members)
+        {
+            _departed.RemoveAll(each => each.AwaitedUntil <= context.Now);
+            _departed.AddRange(_knownMembers.Except(group.Members).Select(each => (each, context.Now + context.LogSettings.GapTimeout)));
+            _knownMembers = group.Members;
+        }
+
         _queue.Advance(context.Now);
         context.WakeAt(_queue.NextDeadline);
         if (!_queue.HasReady && _unplaced.Count == 0)
@@ -183,6 +194,9 @@ internal sealed class GroupJobs(TopicContext context, GroupTaskAssigner assigner
         LoadOf(member) is var load
         && load.OpenTaskCount < (member.Node.SupportsWorkers ? load.Capacity ?? 1 : context.LogSettings.SubscriberWindow);
 
+    private bool IsUnwantedByAll(GroupJob job) => group.Members.All(job.IsUnwantedBy)
+        && _departed.TrueForAll(each => job.IsUnwantedBy(each.Member) || context.IsDueElseSchedule(each.AwaitedUntil));
+
     private bool HasNoSlot(Listener member) => !member.Node.IsGone && LoadOf(member).Capacity == 0;
 
     /// <summary>An actor or a loop is lost while it hangs. So one job may take two members, but never the last.</summary>
@@ -201,7 +215,7 @@ internal sealed class GroupJobs(TopicContext context, GroupTaskAssigner assigner
 
         if (Choose(job, members) is { } member)
             assigner.Assign(job, member);
-        else if (job.UnwantedBy is not null && group.Members.All(job.IsUnwantedBy))
+        else if (job.UnwantedBy is not null && IsUnwantedByAll(job))
             Settle(job, new Outcome(OutcomeKind.Unwanted));
         else if (job.UnreadableOn is not null && context.IsDueElseSchedule(job.AddedAt + context.LogSettings.GapTimeout)
             && group.Members.All(job.WasRefusedBy))
