@@ -88,17 +88,18 @@ public sealed class DrainTests : OrdersTest
     {
         Declare(isDurable ? [new DurableDeclaration(Orders) { Replicas = 1, Copies = 1 }] : []);
 
-        // The file makes the keeper the only replica.
-        var (keeper, billing) = (Member(hasFile: isDurable), Member());
+        // The keeper's name outranks the successor's, which makes it the only replica.
+        var (successor, billing, keeper) = (Service.AddNode(isMember: true, hasFile: isDurable), Member(), Member(hasFile: isDurable));
         Bill(billing);
         Stop(billing);
         Order(keeper, 50);
         Run(2 * Service.PeerSettings.Broadcast.Repair.Window.TotalSeconds);
         if (!isSuccessorLate)
-            Member();
+            Start(successor);
+        Assert.True(!isDurable || TopicOf(keeper).Replicas.Contains(keeper.Name));
         BeginToDrain(keeper);
         if (isSuccessorLate)
-            Member();
+            Start(successor);
 
         Run(6);
         Assert.True(keeper.IsRunning);
