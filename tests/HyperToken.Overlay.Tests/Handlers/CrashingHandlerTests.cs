@@ -100,6 +100,20 @@ public sealed class CrashingHandlerTests : HandlerTest
         Assert.Equal([2], ConfirmedBy(stays));
     }
 
+    [Fact]
+    public void Two_kills_in_a_row_should_not_reorder_the_messages_of_an_actor()
+    {
+        var node = Member(hasFile: true);
+        var actor = Handle(node, isGroup: false, work: 1);
+        PublishObjects(node, 60);
+        Run(5);
+        Restart(node, crashes: true);
+        Restart(node, crashes: true);
+
+        Assert.Equal(1, Report.Failures);
+        Assert.Equal(Enumerable.Range(1, 60), actor.Confirmed.Select(each => (int)each.Number).Distinct());
+    }
+
     private static SimulatedHandler CrashesAt(int number, int maxAttempts) => FailingAt(AttemptOutcome.EndsProcess, number) with
     {
         Rules = new HandlerRules { MaxAttempts = maxAttempts, MaxConcurrency = 4, MaxUnconfirmed = 4 },

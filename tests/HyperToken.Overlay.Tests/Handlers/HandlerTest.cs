@@ -69,7 +69,14 @@ public abstract class HandlerTest : ServiceTest
     private protected SimulatedSubscriber[] HandleOnThreeNodes(bool isGroup, bool isDurable, SimulatedHandler handler, double work = 0.001)
     {
         Service.LogSettings = Service.LogSettings with { DurableTopics = isDurable ? [new(SimulatedService.Topic)] : [] };
-        ServiceNode[] nodes = [Member(), Member(), Member()];
+        ServiceNode[] nodes = [.. Enumerable.Range(0, 3).Select(_ => Service.AddNode(isMember: true, hasFile: false))];
+        foreach (var node in nodes)
+        {
+            // A dispatcher whose clock is ahead of its predecessor's shortens a back-off.
+            node.ClockOffset = nodes[0].ClockOffset;
+            Start(node);
+        }
+
         SimulatedSubscriber[] subscribers = [.. nodes.Skip(isGroup ? 0 : 2).Select(node => Handle(node, isGroup, handler, work))];
         Run(10);
         return subscribers;

@@ -48,11 +48,14 @@ internal readonly record struct Outcome(OutcomeKind Kind)
     /// <summary>Whether this is only news of an attempt, whose outcome is still to come.</summary>
     public bool IsInterim => Kind is OutcomeKind.Hangs or OutcomeKind.SingleRunBegins or OutcomeKind.SingleRunEnded;
 
-    /// <summary>A crash costs a restart, so the delay grows faster and further than a handler's own back-off.</summary>
+    /// <summary>
+    /// A crash costs a restart, so the delay grows faster than a handler's own back-off. The first has none: it may be a mere kill, and
+    /// later messages would overtake this one.
+    /// </summary>
     public static Outcome OfCrash(bool isLastAttempt, int earlierCrashes) => new(isLastAttempt ? OutcomeKind.Parked : OutcomeKind.Failed)
     {
         Cause = "The process ended while its handler had only this message.",
-        RetryDelay = TimeSpan.FromSeconds(Math.Min(2 * Math.Pow(4, earlierCrashes), 3600)),
+        RetryDelay = TimeSpan.FromSeconds(earlierCrashes == 0 ? 0 : Math.Min(2 * Math.Pow(4, earlierCrashes), 3600)),
         IsCrash = true,
     };
 }
