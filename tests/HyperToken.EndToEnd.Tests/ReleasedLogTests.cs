@@ -72,7 +72,9 @@ public sealed class ReleasedLogTests : IAsyncLifetime
         var (released, today) = (_service.Add("released", isMember: true), _service.Add("today", isMember: true));
         await _service.StartAsync(publisher, Libraries.Today, seed: publisher);
         await _service.StartAsync(released, release, seed: publisher);
-        await _service.StartAsync(today, Libraries.Today, seed: publisher, second);
+
+        // Today's dispatcher passes messages on only while its own member is busy.
+        await _service.StartAsync(today, Libraries.Today, seed: publisher, $"{second}\n{ServiceProgram.Work}.member = 100 ms");
         _service.OnTick = () => publisher.Publish(1);
         await ShareAsync(dispatcher: released, today);
 

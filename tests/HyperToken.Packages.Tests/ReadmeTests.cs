@@ -25,17 +25,20 @@ public sealed class ReadmeTests(PackedFolder folder)
         using var second = Start(program, Ports.Free());
         await second.PrintsAsync(Listening);
 
-        // Either node may get an order.
+        // Either node may bill all orders, so both take some.
         await Poll.UntilAsync(
             async () =>
             {
                 await OrderAsync(first, new { item = "tea", chargeCard = false });
-                return second.LineWith("billed") is not null;
+                await OrderAsync(second, new { item = "cup", chargeCard = false });
+                return ForeignBill() is not null;
             },
-            () => $"{second.Output}\nThe second node bills an order");
+            () => $"{first.Output}\n{second.Output}\nA node bills an order of the other");
 
         Assert.Null(first.LineWith(Mixture));
-        Assert.Equal("billed Order { Item = tea, ChargeCard = False }", second.LineWith("billed"));
+        Assert.EndsWith(", ChargeCard = False }", ForeignBill());
+
+        string? ForeignBill() => second.LineWith("billed Order { Item = tea") ?? first.LineWith("billed Order { Item = cup");
     }
 
     /// <summary>Our Hyperion package raises some parts of Akka.NET, and the others stay at the lowest version that we allow.</summary>
