@@ -87,6 +87,9 @@ test('the view shows a new host that says so only after the old one has left', a
     const { client: ann } = new Page(empty.ready.clients);
     await until(() => ann.isHost);
     const { client: bob } = new Page(empty.ready.clients, { WebSocket: Holding });
+
+    // Until he is ready, Bob would take a page that connects for an older one.
+    await bob.ready;
     await until(() => bob.peers.get(ann.id)?.isHost);
     const component = await mount({}, empty.ready.clients);
     await until(() => component.view.peers.get(ann.id)?.isHost && component.view.peers.has(bob.id));

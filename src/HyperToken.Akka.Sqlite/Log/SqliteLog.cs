@@ -19,6 +19,7 @@ internal sealed class SqliteLog : ILogStore, IDurableStore
     private readonly Statements _sql;
     private readonly LogTables _tables;
     private readonly BatchWriter _writer;
+    private readonly WalFlusher? _flusher;
 
     /// <summary>Whether the file had a cursor of this node when it was opened. If not, it may be the replacement of a lost file.</summary>
     private readonly bool _hadLocalCursor;
@@ -48,6 +49,7 @@ internal sealed class SqliteLog : ILogStore, IDurableStore
             var space = new DiskSpace(Connection, _sql, _walBytes);
             _tables = new LogTables(Connection, _sql, space, settings, Warn);
             _writer = new BatchWriter(_tables, space, Warn);
+            _flusher = settings.Sync ? null : new WalFlusher($"{Connection.DataSource}-wal", Warn);
             _hadLocalCursor = _tables.Cursors.HasLocalCursor();
         }
         catch (Exception failure)
@@ -95,11 +97,13 @@ internal sealed class SqliteLog : ILogStore, IDurableStore
     void IDurableStore.Write(DurableBatch batch, Instant now) => Use(() =>
     {
         _writer.Write(batch, now);
+        _flusher?.OnCommitted(batch.Added.Sum(entry => entry.Bytes.Length));
         return true;
     });
 
     public void Dispose()
     {
+        _flusher?.Dispose();
         _sql.Dispose();
         Connection.Dispose();
         _lock?.Dispose();

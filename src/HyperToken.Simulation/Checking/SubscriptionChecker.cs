@@ -58,6 +58,9 @@ internal sealed class SubscriptionChecker(ServiceHistory history, SubscriptionKi
     /// <summary>The time of the subscription's latest message or gap.</summary>
     public Instant LastProgressAt { get; private set; }
 
+    /// <summary>The number of different messages that were confirmed.</summary>
+    public int ConfirmedCount => _confirmed.Count;
+
     /// <summary>Records that a process runs the subscription, or is a member of the group.</summary>
     /// <param name="process">The process.</param>
     /// <param name="deliverFrom">The time from which a new subscription must receive messages.</param>

@@ -43,9 +43,13 @@ internal static class Settling
     {
         var heldUp = service.History.Subscriptions.Where(_ => service.LogSettings.MaxUnconfirmed is null)
             .SelectMany(each => each.HeldUp(handlers.IsHealthy, handlers.IsReadable), (each, message) => (Subscription: each, message));
-        for (var (count, since) = (0, service.Now); heldUp.ToArray() is [var (subscription, message), ..] all; service.RunFor(Step))
+        var (progress, since) = ((Waiting: 0, Confirmed: 0), service.Now);
+        for (; heldUp.ToArray() is [var (subscription, message), ..] all; service.RunFor(Step))
         {
-            (count, since) = (all.Length, all.Length == count ? since : service.Now);
+            // A subscription may first work off messages that it could have lost with an excuse.
+            if (progress != (all.Length, subscription.ConfirmedCount))
+                (progress, since) = ((all.Length, subscription.ConfirmedCount), service.Now);
+
             if (service.Now >= Instant.Max(since, faults.EndAt) + StallTimeout)
             {
                 service.RecordViolation(SubscriptionChecker.NotHeldUp, $"{subscription} lacks {message}");

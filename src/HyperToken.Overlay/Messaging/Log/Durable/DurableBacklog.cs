@@ -33,7 +33,7 @@ internal sealed class DurableBacklog
 
     /// <summary>Whether each message of an entry has a subscription to its own topic.</summary>
     public bool Claims(LogEntry entry) =>
-        IsWhollyRead || (entry.DecodeMessages() ?? []).All(message => _subscriptions.Any(each => each.Filter.Wants(message)));
+        (entry.DecodeMessages() ?? []).All(message => _subscriptions.Any(each => each.Filter.Wants(message)));
 
     /// <summary>Says what keeps the most messages from being deleted.</summary>
     public string DescribeObstacle(IReadOnlyCollection<DurableStream> streams)

@@ -13,6 +13,10 @@ internal sealed class DurableMemory : IDurableStore
     public IReadOnlyList<LogEntry> Read(StreamId stream, ulong from, int bytes) =>
         EntryIndex.FirstOf(EntriesOf(stream).From(from).Select(_blocks.Read), bytes);
 
+    /// <summary>Describes the first entry that <see cref="Read"/> would return.</summary>
+    public EntryHeader? ReadHeader(StreamId stream, ulong from) =>
+        EntriesOf(stream).Find(from) is { } stored ? new EntryHeader(stored, _blocks.LengthOf(stored)) : null;
+
     public TimestampedSequence LastBefore(StreamId stream, Instant time) => EntriesOf(stream).LastBefore(time);
 
     public void Write(DurableBatch batch, Instant now)

@@ -130,23 +130,24 @@ internal sealed class DurableRetention(
     private bool Release(Func<DurableStream, RangeSet> confirmedOf, long bytes, Instant expiredBefore)
     {
         var budget = StepBytes;
-        foreach (var (stream, entry) in OldestFirst(stream => confirmedOf(stream).Except(stream.Unclaimed)))
+        foreach (var (stream, header) in OldestFirst(stream => confirmedOf(stream).Except(stream.Unclaimed)))
         {
+            var entry = header.Entry;
             var isReleased = stream.Released.Contains(entry.First, entry.Last);
             if (budget <= 0 || (bytes <= 0 && entry.At >= expiredBefore && !isReleased))
                 break;
             if (stream.Released.Ranges.Count >= MaxReleasedRanges && !stream.Released.Overlaps(entry.First - 1, entry.Last + 1))
                 continue;
 
-            budget -= DurableStorage.SizeOf(entry);
-            if (!_backlog.Claims(entry))
+            budget -= DurableStorage.SizeOf(header);
+            if (!_backlog.IsWhollyRead && !(storage.Read(stream, entry.First, bytes: 1) is [var whole] && _backlog.Claims(whole)))
             {
                 stream.Unclaimed.Add(entry.First, entry.Last);
                 continue;
             }
 
-            bytes -= DurableStorage.SizeOf(entry);
-            storage.Remove(stream, entry);
+            bytes -= DurableStorage.SizeOf(header);
+            storage.Remove(stream, header);
             if (!IsLeftToFiles(stream, entry))
                 stream.Released.Add(entry.First, entry.Last);
         }
@@ -163,12 +164,12 @@ internal sealed class DurableRetention(
     private bool DeleteAcknowledged(long bytes)
     {
         var budget = StepBytes;
-        foreach (var (stream, entry) in OldestFirst(AcknowledgedOf))
+        foreach (var (stream, header) in OldestFirst(AcknowledgedOf))
         {
-            if (budget <= 0 || (bytes -= DurableStorage.SizeOf(entry)) < 0)
+            if (budget <= 0 || (bytes -= DurableStorage.SizeOf(header)) < 0)
                 break;
-            storage.Remove(stream, entry);
-            budget -= DurableStorage.SizeOf(entry);
+            storage.Remove(stream, header);
+            budget -= DurableStorage.SizeOf(header);
         }
 
         storage.Commit();
@@ -189,23 +190,23 @@ internal sealed class DurableRetention(
     }
 
     /// <summary>Enumerates the held entries that lie wholly within the given ranges.</summary>
-    private IEnumerable<(DurableStream Stream, LogEntry Entry)> OldestFirst(Func<DurableStream, RangeSet> rangesOf)
+    private IEnumerable<(DurableStream Stream, EntryHeader Header)> OldestFirst(Func<DurableStream, RangeSet> rangesOf)
     {
-        var fronts = new PriorityQueue<(DurableStream Stream, RangeSet Ranges, LogEntry Entry), Instant>();
+        var fronts = new PriorityQueue<(DurableStream Stream, RangeSet Ranges, EntryHeader Header), Instant>();
         foreach (var stream in topic.Streams.Where(each => !each.Held.IsEmpty))
             EnqueueFirst(stream, stream.Held.Between(1, stream.Last).Intersect(rangesOf(stream)));
         while (fronts.TryDequeue(out var front, out _))
         {
-            if (front.Ranges.Contains(front.Entry.First, front.Entry.Last))
-                yield return (front.Stream, front.Entry);
-            front.Ranges.Remove(1, front.Entry.Last);
+            if (front.Ranges.Contains(front.Header.Entry.First, front.Header.Entry.Last))
+                yield return (front.Stream, front.Header);
+            front.Ranges.Remove(1, front.Header.Entry.Last);
             EnqueueFirst(front.Stream, front.Ranges);
         }
 
         void EnqueueFirst(DurableStream stream, RangeSet ranges)
         {
-            if (storage.Read(stream, ranges.First, bytes: 1) is [var entry])
-                fronts.Enqueue((stream, ranges, entry), entry.At);
+            if (storage.ReadHeader(stream, ranges.First) is { } header)
+                fronts.Enqueue((stream, ranges, header), header.Entry.At);
         }
     }
 

@@ -45,6 +45,8 @@ internal sealed class DurableStorage
 
     public static int SizeOf(LogEntry entry) => entry.Bytes.Length + EntryOverhead;
 
+    public static int SizeOf(EntryHeader header) => header.Length + EntryOverhead;
+
     /// <summary>
     /// Reads entries, or none if the store fails. Damaged entries stop counting as held, so a replica fetches them again.
     /// </summary>
@@ -64,6 +66,12 @@ internal sealed class DurableStorage
         return [.. entries.Select(entry => entry.At > _context.Now ? entry with { At = _context.StartedAt } : entry)];
     }
 
+    /// <summary>Like <see cref="Read"/> for one entry, but a store in memory need not decompress it.</summary>
+    public EntryHeader? ReadHeader(DurableStream stream, ulong from) =>
+        _store is DurableMemory memory ? memory.ReadHeader(stream.Id, from)
+        : Read(stream, from, bytes: 1) is [var entry] ? new EntryHeader(entry, entry.Bytes.Length)
+        : null;
+
     public TimestampedSequence LastBefore(DurableStream stream, Instant time) => Try(() => _store.LastBefore(stream.Id, time), stream);
 
     public void Add(DurableStream stream, LogEntry entry)
@@ -77,11 +85,11 @@ internal sealed class DurableStorage
         _added.Add(entry);
     }
 
-    public void Remove(DurableStream stream, LogEntry entry)
+    public void Remove(DurableStream stream, EntryHeader header)
     {
-        var change = ChangeOf(stream);
+        var (change, entry) = (ChangeOf(stream), header.Entry);
         change.Held.Remove(entry.First, entry.Last);
-        change.Bytes -= SizeOf(entry);
+        change.Bytes -= SizeOf(header);
         _removed.Add(entry);
     }
 

@@ -34,6 +34,8 @@ internal sealed class EntryBlocks
         ? stored with { Bytes = Open(place.Block).AsSpan(place.Start, place.Length).ToArray() }
         : stored;
 
+    public int LengthOf(LogEntry stored) => _places.TryGetValue(stored, out var place) ? place.Length : stored.Bytes.Length;
+
     public void Remove(LogEntry stored)
     {
         if (!_places.Remove(stored, out var place))

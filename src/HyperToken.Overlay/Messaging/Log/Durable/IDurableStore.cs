@@ -21,9 +21,12 @@ internal interface IDurableStore
     void Write(DurableBatch batch, Instant now);
 }
 
+/// <summary>An entry that may lack its bytes, and their length.</summary>
+internal readonly record struct EntryHeader(LogEntry Entry, int Length);
+
 /// <summary>The changes of one transaction.</summary>
 /// <param name="Added">New entries. One that is stored already is left out, and replaces a damaged one.</param>
-/// <param name="Removed">Entries that were read from the store.</param>
+/// <param name="Removed">Entries that were read from the store, perhaps without their bytes.</param>
 /// <param name="Streams">The new description of each changed stream. Null removes the stream with any entries that are left.</param>
 internal sealed record DurableBatch(
     IReadOnlyList<LogEntry> Added, IReadOnlyList<LogEntry> Removed, IReadOnlyDictionary<StreamId, byte[]?> Streams);

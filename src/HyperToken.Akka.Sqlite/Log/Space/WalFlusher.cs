@@ -1,0 +1,44 @@
+using HyperToken.Overlay.Log;
+
+namespace HyperToken.Sqlite;
+
+/// <summary>
+/// Writes the -wal file to the disk in the background. A checkpoint does that first, even with <c>sync = off</c>, and publishers wait
+/// for it. They wait far less if little is left to write.
+/// </summary>
+internal sealed class WalFlusher(string walPath, StoreWarning warn) : IDisposable
+{
+    private const int StepBytes = 256 << 10;
+
+    private Task<string?> _flush = Task.FromResult<string?>(null);
+    private long _unflushedBytes;
+
+    public void OnCommitted(long bytes)
+    {
+        _unflushedBytes += bytes;
+        if (_unflushedBytes < StepBytes || !_flush.IsCompleted)
+            return;
+
+        if (_flush.Result is { } failure)
+            warn("not flushed", $"could not be flushed ahead of its checkpoint: {failure}");
+
+        (_unflushedBytes, _flush) = (0, Task.Run(Flush));
+    }
+
+    /// <summary>Waits for the flush, because Windows does not let SQLite delete a file that is open.</summary>
+    public void Dispose() => _flush.Wait();
+
+    private string? Flush()
+    {
+        try
+        {
+            using var file = FileSpace.Open(walPath);
+            file.Flush(flushToDisk: true);
+            return null;
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+        {
+            return failure.Message;
+        }
+    }
+}
