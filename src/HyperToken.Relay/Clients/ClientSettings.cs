@@ -168,6 +168,7 @@ public sealed record ClientSettings
         HistoryBytes = reader.Size("history", 0, 1 << 30),
         MaxHistoryBytes = budgets.Fit($"{Root}.room.all-history", reader.Size("all-history", 0, 1 << 30)),
         Memory = budgets.Share,
+        MaxFolderBytes = reader.LongSize("folder-size", 0, 1L << 40),
         MaxKeepState = reader.Duration("max-keep-state", TimeSpan.Zero, TimeSpan.FromDays(3650)),
     };
 

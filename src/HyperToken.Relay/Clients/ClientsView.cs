@@ -1,5 +1,6 @@
 using HyperToken.Overlay;
 using HyperToken.Overlay.Relaying;
+using HyperToken.Overlay.Wire.Messages;
 
 namespace HyperToken.Relay.Clients;
 
@@ -16,14 +17,14 @@ internal sealed record ClientsView(int Count, IReadOnlyList<ClientView> Clients)
     /// <summary>The largest rooms.</summary>
     public IReadOnlyList<AdminRoomView> Rooms { get; init; } = [];
 
-    public static ClientsView Of(IEnumerable<ClientConnection> connections, IReadOnlyCollection<Room> rooms, Instant now)
+    public static ClientsView Of(IEnumerable<ClientConnection> connections, RoomList held, int roomCount, CensusRoom[] largest, Instant now)
     {
         var open = connections.Where(each => each.Client is not null).ToArray();
         var busiest = open.OrderByDescending(each => each.WaitingBytes + each.Traffic.Rates.Bytes).Take(MaxListed);
         return new ClientsView(open.Length, [.. busiest.Select(each => ClientView.Of(each, now))])
         {
-            RoomCount = rooms.Count,
-            Rooms = [.. rooms.OrderByDescending(room => room.Size).Take(MaxListed).Select(AdminRoomView.Of)],
+            RoomCount = roomCount,
+            Rooms = [.. largest.Select(room => AdminRoomView.Of(room, held.Find(room.Code)))],
         };
     }
 }
@@ -36,13 +37,8 @@ internal sealed record ClientsView(int Count, IReadOnlyList<ClientView> Clients)
 /// <param name="KeepStateMs">For how long the state outlives the last member.</param>
 internal sealed record AdminRoomView(string Code, int Members, int Here, long StateCharacters, double KeepStateMs)
 {
-    public static AdminRoomView Of(Room room) =>
-        new(
-            room.Code,
-            room.Size,
-            room.LocalPlainClients.Count + room.News.RecipientCount,
-            room.State.Characters,
-            room.StateRetention.TotalMilliseconds);
+    public static AdminRoomView Of(CensusRoom room, Room? held) =>
+        new(room.Code, room.Size, held?.OwnClients.Count() ?? 0, room.Characters, room.KeepMs);
 }
 
 /// <summary>Shows one client. <i>Received</i> and <i>sent</i> are from the relay's point of view.</summary>

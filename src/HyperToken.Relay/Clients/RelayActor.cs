@@ -18,6 +18,7 @@ namespace HyperToken.Relay.Clients;
 internal sealed class RelayActor : UntypedActor, IWithTimers
 {
     private static readonly TimeSpan MaintenanceInterval = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan HandOverTimeout = TimeSpan.FromSeconds(3);
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly SharedRelayState _shared;
     private readonly RelayComponent _relay;
@@ -35,6 +36,7 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
     private readonly Action<ClientConnection> _onOverflow;
     private DeadlineTimer _timer = null!;
     private Instant _maintenanceAt = Instant.Zero;
+    private Instant _handOverEndsAt = Instant.Never;
     private Instant _now;
     private bool _isStopping;
     private bool _isRestarting;
@@ -52,7 +54,7 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
         _writer = new ClientWriter(Self);
         _batcher = new ConnectionBatcher(_relay, _writer);
         _local = new LocalClients(_relay, _output);
-        _roomStore = shared.Settings.RoomFolder is { } folder ? new RoomFileStore(folder, _relay.Rooms, _relay.Snapshots, _log) : null;
+        _roomStore = shared.Settings.RoomFolder is { } folder ? new RoomFileStore(folder, _relay.Homes.Archive, _log) : null;
         _onOverflow = connection => Close(connection, CloseReason.TooSlow);
     }
 
@@ -63,6 +65,8 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
         MaxPayloadBytes = _shared.Peer.Settings.Peer.Broadcast.MaxPayloadBytes,
         MaxUnpackedBytes = Math.Max(_shared.Settings.Relay.MaxUnpackedBytes, _shared.Settings.MaxMessageBytes),
         RateLimit = _shared.Settings.MessageLimit is { } limit ? (limit.MaxMessages, limit.Window) : null,
+        HasFolder = _shared.Settings.RoomFolder is not null,
+        Region = _shared.Peer.Contact.Region,
     };
 
     public static Props Props(SharedRelayState shared) =>
@@ -72,7 +76,7 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
     {
         _timer = new DeadlineTimer(Timers, _shared.Clock);
         _timer.Arm(_maintenanceAt);
-        _roomStore?.Load(_shared.Clock.Now);
+        _ = _roomStore?.Open(_shared.Clock.Now);
         _relay.IsAlone = !_shared.Peer.HasLinks;
         var isLinkedOrJoining = !_relay.IsAlone || _shared.Peer.NotReadyReason is not null;
         _relay.Start(_shared.Clock.Now, hasNetwork: isLinkedOrJoining);
@@ -101,7 +105,7 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
             connection.Abort(CloseReason.Stopping);
         }
 
-        _roomStore?.SaveNow(_shared.Clock.Now);
+        _roomStore?.Close(_shared.Clock.Now);
         if (!_isRestarting)
             _shared.MarkStopped();
 
@@ -168,7 +172,8 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
                 RunMaintenance();
                 break;
             case ListClients:
-                Sender.Tell(ClientsView.Of(_connections, _relay.Rooms.All, _now));
+                var asker = Sender;
+                _relay.Homes.Census.Take((count, all) => asker.Tell(ClientsView.Of(_connections, _relay.Rooms, count, all, _now)), _now);
                 break;
             case SettingsReloaded:
                 Reload(_shared.Settings);
@@ -178,6 +183,7 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
                 Sender.Tell(_relay.RemovedUsers.TryRemove(remove.User, remove.RefuseFor, new RelayTurn(_now, _output)));
                 break;
             case Stop or Terminated:
+                _handOverEndsAt = Instant.Min(_handOverEndsAt, message is Stop ? _now + HandOverTimeout : _now);
                 CloseAll();
                 break;
             case RelayOutput.CaughtUp:
@@ -201,7 +207,7 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
         while (_deferred.Count > 0 && (_isStopping || !_writer.NeedsBackPressure(_now)))
             Handle(_deferred.Dequeue());
 
-        if (_isStopping && _connections.Count == 0)
+        if (_isStopping && _connections.Count == 0 && (_relay.HasHandedOver || _relay.IsAlone || _now >= _handOverEndsAt))
             Leave();
         else
             _timer.Arm(Instant.Min(Instant.Min(_relay.NextDeadline, _batcher.NextDeadline), _maintenanceAt));
@@ -345,6 +351,7 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
 
         _maintenanceAt = _now + MaintenanceInterval;
         _roomStore?.SaveSoon(_now);
+        RoomWarnings.Check(_relay, _shared.Peer.Extension.LimitLog);
         _relay.TimeOrigin = _shared.Clock.TimeOrigin;
         _shared.Report = new RelayReport(_relay.Clients, _relay.Relays, _relay.RemoteClients, _relay.Counters.Copy())
         {

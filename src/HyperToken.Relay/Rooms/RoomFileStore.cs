@@ -12,12 +12,15 @@ namespace HyperToken.Relay.Rooms;
 /// Stores the room state that outlives its last member, in one file per room. Files are replaced atomically, so a crash leaves either the
 /// old or the new version. A file holds <see cref="Magic"/>, the SHA-256 of the rest, and a <c>RoomWrites</c> of <c>relay.proto</c>.
 /// </summary>
-internal sealed class RoomFileStore(string path, RoomList rooms, RoomSnapshots snapshots, ILoggingAdapter log)
+internal sealed class RoomFileStore(string path, RoomArchive archive, ILoggingAdapter log) : IRoomFolder
 {
     private const string Extension = ".room";
 
     private Task<string[]> _saving = Task.FromResult<string[]>([]);
+    private Task<List<(string, KeptState)>>? _listing;
     private bool _isFailing;
+    private bool _isUnreadable;
+    private volatile bool _isStopped;
 
     private static ReadOnlySpan<byte> Magic => "hypertoken-room 1\n"u8;
 
@@ -30,51 +33,43 @@ internal sealed class RoomFileStore(string path, RoomList rooms, RoomSnapshots s
             Directory.CreateDirectory(path, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
     }
 
-    /// <summary>
-    /// Restores the stored rooms. Their retention time restarts, because no clock reliably tells how long the relay was down.
-    /// </summary>
-    public void Load(Instant now)
+    /// <summary>Starts to list the stored rooms. That reads every file, so the relay serves its clients meanwhile.</summary>
+    public Task Open(Instant now)
     {
-        try
-        {
-            foreach (var file in Directory.GetFiles(path, $"*{Extension}"))
-                Load(file, now);
-            foreach (var draft in Directory.GetFiles(path, $"*{Extension}.*{AtomicFile.TemporaryExtension}"))
-                File.Delete(draft);
-        }
-        catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
-        {
-            log.Warning("The folder {Folder} for the state of rooms cannot be used: {Cause}", path, exception.Message);
-        }
-
-        // Turns on change tracking only now, so that the restored rooms do not count as unsaved.
-        rooms.UnsavedCodes = [];
+        archive.Use(this);
+        var files = FindFiles();
+        return _listing = Task.Run(() => List(files, now));
     }
 
-    /// <summary>Starts to save the changed rooms, unless a save is in progress.</summary>
+    public bool TryRead(string code, out RoomWrites? state)
+    {
+        _isUnreadable = !TryRead(Path.Combine(path, NameOf(code)), warnsOfDisk: !_isUnreadable, out state);
+        return !_isUnreadable;
+    }
+
+    /// <summary>Reports finished work, and starts to save the changed rooms, unless a save is in progress.</summary>
     public void SaveSoon(Instant now)
     {
+        if (_listing is { IsCompleted: true } listing)
+        {
+            _listing = null;
+            archive.OnListed(listing.GetAwaiter().GetResult());
+        }
+
         if (!_saving.IsCompleted)
             return;
 
-        var unsaved = rooms.UnsavedCodes!;
-        var failedLastTime = _saving.GetAwaiter().GetResult();
-        unsaved.UnionWith(failedLastTime);
-        if (unsaved.Count == 0)
-            return;
-
-        // With no limit on the size of a part, a snapshot has exactly one. A null copy deletes the room's file.
-        var copies = unsaved.Select(code =>
-            (code, rooms.Find(code) is { IsRetained: true } room ? RoomSnapshots.Of(room, int.MaxValue, now).Single() : null)).ToArray();
-        unsaved.Clear();
-        _saving = Task.Run(() => Save(copies));
+        archive.EndSave(_saving.GetAwaiter().GetResult(), now);
+        var copies = archive.BeginSave(now);
+        _saving = copies is [] ? Task.FromResult<string[]>([]) : Task.Run(() => Save(copies));
     }
 
-    /// <summary>Saves the changed rooms before it returns. Failures are only logged.</summary>
-    public void SaveNow(Instant now)
+    /// <summary>Saves the changed rooms for the last time. Failures are only logged.</summary>
+    public void Close(Instant now)
     {
         _saving.Wait();
         SaveSoon(now);
+        _isStopped = true;
         _saving.Wait();
     }
 
@@ -98,29 +93,61 @@ internal sealed class RoomFileStore(string path, RoomList rooms, RoomSnapshots s
         AtomicFile.Write(file, [.. Magic, .. SHA256.HashData(bytes), .. bytes], isPrivate: true);
     }
 
-    private void Load(string file, Instant now)
+    private string[] FindFiles()
     {
         try
         {
-            var copy = Read(File.ReadAllBytes(file));
+            foreach (var draft in Directory.GetFiles(path, $"*{Extension}.*{AtomicFile.TemporaryExtension}"))
+                File.Delete(draft);
+        }
+        catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
+        {
+            log.Debug("Unfinished files of rooms cannot be deleted: {Cause}", exception.Message);
+        }
+
+        try
+        {
+            return Directory.GetFiles(path, $"*{Extension}");
+        }
+        catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
+        {
+            log.Warning("The folder {Folder} for the state of rooms cannot be used: {Cause}", path, exception.Message);
+            return [];
+        }
+    }
+
+    private List<(string, KeptState)> List(string[] files, Instant now)
+    {
+        var rooms = new List<(string, KeptState)>();
+        foreach (var file in files.TakeWhile(_ => !_isStopped))
+        {
+            if (TryRead(file, warnsOfDisk: true, out var state) && state is not null)
+                rooms.Add((state.Room, KeptState.Of(state, now)));
+        }
+
+        return rooms;
+    }
+
+    private bool TryRead(string file, bool warnsOfDisk, out RoomWrites? state)
+    {
+        state = null;
+        try
+        {
+            var copy = File.Exists(file) ? Read(File.ReadAllBytes(file)) : null;
 
             // Nothing would ever replace or delete a misnamed file, so its state would come back at each start.
-            if (Path.GetFileName(file) != NameOf(copy.Room))
-                throw new InvalidDataException($"It is a copy. To use it, stop the relay and name it {NameOf(copy.Room)}.");
-
-            copy.LeftMs = copy.KeepMs;
-            snapshots.Merge(copy, now);
-            var taken = rooms.Find(copy.Room)?.State.Entries.Count ?? 0;
-            if (taken < copy.Entries.Count)
-            {
-                log.Warning(
-                    "Only {Taken} of {Count} keys in {File} fit into hypertoken.relay.room.memory. The next write there loses the others",
-                    taken, copy.Entries.Count, file);
-            }
+            state = copy is null || Path.GetFileName(file) == NameOf(copy.Room)
+                ? copy
+                : throw new InvalidDataException($"It is a copy. To use it, stop the relay and name it {NameOf(copy.Room)}.");
+            return true;
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException or InvalidDataException)
         {
-            log.Warning("The state in {File} is not used: {Cause}", file, exception.Message);
+            var isDamaged = exception is InvalidDataException or InvalidProtocolBufferException;
+            if (isDamaged || warnsOfDisk)
+                log.Warning("The state in {File} is not used: {Cause}", file, exception.Message);
+
+            return isDamaged;
         }
     }
 

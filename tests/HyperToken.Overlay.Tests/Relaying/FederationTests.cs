@@ -147,7 +147,7 @@ public sealed class FederationTests
         var code = CodeIn(Assert.Single(a.Take()));
         b.SendToRelay($$"""{"type":"room:join","roomCode":"{{code}}"}""");
         b.SendToRelay("""{"type":"hello"}""");
-        _network.RunFor(Moment);
+        _network.RunFor(2 * Moment);
 
         Assert.Equal([Joined(a), $$"""{"type":"room:joined","roomCode":"{{code}}"}"""], b.Take());
         Assert.Equal([Joined(b), $$"""{"type":"hello","fromPeerId":"{{b.Id}}"}"""], a.Take());
@@ -293,7 +293,7 @@ public sealed class FederationTests
         a.SendToRelay("""{"type":"room:create"}""");
         var code = CodeIn(Assert.Single(a.Take()));
         b.SendToRelay($$"""{"type":"room:join","roomCode":"{{code}}"}""");
-        _network.RunFor(TimeSpan.FromSeconds(10));
+        _network.RunFor(TimeSpan.FromSeconds(20));
 
         Assert.Contains($$"""{"type":"room:joined","roomCode":"{{code}}"}""", b.Take());
     }

@@ -27,6 +27,18 @@ internal sealed class RelayMachine : IRelayOutput, VirtualNetwork.IPolled
 
     public PeerId Id { get; }
 
+    public ulong Index { get; init; }
+
+    public VirtualFolder? Folder { get; init; }
+
+    /// <summary>Relays reach only those on their own side of a partition.</summary>
+    public int Side { get; set; }
+
+    public long ReceivedBytes { get; private set; }
+
+    /// <summary>How many broadcasts of a <see cref="VirtualPage"/> have come from other relays, in whatever message.</summary>
+    public int ReceivedCopies { get; private set; }
+
     public RelayComponent Component { get; }
 
     public Instant Now => _network.Now;
@@ -40,6 +52,8 @@ internal sealed class RelayMachine : IRelayOutput, VirtualNetwork.IPolled
 
     public void ReceiveBroadcast(EnvelopeBody message)
     {
+        ReceivedBytes += message.Payload.Length;
+        ReceivedCopies += message.Payload.Span.Count("\"type\":\"number\""u8);
         if (ReceiveDelay is { } delay)
             _network.After(delay, Read);
         else
@@ -63,10 +77,13 @@ internal sealed class RelayMachine : IRelayOutput, VirtualNetwork.IPolled
     {
         SentToRelays++;
         var message = new EnvelopeBody(Id, _incarnation, ++_directSequence, 0, RelayComponent.MessageType, payload.ToArray(), to);
-        var receiver = _network.Relays.FirstOrDefault(relay => relay.Id == to);
+        var receiver = _network.Relays.FirstOrDefault(relay => relay.Id == to && relay.Side == Side);
         var arrives = receiver is not null && !_network.Loses();
         if (arrives)
-            _network.Carry(() => receiver!.ReceiveBroadcast(message));
+        {
+            // A crash takes along what is still in the sender's buffers.
+            _network.Carry(() => IfAlive(() => receiver!.ReceiveBroadcast(message)));
+        }
 
         var isAcknowledged = arrives && !_network.Loses();
         _network.After(2 * _network.Latency, () => IfAlive(() => Component.Sent(to, isAcknowledged, Now, this)));

@@ -14,7 +14,7 @@ public sealed class RoomFaultTests
     public void Nothing_is_lost_or_comes_twice_and_lists_and_states_agree(int seed)
     {
         var run = new Run((ulong)seed, members: seed % 5 == 0 ? 120 : 9);
-        for (var step = 0; step < 400; step++)
+        for (var step = 0; step < 600; step++)
             run.Step();
 
         run.Network.RunFor(TimeSpan.FromSeconds(10));
@@ -32,27 +32,42 @@ public sealed class RoomFaultTests
         }
 
         var newcomers = run.Network.Relays.Select(relay => new VirtualPage(run.Network, relay, new RoomJoinOptions(Run.Code))).ToArray();
-        run.Network.RunFor(TimeSpan.FromSeconds(1));
+        run.Network.RunFor(TimeSpan.FromSeconds(5));
         Assert.All(newcomers, newcomer => Assert.Equal(run.Pages[0].State, newcomer.FirstState));
+        Assert.All(run.Visitors, visitor => Assert.Equal("score=41", visitor.FirstState));
+
+        foreach (var page in run.Pages.Concat(newcomers).Concat(run.Visitors).Where(page => page.Relay is not null))
+            page.Leave();
+
+        run.Network.RunFor(TimeSpan.FromMinutes(2.5));
+        Assert.All(run.Network.Relays, relay => Assert.Empty(relay.Component.Homes.Open.All));
+        Assert.Equal(3 * Run.KeptRooms, run.Network.Relays.Sum(relay => relay.Component.Homes.Archive.Codes.Count()));
     }
 
     private sealed class Run
     {
         public const string Code = "ROOM";
+        public const int KeptRooms = 10;
 
+        private readonly bool _hasFolders;
         private ulong _started;
         private Instant _calmUntil;
 
         public Run(ulong seed, int members)
         {
             Network = VirtualNetwork.ForRelays(seed);
-            RelayMachine[] relays = [Network.Start(_started++), Network.Start(_started++), Network.Start(_started++)];
-            Network.RunFor(TimeSpan.FromSeconds(2));
+            (Network.TimerResolution, _hasFolders) = (TimeSpan.FromMilliseconds(20), Network.Random.Next(2) == 0);
+            var relays = Enumerable.Range(0, 3 + (3 * (int)(seed % 4))).Select(_ => Start()).ToArray();
+            var writers = Enumerable.Range(0, KeptRooms).Select(Visit).ToList();
+            Network.RunFor(TimeSpan.FromSeconds(3));
+            writers.ForEach(writer => writer.Write("score", "41"));
             for (var i = 0; i < members; i++)
                 Pages.Add(new VirtualPage(
                     Network, Any(relays), new RoomJoinOptions(Code) { WantsMemberList = i % 3 != 2, ProfileJson = $"{i}" }));
 
             Network.RunFor(TimeSpan.FromSeconds(2));
+            writers.ForEach(writer => writer.Leave());
+            Network.LossPercent = 2 * Network.Random.Next(2);
             Pages.ForEach(page => page.Events.Clear());
             Host = Pages[0].View.HostPageId;
         }
@@ -60,6 +75,9 @@ public sealed class RoomFaultTests
         public VirtualNetwork Network { get; }
 
         public List<VirtualPage> Pages { get; } = [];
+
+        /// <summary>Pages that look into a kept room without members.</summary>
+        public List<VirtualPage> Visitors { get; } = [];
 
         public string? Host { get; }
 
@@ -70,6 +88,13 @@ public sealed class RoomFaultTests
             {
                 case < 60:
                     page.Broadcast();
+                    break;
+                case < 62:
+                    Visitors.FindAll(visitor => visitor.Client.IsInRoom).ForEach(visitor => visitor.Leave());
+                    Visitors.Add(Visit(Network.Random.Next(KeptRooms)));
+                    break;
+                case < 63 when Network.Random.Next(3) == 0:
+                    Start();
                     break;
                 case < 90:
                     page.Write($"key{Network.Random.Next(6)}", Network.Random.Next(5) == 0 ? "" : $"{Network.Random.Next(1000)}");
@@ -92,16 +117,30 @@ public sealed class RoomFaultTests
         private void Replace(RelayMachine victim)
         {
             _calmUntil = Network.Now + TimeSpan.FromSeconds(5);
+            if (Network.Random.Next(3) == 0)
+                victim.Component.Leave(Network.Now, victim);
+
             Network.Kill(victim);
-            foreach (var page in Pages.Where(page => page.Relay == victim))
+            foreach (var page in Pages.Concat(Visitors).Where(page => page.Relay == victim))
             {
                 page.Break();
                 ComeBack(page);
             }
 
-            Network.After(TimeSpan.FromMilliseconds(Network.Random.Next(1000)),
-                () => Network.Start(_started++).Component.Start(Network.Now, hasNetwork: true));
+            Network.After(TimeSpan.FromMilliseconds(Network.Random.Next(1000)), () => Start(Network.Random.Next(2) == 0 ? victim : null));
         }
+
+        /// <summary>Starts a new relay, or an earlier one with its id and its folder.</summary>
+        private RelayMachine Start(RelayMachine? earlier = null)
+        {
+            _started++;
+            var relay = Network.Start(earlier?.Index ?? _started, incarnation: _started, earlier?.Folder ?? (_hasFolders ? new() : null));
+            relay.Component.Start(Network.Now, hasNetwork: true);
+            return relay;
+        }
+
+        private VirtualPage Visit(int room) =>
+            new(Network, Any([.. Network.Relays]), new RoomJoinOptions($"KEPT-{room}") { StateRetention = TimeSpan.FromHours(1) });
 
         private void ComeBack(VirtualPage page) =>
             Network.After(TimeSpan.FromMilliseconds(Network.Random.Next(1500)), () => page.Connect(Any([.. Network.Relays])));

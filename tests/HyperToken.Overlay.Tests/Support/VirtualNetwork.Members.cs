@@ -43,20 +43,22 @@ internal sealed partial class VirtualNetwork
         _relaySettings = settings,
     };
 
-    public RelayMachine Start(ulong index, ulong incarnation = 1)
+    public RelayMachine Start(ulong index, ulong incarnation = 1, VirtualFolder? folder = null)
     {
-        var relay = new RelayMachine(this, PeerId.Derive(7, index), _relaySettings ?? new RelaySettings(), incarnation);
+        var relaySettings = (_relaySettings ?? new RelaySettings()) with { HasFolder = folder is not null };
+        var relay = new RelayMachine(this, PeerId.Derive(7, index), relaySettings, incarnation) { Index = index, Folder = folder };
         Polled.Add(relay);
+        folder?.Attach(relay, this);
         return relay;
     }
 
     /// <summary>Crashes a relay, which sends nothing any more.</summary>
     public void Kill(RelayMachine relay) => Polled.Remove(relay);
 
-    /// <summary>Sends a message to all other relays. It is never lost, because the overlay repairs broadcasts.</summary>
+    /// <summary>Sends a message to all other relays. Only a partition loses it, because the overlay repairs broadcasts.</summary>
     public void Broadcast(RelayMachine? from, EnvelopeBody message)
     {
-        foreach (var relay in Relays.Where(relay => relay != from))
+        foreach (var relay in Relays.Where(relay => relay != from && relay.Side == (from?.Side ?? 0)))
             Carry(() => relay.ReceiveBroadcast(message));
     }
 

@@ -11,6 +11,7 @@ internal sealed partial class VirtualNetwork(PeerSettings? settings = null, ulon
     private static readonly TimeSpan RunTimeout = TimeSpan.FromHours(2);
     private readonly EventQueue _events = new();
     private Instant _freeAt;
+    private Instant _pollAt;
 
     /// <summary>
     /// A member that schedules no timers, because tests call it directly. The network reads its deadline before each step.
@@ -29,6 +30,9 @@ internal sealed partial class VirtualNetwork(PeerSettings? settings = null, ulon
     public RandomSource Random { get; } = new(seed);
 
     public List<IPolled> Polled { get; } = [];
+
+    /// <summary>If set, deadlines are read only at this interval, which is much faster with many members.</summary>
+    public TimeSpan TimerResolution { get; set; }
 
     /// <summary>The longest time that a message takes. Each takes a random multiple of <see cref="LatencyStep"/>.</summary>
     public TimeSpan Latency { get; set; } = TimeSpan.FromMilliseconds(9);
@@ -110,7 +114,9 @@ internal sealed partial class VirtualNetwork(PeerSettings? settings = null, ulon
     /// <summary>Runs the next event or deadline, unless it comes after <paramref name="end"/>.</summary>
     public bool TryStep(Instant end)
     {
-        var deadline = Polled.Count == 0 ? Instant.Never : Polled.Min(member => member.NextDeadline);
+        var deadline = Polled.Count == 0 ? Instant.Never
+            : TimerResolution > TimeSpan.Zero ? _pollAt
+            : Polled.Min(member => member.NextDeadline);
         if (deadline < Now)
             deadline = Now;
 
@@ -125,7 +131,10 @@ internal sealed partial class VirtualNetwork(PeerSettings? settings = null, ulon
             return false;
 
         Now = deadline;
-        Polled.First(member => member.NextDeadline <= Now).Advance();
+        _pollAt = Now + TimerResolution;
+        foreach (var member in Polled.Where(each => each.NextDeadline <= Now).Take(_pollAt > Now ? Polled.Count : 1).ToArray())
+            member.Advance();
+
         return true;
     }
 }

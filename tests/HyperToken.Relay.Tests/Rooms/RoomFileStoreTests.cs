@@ -1,6 +1,7 @@
 using System.Runtime.Versioning;
 using System.Text;
 using Akka.TestKit.Xunit2;
+using HyperToken;
 using HyperToken.Overlay;
 using HyperToken.Overlay.Relaying;
 using HyperToken.Overlay.Wire.Messages;
@@ -17,10 +18,10 @@ public sealed class RoomFileStoreTests : TestKit
     public RoomFileStoreTests()
         : base("akka.test { single-expect-default = 30 s, filter-leeway = 30 s }")
     {
-        var (folder, _, copies) = Start();
+        var (folder, relay) = Start();
         StateEntry[] entries = [new() { Key = "a", Stamp = 1, Value = "1" }, new() { Key = "b", Stamp = 1, Value = new('2', 5000) }];
-        copies.Merge(new RoomWrites { Room = "PLAN", KeepMs = 60_000, LeftMs = 60_000, Entries = { entries } }, Instant.Zero);
-        folder.SaveNow(Instant.Zero);
+        relay.Snapshots.Merge(new() { Room = "PLAN", KeepMs = 60_000, LeftMs = 60_000, Entries = { entries } }, Instant.Zero);
+        folder.Close(Instant.Zero);
         _file = Assert.Single(_folder.GetFiles()).FullName;
     }
 
@@ -34,7 +35,7 @@ public sealed class RoomFileStoreTests : TestKit
         var text = File.ReadAllText(_file, Encoding.Latin1);
         File.WriteAllText(_file, text.Replace(before, after, StringComparison.Ordinal), Encoding.Latin1);
 
-        Assert.Empty(EventFilter.Warning(contains: reason).ExpectOne(() => Start().Rooms.All));
+        Assert.Empty(EventFilter.Warning(contains: reason).ExpectOne(() => Start().Relay.Homes.Archive.Codes));
     }
 
     [Fact]
@@ -42,19 +43,30 @@ public sealed class RoomFileStoreTests : TestKit
     {
         File.Move(_file, Path.Combine(_folder.FullName, "backup.room"));
 
-        Assert.Empty(EventFilter.Warning(contains: Path.GetFileName(_file)).ExpectOne(() => Start().Rooms.All));
+        Assert.Empty(EventFilter.Warning(contains: Path.GetFileName(_file)).ExpectOne(() => Start().Relay.Homes.Archive.Codes));
     }
 
     [Fact]
-    public void State_for_which_there_is_no_memory_is_warned_of() =>
-        EventFilter.Warning(contains: "1 of 2 keys").ExpectOne(() => Start(new RoomSettings { MaxBytes = 5000 }));
+    public void A_state_for_which_there_is_no_memory_stays_whole_in_its_file()
+    {
+        var (folder, relay) = Start(new RoomSettings { MaxBytes = 5000 });
+
+        Assert.False(relay.Homes.Archive.TryLoad("PLAN", Instant.Zero));
+        EventFilter.Warning(contains: "room.memory").ExpectOne(() => RoomWarnings.Check(relay, new LimitLog(Log)));
+        folder.Close(Instant.Zero);
+        Assert.Equal(2, StoredKeys());
+    }
+
+    [Fact]
+    public void A_folder_that_is_nearly_full_is_warned_of() => EventFilter.Warning(contains: "room.folder-size")
+        .ExpectOne(() => RoomWarnings.Check(Start(new RoomSettings { MaxFolderBytes = 20_000 }).Relay, new LimitLog(Log)));
 
     [Fact]
     public void A_temporary_file_left_by_a_crash_is_deleted_and_the_saved_file_is_used()
     {
         File.WriteAllText($"{_file}.0123{AtomicFile.TemporaryExtension}", "half");
 
-        Assert.Equal(2, Start().Rooms.Find("PLAN")!.State.Entries.Count);
+        Assert.Equal(2, StoredKeys());
         Assert.Equal([_file], Directory.GetFiles(_folder.FullName));
     }
 
@@ -63,7 +75,7 @@ public sealed class RoomFileStoreTests : TestKit
     {
         _folder.Delete(recursive: true);
 
-        EventFilter.Warning(contains: _folder.FullName).ExpectOne(() => Start().Folder.SaveNow(Instant.Zero));
+        EventFilter.Warning(contains: _folder.FullName).ExpectOne(() => Start().Folder.Close(Instant.Zero));
     }
 
     [UnixFact]
@@ -78,13 +90,14 @@ public sealed class RoomFileStoreTests : TestKit
             _folder.Delete(recursive: true);
     }
 
-    private (RoomFileStore Folder, RoomList Rooms, RoomSnapshots Copies) Start(RoomSettings? limits = null)
+    private int StoredKeys() => Start().Relay.Homes.Archive.Read("PLAN", int.MaxValue, Instant.Zero).Single().Entries.Count;
+
+    private (RoomFileStore Folder, RelayComponent Relay) Start(RoomSettings? limits = null)
     {
-        var counters = new RelayCounters();
-        var rooms = new RoomList(new RelaySettings { Rooms = limits ?? new() }, new Evictions(), counters);
-        var copies = new RoomSnapshots(rooms, new RelaySequencer(() => 1), counters);
-        var folder = new RoomFileStore(_folder.FullName, rooms, copies, Log);
-        folder.Load(Instant.Zero);
-        return (folder, rooms, copies);
+        var relay = new RelayComponent(default, new RelaySettings { Rooms = limits ?? new() }, () => 1);
+        var folder = new RoomFileStore(_folder.FullName, relay.Homes.Archive, Log);
+        folder.Open(Instant.Zero).Wait();
+        folder.SaveSoon(Instant.Zero);
+        return (folder, relay);
     }
 }

@@ -52,5 +52,13 @@ public interface IRelayOutput
 internal readonly record struct RelayTurn(Instant Now, IRelayOutput Output)
 {
     /// <summary>Broadcasts a message to all other relays.</summary>
-    public void Publish(RelayMessage message) => Output.Publish(RelayComponent.MessageType, message.ToByteArray(), clientId: null);
+    public void Publish(RelayMessage message) => Output.Publish(RelayComponent.MessageType, Encode(message), clientId: null);
+
+    public void Send(PeerId to, RelayMessage message) => Output.Send(to, Encode(message));
+
+    private static byte[] Encode(RelayMessage message)
+    {
+        message.PlacesRooms = true;
+        return message.ToByteArray();
+    }
 }

@@ -20,6 +20,7 @@ internal sealed class OverlayReceiver(
     RoomList rooms,
     RoomSnapshots snapshots,
     RemotePosts posts,
+    RoomHomes homes,
     RemovedUsers removedUsers,
     ClientRouter router,
     RemoteRelayList relays,
@@ -63,7 +64,7 @@ internal sealed class OverlayReceiver(
     {
         if (message.PeerLetter is { } letter)
             letterReceiver.Receive(letter, from.Origin);
-        else if (message.Letters is { } letters && relays.GetOrAddSender(from, turn.Now) is { } relay)
+        else if (message.Letters is { } letters && SenderOf(from, message, turn.Now) is { } relay)
             letterReceiver.Receive(letters, relay, turn.Now);
     }
 
@@ -71,7 +72,7 @@ internal sealed class OverlayReceiver(
     {
         if (RelayComponent.IsBetweenRelays(message))
         {
-            if (TryParse(message, out var parsed) && relays.GetOrAddSender(message, turn.Now) is { } relay)
+            if (TryParse(message, out var parsed) && SenderOf(message, parsed, turn.Now) is { } relay)
                 OnRelayMessage(parsed, relay, turn);
         }
         else if (message.Type is TopicMessage.MessageType or StatusQuestion.MessageType or ClaimConflict.MessageType)
@@ -110,45 +111,43 @@ internal sealed class OverlayReceiver(
             case RelayMessage.SaysOneofCase.Farewell:
                 relays.Remove(relay, Departure.ConnectionLost, turn.Now);
                 break;
-            case RelayMessage.SaysOneofCase.Room:
-                OnRoomBroadcast(message.Room, relay, turn.Now);
+            case RelayMessage.SaysOneofCase.RoomEvent:
+                homes.OnBroadcast(relay, message.RoomEvent, turn.Now);
                 break;
-            case RelayMessage.SaysOneofCase.Writes when message.Writes.Place is { } place:
-                sync.TrackPosition(relay, place, isNext: true);
+            case RelayMessage.SaysOneofCase.Room when !message.PlacesRooms:
+                Track(relay, message.Room.Place);
+                posts.Receive(message.Room, relay, relay.Clients.GetValueOrDefault(message.Room.Client), turn.Now);
+                break;
+            case RelayMessage.SaysOneofCase.Writes when !message.PlacesRooms:
+                Track(relay, message.Writes.Place);
                 snapshots.Merge(message.Writes, turn.Now);
                 break;
-            case RelayMessage.SaysOneofCase.Removal when message.Removal.Place is { } place:
-                sync.TrackPosition(relay, place, isNext: true);
+            case RelayMessage.SaysOneofCase.Removal:
+                Track(relay, message.Removal.Place);
                 removedUsers.Merge(message.Removal, turn.Now);
                 break;
         }
     }
 
-    /// <summary>Passes on what a client of another relay has broadcast to its room.</summary>
-    private void OnRoomBroadcast(RoomBroadcast broadcast, RemoteRelay relay, Instant now)
+    private RemoteRelay? SenderOf(EnvelopeBody envelope, RelayMessage message, Instant now)
     {
-        if (broadcast.Place is { } place)
-            sync.TrackPosition(relay, place, isNext: true);
+        var relay = relays.GetOrAddSender(envelope, now);
+        if (relay is not null)
+            relays.Classify(relay, message, now);
 
-        var isFromMember = broadcast.Author.Length > 0;
-        if (rooms.Find(broadcast.Room) is not { } room
-            || Read(broadcast.Client, broadcast.Message.Memory, relay.Id, relay, isFromMember) is not { } clientMessage)
-            return;
-
-        var message = clientMessage.From(broadcast.Client);
-        if (!isFromMember)
-            counters.Direct += room.DeliverToAll(message, Urgency.Broadcast, directRecipients: clientMessage.DirectPeerIds);
-        else if (broadcast is { Place: not null, Post: not null })
-            posts.Add(room, RoomPost.Of(broadcast, message, clientMessage.DirectPeerIds), now);
-        else
-            room.Deliver(broadcast.Author, broadcast.User, message, clientMessage.DirectPeerIds);
-
-        rooms.AdvanceRoom(room, now);
+        return relay;
     }
 
-    private ClientMessage? Read(string client, ReadOnlyMemory<byte> bytes, in PeerId origin, RemoteRelay? relay, bool isMember = false)
+    /// <summary>Only a legacy relay broadcasts its whole stream, so only there does a gap mean a loss.</summary>
+    private void Track(RemoteRelay relay, Place? place)
     {
-        var usesJsModule = isMember || relay?.Clients.GetValueOrDefault(client)?.ModuleVersion > 0;
+        if (place is not null && relay.PlacesRooms == false)
+            sync.TrackPosition(relay, place, isNext: true);
+    }
+
+    private ClientMessage? Read(string client, ReadOnlyMemory<byte> bytes, in PeerId origin, RemoteRelay? relay)
+    {
+        var usesJsModule = relay?.Clients.GetValueOrDefault(client)?.ModuleVersion > 0;
         var message = RemoteMessageReader.TryRead(client, bytes, origin, settings.MaxUnpackedBytes, usesJsModule);
         counters.Refused += message is null ? 1 : 0;
         return message;

@@ -7,7 +7,7 @@ using HyperToken.Overlay.Wire.Messages;
 namespace HyperToken.Overlay.Relaying;
 
 /// <summary>
-/// Sends messages of this relay's clients to the rest of the overlay. A client's broadcast is an ordinary broadcast of the overlay,
+/// Sends messages of this relay's clients to the rest of the overlay. A broadcast in the lobby is an ordinary broadcast of the overlay,
 /// so peers that are not relays receive it too.
 /// </summary>
 internal sealed class OverlaySender(
@@ -15,7 +15,7 @@ internal sealed class OverlaySender(
     RelaySettings settings,
     PresencePublisher presence,
     RemoteRelayList relays,
-    RelayStartup startup,
+    RoomEventSender events,
     LetterSender letters,
     RelayCounters counters)
 {
@@ -37,13 +37,15 @@ internal sealed class OverlaySender(
         {
             turn.Output.Publish(TypeOf(message), message.Bytes, client.Id);
         }
-        else if (startup.MayHaveOtherRelays)
+        else if (relays.Count > 0)
         {
-            var broadcast = new RoomBroadcast { Room = client.Room, Client = client.Id, Message = ContentOf(message) };
+            var broadcast = new RoomBroadcast { Client = client.Id, Message = ContentOf(message) };
             if (client.Member is { } member)
                 (broadcast.Author, broadcast.User, broadcast.Place, broadcast.Post) = (member.Id, member.User, place, message.Post);
 
-            turn.Publish(new RelayMessage { Room = broadcast });
+            events.Publish(new RoomMessage { Room = client.Room, Broadcast = broadcast }, turn);
+            if (relays.HasLegacy)
+                turn.Publish(new RelayMessage { Room = new RoomBroadcast(broadcast) { Room = client.Room } });
         }
     }
 
@@ -51,8 +53,12 @@ internal sealed class OverlaySender(
     public void Publish(RelayClient client, ClientMessage message, RoomWrites writes, RelayTurn turn)
     {
         presence.PublishChanges(turn);
-        if (startup.MayHaveOtherRelays && CheckLengthAndReport(client, message))
-            turn.Publish(new RelayMessage { Writes = writes });
+        if (relays.Count == 0 || !CheckLengthAndReport(client, message))
+            return;
+
+        events.Publish(new RoomMessage { Room = client.Room, Writes = writes }, turn);
+        if (relays.HasLegacy)
+            turn.Publish(new RelayMessage { Writes = new RoomWrites(writes) { Room = client.Room } });
     }
 
     /// <summary>

@@ -1,4 +1,5 @@
 using Google.Protobuf;
+using HyperToken.Overlay.Wire.Messages;
 
 namespace HyperToken.Overlay.Relaying;
 
@@ -28,5 +29,12 @@ internal static class Pagination
 
         if (page.Count > 0)
             yield return page;
+    }
+
+    /// <summary>Returns the pages of a roster. Even an empty roster has one.</summary>
+    public static IEnumerable<Roster> RosterOf(IEnumerable<ClientState> clients, ulong version, int maxBytes)
+    {
+        var pages = Split(clients, maxBytes).DefaultIfEmpty([]).ToArray();
+        return pages.Select((page, i) => new Roster { Version = version, Page = (uint)i, IsLast = page == pages[^1], Clients = { page } });
     }
 }

@@ -104,6 +104,25 @@ public sealed class RelayClient
     /// <summary>The client's pending request to enter a room, or null.</summary>
     internal PendingRoomRequest? PendingRoomRequest { get; set; }
 
+    /// <summary>The room whose holders were last told that the client is in it.</summary>
+    internal string? AnnouncedRoom { get; set; }
+
+    /// <summary>The record that all relays were last sent, or null if only the holders of the client's room know of it.</summary>
+    internal ClientState? ListedState { get; set; }
+
+    internal ClientState ToState(bool hasLeft = false) => new()
+    {
+        Id = Id,
+        Room = Room ?? string.Empty,
+        NameDigest = Room is null ? string.Empty : NameDigest,
+        SkipsLobby = !hasLeft && Audience is null,
+        HasLeft = hasLeft,
+        Module = ModuleVersion,
+        Member = hasLeft ? null : Member,
+        MayReturn = hasLeft && Member is not null && Departure.Grace > TimeSpan.Zero,
+        IsLost = hasLeft && Member is not null && Departure.IsLost,
+    };
+
     internal void Send(ServerMessage message, Urgency urgency) => Port.Send(message.In(Format), Format, urgency);
 
     /// <summary>Sends a batch that must not be dropped, optionally without the message at one index.</summary>

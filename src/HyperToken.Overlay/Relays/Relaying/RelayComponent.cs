@@ -22,7 +22,7 @@ public sealed class RelayComponent
 
     private readonly PeerId _self;
     private readonly Func<ulong> _secrets;
-    private readonly bool _isStrict;
+    private readonly RelaySettings _settings;
     private readonly ClientList _clients;
     private readonly Evictions _evictions = new();
     private readonly TokenExpiry _tokens;
@@ -51,7 +51,7 @@ public sealed class RelayComponent
         ArgumentNullException.ThrowIfNull(settings);
         _self = self;
         _secrets = secrets;
-        _isStrict = settings.IsStrict;
+        _settings = settings;
         _clients = new ClientList(listsOnlyLobby: settings.IsStrict);
         _tokens = new TokenExpiry(settings, _clients, _evictions);
         _sessions = new SessionList(settings.ResumeLimit, Counters);
@@ -59,26 +59,33 @@ public sealed class RelayComponent
         var sequencer = new RelaySequencer(secrets);
         var syncs = new SyncQueue();
         _presence = new PresencePublisher(settings, _clients, sequencer);
-        RemovedUsers = new RemovedUsers(_clients, _evictions, sequencer, _jsModule, Counters);
+        RemovedUsers = new RemovedUsers(_clients, _evictions, sequencer, _presence.Profile, _jsModule, Counters);
         _rooms = new RoomList(settings, _evictions, Counters);
         _moves = new RoomMoves(settings, _rooms, _clients, _presence, sequencer, Counters);
-        Snapshots = new RoomSnapshots(_rooms, sequencer, Counters);
-        var posts = new RemotePosts(settings.Rooms, _rooms);
-        _remoteClients = new RemoteClientList(settings, _clients, _rooms, _moves, syncs, Counters);
+        Snapshots = new RoomSnapshots(settings, _rooms, sequencer, Counters);
+        var archive = new RoomArchive(settings.Rooms, _rooms, Snapshots, sequencer);
+        var posts = new RemotePosts(settings, _rooms, Counters);
+        _remoteClients = new RemoteClientList(settings, _clients, _rooms, _moves, archive, syncs, Counters);
         _letterReceiver = new LetterReceiver(settings, _clients, _rooms, _presence, syncs, Counters);
         _relays = new RemoteRelayList(settings, _presence, _remoteClients, _letterReceiver, syncs, Counters);
         _claims = new ClaimRequests(_clients, secrets, Counters);
         _greeter = new Greeter(settings, _clients, _remoteClients, _relays, _rooms, _jsModule, secrets);
         _letterSender = new LetterSender(settings, _presence, _relays, Counters);
         _start = new RelayStartup(settings, _relays, syncs, posts);
-        _sync = new RoomSync(settings, _rooms, Snapshots, RemovedUsers, syncs, _start, _letterSender, Counters);
-        var sender = new OverlaySender(self, settings, _presence, _relays, _start, _letterSender, Counters);
+        _sync = new RoomSync(settings, _rooms, Snapshots, archive, RemovedUsers, syncs, _start, _letterSender, Counters);
+
+        Homes = new(self, settings, _presence.Profile, _rooms, _moves, Snapshots, archive, posts, _relays, _letterSender, Counters);
+        _presence.Changed = Homes.OnClientChanged;
+        _relays.Removed = Homes.OnRelayRemoved;
+        _letterReceiver.RoomLetterReceived = Homes.OnLetter;
+
+        var sender = new OverlaySender(self, settings, _presence, _relays, Homes.Events, _letterSender, Counters);
         var members = new MemberRequests(settings, secrets, _rooms, _moves, sequencer, _jsModule, sender, Counters);
-        _roomRequests = new RoomRequests(settings, secrets, _rooms, _moves, members, _greeter, _start, _relays, Counters);
+        _roomRequests = new RoomRequests(settings, secrets, _rooms, _moves, members, _greeter, _start, Homes.Admission, _relays, Counters);
         _router = new ClientRouter(
             settings, _clients, _rooms, _roomRequests, members, _claims, _jsModule, _tokens, _letterReceiver, sender, Counters);
         _overlay = new OverlayReceiver(
-            settings, _rooms, Snapshots, posts, RemovedUsers, _router, _relays, syncs, _letterSender, _letterReceiver, Counters);
+            settings, _rooms, Snapshots, posts, Homes, RemovedUsers, _router, _relays, syncs, _letterSender, _letterReceiver, Counters);
     }
 
     /// <summary>The number of clients, including disconnected ones that may still resume.</summary>
@@ -88,7 +95,7 @@ public sealed class RelayComponent
     public int Relays => _relays.Count;
 
     /// <summary>The number of clients of other relays.</summary>
-    public int RemoteClients => _remoteClients.Count;
+    public int RemoteClients => _remoteClients.Count + _relays.UnlistedClients;
 
     /// <summary>How the clients reach each other. Each read recomputes the report.</summary>
     public PathReport Paths => PathReport.Of(_clients.All);
@@ -108,10 +115,13 @@ public sealed class RelayComponent
     /// </summary>
     internal bool IsAlone { get; set; }
 
-    /// <summary>The rooms of the network.</summary>
     internal RoomList Rooms => _rooms;
 
-    /// <summary>Lets the host restore the rooms that it has stored.</summary>
+    internal RoomHomes Homes { get; }
+
+    /// <summary>Whether other relays have all that this relay holds, so that it can stop without a loss.</summary>
+    internal bool HasHandedOver => _relays.Count == 0 || (Homes.IsSettled && _letterSender.IsIdle);
+
     internal RoomSnapshots Snapshots { get; }
 
     /// <summary>Lets the host remove users. It must not connect a client whose user is refused.</summary>
@@ -131,6 +141,7 @@ public sealed class RelayComponent
         _rooms.NextDeadline,
         _start.NextDeadline,
         _sync.NextDeadline,
+        Homes.NextDeadline,
         _tokens.NextDeadline,
         _evictions.NextDeadline,
         _sessions.NextDeadline);
@@ -161,7 +172,7 @@ public sealed class RelayComponent
         var newcomers = ports.Select(CreateClient).ToArray();
         _greeter.Welcome(newcomers, now);
         var inLobby = newcomers.Where(client => client.Traits.StartsInLobby).ToArray();
-        _rooms.Lobby.Send(new MessageBatch((_isStrict ? inLobby : newcomers).Select(client => client.JoinedNotice)));
+        _rooms.Lobby.Send(new MessageBatch((_settings.IsStrict ? inLobby : newcomers).Select(client => client.JoinedNotice)));
         foreach (var client in newcomers)
         {
             _clients.Add(client);
@@ -169,6 +180,9 @@ public sealed class RelayComponent
                 _rooms.Lobby.Add(client);
 
             _presence.NoteChange(client, now);
+            if (Clients + RemoteClients <= _settings.MaxPresence)
+                _presence.List(client, now);
+
             _tokens.OnConnected(client, now);
         }
 
@@ -253,6 +267,7 @@ public sealed class RelayComponent
         ArgumentNullException.ThrowIfNull(client);
         ArgumentNullException.ThrowIfNull(message);
         _router.OnMessage(client, message, new RelayTurn(now, output));
+        Homes.Flush(new RelayTurn(now, output));
     }
 
     /// <summary>Answers an unreadable message with an error.</summary>
@@ -272,6 +287,7 @@ public sealed class RelayComponent
         var turn = new RelayTurn(now, output);
         _overlay.Receive(message, turn);
         Synchronize(turn);
+        Homes.Flush(turn);
     }
 
     /// <summary>Delivers an application broadcast from this relay's own peer to the relay's lobby clients.</summary>
@@ -285,8 +301,11 @@ public sealed class RelayComponent
     /// <param name="isDelivered">Whether the message is known to have arrived.</param>
     /// <param name="now">The current time.</param>
     /// <param name="output">Receives the relay's requests to its peer.</param>
-    public void Sent(PeerId to, bool isDelivered, Instant now, IRelayOutput output) =>
+    public void Sent(PeerId to, bool isDelivered, Instant now, IRelayOutput output)
+    {
         _letterSender.OnSendResult(to, isDelivered, new RelayTurn(now, output));
+        Homes.Flush(new RelayTurn(now, output));
+    }
 
     /// <summary>Processes the result of a lookup that <see cref="IRelayOutput.Find"/> started.</summary>
     /// <param name="target">The id that was looked up.</param>
@@ -332,11 +351,13 @@ public sealed class RelayComponent
         _router.ResolveRoomRequests(turn);
         _letterSender.Advance(turn);
         _letterReceiver.Advance(now);
+        Homes.Advance(now);
         _presence.Advance(turn, IsAlone);
         _relays.RemoveSilent(now);
         _greeter.Advance(now);
         _tokens.Advance(now);
         RemoveEnded(now);
+        Homes.Flush(turn);
     }
 
     /// <summary>Notifies the other relays that this relay is leaving with all its clients.</summary>
@@ -350,6 +371,9 @@ public sealed class RelayComponent
     /// <param name="now">The current time.</param>
     /// <param name="hasNetwork">Whether the relay's peer has links or bootstrap peers. If not, there is nothing to synchronize.</param>
     internal void Start(Instant now, bool hasNetwork) => _start.Begin(now, hasNetwork);
+
+    /// <inheritdoc cref="RelayStartup.IsJoining"/>
+    internal void SetJoining(bool isJoining, Instant now) => _start.SetJoining(isJoining, now);
 
     private RelayClient CreateClient(IClientPort port)
     {
@@ -366,7 +390,9 @@ public sealed class RelayComponent
     {
         _sync.Advance(turn);
         var hasStartupJustEnded = _start.Advance(turn.Now, IsAlone);
-        if (hasStartupJustEnded)
+        if (hasStartupJustEnded || Homes.HasProgress)
             _router.ResolveRoomRequests(turn);
+
+        Homes.HasProgress = false;
     }
 }

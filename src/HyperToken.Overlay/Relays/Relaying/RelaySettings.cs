@@ -1,4 +1,5 @@
 using HyperToken.Overlay.Clients;
+using HyperToken.Overlay.Identity;
 
 namespace HyperToken.Overlay.Relaying;
 
@@ -16,6 +17,12 @@ public sealed record RelaySettings
 
     /// <summary>Whether <c>hypertoken.relay.access</c> is <c>strict</c>.</summary>
     internal bool IsStrict { get; init; }
+
+    /// <summary>Whether the host saves rooms. Such relays are preferred as homes.</summary>
+    internal bool HasFolder { get; init; }
+
+    /// <summary>The region of the relay's peer. The homes of a room are spread over regions.</summary>
+    internal RegionId Region { get; init; }
 
     /// <summary>Limits for the members, state and history of rooms.</summary>
     public RoomSettings Rooms { get; init; } = new();

@@ -4,10 +4,10 @@ namespace HyperToken.Overlay.Relaying;
 
 /// <summary>
 /// The users that the application has removed. Every relay disconnects them, and refuses them for a time, because their tokens may still
-/// be valid. A removal has a position in its relay's stream, so a relay that is new or has missed it gets it by <see cref="RoomSync"/>.
+/// be valid. Heartbeats carry a hash of the removals, so a relay that is new or has missed it gets it by <see cref="RoomSync"/>.
 /// </summary>
 internal sealed class RemovedUsers(
-    ClientList clients, Evictions evictions, RelaySequencer sequencer, JsModuleRequests module, RelayCounters counters)
+    ClientList clients, Evictions evictions, RelaySequencer sequencer, RelayProfile profile, JsModuleRequests module, RelayCounters counters)
 {
     public const int Capacity = 10_000;
 
@@ -57,10 +57,12 @@ internal sealed class RemovedUsers(
 
         sequencer.IsInUse = true;
         if (known is not null || TryMakeRoom(now))
-            _removals[removal.User] = removal;
+            (_removals[removal.User], profile.Removals) = (removal, profile.Removals ^ HashOf(known) ^ HashOf(removal));
         else
             counters.OverLimit++;
     }
+
+    private static ulong HashOf(UserRemoval? removal) => removal is null ? 0 : RoomState.HashOf(removal.User, (ulong)removal.At);
 
     private bool TryMakeRoom(Instant now)
     {

@@ -11,23 +11,32 @@ namespace HyperToken.Overlay.Relaying;
 /// </summary>
 internal sealed class LetterQueue
 {
-    private const int BatchBytes = 64 * 1024;
+    private const int MaxBatchBytes = 256 << 10;
+
+    /// <summary>Letters about rooms have a limit of their own, so that no client's letters can crowd them out.</summary>
+    private const int MaxRoomBytes = 16 << 20;
+
     private static readonly TimeSpan DeliveryTimeout = TimeSpan.FromSeconds(20);
     private static readonly TimeSpan RetryAfter = TimeSpan.FromMilliseconds(500);
-    private readonly Queue<(Letter Letter, Instant Since)> _waiting = [];
     private readonly int _maxWaitingBytes;
+    private readonly int _batchBytes;
+    private Queue<(Letter Letter, Instant Since)> _waiting = [];
     private Letters? _inFlight;
     private Instant _deadline;
     private long _waitingBytes;
     private bool _wantsRoster;
 
-    public LetterQueue(int maxWaitingBytes) => _maxWaitingBytes = maxWaitingBytes;
+    public LetterQueue(RelaySettings settings) =>
+        (_maxWaitingBytes, _batchBytes) = (settings.MaxWaitingBytes, Math.Min(MaxBatchBytes, settings.MaxPayloadBytes / 2));
 
     /// <summary>The receiving relay, or null until it is found.</summary>
     public PeerId? Relay { get; set; }
 
     /// <summary>The number of waiting messages.</summary>
     public int Waiting => _waiting.Count;
+
+    /// <summary>The size of the waiting letters about rooms.</summary>
+    public long RoomBytes { get; private set; }
 
     /// <summary>Whether nothing is queued or in flight.</summary>
     public bool IsEmpty => _inFlight is null && _waiting.Count == 0 && !_wantsRoster;
@@ -38,13 +47,16 @@ internal sealed class LetterQueue
     /// <returns>False if the queue is full. While it is less than half full, it accepts a message of any length.</returns>
     public bool TryAdd(Letter letter, Instant now)
     {
-        if (_waitingBytes + Math.Min(letter.Message.Length, _maxWaitingBytes / 2) > _maxWaitingBytes)
+        var (bytes, limit) = letter.IsAboutRoom ? (RoomBytes, MaxRoomBytes) : (_waitingBytes, _maxWaitingBytes);
+        if (bytes + Math.Min(letter.Message.Length, limit / 2) > limit)
             return false;
 
         _waiting.Enqueue((letter, now));
-        _waitingBytes += letter.Message.Length;
+        Account(letter, 1);
         return true;
     }
+
+    public void DropRoomLetters() => (_waiting, RoomBytes) = (new(_waiting.Where(each => !each.Letter.IsAboutRoom)), 0);
 
     /// <summary>Makes the next batch ask the other relay to publish its roster, the full list of its clients.</summary>
     public void RequestRoster() => _wantsRoster = true;
@@ -61,31 +73,30 @@ internal sealed class LetterQueue
         _deadline = (_waiting.TryPeek(out var first) ? first.Since : now) + DeliveryTimeout;
         _wantsRoster = false;
         var bytes = 0;
-        while (_waiting.TryPeek(out var next) && (bytes == 0 || bytes + next.Letter.Message.Length <= BatchBytes))
+        while (_waiting.TryPeek(out var next) && (bytes == 0 || bytes + next.Letter.CalculateSize() <= _batchBytes))
         {
-            _waiting.Dequeue();
+            Account(_waiting.Dequeue().Letter, -1);
             _inFlight.Letters_.Add(next.Letter);
-            bytes += next.Letter.Message.Length;
+            bytes += next.Letter.CalculateSize();
         }
 
-        _waitingBytes -= bytes;
         return _inFlight;
     }
 
     /// <summary>Processes the outcome of the current batch.</summary>
-    /// <returns>The number of messages dropped because the batch timed out.</returns>
-    public int OnSendResult(bool isDelivered, Instant now)
+    /// <returns>The letters that are dropped because the batch timed out.</returns>
+    public IReadOnlyList<Letter> OnSendResult(bool isDelivered, Instant now)
     {
         if (_inFlight is null)
-            return 0;
+            return [];
 
         if (!isDelivered && now < _deadline)
         {
             RetryAt = now + RetryAfter;
-            return 0;
+            return [];
         }
 
-        var lost = isDelivered ? 0 : _inFlight.Letters_.Count;
+        var lost = isDelivered ? [] : _inFlight.Letters_;
         _inFlight = null;
         return lost;
     }
@@ -95,6 +106,14 @@ internal sealed class LetterQueue
     {
         RetryAt = Instant.Never;
         return _inFlight!;
+    }
+
+    private void Account(Letter letter, int sign)
+    {
+        if (letter.IsAboutRoom)
+            RoomBytes += sign * letter.Message.Length;
+        else
+            _waitingBytes += sign * letter.Message.Length;
     }
 }
 

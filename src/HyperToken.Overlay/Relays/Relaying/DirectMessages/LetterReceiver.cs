@@ -1,3 +1,4 @@
+using Google.Protobuf;
 using HyperToken.Overlay.Clients;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Wire.Messages;
@@ -14,6 +15,8 @@ internal sealed class LetterReceiver(
 {
     /// <summary>The relays that have letters waiting.</summary>
     private readonly HashSet<RemoteRelay> _early = [];
+
+    public Action<RemoteRelay, ByteString, Instant>? RoomLetterReceived { get; set; }
 
     /// <summary>The time at which <see cref="Advance"/> has to be called next.</summary>
     public Instant NextDeadline => Instant.EarliestOf(_early, relay => relay.EarlyLetters.NextDeadline);
@@ -37,12 +40,12 @@ internal sealed class LetterReceiver(
     }
 
     /// <summary>Delivers those letters of a relay that need not wait for a presence update any longer.</summary>
-    public void DeliverReady(RemoteRelay relay, Instant now)
+    public void DeliverReady(RemoteRelay relay, Instant now, bool isGone = false)
     {
-        while (relay.EarlyLetters.DequeueReady(relay.RosterVersion, now) is { } letters)
+        while (relay.EarlyLetters.DequeueReady(relay.RosterVersion, isGone ? Instant.Never : now) is { } letters)
         {
             foreach (var letter in letters.Letters_)
-                Dispatch(letter, relay);
+                Dispatch(letter, relay, now);
         }
 
         if (relay.EarlyLetters.NextDeadline == Instant.Never)
@@ -88,7 +91,7 @@ internal sealed class LetterReceiver(
         }
     }
 
-    private void Dispatch(Letter letter, RemoteRelay relay)
+    private void Dispatch(Letter letter, RemoteRelay relay, Instant now)
     {
         // Relays of earlier releases do not send the room.
         if (letter.Room.Length == 0)
@@ -97,6 +100,8 @@ internal sealed class LetterReceiver(
         // A sync letter is for this relay itself: it carries room data that relays exchange to catch up.
         if (letter.IsSync)
             sync.Add(relay, letter.Message);
+        else if (letter.IsAboutRoom)
+            RoomLetterReceived?.Invoke(relay, letter.Message, now);
         else if (RemoteMessageReader.TryRead(letter.Client, letter.Message.Memory, relay.Id, settings.MaxUnpackedBytes) is not { } message)
             counters.Refused++;
         else if (clients.Find(letter.Target) is { } receiver)

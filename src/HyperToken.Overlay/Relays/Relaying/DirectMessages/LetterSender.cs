@@ -14,11 +14,38 @@ internal sealed class LetterSender(RelaySettings settings, PresencePublisher pre
 
     /// <summary>The queues for other relays, by the first 64 bits of the relay's id, which all ids of its clients share.</summary>
     private readonly Dictionary<ulong, LetterQueue> _queues = [];
+    private readonly HashSet<LetterQueue> _unflushed = [];
     private ulong _sequence;
     private int _lookups;
 
     /// <summary>The time at which <see cref="Advance"/> has to be called next.</summary>
-    public Instant NextDeadline => Instant.EarliestOf(_queues.Values, letters => letters.RetryAt);
+    public Instant NextDeadline => _unflushed.Count > 0 ? Instant.Zero : Instant.EarliestOf(_queues.Values, letters => letters.RetryAt);
+
+    /// <summary>Whether the relays that are alive have received all letters.</summary>
+    public bool IsIdle => _queues.All(each => each.Value.IsEmpty || relays.Find(each.Key)?.Profile is null);
+
+    public long QueuedRoomBytes(RemoteRelay relay) => _queues.GetValueOrDefault(relay.Id.Prefix)?.RoomBytes ?? 0;
+
+    public void DropRoomLetters(RemoteRelay relay) => _queues.GetValueOrDefault(relay.Id.Prefix)?.DropRoomLetters();
+
+    /// <summary>Queues a letter about a room. It leaves with the next <see cref="Flush"/>, together with the others of this turn.</summary>
+    public void Enqueue(RemoteRelay to, Letter letter, Instant now)
+    {
+        var letters = _queues.GetValueOrDefault(to.Id.Prefix) ?? (_queues[to.Id.Prefix] = new LetterQueue(settings));
+        letters.Relay = to.Id;
+        if (letters.TryAdd(letter, now))
+            _unflushed.Add(letters);
+        else
+            OnLost(letter, to);
+    }
+
+    public void Flush(RelayTurn turn)
+    {
+        foreach (var letters in _unflushed)
+            SendNext(letters, turn);
+
+        _unflushed.Clear();
+    }
 
     /// <summary>Sends a message as soon as earlier ones for the same relay have arrived or timed out.</summary>
     /// <param name="home">The first 64 bits of the receiving relay's id.</param>
@@ -52,7 +79,9 @@ internal sealed class LetterSender(RelaySettings settings, PresencePublisher pre
         if (!_queues.TryGetValue(to.Prefix, out var letters))
             return;
 
-        counters.LettersLost += letters.OnSendResult(isDelivered, turn.Now);
+        foreach (var letter in letters.OnSendResult(isDelivered, turn.Now))
+            OnLost(letter, relays.Find(to.Prefix));
+
         SendNext(letters, turn);
         if (letters.IsEmpty)
             _queues.Remove(to.Prefix);
@@ -98,7 +127,7 @@ internal sealed class LetterSender(RelaySettings settings, PresencePublisher pre
             if (relay is null && _lookups >= MaxLookups)
                 return null;
 
-            _queues.Add(home, letters = new LetterQueue(settings.MaxWaitingBytes));
+            _queues.Add(home, letters = new LetterQueue(settings));
             if (relay is null)
             {
                 _lookups++;
@@ -110,6 +139,13 @@ internal sealed class LetterSender(RelaySettings settings, PresencePublisher pre
             letters.Relay = relay.Id;
 
         return letters;
+    }
+
+    /// <summary>A relay that is gone needs no news of rooms.</summary>
+    private void OnLost(Letter letter, RemoteRelay? to)
+    {
+        counters.LettersLost += letter.IsAboutRoom && to is null ? 0 : 1;
+        to?.NeedsReset |= letter.IsAboutRoom;
     }
 
     private void SendNext(LetterQueue letters, RelayTurn turn)
@@ -126,5 +162,5 @@ internal sealed class LetterSender(RelaySettings settings, PresencePublisher pre
     }
 
     private static void Send(LetterQueue to, Letters letters, RelayTurn turn) =>
-        turn.Output.Send(to.Relay!.Value, new RelayMessage { Letters = letters }.ToByteArray());
+        turn.Send(to.Relay!.Value, new RelayMessage { Letters = letters });
 }

@@ -4,7 +4,8 @@ namespace HyperToken.Overlay.Relaying;
 
 /// <summary>
 /// Publishes this relay's list of clients to the other relays, as numbered changes. A relay that has missed changes requests the whole
-/// list, the <i>roster</i>. The roster is also broadcast, so it arrives in order with the changes.
+/// list, the <i>roster</i>. The roster is also broadcast, so it arrives in order with the changes. It lists the clients of which a lobby
+/// may be told. The others, and all members' records, concern only the holders of their room, and legacy relays.
 /// </summary>
 internal sealed class PresencePublisher(RelaySettings settings, ClientList clients, RelaySequencer sequencer)
 {
@@ -21,6 +22,20 @@ internal sealed class PresencePublisher(RelaySettings settings, ClientList clien
     private Instant _heartbeatAt = Instant.Zero;
     private Instant _rosterAt = Instant.Never;
     private Instant _rosterNotBefore = Instant.Zero;
+    private bool _listsEverything;
+    private int _listedCount;
+
+    /// <summary>Reports each change of a client, listed or not.</summary>
+    public Action<RelayClient, ClientState, Instant>? Changed { get; set; }
+
+    /// <summary>Goes with each heartbeat.</summary>
+    public RelayProfile Profile { get; } = new()
+    {
+        Start = sequencer.Id,
+        HasRooms = settings.HasRooms,
+        HasFolder = settings.HasFolder,
+        Region = settings.Region.Hash,
+    };
 
     /// <summary>The number of messages with changes that were published.</summary>
     public ulong Version { get; private set; }
@@ -34,29 +49,33 @@ internal sealed class PresencePublisher(RelaySettings settings, ClientList clien
     /// <summary>The time at which <see cref="Advance"/> has to be called next.</summary>
     public Instant NextDeadline => Instant.Min(Instant.Min(_changesAt, _heartbeatAt), _rosterAt);
 
-    /// <summary>Records that a client has connected, disconnected or changed rooms. The change is published soon.</summary>
-    public void NoteChange(RelayClient client, Instant now, bool hasLeft = false)
-    {
-        if (_changes.Count == 0)
-            _changesAt = now + MaxChangeDelay;
+    private int PageBytes => Math.Min(MaxMessageBytes, settings.MaxPayloadBytes / 2);
 
-        _changes.Add(StateOf(client, hasLeft));
+    /// <summary>Records that a client has connected, disconnected or changed rooms. The change is published soon.</summary>
+    public void NoteChange(RelayClient client, Instant now, bool hasLeft = false) => Note(client, client.ToState(hasLeft), now);
+
+    /// <summary>Lists a client even if it is not in the lobby. In a small network, a lobby is told of all clients.</summary>
+    public void List(RelayClient client, Instant now) => List(client, client.ToState(), now);
+
+    /// <summary>Begins or stops to publish what legacy relays need.</summary>
+    public void ListEverything(bool isWanted, Instant now)
+    {
+        (var begins, _listsEverything) = (isWanted && !_listsEverything, isWanted);
+        foreach (var client in begins ? clients.All : [])
+            List(client, now);
     }
 
     /// <summary>
     /// Records that a member has re-entered its room on another connection. The old connection is reported as lost rather than closed,
     /// because other relays may receive this before they learn of the new connection.
     /// </summary>
-    public void NoteReconnected(RelayClient client, Instant now)
-    {
-        NoteChange(client, now);
-        (_changes[^1].IsLost, _changes[^1].MayReturn) = (true, true);
-    }
+    public void NoteReconnected(RelayClient client, Instant now) =>
+        Note(client, new ClientState(client.ToState()) { IsLost = true, MayReturn = true }, now);
 
     /// <summary>Publishes pending changes now, so that receivers of the next message know the client that sent it, and its room.</summary>
     public void PublishChanges(RelayTurn turn)
     {
-        foreach (var changes in PagesOf(_changes))
+        foreach (var changes in Pagination.Split(_changes, PageBytes))
             turn.Publish(new RelayMessage { Presence = new Presence { Version = ++Version, Changes = { changes } } });
 
         _changes.Clear();
@@ -82,35 +101,35 @@ internal sealed class PresencePublisher(RelaySettings settings, ClientList clien
 
         HeartbeatCount++;
         _heartbeatAt = turn.Now + settings.HeartbeatInterval;
+        Profile.UnlistedClients = clients.Count - _listedCount;
         if (!isAlone)
-            turn.Publish(new RelayMessage { Presence = new Presence { Version = Version, Address = Address, Place = sequencer.End } });
+            turn.Publish(new() { Presence = new() { Version = Version, Address = Address, Place = sequencer.End, Profile = Profile } });
     }
 
     private void PublishRoster(RelayTurn turn)
     {
         PublishChanges(turn);
         (_rosterAt, _rosterNotBefore) = (Instant.Never, turn.Now + RosterInterval);
-        var pages = PagesOf(clients.All.Select(client => StateOf(client))).DefaultIfEmpty([]).ToArray();
-        for (var i = 0; i < pages.Length; i++)
-        {
-            var page = new Roster { Version = Version, Page = (uint)i, IsLast = i == pages.Length - 1, Clients = { pages[i] } };
+        foreach (var page in Pagination.RosterOf(clients.All.Select(each => each.ListedState).OfType<ClientState>(), Version, PageBytes))
             turn.Publish(new RelayMessage { Roster = page });
-        }
     }
 
-    private IEnumerable<List<ClientState>> PagesOf(IEnumerable<ClientState> states) =>
-        Pagination.Split(states, Math.Min(MaxMessageBytes, settings.MaxPayloadBytes / 2));
-
-    private static ClientState StateOf(RelayClient client, bool hasLeft = false) => new()
+    private void Note(RelayClient client, ClientState state, Instant now)
     {
-        Id = client.Id,
-        Room = client.Room ?? string.Empty,
-        NameDigest = client.Room is null ? string.Empty : client.NameDigest,
-        SkipsLobby = !hasLeft && client.Audience is null,
-        HasLeft = hasLeft,
-        Module = client.ModuleVersion,
-        Member = hasLeft ? null : client.Member,
-        MayReturn = hasLeft && client.Member is not null && client.Departure.Grace > TimeSpan.Zero,
-        IsLost = hasLeft && client.Member is not null && client.Departure.IsLost,
-    };
+        Changed?.Invoke(client, state, now);
+        if (client.ListedState is not null || client.IsInLobby || _listsEverything)
+            List(client, state, now);
+    }
+
+    private void List(RelayClient client, ClientState state, Instant now)
+    {
+        var listed = _listsEverything ? state : new ClientState(state) { Member = null, NameDigest = "" };
+        if (listed.Equals(client.ListedState))
+            return;
+
+        _listedCount += (listed.HasLeft ? 0 : 1) - (client.ListedState is null ? 0 : 1);
+        client.ListedState = listed.HasLeft ? null : listed;
+        _changesAt = Instant.Min(_changesAt, now + MaxChangeDelay);
+        _changes.Add(listed);
+    }
 }

@@ -6,10 +6,10 @@ namespace HyperToken.Overlay.Relaying;
 /// <summary>
 /// The clients of all other relays. The lobby (local clients outside rooms) is notified when a remote client connects while the network is
 /// small, and when that client disconnects outside a room. A strict relay notifies it when the client enters or leaves the lobby instead.
-/// Rooms are always notified.
+/// A legacy relay's clients also enter their rooms here; for the others, see <see cref="RoomEventReceiver"/>.
 /// </summary>
 internal sealed class RemoteClientList(
-    RelaySettings settings, ClientList own, RoomList rooms, RoomMoves moves, SyncQueue sync, RelayCounters counters)
+    RelaySettings settings, ClientList own, RoomList rooms, RoomMoves moves, RoomArchive archive, SyncQueue sync, RelayCounters counters)
 {
     /// <summary>The clients that were announced to the lobby. The departures of other clients are not reported to it.</summary>
     private readonly HashSet<RemoteClient> _announced = [];
@@ -24,7 +24,7 @@ internal sealed class RemoteClientList(
     public void Apply(ClientState state, RemoteRelay relay, Instant now)
     {
         var room = state.Room.Length == 0 ? null : state.Room;
-        var departure = state.MayReturn ? Departure.ConnectionLost : state.IsLost ? Departure.SessionExpired : Departure.Graceful;
+        var departure = Departure.Of(state);
         if (relay.Clients.TryGetValue(state.Id, out var client))
         {
             if (state.HasLeft)
@@ -51,8 +51,15 @@ internal sealed class RemoteClientList(
         else if (settings.IsStrict && _announced.Remove(client))
             rooms.Lobby.Send(ServerNotices.PeerLeft(client.Id), Urgency.Certain);
 
+        client.IsInRoom = room is not null;
+        if (relay.PlacesRooms == true)
+            return;
+
         if (room is not null)
+        {
+            archive.TryLoad(room, now);
             rooms.Bind(rooms.GetOrCreate(room), state.NameDigest, now);
+        }
 
         // A room can become empty at one relay while a client joins it at another. Then only one of the two has the state, so synchronize.
         // FoundState says whether the room had state at the member's own relay when it entered.
@@ -84,9 +91,8 @@ internal sealed class RemoteClientList(
     private void Remove(RemoteClient client, Departure departure, Instant now)
     {
         Count--;
-        var wasInRoom = client.Room is not null;
         moves.Move(client, code: null, member: null, departure, now);
-        if (_announced.Remove(client) && !wasInRoom)
+        if (_announced.Remove(client) && !client.IsInRoom)
             rooms.Lobby.Send(ServerNotices.PeerLeft(client.Id), Urgency.Certain);
     }
 }

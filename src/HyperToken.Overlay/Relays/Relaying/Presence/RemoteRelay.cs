@@ -26,7 +26,25 @@ internal sealed class RemoteRelay
     /// <summary>The version of <see cref="Clients"/>: that of the last <c>Presence</c> with changes or of the last roster.</summary>
     public ulong RosterVersion { get; set; }
 
+    /// <summary>The clients that it lists for all relays.</summary>
     public Dictionary<string, RemoteClient> Clients { get; } = [];
+
+    /// <summary>False for a <i>legacy</i> relay, whose version holds every room. Null until it has sent a message of its own.</summary>
+    public bool? PlacesRooms { get; set; }
+
+    /// <summary>From its last heartbeat. A legacy relay has none.</summary>
+    public RelayProfile? Profile { get; set; }
+
+    /// <summary>Whether it may have missed messages about rooms. That holds for a new one too, which may have been dropped as silent.</summary>
+    public bool NeedsReset { get; set; } = true;
+
+    public int ClientsInOpenRooms { get; set; }
+
+    /// <summary>The last part of an offered state that was taken from it.</summary>
+    public (ulong Offer, uint Index) LastOfferedPart { get; set; }
+
+    /// <summary>Whether it has fetched a snapshot from this relay.</summary>
+    public bool HasSynchronized { get; set; }
 
     /// <summary>The address at which clients connect to the relay, or null.</summary>
     public string? Address { get; set; }
@@ -54,6 +72,10 @@ internal sealed class RemoteRelay
 
     /// <summary>The id and the remaining pages of the snapshot that the remote relay is fetching from this relay.</summary>
     public (ulong Number, IEnumerator<SyncPage> Pages)? OutgoingSync { get; set; }
+
+    /// <summary>Validates a client's record. A relay may report only on its own clients.</summary>
+    public bool MayReport(ClientState state) => ClientId.TryReadHome(state.Id, out var home) && home == Id.Prefix
+        && state.Room.Length <= EnvelopeFields.MaxRoomCodeLength && (state.Member is null || RoomMember.IsValid(state.Member));
 }
 
 /// <summary>A client of another relay.</summary>
@@ -71,7 +93,10 @@ internal sealed class RemoteClient
     /// <summary>The notice that this client has joined. All receivers share it.</summary>
     public ServerMessage JoinedNotice => _joined ??= ServerNotices.Joined(Id, ModuleVersion);
 
-    /// <summary>The client's room, or null.</summary>
+    /// <summary>Whether the client is in a room, even one that this relay does not hold.</summary>
+    public bool IsInRoom { get; set; }
+
+    /// <summary>The room that has this record, or null.</summary>
     public string? Room { get; set; }
 
     /// <summary>The client's member record, or null if it is not a <see cref="RoomMember"/>.</summary>

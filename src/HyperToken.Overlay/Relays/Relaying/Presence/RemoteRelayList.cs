@@ -15,15 +15,21 @@ internal sealed class RemoteRelayList(
     /// <summary>The relays by the first 64 bits of their ids, which all ids of their clients share.</summary>
     private readonly Dictionary<ulong, RemoteRelay> _relays = [];
 
+    public Action<RemoteRelay, Departure, Instant>? Removed { get; set; }
+
     /// <summary>The number of relays.</summary>
     public int Count => _relays.Count;
 
     public IReadOnlyCollection<RemoteRelay> All => _relays.Values;
 
-    /// <summary>
-    /// Whether another relay has ever been seen. It may only be partitioned, and will then receive published messages by repair.
-    /// </summary>
-    public bool HasKnownAny { get; private set; }
+    /// <summary>Whether there is a relay that expects the traffic of all rooms.</summary>
+    public bool HasLegacy { get; private set; }
+
+    /// <summary>Grows whenever a relay has sent its first profile, or is removed.</summary>
+    public long ViewVersion { get; private set; }
+
+    /// <summary>The number of clients of all relays that they do not list.</summary>
+    public int UnlistedClients => _relays.Values.Sum(each => Math.Clamp(each.Profile?.UnlistedClients ?? 0, 0, settings.MaxRemoteClients));
 
     /// <summary>The addresses at which clients can connect to other relays.</summary>
     public IEnumerable<string> Addresses => _relays.Values.Select(relay => relay.Address).OfType<string>();
@@ -62,25 +68,34 @@ internal sealed class RemoteRelayList(
             return null;
         }
 
-        HasKnownAny = true;
         relay.LastSeenHeartbeat = publisher.HeartbeatCount;
         return relay;
+    }
+
+    /// <summary>Records a relay's version, which each of its messages tells.</summary>
+    public void Classify(RemoteRelay relay, RelayMessage message, Instant now)
+    {
+        relay.PlacesRooms ??= message.PlacesRooms;
+        publisher.ListEverything(HasLegacy |= relay.PlacesRooms == false, now);
     }
 
     /// <summary>Removes a relay that is gone, together with its clients.</summary>
     public void Remove(RemoteRelay relay, Departure departure, Instant now)
     {
-        // Instant.Never is later than every deadline, so this delivers all waiting letters.
-        letters.DeliverReady(relay, Instant.Never);
+        letters.DeliverReady(relay, now, isGone: true);
         clients.RemoveAll(relay, departure, now);
         SetAddress(relay, address: null);
         _relays.Remove(relay.Id.Prefix);
+        ViewVersion++;
+        var legacy = _relays.Values.Where(other => other.PlacesRooms == false).ToArray();
+        publisher.ListEverything(HasLegacy = legacy.Length > 0, now);
+        Removed?.Invoke(relay, departure, now);
 
-        // The relay's last writes may have reached only some of the remaining relays. So they synchronize with the relay whose id follows
-        // the removed one; the subtraction wraps around.
+        // The relay's last writes may have reached only some legacy relays. So all synchronize with the one whose id follows the removed
+        // one; the subtraction wraps around.
         sync.Remove(relay);
-        if (relay.StreamPosition?.Position > 0 && _relays.Count > 0)
-            sync.Schedule(_relays.Values.MinBy(other => other.Id.Prefix - relay.Id.Prefix)!);
+        if (relay.StreamPosition?.Position > 0 && HasLegacy)
+            sync.Schedule(legacy.MinBy(other => other.Id.Prefix - relay.Id.Prefix)!);
     }
 
     /// <summary>Removes the relays that have been silent for too long.</summary>
@@ -96,7 +111,9 @@ internal sealed class RemoteRelayList(
     public void Receive(Presence presence, RemoteRelay relay, Instant now)
     {
         relay.AnnouncedVersion = Math.Max(relay.AnnouncedVersion ?? 0, presence.Version);
-        if (presence.Place is { } end)
+        if (presence.Profile is { } profile)
+            Apply(profile, relay);
+        else if (presence.Place is { } end)
             sync.TrackPosition(relay, end, isNext: false);
 
         if (presence.Changes.Count == 0)
@@ -131,11 +148,21 @@ internal sealed class RemoteRelayList(
         var gone = relay.Clients.Keys.Where(id => !present.ContainsKey(id))
             .Select(id => new ClientState { Id = id, HasLeft = true, IsLost = true });
         Update(relay, page.Version, [.. gone, .. present.Values], now);
-        sync.Schedule(relay);
+        if (relay.PlacesRooms == false)
+            sync.Schedule(relay);
     }
 
     private static bool IsWebSocketAddress(string address) =>
         address.Length <= Contact.MaxAddressLength && address.StartsWith("ws", StringComparison.Ordinal);
+
+    private void Apply(RelayProfile profile, RemoteRelay relay)
+    {
+        if (profile.Removals != (relay.Profile?.Removals ?? 0) && profile.Removals != publisher.Profile.Removals)
+            sync.Schedule(relay, offers: false);
+
+        ViewVersion += profile.Start == relay.Profile?.Start ? 0 : 1;
+        relay.Profile = profile;
+    }
 
     private void SetAddress(RemoteRelay relay, string? address)
     {
@@ -158,11 +185,9 @@ internal sealed class RemoteRelayList(
     /// </summary>
     private TimeSpan SilenceOf(RemoteRelay relay) => (publisher.HeartbeatCount - relay.LastSeenHeartbeat - 1) * settings.HeartbeatInterval;
 
-    /// <summary>Validates a client's state. A relay may report only on its own clients.</summary>
     private bool AcceptOrCountRefusal(RemoteRelay relay, ClientState state)
     {
-        if (ClientId.TryReadHome(state.Id, out var home) && home == relay.Id.Prefix
-            && state.Room.Length <= EnvelopeFields.MaxRoomCodeLength && (state.Member is null || RoomMember.IsValid(state.Member)))
+        if (relay.MayReport(state))
             return true;
 
         counters.Refused++;

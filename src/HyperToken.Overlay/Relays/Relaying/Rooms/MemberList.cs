@@ -30,9 +30,23 @@ internal sealed class RoomMember(MemberState state, string address, int moduleVe
     /// <summary>The end of the grace period, if the member has lost its relay.</summary>
     public Instant LeavesAt { get; set; } = Instant.Never;
 
+    /// <summary>Whether the member is known only from a snapshot, in which it was connected.</summary>
+    public bool IsUnconfirmed { get; set; }
+
+    /// <summary>Whether the member is known to have lost its connection.</summary>
+    public bool IsAway => LeavesAt != Instant.Never && !IsUnconfirmed;
+
     /// <summary>Converts the member for a snapshot that another relay fetches.</summary>
-    public ClientState ToSnapshot(Room room) =>
-        new() { Id = address, Room = room.Code, NameDigest = room.NameDigest, Module = moduleVersion, Member = state };
+    public ClientState ToSnapshot(Room room, Instant now) => new()
+    {
+        Id = address,
+        Room = room.Code,
+        NameDigest = room.NameDigest,
+        Module = moduleVersion,
+        Member = state,
+        MayReturn = IsAway,
+        GraceMs = LeavesAt == Instant.Never ? 0 : (uint)Math.Max(1, (LeavesAt - now).TotalMilliseconds),
+    };
 
     /// <summary>Estimates a profile's memory per character: two bytes in the string, and one in <see cref="Json"/>.</summary>
     public static long ProfileBytesOf(string profileJson) => 3L * profileJson.Length;
@@ -51,6 +65,9 @@ internal sealed class MemberList(RoomNews news, RoomBudget budget)
 {
     /// <summary>A room remembers this many departed members, plus two for each current member.</summary>
     private const int MinDeparted = 32;
+
+    /// <summary>For this long after a member was lost, a room keeps its history even if all others leave.</summary>
+    private static readonly TimeSpan AwaitTime = TimeSpan.FromMinutes(2);
 
     private static readonly Comparer<MemberState> ByRank = Comparer<MemberState>.Create((one, other) =>
         one.Rank != other.Rank ? one.Rank.CompareTo(other.Rank) : string.CompareOrdinal(one.Id, other.Id));
@@ -79,10 +96,22 @@ internal sealed class MemberList(RoomNews news, RoomBudget budget)
     /// <summary>The time at which <see cref="Advance"/> has to be called next.</summary>
     public Instant NextDeadline => _inGracePeriod.TryPeek(out _, out var at) ? at : Instant.Never;
 
+    /// <summary>The time until which a lost member is expected back.</summary>
+    public Instant AwaitedUntil { get; private set; }
+
+    public IEnumerable<MemberState> Departed =>
+        _departed.Where(each => HasLeft(each.Key)).Select(each => new MemberState { Id = each.Key, Entry = each.Value });
+
+    public void Await(Instant until) => AwaitedUntil = Instant.Max(AwaitedUntil, until);
+
     public RoomMember? Find(string id) => _members.GetValueOrDefault(id);
 
     /// <summary>Whether a member's departure was announced, and the member has not returned.</summary>
     public bool HasLeft(string id) => !_members.ContainsKey(id) && _departed.ContainsKey(id);
+
+    /// <summary>Whether a member is in the room, or has left it since this record was made.</summary>
+    public bool HasEntered(MemberState member) =>
+        _members.ContainsKey(member.Id) || (_departed.TryGetValue(member.Id, out var entry) && entry >= member.Entry);
 
     /// <summary>Whether a member has entered again since the request with this number.</summary>
     public bool HasReenteredSince(string id, ulong entry) => entry < (Find(id)?.State.Entry ?? _departed.GetValueOrDefault(id));
@@ -115,7 +144,7 @@ internal sealed class MemberList(RoomNews news, RoomBudget budget)
             return;
 
         if (departure.Grace == TimeSpan.Zero)
-            Remove(member, departure.IsLost);
+            Remove(member, departure.IsLost, now);
         else if (member.LeavesAt == Instant.Never)
             _inGracePeriod.Enqueue(member, member.LeavesAt = now + departure.Grace);
     }
@@ -128,20 +157,39 @@ internal sealed class MemberList(RoomNews news, RoomBudget budget)
             // A member that has returned has a new record, which this entry does not match.
             var member = _inGracePeriod.Dequeue();
             if (Find(member.Id) == member)
-                Remove(member, isLost: true);
+                Remove(member, isLost: true, now);
         }
     }
 
-    private void Remove(RoomMember member, bool isLost)
+    public void NoteDeparted(MemberState member)
+    {
+        if (!_departed.TryGetValue(member.Id, out var entry))
+            _departureOrder.Enqueue(member.Id);
+
+        _departed[member.Id] = Math.Max(entry, member.Entry);
+        while (_departureOrder.Count > MinDeparted + (2 * Count))
+            _departed.Remove(_departureOrder.Dequeue());
+    }
+
+    /// <summary>Forgets who is in the room and who has left, because this relay will not hear of them any more.</summary>
+    public void Clear()
+    {
+        foreach (var member in _members.Values)
+            Unlist(member);
+
+        _inGracePeriod.Clear();
+        _departed.Clear();
+        _departureOrder.Clear();
+        AwaitedUntil = Instant.Zero;
+    }
+
+    private void Remove(RoomMember member, bool isLost, Instant now)
     {
         Unlist(member);
         news.AddMemberChange(RoomNotices.LeftItem(member.Id, isLost));
-        if (!_departed.ContainsKey(member.Id))
-            _departureOrder.Enqueue(member.Id);
-
-        _departed[member.Id] = member.State.Entry;
-        while (_departureOrder.Count > MinDeparted + (2 * Count))
-            _departed.Remove(_departureOrder.Dequeue());
+        NoteDeparted(member.State);
+        if (isLost)
+            Await(now + AwaitTime);
     }
 
     private void Unlist(RoomMember member)
@@ -173,4 +221,10 @@ internal readonly record struct Departure(bool IsLost, TimeSpan Grace)
 
     /// <summary>The client did not resume its session in time.</summary>
     public static readonly Departure SessionExpired = new(IsLost: true, TimeSpan.Zero);
+
+    /// <summary>A snapshot passes on the rest of a grace period. If each began a new one, relays could pass a member around forever.</summary>
+    public static Departure InSnapshot(ClientState state) =>
+        state.GraceMs == 0 ? ConnectionLost : new(IsLost: true, TimeSpan.FromMilliseconds(state.GraceMs));
+
+    public static Departure Of(ClientState state) => state.MayReturn ? ConnectionLost : state.IsLost ? SessionExpired : Graceful;
 }

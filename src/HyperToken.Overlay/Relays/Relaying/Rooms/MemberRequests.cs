@@ -17,22 +17,25 @@ internal sealed class MemberRequests(
     OverlaySender overlay,
     RelayCounters counters)
 {
+    public const string RoomIsFull = "The room is full";
+
     /// <summary>Admits a client to a room, and sends it the state, the members, and the broadcasts that it has missed.</summary>
     /// <returns>The reason for a rejection, or null.</returns>
     public string? TryEnter(RelayClient client, RoomRequest request, Instant now)
     {
         var (enter, permit, existingRoom) = (request.Entry!, request.Permit, rooms.Find(request.Code));
-        var retention = permit?.StateRetention ?? (permit?.MayWrite == false ? TimeSpan.Zero : enter.StateRetention);
+        var keepMs = (ulong)Math.Max(0, RetentionOf(request).TotalMilliseconds);
         if (CheckIdentity(client, enter, existingRoom) is { } identityError)
         {
             counters.Forged++;
             return identityError;
         }
 
-        if (CheckLimitsAndExtendRetention(client, request, existingRoom, retention) is { } limitError)
+        var limitError = CheckLimits(client, request, existingRoom);
+        if (limitError is not null || existingRoom?.TryExtendRetention(keepMs, isOwn: true) == false)
         {
             counters.OverLimit++;
-            return limitError;
+            return limitError ?? "The relay has no memory left to keep this room's state";
         }
 
         var isStillMember = existingRoom?.Members.Find(enter.Id) is not null;
@@ -46,7 +49,7 @@ internal sealed class MemberRequests(
             User = client.Traits.User,
             Rank = client.Traits.IsInProcess ? 0 : RankOf(enter, existingRoom, hasLeft, now),
             MayPublish = permit?.MayPublish != false,
-            KeepMs = (ulong)Math.Max(0, retention.TotalMilliseconds),
+            KeepMs = keepMs,
             FoundState = existingRoom?.State.IsEmpty == false,
         };
         var room = moves.Move(client, request, member, now);
@@ -60,6 +63,10 @@ internal sealed class MemberRequests(
         rooms.AdvanceRoom(room, now);
         return null;
     }
+
+    /// <summary>Whether <see cref="TryEnter"/> is sure to refuse a request, so that it should take no seat from others.</summary>
+    public bool Refuses(RelayClient client, RoomRequest request) => request.Entry is { } enter
+        && (CheckIdentity(client, enter, rooms.Find(request.Code)) ?? CheckLimits(client, request, rooms.Find(request.Code))) is not null;
 
     /// <summary>Handles a request.</summary>
     /// <returns>False if the message is not a member's request.</returns>
@@ -165,22 +172,22 @@ internal sealed class MemberRequests(
         client.Send(end.ToMessage(), Urgency.Certain);
     }
 
-    /// <summary>Returns the reason for a rejection, or null. Its last check also extends the room's retention.</summary>
-    private string? CheckLimitsAndExtendRetention(RelayClient client, RoomRequest request, Room? room, TimeSpan retention)
+    private static TimeSpan RetentionOf(RoomRequest request) =>
+        request.Permit?.StateRetention ?? (request.Permit?.MayWrite == false ? TimeSpan.Zero : request.Entry!.StateRetention);
+
+    /// <summary>Returns the reason for a rejection, or null.</summary>
+    private string? CheckLimits(RelayClient client, RoomRequest request, Room? room)
     {
         var enter = request.Entry!;
         var pageChoseRetention = !client.Traits.IsInProcess && request.Permit?.StateRetention is null;
         if (enter.Profile.Json.Length > MemberMessage.MaxProfileLength)
             return $"'me' can have {MemberMessage.MaxProfileLength} characters of JSON";
-        if (pageChoseRetention && retention > settings.Rooms.MaxKeepState)
+        if (pageChoseRetention && RetentionOf(request) > settings.Rooms.MaxKeepState)
             return $"The relay keeps a room's state for at most {(long)settings.Rooms.MaxKeepState.TotalMilliseconds} ms";
         if (room?.Size >= settings.Rooms.MaxMembers && room.Members.Find(enter.Id) is null)
-            return "The room is full";
+            return RoomIsFull;
 
-        return rooms.Budget.CheckProfile(room, enter.Id, enter.Profile.Json, isOwn: true)
-            ?? (room is null || room.TryExtendRetention((ulong)Math.Max(0, retention.TotalMilliseconds), isOwn: true)
-                ? null
-                : "The relay has no memory left to keep this room's state");
+        return rooms.Budget.CheckProfile(room, enter.Id, enter.Profile.Json, isOwn: true);
     }
 
     /// <summary>
@@ -253,7 +260,6 @@ internal sealed class MemberRequests(
         {
             var writes = new RoomWrites
             {
-                Room = room.Code,
                 NameDigest = room.NameDigest,
                 Author = member.Id,
                 User = member.User,

@@ -1,14 +1,14 @@
 namespace HyperToken.Overlay.Relaying;
 
 /// <summary>
-/// The start-up phase of a relay. Room requests wait until the relay has discovered the other relays and copied their rooms. Otherwise it
-/// would report existing rooms as missing or without state.
+/// The start-up phase of a relay. Room requests wait until the relay has discovered the other relays and copied the rooms of
+/// legacy ones. Otherwise it would report existing rooms as missing or without state.
 /// </summary>
 internal sealed class RelayStartup(RelaySettings settings, RemoteRelayList relays, SyncQueue sync, RemotePosts posts)
 {
     private const int MaxCreatedRooms = 10_000;
 
-    /// <summary>A relay whose peer finds no network serves its own clients after this time.</summary>
+    /// <summary>A relay whose peer finds no network serves plain clients after this time.</summary>
     private static readonly TimeSpan AloneTimeout = TimeSpan.FromSeconds(4);
 
     /// <summary>The longest start-up phase. It is shorter than the 10 seconds that web pages wait for a room.</summary>
@@ -20,16 +20,12 @@ internal sealed class RelayStartup(RelaySettings settings, RemoteRelayList relay
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(100);
 
     private readonly HashSet<string> _createdRooms = [];
-    private bool _hasNetwork;
     private Instant _startedAt;
     private Instant _rediscoveryDeadline;
     private Instant _discoveryEndsAt = Instant.Never;
 
-    /// <summary>
-    /// Whether other relays may need this relay's room messages. A relay that started with a network assumes so even before it has found
-    /// another relay, because the start-up phase can time out first.
-    /// </summary>
-    public bool MayHaveOtherRelays => _hasNetwork || relays.HasKnownAny;
+    /// <summary>Whether the relay's peer has yet to reach its network. Members wait for that however long it takes.</summary>
+    public bool IsJoining { get; private set; }
 
     public bool IsSynchronizing { get; private set; }
 
@@ -41,12 +37,20 @@ internal sealed class RelayStartup(RelaySettings settings, RemoteRelayList relay
 
     public void Begin(Instant now, bool hasNetwork)
     {
-        (_startedAt, _rediscoveryDeadline, _hasNetwork) = (now, now + RediscoveryTimeout, hasNetwork);
+        (_startedAt, _rediscoveryDeadline) = (now, now + RediscoveryTimeout);
         if (!hasNetwork)
             return;
 
-        (IsSynchronizing, MayFetchSnapshots, NextDeadline) = (true, false, now);
+        (IsSynchronizing, MayFetchSnapshots, NextDeadline, _discoveryEndsAt) = (true, false, now, Instant.Never);
         posts.Defer();
+    }
+
+    public void SetJoining(bool isJoining, Instant now)
+    {
+        if (IsJoining && !isJoining && !IsSynchronizing)
+            Begin(now, hasNetwork: true);
+
+        IsJoining = isJoining;
     }
 
     /// <summary>Ends the start-up phase once the rooms are copied, or at the time-out.</summary>

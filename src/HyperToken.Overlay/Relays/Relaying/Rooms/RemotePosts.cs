@@ -1,23 +1,40 @@
+using HyperToken.Overlay.Wire.Messages;
+
 namespace HyperToken.Overlay.Relaying;
 
 /// <summary>
-/// Adds each <see cref="RoomPost"/> from another relay to its room. During start-up, it buffers the posts until the earlier history has
-/// been copied.
+/// Passes the broadcasts of other relays' clients to their rooms. During start-up, it buffers the posts of legacy relays until the earlier
+/// history has been copied.
 /// </summary>
-internal sealed class RemotePosts(RoomSettings settings, RoomList rooms)
+internal sealed class RemotePosts(RelaySettings settings, RoomList rooms, RelayCounters counters)
 {
     private const int MaxDeferred = 100_000;
 
     private List<(Room Room, RoomPost Post)>? _deferred;
     private long _deferredBytes;
 
-    /// <summary>Adds a post. Call <see cref="RoomList.AdvanceRoom"/> afterwards.</summary>
-    public void Add(Room room, RoomPost post, Instant now)
+    public void Receive(RoomBroadcast broadcast, RemoteRelay relay, RemoteClient? sender, Instant now)
     {
-        if (_deferred is { Count: < MaxDeferred } && (_deferredBytes += post.MemoryBytes) <= settings.MaxHistoryBytes)
-            _deferred.Add((room, post));
+        if (rooms.Find(broadcast.Room) is not { } room)
+            return;
+
+        var (isFromMember, bytes) = (broadcast.Author.Length > 0, broadcast.Message.Memory);
+        var usesJsModule = isFromMember || sender?.ModuleVersion > 0;
+        if (RemoteMessageReader.TryRead(broadcast.Client, bytes, relay.Id, settings.MaxUnpackedBytes, usesJsModule) is not { } read)
+        {
+            counters.Refused++;
+            return;
+        }
+
+        var message = read.From(broadcast.Client);
+        if (!isFromMember)
+            counters.Direct += room.DeliverToAll(message, Urgency.Broadcast, directRecipients: read.DirectPeerIds);
+        else if (broadcast is { Place: not null, Post: not null })
+            Add(room, RoomPost.Of(broadcast, message, read.DirectPeerIds), mayDefer: relay.PlacesRooms == false, now);
         else
-            room.History.Add(post, mayWait: true, now);
+            room.Deliver(broadcast.Author, broadcast.User, message, read.DirectPeerIds);
+
+        rooms.AdvanceRoom(room, now);
     }
 
     /// <summary>Buffers posts until <see cref="Release"/> is called.</summary>
@@ -33,5 +50,13 @@ internal sealed class RemotePosts(RoomSettings settings, RoomList rooms)
         }
 
         _deferred = null;
+    }
+
+    private void Add(Room room, RoomPost post, bool mayDefer, Instant now)
+    {
+        if (mayDefer && _deferred is { Count: < MaxDeferred } && (_deferredBytes += post.MemoryBytes) <= settings.Rooms.MaxHistoryBytes)
+            _deferred.Add((room, post));
+        else
+            room.History.Add(post, mayWait: true, now);
     }
 }

@@ -4,13 +4,13 @@ using HyperToken.Overlay.Wire.Messages;
 namespace HyperToken.Overlay.Relaying;
 
 /// <summary>
-/// One relay's replica of a room. Every relay keeps the member list, the state and the recent broadcasts for the room's <i>members</i>.
+/// One relay's replica of a room. It has the member list, the state and the recent broadcasts for the room's <i>members</i>.
 /// <i>Plain</i> clients, such as those without a current <c>hypertoken.js</c>, receive only joins, departures and live messages.
 /// </summary>
 internal sealed class Room
 {
     /// <summary>The approximate memory of an empty room, apart from its state.</summary>
-    private const int Overhead = 2048;
+    public const int Overhead = 2048;
 
     /// <summary>Caps the retention of state at ten years, so that times cannot overflow.</summary>
     private const ulong MaxRetentionMilliseconds = 3650UL * 24 * 60 * 60 * 1000;
@@ -35,7 +35,7 @@ internal sealed class Room
 
     public MemberList Members { get; }
 
-    public RoomState State { get; } = new();
+    public RoomState State { get; private set; } = new();
 
     public RoomHistory History { get; }
 
@@ -57,6 +57,11 @@ internal sealed class Room
     /// <summary>Whether nobody is left. <c>Size</c> alone would miss the old connection of a member that has moved and left.</summary>
     public bool IsEmpty => Size + RemoteClients.Count + News.RecipientCount == 0;
 
+    public bool HasOwnClients => LocalPlainClients.Count + News.RecipientCount > 0;
+
+    /// <summary>False for a room that has ended, and has only its history left.</summary>
+    public bool Exists => !IsEmpty || IsRetained;
+
     /// <summary>For how long the state outlives the last member.</summary>
     public TimeSpan StateRetention { get; private set; }
 
@@ -70,7 +75,7 @@ internal sealed class Room
     public Instant ScheduledAt { get; set; } = Instant.Never;
 
     /// <summary>A hash of the room's code, state and retention, by which relays compare their replicas.</summary>
-    public ulong Fingerprint => RoomState.HashOf(Code, State.Digest + (ulong)StateRetention.Ticks);
+    public ulong Fingerprint => FingerprintOf(Code, State, StateRetention);
 
     public Instant NextDeadline => Instant.EarliestOf(
         News.NextDeadline,
@@ -78,7 +83,11 @@ internal sealed class Room
         News.MemberCountAudience.Tree?.NextDeadline ?? Instant.Never,
         Members.NextDeadline,
         History.NextDeadline,
+        IsEmpty && !History.IsEmpty ? Members.AwaitedUntil : Instant.Never,
         ExpiresAt);
+
+    public static ulong FingerprintOf(string code, RoomState state, TimeSpan retention) =>
+        RoomState.HashOf(code, state.Digest + (ulong)retention.Ticks);
 
     public static TimeSpan RetentionFromMilliseconds(ulong milliseconds) =>
         TimeSpan.FromMilliseconds((long)Math.Min(milliseconds, MaxRetentionMilliseconds));
@@ -109,13 +118,10 @@ internal sealed class Room
     /// <returns>The entries that were applied, and those that exceeded a limit.</returns>
     public (List<StateEntry> Taken, List<StateEntry> Refused) Write(IEnumerable<StateEntry> entries, string author, string user, bool isOwn)
     {
-        // Allow twice the members' own limit, because members that write at the same time can exceed it together.
-        var maxCharacters = 2 * RoomState.MaxCharacters * RoomBudget.LimitFactor(isOwn);
         var (taken, refused) = (new List<StateEntry>(), new List<StateEntry>());
         foreach (var entry in entries.Where(State.IsNewer))
         {
-            var growth = State.CharactersAddedBy(entry);
-            var fits = (growth <= 0 || State.Characters + growth <= maxCharacters)
+            var fits = !IsTooLarge(entry, isOwn)
                 && _budget.HasCapacityFor(State.MaxBytesAddedBy(entry), StateRetention > TimeSpan.Zero, isOwn);
             (fits ? taken : refused).Add(entry);
             if (!fits)
@@ -135,8 +141,21 @@ internal sealed class Room
         return (taken, refused);
     }
 
+    /// <summary>Allows twice the members' own limit, because members that write at the same time can exceed it together.</summary>
+    public bool IsTooLarge(StateEntry entry, bool isOwn) => State.CharactersAddedBy(entry) is > 0 and var growth
+        && State.Characters + growth > 2 * RoomState.MaxCharacters * RoomBudget.LimitFactor(isOwn);
+
+    /// <summary>Whether the room has a history for which a lost member may return.</summary>
+    public bool AwaitsMembers(Instant now) => now < Members.AwaitedUntil && !History.IsEmpty;
+
+    public void ClearState()
+    {
+        ReleaseState();
+        (State, StateRetention, ExpiresAt) = (new RoomState(), TimeSpan.Zero, Instant.Never);
+    }
+
     /// <summary>Stops counting the state against the memory budget. The state itself is unchanged.</summary>
-    public void ReleaseState()
+    private void ReleaseState()
     {
         _budget.Add(-_stateBytes, StateRetention > TimeSpan.Zero);
         _stateBytes = 0;

@@ -6,7 +6,13 @@ namespace HyperToken.Overlay.Relaying;
 /// </summary>
 internal sealed class RoomBudget(RoomSettings settings)
 {
+    /// <summary>The share of a limit at which the host warns.</summary>
+    public const double WarningShare = 0.8;
+
     private const int MaxHeldBytes = 32 << 20;
+
+    /// <summary>Whether the memory has been nearly full, or too full for something. The host warns, and resets this.</summary>
+    public bool WasScarce { get; set; }
 
     /// <summary>The bytes of all member profiles and all room state.</summary>
     public long Bytes { get; private set; }
@@ -31,6 +37,7 @@ internal sealed class RoomBudget(RoomSettings settings)
     public bool HasCapacityFor(long bytes, bool isRetained, bool isOwn)
     {
         var limit = settings.MaxBytes * LimitFactor(isOwn);
+        WasScarce |= bytes > 0 && Math.Max(Bytes + bytes, isRetained ? 2 * (RetainedBytes + bytes) : 0) > WarningShare * settings.MaxBytes;
         return bytes <= 0 || (Bytes + bytes <= limit && (!isRetained || RetainedBytes + bytes <= limit / 2));
     }
 

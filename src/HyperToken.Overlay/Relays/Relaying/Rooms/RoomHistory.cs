@@ -1,3 +1,5 @@
+using HyperToken.Overlay.Wire.Messages;
+
 namespace HyperToken.Overlay.Relaying;
 
 /// <summary>
@@ -31,6 +33,21 @@ internal sealed class RoomHistory(Room room, RelaySettings settings, RoomBudget 
     /// <summary>The retained posts, preceded by an empty marker post for each author whose earlier posts were evicted.</summary>
     public IEnumerable<RoomPost> Posts =>
         _authors.Values.Select(author => author.LastEvicted).OfType<RoomPost>().Concat(_posts.Select(node => node.Value));
+
+    public bool IsEmpty => _authors.Count == 0;
+
+    /// <summary>Whether a post waits for an earlier one.</summary>
+    public bool HasGap => _outOfOrder.Count > 0;
+
+    public IEnumerable<LastPost> LastPosts =>
+        _authors.Select(each => new LastPost { Author = each.Key, Stay = each.Value.Stay, Number = each.Value.Last });
+
+    /// <summary>Returns those <see cref="Posts"/> that a relay with these <see cref="LastPosts"/> lacks.</summary>
+    public IEnumerable<RoomPost> PostsAfter(IEnumerable<LastPost> lastPosts)
+    {
+        var known = lastPosts.DistinctBy(last => last.Author).ToDictionary(last => last.Author, last => (last.Stay, last.Number));
+        return Posts.Where(post => Order(post).CompareTo(known.GetValueOrDefault(post.Author)) > 0);
+    }
 
     /// <summary>
     /// Returns the position in a stream. It stays before the first buffered out-of-order post, so that a replay includes that post.

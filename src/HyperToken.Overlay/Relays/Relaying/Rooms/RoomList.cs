@@ -1,7 +1,7 @@
 namespace HyperToken.Overlay.Relaying;
 
 /// <summary>
-/// The rooms of the network, and the lobby for clients outside rooms. Creates rooms, schedules their deadlines, and removes them.
+/// The rooms in this relay's memory, and the lobby for clients outside rooms. Creates rooms, schedules their deadlines, and removes them.
 /// </summary>
 internal sealed class RoomList(RelaySettings settings, Evictions evictions, RelayCounters counters)
 {
@@ -69,29 +69,43 @@ internal sealed class RoomList(RelaySettings settings, Evictions evictions, Rela
         room.News.Advance(now);
         room.News.MemberListAudience.Tree?.Advance(room.Size, now);
         room.News.MemberCountAudience.Tree?.Advance(room.Size, now);
-        var isExpired = false;
         if (room.IsEmpty)
-        {
-            room.History.Clear();
-            room.State.DropSnapshot();
-            room.News.Flush();
-            room.ExpiresAt = Instant.Min(room.ExpiresAt, now + room.StateRetention);
-            isExpired = room.ExpiresAt <= now || !room.IsRetained;
-        }
+            AdvanceEmpty(room, now);
         else
-        {
             room.ExpiresAt = Instant.Never;
-        }
 
-        Schedule(room, isExpired ? Instant.Never : room.NextDeadline);
+        if (room.Exists || room.AwaitsMembers(now))
+            Schedule(room, room.NextDeadline);
+        else
+            Remove(room);
+    }
+
+    /// <summary>Frees the memory of a room without clients.</summary>
+    public void Remove(Room room)
+    {
+        Schedule(room, Instant.Never);
+        room.Members.Clear();
+        room.History.Clear();
+        room.ClearState();
 
         // The room may have been removed already.
-        if (!isExpired || Find(room.Code) != room)
+        if (Find(room.Code) == room)
+            _rooms.Remove(room.Code);
+    }
+
+    private void AdvanceEmpty(Room room, Instant now)
+    {
+        if (!room.AwaitsMembers(now))
+            room.History.Clear();
+
+        room.State.DropSnapshot();
+        room.News.Flush();
+        room.ExpiresAt = Instant.Min(room.ExpiresAt, now + room.StateRetention);
+        if (room.IsRetained && now < room.ExpiresAt)
             return;
 
-        _rooms.Remove(room.Code);
-        room.ReleaseState();
         NoteChange(room);
+        room.ClearState();
     }
 
     private void NoteChange(Room room)

@@ -3,8 +3,8 @@ using HyperToken.Overlay.Clients;
 namespace HyperToken.Overlay.Relaying;
 
 /// <summary>
-/// Lets this relay's clients create, enter and leave rooms. A client that names an unknown room waits for a moment, because the room
-/// may have just been created at another relay.
+/// Lets this relay's clients create, enter and leave rooms. A client waits while the room is fetched from its homes. If it names an
+/// unknown room, it waits a moment longer, because the room may have just been created at another relay.
 /// </summary>
 internal sealed class RoomRequests(
     RelaySettings settings,
@@ -14,16 +14,24 @@ internal sealed class RoomRequests(
     MemberRequests members,
     Greeter greeter,
     RelayStartup start,
+    RoomAdmission admission,
     RemoteRelayList relays,
     RelayCounters counters)
 {
     private static readonly ServerMessage NoSuchRoom = ServerNotices.RoomError("Room not found");
+    private static readonly ServerMessage RoomIsFull = ServerNotices.RoomError(MemberRequests.RoomIsFull);
+    private static readonly ServerMessage CannotOpen = ServerNotices.RoomError("The relay has no memory left for rooms, or its disk fails");
+
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(100);
+
+    /// <summary>Up to this many waiting clients are checked at every occasion, and more only once in an interval.</summary>
+    private const int FewClients = 256;
 
     private readonly HashSet<RelayClient> _waiting = [];
+    private Instant _pollAt;
 
     /// <summary>The time at which <see cref="ResolvePending"/> has to be called next. There is none during start-up.</summary>
-    public Instant NextDeadline =>
-        start.IsSynchronizing ? Instant.Never : Instant.EarliestOf(_waiting, client => client.PendingRoomRequest!.Deadline);
+    public Instant NextDeadline => start.IsSynchronizing || _waiting.Count == 0 ? Instant.Never : _pollAt;
 
     /// <summary>Handles a room request, or makes it pending.</summary>
     /// <returns>False if the message is not about rooms.</returns>
@@ -54,30 +62,31 @@ internal sealed class RoomRequests(
     public void Cancel(RelayClient client) => _waiting.Remove(client);
 
     /// <summary>
-    /// Admits waiting clients whose room has been announced by another relay, and refuses those that have waited too long.
+    /// Admits waiting clients whose room has arrived from other relays, and refuses those that have waited too long.
     /// </summary>
     /// <param name="now">The current time.</param>
     /// <param name="handle">Handles the messages that a client has sent since its request. One of them may be another request.</param>
     public void ResolvePending(Instant now, Action<RelayClient, ClientMessage> handle)
     {
-        if (_waiting.Count == 0 || start.IsSynchronizing)
+        if (_waiting.Count == 0 || start.IsSynchronizing || (_waiting.Count > FewClients && now < _pollAt))
             return;
 
-        foreach (var client in _waiting.Where(client => CanResolve(client.PendingRoomRequest!, now)).ToArray())
+        // The order of arrival decides who becomes the host.
+        _pollAt = now + PollInterval;
+        foreach (var client in _waiting.OrderBy(client => client.PendingRoomRequest!.Since).ToArray())
         {
             var pending = client.PendingRoomRequest!;
+            if (!TryRespond(client, pending, now))
+                continue;
+
             client.PendingRoomRequest = null;
             _waiting.Remove(client);
-            Respond(client, pending.Request, now);
             while (pending.QueuedMessages.TryDequeue(out var message))
                 handle(client, message);
         }
     }
 
-    private bool CanResolve(PendingRoomRequest pending, Instant now) => pending.Deadline <= now || CanEnter(pending.Request);
-
-    // A room that is created here may already exist at another relay. The two merge when that relay's presence update arrives.
-    private bool CanEnter(RoomRequest request) => request.MayCreate || rooms.Find(request.Code) is not null;
+    private bool CanEnter(RoomRequest request) => request.MayCreate || rooms.Find(request.Code)?.Exists == true;
 
     private void OnRequest(RelayClient client, ClientMessage message, string? code, Instant now)
     {
@@ -115,18 +124,38 @@ internal sealed class RoomRequests(
         var deadline = relays.Count > 0 ? now + settings.RoomPatience
             : client.UsesJsModule ? now
             : start.UnknownRoomDeadline(request.Code, now);
-        var pending = new PendingRoomRequest(request, deadline);
+        var pending = new PendingRoomRequest(request, deadline) { Since = now };
+        if (TryRespond(client, pending, now))
+            return;
 
-        // A freshly generated code needs nothing from other relays, so during start-up only room:create is answered.
-        if (start.IsSynchronizing ? request.IsNew : CanResolve(pending, now))
+        client.PendingRoomRequest = pending;
+        _waiting.Add(client);
+    }
+
+    private bool TryRespond(RelayClient client, PendingRoomRequest pending, Instant now)
+    {
+        // A freshly generated code needs nothing from other relays.
+        var request = pending.Request;
+        if (!request.IsNew && (start.IsSynchronizing || (start.IsJoining && request.Entry is not null)))
+            return false;
+
+        var result = admission.Check(request, pending.FetchedSince ??= now, now);
+        if (result == Admission.Granted && !CanEnter(request) && now < pending.Deadline)
+            return false;
+        if (result == Admission.Granted && CanEnter(request) && !members.Refuses(client, request))
+            result = admission.CheckSeat(request, now);
+
+        if (result == Admission.Granted)
         {
             Respond(client, request, now);
         }
-        else
+        else if (result != Admission.Waits)
         {
-            client.PendingRoomRequest = pending;
-            _waiting.Add(client);
+            counters.OverLimit++;
+            Refuse(client, result == Admission.Full ? RoomIsFull : CannotOpen, now);
         }
+
+        return result != Admission.Waits;
     }
 
     private void Respond(RelayClient client, RoomRequest request, Instant now)
@@ -205,6 +234,11 @@ internal sealed class PendingRoomRequest
     }
 
     public RoomRequest Request { get; }
+
+    public Instant Since { get; init; }
+
+    /// <summary>When other relays were first asked for the room.</summary>
+    public Instant? FetchedSince { get; set; }
 
     /// <summary>The time at which the room counts as nonexistent.</summary>
     public Instant Deadline { get; }

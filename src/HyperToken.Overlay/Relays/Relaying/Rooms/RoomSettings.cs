@@ -1,7 +1,7 @@
 namespace HyperToken.Overlay.Relaying;
 
 /// <summary>
-/// Limits for the members, state and history of rooms (<c>hypertoken.relay.room</c>). Every relay keeps all rooms of the network, so give
+/// Limits for the members, state and history of rooms (<c>hypertoken.relay.room</c>). Several relays hold each room, so give
 /// all relays the same limits.
 /// </summary>
 public sealed record RoomSettings
@@ -31,6 +31,9 @@ public sealed record RoomSettings
 
     /// <summary>The longest retention that a page may request for the state after the last member has left.</summary>
     public TimeSpan MaxKeepState { get; init; } = TimeSpan.FromDays(1);
+
+    /// <summary>The limit for the states that are only in the relay's folder.</summary>
+    internal long MaxFolderBytes { get; init; } = 4L << 30;
 
     /// <summary>Scales down the fixed memory limits, which have no setting, in a process with little memory.</summary>
     internal MemoryShare Memory { get; init; }

@@ -5,14 +5,14 @@ using HyperToken.Overlay.Wire.Messages;
 namespace HyperToken.Overlay.Relaying;
 
 /// <summary>
-/// Copies the state of rooms from other relays, when this one is new or may have missed writes. It asks one relay at a time, for one page
-/// of the snapshot at a time, and only for states that differ. A relay that has just started also copies the members and the recent
-/// broadcasts.
+/// Copies the removed users from another relay, and exchanges all rooms with a legacy relay, when one of the two is new or may have missed
+/// something. It asks one relay at a time, for one page at a time, and only for states that differ.
 /// </summary>
 internal sealed class RoomSync(
     RelaySettings settings,
     RoomList rooms,
     RoomSnapshots snapshots,
+    RoomArchive archive,
     RemovedUsers removedUsers,
     SyncQueue queue,
     RelayStartup start,
@@ -20,9 +20,6 @@ internal sealed class RoomSync(
     RelayCounters counters)
 {
     private const int MaxPageBytes = 256 << 10;
-
-    /// <summary>The overhead of sending a snapshot page to another relay.</summary>
-    private const int EnvelopeBytes = 200;
 
     private static readonly TimeSpan ResponseTimeout = TimeSpan.FromSeconds(5);
 
@@ -38,6 +35,9 @@ internal sealed class RoomSync(
         queue.Inbox.Count > 0 ? Instant.Zero : queue.IsIdle || !start.MayFetchSnapshots ? Instant.Never : _nextAt;
 
     private int PageBytes => Math.Min(MaxPageBytes, settings.MaxPayloadBytes / 2);
+
+    private IEnumerable<(string Code, ulong Fingerprint)> States => rooms.All.Where(room => !room.State.IsEmpty)
+        .Select(room => (room.Code, room.Fingerprint)).Concat(archive.Stored.Select(each => (each.Key, each.Value.Fingerprint)));
 
     /// <summary>Handles the messages of other relays, and starts the next synchronization if it is due.</summary>
     public void Advance(RelayTurn turn)
@@ -58,7 +58,7 @@ internal sealed class RoomSync(
 
         // Base the number on the clock, so that a restarted relay does not reuse numbers.
         (queue.Source, _syncNumber) = (relay, Math.Max(_syncNumber + 1, (ulong)turn.Now.Micros));
-        var known = rooms.All.Where(room => !room.State.IsEmpty).Select(room => room.Fingerprint).Take(PageBytes / sizeof(ulong));
+        var known = States.Select(state => state.Fingerprint).Take(relay.PlacesRooms == true ? 0 : PageBytes / sizeof(ulong));
         var request = new SyncStart { Known = { known }, WantsHistory = start.IsSynchronizing && !_hasCompletedSync, Offers = offers };
         SendRequest(new SyncMessage { Start = request }, turn);
     }
@@ -96,33 +96,27 @@ internal sealed class RoomSync(
 
     private void BeginServing(RemoteRelay requester, ulong number, SyncStart request, Instant now)
     {
-        var all = rooms.All.ToArray();
-        var known = request.Known.ToHashSet();
+        var removals = Pagination.Split(removedUsers.Snapshot(now), PageBytes).Select(page => new SyncPage { Removals = { page } });
+        var pages = requester.PlacesRooms == true ? removals : removals.Concat(RoomsFor(requester, request, now));
+        (requester.OutgoingSync, requester.HasSynchronized) = ((number, pages.GetEnumerator()), true);
+    }
+
+    private IEnumerable<SyncPage> RoomsFor(RemoteRelay requester, SyncStart request, Instant now)
+    {
+        var (own, known) = (States.ToArray(), request.Known.ToHashSet());
 
         // If the requester offers states that this relay lacks, fetch them in return. Offer nothing back, so that the exchange ends.
-        if (request.Offers && !known.IsSubsetOf(all.Select(room => room.Fingerprint)))
+        if (request.Offers && !known.IsSubsetOf(own.Select(state => state.Fingerprint)))
             queue.Schedule(requester, offers: false);
 
-        var states = all.Where(room => !known.Contains(room.Fingerprint)).SelectMany(room => RoomSnapshots.Of(room, PageBytes, now));
-        var wanted = request.WantsHistory ? all : [];
-        var posts = wanted.SelectMany(room => room.History.Posts.Select(post => StripIfTooLong(post.ToSnapshot(room.Code))).ToArray());
-        var members = wanted.SelectMany(room => room.Members.All.Select(each => each.ToSnapshot(room)).ToArray());
-        var pages = Pagination.Split(members.Where(CheckSizeAndCountTooLong), PageBytes).Select(page => new SyncPage { Members = { page } })
-            .Concat(Pagination.Split(removedUsers.Snapshot(now), PageBytes).Select(page => new SyncPage { Removals = { page } }))
-            .Concat(Pagination.Split(states.Where(CheckSizeAndCountTooLong), PageBytes).Select(page => new SyncPage { States = { page } }))
-            .Concat(Pagination.Split(posts, PageBytes).Select(page => new SyncPage { Posts = { page } }));
-        requester.OutgoingSync = (number, pages.GetEnumerator());
+        // A legacy relay asks only one relay for the history, because it expects each to have all.
+        Room[] wanted = request.WantsHistory || !requester.HasSynchronized ? [.. rooms.All] : [];
+        return snapshots.PagesOf(
+            wanted.SelectMany(room => room.Members.All.Select(each => each.ToSnapshot(room, now)).ToArray()),
+            own.Where(state => !known.Contains(state.Fingerprint)).SelectMany(state => archive.Read(state.Code, PageBytes, now)),
+            wanted.SelectMany(room => room.History.Posts.Select(post => post.ToSnapshot(room.Code)).ToArray()),
+            PageBytes);
     }
-
-    private bool CheckSizeAndCountTooLong(IMessage part)
-    {
-        var fits = part.CalculateSize() <= settings.MaxPayloadBytes - EnvelopeBytes;
-        counters.TooLong += fits ? 0 : 1;
-        return fits;
-    }
-
-    private RoomBroadcast StripIfTooLong(RoomBroadcast post) =>
-        CheckSizeAndCountTooLong(post) ? post : new RoomBroadcast(post) { Message = ByteString.Empty };
 
     private void SendNext(RemoteRelay requester, ulong number, IEnumerator<SyncPage> pages, RelayTurn turn)
     {
@@ -133,46 +127,13 @@ internal sealed class RoomSync(
 
     private void Apply(SyncPage page, RelayTurn turn)
     {
-        foreach (var client in page.Members.Where(ValidateAndCountRefused))
-            snapshots.AddReconnectingMember(client, turn.Now);
         foreach (var removal in page.Removals)
             removedUsers.Merge(removal, turn.Now);
-        foreach (var state in page.States)
-            snapshots.Merge(state, turn.Now);
-        foreach (var post in page.Posts)
-            Apply(post, turn.Now);
-
+        snapshots.Merge(page, turn.Now);
+        _hasCompletedSync |= page.IsLast && queue.Source!.PlacesRooms == false;
         if (page.IsLast)
-            (queue.Source, _hasCompletedSync, _nextAt) = (null, true, start.IsSynchronizing ? turn.Now : turn.Now + SyncInterval);
+            (queue.Source, _nextAt) = (null, start.IsSynchronizing ? turn.Now : turn.Now + SyncInterval);
         else
             SendRequest(new SyncMessage { WantsMore = true }, turn);
-    }
-
-    private bool ValidateAndCountRefused(ClientState client)
-    {
-        var isValid = client.Member is { } member && RoomMember.IsValid(member) && ClientId.TryReadHome(client.Id, out _)
-            && EnvelopeFields.NormalizeRoomCode(client.Room) == client.Room;
-        counters.Refused += isValid ? 0 : 1;
-        return isValid;
-    }
-
-    private void Apply(RoomBroadcast post, Instant now)
-    {
-        if (rooms.Find(post.Room) is not { } room)
-            return;
-
-        // An evicted post has no message. TryRead returns an error, or null on success.
-        ClientMessage? message = null;
-        if (post is { Place: not null, Post: not null, Author.Length: > 0 }
-            && (post.Message.IsEmpty || ClientMessage.TryRead(post.Message.Memory, out message) is null))
-        {
-            var address = room.Members.Find(post.Author)?.Address ?? post.Author;
-            room.History.Add(RoomPost.Of(post, message?.From(address), direct: null), mayWait: false, now);
-            rooms.AdvanceRoom(room, now);
-        }
-        else
-        {
-            counters.Refused++;
-        }
     }
 }

@@ -50,5 +50,5 @@ internal sealed class SyncQueue
     /// <summary>
     /// Whether a relay can be copied from. Its clients have to be known first, because the state of a room without members is dropped.
     /// </summary>
-    private static bool IsReady(RemoteRelay relay) => relay is { IsUpToDate: true, StreamPosition: not null };
+    private static bool IsReady(RemoteRelay relay) => relay is { IsUpToDate: true, StreamPosition: not null } or { PlacesRooms: true };
 }

@@ -1,0 +1,68 @@
+using HyperToken.Overlay.Wire.Messages;
+
+namespace HyperToken.Overlay.Relaying;
+
+/// <summary>
+/// Decides when a client may enter a room: once this relay has the room's content, or knows that there is none. A page that took a room for
+/// new by mistake would overwrite its state with defaults.
+/// </summary>
+internal sealed class RoomAdmission(OpenRooms openRooms, RoomList rooms, RoomPlacement placement, RoomExchange exchange, Seats seats)
+{
+    /// <summary>How long a client waits for a holder whose content others have too. It may have crashed.</summary>
+    private static readonly TimeSpan Patience = TimeSpan.FromMilliseconds(750);
+
+    /// <summary>Whether a page had to wait for a room whose homes are all silent. The host warns, and resets this.</summary>
+    public bool WasCutOff { get; set; }
+
+    /// <summary>Opens the room, and asks other relays for it. Call it again until the result is not to wait.</summary>
+    public Admission Check(RoomRequest request, Instant since, Instant now)
+    {
+        if (openRooms.TryOpen(request.Code, now) is not { } open || open.Holders.Exists(each => each.TruncatedCopy > each.LastCopy))
+            return Admission.NoMemory;
+
+        var room = rooms.Find(open.Code);
+        open.IsLive &= room?.IsEmpty == false;
+        exchange.Greet(open, openRooms.HomesOf(open).Others, now);
+        if (request.IsNew || room?.HasOwnClients == true)
+            return Admission.Granted;
+        if (!HasHeardEnough(open, isImpatient: now >= since + Patience, now))
+            return Admission.Waits;
+
+        var isCutOff = request.Entry is not null && room?.Exists != true && placement.IsCutOff(open.Code);
+        WasCutOff |= isCutOff;
+        return isCutOff ? Admission.Waits : Admission.Granted;
+    }
+
+    /// <summary>Asks for a member's seat, once <see cref="Check"/> has granted the room.</summary>
+    public Admission CheckSeat(RoomRequest request, Instant now) =>
+        (request is { IsNew: false, Entry: { } enter } ? seats.Request(openRooms.Find(request.Code)!, enter, now) : true) switch
+        {
+            null => Admission.Waits,
+            true => Admission.Granted,
+            false => Admission.Full,
+        };
+
+    private bool HasHeardEnough(OpenRoom open, bool isImpatient, Instant now)
+    {
+        if (!isImpatient && !open.Holders.TrueForAll(holder => holder.HasResponded))
+            return false;
+        if (open.IsLive)
+            return true;
+
+        // The homes may be new, and the room still with its earlier ones.
+        var earlier = placement.Unsettled.Except(open.Strangers).ToArray();
+        exchange.Greet(open, earlier, now);
+        return earlier.All(HasResponded) && (open.Homes.IncludesSelf || open.Homes.Others.Any(HasResponded))
+            && open.Holders.TrueForAll(holder => holder.HasResponded || holder.NextEvent is null);
+
+        bool HasResponded(RemoteRelay relay) => open.Find(relay)!.HasResponded;
+    }
+}
+
+internal enum Admission
+{
+    Waits,
+    Granted,
+    Full,
+    NoMemory,
+}

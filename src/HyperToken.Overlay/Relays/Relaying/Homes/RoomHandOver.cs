@@ -1,0 +1,158 @@
+using HyperToken.Overlay.Wire.Messages;
+
+namespace HyperToken.Overlay.Relaying;
+
+/// <summary>
+/// Sees to it that the homes of a room have the state that this relay keeps of it: when the room closes, and when the view changes. A relay
+/// that is no home deletes its copy once every home has sent a receipt, so that old state cannot return.
+/// </summary>
+internal sealed class RoomHandOver(
+    RoomPlacement placement,
+    OpenRooms openRooms,
+    RoomArchive archive,
+    RoomSnapshots snapshots,
+    RemoteRelayList relays,
+    RoomEventSender events,
+    RoomChannel channel)
+{
+    /// <summary>The size of the states on offer. A home keeps them in memory until it has saved them.</summary>
+    private const int WindowBytes = 8 << 20;
+
+    /// <summary>Clients wait while this many rooms are placed.</summary>
+    private const int RoomsPerTurn = 256;
+
+    private static readonly TimeSpan ReceiptTimeout = TimeSpan.FromSeconds(10);
+
+    private readonly Queue<string> _queue = [];
+    private readonly HashSet<string> _queued = [];
+    private readonly Dictionary<string, Offer> _offers = [];
+
+    /// <summary>The rooms that a home is likely to lack. A room that has merely closed is not among them.</summary>
+    private readonly HashSet<string> _unsettled = [];
+    private long _offeredBytes;
+    private long _viewVersion = -1;
+
+    public bool HasWork => !archive.IsListing && (_viewVersion != placement.Version || (_queue.Count > 0 && _offeredBytes < WindowBytes));
+
+    public bool IsSettled => !archive.IsListing && _viewVersion == placement.Version && _unsettled.Count == 0;
+
+    public void Enqueue(string code)
+    {
+        if (_queued.Add(code))
+            _queue.Enqueue(code);
+    }
+
+    public void Advance(Instant now)
+    {
+        if (HasWork && _viewVersion != placement.Version)
+        {
+            (_viewVersion, _offeredBytes) = (placement.Version, 0);
+            _offers.Clear();
+            _unsettled.Clear();
+            foreach (var code in archive.Codes)
+                Unsettle(code);
+        }
+
+        for (var count = 0; count < RoomsPerTurn && HasWork; count++)
+            Begin(_queue.Dequeue(), now);
+    }
+
+    public void Tick(Instant now)
+    {
+        foreach (var (code, _) in _offers.Where(each => each.Value.EndsAt <= now))
+        {
+            Withdraw(code);
+            Unsettle(code);
+        }
+    }
+
+    public void OnOffer(RemoteRelay from, RoomMessage message, Instant now)
+    {
+        var (code, offer) = (message.Room, message.Offer);
+        var response = new RoomMessage { Room = code, Number = message.Number };
+        if (offer.Part is null && archive.Describe(code, now)?.Fingerprint != offer.Fingerprint)
+            channel.Send(from, new RoomMessage(response) { WantsState = true }, now);
+        else if (offer.Part is null || (TryMerge(from, message, now) && offer.IsLast))
+            archive.AfterSave(code, at => channel.Send(from, new RoomMessage(response) { Receipt = true }, at), now);
+    }
+
+    public void OnResponse(RemoteRelay from, RoomMessage message, Instant now)
+    {
+        if (!_offers.TryGetValue(message.Room, out var offer) || offer.Number != message.Number)
+            return;
+
+        if (message.WantsState)
+            channel.SendLazily(from, PartsOf(message.Room, offer, now));
+        else if (offer.Awaited.Remove(from) && offer.Awaited.Count == 0)
+            Complete(message.Room, offer, now);
+    }
+
+    private void Unsettle(string code)
+    {
+        _unsettled.Add(code);
+        Enqueue(code);
+    }
+
+    private void Begin(string code, Instant now)
+    {
+        _queued.Remove(code);
+        Withdraw(code);
+        if (archive.Describe(code, now) is not { } state || placement.HomesOf(code) is not { Others.Length: > 0 } homes)
+        {
+            _unsettled.Remove(code);
+            return;
+        }
+
+        var offer = _offers[code] = new Offer(channel.NextNumber(now), state, homes.IncludesSelf, [.. homes.Others], now + ReceiptTimeout);
+        _offeredBytes += state.Bytes;
+        channel.Send(homes.Others, new() { Room = code, Number = offer.Number, Offer = new() { Fingerprint = state.Fingerprint } }, now);
+    }
+
+    private IEnumerable<RoomMessage> PartsOf(string code, Offer offer, Instant now)
+    {
+        RoomWrites[] parts = _offers.GetValueOrDefault(code) == offer ? [.. archive.Read(code, channel.PageBytes, now)] : [];
+        for (var i = 0; i < parts.Length; i++)
+        {
+            var part = new RoomOffer { Part = parts[i], Index = (uint)i, IsLast = i == parts.Length - 1 };
+            yield return new RoomMessage { Room = code, Number = offer.Number, Offer = part };
+        }
+    }
+
+    /// <summary>Returns whether this relay has now taken all parts up to this one.</summary>
+    private bool TryMerge(RemoteRelay from, RoomMessage message, Instant now)
+    {
+        var (code, offer) = (message.Room, message.Offer);
+        var before = archive.Describe(code, now)?.Fingerprint;
+        offer.Part.Room = code;
+        if ((offer.Index > 0 && from.LastOfferedPart != (message.Number, offer.Index - 1))
+            || !archive.TryLoad(code, now) || !snapshots.Merge(offer.Part, now))
+            return false;
+
+        from.LastOfferedPart = (message.Number, offer.Index);
+        if (archive.Describe(code, now)?.Fingerprint != before)
+            events.Send(new RoomMessage { Room = code, Writes = offer.Part }, now);
+        if (offer.IsLast && !placement.HomesOf(code).IncludesSelf)
+            Unsettle(code);
+
+        return true;
+    }
+
+    private void Complete(string code, Offer offer, Instant now)
+    {
+        Withdraw(code);
+        _unsettled.Remove(code);
+
+        // A legacy relay would send the room again. An open room is offered again when it closes.
+        if (offer.IsHome || relays.HasLegacy || _viewVersion != placement.Version || openRooms.Find(code) is not null)
+            return;
+
+        if (archive.Describe(code, now)?.Fingerprint == offer.State.Fingerprint)
+            archive.Delete(code);
+        else
+            Unsettle(code);
+    }
+
+    private void Withdraw(string code) => _offeredBytes -= _offers.Remove(code, out var offer) ? offer.State.Bytes : 0;
+
+    private sealed record Offer(ulong Number, KeptState State, bool IsHome, List<RemoteRelay> Awaited, Instant EndsAt);
+}

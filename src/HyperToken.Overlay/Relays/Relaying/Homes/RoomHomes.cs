@@ -1,0 +1,194 @@
+using Google.Protobuf;
+using HyperToken.Overlay.Clients;
+using HyperToken.Overlay.Identity;
+using HyperToken.Overlay.Wire;
+using HyperToken.Overlay.Wire.Messages;
+
+namespace HyperToken.Overlay.Relaying;
+
+/// <summary>
+/// Shares rooms with the relays that need them (docs/explanation/federation.md). It connects the classes of this folder, and passes them
+/// their messages and the time.
+/// </summary>
+internal sealed class RoomHomes
+{
+    private static readonly TimeSpan TickInterval = TimeSpan.FromMilliseconds(500);
+
+    private readonly PeerId _self;
+    private readonly RelayProfile _profile;
+    private readonly RoomList _rooms;
+    private readonly RelayCounters _counters;
+    private readonly RoomPlacement _placement;
+    private readonly RoomChannel _channel;
+    private readonly RoomExchange _exchange;
+    private readonly RoomEventReceiver _receiver;
+    private readonly Seats _seats;
+    private readonly RoomHandOver _handOver;
+    private readonly RoomUpkeep _upkeep;
+    private bool _hasHadRooms;
+    private Instant _tickAt;
+
+    public RoomHomes(
+        PeerId self, RelaySettings settings, RelayProfile profile, RoomList rooms, RoomMoves moves, RoomSnapshots snapshots,
+        RoomArchive archive, RemotePosts posts, RemoteRelayList relays, LetterSender letters, RelayCounters counters)
+    {
+        (_self, _profile, _rooms, Archive, _counters) = (self, profile, rooms, archive, counters);
+        _placement = new RoomPlacement(self, profile, relays);
+        _channel = new RoomChannel(settings, letters);
+        Open = new OpenRooms(settings, _placement, archive, counters);
+        Events = new RoomEventSender(settings, Open, relays, _channel);
+        _exchange = new RoomExchange(settings, Open, rooms, snapshots, relays, _channel);
+        _seats = new Seats(settings.Rooms, Open, rooms, _channel);
+        _receiver = new RoomEventReceiver(settings, rooms, moves, snapshots, posts, _exchange, _seats, counters);
+        _handOver = new RoomHandOver(_placement, Open, archive, snapshots, relays, Events, _channel);
+        _upkeep = new RoomUpkeep(Open, rooms, _exchange, _receiver, _handOver, _channel);
+        Admission = new RoomAdmission(Open, rooms, _placement, _exchange, _seats);
+        Census = new RoomCensus(_placement, Open, rooms, archive, _channel);
+    }
+
+    public OpenRooms Open { get; }
+
+    public RoomArchive Archive { get; }
+
+    public RoomEventSender Events { get; }
+
+    public RoomAdmission Admission { get; }
+
+    public RoomCensus Census { get; }
+
+    /// <summary>Whether a message has come that may end a client's wait. The caller resets this.</summary>
+    public bool HasProgress { get; set; }
+
+    /// <summary>Whether the homes in the present view have all rooms of this relay.</summary>
+    public bool IsSettled => _handOver.IsSettled && Open.All.All(open => open.ViewVersion == _placement.Version && !open.IsMoving);
+
+    /// <summary>A relay without rooms in memory ticks only with its heartbeat.</summary>
+    public Instant NextDeadline => _handOver.HasWork
+        ? Instant.Zero
+        : Instant.Min(Census.NextDeadline, Open.All.Count + _rooms.All.Count > 0 ? _tickAt : Instant.Never);
+
+    public void Advance(Instant now)
+    {
+        Census.Advance(now);
+        if (now < _tickAt)
+            return;
+
+        _tickAt = now + TickInterval;
+        _hasHadRooms |= Open.All.Count > 0;
+        foreach (var relay in _placement.Others.Where(relay => relay.NeedsReset))
+            Reset(relay, now);
+
+        _upkeep.Tick(now);
+        _seats.Tick(now);
+        _handOver.Tick(now);
+        _placement.Tick(now);
+        Archive.Unload(code => Open.Find(code) is not null, now);
+        _profile.SettledView = IsSettled ? _placement.ViewHash : 0;
+    }
+
+    /// <summary>Sends what this turn has queued.</summary>
+    public void Flush(RelayTurn turn)
+    {
+        _handOver.Advance(turn.Now);
+        _channel.Flush(turn);
+    }
+
+    public void OnClientChanged(RelayClient client, ClientState state, Instant now)
+    {
+        Events.OnClientChanged(client, state, now);
+        if (state.HasLeft || Open.Find(state.Room) is not { } open)
+            return;
+
+        open.IsLive = true;
+        _seats.OnEntered(open.Code, state.Member);
+    }
+
+    public void OnRelayRemoved(RemoteRelay relay, Departure departure, Instant now)
+    {
+        if (departure == Departure.RelayTimedOut)
+            _placement.OnSilent(relay, now);
+
+        _upkeep.OnRelayRemoved(relay, departure, now);
+        _channel.Forget(relay);
+    }
+
+    public void OnBroadcast(RemoteRelay from, RoomMessage message, Instant now)
+    {
+        if (IsEvent(message) && Open.Find(message.Room) is { } open && open.Find(from) is { NextEvent: not null } holder
+            && !message.Except.Contains(_self.Prefix))
+            _receiver.OnEvent(open, holder, message, now);
+    }
+
+    public void OnLetter(RemoteRelay from, ByteString bytes, Instant now)
+    {
+        switch (ProtobufReader.TryParse(RoomMessage.Parser, bytes.Span))
+        {
+            case { Reset: true }:
+                _upkeep.Restart(from, now);
+                break;
+            case { WantsCensus: true }:
+                Census.OnRequest(from, now);
+                break;
+            case { Census: { } census }:
+                Census.OnResponse(from, census, now);
+                break;
+            case { } message when EnvelopeFields.NormalizeRoomCode(message.Room) == message.Room:
+                OnRoomMessage(from, message, now);
+                break;
+            default:
+                _counters.Refused++;
+                break;
+        }
+    }
+
+    private static bool IsEvent(RoomMessage message) => message is { Client: not null } or { Broadcast: not null } or { Writes: not null };
+
+    private void OnRoomMessage(RemoteRelay from, RoomMessage message, Instant now)
+    {
+        var open = Open.Find(message.Room);
+        if (message.Offer is not null)
+            _handOver.OnOffer(from, message, now);
+        else if (message.WantsState || message.Receipt)
+            _handOver.OnResponse(from, message, now);
+        else if (message.Fetch is not null)
+            OnFetch(from, message, isOpen: open is not null, now);
+        else if (open?.Find(from) is { } holder)
+            OnMessageOf(holder, open, message, now);
+    }
+
+    /// <summary>A relay that cannot open a room stays silent, and is asked again. To deny the room would make it seem new.</summary>
+    private void OnFetch(RemoteRelay from, RoomMessage message, bool isOpen, Instant now)
+    {
+        if (!isOpen && !message.Fetch.IsForHome && (message.Fetch.IsResponse || !Archive.MayHave(message.Room, now)))
+            _channel.Send(from, new RoomMessage { Room = message.Room, Close = true }, now);
+        else if (Open.TryOpen(message.Room, now) is { } open)
+            _exchange.OnFetch(open, from, message, now);
+    }
+
+    private void OnMessageOf(Holder holder, OpenRoom open, RoomMessage message, Instant now)
+    {
+        HasProgress |= message is { Broadcast: null, Writes: null };
+        if (IsEvent(message))
+            _receiver.OnEvent(open, holder, message, now);
+        else if (message.Roster is { } roster)
+            _receiver.OnRoster(open, holder, roster, now);
+        else if (message.Copy is { Page: not null } copy)
+            _exchange.OnCopy(open, holder, message.Number, copy, now);
+        else if (message.Close)
+            _upkeep.OnClosedAt(open, holder, now);
+        else if (message.SeatRequest is { } request)
+            _seats.OnRequest(open, holder.Relay, request, now);
+        else if (message.Seat is { } seat)
+            _seats.OnResponse(open, seat);
+    }
+
+    private void Reset(RemoteRelay relay, Instant now)
+    {
+        relay.NeedsReset = false;
+        if (!_hasHadRooms)
+            return;
+
+        _channel.Send(relay, new RoomMessage { Reset = true }, now);
+        _upkeep.Restart(relay, now);
+    }
+}

@@ -1,0 +1,27 @@
+using HyperToken;
+using HyperToken.Overlay.Relaying;
+
+namespace HyperToken.Relay.Rooms;
+
+/// <summary>Tells the operator before a relay has to refuse rooms, and while pages wait for theirs.</summary>
+internal static class RoomWarnings
+{
+    public static void Check(RelayComponent relay, LimitLog log)
+    {
+        var (budget, homes) = (relay.Rooms.Budget, relay.Homes);
+        WarnIf(budget.WasScarce, "Rooms need over 80 % of hypertoken.relay.room.memory, or kept states over 80 % of their half. At the "
+            + "limit, pages and writes are refused. Add relays or memory, or give each relay a folder for rooms.");
+        WarnIf(homes.Archive.IsNearlyFull, "Kept states need over 80 % of hypertoken.relay.room.folder-size. Beyond it they fill the "
+            + "memory, and then writes are refused. Add relays, or raise the limit.");
+        WarnIf(homes.Open.IsNearlyFull, "This relay has over 80 % of the rooms open that it can. It refuses further ones. Add relays.");
+        WarnIf(homes.Admission.WasCutOff, "Pages wait for rooms whose home relays have all fallen silent. Unless one returns within "
+            + $"{RoomPlacement.PartitionTimeout.TotalMinutes} minutes, these rooms begin without their state.");
+        (budget.WasScarce, homes.Admission.WasCutOff) = (false, false);
+
+        void WarnIf(bool holds, string message)
+        {
+            if (holds)
+                log.WarnOf(kind: message, message);
+        }
+    }
+}
