@@ -13,7 +13,7 @@ public static class RoomExtensions
 
     /// <summary>
     /// Enters a room, and creates it if necessary. The task completes when the member has the room's state. If the peer has no relay, this
-    /// starts one that accepts no clients. Like any relay, it keeps a copy of all rooms of the network.
+    /// starts one that accepts no clients. Like any relay, it is a home to its share of the rooms.
     /// </summary>
     /// <param name="peer">A peer of the relays' network.</param>
     /// <param name="room">The name of the room, as pages give it.</param>

@@ -39,6 +39,7 @@ public sealed class AccessTests
             }
             else
             {
+                _network.RunUntil(() => client.Client.PendingRoomRequest is null);
                 client.Take();
                 var type = random.Next(2) == 0 ? "room:leave" : "room:join";
                 client.SendToRelay(JsonSerializer.Serialize(new { type, create = true, roomCode = $"{step % 2}" }));
@@ -81,8 +82,11 @@ public sealed class AccessTests
         var late = _network.Start(2);
         Run(10);
 
-        Assert.Contains("another name", Enter(late, CraftedName).Received[^1]);
-        Assert.Contains("room:joined", Enter(late, Name).Received[^1]);
+        var (crafted, genuine) = (Enter(late, CraftedName), Enter(late, Name));
+        Run(1);
+
+        Assert.Contains("another name", crafted.Received[^1]);
+        Assert.Contains("room:joined", genuine.Received[^1]);
     }
 
     [Fact]

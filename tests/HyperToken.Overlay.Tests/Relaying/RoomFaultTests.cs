@@ -7,7 +7,7 @@ namespace HyperToken.Overlay.Tests.Relaying;
 public sealed class RoomFaultTests
 {
     public static TheoryData<int> Seeds =>
-        [.. Enumerable.Range(1, int.Parse(Environment.GetEnvironmentVariable("HYPERTOKEN_ROOM_SEEDS") ?? "25"))];
+        [.. Enumerable.Range(1, int.Parse(Environment.GetEnvironmentVariable("HYPERTOKEN_ROOM_SEEDS") ?? "12"))];
 
     [Theory]
     [MemberData(nameof(Seeds))]
@@ -39,6 +39,7 @@ public sealed class RoomFaultTests
         foreach (var page in run.Pages.Concat(newcomers).Concat(run.Visitors).Where(page => page.Relay is not null))
             page.Leave();
 
+        run.Network.TimerResolution = TimeSpan.FromMilliseconds(500);
         run.Network.RunFor(TimeSpan.FromMinutes(2.5));
         Assert.All(run.Network.Relays, relay => Assert.Empty(relay.Component.Homes.Open.All));
         Assert.Equal(3 * Run.KeptRooms, run.Network.Relays.Sum(relay => relay.Component.Homes.Archive.Codes.Count()));

@@ -49,7 +49,7 @@ internal sealed class RemoteClientList(
         if (settings.IsStrict && room is null && !state.SkipsLobby)
             Announce(client);
         else if (settings.IsStrict && _announced.Remove(client))
-            rooms.Lobby.Send(ServerNotices.PeerLeft(client.Id), Urgency.Certain);
+            rooms.Lobby.Send(new MessageBatch([ServerNotices.PeerLeft(client.Id)]));
 
         client.IsInRoom = room is not null;
         if (relay.PlacesRooms == true)
@@ -85,7 +85,7 @@ internal sealed class RemoteClientList(
         if (own.Count + Count > settings.MaxPresence)
             counters.PresenceWithheld++;
         else if (_announced.Add(client))
-            rooms.Lobby.Send(client.JoinedNotice, Urgency.Certain);
+            rooms.Lobby.Send(new MessageBatch([client.JoinedNotice]));
     }
 
     private void Remove(RemoteClient client, Departure departure, Instant now)
@@ -93,6 +93,6 @@ internal sealed class RemoteClientList(
         Count--;
         moves.Move(client, code: null, member: null, departure, now);
         if (_announced.Remove(client) && !client.IsInRoom)
-            rooms.Lobby.Send(ServerNotices.PeerLeft(client.Id), Urgency.Certain);
+            rooms.Lobby.Send(new MessageBatch([ServerNotices.PeerLeft(client.Id)]));
     }
 }

@@ -35,14 +35,17 @@ internal sealed class Audience
         client.Audience = null;
     }
 
-    /// <summary>Sends all members a batch that must not be dropped.</summary>
+    /// <summary>Sends all members notices of joins or departures.</summary>
     public void Send(MessageBatch messages)
     {
         if (messages.Count == 0)
             return;
 
         foreach (var member in _members)
-            member.Send(messages);
+        {
+            if (member.PendingRoomRequest?.TryHoldNotices(messages) != true)
+                member.Send(messages);
+        }
     }
 
     /// <summary>Sends a message to all members except some.</summary>

@@ -37,7 +37,7 @@ internal sealed class RoomMoves(
             return;
 
         if (settings.IsStrict)
-            rooms.Lobby.Send(client.JoinedNotice, Urgency.Certain);
+            rooms.Lobby.Send(new MessageBatch([client.JoinedNotice]));
 
         rooms.Lobby.Add(client);
         clients.NoteMove(client);
