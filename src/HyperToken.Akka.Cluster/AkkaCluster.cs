@@ -12,6 +12,10 @@ internal sealed class AkkaCluster(ActorSystem system) : ICluster
 
     public string Self => _cluster.SelfAddress.ToString();
 
+    // A node has the status Removed before it has found its cluster, too.
+    public bool IsJoining =>
+        !_cluster.IsTerminated && _cluster.SelfMember.Status is MemberStatus.Removed or MemberStatus.Joining or MemberStatus.WeaklyUp;
+
     public string? ExpulsionReason { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
 
     public void ReportMembersTo(IActorRef peer, Func<IEnumerable<string>> linked, TimeSpan grace)

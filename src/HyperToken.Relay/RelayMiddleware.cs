@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using Akka.Actor;
 using Akka.Configuration;
+using Akka.Event;
 using HyperToken.Relay.Access;
 using HyperToken.Relay.Clients;
 using HyperToken.Relay.Overlay;
@@ -8,6 +9,7 @@ using HyperToken.Relay.Rooms;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 
 namespace HyperToken.Relay;
 
@@ -51,6 +53,9 @@ public static class RelayMiddleware
         ArgumentNullException.ThrowIfNull(application);
         RequestDrain.Register(application.ApplicationServices, system: null);
         var edge = new Edge(application.ApplicationServices, path, settings);
+        if (application.ApplicationServices.GetService<IHostApplicationLifetime>() is { } host)
+            host.ApplicationStarted.Register(() => _ = edge.StartWithPeerAsync(host.ApplicationStopping));
+
         var filesPrefix = new PathString(path.TrimEnd('/'));
         return application.UseWebSockets().Use((context, next) =>
             context.Request.Path == path ? edge.HandleClientAsync(context)
@@ -60,16 +65,35 @@ public static class RelayMiddleware
             : next(context));
     }
 
-    /// <summary>
-    /// The relay and listener of the current peer. They start with the first request, because the web application is built before the peer
-    /// starts.
-    /// </summary>
+    /// <summary>The relay and listener of the current peer, which does not run yet when the web application is built.</summary>
     private sealed class Edge(IServiceProvider services, string path, Func<Config, ClientSettings> settings)
     {
+        private static readonly TimeSpan PeerPollInterval = TimeSpan.FromMilliseconds(250);
         private readonly Lock _lock = new();
         private HyperTokenPeer? _peer;
         private OverlayEndpoint? _overlay;
         private Task<ClientRelay>? _relay;
+
+        /// <summary>Starts the relay as soon as a peer runs, because a relay without clients keeps copies of rooms too.</summary>
+        public async Task StartWithPeerAsync(CancellationToken stopping)
+        {
+            if (services.GetService<ActorSystem>() is not { } system)
+                return;
+
+            try
+            {
+                Task? relay;
+                while ((relay = EnsureStarted().Relay) is null)
+                    await Task.Delay(PeerPollInterval, stopping).ConfigureAwait(false);
+
+                await relay.ConfigureAwait(false);
+            }
+            catch (Exception failure)
+            {
+                if (!stopping.IsCancellationRequested)
+                    Logging.GetLogger(system, typeof(RelayMiddleware)).Error(failure, "The relay at {Path} cannot start", path);
+            }
+        }
 
         public async Task HandleClientAsync(HttpContext context)
         {

@@ -14,6 +14,8 @@ public sealed class Browser : IAsyncLifetime
     internal const int TurnPort = 3478;
     internal const int LastTurnPort = 3578;
 
+    internal const string Firefox = "firefox-esr";
+
     private static readonly string[] ChromiumOptions =
     [
         "--no-sandbox", "--disable-gpu", "--disable-quic", "--no-first-run", "--disable-background-networking",
@@ -45,7 +47,7 @@ public sealed class Browser : IAsyncLifetime
     /// </summary>
     internal static string Address => Machines.AddressOf(0);
 
-    private static string Program => IsFirefox ? "firefox-esr" : "chromium";
+    private static string Program => IsFirefox ? Firefox : "chromium";
 
     /// <summary>Finds a program; null where it is not installed.</summary>
     internal static string? Find(string program) =>
@@ -69,7 +71,7 @@ public sealed class Browser : IAsyncLifetime
         // WebRTC offers only the address that leads to the default route.
         Run("ip", "route", "add", "default", "dev", "eth0");
         _playwright = await StartPlaywrightAsync();
-        _browser = await (IsFirefox ? LaunchFirefoxAsync(_playwright) : LaunchChromiumAsync(_playwright));
+        _browser = await (IsFirefox ? LaunchFirefoxAsync() : LaunchChromiumAsync(_playwright));
     }
 
     public async Task DisposeAsync()
@@ -83,17 +85,17 @@ public sealed class Browser : IAsyncLifetime
     }
 
     /// <summary>Opens a page of a relay as another user would: it shares nothing with the other pages.</summary>
-    internal async Task<IPage> OpenAsync(NodeProcess relay, string path)
+    internal async Task<IPage> OpenAsync(NodeProcess relay, string path, IBrowser? other = null)
     {
         var address = (await relay.ReadyAsync()).GetProperty("clients").GetString()!.Replace("ws://", "http://", StringComparison.Ordinal);
-        var page = await NewPageAsync();
+        var page = await NewPageAsync(other);
         await page.GotoAsync(address + path);
         return page;
     }
 
-    internal async Task<IPage> NewPageAsync()
+    internal async Task<IPage> NewPageAsync(IBrowser? other = null)
     {
-        var page = await (await _browser!.NewContextAsync()).NewPageAsync();
+        var page = await (await (other ?? _browser!).NewContextAsync()).NewPageAsync();
         page.SetDefaultTimeout((float)Poll.Timeout.TotalMilliseconds);
         return page;
     }
@@ -121,8 +123,8 @@ public sealed class Browser : IAsyncLifetime
         new() { ExecutablePath = Find(Program), Args = ChromiumOptions, IgnoreDefaultArgs = ["--disable-back-forward-cache"] });
 
     /// <summary>With this channel Playwright speaks WebDriver BiDi, and so needs no Firefox with its own patches.</summary>
-    private static Task<IBrowser> LaunchFirefoxAsync(IPlaywright playwright) =>
-        playwright.Firefox.LaunchAsync(new() { ExecutablePath = Find(Program), Channel = "moz-firefox" });
+    internal Task<IBrowser> LaunchFirefoxAsync() =>
+        _playwright!.Firefox.LaunchAsync(new() { ExecutablePath = Find(Firefox), Channel = "moz-firefox" });
 
     /// <summary>Playwright's driver runs on the browser's machine, because it reaches Firefox at a loopback address.</summary>
     private Task<IPlaywright> StartPlaywrightAsync()

@@ -48,4 +48,16 @@ public sealed class BrowserFactAttribute : FactAttribute
                 Skip ??= "coturn is not installed";
         }
     }
+
+    /// <summary>Whether the test needs Firefox, too.</summary>
+    public bool NeedsFirefox
+    {
+        get;
+        init
+        {
+            field = value;
+            if (value && !IsRequired && Browser.Find(Browser.Firefox) is null)
+                Skip ??= $"{Browser.Firefox} is not installed";
+        }
+    }
 }

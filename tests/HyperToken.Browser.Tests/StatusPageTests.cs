@@ -23,14 +23,20 @@ public sealed class StatusPageTests(Browser browser) : PageTests(browser), IDisp
     [BrowserFact]
     public async Task Rooms_subscriptions_and_encryption_should_be_shown()
     {
+        const string name = "billing-7d9c6b5f48-x2k4q";
         var page = await OpenAsync();
         var address = (await Relays[0].ReadyAsync()).GetProperty("address").GetString()!;
         var log = Path.Combine(_folder, "log.db");
         using var peer = NodeProcess.StartOn(
-            Browser.Machine, "peer", "--join", address, "--name", "south", "--message-log", log, "--subscription", "billing");
+            Browser.Machine, "peer", "--join", address, "--name", name, "--message-log", log, "--subscription", "billing");
 
-        await ShowsAsync(page, "#subscriptions td:nth-child(-n+4):visible", "billing", "–", "south", "running");
+        await ShowsAsync(page, "#subscriptions td:nth-child(-n+4):visible", "billing", "–", name, "running");
         await ShowsAsync(page, "#peers :is(th, td):last-child:visible", "encryption", "tls1.3", "tls1.3");
+        await page.SetViewportSizeAsync(1200, 800);
+        var clippedPixels = await page.EvaluateAsync<int>("peers.scrollWidth - peers.clientWidth");
+        var hasColourOfTrouble = await page.EvaluateAsync<bool>(
+            "getComputedStyle(peers.querySelector('.dot')).backgroundColor === getComputedStyle(troubles).borderTopColor");
+        Assert.Equal((0, false), (clippedPixels, hasColourOfTrouble));
 
         // Pages choose the codes of their rooms, so these must stay text.
         var member = await Browser.OpenAsync(Relays[0], "/hypertoken.js");

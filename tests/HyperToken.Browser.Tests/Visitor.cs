@@ -38,10 +38,11 @@ internal sealed class Visitor
     /// <param name="browser">Where to open the page.</param>
     /// <param name="relay">Serves it, and takes its client.</param>
     /// <param name="options">The client's options, as a JavaScript object.</param>
-    public static async Task<Visitor> OpenAsync(Browser browser, NodeProcess relay, string options = "{}")
+    /// <param name="other">A second browser on the same machine, which opens the page instead.</param>
+    public static async Task<Visitor> OpenAsync(Browser browser, NodeProcess relay, string options = "{}", IBrowser? other = null)
     {
         // The browser lets a page connect to this machine only if the page itself came from here. Any page of the relay will do.
-        var page = await browser.OpenAsync(relay, "/health");
+        var page = await browser.OpenAsync(relay, "/health", other);
         foreach (var script in (string[])["visitor.js", "original.js"])
             await page.RouteAsync(
                 $"**/{script}", route => route.FulfillAsync(new() { ContentType = "text/javascript", Body = Read(script) }));

@@ -24,7 +24,8 @@ public sealed partial class SnippetTests(PackedFolder folder)
         Snippet[] snippets = [.. Snippet.ReadAll()];
         foreach (var snippet in snippets)
         {
-            folder.WriteProject(snippet.Name, folder.Libraries, Installation.PackagesIn(Installation.Recipe));
+            var packages = Installation.PackagesIn(Installation.Recipe).Union(Installation.PackagesIn(snippet.Document));
+            folder.WriteProject(snippet.Name, folder.Libraries, packages);
             folder.Write($"{snippet.Name}/Program.cs", snippet.Program);
         }
 

@@ -1,29 +1,15 @@
 // Access checks as pages see them: refusals, tokens that expire, and a strict relay's lobby.
 import assert from 'node:assert/strict';
-import { createHmac } from 'node:crypto';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { after, test } from 'node:test';
+import { test } from 'node:test';
 import { startRelay, startRelayWith } from '../compat/relay.mjs';
+import { folder, inSeconds, jwt, keyFile } from './jwt.mjs';
 import { Network } from './network.mjs';
-import { connectPair, numbers, Page, until, window } from './page.mjs';
-
-const secret = 's'.repeat(32);
-const folder = mkdtempSync(join(tmpdir(), 'hypertoken-'));
-const keyFile = join(folder, 'key');
-writeFileSync(keyFile, secret, { mode: 0o600 });
-after(() => rmSync(folder, { recursive: true }));
+import { connectPair, moduleAddress, numbers, Page, until, window } from './page.mjs';
 
 const released = process.env.RELEASED_PROGRAMS;
-const inSeconds = seconds => Math.floor(Date.now() / 1000) + seconds;
 const errorsOf = page => page.details('error').map(({ message }) => message);
-
-function jwt(claims) {
-    const parts = [{ alg: 'HS256' }, { exp: inSeconds(3600), rooms: '*', publish: '*', write: '*', ...claims }];
-    const text = parts.map(part => Buffer.from(JSON.stringify(part)).toString('base64url')).join('.');
-    return `${text}.${createHmac('sha256', secret).update(text).digest('base64url')}`;
-}
 
 /** Returns a function that opens pages at a relay, which all close with the test. */
 function pagesAt(t, relay) {
@@ -146,4 +132,25 @@ test('a page is told of a claim that the relay cannot use', async t => {
         await page.until(() => errorsOf(page).length > 0);
         assert.match(errorsOf(page)[0], cause);
     }
+});
+
+test('the game of the docs has a coin although a spectator is first, who can move without errors', async t => {
+    const docs = readFileSync(new URL('../../docs/tutorials/web-page.md', import.meta.url), 'utf8');
+    const [, game] = docs.match(/## Four players[^]*?```js\n([^]*?)```/);
+    const { play } = await import(`data:text/javascript,${encodeURIComponent(game.replace(/http:\S*hypertoken.js/, moduleAddress))}`);
+    const [relay, coins, errors] = [await startRelay('--jwt-key-file', keyFile), {}, []];
+    t.after(() => relay.stop('SIGKILL'));
+    async function open(sub, rights) {
+        const player = await play(`${relay.ready.clients}?token=${jwt({ sub, ...rights })}`, sub, (_, { coin }) => coins[sub] = coin);
+        player.client.addEventListener('error', ({ detail }) => errors.push(detail));
+        t.after(() => player.client.close());
+        return player;
+    }
+
+    const [spectator, player] = [await open('ann', { publish: [], write: [] }), await open('ben')];
+    assert.ok(coins.ben);
+    await until(() => coins.ann);
+    spectator.moveTo(coins.ann);
+    await spectator.client.send(player.client.id, 'at', [0, 0]);
+    assert.deepEqual([coins.ann, errors], [coins.ben, []]);
 });

@@ -1,7 +1,7 @@
 // The module as others get it: from a relay, and from npm.
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { existsSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
@@ -14,9 +14,10 @@ let folder;
 
 before(() => {
     folder = mkdtempSync(join(tmpdir(), 'hypertoken-'));
-    const [{ filename }] = JSON.parse(execFileSync('npm', ['pack', source, '--json'], { cwd: folder }));
+    const docs = readFileSync(new URL('../../docs/recipes/pages.md', import.meta.url), 'utf8');
+    const command = docs.match(/^npm (install .*)$/m)[1].split(' ').map(word => word.startsWith('path/to/') ? source : word);
     writeFileSync(join(folder, 'package.json'), '{ "private": true, "type": "module" }');
-    execFileSync('npm', ['install', '--offline', '--no-audit', `./${filename}`], { cwd: folder, stdio: 'ignore' });
+    execFileSync('npm', [...command, '--offline', '--no-audit'], { cwd: folder, stdio: 'ignore' });
 });
 
 after(() => rmSync(folder, { recursive: true }));

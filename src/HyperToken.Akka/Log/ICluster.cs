@@ -8,6 +8,9 @@ internal interface ICluster
     /// <summary>This node's address, without the UID that changes at each start.</summary>
     string Self { get; }
 
+    /// <summary>Whether this node is not up yet.</summary>
+    bool IsJoining { get; }
+
     /// <summary>Why this node knows that the others have expelled it, or null.</summary>
     string? ExpulsionReason { get; }
 

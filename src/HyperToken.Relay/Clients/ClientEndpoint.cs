@@ -93,6 +93,16 @@ internal sealed class ClientEndpoint
             return;
         }
 
+        // The page would find its room empty, and the defaults that it writes would later replace the real state.
+        if (_shared.IsJoining && StartOf(context.Request) == "room")
+        {
+            const string reason = "The relay has not joined its network yet.";
+            _shared.Peer.Extension.LimitLog.WarnOf(nameof(_shared.IsJoining), $"A page that wants a room is refused with 503. {reason}");
+            context.Response.Headers.AccessControlAllowOrigin = "*";
+            await RefuseAsync(context, RefusalReason.Joining, StatusCodes.Status503ServiceUnavailable, reason).ConfigureAwait(false);
+            return;
+        }
+
         var address = admission.Callers.Of(context);
         switch (_connections.Enter(address, _shared.Settings.MaxClients, _shared.Settings.MaxClientsPerAddress))
         {
@@ -167,7 +177,7 @@ internal sealed class ClientEndpoint
 
         var credentials = context.Features.GetRequiredFeature<ClientCredentials>();
         var authorizer = new RoomAuthorizer(_shared, context, credentials);
-        var start = context.Request.Query["hypertoken-start"].FirstOrDefault();
+        var start = StartOf(context.Request);
         var traits = new ClientTraits
         {
             CanBeMember = start is not null && ModuleVersionOf(context.Request) > 0,
@@ -211,6 +221,9 @@ internal sealed class ClientEndpoint
         if (end != ReadEnd.ProtocolError)
             socket.Dispose();
     }
+
+    /// <summary>Reads where a page starts: <c>room</c> or <c>lobby</c>. Null for other clients.</summary>
+    private static string? StartOf(HttpRequest request) => request.Query["hypertoken-start"].FirstOrDefault();
 
     /// <summary>Reads the secret from the query string, because browsers cannot set headers for a WebSocket.</summary>
     private static string? SessionSecretOf(HttpRequest request) => request.Query["hypertoken-session"].FirstOrDefault();

@@ -53,6 +53,9 @@ internal sealed class ClientReader
                     _shared.Counters.CountRateLimited();
                 else
                     return await RefuseAsync(socket, CloseReason.RateLimit).ConfigureAwait(false);
+
+                if (_authorizer.MustReconnect)
+                    return await RefuseAsync(socket, CloseReason.CheckFailed).ConfigureAwait(false);
             }
 
             return ReadEnd.Closed;
@@ -122,6 +125,12 @@ internal sealed class ClientReader
         var error = ClientMessage.TryRead(bytes, _maxBytes, hasModule: _connection.ModuleVersion > 0, out var message);
         if (message is { } request && _authorizer.Concerns(request))
             (message, error) = await _authorizer.CheckAsync(request).ConfigureAwait(false);
+
+        if (_authorizer.MustReconnect)
+        {
+            _connection.Credit.Release(bytes.Length);
+            return;
+        }
 
         _relay.Tell(
             new RelayMessages.Received(_connection, bytes.Length, ClientMessage.FormatOf(bytes.Span), message, error), ActorRefs.NoSender);

@@ -14,6 +14,7 @@ internal static class CloseFramePayload
         CloseReason.TooLong => Write(WebSocketCloseStatus.MessageTooBig, "Message too long"),
         CloseReason.TooSlow => Write((WebSocketCloseStatus)1013, "Too slow"),
         CloseReason.Memory => Write((WebSocketCloseStatus)1013, "The relay has little memory left"),
+        CloseReason.CheckFailed => Write((WebSocketCloseStatus)1013, "The access check has failed"),
         CloseReason.TokenExpired => Write(WebSocketCloseStatus.PolicyViolation, "The token has expired"),
         CloseReason.UserRemoved => Write(WebSocketCloseStatus.PolicyViolation, "This user has been removed"),
         CloseReason.RoomContested => Write(WebSocketCloseStatus.PolicyViolation, "A room of another name has the same code"),

@@ -44,4 +44,7 @@ internal enum CloseReason
 
     /// <summary>Relays have bound the client's room to different names.</summary>
     RoomContested,
+
+    /// <summary>The access check threw or timed out when the client returned to its room.</summary>
+    CheckFailed,
 }

@@ -20,4 +20,7 @@ internal enum RefusalReason
 
     /// <summary>The process has few file descriptors left.</summary>
     Files,
+
+    /// <summary>The client wants a room, and the relay has not joined its network yet.</summary>
+    Joining,
 }

@@ -10,6 +10,7 @@ internal sealed class SharedRelayState
 {
     private readonly CancellationTokenSource _stopped = new();
     private volatile RelayReport _report = new(0, 0, 0, new RelayCounters());
+    private volatile bool _hadLink;
 
     public SharedRelayState(HyperTokenPeer peer, ClientSettings settings) => (Peer, Settings) = (peer, settings);
 
@@ -28,6 +29,18 @@ internal sealed class SharedRelayState
     {
         get => _report;
         set => _report = value;
+    }
+
+    /// <summary>Whether the peer should join a network, and has never had a link. Rooms would then wrongly seem empty.</summary>
+    public bool IsJoining
+    {
+        get
+        {
+            if (!_hadLink && Peer.HasLinks)
+                _hadLink = true;
+
+            return !_hadLink && (Peer.NotReadyReason is not null || Peer.Log.Cluster is { IsJoining: true });
+        }
     }
 
     /// <summary>Cancelled when the relay has stopped for good.</summary>

@@ -19,6 +19,13 @@ internal sealed class RoomAuthorizer(SharedRelayState shared, HttpContext http, 
     private readonly Func<RoomAccessRequest, ValueTask<RoomAccess>>? _authorize = shared.Settings.Authorize;
     private readonly bool _isStrict = shared.Settings.Relay.IsStrict;
     private (string Code, string? ExactName)? _lastRoom;
+    private bool _hasLastCheckFailed;
+
+    /// <summary>
+    /// Whether the callback failed for a page that returns to its room. A refusal is final, and would make the page drop its offline edits,
+    /// so the connection has to close instead.
+    /// </summary>
+    public bool MustReconnect { get; private set; }
 
     /// <summary>The id that members see. Empty if the client is anonymous, or the application has no callback.</summary>
     public string User => _authorize is null ? "" : credentials.User;
@@ -53,6 +60,7 @@ internal sealed class RoomAuthorizer(SharedRelayState shared, HttpContext http, 
         var code = isNew ? RoomCode.Create(SharedRelayState.GenerateSecret()) : request.RoomCode!;
         var exactName = RoomName.Read(request, code);
         var permit = await AuthorizeAsync(code, exactName, isNew).ConfigureAwait(false);
+        MustReconnect = _hasLastCheckFailed && MemberMessage.TryReadEnterRequest(request, out var enter) && enter?.Positions is not null;
         if (permit.MayEnter)
             _lastRoom = (code, exactName);
 
@@ -85,6 +93,7 @@ internal sealed class RoomAuthorizer(SharedRelayState shared, HttpContext http, 
     private async Task<RoomPermit> AuthorizeAsync(string? code, string? exactName, bool isNew)
     {
         var refusal = new RoomPermit(code, MayEnter: false, MayPublish: false, MayWrite: false);
+        _hasLastCheckFailed = false;
         try
         {
             if (User.Length > RoomMember.MaxUserLength)
@@ -108,7 +117,8 @@ internal sealed class RoomAuthorizer(SharedRelayState shared, HttpContext http, 
         catch (Exception failure)
         {
             Log(failure, "A client is refused, because its authorization failed with an error or timed out");
-            return User.Length > RoomMember.MaxUserLength ? refusal with { Cause = "its user's id is too long" } : refusal;
+            _hasLastCheckFailed = User.Length <= RoomMember.MaxUserLength;
+            return _hasLastCheckFailed ? refusal : refusal with { Cause = "its user's id is too long" };
         }
     }
 
