@@ -1,6 +1,7 @@
 using System.Net;
 using Akka.Actor;
 using Akka.Cluster;
+using Akka.Cluster.Sharding;
 using HyperToken.Relay.Clients;
 using HyperToken.Relay.Rooms;
 
@@ -42,10 +43,13 @@ public sealed class RoomTests
     public async Task One_referee_should_count_each_goal_once_and_move_when_its_node_leaves()
     {
         const string game = "game:17";
-        await using var leaving = await ClusterNode.StartAsync(config: Sharding);
-        await Referee.StartRegion(leaving.System).Ask<bool>(game, Poll.Timeout);
-        await using var staying = await ClusterNode.StartAsync(leaving, config: Sharding);
-        await Referee.StartRegion(staying.System).Ask<bool>(game, Poll.Timeout);
+        await using var one = await ClusterNode.StartAsync(config: Sharding);
+        await using var other = await ClusterNode.StartAsync(one, config: Sharding);
+        await ClusterNode.UntilLinkedAsync([one, other]);
+        IActorRef[] regions = [Referee.StartRegion(one.System), Referee.StartRegion(other.System)];
+        await Task.WhenAll(regions.Select(region => region.Ask<bool>(game, Poll.Timeout)));
+        var atOne = await regions[0].Ask<CurrentShardRegionState>(GetShardRegionState.Instance, Poll.Timeout);
+        var (leaving, staying) = atOne.Shards.Count > 0 ? (one, other) : (other, one);
         await using var player = await staying.Peer.Peer.JoinRoomAsync(game, new RoomOptions { IsExact = true });
         await Poll.UntilAsync(() => player.Peers.Count > 0, "the referee is there");
         await ScoreAsync(total: 100);
