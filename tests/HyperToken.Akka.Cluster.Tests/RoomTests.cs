@@ -10,7 +10,7 @@ namespace HyperToken.Clustering.Tests;
 /// <summary>Rooms on the nodes of a cluster.</summary>
 public sealed class RoomTests
 {
-    private const string Sharding = "akka.cluster.sharding.distributed-data.durable.keys = []";
+    private const string Sharding = "akka.cluster.sharding { state-store-mode = ddata, distributed-data.durable.keys = [] }";
 
     [Fact]
     public async Task A_node_should_send_pages_away_until_it_is_up()
