@@ -29,6 +29,7 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
     private readonly ConnectionBatcher _batcher;
     private readonly LocalClients _local;
     private readonly RoomFileStore? _roomStore;
+    private readonly RelayCountFile? _relayCount;
 
     // Client events that back-pressure has deferred, in order. Their senders get no further read credit meanwhile, so the back-pressure
     // reaches their sockets.
@@ -55,6 +56,7 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
         _batcher = new ConnectionBatcher(_relay, _writer);
         _local = new LocalClients(_relay, _output);
         _roomStore = shared.Settings.RoomFolder is { } folder ? new RoomFileStore(folder, _relay.Homes.Archive, _log) : null;
+        _relayCount = shared.Settings.RoomFolder is { } path ? new RelayCountFile(path, _relay.Homes.Placement, _log) : null;
         _onOverflow = connection => Close(connection, CloseReason.TooSlow);
     }
 
@@ -77,8 +79,10 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
         _timer = new DeadlineTimer(Timers, _shared.Clock);
         _timer.Arm(_maintenanceAt);
         _ = _roomStore?.Open(_shared.Clock.Now);
+        _relayCount?.Load(_shared.Clock.Now);
         _relay.IsAlone = !_shared.Peer.HasLinks;
-        var isLinkedOrJoining = !_relay.IsAlone || _shared.Peer.NotReadyReason is not null;
+        var isLinkedOrJoining = !_relay.IsAlone || _shared.IsJoining;
+        _relay.SetJoining(_shared.IsJoining, _shared.Clock.Now);
         _relay.Start(_shared.Clock.Now, hasNetwork: isLinkedOrJoining);
         Context.Watch(_shared.Peer.Actor);
         _log.Info("The relay of peer {Peer} takes clients", _shared.Peer.Id.ShortId);
@@ -168,6 +172,7 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
                 _timer.OnFired();
                 _batcher.FlushIfDue(_now);
                 _relay.IsAlone = !_shared.Peer.HasLinks;
+                _relay.SetJoining(_shared.IsJoining, _now);
                 _relay.Advance(_now, _output);
                 RunMaintenance();
                 break;
@@ -312,6 +317,7 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
                 _connections.Count);
 
         _isStopping = true;
+        _relay.BeginHandOver();
         _batcher.DisconnectNow(_connections, _now);
         foreach (var connection in _connections)
             Close(connection, CloseReason.Stopping);
@@ -351,6 +357,7 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
 
         _maintenanceAt = _now + MaintenanceInterval;
         _roomStore?.SaveSoon(_now);
+        _relayCount?.Save();
         RoomWarnings.Check(_relay, _shared.Peer.Extension.LimitLog);
         _relay.TimeOrigin = _shared.Clock.TimeOrigin;
         _shared.Report = new RelayReport(_relay.Clients, _relay.Relays, _relay.RemoteClients, _relay.Counters.Copy())
@@ -367,6 +374,9 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
 
     private void Leave()
     {
+        if (_relay.Homes.Placement.IsLeaving && !_relay.HasHandedOver && !_relay.IsAlone)
+            _log.Warning("This relay stops before it has handed over all rooms. Their other homes copy them; stop those only later");
+
         _relay.Leave(_now, _output);
         Context.Stop(Self);
     }

@@ -14,7 +14,7 @@ internal static class RoomWarnings
         WarnIf(homes.Archive.IsNearlyFull, "Kept states need over 80 % of hypertoken.relay.room.folder-size. Beyond it they fill the "
             + "memory, and then writes are refused. Add relays, or raise the limit.");
         WarnIf(homes.Open.IsNearlyFull, "This relay has over 80 % of the rooms open that it can. It refuses further ones. Add relays.");
-        WarnIf(homes.Admission.WasCutOff, "Pages wait for rooms whose home relays have all fallen silent. Unless one returns within "
+        WarnIf(homes.Admission.WasCutOff, "Pages wait for rooms whose home relays are all missing. Unless one returns within "
             + $"{RoomPlacement.PartitionTimeout.TotalMinutes} minutes, these rooms begin without their state.");
         (budget.WasScarce, homes.Admission.WasCutOff) = (false, false);
 

@@ -69,6 +69,51 @@ public sealed class RoomHomeTests
     }
 
     [Fact]
+    public void The_first_relay_to_restart_waits_for_the_folders_of_the_others()
+    {
+        var relays = Start(9, hasFolders: true);
+        Keep(Enumerable.Range(0, 30), relays[0]);
+        Array.ForEach(relays, _network.Kill);
+        var first = _network.Start(_started++, folder: relays[0].Folder);
+        first.Component.Homes.Placement.Expect(relays[0].Component.Homes.Placement.Spread, _network.Now);
+        foreach (var relay in relays[1..])
+            _network.After(TimeSpan.FromSeconds(5 * relay.Index), () => _network.Start(_started++, folder: relay.Folder));
+
+        AssertKept(30, first);
+    }
+
+    [Fact]
+    public void Six_of_nine_relays_that_stop_at_once_hand_their_rooms_over()
+    {
+        var relays = Start(9);
+        Keep(Enumerable.Range(0, 30), relays[0]);
+        Array.ForEach(relays[3..], relay => relay.Component.BeginHandOver());
+        foreach (var relay in relays[3..])
+        {
+            _network.RunUntil(() => relay.Component.HasHandedOver);
+            relay.Component.Leave(relay.Now, relay);
+            _network.Kill(relay);
+        }
+
+        AssertKept(30, relays[0]);
+    }
+
+    [Fact]
+    public void The_last_write_of_a_room_arrives_although_its_broadcast_is_lost()
+    {
+        var relays = Start(3);
+        var (writer, reader) = (Enter(0, relays[0]), Enter(0, relays[1]));
+        Run(2);
+        relays[1].Side = 1;
+        writer.Write("turn", "2");
+        Run(1);
+        relays[1].Side = 0;
+        Run(5);
+
+        Assert.Equal("turn=2", reader.State);
+    }
+
+    [Fact]
     public void A_room_that_a_partition_has_split_grows_together()
     {
         var relays = Start(7);

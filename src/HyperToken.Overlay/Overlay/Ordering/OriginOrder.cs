@@ -17,6 +17,7 @@ internal sealed class OriginOrder<TItem>
     private readonly int _maxHeld;
     private readonly int _maxOrigins;
     private int _held;
+    private bool _hasSkipped;
 
     /// <param name="gapTimeout">The maximum time that a message waits for an earlier one.</param>
     /// <param name="maxHeld">The maximum number of waiting messages over all origins, at least 1. Beyond it, a gap is skipped.</param>
@@ -105,6 +106,13 @@ internal sealed class OriginOrder<TItem>
     public bool IsHeld(in PeerId origin, ulong incarnation, ulong sequence) =>
         _streams.TryGetValue(origin, out var stream) && stream.Incarnation == incarnation && stream.Held.ContainsKey(sequence);
 
+    /// <summary>Returns whether a gap was skipped since the last call. The first item after it is one of the gap's origin.</summary>
+    public bool TakeSkipped()
+    {
+        (var hasSkipped, _hasSkipped) = (_hasSkipped, false);
+        return hasSkipped;
+    }
+
     /// <summary>Skips the gaps that have timed out.</summary>
     public void Advance(Instant now, Action<TItem> next)
     {
@@ -190,6 +198,7 @@ internal sealed class OriginOrder<TItem>
 
     private void SkipGap(Stream stream, Action<TItem> next)
     {
+        _hasSkipped |= stream.HasBegun;
         if (stream.HasBegun)
             _onGapSkipped();
         else

@@ -70,6 +70,10 @@ internal sealed class OverlayReceiver(
 
     private void OnBroadcast(EnvelopeBody message, RelayTurn turn)
     {
+        // The gap may have held the last event of a room, which no later one would reveal.
+        if (_order.TakeSkipped())
+            relays.Find(message.Origin.Prefix)?.NeedsReset = true;
+
         if (RelayComponent.IsBetweenRelays(message))
         {
             if (TryParse(message, out var parsed) && SenderOf(message, parsed, turn.Now) is { } relay)
@@ -109,6 +113,7 @@ internal sealed class OverlayReceiver(
                 router.ResolveRoomRequests(turn);
                 break;
             case RelayMessage.SaysOneofCase.Farewell:
+                relay.HasHandedOver = message.Farewell.HasHandedOver;
                 relays.Remove(relay, Departure.ConnectionLost, turn.Now);
                 break;
             case RelayMessage.SaysOneofCase.RoomEvent:

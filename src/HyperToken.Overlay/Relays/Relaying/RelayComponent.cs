@@ -122,6 +122,8 @@ public sealed class RelayComponent
     /// <summary>Whether other relays have all that this relay holds, so that it can stop without a loss.</summary>
     internal bool HasHandedOver => _relays.Count == 0 || (Homes.IsSettled && _letterSender.IsIdle);
 
+    private bool MayLeave => Homes.Placement.IsLeaving || Math.Max(Relays + 1, Homes.Placement.Spread) <= RoomPlacement.HomeCount;
+
     internal RoomSnapshots Snapshots { get; }
 
     /// <summary>Lets the host remove users. It must not connect a client whose user is refused.</summary>
@@ -362,7 +364,7 @@ public sealed class RelayComponent
 
     /// <summary>Notifies the other relays that this relay is leaving with all its clients.</summary>
     public void Leave(Instant now, IRelayOutput output) =>
-        new RelayTurn(now, output).Publish(new RelayMessage { Farewell = new Farewell() });
+        new RelayTurn(now, output).Publish(new RelayMessage { Farewell = new Farewell { HasHandedOver = HasHandedOver && MayLeave } });
 
     /// <summary>Applies a new rate limit and TURN servers to future welcomes, and a new address to future heartbeats.</summary>
     internal void Reload(RelaySettings settings) => (_jsModule.Settings, _presence.Address) = (settings, settings.Address);
@@ -371,6 +373,13 @@ public sealed class RelayComponent
     /// <param name="now">The current time.</param>
     /// <param name="hasNetwork">Whether the relay's peer has links or bootstrap peers. If not, there is nothing to synchronize.</param>
     internal void Start(Instant now, bool hasNetwork) => _start.Begin(now, hasNetwork);
+
+    /// <summary>Hands the rooms to the relays that stay, unless all have them anyway. The other homes may be stopping too.</summary>
+    internal void BeginHandOver()
+    {
+        if (!MayLeave)
+            _presence.AnnounceLeaving();
+    }
 
     /// <inheritdoc cref="RelayStartup.IsJoining"/>
     internal void SetJoining(bool isJoining, Instant now) => _start.SetJoining(isJoining, now);

@@ -78,5 +78,11 @@ internal sealed class Holder(RemoteRelay relay)
     /// <summary>Its latest fetch, until the copy is sent.</summary>
     public RoomMessage? UnservedFetch { get; set; }
 
+    /// <summary>A fetch whose roster is still coming. The copy waits, because it tells the holder that the roster has arrived.</summary>
+    public RoomMessage? FetchBeforeRoster { get; set; }
+
+    /// <summary>Whether its state may differ, so that another fetch is due.</summary>
+    public bool IsStale { get; set; }
+
     public bool HasResponded => LastCopy >= Greeting;
 }

@@ -11,6 +11,9 @@ internal sealed class RoomAdmission(OpenRooms openRooms, RoomList rooms, RoomPla
     /// <summary>How long a client waits for a holder whose content others have too. It may have crashed.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromMilliseconds(750);
 
+    /// <summary>A relay that is alive and has not responded by then cannot open the room. One that has crashed is gone earlier.</summary>
+    private static readonly TimeSpan LongPatience = TimeSpan.FromSeconds(8);
+
     /// <summary>Whether a page had to wait for a room whose homes are all silent. The host warns, and resets this.</summary>
     public bool WasCutOff { get; set; }
 
@@ -25,7 +28,7 @@ internal sealed class RoomAdmission(OpenRooms openRooms, RoomList rooms, RoomPla
         exchange.Greet(open, openRooms.HomesOf(open).Others, now);
         if (request.IsNew || room?.HasOwnClients == true)
             return Admission.Granted;
-        if (!HasHeardEnough(open, isImpatient: now >= since + Patience, now))
+        if (!HasHeardEnough(open, waited: now - since, now))
             return Admission.Waits;
 
         var isCutOff = request.Entry is not null && room?.Exists != true && placement.IsCutOff(open.Code);
@@ -34,17 +37,22 @@ internal sealed class RoomAdmission(OpenRooms openRooms, RoomList rooms, RoomPla
     }
 
     /// <summary>Asks for a member's seat, once <see cref="Check"/> has granted the room.</summary>
-    public Admission CheckSeat(RoomRequest request, Instant now) =>
-        (request is { IsNew: false, Entry: { } enter } ? seats.Request(openRooms.Find(request.Code)!, enter, now) : true) switch
+    public Admission CheckSeat(RoomRequest request, Instant since, Instant now)
+    {
+        if (request is not { IsNew: false, Entry: { } enter })
+            return Admission.Granted;
+
+        return seats.Request(openRooms.Find(request.Code)!, enter, skipsHome: now >= since + LongPatience, now) switch
         {
             null => Admission.Waits,
             true => Admission.Granted,
             false => Admission.Full,
         };
+    }
 
-    private bool HasHeardEnough(OpenRoom open, bool isImpatient, Instant now)
+    private bool HasHeardEnough(OpenRoom open, TimeSpan waited, Instant now)
     {
-        if (!isImpatient && !open.Holders.TrueForAll(holder => holder.HasResponded))
+        if (waited < Patience && !open.Holders.TrueForAll(holder => holder.HasResponded))
             return false;
         if (open.IsLive)
             return true;
@@ -52,7 +60,8 @@ internal sealed class RoomAdmission(OpenRooms openRooms, RoomList rooms, RoomPla
         // The homes may be new, and the room still with its earlier ones.
         var earlier = placement.Unsettled.Except(open.Strangers).ToArray();
         exchange.Greet(open, earlier, now);
-        return earlier.All(HasResponded) && (open.Homes.IncludesSelf || open.Homes.Others.Any(HasResponded))
+        return (earlier.All(HasResponded) || (waited >= LongPatience && rooms.HasState(open.Code)))
+            && (open.Homes.IncludesSelf || open.Homes.Others.Any(HasResponded))
             && open.Holders.TrueForAll(holder => holder.HasResponded || holder.NextEvent is null);
 
         bool HasResponded(RemoteRelay relay) => open.Find(relay)!.HasResponded;

@@ -59,6 +59,8 @@ internal sealed class RoomEventReceiver(
 
         foreach (var id in holder.Clients.Keys.Where(id => !roster.Clients.ContainsKey(id)))
             Remove(holder, id, Departure.RelayTimedOut, now);
+
+        exchange.BeginServing(open, holder, now);
     }
 
     /// <summary>Stops waiting for an event, and fetches whatever it has changed.</summary>
@@ -108,12 +110,11 @@ internal sealed class RoomEventReceiver(
             // A room can become empty at one relay while a client enters it at another. Then only one of the two has the state.
             var client = message.Client;
             var hasEntered = client.Member?.Entry != holder.Clients.GetValueOrDefault(client.Id)?.Member?.Entry;
-            var statesDiffer = hasEntered && client.Member is { } member && member.FoundState != rooms.HasState(open.Code);
+            holder.IsStale |= hasEntered && client.Member is { } member && member.FoundState != rooms.HasState(open.Code);
             Apply(open, holder, client, now);
-            if (statesDiffer)
+            open.IsLive |= !client.HasLeft && open.Holders.TrueForAll(each => each is { HasResponded: true, IsStale: false });
+            if (holder.IsStale && holder.LastCopy == holder.LastFetch)
                 exchange.Refresh(open, holder, now);
-            else
-                open.IsLive |= !client.HasLeft && open.Holders.TrueForAll(each => each.HasResponded);
         }
     }
 

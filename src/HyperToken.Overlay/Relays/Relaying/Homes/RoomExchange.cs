@@ -53,10 +53,17 @@ internal sealed class RoomExchange(
         else if (!fetch.IsResponse)
             Fetch(open, holder, new RoomFetch { Restarts = fetch.Restarts, IsResponse = true }, now);
 
-        if (holder.UnservedFetch is null)
-            channel.SendLazily(from, Serve(open, holder, now));
+        holder.FetchBeforeRoster = message;
+        if (!fetch.Restarts)
+            BeginServing(open, holder, now);
+    }
 
-        holder.UnservedFetch = message;
+    public void BeginServing(OpenRoom open, Holder holder, Instant now)
+    {
+        if (holder.UnservedFetch is null)
+            channel.SendLazily(holder.Relay, Serve(open, holder, now));
+
+        (holder.UnservedFetch, holder.FetchBeforeRoster) = (holder.FetchBeforeRoster ?? holder.UnservedFetch, null);
     }
 
     public void OnCopy(OpenRoom open, Holder holder, ulong number, RoomCopy copy, Instant now)
@@ -98,7 +105,7 @@ internal sealed class RoomExchange(
     private void Fetch(OpenRoom open, Holder holder, RoomFetch fetch, Instant now)
     {
         var room = rooms.Find(open.Code);
-        (holder.LastFetch, holder.FetchedAt) = (channel.NextNumber(now), now);
+        (holder.LastFetch, holder.FetchedAt, holder.IsStale) = (channel.NextNumber(now), now, false);
         (fetch.WantsMembers, fetch.Fingerprint) = (!open.IsLive, room?.Fingerprint ?? 0);
         fetch.IsForHome = !fetch.IsResponse && openRooms.HomesOf(open).Others.Contains(holder.Relay);
 

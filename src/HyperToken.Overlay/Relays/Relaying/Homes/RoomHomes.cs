@@ -18,7 +18,6 @@ internal sealed class RoomHomes
     private readonly RelayProfile _profile;
     private readonly RoomList _rooms;
     private readonly RelayCounters _counters;
-    private readonly RoomPlacement _placement;
     private readonly RoomChannel _channel;
     private readonly RoomExchange _exchange;
     private readonly RoomEventReceiver _receiver;
@@ -33,18 +32,20 @@ internal sealed class RoomHomes
         RoomArchive archive, RemotePosts posts, RemoteRelayList relays, LetterSender letters, RelayCounters counters)
     {
         (_self, _profile, _rooms, Archive, _counters) = (self, profile, rooms, archive, counters);
-        _placement = new RoomPlacement(self, profile, relays);
+        Placement = new RoomPlacement(self, profile, relays);
         _channel = new RoomChannel(settings, letters);
-        Open = new OpenRooms(settings, _placement, archive, counters);
+        Open = new OpenRooms(settings, Placement, archive, counters);
         Events = new RoomEventSender(settings, Open, relays, _channel);
         _exchange = new RoomExchange(settings, Open, rooms, snapshots, relays, _channel);
         _seats = new Seats(settings.Rooms, Open, rooms, _channel);
         _receiver = new RoomEventReceiver(settings, rooms, moves, snapshots, posts, _exchange, _seats, counters);
-        _handOver = new RoomHandOver(_placement, Open, archive, snapshots, relays, Events, _channel);
+        _handOver = new RoomHandOver(Placement, Open, archive, snapshots, relays, Events, _channel);
         _upkeep = new RoomUpkeep(Open, rooms, _exchange, _receiver, _handOver, _channel);
-        Admission = new RoomAdmission(Open, rooms, _placement, _exchange, _seats);
-        Census = new RoomCensus(_placement, Open, rooms, archive, _channel);
+        Admission = new RoomAdmission(Open, rooms, Placement, _exchange, _seats);
+        Census = new RoomCensus(Placement, Open, rooms, archive, _channel);
     }
+
+    public RoomPlacement Placement { get; }
 
     public OpenRooms Open { get; }
 
@@ -60,7 +61,7 @@ internal sealed class RoomHomes
     public bool HasProgress { get; set; }
 
     /// <summary>Whether the homes in the present view have all rooms of this relay.</summary>
-    public bool IsSettled => _handOver.IsSettled && Open.All.All(open => open.ViewVersion == _placement.Version && !open.IsMoving);
+    public bool IsSettled => _handOver.IsSettled && Open.All.All(open => open.ViewVersion == Placement.Version && !open.IsMoving);
 
     /// <summary>A relay without rooms in memory ticks only with its heartbeat.</summary>
     public Instant NextDeadline => _handOver.HasWork
@@ -75,15 +76,15 @@ internal sealed class RoomHomes
 
         _tickAt = now + TickInterval;
         _hasHadRooms |= Open.All.Count > 0;
-        foreach (var relay in _placement.Others.Where(relay => relay.NeedsReset))
+        foreach (var relay in Placement.Others.Where(relay => relay.NeedsReset))
             Reset(relay, now);
 
         _upkeep.Tick(now);
         _seats.Tick(now);
         _handOver.Tick(now);
-        _placement.Tick(now);
+        Placement.Tick(now);
         Archive.Unload(code => Open.Find(code) is not null, now);
-        _profile.SettledView = IsSettled ? _placement.ViewHash : 0;
+        _profile.SettledView = IsSettled ? Placement.ViewHash : 0;
     }
 
     /// <summary>Sends what this turn has queued.</summary>
@@ -105,9 +106,7 @@ internal sealed class RoomHomes
 
     public void OnRelayRemoved(RemoteRelay relay, Departure departure, Instant now)
     {
-        if (departure == Departure.RelayTimedOut)
-            _placement.OnSilent(relay, now);
-
+        Placement.OnRemoved(relay, now);
         _upkeep.OnRelayRemoved(relay, departure, now);
         _channel.Forget(relay);
     }

@@ -66,9 +66,10 @@ internal sealed class RoomUpkeep(
         foreach (var holder in open.Holders)
         {
             // An author that has changed relays may have left a post behind which only some holders have.
+            var mayDiffer = holder.IsStale || room?.History.HasGap == true;
             if (holder.GapEndsAt <= now)
                 events.SkipGap(open, holder, now);
-            else if (holder.LastCopy < holder.LastFetch ? holder.FetchedAt + FetchTimeout <= now : room?.History.HasGap == true)
+            else if (holder.LastCopy < holder.LastFetch ? holder.FetchedAt + FetchTimeout <= now : mayDiffer)
                 exchange.Refresh(open, holder, now);
         }
 

@@ -18,12 +18,12 @@ internal sealed class Seats(RoomSettings settings, OpenRooms openRooms, RoomList
     private readonly Dictionary<(string Code, string Member, ulong Entry), (Instant At, bool? IsGranted)> _requests = [];
 
     /// <summary>Returns whether a member has a seat, or null while it has to wait.</summary>
-    public bool? Request(OpenRoom open, EnterRequest enter, Instant now)
+    public bool? Request(OpenRoom open, EnterRequest enter, bool skipsHome, Instant now)
     {
         var (room, key) = (rooms.Find(open.Code), (open.Code, enter.Id, enter.Number));
         if (settings.MaxMembers - (room?.Size ?? 0) > PlentyOfSeats || room?.Members.Find(enter.Id) is not null)
             return true;
-        if (openRooms.HomesOf(open).First is not { } home)
+        if (skipsHome || openRooms.HomesOf(open).First is not { } home)
             return TryReserve(open.Code, enter.Id, now);
         if (_requests.TryGetValue(key, out var request) && (request.IsGranted is not null || now < request.At + RetryInterval))
             return request.IsGranted;

@@ -89,6 +89,8 @@ internal sealed class PresencePublisher(RelaySettings settings, ClientList clien
             _rosterAt = now < _rosterNotBefore ? _rosterNotBefore : now;
     }
 
+    public void AnnounceLeaving() => (Profile.IsLeaving, _heartbeatAt) = (true, Instant.Zero);
+
     /// <summary>Publishes everything that is due.</summary>
     public void Advance(RelayTurn turn, bool isAlone)
     {

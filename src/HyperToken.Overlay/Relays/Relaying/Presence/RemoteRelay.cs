@@ -38,6 +38,9 @@ internal sealed class RemoteRelay
     /// <summary>Whether it may have missed messages about rooms. That holds for a new one too, which may have been dropped as silent.</summary>
     public bool NeedsReset { get; set; } = true;
 
+    /// <summary>Whether it has left, and said that others have all its rooms.</summary>
+    public bool HasHandedOver { get; set; }
+
     public int ClientsInOpenRooms { get; set; }
 
     /// <summary>The last part of an offered state that was taken from it.</summary>

@@ -25,7 +25,7 @@ internal sealed class RemoteRelayList(
     /// <summary>Whether there is a relay that expects the traffic of all rooms.</summary>
     public bool HasLegacy { get; private set; }
 
-    /// <summary>Grows whenever a relay has sent its first profile, or is removed.</summary>
+    /// <summary>Grows whenever a relay has sent its first profile, begins to leave, or is removed.</summary>
     public long ViewVersion { get; private set; }
 
     /// <summary>The number of clients of all relays that they do not list.</summary>
@@ -160,7 +160,7 @@ internal sealed class RemoteRelayList(
         if (profile.Removals != (relay.Profile?.Removals ?? 0) && profile.Removals != publisher.Profile.Removals)
             sync.Schedule(relay, offers: false);
 
-        ViewVersion += profile.Start == relay.Profile?.Start ? 0 : 1;
+        ViewVersion += profile.Start == relay.Profile?.Start && profile.IsLeaving == relay.Profile.IsLeaving ? 0 : 1;
         relay.Profile = profile;
     }
 

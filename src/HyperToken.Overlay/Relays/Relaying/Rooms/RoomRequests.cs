@@ -146,7 +146,7 @@ internal sealed class RoomRequests(
         if (result == Admission.Granted && !CanEnter(request) && now < pending.Deadline)
             return false;
         if (result == Admission.Granted && CanEnter(request) && !members.Refuses(client, request))
-            result = admission.CheckSeat(request, now);
+            result = admission.CheckSeat(request, pending.FetchedSince.Value, now);
 
         if (result == Admission.Granted)
         {
