@@ -6,7 +6,9 @@ using HyperToken.Overlay.Relaying;
 
 namespace HyperToken.Relay.Rooms;
 
-/// <summary>Remembers over how many relays the rooms are spread, so that a restarted relay does not take its folder for all rooms.</summary>
+/// <summary>
+/// Remembers over how many relays the rooms are spread, so that a restarted relay does not take its folder for all rooms.
+/// </summary>
 internal sealed class RelayCountFile(string folder, RoomPlacement placement, ILoggingAdapter log)
 {
     private readonly string _path = Path.Combine(folder, "relay-count.txt");

@@ -1,4 +1,3 @@
-using HyperToken;
 using HyperToken.Overlay.Relaying;
 
 namespace HyperToken.Relay.Rooms;

@@ -128,8 +128,8 @@ public sealed class RoomHomeTests
             Run(1);
         }
 
-        Assert.All(pages, page => Assert.Equal(
-            (7, 50, 50), (page.View.Size, page.View.State.Entries.Count, page.Broadcasts + page.PayloadsBySender.Sum(each => each.Value.Count))));
+        Assert.All(pages, page => Assert.Equal((7, 50), (page.View.Size, page.View.State.Entries.Count)));
+        Assert.All(pages, page => Assert.Equal(50, page.Broadcasts + page.PayloadsBySender.Sum(each => each.Value.Count)));
     }
 
     [Theory]

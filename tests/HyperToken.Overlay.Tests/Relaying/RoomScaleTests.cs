@@ -1,4 +1,3 @@
-using HyperToken.Overlay.Relaying;
 using HyperToken.Overlay.Tests.Support;
 using Xunit.Abstractions;
 
@@ -42,7 +41,7 @@ public sealed class RoomScaleTests(ITestOutputHelper output)
         for (var room = 0; room < rooms; room++)
         {
             for (var seat = 0; seat < 4; seat++)
-                pages.Add(new VirtualPage(network, relays[sharesRelay ? room % relayCount : network.Random.Next(relayCount)], new($"{room}")));
+                pages.Add(new(network, relays[sharesRelay ? room % relayCount : network.Random.Next(relayCount)], new($"{room}")));
 
             network.RunFor(TimeSpan.FromSeconds(2) / rooms);
         }

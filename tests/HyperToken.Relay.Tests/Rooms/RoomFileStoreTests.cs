@@ -1,7 +1,6 @@
 using System.Runtime.Versioning;
 using System.Text;
 using Akka.TestKit.Xunit2;
-using HyperToken;
 using HyperToken.Overlay;
 using HyperToken.Overlay.Relaying;
 using HyperToken.Overlay.Wire.Messages;
@@ -20,7 +19,8 @@ public sealed class RoomFileStoreTests : TestKit
     {
         var (folder, relay) = Start();
         StateEntry[] entries = [new() { Key = "a", Stamp = 1, Value = "1" }, new() { Key = "b", Stamp = 1, Value = new('2', 5000) }];
-        relay.Snapshots.Merge(new() { Room = "PLAN", KeepMs = 60_000, LeftMs = 60_000, Entries = { entries } }, Instant.Zero);
+        var state = new RoomWrites { Room = "PLAN", KeepMs = 60_000, LeftMs = 60_000, Entries = { entries } };
+        relay.Snapshots.Merge(state, Instant.Zero);
         folder.Close(Instant.Zero);
         _file = Assert.Single(_folder.GetFiles()).FullName;
     }

@@ -7,7 +7,8 @@ namespace HyperToken.Overlay.Relaying;
 /// be valid. Heartbeats carry a hash of the removals, so a relay that is new or has missed it gets it by <see cref="RoomSync"/>.
 /// </summary>
 internal sealed class RemovedUsers(
-    ClientList clients, Evictions evictions, RelaySequencer sequencer, RelayProfile profile, JsModuleRequests module, RelayCounters counters)
+    ClientList clients, Evictions evictions, RelaySequencer sequencer, RelayProfile profile, JsModuleRequests module,
+    RelayCounters counters)
 {
     public const int Capacity = 10_000;
 

@@ -1,4 +1,3 @@
-using Google.Protobuf;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Wire.Messages;
 

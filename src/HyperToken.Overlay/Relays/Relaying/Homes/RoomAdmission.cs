@@ -1,5 +1,3 @@
-using HyperToken.Overlay.Wire.Messages;
-
 namespace HyperToken.Overlay.Relaying;
 
 /// <summary>

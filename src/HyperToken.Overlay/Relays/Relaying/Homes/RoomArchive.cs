@@ -123,7 +123,9 @@ internal sealed class RoomArchive(RoomSettings settings, RoomList rooms, RoomSna
         (_saving, _afterThisSave) = ([], []);
     }
 
-    /// <summary>Frees the memory of saved rooms. Once the folder is full they stay, until the limit of memory refuses further ones.</summary>
+    /// <summary>
+    /// Frees the memory of saved rooms. Once the folder is full they stay, until the limit of memory refuses further ones.
+    /// </summary>
     public void Unload(Func<string, bool> isOpen, Instant now)
     {
         if (rooms.UnsavedCodes is not { } unsaved)
@@ -189,7 +191,8 @@ internal sealed class RoomArchive(RoomSettings settings, RoomList rooms, RoomSna
         (_nextExpiry, sequencer.IsInUse) = (Instant.Min(_nextExpiry, state.ExpiresAt), true);
     }
 
-    private void Remove(string code) => _storedBytes -= _stored.Remove(code, out var state) ? Math.Max(MinStoredBytes, state.Characters) : 0;
+    private void Remove(string code) =>
+        _storedBytes -= _stored.Remove(code, out var state) ? Math.Max(MinStoredBytes, state.Characters) : 0;
 }
 
 /// <summary>The folder in which the host saves the states of rooms.</summary>

@@ -15,7 +15,9 @@ internal sealed class RoomCensus(RoomPlacement placement, OpenRooms openRooms, R
 
     public Instant NextDeadline { get; private set; } = Instant.Never;
 
-    /// <summary>Reports the number of rooms, and the largest. Above a hundred, the number is an estimate while rooms change homes.</summary>
+    /// <summary>
+    /// Reports the number of rooms, and the largest. Above a hundred, the number is an estimate while rooms change homes.
+    /// </summary>
     public void Take(Action<int, CensusRoom[]> report, Instant now)
     {
         _callers.Add(report);

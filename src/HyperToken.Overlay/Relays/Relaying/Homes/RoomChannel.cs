@@ -3,7 +3,9 @@ using HyperToken.Overlay.Wire.Messages;
 
 namespace HyperToken.Overlay.Relaying;
 
-/// <summary>Sends messages about rooms to single relays, in order with the clients' letters. Copies of rooms get what the line has left.</summary>
+/// <summary>
+/// Sends messages about rooms to single relays, in order with the clients' letters. Copies of rooms get what the line has left.
+/// </summary>
 internal sealed class RoomChannel(RelaySettings settings, LetterSender letters)
 {
     private const int MaxPageBytes = 64 << 10;

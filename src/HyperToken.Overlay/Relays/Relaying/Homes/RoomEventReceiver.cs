@@ -2,7 +2,9 @@ using HyperToken.Overlay.Wire.Messages;
 
 namespace HyperToken.Overlay.Relaying;
 
-/// <summary>Applies the rosters and events of other holders, in the order of their numbers: letters and broadcasts overtake each other.</summary>
+/// <summary>
+/// Applies the rosters and events of other holders, in the order of their numbers: letters and broadcasts overtake each other.
+/// </summary>
 internal sealed class RoomEventReceiver(
     RelaySettings settings,
     RoomList rooms,

@@ -143,7 +143,8 @@ internal sealed class RoomHandOver(
         _unsettled.Remove(code);
 
         // A legacy relay would send the room again, and this one may return. An open room is offered again when it closes.
-        if (offer.IsHome || relays.HasLegacy || placement.IsLeaving || _viewVersion != placement.Version || openRooms.Find(code) is not null)
+        if (offer.IsHome || relays.HasLegacy || placement.IsLeaving || _viewVersion != placement.Version
+            || openRooms.Find(code) is not null)
             return;
 
         if (archive.Describe(code, now)?.Fingerprint == offer.State.Fingerprint)

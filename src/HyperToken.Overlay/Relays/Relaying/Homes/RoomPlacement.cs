@@ -103,7 +103,7 @@ internal sealed class RoomPlacement(PeerId self, RelayProfile own, RemoteRelayLi
     private static Candidate CandidateOf(RemoteRelay relay) => new(relay, relay.Id.ToString(), relay.Profile!);
 
     private static Candidate[] Choose(string code, Candidate[] candidates) =>
-        Placement.Choose(code, candidates, HomeCount, static each => (each.Name, each.Profile.HasFolder, new RegionId(each.Profile.Region)));
+        Placement.Choose(code, candidates, HomeCount, each => (each.Name, each.Profile.HasFolder, new RegionId(each.Profile.Region)));
 
     private sealed record Candidate(RemoteRelay? Relay, string Name, RelayProfile Profile);
 }

@@ -2,7 +2,9 @@ using HyperToken.Overlay.Wire.Messages;
 
 namespace HyperToken.Overlay.Relaying;
 
-/// <summary>Keeps the open rooms connected to their homes, repairs them after losses, and closes those that this relay does not need.</summary>
+/// <summary>
+/// Keeps the open rooms connected to their homes, repairs them after losses, and closes those that this relay does not need.
+/// </summary>
 internal sealed class RoomUpkeep(
     OpenRooms openRooms, RoomList rooms, RoomExchange exchange, RoomEventReceiver events, RoomHandOver handOver, RoomChannel channel)
 {

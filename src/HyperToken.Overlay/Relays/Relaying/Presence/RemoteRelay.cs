@@ -35,7 +35,9 @@ internal sealed class RemoteRelay
     /// <summary>From its last heartbeat. A legacy relay has none.</summary>
     public RelayProfile? Profile { get; set; }
 
-    /// <summary>Whether it may have missed messages about rooms. That holds for a new one too, which may have been dropped as silent.</summary>
+    /// <summary>
+    /// Whether it may have missed messages about rooms. That holds for a new one too, which may have been dropped as silent.
+    /// </summary>
     public bool NeedsReset { get; set; } = true;
 
     /// <summary>Whether it has left, and said that others have all its rooms.</summary>

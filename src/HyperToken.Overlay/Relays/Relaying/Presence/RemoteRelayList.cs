@@ -1,5 +1,4 @@
 using HyperToken.Overlay.Broadcast;
-using HyperToken.Overlay.Clients;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Wire.Messages;
 

@@ -222,7 +222,9 @@ internal readonly record struct Departure(bool IsLost, TimeSpan Grace)
     /// <summary>The client did not resume its session in time.</summary>
     public static readonly Departure SessionExpired = new(IsLost: true, TimeSpan.Zero);
 
-    /// <summary>A snapshot passes on the rest of a grace period. If each began a new one, relays could pass a member around forever.</summary>
+    /// <summary>
+    /// A snapshot passes on the rest of a grace period. If each began a new one, relays could pass a member around forever.
+    /// </summary>
     public static Departure InSnapshot(ClientState state) =>
         state.GraceMs == 0 ? ConnectionLost : new(IsLost: true, TimeSpan.FromMilliseconds(state.GraceMs));
 

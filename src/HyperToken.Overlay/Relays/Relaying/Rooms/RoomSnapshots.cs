@@ -57,7 +57,9 @@ internal sealed class RoomSnapshots(RelaySettings settings, RoomList rooms, Rela
         return fits;
     }
 
-    /// <summary>Merges entries from another relay or a file. Entries for an unknown room are dropped unless retention time remains.</summary>
+    /// <summary>
+    /// Merges entries from another relay or a file. Entries for an unknown room are dropped unless retention time remains.
+    /// </summary>
     /// <returns>False if the memory is too small for them.</returns>
     public bool Merge(RoomWrites writes, Instant now)
     {

@@ -1,5 +1,4 @@
 using Google.Protobuf;
-using HyperToken.Overlay.Clients;
 using HyperToken.Overlay.Wire.Messages;
 
 namespace HyperToken.Overlay.Relaying;
