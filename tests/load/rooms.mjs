@@ -4,20 +4,24 @@ import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { cpu } from './rooms/cpu.mjs';
 import { crowd } from './rooms/crowd.mjs';
+import { kept } from './rooms/kept.mjs';
 import { list } from './rooms/list.mjs';
 import { startRelays } from './rooms/relays.mjs';
 import { Room } from './rooms/room.mjs';
+import { tables } from './rooms/tables.mjs';
 import { ServerProcess } from './server-process.mjs';
 
-const help = `rooms: what large rooms cost, and whether they survive the death of a relay
+const help = `rooms: what large rooms and many rooms cost, and whether they survive the death of a relay
 
-  npm install && node rooms.mjs [options] [crowd] [list] [cpu]
+  npm install && node rooms.mjs [options] [crowd] [list] [cpu] [kept] [tables]
 
-Each case starts three relays, and pages with the relays' hypertoken.js in processes of their own. Without a name, all cases run.
+Each case starts relays, and pages with the relays' hypertoken.js. Without a name, the first three cases run.
 
-  crowd  a room without a member list: time to enter, messages for a broadcast and a write; then a relay is killed
-  list   a room with me, state and member list: time to enter, messages when one comes or leaves; then a relay is killed
-  cpu    processor time per delivery and delay, in turns with a group of ASP.NET Core SignalR (needs the .NET SDK)
+  crowd   a room without a member list: time to enter, messages for a broadcast and a write; then a relay is killed
+  list    a room with me, state and member list: time to enter, messages when one comes or leaves; then a relay is killed
+  cpu     processor time per delivery and delay, in turns with a group of ASP.NET Core SignalR (needs the .NET SDK)
+  kept    rooms of 10 KB without members, in temporary folders: memory, and the time to open one, also after a restart
+  tables  rooms of four: processor time, memory and delay
 
 The exit code is 1 if a delivery is lost, repeated or out of order, if a page gets the event missed or error, or if lists or
 states disagree. Times and costs are only printed. Counts of messages leave out the periodic reports and echoes.
@@ -25,16 +29,19 @@ states disagree. Times and costs are only printed. Counts of messages leave out 
 Options:
   --program PATH  the hypertoken command                                          this repository's release build
   --members N     members of the room                                             10000 for crowd, else 1000
+  --rooms N       kept, tables: rooms                                             100000 for kept, else 1500
+  --relays N      kept, tables: relays                                            9 for tables, else 3
+  --memory N      kept: MiB for each relay. The case fails if one takes more      512
   --small N       list: members of the smaller room that a newcomer enters        100
-  --at-once N     pages that are entering at the same time                        500
+  --at-once N     pages that are entering at the same time                        50 for kept and tables, else 500
   --workers N     processes with pages, besides that of the senders               2
   --senders N     pages that send, spread over the relays                         10 for cpu, else 6
-  --rate N        broadcasts a second, of all senders together                    50 for cpu, else 6
-  --seconds N     how long they send: in a round, or before and after the kill    5 for cpu, else 3
+  --rate N        broadcasts a second, of all senders together                    50 for cpu, 300 for tables, else 6
+  --seconds N     how long they send: in a round, or before and after the kill    5 for cpu, 15 for tables, else 3
   --hold N        seconds for which all must still agree after the kill           40
   --no-kill       kills no relay
   --rounds N      cpu: rounds for each server                                     5
-  --warm-up N     cpu: seconds under load before the first round                  15
+  --warm-up N     cpu, tables: seconds under load before measuring                15
   --patience N    seconds after which waiting counts as a failure                 120
   --help
 
@@ -47,12 +54,20 @@ const built = fileURLToPath(new URL('../../src/HyperToken.Node/bin/Release/net10
 const numbers = {
     members: [3, 1000], small: [2, 100], 'at-once': [1, 500], workers: [1, 2], senders: [1, 6], rate: [1, 6],
     seconds: [1, 3], hold: [0, 40], rounds: [1, 5], 'warm-up': [0, 15], patience: [1, 120],
+    rooms: [1, 1500], relays: [1, 3], memory: [128, 512],
+};
+
+const inOneRoom = run => async (start, settings) => {
+    console.log(`${settings.members.toLocaleString('en')} members at three relays`);
+    await run(await start(), settings);
 };
 
 const cases = {
-    crowd: { run: crowd, defaults: { members: 10_000 } },
-    list: { run: list, defaults: {} },
-    cpu: { run: cpu, defaults: { senders: 10, rate: 50, seconds: 5 } },
+    crowd: { run: inOneRoom(crowd), defaults: { members: 10_000 } },
+    list: { run: inOneRoom(list), defaults: {} },
+    cpu: { run: inOneRoom(cpu), defaults: { senders: 10, rate: 50, seconds: 5 } },
+    kept: { run: kept, defaults: { rooms: 100_000, 'at-once': 50 } },
+    tables: { run: tables, defaults: { relays: 9, 'at-once': 50, rate: 300, seconds: 15 } },
 };
 
 function settingsOf(name, values) {
@@ -84,15 +99,16 @@ async function main() {
     if (values.help)
         return process.stdout.write(help);
 
-    const chosen = (positionals.length > 0 ? positionals : Object.keys(cases)).map(name => [name, settingsOf(name, values)]);
+    const chosen = (positionals.length > 0 ? positionals : ['crowd', 'list', 'cpu']).map(name => [name, settingsOf(name, values)]);
     if (!existsSync(values.program))
         throw new Error(`${values.program} is missing.\nBuild it (dotnet build src/HyperToken.Node -c Release), or use --program.`);
 
     for (const [name, settings] of chosen) {
-        console.log(`\n${name}: ${settings.members.toLocaleString('en')} members at three relays`);
-        const relays = await startRelays(values.program);
+        process.stdout.write(`\n${name}: `);
+        let relays = [];
+        const start = async (...options) => relays = await startRelays(values.program, ...options);
         try {
-            await cases[name].run(relays, settings);
+            await cases[name].run(start, settings);
         } catch (error) {
             console.log(`  FAILED: ${error.message}`);
             process.exitCode = 1;
@@ -113,3 +129,7 @@ for (const event of ['uncaughtException', 'unhandledRejection', 'SIGINT', 'SIGTE
 }
 
 await main();
+
+// After a failure, relays or pages may be left.
+ServerProcess.killAll();
+process.exit();

@@ -65,9 +65,9 @@ export class ServerProcess {
         writeFileSync(`/proc/${this.child.pid}/clear_refs`, '5');
     }
 
-    async stop() {
+    async stop(signal = 'SIGKILL') {
         if (!this.hasEnded) {
-            this.child.kill('SIGKILL');
+            this.child.kill(signal);
             await once(this.child, 'exit');
         }
 

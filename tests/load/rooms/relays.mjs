@@ -6,18 +6,21 @@ import { ServerProcess } from '../server-process.mjs';
 export const relayCount = 3;
 const joinLimit = 60_000;
 
-/** Starts relays with default settings, except that all pages may come from one address, and waits until they know each other. */
-export async function startRelays(program) {
-    const command = `env HYPERTOKEN__RELAY__MAX_CLIENTS_PER_ADDRESS=1000000 '${program.replaceAll("'", "'\\''")}' relay`;
+const quote = text => `'${text.replaceAll("'", "'\\''")}'`;
+
+/** Starts relays that let all pages come from one address, and waits until they know each other. */
+export async function startRelays(program, count = relayCount, variablesOf = () => []) {
     const relays = [];
-    while (relays.length < relayCount) {
+    while (relays.length < count) {
+        const variables = ['HYPERTOKEN__RELAY__MAX_CLIENTS_PER_ADDRESS=1000000', ...variablesOf(relays.length)];
+        const command = `env ${[...variables, program].map(quote).join(' ')} relay`;
         const join = relays.map(({ port }) => `--join ws://127.0.0.1:${port}`).join(' ');
         relays.push(await ServerProcess.start(`relay ${relays.length + 1}`, `${command} --listen 127.0.0.1:{port} ${join}`));
     }
 
     const end = Date.now() + joinLimit;
     for (const relay of relays) {
-        while (await relaysNamedBy(relay) < relayCount - 1) {
+        while (await relaysNamedBy(relay) < Math.min(count, relayCount) - 1) {
             if (Date.now() > end)
                 throw new Error(`${relay.name} has not found the others within ${joinLimit / 1000} s`);
 
