@@ -1,0 +1,71 @@
+using System.Collections.Concurrent;
+using System.Net.WebSockets;
+using System.Text;
+using System.Text.Json;
+
+namespace HyperToken.EndToEnd.Tests;
+
+/// <summary>A client in a room: a member, as <c>hypertoken.js</c> is, or one of HyperToken's original clients.</summary>
+internal sealed class RoomClient(string room, bool isMember) : IDisposable
+{
+    private readonly ClientWebSocket _socket = new();
+    private readonly ConcurrentQueue<string> _received = new();
+    private int _posts;
+
+    public string Room => room;
+
+    public bool IsMember => isMember;
+
+    public string Received => string.Join('\n', _received);
+
+    public async Task EnterAsync(string relay)
+    {
+        await _socket.ConnectAsync(new Uri(isMember ? $"{relay}?hypertoken-client=2&hypertoken-start=room" : relay), default);
+        _ = ReceiveAsync();
+        await ExpectAsync("welcome");
+        var welcome = JsonDocument.Parse(_received.First()).RootElement;
+        if (isMember)
+        {
+            var member = new { id = welcome.GetProperty("peerId"), key = welcome.GetProperty("key"), entry = 1, stay = 1, keepState = 1e6 };
+            await SendAsync(JsonSerializer.Serialize(new { type = "room:join", roomCode = room, create = true, member }));
+        }
+        else
+        {
+            await SendAsync(JsonSerializer.Serialize(new { type = "room:join", payload = new { roomCode = room } }));
+        }
+
+        await ExpectAsync("room:joined");
+    }
+
+    public async Task LeaveAsync()
+    {
+        await SendAsync("""{"type":"room:leave"}""");
+        await ExpectAsync("room:left");
+    }
+
+    public Task WriteAsync(string key) => SendAsync($$"""{"type":"room:write","entries":[["{{key}}",1,"1"]]}""");
+
+    public Task BroadcastAsync(string type) =>
+        SendAsync(isMember ? $$"""{"type":"{{type}}","room:post":[1,{{_posts}},{{++_posts}}]}""" : $$"""{"type":"{{type}}"}""");
+
+    /// <summary>Waits for a message that contains this JSON string.</summary>
+    public Task ExpectAsync(string text) => Poll.UntilAsync(() => Received.Contains($"\"{text}\""), () => $"no {text} in {Received}");
+
+    public void Dispose() => _socket.Dispose();
+
+    private Task SendAsync(string json) => _socket.SendAsync(Encoding.UTF8.GetBytes(json), WebSocketMessageType.Text, true, default);
+
+    private async Task ReceiveAsync()
+    {
+        var buffer = new byte[1 << 16];
+        try
+        {
+            while (await _socket.ReceiveAsync(buffer, default) is { MessageType: WebSocketMessageType.Text } received)
+                _received.Enqueue(Encoding.UTF8.GetString(buffer, 0, received.Count));
+        }
+        catch (Exception over) when (over is WebSocketException or OperationCanceledException or ObjectDisposedException)
+        {
+            // The relay is gone, or the test has ended.
+        }
+    }
+}
