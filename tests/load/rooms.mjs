@@ -30,6 +30,7 @@ Options:
   --program PATH  the hypertoken command                                          this repository's release build
   --members N     members of the room                                             10000 for crowd, else 1000
   --rooms N       kept, tables: rooms                                             100000 for kept, else 1500
+  --written N     kept: rooms that pages write; the others begin as files         1000
   --relays N      kept, tables: relays                                            9 for tables, else 3
   --memory N      kept: MiB for each relay. The case fails if one takes more      512
   --small N       list: members of the smaller room that a newcomer enters        100
@@ -54,7 +55,7 @@ const built = fileURLToPath(new URL('../../src/HyperToken.Node/bin/Release/net10
 const numbers = {
     members: [3, 1000], small: [2, 100], 'at-once': [1, 500], workers: [1, 2], senders: [1, 6], rate: [1, 6],
     seconds: [1, 3], hold: [0, 40], rounds: [1, 5], 'warm-up': [0, 15], patience: [1, 120],
-    rooms: [1, 1500], relays: [1, 3], memory: [128, 512],
+    rooms: [1, 1500], written: [0, 1000], relays: [1, 3], memory: [128, 512],
 };
 
 const inOneRoom = run => async (start, settings) => {
