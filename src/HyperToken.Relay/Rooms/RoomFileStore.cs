@@ -16,6 +16,8 @@ internal sealed class RoomFileStore(string path, RoomArchive archive, ILoggingAd
 {
     private const string Extension = ".room";
 
+    /// <summary>The files that the listing could not read. The archive asks for them only after the listing has ended.</summary>
+    private readonly HashSet<string> _unlisted = [];
     private Task<string[]> _saving = Task.FromResult<string[]>([]);
     private Task<List<(string, KeptState)>>? _listing;
     private bool _isFailing;
@@ -44,8 +46,13 @@ internal sealed class RoomFileStore(string path, RoomArchive archive, ILoggingAd
     public bool TryRead(string code, out RoomWrites? state)
     {
         _isUnreadable = !TryRead(Path.Combine(path, NameOf(code)), warnsOfDisk: !_isUnreadable, out state);
+        if (!_isUnreadable && _listing is null)
+            _unlisted.Remove(NameOf(code));
+
         return !_isUnreadable;
     }
+
+    public bool IsUnlisted(string code) => _unlisted.Count > 0 && _unlisted.Contains(NameOf(code));
 
     /// <summary>Reports finished work, and starts to save the changed rooms, unless a save is in progress.</summary>
     public void SaveSoon(Instant now)
@@ -121,7 +128,9 @@ internal sealed class RoomFileStore(string path, RoomArchive archive, ILoggingAd
         var rooms = new List<(string, KeptState)>();
         foreach (var file in files.TakeWhile(_ => !_isStopped))
         {
-            if (TryRead(file, warnsOfDisk: true, out var state) && state is not null)
+            if (!TryRead(file, warnsOfDisk: true, out var state))
+                _unlisted.Add(Path.GetFileName(file));
+            else if (state is not null)
                 rooms.Add((state.Room, KeptState.Of(state, now)));
         }
 
@@ -133,12 +142,16 @@ internal sealed class RoomFileStore(string path, RoomArchive archive, ILoggingAd
         state = null;
         try
         {
-            var copy = File.Exists(file) ? Read(File.ReadAllBytes(file)) : null;
+            var copy = Read(File.ReadAllBytes(file));
 
             // Nothing would ever replace or delete a misnamed file, so its state would come back at each start.
-            state = copy is null || Path.GetFileName(file) == NameOf(copy.Room)
+            state = Path.GetFileName(file) == NameOf(copy.Room)
                 ? copy
                 : throw new InvalidDataException($"It is a copy. To use it, stop the relay and name it {NameOf(copy.Room)}.");
+            return true;
+        }
+        catch (IOException missing) when (missing is FileNotFoundException or DirectoryNotFoundException)
+        {
             return true;
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException or InvalidDataException)

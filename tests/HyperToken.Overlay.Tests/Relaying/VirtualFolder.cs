@@ -19,6 +19,8 @@ internal sealed class VirtualFolder : IRoomFolder
         return true;
     }
 
+    public bool IsUnlisted(string code) => false;
+
     public void Attach(RelayMachine relay, VirtualNetwork network)
     {
         var archive = relay.Component.Homes.Archive;

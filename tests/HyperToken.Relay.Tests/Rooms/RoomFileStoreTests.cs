@@ -58,6 +58,18 @@ public sealed class RoomFileStoreTests : TestKit
     }
 
     [Fact]
+    public void A_room_whose_file_cannot_be_read_for_a_while_is_not_taken_for_new()
+    {
+        using var locked = File.Open(_file, FileMode.Open, FileAccess.ReadWrite, FileShare.None);
+        var relay = Start().Relay;
+        Assert.False(relay.Homes.Archive.TryLoad("PLAN", Instant.Zero));
+
+        locked.Close();
+        Assert.True(relay.Homes.Archive.TryLoad("PLAN", Instant.Zero));
+        Assert.Equal(2, relay.Rooms.Find("PLAN")!.State.Entries.Count);
+    }
+
+    [Fact]
     public void A_folder_that_is_nearly_full_is_warned_of() => EventFilter.Warning(contains: "room.folder-size")
         .ExpectOne(() => RoomWarnings.Check(Start(new RoomSettings { MaxFolderBytes = 20_000 }).Relay, new LimitLog(Log)));
 

@@ -155,15 +155,15 @@ internal sealed class RoomArchive(RoomSettings settings, RoomList rooms, RoomSna
         _nextExpiry = Instant.EarliestOf(_stored.Values, stored => stored.ExpiresAt);
     }
 
-    /// <summary>Looks for a room's file, unless the folder is listed. Returns false if the file cannot be read.</summary>
+    /// <summary>Looks for a room's file, unless it is listed. Returns false if the file cannot be read.</summary>
     private bool TryList(string code, Instant now)
     {
-        if (_listed is null || _listed.Contains(code))
+        if (_listed?.Contains(code) ?? _folder?.IsUnlisted(code) != true)
             return true;
         if (!_folder!.TryRead(code, out var copy))
             return false;
 
-        _listed.Add(code);
+        _listed?.Add(code);
         if (copy is not null)
             Add(code, KeptState.Of(copy, now));
 
@@ -200,6 +200,9 @@ internal interface IRoomFolder
 {
     /// <summary>Reads a room's state, which is null if its file is missing or damaged. Returns false if the disk fails.</summary>
     bool TryRead(string code, out RoomWrites? state);
+
+    /// <summary>Whether a room has a file that nobody could read so far.</summary>
+    bool IsUnlisted(string code);
 }
 
 /// <summary>Describes a state that outlives its room's last member. Its bytes are those that it takes in memory.</summary>
