@@ -6,8 +6,10 @@ namespace HyperToken.Overlay.Tests.Relaying;
 /// <summary>Members broadcast and write while relays die and start, and connections break, all at random.</summary>
 public sealed class RoomFaultTests
 {
+    private static readonly int[] MovesDuringGreeting = [657, 814];
+
     public static TheoryData<int> Seeds =>
-        [.. Enumerable.Range(1, int.Parse(Environment.GetEnvironmentVariable("HYPERTOKEN_ROOM_SEEDS") ?? "12"))];
+        [.. Enumerable.Range(1, int.Parse(Environment.GetEnvironmentVariable("HYPERTOKEN_ROOM_SEEDS") ?? "10")).Union(MovesDuringGreeting)];
 
     [Theory]
     [MemberData(nameof(Seeds))]

@@ -96,7 +96,7 @@ internal sealed class RoomExchange(
         foreach (var member in room.Members.All.Where(each => each.IsUnconfirmed).ToArray())
         {
             if (ClientId.TryReadHome(member.Address, out var prefix) && relays.Find(prefix)?.PlacesRooms == true)
-                room.Members.Leave(member.Id, member.Address, Departure.Graceful, now);
+                room.Members.Leave(member.Id, member.Address, Departure.Unconfirmed, now);
         }
 
         rooms.AdvanceRoom(room, now);

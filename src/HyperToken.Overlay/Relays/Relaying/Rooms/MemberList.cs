@@ -145,7 +145,7 @@ internal sealed class MemberList(RoomNews news, RoomBudget budget)
 
         if (departure.Grace == TimeSpan.Zero)
             Remove(member, departure.IsLost, now);
-        else if (member.LeavesAt == Instant.Never)
+        else if (now + departure.Grace < member.LeavesAt)
             _inGracePeriod.Enqueue(member, member.LeavesAt = now + departure.Grace);
     }
 
@@ -218,6 +218,9 @@ internal readonly record struct Departure(bool IsLost, TimeSpan Grace)
 
     /// <summary>The client's relay has timed out. The grace period is shorter, because seconds have already passed.</summary>
     public static readonly Departure RelayTimedOut = new(IsLost: true, TimeSpan.FromSeconds(4));
+
+    /// <summary>The member's relay has not mentioned it. It has left, or the news of its move is on the way.</summary>
+    public static readonly Departure Unconfirmed = new(IsLost: true, TimeSpan.FromSeconds(2));
 
     /// <summary>The client did not resume its session in time.</summary>
     public static readonly Departure SessionExpired = new(IsLost: true, TimeSpan.Zero);
