@@ -1,16 +1,24 @@
+using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.SignalR;
 using Microsoft.Extensions.Logging;
 
 namespace HyperToken.SignalR;
 
 /// <summary>A SignalR connection to this node. Other nodes do not wait for it, so it is closed when it falls too far behind.</summary>
-internal sealed class Client(HubConnectionContext connection, ILogger log)
+internal sealed class Client(HubConnectionContext connection, TimeProvider clock, ILogger log)
 {
     public const int MaxBacklogBytes = 32 << 20;
 
     /// <summary>The approximate memory overhead of a pending write.</summary>
     private const int BytesPerWrite = 512;
 
+    /// <summary>A connection that has completed no write for this long has stalled, and no sender waits for it.</summary>
+    private static readonly TimeSpan StallTime = TimeSpan.FromMilliseconds(500);
+
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(5);
+
+    private volatile Task _catchingUp = Task.CompletedTask;
+    private long _progressedAt;
     private long _backlogBytes;
     private int _isClosed;
 
@@ -19,9 +27,36 @@ internal sealed class Client(HubConnectionContext connection, ILogger log)
     /// <summary>The <see cref="Target"/> names that address this connection. The lock of <see cref="ClientTable"/> guards them.</summary>
     public HashSet<string> Targets { get; } = [];
 
+    private bool IsBehindButReading =>
+        Volatile.Read(ref _backlogBytes) > MaxBacklogBytes / 2 && clock.GetElapsedTime(Volatile.Read(ref _progressedAt)) < StallTime;
+
+    /// <summary>
+    /// Queues a message that has other receivers too. The task waits only while the client is far behind and still reads, so that a fast
+    /// loop neither closes a healthy client nor stops for a stalled one.
+    /// </summary>
+    public Task QueueAsync(SerializedHubMessage message)
+    {
+        if (WriteAsync(message).IsCompleted || !IsBehindButReading)
+            return Task.CompletedTask;
+
+        return _catchingUp.IsCompleted ? _catchingUp = CatchUpAsync() : _catchingUp;
+    }
+
+    /// <summary>Closes the connection. Unlike <c>Abort</c>, a request to close lets the client reconnect.</summary>
+    public void Close()
+    {
+        if (connection.Features.Get<IConnectionLifetimeNotificationFeature>() is { } lifetime)
+            lifetime.RequestClose();
+        else
+            connection.Abort();
+    }
+
     /// <summary>Writes a message after all earlier ones. SignalR itself logs a failed write, and closes the connection.</summary>
     public Task WriteAsync(SerializedHubMessage message)
     {
+        if (Volatile.Read(ref _isClosed) == 1)
+            return Task.CompletedTask;
+
         // Pass no token, because cancelling a write would close the connection.
         var write = connection.WriteAsync(message, CancellationToken.None);
         return write.IsCompletedSuccessfully ? Task.CompletedTask : TrackBacklogAsync(write, message);
@@ -41,17 +76,28 @@ internal sealed class Client(HubConnectionContext connection, ILogger log)
     private async Task TrackBacklogAsync(ValueTask write, SerializedHubMessage message)
     {
         var bytes = BytesPerWrite + message.GetSerializedMessage(connection.Protocol).Length;
-        if (Interlocked.Add(ref _backlogBytes, bytes) > MaxBacklogBytes && Interlocked.Exchange(ref _isClosed, 1) == 0)
+        var backlog = Interlocked.Add(ref _backlogBytes, bytes);
+        if (backlog == bytes)
+            Volatile.Write(ref _progressedAt, clock.GetTimestamp());
+
+        if (backlog > MaxBacklogBytes && Interlocked.Exchange(ref _isClosed, 1) == 0)
         {
             HubMetrics.SlowClients.Add(1);
             log.LogWarning(
                 "Connection {ConnectionId} is too slow, and is closed: more than {Limit} MiB of messages wait for it",
                 connection.ConnectionId,
                 MaxBacklogBytes >> 20);
-            connection.Abort();
+            Close();
         }
 
         await write.ConfigureAwait(false);
+        Volatile.Write(ref _progressedAt, clock.GetTimestamp());
         Interlocked.Add(ref _backlogBytes, -bytes);
+    }
+
+    private async Task CatchUpAsync()
+    {
+        while (IsBehindButReading)
+            await Task.Delay(PollInterval, clock).ConfigureAwait(false);
     }
 }

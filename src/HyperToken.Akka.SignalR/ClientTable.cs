@@ -42,8 +42,8 @@ internal sealed class ClientTable(Backplane backplane)
         }
     }
 
-    /// <summary>Writes a message to a target's connections. The task completes when the slowest connection has accepted it.</summary>
-    public Task WriteAsync(string target, SerializedHubMessage message, IReadOnlyList<string> excluded)
+    /// <summary>Queues a message for a target's connections, each with <see cref="Client.QueueAsync"/>.</summary>
+    public Task QueueAsync(string target, SerializedHubMessage message, IReadOnlyList<string> excluded)
     {
         if (!_byTarget.TryGetValue(target, out var receivers))
             return Task.CompletedTask;
@@ -51,7 +51,7 @@ internal sealed class ClientTable(Backplane backplane)
         List<Task>? waiting = null;
         foreach (var (id, client) in receivers.Clients)
         {
-            if (!excluded.Contains(id) && client.WriteAsync(message) is { IsCompletedSuccessfully: false } write)
+            if (!excluded.Contains(id) && client.QueueAsync(message) is { IsCompletedSuccessfully: false } write)
                 (waiting ??= []).Add(write);
         }
 

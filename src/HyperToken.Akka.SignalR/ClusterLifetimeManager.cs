@@ -45,7 +45,7 @@ internal sealed class ClusterLifetimeManager<THub> : HubLifetimeManager<THub>, I
 
     public override Task SendAllExceptAsync(
         string methodName, object?[] args, IReadOnlyList<string> excludedConnectionIds, CancellationToken cancellationToken = default) =>
-        Node.SendAsync([Target.All], methodName, args, excludedConnectionIds, cancellationToken);
+        Node.SendAsync([Target.All], methodName, args, [.. Ids(excludedConnectionIds)], cancellationToken);
 
     public override Task SendConnectionAsync(
         string connectionId, string methodName, object?[] args, CancellationToken cancellationToken = default) =>
@@ -53,7 +53,7 @@ internal sealed class ClusterLifetimeManager<THub> : HubLifetimeManager<THub>, I
 
     public override Task SendConnectionsAsync(
         IReadOnlyList<string> connectionIds, string methodName, object?[] args, CancellationToken cancellationToken = default) =>
-        Node.SendAsync([.. connectionIds.Distinct().Select(Target.Connection)], methodName, args, excluded: [], cancellationToken);
+        Node.SendAsync([.. Ids(connectionIds).Select(Target.Connection)], methodName, args, excluded: [], cancellationToken);
 
     public override Task SendGroupAsync(
         string groupName, string methodName, object?[] args, CancellationToken cancellationToken = default) =>
@@ -69,14 +69,14 @@ internal sealed class ClusterLifetimeManager<THub> : HubLifetimeManager<THub>, I
         object?[] args,
         IReadOnlyList<string> excludedConnectionIds,
         CancellationToken cancellationToken = default) =>
-        Node.SendAsync([Target.Group(groupName)], methodName, args, excludedConnectionIds, cancellationToken);
+        Node.SendAsync([Target.Group(groupName)], methodName, args, [.. Ids(excludedConnectionIds)], cancellationToken);
 
     public override Task SendUserAsync(string userId, string methodName, object?[] args, CancellationToken cancellationToken = default) =>
-        Node.SendAsync([Target.User(userId)], methodName, args, excluded: [], cancellationToken);
+        Node.SendAsync(userId is null ? [] : [Target.User(userId)], methodName, args, excluded: [], cancellationToken);
 
     public override Task SendUsersAsync(
         IReadOnlyList<string> userIds, string methodName, object?[] args, CancellationToken cancellationToken = default) =>
-        Node.SendAsync([.. userIds.Distinct().Select(Target.User)], methodName, args, excluded: [], cancellationToken);
+        Node.SendAsync([.. Ids(userIds).Select(Target.User)], methodName, args, excluded: [], cancellationToken);
 
     public override Task AddToGroupAsync(string connectionId, string groupName, CancellationToken cancellationToken = default) =>
         Node.ChangeGroupAsync(EnvelopeKind.JoinGroup, connectionId, Target.Group(groupName), cancellationToken);
@@ -102,4 +102,7 @@ internal sealed class ClusterLifetimeManager<THub> : HubLifetimeManager<THub>, I
         if (_node.IsValueCreated)
             Node.Dispose();
     }
+
+    /// <summary>Skips repeated and null ids, which SignalR without a backplane accepts.</summary>
+    private static IEnumerable<string> Ids(IReadOnlyList<string?> ids) => ids.OfType<string>().Distinct();
 }

@@ -34,7 +34,7 @@ internal sealed class EnvelopeHandler(Backplane backplane, ClientTable clients, 
         switch (envelope.Kind)
         {
             case EnvelopeKind.Send:
-                _ = clients.WriteAsync(envelope.Target, new SerializedHubMessage(envelope.Serialized), envelope.Excluded);
+                _ = clients.QueueAsync(envelope.Target, new SerializedHubMessage(envelope.Serialized), envelope.Excluded);
                 break;
             case EnvelopeKind.Invoke or EnvelopeKind.JoinGroup or EnvelopeKind.LeaveGroup:
                 _ = RespondAsync(envelope);
@@ -75,7 +75,7 @@ internal sealed class EnvelopeHandler(Backplane backplane, ClientTable clients, 
         {
             // No response will be sent, and the caller waits as long as the connection exists. Closing the connection ends that wait.
             log.LogWarning(failure, "Connection {ConnectionId} is closed, because a request for it has failed", connection.ConnectionId);
-            connection.Abort();
+            client.Close();
         }
     }
 

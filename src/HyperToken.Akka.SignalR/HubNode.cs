@@ -26,7 +26,7 @@ internal sealed class HubNode : IDisposable
 
     public PendingCalls Calls { get; } = new();
 
-    public Task ConnectAsync(HubConnectionContext connection) => _clients.AddAsync(new Client(connection, _log));
+    public Task ConnectAsync(HubConnectionContext connection) => _clients.AddAsync(new Client(connection, TimeProvider.System, _log));
 
     public Task DisconnectAsync(HubConnectionContext connection) =>
         _clients.Find(Target.Connection(connection.ConnectionId)) is { } client ? _clients.RemoveAsync(client) : Task.CompletedTask;
@@ -39,6 +39,8 @@ internal sealed class HubNode : IDisposable
     {
         if (cancellation.IsCancellationRequested)
             return Task.FromCanceled(cancellation);
+        if (_backplane.RefusalIfFull() is { } refusal)
+            return Task.FromException(refusal);
 
         var message = new SerializedHubMessage(new InvocationMessage(method, args));
         SerializedMessage[]? serialized = null;
@@ -46,13 +48,15 @@ internal sealed class HubNode : IDisposable
         foreach (var target in targets)
         {
             // A connection exists on only one node, so a local one needs no backplane.
-            if (!Target.IsConnection(target) || _clients.Find(target) is null)
+            var local = Target.IsConnection(target) ? _clients.Find(target) : null;
+            if (local is null)
             {
                 serialized ??= Serialize(message);
                 steps.Add(_backplane.SendAsync(new Envelope(EnvelopeKind.Send, target) { Excluded = excluded, Serialized = serialized }));
             }
 
-            steps.Add(_clients.WriteAsync(target, message, excluded));
+            // Only a message with one receiver waits for its write, because that holds up nobody else.
+            steps.Add(targets is [_] && local is not null ? local.WriteAsync(message) : _clients.QueueAsync(target, message, excluded));
         }
 
         return Task.WhenAll(steps).WaitAsync(cancellation);
@@ -117,6 +121,9 @@ internal sealed class HubNode : IDisposable
     /// </summary>
     private async Task<bool> RequestAsync(Envelope request, PendingCalls.Call call, CancellationToken cancellation)
     {
+        if (_backplane.RefusalIfFull() is { } refusal)
+            throw refusal;
+
         await _replyTargetRegistered.WaitAsync(cancellation).ConfigureAwait(false);
         try
         {

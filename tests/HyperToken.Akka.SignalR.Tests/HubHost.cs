@@ -34,7 +34,7 @@ internal sealed class HubHost : IAsyncDisposable, ILoggerProvider, ILogger, IUse
             .AddHyperToken().AddMessagePackProtocol();
         builder.Services.AddAkka("shop", akka => akka.AddHocon($"{TestNode.Config}\n{config}", HoconAddMode.Prepend)).AddHyperToken();
         _app = builder.Build();
-        _app.MapHub<TestHub>("/hub");
+        _app.MapHub<TestHub>("/hub", http => (http.TransportSendTimeout, http.WebSockets.CloseTimeout) = (Poll.Timeout, Poll.Timeout));
     }
 
     /// <summary>The backplane's warnings.</summary>

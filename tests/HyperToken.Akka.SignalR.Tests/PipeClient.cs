@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.IO.Pipelines;
+using System.Text;
 using System.Text.Json;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.SignalR;
@@ -12,12 +13,12 @@ namespace HyperToken.SignalR.Tests;
 internal sealed class PipeClient : IDuplexPipe, IAsyncDisposable
 {
     private readonly Pipe _pipe = new();
-    private readonly HubHost _node;
+    private readonly HubLifetimeManager<TestHub> _manager;
 
-    private PipeClient(HubHost node)
+    private PipeClient(HubLifetimeManager<TestHub> manager, string id)
     {
-        var socket = new DefaultConnectionContext { Transport = this };
-        (_node, Connection) = (node, new HubConnectionContext(socket, new(), NullLoggerFactory.Instance));
+        var socket = new DefaultConnectionContext(id) { Transport = this };
+        (_manager, Connection) = (manager, new HubConnectionContext(socket, new(), NullLoggerFactory.Instance));
         Connection.Protocol = new JsonHubProtocol();
     }
 
@@ -29,11 +30,30 @@ internal sealed class PipeClient : IDuplexPipe, IAsyncDisposable
 
     PipeWriter IDuplexPipe.Output => _pipe.Writer;
 
-    public static async Task<PipeClient> ConnectAsync(HubHost node)
+    public static Task<PipeClient> ConnectAsync(HubHost node) => ConnectAsync(node.Manager, $"{Guid.NewGuid()}", user: null);
+
+    public static async Task<PipeClient> ConnectAsync(HubLifetimeManager<TestHub> manager, string id, string? user)
     {
-        var client = new PipeClient(node);
-        await node.Manager.OnConnectedAsync(client.Connection);
+        var client = new PipeClient(manager, id) { Connection = { UserIdentifier = user } };
+        await manager.OnConnectedAsync(client.Connection);
         return client;
+    }
+
+    /// <summary>Returns the JSON received since the last call, up to the latest message of one sender.</summary>
+    public async Task<string> TakeReceivedAsync(HubLifetimeManager<TestHub> sender)
+    {
+        var (marking, text, isLast) = (sender.SendConnectionAsync(Id, "end", ["end"]), new StringBuilder(), false);
+        while (!isLast)
+        {
+            var read = await _pipe.Reader.ReadAsync().AsTask().WaitAsync(Poll.Timeout);
+            var messages = Encoding.UTF8.GetString(read.Buffer);
+            _pipe.Reader.AdvanceTo(read.Buffer.End);
+            text.Append(messages);
+            isLast = messages.Contains("[\"end\"]", StringComparison.Ordinal);
+        }
+
+        await marking;
+        return text.ToString();
     }
 
     public async Task<string> ReadInvocationIdAsync()
@@ -46,5 +66,5 @@ internal sealed class PipeClient : IDuplexPipe, IAsyncDisposable
         return message.RootElement.GetProperty("invocationId").GetString()!;
     }
 
-    public async ValueTask DisposeAsync() => await _node.Manager.OnDisconnectedAsync(Connection);
+    public async ValueTask DisposeAsync() => await _manager.OnDisconnectedAsync(Connection);
 }

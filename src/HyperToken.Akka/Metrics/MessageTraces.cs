@@ -17,6 +17,9 @@ namespace HyperToken.Metrics;
 /// </remarks>
 internal static class MessageTraces
 {
+    /// <summary>Begins the names of SignalR's backplane, which continue with <c>HUB/all</c> or <c>HUB/KIND/ID</c>.</summary>
+    public const string HubPrefix = "hypertoken.signalr/";
+
     private static readonly ActivitySource Source = new(PeerMetrics.MeterName);
 
     /// <summary>Whether any listener is attached. If not, callers need not even compute the message's id.</summary>
@@ -124,9 +127,16 @@ internal static class MessageTraces
 
     private static Activity? Describe(Activity? span, string topic, in PeerId peer)
     {
-        span?.DisplayName = $"{span.OperationName} {topic}";
-        return span?.SetTag("messaging.system", "hypertoken").SetTag("messaging.destination.name", topic)
-            .SetTag("messaging.operation.name", span.OperationName)
+        if (span is null)
+            return null;
+
+        // Tracing systems group by span name, so it must not differ for each user or connection.
+        var template = topic.StartsWith(HubPrefix, StringComparison.Ordinal) && topic.Split('/', 4) is [_, var hub, var kind, _]
+            ? $"{HubPrefix}{hub}/{kind}/{{id}}"
+            : null;
+        span.DisplayName = $"{span.OperationName} {template ?? topic}";
+        return span.SetTag("messaging.system", "hypertoken").SetTag("messaging.destination.name", topic)
+            .SetTag("messaging.destination.template", template).SetTag("messaging.operation.name", span.OperationName)
             .SetTag("messaging.operation.type", span.Kind == ActivityKind.Producer ? "send" : span.OperationName)
             .SetTag("messaging.message.type", TopicMessage.MessageType).SetTag(PeerMetrics.PeerTag, peer.ShortId);
     }

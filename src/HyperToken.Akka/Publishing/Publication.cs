@@ -17,7 +17,7 @@ internal abstract class Publication(string type, ReadOnlyMemory<byte> payload)
 
     /// <summary>
     /// Whether the publication waits in the queue without a time-out. A relay's messages do, because back-pressure reaches its clients. So
-    /// does the broadcast of an object that was already sent directly to its subscribers.
+    /// does the broadcast of an object that was already sent directly to its subscribers, and so do SignalR's messages.
     /// </summary>
     public bool WaitsIndefinitely { get; set; }
 

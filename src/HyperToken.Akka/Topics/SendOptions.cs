@@ -19,4 +19,7 @@ public readonly record struct SendOptions
     /// that awaits each call. The result is then true, even if no actor has the name.
     /// </summary>
     public bool EndsWhenAccepted { get; init; }
+
+    /// <summary>Whether the call waits out back-pressure instead of failing. The caller then has to bound what waits.</summary>
+    internal bool WaitsIndefinitely { get; init; }
 }

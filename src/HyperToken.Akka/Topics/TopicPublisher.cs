@@ -56,7 +56,7 @@ internal sealed class TopicPublisher(HyperTokenPeer peer, TopicsHandle handle)
     {
         ArgumentException.ThrowIfNullOrEmpty(name);
         var sender = options.Sender ?? ActorCell.GetCurrentSelfOrNoSender();
-        var nodes = await RouteAsync(route, name, message, sender, options.EndsWhenAccepted).ConfigureAwait(false);
+        var nodes = await RouteAsync(route, name, message, sender, options).ConfigureAwait(false);
         return nodes > 0 || options.EndsWhenAccepted;
     }
 
@@ -65,14 +65,14 @@ internal sealed class TopicPublisher(HyperTokenPeer peer, TopicsHandle handle)
     /// too large to track subscribers, it broadcasts a topic's object and returns <c>SessionTable.MaxNodes</c>.
     /// </summary>
     public Task<int> RouteAsync(
-        TopicRoute route, string name, object message, IActorRef? sender, bool mayCompleteBeforeRouting = false, RouteScope? scope = null)
+        TopicRoute route, string name, object message, IActorRef? sender, SendOptions options = default, RouteScope? scope = null)
     {
         if (route is TopicRoute.Topic or TopicRoute.TopicIfSubscribed && scope is null && handle.TooManyNodes.IsCompleted)
             return PublishToAllAsync();
 
         return MessageTraces.TracePublish(
-            name, peer.Id, (Self: this, route, name, message, sender, IsEarly: mayCompleteBeforeRouting, scope),
-            static call => call.Self.WriteAndRouteAsync(call.route, call.name, call.message, call.sender, call.IsEarly, call.scope));
+            name, peer.Id, (Self: this, route, name, message, sender, options, scope),
+            static call => call.Self.WriteAndRouteAsync(call.route, call.name, call.message, call.sender, call.options, call.scope));
 
         async Task<int> PublishToAllAsync()
         {
@@ -140,13 +140,14 @@ internal sealed class TopicPublisher(HyperTokenPeer peer, TopicsHandle handle)
     }
 
     private Task<int> WriteAndRouteAsync(
-        TopicRoute route, string name, object message, IActorRef? sender, bool mayCompleteBeforeRouting, RouteScope? scope)
+        TopicRoute route, string name, object message, IActorRef? sender, SendOptions options, RouteScope? scope)
     {
         var durable = scope is null ? FindDurable(route, name) : null;
         var payload = handle.Writer.Write(name, message, sender, isSelective: true, isDurable: durable is not null);
         var routed = new RoutedPublication(route, name, message, sender, payload)
         {
-            MayCompleteBeforeRouting = mayCompleteBeforeRouting,
+            MayCompleteBeforeRouting = options.EndsWhenAccepted,
+            WaitsIndefinitely = options.WaitsIndefinitely,
             Scope = scope,
         };
         return durable is not null
