@@ -1,3 +1,4 @@
+using Microsoft.Extensions.Caching.Hybrid;
 using Microsoft.Extensions.Caching.Memory;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
@@ -25,6 +26,24 @@ public static class HyperTokenCaching
             .WithPostSetup((_, cache) => setup.Backplane?.Attach(cache));
     }
 
+    /// <summary>
+    /// Registers the cache as .NET's <see cref="HybridCache"/>, like <c>AsHybridCache</c>. Without a second-level cache, only changes
+    /// invalidate the copies of other nodes, and loads do not.
+    /// </summary>
+    /// <param name="builder">A cache with <see cref="WithHyperTokenBackplane"/>. Leave its <c>SkipBackplaneNotifications</c> off.</param>
+    public static IFusionCacheBuilder AsClusterHybridCache(this IFusionCacheBuilder builder)
+    {
+        ArgumentNullException.ThrowIfNull(builder);
+        builder.Services.AddSingleton<HybridCache>(
+            services => new ClusterHybridCache(services.GetRequiredService<IFusionCacheProvider>().GetCache(builder.CacheName)));
+
+        // The advisor would recommend SkipBackplaneNotifications, with which changes leave other nodes stale.
+        return builder.WithOptions(options => options.EnableBestPracticesAdvisor &= HasSecondLevel(builder));
+    }
+
+    private static bool HasSecondLevel(IFusionCacheBuilder builder) =>
+        builder is not { UseRegisteredDistributedCache: false, DistributedCache: null, DistributedCacheFactory: null };
+
     /// <summary>The steps that run while FusionCache builds a cache, in their order.</summary>
     private sealed class Setup(IFusionCacheBuilder builder)
     {
@@ -32,9 +51,6 @@ public static class HyperTokenCaching
         private DroppableMemory? _memory;
 
         public Backplane? Backplane { get; private set; }
-
-        private bool HasSecondLevel =>
-            builder is not { UseRegisteredDistributedCache: false, DistributedCache: null, DistributedCacheFactory: null };
 
         /// <summary>
         /// Makes the builder wrap the memory cache in a <see cref="DroppableMemory"/>. This runs only when the cache is built, because the
@@ -61,7 +77,7 @@ public static class HyperTokenCaching
                 _options.WaitForInitialBackplaneSubscribe = true;
 
                 // FusionCache assumes that any supplied memory cache is shared, and would warn of colliding keys.
-                if (shared is null && !HasSecondLevel)
+                if (shared is null && !HasSecondLevel(builder))
                     _options.MissingCacheKeyPrefixWarningLogLevel = LogLevel.None;
 
                 return _memory = new DroppableMemory(shared ?? new MemoryCache(new MemoryCacheOptions()));
