@@ -14,12 +14,15 @@ public sealed class BurstTests
     [InlineData(false)]
     public async Task A_link_should_keep_to_the_smaller_frame_size_of_Akka_Remote(bool isSeedSmaller)
     {
-        const string smaller = "akka.remote.dot-netty.tcp.maximum-frame-size = 40000b";
+        const string smaller = "akka.remote.dot-netty.tcp.maximum-frame-size = 32000b";
         await using var first = await ClusterNode.StartAsync(config: isSeedSmaller ? smaller : "");
         await using var second = await ClusterNode.StartAsync(first, config: isSeedSmaller ? "" : smaller);
 
         await BurstAsync(count: 300, first, second);
         await BurstAsync(count: 300, second, first);
+
+        await first.PublishAsync(new byte[300_000]);
+        await Poll.UntilAsync(() => second.Received.Any(each => each is byte[] { Length: 300_000 }), "the long object has arrived");
     }
 
     [Fact]
