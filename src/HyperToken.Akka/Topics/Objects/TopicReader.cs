@@ -75,10 +75,11 @@ internal sealed class TopicReader(ExtendedActorSystem system, bool repliesWithFa
     /// </summary>
     private IActorRef? SenderOf(TopicMessage message)
     {
-        // A path with "akka://" but not our root is from another actor system that has no Akka.Remote. Its sender cannot be answered,
-        // and resolving the path would log a warning for each object.
+        // A path with neither a host nor our root is from another actor system that has no Akka.Remote. Its sender cannot be answered,
+        // and resolving the path would log a warning for each object. The scheme does not tell: Akka.NET 1.6 uses it for remoting too.
         if (message.Sender.StartsWith("akka://", StringComparison.Ordinal)
-            && !message.Sender.StartsWith(_localRoot, StringComparison.Ordinal))
+            && !message.Sender.StartsWith(_localRoot, StringComparison.Ordinal)
+            && !(ActorPath.TryParseAddress(message.Sender, out var address) && address.HasGlobalScope))
             return system.DeadLetters;
 
         var sender = message.Sender.Length > 0 ? system.Serialization.DeserializeActorRef(message.Sender) : ActorRefs.NoSender;
