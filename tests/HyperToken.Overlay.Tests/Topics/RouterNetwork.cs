@@ -122,6 +122,8 @@ internal sealed class RouterNode : IRouterOutput, INodeOutput
 
     public List<string> Broadcasts { get; } = [];
 
+    public List<NodeSignal> OtherSignals { get; } = [];
+
     public List<(string Text, bool IsMarked, OpenTask Task)> Tasks { get; } = [];
 
     public List<OpenTask> Withdrawn { get; } = [];
@@ -211,6 +213,9 @@ internal sealed class RouterNode : IRouterOutput, INodeOutput
                 break;
             case DeliverySettled { Outcome.Kind: OutcomeKind.Confirmed } settled:
                 Confirmed.Add(settled.DeliveryNumber);
+                break;
+            default:
+                OtherSignals.Add(signal);
                 break;
         }
     }

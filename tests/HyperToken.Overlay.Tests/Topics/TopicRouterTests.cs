@@ -43,6 +43,24 @@ public sealed class TopicRouterTests
     }
 
     [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_node_that_never_answers_should_cause_a_warning_only_while_it_may_be_a_member(bool isRemoved)
+    {
+        var network = new RouterNetwork();
+        var (killed, survivor) = (network.Add(member: "killed"), network.Add(member: "survivor"));
+        network.RunUntil(() => survivor.Router.IsReady);
+        killed.IsCutOff = true;
+        var late = network.Add(member: "late");
+        network.RunUntil(() => late.Router.HasSessionWith(killed.Id));
+
+        late.Do(router => router.OnClusterMembers(isRemoved ? ["survivor"] : ["survivor", "killed"]));
+        network.RunUntil(() => !late.Router.HasSessionWith(killed.Id));
+
+        Assert.Equal(!isRemoved, late.OtherSignals.Exists(signal => $"{signal}".Contains("has never answered", StringComparison.Ordinal)));
+    }
+
+    [Theory]
     [InlineData(0, 100, 100)]
     [InlineData(100, 10, 20)]
     public void Messages_should_share_segments_only_while_packets_stand_in_a_queue(int queueMs, int least, int most)

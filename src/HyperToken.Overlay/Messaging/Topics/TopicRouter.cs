@@ -256,7 +256,8 @@ internal sealed class TopicRouter : ISessionHandler
 
     void ISessionHandler.OnEnded(TopicNode node, IReadOnlyList<byte[]> undelivered)
     {
-        if (node.Incarnation == 0)
+        // If all members of the cluster have answered, the node has died, or is a leaf outside the cluster, which warns in its own log.
+        if (node.Incarnation == 0 && (_context.Self.ClusterAddress.Length == 0 || _sessions.LacksClusterMember))
             _context.Warn(nameof(node.Incarnation), $"Peer {node.Name} has never answered, so it gets no selective topics. " +
                 "If it still runs and is a leaf, set hypertoken.strategy = hybrid.");
 

@@ -55,9 +55,11 @@ internal sealed class SessionTable(TopicContext context, IRouterOutput output, I
     public bool HasCapacity => _full.Count == 0;
 
     /// <summary>Whether a node with a new session has yet to send its registrations, and may be a member of the cluster.</summary>
-    public bool AwaitsClusterMember =>
-        Nodes.Any(node => node.LastAnsweredSync == 0)
-        && _clusterMembers.Except(Nodes.Where(node => node.LastAnsweredSync > 0).Select(node => node.ClusterAddress)).Any();
+    public bool AwaitsClusterMember => Nodes.Any(node => node.LastAnsweredSync == 0) && LacksClusterMember;
+
+    /// <summary>Whether the cluster has a member that has not sent its registrations.</summary>
+    public bool LacksClusterMember =>
+        _clusterMembers.Except(Nodes.Where(node => node.LastAnsweredSync > 0).Select(node => node.ClusterAddress)).Any();
 
     public bool Contains(PeerId id) => _nodes.ContainsKey(id);
 
