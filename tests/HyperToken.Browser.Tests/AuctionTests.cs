@@ -17,6 +17,7 @@ public sealed class AuctionTests(Browser browser) : PageTests(browser)
             var cached = await pages[2].TextContentAsync("footer");
             Assert.Equal(cached, await ReloadAsync(pages[2]));
 
+            var outdated = await pages[2].WaitForSelectorAsync("text=Bid 45");
             await pages[0].ClickAsync("text=Bid 45");
             await pages[1].ClickAsync("text=Bid 50");
 
@@ -25,6 +26,8 @@ public sealed class AuctionTests(Browser browser) : PageTests(browser)
 
             await pages[0].WaitForSelectorAsync("text=Bidder <b>1 has outbid you on the Clock.");
             Assert.Equal("", await pages[2].TextContentAsync("#notice"));
+            await outdated!.EvaluateAsync("button => button.click()");
+            Assert.Equal("Your bid is too low.", await pages[2].TextContentAsync("#notice:not(:empty)"));
             await Poll.UntilAsync(
                 async () => await ReloadAsync(pages[2]) != cached && await pages[2].IsVisibleAsync("text=Bid 55"),
                 () => "the third node serves a stale list");
@@ -34,6 +37,8 @@ public sealed class AuctionTests(Browser browser) : PageTests(browser)
             auction.Kill();
             await auction.WaitForExitAsync();
         }
+
+        Assert.DoesNotMatch("FUSION|HubException", await auction.StandardOutput.ReadToEndAsync());
     }
 
     private static async Task<string[]> AddressesAsync(Process auction)

@@ -1,16 +1,15 @@
-using ZiggyCreatures.Caching.Fusion;
+using Microsoft.Extensions.Caching.Hybrid;
 
 namespace Auction;
 
 /// <summary>Keeps the list of lots in this node's cache.</summary>
-internal sealed class Catalog(IFusionCache cache, Database database)
+internal sealed class Catalog(HybridCache cache, Database database)
 {
     private const string Key = "lots";
 
-    /// <summary>Caches the list without notifying other nodes: loading this node's copy must not invalidate theirs.</summary>
-    private static readonly FusionCacheEntryOptions OwnCopy = new(TimeSpan.FromHours(1)) { SkipBackplaneNotifications = true };
+    private static readonly HybridCacheEntryOptions ForAnHour = new() { Expiration = TimeSpan.FromHours(1) };
 
-    public ValueTask<Listing> ReadAsync() => cache.GetOrSetAsync(Key, _ => Task.FromResult(database.List()), OwnCopy);
+    public ValueTask<Listing> ReadAsync() => cache.GetOrCreateAsync(Key, _ => ValueTask.FromResult(database.List()), ForAnHour);
 
     /// <summary>Removes the list from the caches of all nodes.</summary>
     public ValueTask InvalidateAsync() => cache.RemoveAsync(Key);

@@ -24,7 +24,7 @@ internal static class Node
             """, HoconAddMode.Prepend)).AddHyperToken();
 
         builder.Services.AddSignalR().AddHyperToken();
-        builder.Services.AddFusionCache().WithHyperTokenBackplane();
+        builder.Services.AddFusionCache().WithHyperTokenBackplane().AsClusterHybridCache();
 
         var app = builder.Build();
         app.UseFileServer();

@@ -45,7 +45,8 @@ function show(hub, lot) {
 
         const button = row.insertCell().appendChild(document.createElement('button'));
         button.textContent = `Bid ${price + 5}`;
-        button.onclick = () => hub.invoke('Bid', name, price + 5).then(() => notify(''), error => notify(error.message));
+        button.onclick = () => hub.invoke('Bid', name, price + 5)
+            .then(isAccepted => notify(isAccepted ? '' : 'Your bid is too low.'), error => notify(error.message));
         return row;
     }));
 }
