@@ -36,7 +36,9 @@ public sealed class ClusterMembers(ActorSystem system, string? role = null) : IM
         var state = cluster.State;
         if (state.Members.IsEmpty)
         {
-            var hint = seeds.IsEmpty ? "" : " Do its seed nodes run (akka.cluster.seed-nodes)?";
+            var hint = seeds.IsEmpty
+                ? " It has no seed nodes (akka.cluster.seed-nodes), so it waits for a bootstrap or for Cluster.Join."
+                : " Do its seed nodes run (akka.cluster.seed-nodes)?";
             throw new SeedException($"{system.Name} has not joined its cluster, which would name the other peers.{hint}");
         }
 

@@ -169,6 +169,9 @@ public sealed class ClusterPeer : IAsyncDisposable
 
     private static async Task<ClusterPeer> StartPartsAsync(ActorSystem system, ClusterPeerOptions options, PeerHolder holder)
     {
+        if (SingleProcess.Is(system))
+            SingleProcess.Start(system);
+
         var peer =
             await StartPeerAsync(system, new PeerOptions { Keys = options.Keys, Settings = options.Settings, Address = options.Address })
                 .ConfigureAwait(false);

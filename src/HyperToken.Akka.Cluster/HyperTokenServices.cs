@@ -18,7 +18,7 @@ public static class HyperTokenServices
     /// Does what <see cref="HyperTokenHosting.WithHyperToken"/> does, and registers <see cref="ITopics"/> unless the application
     /// has its own. It reads the section <c>HyperToken</c> of the host's configuration. The peer starts before the application's actors.
     /// </summary>
-    /// <param name="services">The services, after <c>AddAkka</c>. The actor system must be a cluster node.</param>
+    /// <param name="services">The services, after <c>AddAkka</c>. Without any cluster settings, the node runs as a single process.</param>
     /// <exception cref="InvalidOperationException"><c>AddAkka</c> has not been called.</exception>
     public static IServiceCollection AddHyperToken(this IServiceCollection services)
     {
@@ -43,6 +43,7 @@ public static class HyperTokenServices
 
     private static void Configure(AkkaConfigurationBuilder akka, IServiceProvider provider)
     {
+        SingleProcess.UseUnlessConfigured(akka);
         var options = provider.GetRequiredService<IOptions<HyperTokenOptions>>().Value;
         var settings = new HostSettings(provider.GetService<IConfiguration>(), options);
         HoconLineEnds.WarnOfMisreadFiles(provider);

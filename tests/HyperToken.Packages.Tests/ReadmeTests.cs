@@ -2,12 +2,13 @@ using System.Net.Http.Json;
 
 namespace HyperToken.Packages.Tests;
 
-/// <summary>Builds README's program from the packages, and runs it as the nodes of a cluster.</summary>
+/// <summary>Builds README's program from the packages, and runs it alone and as the nodes of a cluster.</summary>
 [Collection(nameof(PackedFolder))]
 [Trait("Category", "Slow")]
 public sealed class ReadmeTests(PackedFolder folder)
 {
     private const string Listening = "Now listening on: ";
+    private const string Alone = "runs as a single process";
     private const string Mixture = "mixes versions of Akka.NET";
 
     private readonly string _code = Snippet.ReadAll().Single(snippet => snippet.Document == "README.md").Program;
@@ -17,6 +18,7 @@ public sealed class ReadmeTests(PackedFolder folder)
     public async Task An_order_that_must_not_charge_the_card_should_be_billed_as_such_on_another_node()
     {
         var code = _code
+            .Replace(".WithTopicHandler", """.AddHoconFile("cluster.conf", HoconAddMode.Prepend).WithTopicHandler""")
             .Replace("record Order(string Item);", "record Order(string Item) { public bool ChargeCard { get; init; } = true; }")
             .Replace("{order.Message.Item}", "{order.Message}");
         var program = await folder.BuildAsync("charge-card", code, Installation.PackagesIn(Installation.Recipe));
@@ -36,6 +38,7 @@ public sealed class ReadmeTests(PackedFolder folder)
             () => $"{first.Output}\n{second.Output}\nA node bills an order of the other");
 
         Assert.Null(first.LineWith(Mixture));
+        Assert.Null(first.LineWith(Alone));
         Assert.EndsWith(", ChargeCard = False }", ForeignBill());
 
         string? ForeignBill() => second.LineWith("billed Order { Item = tea") ?? first.LineWith("billed Order { Item = cup");
@@ -43,13 +46,16 @@ public sealed class ReadmeTests(PackedFolder folder)
 
     /// <summary>Our Hyperion package raises some parts of Akka.NET, and the others stay at the lowest version that we allow.</summary>
     [Fact]
-    public async Task A_service_with_mixed_versions_of_Akka_should_warn_and_work()
+    public async Task The_program_should_run_alone_as_printed_and_warn_of_mixed_versions_of_Akka()
     {
-        using var node = Start(await folder.BuildAsync("mixture", _code, otherPackages: []), _seedPort);
+        var program = await folder.BuildAsync("mixture", _code, otherPackages: []);
+        using var node = new RunningProgram(new("dotnet", [program, "--urls", "http://127.0.0.1:0", "--environment", "Production"]));
 
         await OrderAsync(node, new { item = "tea" });
 
         await node.PrintsAsync("billed tea");
+        Assert.Contains("[WARNING]", await node.PrintsAsync(Alone));
+        Assert.Single(node.Output.Split('\n'), line => line.Contains(Alone, StringComparison.Ordinal));
         Assert.Matches(@"1\.5\.71 \([^)]*Akka\.Remote", await node.PrintsAsync(Mixture));
     }
 

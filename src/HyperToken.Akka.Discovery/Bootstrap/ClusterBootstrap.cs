@@ -2,6 +2,7 @@ using Akka.Actor;
 using Akka.Cluster;
 using Akka.Discovery;
 using Akka.Event;
+using HyperToken.Clustering.Hosting;
 using HyperToken.Discovery.Bootstrap;
 
 namespace HyperToken.Discovery;
@@ -74,7 +75,7 @@ public sealed class ClusterBootstrap
     public static ClusterBootstrap Start(ActorSystem system)
     {
         ArgumentNullException.ThrowIfNull(system);
-        if (((ExtendedActorSystem)system).Provider is not ClusterActorRefProvider)
+        if (((ExtendedActorSystem)system).Provider is not ClusterActorRefProvider || SingleProcess.Is(system))
             throw new InvalidOperationException($"{system.Name} is not a cluster node: set akka.actor.provider = cluster.");
         if (!Cluster.Get(system).Settings.SeedNodes.IsEmpty)
             throw new InvalidOperationException(
