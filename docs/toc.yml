@@ -14,6 +14,7 @@
   items:
     - href: recipes/install.md
     - href: recipes/consume.md
+    - href: recipes/outbox.md
     - href: recipes/failed-messages.md
     - href: recipes/cluster.md
     - href: recipes/migrate.md

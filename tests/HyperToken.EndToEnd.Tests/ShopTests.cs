@@ -12,6 +12,7 @@ public sealed partial class ShopTests : IDisposable
 {
     private readonly int _port = Ports.FreeInARow(4);
     private readonly ConcurrentQueue<string> _lines = [];
+    private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory();
     private readonly Process _shop;
 
     public ShopTests()
@@ -19,6 +20,7 @@ public sealed partial class ShopTests : IDisposable
         _shop = Process.Start(new ProcessStartInfo("dotnet", [Path.Combine(AppContext.BaseDirectory, "Shop.dll"), $"{_port}"])
         {
             RedirectStandardOutput = true,
+            Environment = { ["TMPDIR"] = _folder.FullName, ["database"] = null },
         })!;
         _shop.OutputDataReceived += (_, line) => _lines.Enqueue(line.Data ?? "");
         _shop.BeginOutputReadLine();
@@ -141,6 +143,7 @@ public sealed partial class ShopTests : IDisposable
 
         _shop.WaitForExit();
         _shop.Dispose();
+        _folder.Delete(recursive: true);
     }
 
     [GeneratedRegex("""^curl (-X (?<method>\w+) )?"http://127\.0\.0\.1:520(?<node>[0-2])(?<path>/[^"]*)"\r?$""", RegexOptions.Multiline)]

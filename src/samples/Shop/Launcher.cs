@@ -33,6 +33,11 @@ internal static class Launcher
         using var interrupt = PosixSignalRegistration.Create(PosixSignal.SIGINT, OnStopSignal);
         using var terminate = PosixSignalRegistration.Create(PosixSignal.SIGTERM, OnStopSignal);
         string[] urls = [.. Enumerable.Range(port, 3).Select(webPort => $"http://127.0.0.1:{webPort}")];
+        var folder = Directory.CreateTempSubdirectory("shop-");
+        var database = Environment.GetEnvironmentVariable("database") ?? $"Data Source={Path.Combine(folder.FullName, "shop.db")}";
+
+        // The nodes inherit it. On a command line, other users could read its password.
+        Environment.SetEnvironmentVariable("database", database);
         List<Process> processes = [];
         try
         {
@@ -52,6 +57,7 @@ internal static class Launcher
             await Task.WhenAll(processes.Select(process => process.WaitForExitAsync(CancellationToken.None)));
         }
 
+        folder.Delete(recursive: true);
         return 0;
 
         Process StartNode(int index, int clusterPort) => Start(

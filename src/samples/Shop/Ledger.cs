@@ -2,18 +2,21 @@ using HyperToken;
 
 namespace Shop;
 
-/// <summary>Stands in for a database session, such as a <c>DbContext</c>. It is scoped, so each message gets its own.</summary>
-internal sealed class Ledger(IConfiguration settings)
+/// <summary>Records the bills. It is scoped like its <c>DbContext</c>, so each message gets its own.</summary>
+internal sealed class Ledger(IConfiguration settings, ShopDb? database = null)
 {
-    /// <summary>
-    /// Prints the charge for an order. An order can be redelivered after a crash, so a real ledger uses the order id as a unique key, and
-    /// no customer pays twice.
-    /// </summary>
-    public Task ChargeAsync(Confirmable<Order> message, decimal amount, CancellationToken cancellationToken)
+    /// <summary>Charges for an order. An order can arrive again after a crash, and only a database keeps it from a second bill.</summary>
+    public async Task ChargeAsync(Confirmable<Order> message, decimal amount, CancellationToken cancellationToken)
     {
         var order = message.Message;
+        if (database is not null && !await database.TryBillAsync(order, amount, cancellationToken))
+        {
+            Console.WriteLine($"The shop has already billed order {order.Id}");
+            return;
+        }
+
         var line = FormattableString.Invariant(
             $"{settings["name"]} bills {order.Customer}: {amount:0.00} for {order.Article} ({Order.Describe(message)})");
-        return Console.Out.WriteLineAsync(line.AsMemory(), cancellationToken);
+        await Console.Out.WriteLineAsync(line.AsMemory(), cancellationToken);
     }
 }

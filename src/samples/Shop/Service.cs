@@ -28,7 +28,10 @@ internal static class Service
             .AddHocon($$"""
                 akka.loglevel = {{settings["akka-log"] ?? "WARNING"}}
                 hypertoken { strategy = hybrid, supernode.permanent = on, relay.access = strict }
-                hypertoken.topics.durable = [{ topic = {{Order.Topic}}, keep-bytes = 256 MiB }]
+                hypertoken.topics.durable = [
+                  { topic = {{Order.Topic}}, keep-bytes = 256 MiB },
+                  { topic = {{Reminders.Topic}}, keep-bytes = 16 MiB }
+                ]
                 {{settings.ClusterHocon()}}
                 {{settings.SecretHocon()}}
                 """, HoconAddMode.Prepend)
@@ -36,6 +39,7 @@ internal static class Service
             .WithTopicHandler<PriceList, Price>(Price.Topic, new() { Start = SubscriptionStart.Beginning })
             .WithTopicHandler<Billing, Order>(Order.Topic, Billing.Options)
             .WithTopicHandler<Journal, Order>(Order.Topic, Journal.Options)
+            .WithTopicHandler<Reminders, Order>(Reminders.Topic, new() { Group = "reminders" })
 #if PETABRIDGE_CMD
             .WithHyperTokenCommands()
 #endif
@@ -47,7 +51,14 @@ internal static class Service
         builder.Services.AddHyperToken(options => options.FastJson = true);
         if (settings["admin"] is { } admin)
             builder.Services.AddHyperTokenAdmin(AdminSettings.Parse(admin, settings.Words("admin-token")[0]));
+        if (settings["database"] is { } connection)
+        {
+            using var database = new ShopDb(connection);
+            database.Database.EnsureCreated();      // a real shop runs migrations before it deploys
+            builder.Services.AddScoped(_ => new ShopDb(connection)).AddHostedService<Outbox>();
+        }
 
+        var remindAfter = settings.GetValue("remind-after", TimeSpan.FromSeconds(30));
         var app = builder.Build();
         app.Lifetime.ApplicationStopping.Register(() => Console.WriteLine($"{name} is stopping"));
         app.Lifetime.ApplicationStopped.Register(() => Console.WriteLine($"{name} has stopped"));
@@ -56,11 +67,15 @@ internal static class Service
         app.MapHealthChecks("/health", new() { Predicate = check => !check.Tags.Contains("ready") });
         app.MapGet("/", () => Results.File(Path.Combine(AppContext.BaseDirectory, "page.html"), "text/html"));
         app.MapGet("/orders", (IRequiredActor<OrderBook> book) => book.ActorRef.Ask<Order[]>(new OrderBook.GetRecentOrders()));
-        app.MapPost("/orders/{article}", async (string article, string? customer, ActorSystem system) =>
+        app.MapPost("/orders/{article}", async (string article, string? customer, ActorSystem system, HttpContext request) =>
         {
             var node = ClusterPeer.Of(system);
             var order = new Order(Guid.NewGuid(), article, customer ?? "a guest", name);
-            await node.Topics.PublishAsync(Order.Topic, order);     // completes when two nodes have the order
+            if (request.RequestServices.GetService<ShopDb>() is { } database)
+                await database.PlaceAsync(order, remindAfter);
+            else
+                await node.Topics.PublishAsync(Order.Topic, order);     // completes when two nodes have the order
+
             await order.AnnounceAsync(node.Peer, node.Topics);
             return order;
         });
