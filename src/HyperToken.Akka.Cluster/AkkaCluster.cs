@@ -1,5 +1,6 @@
 using Akka.Actor;
 using Akka.Cluster;
+using HyperToken.Clustering.Hosting;
 using HyperToken.Clustering.Links;
 using HyperToken.Log;
 
@@ -28,4 +29,21 @@ internal sealed class AkkaCluster(ActorSystem system) : ICluster
     }
 
     public string? NodeIn(string peerAddress) => MemberAddress.NodeIn(peerAddress)?.ToString();
+
+    public IEnumerable<string> Advise()
+    {
+        if (SingleProcess.Is(system))
+        {
+            yield return "It runs as a single process. To form a cluster, set akka.actor.provider = cluster and akka.cluster.seed-nodes.";
+            yield break;
+        }
+
+        if (_cluster.State.Members.Count == 2)
+            yield return "The cluster has only two nodes, so a crash of one can down the other. Run at least three.";
+        if (_cluster.Settings.SeedNodes.Distinct().Count() == 1)
+            yield return "There is only one seed node, which forms a second cluster when it restarts. Name the same two or three "
+                + "on every node (akka.cluster.seed-nodes, or --cluster-seed).";
+        if (DotNettySettings.Of(system) is not null && system.Settings.Config.GetBoolean("akka.remote.use-passive-connections"))
+            yield return "A restart at the same address can get healthy nodes downed. Set akka.remote.use-passive-connections = off.";
+    }
 }

@@ -26,6 +26,25 @@ public sealed class ClusterOptionsTests : IDisposable
         Assert.DoesNotContain("second cluster", other.Error, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("", false)]
+    [InlineData("akka.remote.use-passive-connections = on", true)]
+    public async Task Status_should_advise_without_failing_and_passive_connections_should_be_off_unless_set(string setting, bool isPassive)
+    {
+        var (config, admin) = (Path.Combine(_folder.FullName, "node.conf"), $"127.0.0.1:{Ports.Free()}");
+        await File.WriteAllTextAsync(config, $"akka.cluster.roles = [shop]\n{setting}");
+        using var node = NodeProcess.Start(
+            "peer", "--listen", "127.0.0.1:0", "--config", config, "--cluster", $"127.0.0.1:{Ports.Free()}", "--admin", admin,
+            "--name", "north", "--json");
+        await node.ShowsAsync("\"event\":\"ready\"");
+        var output = new CapturedText();
+
+        Assert.Equal(0, await HyperTokenCommandLine.RunAsync(["status", admin], output, output));
+
+        Assert.Contains("advice for north: There is only one seed node", output.ToString());
+        Assert.Equal(isPassive, output.ToString().Contains("use-passive-connections", StringComparison.Ordinal));
+    }
+
     private async Task<string> WriteTlsSettingsAsync()
     {
         var (pfx, config) = (Path.Combine(_folder.FullName, "node.pfx"), Path.Combine(_folder.FullName, "cluster.conf"));

@@ -249,7 +249,15 @@ public sealed class NetworkStatus
             TopicCount = topics.Length,
             DurableTopics = report.Log.DurableTopics,
             Troubles = [.. new EnvironmentHealth(_peer, report).Problems()],
+            Advice = _peer.Log.Cluster is { } cluster ? [.. cluster.Advise(), .. AdviseOnGroups(listeners)] : [],
             SecretFingerprints = [.. _peer.Memory.Authentication?.Admission.Secret?.Fingerprints ?? []],
         };
     }
+
+    private IEnumerable<string> AdviseOnGroups(ListenerInfo[] listeners) => listeners
+        .Where(each => each.Registration.Kind == RegistrationKind.Member)
+        .Select(each => (Group: each.Registration.Label, Topic: TopicOrPattern.ToDisplayName(each.Registration.Name)))
+        .Where(each => !_peer.Settings.Log.DurableTopics.Any(durable => durable.Covers(each.Topic)))
+        .Select(each => $"Group '{each.Group}' reads '{each.Topic}', which is not durable, so a crash or a long backlog can lose "
+            + "messages. Add it to hypertoken.topics.durable.");
 }

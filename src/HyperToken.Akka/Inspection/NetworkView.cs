@@ -118,6 +118,10 @@ public sealed record NodeView(
     [JsonInclude]
     internal IReadOnlyList<string> Troubles { get; init; } = [];
 
+    /// <summary>What should change before production, though nothing is wrong yet.</summary>
+    [JsonInclude]
+    internal IReadOnlyList<string> Advice { get; init; } = [];
+
     /// <summary>The fingerprints of its network secrets, the one in use first.</summary>
     [JsonInclude]
     internal IReadOnlyList<string> Secrets { get; init; } = [];
@@ -138,6 +142,7 @@ public sealed record NodeView(
         Topics = status.Topics.ToDictionary(),
         TopicCount = status.TopicCount,
         Troubles = status.Troubles,
+        Advice = status.Advice,
         Secrets = status.SecretFingerprints,
     };
 }

@@ -20,6 +20,9 @@ internal interface ICluster
     /// <param name="grace">How long an exited member is still reported while it remains a neighbour.</param>
     void ReportMembersTo(IActorRef peer, Func<IEnumerable<string>> linked, TimeSpan grace);
 
+    /// <summary>Lists what should change in the cluster before production.</summary>
+    IEnumerable<string> Advise();
+
     /// <summary>Extracts the cluster node's address from a peer's address. Returns null if it contains none.</summary>
     string? NodeIn(string peerAddress);
 }

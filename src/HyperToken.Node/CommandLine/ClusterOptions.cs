@@ -74,6 +74,7 @@ internal sealed class ClusterOptions
         return $$"""
             akka {
               actor.provider = cluster
+              {{(config.HasPath("akka.remote.use-passive-connections") ? "" : "remote.use-passive-connections = off")}}
               remote.dot-netty.tcp { hostname = "{{host}}", port = {{port}}{{(hasTls ? ", enable-ssl = on" : "")}} }
               cluster.seed-nodes = [{{string.Join(
                   ", ", seeds.Select(seed => $"\"{protocol}://{SystemName(parsed)}@{Split(seed).Node}\""))}}]

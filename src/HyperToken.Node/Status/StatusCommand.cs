@@ -39,6 +39,7 @@ internal static class StatusCommand
           missing     copies of unconfirmed messages that the replicas have yet to fetch
 
         The problems of each process follow the tables, with their remedies.
+        So does advice on preparing a cluster for production. Neither changes the exit code.
         Fingerprints of the network secrets are shown while the secrets differ or are being rotated.
 
         With --clients, sends/s and gets/s are messages in the last seconds, waiting is what the client has yet to read,

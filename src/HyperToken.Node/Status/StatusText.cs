@@ -51,6 +51,8 @@ internal static class StatusText
             .. Absent(network),
             .. durable.SelectMany(topic => topic.Notes(), (topic, note) => $"durable topic {topic.Topic}: {note}"),
             .. network.Nodes.SelectMany(node => node.Troubles, (node, trouble) => $"trouble at {node.Name}: {trouble}"),
+            .. network.Nodes.SelectMany(node => node.Advice, (node, advice) => (node.Name, Advice: advice))
+                .GroupBy(each => each.Advice, each => each.Name, (advice, names) => $"advice for {ListOf([.. names])}: {advice}"),
         ];
         if (notes.Length > 0)
             yield return "";
@@ -99,13 +101,11 @@ internal static class StatusText
         var groups = nodes.Where(node => node.Secrets.Count > 0).ToLookup(node => string.Join(", ", node.Secrets), node => node.Name);
         return groups.Count < 2 && nodes.All(node => node.Secrets.Count < 2)
             ? []
-            : groups.Select(names => $"secrets {names.Key}: " + names.Count() switch
-            {
-                var all when all == nodes.Count => "all",
-                > MaxNames and var count => $"{string.Join(", ", names.Take(MaxNames))} and {count - MaxNames} more",
-                _ => string.Join(", ", names),
-            });
+            : groups.Select(names => $"secrets {names.Key}: " + (names.Count() == nodes.Count ? "all" : ListOf([.. names])));
     }
+
+    private static string ListOf(string[] names) =>
+        string.Join(", ", names.Take(MaxNames)) + (names.Length > MaxNames ? $" and {names.Length - MaxNames} more" : "");
 
     /// <param name="rows">The names of the columns, and the rows.</param>
     /// <param name="textColumns">The number of leading columns that are left-aligned. The others are right-aligned.</param>

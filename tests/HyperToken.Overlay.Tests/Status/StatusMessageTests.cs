@@ -46,6 +46,7 @@ public sealed class StatusMessageTests
             LinksByEncryption = [new("tls1.3", 14)],
             Topics = [new("prices", 15)],
             Troubles = ["The disk is full."],
+            Advice = ["Run three nodes."],
             SecretFingerprints = ["0a1b2c3d"],
         };
 
@@ -60,9 +61,11 @@ public sealed class StatusMessageTests
             LinksByEncryption = status.LinksByEncryption,
             Topics = status.Topics,
             Troubles = status.Troubles,
+            Advice = status.Advice,
             SecretFingerprints = status.SecretFingerprints,
         });
         Assert.Equal(status.Troubles, read.Troubles);
+        Assert.Equal(status.Advice, read.Advice);
         Assert.Equal(status.SecretFingerprints, read.SecretFingerprints);
         Assert.Equal(status.Topics, read.Topics);
         Assert.Equal(status.LinksByEncryption, read.LinksByEncryption);

@@ -103,6 +103,9 @@ public sealed record NodeStatus(string Name, string Version, string Role)
     /// <summary>Its problems, each with a remedy.</summary>
     internal IReadOnlyList<string> Troubles { get; init; } = [];
 
+    /// <summary>What should change before production, though nothing is wrong yet.</summary>
+    internal IReadOnlyList<string> Advice { get; init; } = [];
+
     /// <summary>The fingerprints of its network secrets, the one in use first.</summary>
     internal IReadOnlyList<string> SecretFingerprints { get; init; } = [];
 
@@ -143,6 +146,7 @@ public sealed record NodeStatus(string Name, string Version, string Role)
             TopicCount = (uint)TopicCount,
             DurableTopics = { DurableTopicStatus.Write(DurableTopics) },
             Troubles = { TruncateTroubles(Troubles) },
+            Advice = { TruncateTroubles(Advice) },
             Secrets = { SecretFingerprints },
         };
         wire.Linked.AddRange(Linked.Take(MaxLinked));
@@ -190,6 +194,7 @@ public sealed record NodeStatus(string Name, string Version, string Role)
             TopicCount = Int(wire.TopicCount),
             DurableTopics = DurableTopicStatus.Read(wire.DurableTopics),
             Troubles = [.. TruncateTroubles(wire.Troubles)],
+            Advice = [.. TruncateTroubles(wire.Advice)],
             SecretFingerprints = [.. wire.Secrets.Take(MaxSecretFingerprints).Select(Truncate)],
         };
     }
