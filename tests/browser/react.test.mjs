@@ -103,6 +103,29 @@ test('the view shows a new host that says so only after the old one has left', a
     await until(() => component.view.peers.get(bob.id).isHost);
 });
 
+test('a page that is greeted before it is in the lobby stays older than the next', async t => {
+    const empty = await startRelay();
+    t.after(() => empty.stop());
+    let held = [];
+    class Holding extends WebSocket {
+        send(text) { return held ? held.push(() => super.send(text)) : super.send(text); }
+    }
+
+    const { client: ann } = new Page(empty.ready.clients);
+    await until(() => ann.isHost);
+    const { client: bob } = new Page(empty.ready.clients, { WebSocket: Holding });
+    await until(() => bob.peers.get(ann.id)?.isHost);
+    held.splice(0).forEach(send => send());
+    held = null;
+    await bob.ready;
+    const component = await mount({}, empty.ready.clients);
+    await until(() => component.view.peers.get(ann.id)?.isHost && component.view.peers.has(bob.id));
+
+    ann.close();
+    await until(() => bob.isHost || component.view.isHost);
+    assert.ok(bob.isHost);
+});
+
 test('the view follows the state, and shows a write of its own at once', async () => {
     const ann = await enter('STATE');
     const component = await mount({ room: 'STATE' });

@@ -58,6 +58,7 @@ public sealed class TopicRouterTests
         network.RunUntil(() => !late.Router.HasSessionWith(killed.Id));
 
         Assert.Equal(!isRemoved, late.OtherSignals.Exists(signal => $"{signal}".Contains("has never answered", StringComparison.Ordinal)));
+        Assert.DoesNotContain(late.OtherSignals, signal => $"{signal}".Contains("leaf", StringComparison.Ordinal));
     }
 
     [Theory]

@@ -256,10 +256,11 @@ internal sealed class TopicRouter : ISessionHandler
 
     void ISessionHandler.OnEnded(TopicNode node, IReadOnlyList<byte[]> undelivered)
     {
-        // If all members of the cluster have answered, the node has died, or is a leaf outside the cluster, which warns in its own log.
-        if (node.Incarnation == 0 && (_context.Self.ClusterAddress.Length == 0 || _sessions.LacksClusterMember))
+        // If all members of the cluster have answered, the node has died, or is a leaf outside the cluster.
+        var isInCluster = _context.Self.ClusterAddress.Length > 0;
+        if (node.Incarnation == 0 && (!isInCluster || _sessions.LacksClusterMember))
             _context.Warn(nameof(node.Incarnation), $"Peer {node.Name} has never answered, so it gets no selective topics. " +
-                "If it still runs and is a leaf, set hypertoken.strategy = hybrid.");
+                (isInCluster ? "That is normal if it has stopped." : "If it still runs and is a leaf, set hypertoken.strategy = hybrid."));
 
         Registry.Remove(node);
         Members.OnDispatcherGone(node);

@@ -199,8 +199,8 @@ export class Member {
     this.digest = digest;
     this.#room = room;
 
-    // Infinity makes an early profile count as a response to the sync that begins when this client enters that room.
-    this.lastSeenAt = room === this.#client.room ? Date.now() : Infinity;
+    // Infinity makes an early profile count as a response to the sync that begins when this client enters that room, or the lobby.
+    this.lastSeenAt = room === this.#client.room && !this.#client.rooms.hasPendingRequest ? Date.now() : Infinity;
     if (this.#heldEvents)
       this.#announce();
     else if (hasChanged && this.isAnnounced && this.#raisesEvents)
