@@ -118,7 +118,7 @@ public sealed record NodeView(
     [JsonInclude]
     internal IReadOnlyList<string> Troubles { get; init; } = [];
 
-    /// <summary>What should change before production, though nothing is wrong yet.</summary>
+    /// <summary>Advice for production. Nothing is wrong yet.</summary>
     [JsonInclude]
     internal IReadOnlyList<string> Advice { get; init; } = [];
 

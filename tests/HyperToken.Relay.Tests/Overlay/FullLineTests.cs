@@ -35,7 +35,7 @@ public sealed class FullLineTests
     {
         const string Forgetful = "hypertoken { broadcast.repair.max-messages = 1, link.queue = 256 KiB }\n";
         await using var supernode = await NetworkPeer.StartAsync(Supernode + Forgetful + RecordedLog.Config);
-        await using var publisher = await NetworkPeer.StartAsync(Hybrid);
+        await using var publisher = await NetworkPeer.StartAsync(Hybrid + "hypertoken.broadcast.repair.max-messages = 1");
         await using var slow = await NetworkPeer.StartAsync(Hybrid + "hypertoken.broadcast.repair.window = 2 s\n" + RecordedLog.Config);
         await using var wire = new Wire(supernode.Listener.Endpoint);
         var (log, slowLog) = (RecordedLog.Start(supernode.System), RecordedLog.Start(slow.System));
@@ -44,6 +44,10 @@ public sealed class FullLineTests
         await supernode.Peer.JoinAsync([]);
         await AttachAsync(publisher, supernode.Address, supernode);
         await AttachAsync(slow, wire.Address, supernode);
+
+        // A peer sees a gap only behind a message that it has received: earlier ones may predate its start.
+        await publisher.BroadcastAsync($"{sent++}");
+        await Poll.UntilAsync(() => slow.Received.Count == 1, "the first message has arrived");
 
         wire.Stall();
         for (var warned = log.WaitForTextAsync("is too slow, and drops broadcasts"); !warned.IsCompleted; sent++)

@@ -103,7 +103,7 @@ public sealed record NodeStatus(string Name, string Version, string Role)
     /// <summary>Its problems, each with a remedy.</summary>
     internal IReadOnlyList<string> Troubles { get; init; } = [];
 
-    /// <summary>What should change before production, though nothing is wrong yet.</summary>
+    /// <summary>Advice for production. Nothing is wrong yet.</summary>
     internal IReadOnlyList<string> Advice { get; init; } = [];
 
     /// <summary>The fingerprints of its network secrets, the one in use first.</summary>
