@@ -7,13 +7,17 @@ namespace HyperToken.Caching;
 /// <summary>Publishes and applies the invalidations of one cache, through the shared <see cref="CacheNode"/>.</summary>
 internal sealed class Backplane(CacheNode node, DroppableMemory memory, FusionCacheOptions options, ILogger log) : IFusionCacheBackplane
 {
+    /// <summary>One outage can cause several drops, each with a cause of its own.</summary>
+    public const int WarningBurst = 10;
+
     /// <summary>The maximum number of invalidations that wait for the second-level cache concurrently.</summary>
     private const int MaxApplying = 256;
 
     private static readonly TimeSpan ApplyTimeout = TimeSpan.FromSeconds(5);
 
     private readonly Dictionary<string, Task> _applying = [];
-    private readonly WarningLimit _warnings = new(node.Clock);
+    private readonly WarningLimit _warnings = new(node.Clock, WarningBurst);
+    private long _drops;
     private volatile BackplaneSubscriptionOptions? _subscription;
     private volatile TagTimestamps? _tags;
 
@@ -89,7 +93,8 @@ internal sealed class Backplane(CacheNode node, DroppableMemory memory, FusionCa
         memory.Drop();
         _tags?.ReloadClearTimestamps();
         CacheMetrics.Drops.Add(1, new KeyValuePair<string, object?>("cache", options.CacheName));
-        if (_warnings.TryAcquire(out var count))
+        var count = Interlocked.Increment(ref _drops);
+        if (_warnings.TryAcquire(nameof(DropLocalEntries)))
         {
             log.LogWarning(
                 failure, "Cache {Cache} has dropped its local entries, because {Cause} (drop {Count})", options.CacheName, cause, count);

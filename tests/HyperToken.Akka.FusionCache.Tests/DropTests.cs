@@ -62,7 +62,7 @@ public sealed class DropTests
             await a.UntilGoneAsync("tea");
         }
 
-        Assert.Equal(WarningLimit.PerMinute, a.Warnings.Count(each => each.Contains("is unreadable", StringComparison.Ordinal)));
+        Assert.Equal(Backplane.WarningBurst, a.Warnings.Count(each => each.Contains("is unreadable", StringComparison.Ordinal)));
     }
 
     [Fact]

@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Peer;
 using HyperToken.Overlay.Wire;
@@ -140,22 +141,19 @@ internal sealed class PeerRateLimiter(int burst = PeerRateLimiter.Burst, int per
     public const int Burst = 1024;
     public const int PerSecond = 50;
     private const int MaxSenders = 1024;
-    private readonly TimeSpan _cost = TimeSpan.FromSeconds(1) / perSecond;
-
-    /// <summary>The time at which each peer's budget is full again.</summary>
-    private readonly Dictionary<PeerId, Instant> _fullAt = [];
+    private readonly Dictionary<PeerId, TokenBucket> _buckets = [];
 
     /// <summary>Takes one token from a peer's budget. Returns false if the budget is spent.</summary>
     public bool TrySpend(in PeerId sender, Instant now)
     {
-        var fullAt = (_fullAt.TryGetValue(sender, out var known) && known > now ? known : now) + _cost;
-        if (fullAt - now > burst * _cost)
-            return false;
+        if (!_buckets.ContainsKey(sender))
+        {
+            if (_buckets.Count >= MaxSenders)
+                _buckets.Remove(_buckets.MinBy(static entry => entry.Value.FullAt.Micros).Key);
 
-        if (_fullAt.Count >= MaxSenders && !_fullAt.ContainsKey(sender))
-            _fullAt.Remove(_fullAt.MinBy(static entry => entry.Value.Micros).Key);
+            _buckets.Add(sender, new TokenBucket(burst, TimeSpan.FromSeconds(1) / perSecond));
+        }
 
-        _fullAt[sender] = fullAt;
-        return true;
+        return CollectionsMarshal.GetValueRefOrNullRef(_buckets, sender).TryTake(now);
     }
 }

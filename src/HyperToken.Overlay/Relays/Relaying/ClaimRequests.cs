@@ -141,8 +141,7 @@ internal sealed class ClientClaimState
 
     public static readonly TimeSpan RefillInterval = TimeSpan.FromMilliseconds(200);
 
-    /// <summary>The time at which the client has its full burst again.</summary>
-    private Instant _refilledAt = Instant.Zero;
+    private TokenBucket _requests = new(Burst, RefillInterval);
 
     /// <summary>Whether the client has subscribed to contradictions.</summary>
     public bool WantsContradictions { get; set; }
@@ -151,13 +150,5 @@ internal sealed class ClientClaimState
     public int Running { get; set; }
 
     /// <summary>Charges a request to the client's rate limit. Returns false, and charges nothing, if a limit is reached.</summary>
-    public bool Admit(Instant now)
-    {
-        var refilledAt = (_refilledAt > now ? _refilledAt : now) + RefillInterval;
-        if (Running >= MaxRunning || refilledAt - now > Burst * RefillInterval)
-            return false;
-
-        _refilledAt = refilledAt;
-        return true;
-    }
+    public bool Admit(Instant now) => Running < MaxRunning && _requests.TryTake(now);
 }

@@ -23,16 +23,15 @@ internal sealed class PageSender(
     /// <summary>The rate limit for bytes that are read but not sent. An entry is read whole, however little of it was requested.</summary>
     private const double ReadBytesPerSecond = 256 << 20;
 
-    /// <summary>The rate limit carries over this much unused time, because a page takes less time than a timer tick.</summary>
-    private static readonly TimeSpan Burst = TimeSpan.FromMilliseconds(30);
-
     private readonly OrderedDictionary<LogPeer, LogMessage> _reads = [];
-    private Instant _nextSendAt;
+
+    /// <summary>A token is a millisecond of work. Unused ones carry over, because a page takes less time than a timer tick.</summary>
+    private TokenBucket _workTime = new(burst: 31, TimeSpan.FromMilliseconds(1));
 
     /// <summary>An entry that is longer than a page, kept for the reads of its other parts.</summary>
     private LogEntry? _partialEntry;
 
-    public Instant NextDeadline => _reads.Count == 0 ? Instant.Never : _nextSendAt;
+    public Instant NextDeadline => _reads.Count == 0 ? Instant.Never : _workTime.NextTokenAt;
 
     /// <summary>Returns a page with as many entries as fit. If the first one does not, the page has a part of it.</summary>
     public static Page Fill(IEnumerable<LogEntry> entries, uint offset, int remainingBytes, LogContext context)
@@ -65,7 +64,6 @@ internal sealed class PageSender(
             if (!peer.IsLinked)
                 continue;
 
-            _nextSendAt = Instant.Max(_nextSendAt, context.Now + -Burst);
             var stream = catalog.Find(request.Read.Stream.ToStreamId());
             var page = stream is null || (stream is DurableStream && peer.ClusterAddress is null)
                 ? new Page()
@@ -73,10 +71,12 @@ internal sealed class PageSender(
             page.AwaitsFile = partners.KnownPeers.Any(static each => each is { HasFile: true, IsSilent: true });
             var bytes = page.CalculateSize();
             context.Counters.BytesSent += bytes;
-            _nextSendAt += TimeSpan.FromSeconds((double)Math.Max(bytes, MinBytes) / context.Settings.ReplayBytesPerSecond);
+            Charge(Math.Max(bytes, MinBytes), context.Settings.ReplayBytesPerSecond);
             requests.Answer(peer, request, new LogMessage { Page = page });
         }
     }
+
+    private void Charge(int bytes, double perSecond) => _workTime.Take(1000.0 * bytes / perSecond, context.Now);
 
     private Page PageOf(LogStream stream, ReadPage read, LogPeer reader)
     {
@@ -112,7 +112,7 @@ internal sealed class PageSender(
 
         // A backlog may have a hole after each entry, where another topic was evicted.
         var entries = local.Read(stream, first, bytes, stopsAtHole: false);
-        _nextSendAt += TimeSpan.FromSeconds(Math.Max(0, entries.Sum(entry => entry.Bytes.Length) - bytes) / ReadBytesPerSecond);
+        Charge(Math.Max(0, entries.Sum(entry => entry.Bytes.Length) - bytes), ReadBytesPerSecond);
         return entries;
     }
 }

@@ -170,15 +170,16 @@ internal sealed class DigestResponseLimiter(TimeSpan interval)
     /// <summary>The maximum number of leaves to answer per interval, which is more than a supernode has.</summary>
     private const int MaxLeaves = 1024;
 
+    private readonly TimeSpan _interval = interval;
     private readonly HashSet<PeerId> _leaves = [];
-    private Instant _nextServer;
+    private TokenBucket _servers = new(burst: 1, interval);
     private Instant _nextLeaves;
 
     /// <summary>Whether this contact may be answered now.</summary>
     public bool MayRespond(Contact contact, Instant now)
     {
         if (contact.Mode != ContactMode.Leaf)
-            return now >= _nextServer;
+            return now >= _servers.NextTokenAt;
 
         return now >= _nextLeaves || (_leaves.Count < MaxLeaves && !_leaves.Contains(contact.Id));
     }
@@ -187,14 +188,14 @@ internal sealed class DigestResponseLimiter(TimeSpan interval)
     {
         if (contact.Mode != ContactMode.Leaf)
         {
-            _nextServer = now + interval;
+            _servers.Take(1, now);
             return;
         }
 
         if (now >= _nextLeaves)
         {
             _leaves.Clear();
-            _nextLeaves = now + interval;
+            _nextLeaves = now + _interval;
         }
 
         _leaves.Add(contact.Id);

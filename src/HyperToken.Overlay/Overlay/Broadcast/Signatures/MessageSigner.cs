@@ -23,10 +23,10 @@ internal sealed class MessageSigner(KeyPair keys)
     /// <summary>The number of large messages whose proofs are cached: twice as many as this peer sends concurrently.</summary>
     private const int MaxCachedProofs = 256;
 
-    private readonly PeerRateLimiter _budget = new(Burst, (int)(TimeSpan.FromSeconds(1) / MaxBatchDelay));
     private readonly List<Envelope> _unsigned = [];
     private readonly Outbox _outbox = new();
     private readonly Dictionary<UInt128, MessageProof> _chunkProofs = [];
+    private TokenBucket _budget = new(Burst, MaxBatchDelay);
 
     /// <summary>The time at which <see cref="Advance"/> has to be called next.</summary>
     public Instant NextDeadline { get; private set; } = Instant.Never;
@@ -61,7 +61,7 @@ internal sealed class MessageSigner(KeyPair keys)
         var envelope = Envelope.Seal(body);
         envelope.AwaitsSignature = true;
         _unsigned.Add(envelope);
-        if (Waiting == MessageProof.MaxCount || !mayWait || (Waiting == 1 && _budget.TrySpend(keys.Id, now)))
+        if (Waiting == MessageProof.MaxCount || !mayWait || (Waiting == 1 && _budget.TryTake(now)))
             Sign(output);
         else
             NextDeadline = Instant.Min(NextDeadline, now + MaxBatchDelay);
@@ -92,7 +92,7 @@ internal sealed class MessageSigner(KeyPair keys)
             return;
 
         // The signature counts against the budget, but is made even if the budget is spent.
-        _budget.TrySpend(keys.Id, now);
+        _budget.TryTake(now);
         Sign(output);
     }
 

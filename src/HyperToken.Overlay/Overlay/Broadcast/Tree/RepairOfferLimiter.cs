@@ -7,26 +7,17 @@ namespace HyperToken.Overlay.Broadcast.Tree;
 /// </summary>
 internal sealed class RepairOfferLimiter
 {
-    private static readonly TimeSpan MinInterval = TimeSpan.FromMilliseconds(250);
-
     /// <summary>
     /// Only young messages are offered. An offer does not carry a message's age, so its receivers would treat an old one as
     /// new. It could then circulate until the first peers have forgotten that they received it. Digests carry the age, and take
     /// care of old messages.
     /// </summary>
     private readonly TimeSpan _maxAge;
-    private Instant _next;
+    private TokenBucket _offers = new(burst: 1, TimeSpan.FromMilliseconds(250));
 
     /// <param name="window">The time for which messages are kept.</param>
     public RepairOfferLimiter(TimeSpan window) => _maxAge = window / 4;
 
     /// <summary>Whether to offer a message of this age now. If so, the next offer has to wait for one interval.</summary>
-    public bool TryBegin(TimeSpan age, Instant now)
-    {
-        if (now < _next || age > _maxAge)
-            return false;
-
-        _next = now + MinInterval;
-        return true;
-    }
+    public bool TryBegin(TimeSpan age, Instant now) => age <= _maxAge && _offers.TryTake(now);
 }

@@ -20,11 +20,11 @@ internal struct SequenceSet
     public readonly ulong Floor => _earlier?.Floor ?? 0;
 
     /// <summary>The number of gaps between the lowest and the highest number.</summary>
-    public readonly int GapCount => _earlier?.Count ?? 0;
+    public readonly int GapCount => _earlier?.Numbers.Ranges.Count ?? 0;
 
     /// <summary>Whether a number was received. Numbers below the floor may be forgotten.</summary>
     public readonly bool Contains(ulong sequence) =>
-        sequence >= HighestRangeStart ? sequence <= Last && Last != 0 : _earlier?.Contains(sequence) == true;
+        sequence >= HighestRangeStart ? sequence <= Last && Last != 0 : _earlier?.Numbers.Overlaps(sequence, sequence) == true;
 
     /// <summary>Adds a number, at least 1.</summary>
     /// <returns>False if it was already present.</returns>
@@ -46,8 +46,8 @@ internal struct SequenceSet
     /// <summary>Abandons the oldest gap, so that its numbers are rejected from now on.</summary>
     public void AbandonOldestGap()
     {
-        if (_earlier is { Count: > 0 } earlier)
-            earlier.RaiseFloor((earlier.Count > 1 ? earlier[1].First : HighestRangeStart) - 1);
+        if (GapCount > 0)
+            _earlier!.RaiseFloor(RangeAt(1).First - 1);
     }
 
     /// <summary>
@@ -60,7 +60,7 @@ internal struct SequenceSet
             return;
 
         _earlier!.RaiseFloor(floor);
-        _earlier.SetMark(Last, now);
+        (_earlier.Mark, _earlier.MarkedAt) = (Last, now);
     }
 
     /// <summary>Returns the floor that <see cref="ExpireGaps"/> would set, or null if it is not due.</summary>
@@ -74,20 +74,11 @@ internal struct SequenceSet
     public readonly bool TryNextMissing(ulong from, ulong to, out SequenceRange missing)
     {
         from = Math.Max(from, Floor + 1);
-        if (_earlier is { } earlier && from < HighestRangeStart)
+        from = (_earlier?.Numbers.EndOfRangeWith(from) + 1) ?? from;
+        if (from < HighestRangeStart)
         {
-            var (next, end) = earlier.NextMissing(from, HighestRangeStart - 1);
-            if (next <= end)
-            {
-                missing = new SequenceRange(next, Math.Min(to, end));
-                return next <= to;
-            }
-
-            from = HighestRangeStart;
-        }
-        else if (from < HighestRangeStart)
-        {
-            missing = new SequenceRange(from, Math.Min(to, HighestRangeStart - 1));
+            var nextReceived = _earlier?.Numbers.StartOfNextRange(from) ?? HighestRangeStart;
+            missing = new SequenceRange(from, Math.Min(to, nextReceived - 1));
             return from <= to;
         }
 
@@ -96,12 +87,13 @@ internal struct SequenceSet
     }
 
     /// <summary>Returns a range by its index, lowest first.</summary>
-    public readonly (ulong First, ulong Last) RangeAt(int index) => index < GapCount ? _earlier![index] : (HighestRangeStart, Last);
+    public readonly (ulong First, ulong Last) RangeAt(int index) =>
+        index < GapCount ? _earlier!.Numbers.Ranges[index] : (HighestRangeStart, Last);
 
     private void AddAbove(ulong sequence)
     {
         _earlier ??= new EarlierRanges();
-        _earlier.Push(HighestRangeStart, Last);
+        _earlier.Numbers.Add(HighestRangeStart, Last);
         HighestRangeStart = sequence;
     }
 
@@ -113,15 +105,43 @@ internal struct SequenceSet
             return true;
         }
 
-        _earlier ??= new EarlierRanges();
-        if (!_earlier.Add(sequence))
+        if (Contains(sequence))
             return false;
 
-        if (_earlier[_earlier.Count - 1].Last + 1 == HighestRangeStart)
-            HighestRangeStart = _earlier.Pop().First;
-        if (_earlier is { Count: 0, Floor: 0 })
+        var numbers = (_earlier ??= new EarlierRanges()).Numbers;
+        numbers.Add(sequence, sequence);
+        if (numbers.Last + 1 == HighestRangeStart)
+        {
+            HighestRangeStart = numbers.Ranges[^1].First;
+            numbers.Remove(HighestRangeStart, Last);
+        }
+
+        if (numbers.IsEmpty && Floor == 0)
             _earlier = null;
 
         return true;
+    }
+
+    /// <summary>The ranges below the highest one. A gap follows each of them.</summary>
+    private sealed class EarlierRanges
+    {
+        public RangeSet Numbers { get; } = new();
+
+        public ulong Floor { get; private set; }
+
+        /// <summary>The highest sequence number at <see cref="MarkedAt"/>, or 0 if none was recorded.</summary>
+        public ulong Mark { get; set; }
+
+        public CoarseTime MarkedAt { get; set; }
+
+        /// <summary>Raises the floor, and removes the ranges that lie wholly below it.</summary>
+        public void RaiseFloor(ulong floor)
+        {
+            if (floor <= Floor)
+                return;
+
+            Floor = floor;
+            Numbers.Remove(0, (Numbers.StartOfNextRange(floor + 1) - 1) ?? floor);
+        }
     }
 }

@@ -1,7 +1,7 @@
 using HyperToken.Overlay.Log;
 using HyperToken.Overlay.Tests.Handlers;
 
-namespace HyperToken.Overlay.Tests.Log;
+namespace HyperToken.Overlay.Tests;
 
 public sealed class RangeSetTests
 {

@@ -1,4 +1,4 @@
-namespace HyperToken.Overlay.Log;
+namespace HyperToken.Overlay;
 
 /// <summary>A set of sequence numbers of one stream, stored as sorted, non-adjacent ranges.</summary>
 internal sealed class RangeSet
@@ -31,6 +31,9 @@ internal sealed class RangeSet
 
     /// <summary>Returns the end of the range that contains a number, or null if the set lacks the number.</summary>
     public ulong? EndOfRangeWith(ulong number) => Overlaps(number, number) ? _ranges[IndexOf(number)].Last : null;
+
+    /// <summary>Returns the start of the first range that ends at or after a number, or null if there is none.</summary>
+    public ulong? StartOfNextRange(ulong number) => IndexOf(number) is var index && index < _ranges.Count ? _ranges[index].First : null;
 
     public bool Overlaps(ulong first, ulong last) => IndexOf(first) is var index && index < _ranges.Count && _ranges[index].First <= last;
 
@@ -87,7 +90,8 @@ internal sealed class RangeSet
         if (first > last)
             return;
 
-        var (from, to) = (IndexOf(first - 1), IndexOf(first - 1));
+        var from = IndexOf(first - 1);
+        var to = from;
         for (; to < _ranges.Count && _ranges[to].First - 1 <= last; to++)
             (first, last) = (Math.Min(first, _ranges[to].First), Math.Max(last, _ranges[to].Last));
 
@@ -99,7 +103,8 @@ internal sealed class RangeSet
 
     public void Remove(ulong first, ulong last)
     {
-        var (from, to) = (IndexOf(first), IndexOf(first));
+        var from = IndexOf(first);
+        var to = from;
         while (to < _ranges.Count && _ranges[to].First <= last)
             to++;
 
