@@ -54,7 +54,7 @@ public sealed class BroadcastTrackerTests
         var broadcast = _tracker.FindOrAdd(Body.Id);
         broadcast.OnPublished(Stopwatch.GetTimestamp(), expected: 1);
 
-        Assert.True(broadcast.IsQuiet);
+        Assert.True(broadcast.Quiet.IsCompleted);
         Assert.Equal(1, broadcast.Delivered);
         Assert.Equal(1, broadcast.PayloadsReceived);
     }

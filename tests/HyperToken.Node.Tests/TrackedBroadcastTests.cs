@@ -11,11 +11,10 @@ public sealed class TrackedBroadcastTests
         var broadcast = new TrackedBroadcast(startedPeerCount: 3);
         broadcast.OnSent();
         broadcast.OnReceived();
-        Assert.False(broadcast.IsQuiet);
+        Assert.False(broadcast.Quiet.IsCompleted);
 
         broadcast.OnPublished(Stopwatch.GetTimestamp(), expected: 2);
 
-        Assert.True(broadcast.IsQuiet);
         Assert.True(broadcast.Quiet.IsCompleted);
     }
 
@@ -27,11 +26,11 @@ public sealed class TrackedBroadcastTests
         broadcast.OnSent();
         broadcast.OnPublished(Stopwatch.GetTimestamp(), expected: 2);
         broadcast.OnReceived();
-        Assert.False(broadcast.IsQuiet);
+        Assert.False(broadcast.Quiet.IsCompleted);
 
         broadcast.OnLost();
 
-        Assert.True(broadcast.IsQuiet);
+        Assert.True(broadcast.Quiet.IsCompleted);
         Assert.Equal(1, broadcast.PayloadsReceived);
     }
 
@@ -144,7 +143,7 @@ public sealed class TrackedBroadcastTests
 
         broadcast.OnPublished(Stopwatch.GetTimestamp(), Peers);
 
-        Assert.True(broadcast.IsQuiet);
+        Assert.True(broadcast.Quiet.IsCompleted);
         Assert.True(broadcast.AllDelivered.IsCompleted);
         Assert.Equal(2 * Peers, broadcast.PayloadsReceived);
     }

@@ -47,9 +47,6 @@ internal sealed class UpNetwork : IAsyncDisposable
 
     public int StartedCount => _startedCount;
 
-    /// <summary>The random source for all choices of the run.</summary>
-    public RandomSource Random => _random;
-
     /// <summary>Starts the initial peers. Peer 0 is the bootstrap peer of all others.</summary>
     public async Task StartAsync(StartProgress progress, CancellationToken stop)
     {

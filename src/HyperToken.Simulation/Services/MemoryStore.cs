@@ -56,8 +56,6 @@ internal sealed class MemoryStore : ILogStore
         return new DurableBatch([.. streams.Keys.SelectMany(id => DurableTopics.Read(id, from: 0, int.MaxValue))], Removed: [], streams);
     }
 
-    public bool Has(StreamId stream, ulong number) => EntriesOf(stream).Find(number)?.First <= number;
-
     public IReadOnlyList<StreamHead> ReadHeads() => [.. _streams.Values.Select(stream => stream.Head)];
 
     public byte[]? ReadCursor(SubscriptionKey key) => _cursors.GetValueOrDefault(key);

@@ -212,7 +212,7 @@ public sealed class HostileLogTests : ServiceTest
 
         Assert.Equal(StreamCatalog.MaxStreams, node.Store!.ReadHeads().Count);
         Assert.NotEqual(0, ReportOf(node).Counters.Dropped);
-        Assert.All([node, liar], publisher => Assert.True(node.Store.Has(publisher.Process.Stream, 1)));
+        Assert.All([node, liar], publisher => Assert.Equal(1UL, node.Store.Read(publisher.Process.Stream, 1, bytes: 1)[0].First));
     }
 
     [Theory]

@@ -51,7 +51,8 @@ public sealed class LogFileTests : ServiceTest
         node.Store.IsFull = false;
         Run(5);
         Assert.Null(ReportOf(node).FileFailure);
-        Assert.All(node.Process.Application.Published, message => Assert.True(node.Store.Has(node.Process.Stream, message.Number)));
+        Assert.All(node.Process.Application.Published, message =>
+            Assert.InRange(node.Store.Read(node.Process.Stream, message.Number, bytes: 1)[0].First, 1UL, message.Number));
     }
 
     [Fact]

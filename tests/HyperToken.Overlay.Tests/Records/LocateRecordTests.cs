@@ -29,7 +29,7 @@ public sealed class LocateRecordTests
 
         var located = Read(record);
         Assert.Equal(Supernodes[..count].Select(contact => contact.Id), located?.Supernodes.Select(contact => contact.Id));
-        Assert.Equal((Supernodes[0].Id, PlanSet.All), (located?.Primary.Id, located?.Plans));
+        Assert.Equal((Supernodes[0].Id, PlanSet.All), (located?.Supernodes[0].Id, located?.Plans));
     }
 
     [Fact]

@@ -41,8 +41,6 @@ internal sealed class TrackedBroadcast
 
     public long PayloadsReceived => Volatile.Read(ref _received);
 
-    public bool IsQuiet => Volatile.Read(ref _inFlight) <= 0;
-
     public bool IsReported { get; set; }
 
     /// <summary>Completes when every expected peer has received the broadcast.</summary>

@@ -8,9 +8,6 @@ namespace HyperToken.Overlay.Broadcast;
 /// <summary>The rules of a broadcast plan that forwards without acknowledgements. Implementations have no state.</summary>
 internal interface IBroadcastPlan
 {
-    /// <summary>The plan's name in the hop header.</summary>
-    BroadcastPlan Plan { get; }
-
     /// <summary>Chooses the contacts that a message is forwarded to.</summary>
     /// <param name="neighbours">The peer's routing table and links.</param>
     /// <param name="origin">The message's publisher, which needs no copy.</param>
@@ -31,8 +28,6 @@ internal sealed class EpidemicPlan : IBroadcastPlan
     private readonly int _fanOut;
 
     public EpidemicPlan(int fanOut) => _fanOut = fanOut;
-
-    public BroadcastPlan Plan => BroadcastPlan.Epidemic;
 
     public void ChooseNextHops(
         PeerNeighbours neighbours, in PeerId origin, Contact? from, RandomSource random, ICollection<Contact> nextHops)
@@ -129,8 +124,6 @@ internal sealed class EpidemicPlan : IBroadcastPlan
 /// </summary>
 internal sealed class NaivePlan : IBroadcastPlan
 {
-    public BroadcastPlan Plan => BroadcastPlan.Naive;
-
     public void ChooseNextHops(
         PeerNeighbours neighbours, in PeerId origin, Contact? from, RandomSource random, ICollection<Contact> nextHops)
     {

@@ -22,9 +22,6 @@ internal sealed class LocateRecord
     /// <summary>The leaf's supernodes, the primary first: 1 to <see cref="MaxSupernodes"/> different ones.</summary>
     public IReadOnlyList<Contact> Supernodes => _supernodes;
 
-    /// <summary>The supernode that forwards messages to the leaf.</summary>
-    public Contact Primary => _supernodes[0];
-
     /// <summary>The leaf's plans and capabilities. They are repeated here because only its supernodes know its contact record.</summary>
     public PlanSet Plans { get; }
 

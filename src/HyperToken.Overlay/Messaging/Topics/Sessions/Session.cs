@@ -51,8 +51,6 @@ internal sealed class Session(TopicContext context, IRouterOutput output, PeerId
     private Instant _probePendingSince = Instant.Never;
     private Instant _probeAt;
 
-    public PeerId Peer => peer;
-
     public ulong Number => number;
 
     /// <summary>The other side's number for this session, or 0 until it has answered.</summary>
