@@ -102,6 +102,9 @@ public sealed class HyperTokenExtension : IExtension
     /// </summary>
     internal ShutdownTask PeerShutdownTask { get; }
 
+    /// <summary>The running peers, in no particular order.</summary>
+    internal IEnumerable<HyperTokenPeer> RunningPeers => PeerShutdownTask.Owners.Cast<HyperTokenPeer>();
+
     /// <summary>Connects the peers of this actor system with each other.</summary>
     internal InProcessNetwork InProcessNetwork { get; } = new();
 

@@ -22,12 +22,10 @@ public sealed class KeyFileTests : IDisposable
             Assert.Equal(UnixFileMode.UserRead | UnixFileMode.UserWrite, File.GetUnixFileMode(KeyPath));
     }
 
-    [Fact]
+    [UnixFact]
+    [UnsupportedOSPlatform("windows")]
     public void A_key_that_others_may_read_should_be_refused()
     {
-        if (OperatingSystem.IsWindows())
-            return;
-
         KeyFile.LoadOrCreate(KeyPath).Dispose();
         File.SetUnixFileMode(KeyPath, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.GroupRead);
         var refused = Assert.Throws<KeyFileException>(() => KeyFile.LoadOrCreate(KeyPath));
@@ -57,14 +55,11 @@ public sealed class KeyFileTests : IDisposable
         Assert.Throws<KeyFileException>(() => modes.Check("/proc/self/status", warn: null));
     }
 
-    [Fact]
+    [LinuxFact]
     public void A_file_that_others_may_read_and_this_user_cannot_protect_should_be_read_with_a_warning()
     {
         // Nobody can change the mode of this one, not even root. It stands for a secret that Kubernetes or Docker has mounted.
         const string mounted = "/proc/self/status";
-        if (!OperatingSystem.IsLinux())
-            return;
-
         var warnings = new List<string>();
         Assert.Contains(
             "does not hold a peer's key", Assert.Throws<KeyFileException>(() => KeyFile.LoadOrCreate(mounted, warnings.Add)).Message);

@@ -26,7 +26,7 @@ public sealed partial class ShopTests : IDisposable
         _shop.BeginOutputReadLine();
     }
 
-    [Fact]
+    [UnixFact]
     public async Task An_order_should_reach_every_process_and_browsers_and_all_processes_should_end_with_the_shop()
     {
         await PrintsAsync("The shop is open.");
@@ -39,10 +39,6 @@ public sealed partial class ShopTests : IDisposable
         await HearsAsync(browser, "\"takenBy\":\"node 2\",\"isPacked\":false", "\"takenBy\":\"node 2\",\"isPacked\":true");
         foreach (var process in new[] { "node 1", "node 2", "node 3", "warehouse" })
             await PrintsAsync($"{process} hears: Tea was ordered at node 2");
-
-        // Windows has no such signal to send to one process.
-        if (OperatingSystem.IsWindows())
-            return;
 
         using var terminate = Process.Start("kill", ["-TERM", $"{_shop.Id}"]);
 
@@ -102,12 +98,9 @@ public sealed partial class ShopTests : IDisposable
             _lines.Select(line => line.Split(" bills ")).Where(parts => parts.Length == 2).Select(parts => parts[1].Split(" (")[0]);
     }
 
-    [Fact]
+    [UnixFact]
     public async Task Every_order_that_a_node_accepts_while_it_is_terminated_should_reach_the_others()
     {
-        if (OperatingSystem.IsWindows())
-            return;
-
         await PrintsAsync("The shop is open.");
         using var http = new HttpClient();
         ConcurrentQueue<Guid> accepted = [];

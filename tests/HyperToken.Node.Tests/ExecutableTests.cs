@@ -142,15 +142,11 @@ public sealed class ExecutableTests
         Assert.Equal(["ready", "summary"], node.Events.Select(Name));
     }
 
-    [Theory]
+    [UnixTheory]
     [InlineData("INT")]
     [InlineData("TERM")]
     public async Task A_signal_should_end_the_run_in_order(string signal)
     {
-        // Windows has no such signals to send to one process.
-        if (OperatingSystem.IsWindows())
-            return;
-
         using var node = NodeProcess.Start([.. Json, "--peers", "10"]);
         await node.Input.WriteLineAsync("hello");
         await node.Input.FlushAsync();

@@ -98,12 +98,9 @@ public sealed class RelayVerbTests
         clients.ForEach(client => client.Dispose());
     }
 
-    [UnixFact]
+    [LinuxFact]
     public async Task A_relay_at_its_file_limit_should_refuse_newcomers_and_serve_those_it_has()
     {
-        if (!OperatingSystem.IsLinux())
-            return;
-
         using var relay = NodeProcess.Start("relay", "--listen", "127.0.0.1:0", "--json");
         await relay.ShowsAsync("\"event\":\"ready\"");
         var address = relay.Events[0].GetProperty("clients").GetString()!;

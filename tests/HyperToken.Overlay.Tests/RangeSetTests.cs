@@ -1,4 +1,3 @@
-using HyperToken.Overlay.Log;
 using HyperToken.Overlay.Tests.Handlers;
 
 namespace HyperToken.Overlay.Tests;

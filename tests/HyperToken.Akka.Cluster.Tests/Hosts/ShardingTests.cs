@@ -27,7 +27,7 @@ public sealed class ShardingTests
             await topics.PublishAsync("orders", new Order($"customer-{order % Customers}", Number: order / Customers));
 
         await Poll.UntilAsync(() => _billed.Count(each => each.Value.Contains(2)) == Customers, "each customer has its last order");
-        Assert.All(_billed.Values, numbers => Assert.Equal([0, 1, 2], numbers.Distinct()));
+        Assert.All(_billed.Values, numbers => Assert.Equal([0, 1, 2], numbers));
     }
 
     private async Task<TestHost> StartAsync(TestHost? seed)

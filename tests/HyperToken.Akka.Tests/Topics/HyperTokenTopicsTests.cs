@@ -53,7 +53,7 @@ public sealed class HyperTokenTopicsTests : TopicsTestKit
     {
         var topics = Assert.Single(await StartTopicsAsync(1));
         await topics.SubscribeAsync("prices", TestActor);
-        await Extension.PeerShutdownTask.Owners.Cast<HyperTokenPeer>().Single().KillAsync();
+        await Extension.RunningPeers.Single().KillAsync();
         await topics.UnsubscribeAsync("prices", TestActor).WaitAsync(WaitTimeout);
         await Assert.ThrowsAsync<PeerUnavailableException>(() => topics.SubscribeAsync("prices", TestActor).WaitAsync(WaitTimeout));
     }

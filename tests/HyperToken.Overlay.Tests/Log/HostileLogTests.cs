@@ -128,7 +128,7 @@ public sealed class HostileLogTests : ServiceTest
         Run(1);
 
         Assert.Empty(Assert.Single(pages).Entries);
-        Assert.NotEqual(true, node.Store?.Has(envelope.Stream, 1));
+        Assert.Empty(node.Store?.Read(envelope.Stream, 1, bytes: 1) ?? []);
     }
 
     [Fact]

@@ -1,4 +1,3 @@
-using HyperToken.Simulation.Measures;
 using HyperToken.Simulation.Options;
 using HyperToken.Simulation.Results;
 using HyperToken.Simulation.Runs;

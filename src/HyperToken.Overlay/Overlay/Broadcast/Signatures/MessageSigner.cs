@@ -3,7 +3,6 @@ using HyperToken.Overlay.Broadcast.Chunks;
 using HyperToken.Overlay.Broadcast.Packs;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Peer;
-using HyperToken.Overlay.Records;
 using HyperToken.Overlay.Wire;
 
 namespace HyperToken.Overlay.Broadcast.Signatures;
