@@ -1,3 +1,4 @@
+using HyperToken.Overlay;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Log;
 

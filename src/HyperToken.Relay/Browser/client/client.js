@@ -221,7 +221,7 @@ export class Client {
     this.address = welcome.peerId;
 
     // Keep the id if others will recognize it at the new address: friends (peers with exchanged keys), or a relay that keeps the room.
-    if (this.peers.friends.length === 0 && !(this.kept.isActive && welcome.key))
+    if (this.peers.friends.length === 0 && !(this.kept.isInUse && welcome.key))
       [this.id, this.kept.key] = [this.address, welcome.key];
     if (hasMoved && downtime > ABSENCE_THRESHOLD)
       this.presence.resetRank();
@@ -271,8 +271,8 @@ export class Client {
 
   /** Returns the peers to which a file is broadcast. Each receiver confirms its parts, so all receivers must be known. */
   #receiversOfFiles() {
-    const { isActive, list } = this.kept;
-    if (isActive && !list.isWanted)
+    const { isInUse, list } = this.kept;
+    if (isInUse && !list.isWanted)
       throw new Error("A client without the member list cannot broadcast files.");
 
     list.all.forEach(({ id }) => this.kept.peerOf(id));
@@ -299,7 +299,7 @@ export class Client {
 
   #nextFrame() {
     // Members know the new address only when the client is in the room again.
-    if (this.kept.isActive && this.rooms.isOutside)
+    if (this.kept.isInUse && this.rooms.isOutside)
       return undefined;
 
     for (const peer of this.#peersToFlush) {
@@ -320,7 +320,7 @@ export class Client {
       return undefined;
 
     // Clients without this module cannot read batched broadcasts. Outside rooms, such clients may be at any relay.
-    const entry = this.outbox.next(this.room && this.peers.recipients.every(peer => peer.version), this.kept.isActive);
+    const entry = this.outbox.next(this.room && this.peers.recipients.every(peer => peer.version), this.kept.isInUse);
     return entry?.request ? this.rooms.ask(entry.request) : entry && [entry.write?.() ?? entry.text];
   }
 

@@ -13,7 +13,7 @@ const NO_ACCESS = Object.freeze({ user: null, mayPublish: false, mayWrite: false
  */
 export class KeptRoom {
   /** False outside rooms, and at relays that keep none. It stays true while the client looks for another relay. */
-  isActive = false;
+  isInUse = false;
 
   /** Proves to any relay that the client's id is its own. */
   key;
@@ -63,13 +63,13 @@ export class KeptRoom {
   enter(response, lostAt) {
     const { member, members } = response;
     if (!member)
-      return this.isActive && this.leave();
+      return this.isInUse && this.leave();
 
     const client = this.#client;
 
     // `hasLeft` means that the other members have seen this client leave.
     const { user = null, mayPublish, mayWrite, rank, hasLeft, heard: lastReceivedPost } = member;
-    this.isActive = true;
+    this.isInUse = true;
     this.#access = Object.freeze({ user, mayPublish, mayWrite });
     this.rank = rank;
     this.#publishedProfile = JSON.stringify({ me: this.#requestedProfile, rank });
@@ -89,7 +89,7 @@ export class KeptRoom {
    * relay that keeps no rooms.
    */
   leave() {
-    this.isActive = false;
+    this.isInUse = false;
     this.#access = FULL_ACCESS;
     this.size = 0;
     this.#positions = null;
@@ -123,13 +123,13 @@ export class KeptRoom {
   publish() {
     const { presence } = this.#client;
     const profile = () => JSON.stringify({ me: presence.me, rank: presence.rank ?? this.rank });
-    if (this.isActive && profile() !== this.#publishedProfile)
+    if (this.isInUse && profile() !== this.#publishedProfile)
       this.#post("me", () => profile() !== this.#publishedProfile && (this.#publishedProfile = profile()));
   }
 
   /** Sends a key's value to the relay. All keys that are written while the entry is queued share one message. */
   write(key) {
-    if (!this.isActive || !this.access.mayWrite)
+    if (!this.isInUse || !this.access.mayWrite)
       return;
 
     if (this.#unsent.size === 0) {
@@ -164,7 +164,7 @@ export class KeptRoom {
 
   #post(type, write) {
     const complete = fields => fields ? `{"type":"room:${type}",${fields.slice(1)}` : "";
-    this.#client.post("", { replaces: `room:${type}`, write: () => complete(this.isActive && write()) });
+    this.#client.post("", { replaces: `room:${type}`, write: () => complete(this.isInUse && write()) });
   }
 
   #applyHeader({ at = {}, size, host }) {

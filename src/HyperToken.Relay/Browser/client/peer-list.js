@@ -51,9 +51,9 @@ export class PeerList {
 
   /** The number of clients in the room, this one included. */
   get count() {
-    const { isActive, list, size } = this.#client.kept;
+    const { isInUse, list, size } = this.#client.kept;
     const unlisted = this.recipients.filter(peer => peer.member.isAnnounced && !list.find(peer.id));
-    return isActive && !list.isWanted ? size : 1 + list.count + unlisted.length;
+    return isInUse && !list.isWanted ? size : 1 + list.count + unlisted.length;
   }
 
   countPaths() {

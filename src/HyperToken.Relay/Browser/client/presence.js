@@ -111,12 +111,12 @@ export class Presence {
     const hasSynced = this.#sync && this.#isSyncComplete();
     if (hasSynced) {
       const highest = Math.max(0, ...this.#members.map(({ member }) => member.rank));
-      this.#rank = kept.isActive && kept.rank > highest ? kept.rank : stampAfter(highest);
+      this.#rank = kept.isInUse && kept.rank > highest ? kept.rank : stampAfter(highest);
       this.end();
     }
 
     const wasHost = this.isHost;
-    this.isHost = this.#rank !== null && this.#isOldest(this.#rank, id) && (!kept.isActive || kept.list.oldest?.id === id);
+    this.isHost = this.#rank !== null && this.#isOldest(this.#rank, id) && (!kept.isInUse || kept.list.oldest?.id === id);
     if (hasSynced || this.isHost !== wasHost)
       this.#publish();
     if (closer.signal.aborted)
