@@ -17,6 +17,7 @@
     - href: recipes/outbox.md
     - href: recipes/failed-messages.md
     - href: recipes/cluster.md
+    - href: recipes/test-partitions.md
     - href: recipes/migrate.md
     - href: recipes/change-messages.md
     - href: recipes/backplanes.md
@@ -38,6 +39,7 @@
   items:
     - href: reference/topics.md
     - href: reference/handlers.md
+    - href: reference/other-apis.md
     - href: reference/guarantees.md
     - href: reference/durable-topics.md
     - href: reference/log-file.md

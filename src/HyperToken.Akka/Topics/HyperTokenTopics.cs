@@ -146,7 +146,7 @@ public sealed class HyperTokenTopics : ITopics
 
     /// <summary>
     /// Subscribes an actor durably to a topic. The actor receives every object since its last confirmation, even after a restart of this
-    /// node: at least once, and in order for each publisher. A new subscription starts at the current time.
+    /// node: at least once, and in order for each publisher. A new subscription starts now, or on a durable topic at the beginning.
     /// </summary>
     /// <param name="topic">The topic, at most 256 characters.</param>
     /// <param name="name">Its name on this node, at most 256 characters. A later subscriber of that name replaces this one.</param>
