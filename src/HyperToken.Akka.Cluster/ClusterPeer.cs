@@ -109,7 +109,7 @@ public sealed class ClusterPeer : IAsyncDisposable
         ClusterTls.WarnIfUnrestricted(system);
         RemoteLinkSerializer.Register(system);
         var port = (options.Settings ?? system.HyperToken().Settings).Link.ClusterPort;
-        var direct = port is null ? null : new DirectLinks(system);
+        var direct = port is null ? null : DirectLinks.UnlessThrottled(node);
         var peer = await system.HyperToken().StartPeerAsync(options with
         {
             Address = MemberAddress.Format(options.Address, node.Provider.DefaultAddress),

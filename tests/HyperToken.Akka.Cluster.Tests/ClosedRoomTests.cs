@@ -14,7 +14,7 @@ public sealed class ClosedRoomTests
     [Fact]
     public async Task Strict_members_should_share_rooms_over_direct_links()
     {
-        const string Config = "hypertoken { relay.access = strict, link.cluster-port = 0 }";
+        const string Config = $"{ClusterNode.Direct}\nhypertoken.relay.access = strict";
         await using var first = await ClusterNode.StartAsync(config: Config);
         await using var here = await first.Peer.Peer.JoinRoomAsync("PLAN");
         await using var second = await ClusterNode.StartAsync(first, config: Config);

@@ -24,6 +24,9 @@ internal sealed class ClusterNode : IAsyncDisposable
         {{LongTimeouts.Handshake}}
         """;
 
+    /// <summary>Turns direct links on. They stay off under the throttle adapter, so Akka's failure injector takes its place.</summary>
+    public const string Direct = "hypertoken.link.cluster-port = 0\nakka.remote.dot-netty.tcp.applied-adapters = [gremlin]";
+
     private ClusterNode(ActorSystem system, ClusterPeer peer)
     {
         (System, Peer) = (system, peer);

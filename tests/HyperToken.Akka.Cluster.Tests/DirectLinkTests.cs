@@ -1,16 +1,36 @@
 using System.Net;
 using System.Net.Sockets;
+using Akka.Actor;
 using Akka.Cluster;
+using Akka.Remote;
 using HyperToken.Clustering.Links;
 using HyperToken.Inspection;
 using HyperToken.Overlay.Identity;
+using static Akka.Remote.Transport.FailureInjectorTransportAdapter;
 
 namespace HyperToken.Clustering.Tests;
 
 /// <summary><c>hypertoken.link.cluster-port</c>.</summary>
 public sealed class DirectLinkTests
 {
-    private const string AnyPort = "hypertoken.link.cluster-port = 0";
+    private const string AnyPort = ClusterNode.Direct;
+    private const string Port = $"{ClusterNode.Direct}\nhypertoken.link.cluster-port";
+    private static readonly Drop DropAll = new(outboundDropP: 1, inboundDropP: 1);
+
+    [Theory]
+    [InlineData("trttl")]
+    [InlineData("trttl, gremlin")]
+    public async Task Links_should_stay_on_the_test_transport_with_one_warning(string adapters)
+    {
+        var port = Ports.Free();
+        var config = $"{Port} = {port}\nakka.remote.dot-netty.tcp.applied-adapters = [{adapters}]";
+        await using var first = await ClusterNode.StartAsync(config: config);
+        await using var second = await ClusterNode.StartAsync(first, config: config);
+
+        Assert.ThrowsAny<SocketException>(() => new TcpClient("127.0.0.1", port).Dispose());
+        await UntilCarriersAsync("akkaRemote none", first, second);
+        Assert.Single(first.Log.Warnings, warning => warning.Contains("cluster-port is ignored", StringComparison.Ordinal));
+    }
 
     [Fact]
     public async Task A_link_should_move_to_TLS_of_its_own_while_objects_arrive_in_order()
@@ -27,11 +47,11 @@ public sealed class DirectLinkTests
             "both sides use the direct link");
 
         // Akka.Remote carries nothing any more.
-        await first.BlackholeAsync(second);
+        await SetAkkaRemoteAsync(DropAll, first, second);
         await second.PublishAsync($"{++published}");
         await Poll.UntilAsync(() => first.Received.Count >= published, "all objects have arrived");
         Assert.Equal(Enumerable.Range(1, published).Select(number => $"{number}"), first.Received.Cast<string>());
-        await first.PassThroughAsync(second);
+        await SetAkkaRemoteAsync(PassThru.Instance, first, second);
     }
 
     [Fact]
@@ -39,7 +59,7 @@ public sealed class DirectLinkTests
     public async Task The_port_should_admit_only_the_key_of_a_current_member()
     {
         var port = Ports.Free();
-        await using var first = await ClusterNode.StartAsync(config: $"hypertoken.link.cluster-port = {port}");
+        await using var first = await ClusterNode.StartAsync(config: $"{Port} = {port}");
         await using var second = await ClusterNode.StartAsync(
             first, config: $"{AnyPort}\nakka.cluster.run-coordinated-shutdown-when-down = off");
         await UntilCarriersAsync("tcp tls", first, second);
@@ -51,7 +71,7 @@ public sealed class DirectLinkTests
         Assert.Equal(first.Peer.Peer.Id, (await second.Peer.Peer.IntroduceAsync(address)).Id);
 
         // The removed node goes on running, and has no reason to close the link itself.
-        await second.BlackholeAsync(first);
+        await SetAkkaRemoteAsync(DropAll, first, second);
         Cluster.Get(first.System).Down(second.Address);
         await Poll.UntilAsync(async () => await CarriersAsync(first) is [], "the link has closed");
         await Assert.ThrowsAsync<DialException>(() => second.Peer.Peer.IntroduceAsync(address));
@@ -61,7 +81,7 @@ public sealed class DirectLinkTests
     public async Task The_port_should_be_open_on_the_interface_of_Akka_Remote_only()
     {
         var port = Ports.Free();
-        await using var node = await ClusterNode.StartAsync(config: $"hypertoken.link.cluster-port = {port}");
+        await using var node = await ClusterNode.StartAsync(config: $"{Port} = {port}");
         using var there = new TcpClient("127.0.0.1", port);
 
         Assert.ThrowsAny<SocketException>(() => new TcpClient("127.0.0.2", port).Dispose());
@@ -75,7 +95,7 @@ public sealed class DirectLinkTests
         using var other = new TcpListener(IPAddress.Loopback, 0);
         other.Start();
         await using var first = await ClusterNode.StartAsync(
-            config: isPortInUse ? $"hypertoken.link.cluster-port = {((IPEndPoint)other.LocalEndpoint).Port}" : "");
+            config: isPortInUse ? $"{Port} = {((IPEndPoint)other.LocalEndpoint).Port}" : $"{Port} = off");
         await first.Peer.Tried;
         await using var second = await ClusterNode.StartAsync(first, config: AnyPort);
 
@@ -121,6 +141,16 @@ public sealed class DirectLinkTests
         await UntilCarriersAsync("akkaRemote tls", first, second);
         await second.PublishAsync("hello");
         await Poll.UntilAsync(() => first.Received.Contains("hello"), "the object has arrived");
+    }
+
+    /// <summary>Tells both nodes, because the failure injector recognizes only the connections that its own node has dialled.</summary>
+    private static async Task SetAkkaRemoteAsync(IGremlinMode mode, ClusterNode first, ClusterNode second)
+    {
+        foreach (var (node, other) in new[] { (first, second), (second, first) })
+        {
+            var remoting = (IRemoteActorRefProvider)((ExtendedActorSystem)node.System).Provider;
+            Assert.True(await remoting.Transport.ManagementCommand(new One(other.Address, mode)));
+        }
     }
 
     private static Task UntilCarriersAsync(string carrier, params ClusterNode[] nodes) =>

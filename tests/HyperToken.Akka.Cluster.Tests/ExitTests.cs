@@ -24,7 +24,7 @@ public sealed class ExitTests
     [Theory]
     [InlineData(false, "")]
     [InlineData(true, "")]
-    [InlineData(true, "hypertoken.link.cluster-port = 0")]
+    [InlineData(true, ClusterNode.Direct)]
     public async Task Messages_published_in_each_shutdown_phase_should_arrive(bool usesMediator, string settings)
     {
         // So many that the last ones are still on their way when the cluster removes the node.

@@ -3,6 +3,7 @@ using System.Net.Sockets;
 using System.Security.Authentication;
 using Akka.Actor;
 using Akka.Event;
+using Akka.Remote.Transport;
 using HyperToken.Links;
 using HyperToken.Links.Sockets;
 using HyperToken.Links.Tls;
@@ -36,6 +37,19 @@ internal sealed class DirectLinks(ActorSystem system)
 
     /// <summary>The port at which this node listens, or null if it could not be opened.</summary>
     public int? Port { get; private set; }
+
+    /// <summary>
+    /// Returns null under Akka's test transport. Direct links would bypass its cuts, so a test of a partition would prove nothing.
+    /// </summary>
+    public static DirectLinks? UnlessThrottled(ExtendedActorSystem system)
+    {
+        if (!system.Provider.DefaultAddress.Protocol.Split('.').Contains(ThrottleTransportAdapter.Scheme))
+            return new DirectLinks(system);
+
+        Logging.GetLogger(system, typeof(DirectLinks)).Warning(
+            "hypertoken.link.cluster-port is ignored under Akka's test transport (trttl): links stay on Akka.Remote, where tests cut them");
+        return null;
+    }
 
     /// <summary>Opens the port until the peer stops. A node that cannot open it still migrates the links that it dials.</summary>
     public async Task StartAsync(HyperTokenPeer peer, int port)

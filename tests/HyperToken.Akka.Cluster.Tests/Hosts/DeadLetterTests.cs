@@ -32,7 +32,7 @@ public sealed class DeadLetterTests
     [Theory]
     [Trait("Category", "Slow")]
     [InlineData("")]
-    [InlineData("hypertoken.link.cluster-port = 0")]
+    [InlineData(ClusterNode.Direct)]
     public async Task Nodes_that_come_and_go_should_cause_no_dead_letters(string config)
     {
         await using var first = await StartAsync(seed: null, config);
