@@ -35,31 +35,8 @@ public abstract class MultiNodeConfig
 
     internal Config Of(RoleName role)
     {
-        var adapters = TestTransport ? "applied-adapters = [trttl]" : "";
-        return _nodes.GetValueOrDefault(role, Config.Empty).WithFallback(CommonConfig).WithFallback($$"""
-            akka {
-              loggers = ["Akka.Event.DefaultLogger"]
-              loglevel = INFO
-              stdout-loglevel = WARNING
-              log-dead-letters = off
-              actor.provider = cluster
-              remote.dot-netty.tcp { hostname = 127.0.0.1, port = 0, {{adapters}} }
-
-              # A node that has failed ends at once, so that the failure stands at the end of its log.
-              coordinated-shutdown.run-by-clr-shutdown-hook = off
-
-              # On a busy machine a cold start takes longer than the defaults allow.
-              logger-startup-timeout = 60 s
-              remote.startup-timeout = 60 s
-              test.startup-timeout = 60 s
-
-              # Idle nodes wake less often, which leaves the cores to those that have work.
-              scheduler.tick-duration = 33 ms
-              remote.dot-netty.tcp {
-                server-socket-worker-pool { pool-size-min = 1, pool-size-max = 1 }
-                client-socket-worker-pool { pool-size-min = 1, pool-size-max = 1 }
-              }
-            }
-            """).WithFallback(Akka.TestKit.TestKitBase.DefaultConfig);
+        var adapters = TestTransport ? "akka.remote.dot-netty.tcp.applied-adapters = [trttl]" : "";
+        return _nodes.GetValueOrDefault(role, Config.Empty).WithFallback(CommonConfig).WithFallback($"{NodeDefaults.Hocon}\n{adapters}")
+            .WithFallback(Akka.TestKit.TestKitBase.DefaultConfig);
     }
 }

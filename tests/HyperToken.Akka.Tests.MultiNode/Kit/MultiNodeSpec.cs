@@ -1,5 +1,4 @@
 using Akka.Actor;
-using Akka.Configuration;
 using Akka.TestKit;
 using Akka.TestKit.Xunit2;
 
@@ -10,8 +9,8 @@ namespace HyperToken.MultiNode.Kit;
 /// passes a barrier before all are there.
 /// </summary>
 /// <remarks>
-/// The API follows Akka.NET's multi-node test kit, so a spec migrates there by changing its base class. That kit is a separate package,
-/// which not everybody who builds this project can get.
+/// The API follows Akka.NET's multi-node test kit, which not everybody who builds this project can get. <c>-p:AkkaMultiNode=true</c>
+/// replaces this kit with that one.
 /// </remarks>
 public abstract class MultiNodeSpec : TestKitBase
 {
@@ -57,12 +56,4 @@ public abstract class MultiNodeSpec : TestKitBase
 
     /// <summary>Returns the root actor path of a node.</summary>
     public ActorPath Node(RoleName role) => new RootActorPath(_addresses[Roles.ToList().IndexOf(role)]);
-
-    /// <summary>Starts the node again at its address, after its actor system has terminated.</summary>
-    protected ActorSystem StartNewSystem()
-    {
-        var config = ConfigurationFactory.ParseString($"akka.remote.dot-netty.tcp.port = {Node(Myself).Address.Port}")
-            .WithFallback(Sys.Settings.Config);
-        return TestConductor.System = ActorSystem.Create(Sys.Name, config);
-    }
 }

@@ -11,13 +11,11 @@ public sealed class TestConductor
     private const double BytesPerMegabit = 125_000;
     private readonly IReadOnlyList<RoleName> _roles;
     private readonly ConductorClient _client;
+    private readonly ActorSystem _system;
     private IReadOnlyList<Address> _addresses = [];
 
     internal TestConductor(IReadOnlyList<RoleName> roles, ConductorClient client, ActorSystem system) =>
-        (_roles, _client, System) = (roles, client, system);
-
-    /// <summary>The actor system that the node runs now.</summary>
-    internal ActorSystem System { get; set; }
+        (_roles, _client, _system) = (roles, client, system);
 
     /// <summary>Blocks the traffic between two nodes.</summary>
     /// <param name="node">The node that drops what it sends, receives, or both.</param>
@@ -43,7 +41,7 @@ public sealed class TestConductor
     internal IReadOnlyList<Address> Start()
     {
         _client.CommandHandler = ObeyAsync;
-        var addresses = _client.StartAsync(((ExtendedActorSystem)System).Provider.DefaultAddress.ToString()).GetAwaiter().GetResult();
+        var addresses = _client.StartAsync(((ExtendedActorSystem)_system).Provider.DefaultAddress.ToString()).GetAwaiter().GetResult();
         return _addresses = [.. addresses.Select(Address.Parse)];
     }
 
@@ -64,7 +62,7 @@ public sealed class TestConductor
         };
         var target = _addresses[int.Parse(words[1], CultureInfo.InvariantCulture)];
         var direction = Enum.Parse<ThrottleTransportAdapter.Direction>(words[2]);
-        return ((IRemoteActorRefProvider)((ExtendedActorSystem)System).Provider).Transport.ManagementCommand(
+        return ((IRemoteActorRefProvider)((ExtendedActorSystem)_system).Provider).Transport.ManagementCommand(
             new SetThrottle(target, direction, mode));
     }
 }

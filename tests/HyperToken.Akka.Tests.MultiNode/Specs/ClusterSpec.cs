@@ -1,10 +1,12 @@
 using System.Collections.Concurrent;
 using Akka.Actor;
 using Akka.Cluster;
+using Akka.Configuration;
 using HyperToken.Clustering;
 using HyperToken.MultiNode.Kit;
 using HyperToken.Overlay.Identity;
 using HyperToken.Peers;
+using HyperToken.Tests.Shared;
 
 namespace HyperToken.MultiNode.Specs;
 
@@ -21,6 +23,7 @@ public abstract class ClusterSpec(MultiNodeConfig config, Type spec) : MultiNode
         hypertoken { link.keep-alive = 3 s, publish.max-wait = 50 s }
         """;
 
+    private const string PublicPort = "akka.remote.dot-netty.tcp.public-port";
     private static readonly TimeSpan WaitTimeout = TimeSpan.FromMinutes(2);
 
     /// <summary>A restarted node comes back with the same id.</summary>
@@ -29,27 +32,40 @@ public abstract class ClusterSpec(MultiNodeConfig config, Type spec) : MultiNode
     private Notebook _heard = new();
     private int _published;
 
+    /// <summary>
+    /// The settings of a node whose actor system ends during the spec. Akka.NET's kit runs its barriers in <c>Sys</c>, which must live on.
+    /// So <c>Sys</c> only announces an address, and each join starts another actor system there. The conductor can cut such a node's links
+    /// only at their other ends.
+    /// </summary>
+    protected static string Restartable => $"{PublicPort} = {Ports.Free()}";
+
+    /// <summary>The actor system that is a member of the cluster.</summary>
+    protected ActorSystem Member { get; private set; } = null!;
+
     /// <summary>The peer of this node.</summary>
     protected ClusterPeer Peer { get; private set; } = null!;
 
     /// <summary>Starts the peer of this node in the cluster of the first.</summary>
-    /// <param name="restarted">The node's new actor system, if it has restarted.</param>
-    protected async Task JoinClusterAsync(ActorSystem? restarted = null)
+    protected async Task JoinClusterAsync()
     {
-        var system = restarted ?? Sys;
-        await Cluster.Get(system).JoinAsync(Node(Roles[0]).Address).WaitAsync(WaitTimeout);
-        Peer = await ClusterPeer.StartAsync(system, new ClusterPeerOptions { Keys = _keys });
+        var settings = Sys.Settings.Config;
+        Member = settings.GetInt(PublicPort) is > 0 and var port
+            ? ActorSystem.Create(
+                Sys.Name, ConfigurationFactory.ParseString($"akka.remote.dot-netty.tcp.port = {port}").WithFallback(settings))
+            : Sys;
+        await Cluster.Get(Member).JoinAsync(Node(Roles[0]).Address).WaitAsync(WaitTimeout);
+        Peer = await ClusterPeer.StartAsync(Member, new ClusterPeerOptions { Keys = _keys });
         _heard = new Notebook();
-        Peer.Topics.Subscribe("numbers", system.ActorOf(Props.Create(() => new Listener(_heard))));
+        Peer.Topics.Subscribe("numbers", Member.ActorOf(Props.Create(() => new Listener(_heard))));
         await Peer.Peer.SubscribeAsync(LogMembership);
     }
 
     /// <summary>Joins all nodes, starting with the first, and waits until each knows all others and receives their messages.</summary>
     protected async Task JoinAllAsync()
     {
-        await RunOnAsync(() => JoinClusterAsync(), Roles[0]);
+        await RunOnAsync(JoinClusterAsync, Roles[0]);
         await EnterBarrierAsync("the first node is there");
-        await RunOnAsync(() => JoinClusterAsync(), [.. Roles.Skip(1)]);
+        await RunOnAsync(JoinClusterAsync, [.. Roles.Skip(1)]);
         await EnterBarrierAsync("all nodes are there");
         await KnowAsync(Roles.Count - 1);
         await EnterBarrierAsync("everybody knows everybody");

@@ -31,12 +31,12 @@ public sealed class DownedNodeSpec : ClusterSpec
         await RunOnAsync(
             async () =>
             {
-                await Sys.WhenTerminated;
+                await Member.WhenTerminated;
                 Assert.True(Peer.Peer.Stopped.IsCancellationRequested);
             },
             _nodes.CutOff);
         await RunOnAsync(
-            () => EventuallyAsync(() => Assert.Equal(_nodes.Staying.Length, Cluster.Get(Sys).State.Members.Count)), _nodes.Staying);
+            () => EventuallyAsync(() => Assert.Equal(_nodes.Staying.Length, Cluster.Get(Member).State.Members.Count)), _nodes.Staying);
         await RunOnAsync(() => KnowAsync(_nodes.Staying.Length - 1), _nodes.Staying);
         await EnterBarrierAsync("it is downed");
 
@@ -45,7 +45,7 @@ public sealed class DownedNodeSpec : ClusterSpec
             _nodes.First);
         await EnterBarrierAsync("the cut has healed");
 
-        await RunOnAsync(() => JoinClusterAsync(StartNewSystem()), _nodes.CutOff);
+        await RunOnAsync(JoinClusterAsync, _nodes.CutOff);
         await KnowAsync(Roles.Count - 1);
         await EnterBarrierAsync("it is back");
 
@@ -76,6 +76,7 @@ public sealed class DownedNodeSpec : ClusterSpec
                   split-brain-resolver { active-strategy = keep-majority, stable-after = 5 s, down-all-when-unstable = off }
                 }
                 """;
+            NodeConfig([CutOff], [Restartable]);
             TestTransport = true;
         }
 

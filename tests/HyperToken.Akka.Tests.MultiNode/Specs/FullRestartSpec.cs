@@ -18,11 +18,11 @@ public sealed class FullRestartSpec : ClusterSpec
     public async Task The_nodes_should_find_each_other_again()
     {
         await JoinAllAsync();
-        ((ExtendedActorSystem)Sys).Abort();
-        await Sys.WhenTerminated;
+        ((ExtendedActorSystem)Member).Abort();
+        await Member.WhenTerminated;
         await EnterBarrierAsync("no node runs any more");
 
-        await JoinClusterAsync(StartNewSystem());
+        await JoinClusterAsync();
         await KnowAsync(Roles.Count - 1);
         await EnterBarrierAsync("everybody knows everybody again");
         await GreetAsync();
@@ -31,7 +31,7 @@ public sealed class FullRestartSpec : ClusterSpec
         await UntilReceivedAsync(50, Roles);
         await EnterBarrierAsync("all have heard each other");
 
-        await TestConductor.System.Terminate();
+        await Member.Terminate();
         await EventuallyAsync(() => Assert.True(Peer.Peer.Stopped.IsCancellationRequested));
     }
 
@@ -42,7 +42,7 @@ public sealed class FullRestartSpec : ClusterSpec
             foreach (var name in (string[])["first", "second", "third", "fourth"])
                 Role(name);
 
-            CommonConfig = QuickToNotice;
+            CommonConfig = $"{QuickToNotice}\n{Restartable}";
         }
     }
 }

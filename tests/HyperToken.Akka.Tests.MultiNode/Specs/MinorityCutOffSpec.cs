@@ -59,7 +59,9 @@ public class MinorityCutOffSpec : ClusterSpec
             First = Role("first");
             Majority = [First, Role("second"), Role("third")];
             Minority = [Role("fourth"), Role("fifth")];
-            CommonConfig = QuickToNotice;
+
+            // The test transport must keep these links on Akka.Remote. Otherwise they would bypass the cut.
+            CommonConfig = $"{QuickToNotice}\nhypertoken.link.cluster-port = 0";
             TestTransport = true;
         }
 

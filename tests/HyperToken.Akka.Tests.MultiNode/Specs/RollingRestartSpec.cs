@@ -46,8 +46,8 @@ public sealed class RollingRestartSpec : ClusterSpec
     private async Task RestartAsync()
     {
         await PublishAsync(50);
-        await Sys.Terminate();
-        await JoinClusterAsync(StartNewSystem());
+        await Member.Terminate();
+        await JoinClusterAsync();
         await KnowAsync(Roles.Count - 1);
         await PublishAsync(50);
     }
@@ -59,6 +59,7 @@ public sealed class RollingRestartSpec : ClusterSpec
             First = Role("first");
             Staying = [First, Role("second")];
             Restarting = [Role("third"), Role("fourth")];
+            NodeConfig(Restarting, [Restartable]);
 
             // A node that shuts down gives up its last messages and its place in the cluster after seconds. A busy machine needs longer.
             CommonConfig = $$"""

@@ -18,9 +18,9 @@ public sealed class SupernodeCrashSpec : ClusterSpec
     [MultiNodeFact]
     public async Task The_leaves_of_a_crashed_supernode_should_lose_no_messages()
     {
-        await RunOnAsync(() => JoinClusterAsync(), _nodes.First);
+        await RunOnAsync(JoinClusterAsync, _nodes.First);
         await EnterBarrierAsync("the first node is there");
-        await RunOnAsync(() => JoinClusterAsync(), [.. Roles.Skip(1)]);
+        await RunOnAsync(JoinClusterAsync, [.. Roles.Skip(1)]);
         await EnterBarrierAsync("all nodes are there");
         await RunOnAsync(() => KnowAsync(_nodes.Supernodes.Length - 1), _nodes.Supernodes);
         await RunOnAsync(
