@@ -36,13 +36,14 @@ internal sealed class TcpProxies : IAsyncDisposable
     /// <summary>Adds a proxy for another node.</summary>
     public NodePorts Add()
     {
-        var listener = new TcpListener(IPAddress.Loopback, 0);
-        listener.Start();
-        _listeners.Add(listener);
+        var listener = Listen(0);
         var ports = NodePorts.Direct() with { Outside = NodePorts.PortOf(listener) };
-        _ = AcceptAsync(listener, ports.Inside);
+        _ = AcceptAsync(listener, new IPEndPoint(IPAddress.Loopback, ports.Inside));
         return ports;
     }
+
+    /// <summary>Adds a proxy at the same port of 127.0.0.1 for a node that listens at another loopback address.</summary>
+    public void Add(IPEndPoint inside) => _ = AcceptAsync(Listen(inside.Port), inside);
 
     /// <summary>
     /// Attributes all later connections to the node that will be cut off. A proxy cannot see which node opened a connection, so the other
@@ -72,13 +73,21 @@ internal sealed class TcpProxies : IAsyncDisposable
         _listeners.ForEach(listener => listener.Dispose());
     }
 
-    private async Task AcceptAsync(TcpListener listener, int port)
+    private TcpListener Listen(int port)
     {
-        while (true)
-            _ = ProxyAsync(await listener.AcceptSocketAsync(_end.Token), port);
+        var listener = new TcpListener(IPAddress.Loopback, port);
+        listener.Start();
+        _listeners.Add(listener);
+        return listener;
     }
 
-    private async Task ProxyAsync(Socket accepted, int port)
+    private async Task AcceptAsync(TcpListener listener, IPEndPoint inside)
+    {
+        while (true)
+            _ = ProxyAsync(await listener.AcceptSocketAsync(_end.Token), inside);
+    }
+
+    private async Task ProxyAsync(Socket accepted, IPEndPoint inside)
     {
         var isCuttable = _areNewConnectionsCuttable;
         using var near = new NetworkStream(accepted, ownsSocket: true);
@@ -86,7 +95,7 @@ internal sealed class TcpProxies : IAsyncDisposable
         if (isCuttable)
             await _gate.WaitAsync(_end.Token);
 
-        await client.ConnectAsync(IPAddress.Loopback, port, _end.Token);
+        await client.ConnectAsync(inside, _end.Token);
         var far = client.GetStream();
         await Task.WhenAll(ForwardAsync(near, far, isCuttable), ForwardAsync(far, near, isCuttable));
     }
