@@ -1,4 +1,4 @@
-# README's two commands, on each system that developers work on. .ci/run has the other checks, and needs Debian.
+# README's two commands, on each system that developers work on. nightly.yml has the other checks, which need Debian.
 name: systems
 
 on:
@@ -30,11 +30,11 @@ jobs:
       run:
         shell: bash
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           # The version comes from the history.
           fetch-depth: 0
-      - uses: actions/setup-dotnet@v4
+      - uses: actions/setup-dotnet@v6
         with:
           dotnet-version: 10.0.x
       - name: Broadcast a line among 100 peers
