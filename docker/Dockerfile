@@ -10,6 +10,9 @@ ARG MinVerVersionOverride
 
 # true adds the option --pbm. It needs Petabridge.Cmd, which not every package feed has.
 ARG PetabridgeCmd=false
+
+# The analyzers take longer than the compiler, and their settings are not in the build context.
+ENV RunAnalyzers=false
 WORKDIR /source
 COPY . .
 RUN dotnet publish src/HyperToken.Node -c Release -a $TARGETARCH --self-contained false -p:PetabridgeCmd=$PetabridgeCmd -o /app \

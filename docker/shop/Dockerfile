@@ -4,6 +4,9 @@ ARG TARGETARCH
 
 # true adds the pbm endpoint. It needs Petabridge.Cmd, which not every package feed has.
 ARG PetabridgeCmd=false
+
+# The analyzers take longer than the compiler, and their settings are not in the build context.
+ENV RunAnalyzers=false
 WORKDIR /source
 COPY . .
 
@@ -21,7 +24,11 @@ COPY --from=build --chown=$APP_UID /data /data
 
 # ASP.NET Core watches its working directory for changed settings, so keep the log file out of that directory.
 WORKDIR /shop
+
+# ASPNETCORE_HTTP_PORTS: the base image sets it, and ASP.NET Core warns when --urls overrides it.
 ENV PATH=/app:$PATH \
+    ASPNETCORE_HTTP_PORTS= \
+    ASPNETCORE_URLS=http://*:8080 \
     HYPERTOKEN_LISTEN=0.0.0.0:8080 \
     DOTNET_gcServer=0
 EXPOSE 8080
