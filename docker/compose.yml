@@ -8,6 +8,11 @@ x-node: &node
   cap_drop: [ALL]
   security_opt: ["no-new-privileges:true"]
   secrets: [network-secret, admin-token]
+  # Docker's default of 10 s is too short when many peers stop on a busy machine.
+  stop_grace_period: 20s
+  # For the peer, and for 'docker compose exec … hypertoken status'.
+  environment: &environment
+    HYPERTOKEN_ADMIN_TOKEN_FILE: /run/secrets/admin-token
 
 services:
   # Only this service builds the image. Compose would run several builds of it at once, and fail.
@@ -18,9 +23,10 @@ services:
       dockerfile: docker/Dockerfile
     command: >-
       relay --name relay1 --access strict --join ws://relay2:3000 --secret-file /run/secrets/network-secret
-      --admin 0.0.0.0:9100 --admin-token-file /run/secrets/admin-token
+      --admin 0.0.0.0:9100
     ports: ["127.0.0.1:3000:3000", "127.0.0.1:9100:9100"]
     environment:
+      <<: *environment
       # Clients outside Docker cannot use the address at which the relays reach each other.
       HYPERTOKEN__RELAY__ADDRESS: ws://127.0.0.1:3000
 
@@ -29,9 +35,10 @@ services:
     depends_on: [relay1]
     command: >-
       relay --name relay2 --access strict --join ws://relay1:3000 --secret-file /run/secrets/network-secret
-      --admin 0.0.0.0:9100 --admin-token-file /run/secrets/admin-token
+      --admin 0.0.0.0:9100
     ports: ["127.0.0.1:3001:3000"]
     environment:
+      <<: *environment
       HYPERTOKEN__RELAY__ADDRESS: ws://127.0.0.1:3001
 
   peer:
@@ -39,7 +46,7 @@ services:
     depends_on: [relay1]
     command: >-
       peer --join ws://relay1:3000 --join ws://relay2:3000 --secret-file /run/secrets/network-secret
-      --admin 0.0.0.0:9100 --admin-token-file /run/secrets/admin-token
+      --admin 0.0.0.0:9100
     scale: 5
 
   prometheus:

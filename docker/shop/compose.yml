@@ -11,7 +11,7 @@ x-container: &container
   # A node that the cluster has downed exits with code 0, and must be restarted.
   restart: unless-stopped
   stop_grace_period: 45s
-  mem_limit: 512m
+  mem_limit: 1g
 
 x-node: &node
   <<: *container
