@@ -49,7 +49,8 @@ internal sealed class GuaranteeExemptions(ServiceHistory history, SubscriptionKi
 
     /// <summary>
     /// Whether the next process must find a cursor, because the cursor was saved and is within reach. For a group, some node must have run
-    /// undisturbed since the cursor was created. Both sides of a partition that has just healed may create it at once.
+    /// undisturbed since the cursor was created. Both sides of a partition that has just healed may create it at once. Outside a
+    /// cluster, a process without any link cannot know that there are others.
     /// </summary>
     public bool MustFindCursor(List<SubscriptionRun> runs, ProcessHistory next, Instant at)
     {
@@ -59,6 +60,7 @@ internal sealed class GuaranteeExemptions(ServiceHistory history, SubscriptionKi
                 && MustFindLastSave(run.Process, next, at);
 
         return _freshStarts is [.., var (creator, createdAt)] && !history.HasOutageBesidesJoining(next, Instant.Zero, at)
+            && (history.IsCluster || next.HasHadLink)
             && creator.IsHealthy(createdAt, createdAt + history.SettleTime)
             && !history.HasOutageBesidesJoining(creator, at + -history.SettleTime, at)
             && history.Processes.Exists(keeper => keeper.IsHealthy(createdAt, at));

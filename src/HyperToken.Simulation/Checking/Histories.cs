@@ -15,6 +15,9 @@ internal sealed class ProcessHistory(string name, string node, Instant startedAt
 
     public FileHistory? File => file;
 
+    /// <summary>Whether the process has opened its first link.</summary>
+    public bool HasHadLink { get; set; }
+
     /// <summary>The time at which the process began a graceful shutdown, or never.</summary>
     public Instant StoppingAt { get; set; } = Instant.Never;
 

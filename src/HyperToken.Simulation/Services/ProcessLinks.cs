@@ -73,6 +73,7 @@ internal sealed class ProcessLinks(SimulatedService service, SimulatedProcess pr
             return;
 
         _open.Add(other);
+        process.History.HasHadLink = true;
         process.Components.OnLinked(other);
         process.Peer.Handle(new LinkOpened(other.Contact), process.LocalNow);
     }

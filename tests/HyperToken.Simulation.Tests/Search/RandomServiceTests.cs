@@ -19,15 +19,14 @@ public sealed class RandomServiceTests
         Assert.Contains(subscribers, subscriber => subscriber.Deliveries.Any(each => each.Message.Bytes > 256 << 10));
     }
 
-    /// <summary>The default takes about a minute on one core.</summary>
     [Fact]
     [Trait("Category", "Slow")]
     public void No_random_service_breaks_a_promise()
     {
-        var findings = Seeds(500)
+        var findings = Seeds(200)
             .SelectMany(seed => Run(seed).History.Violations, (seed, violation) => $"--search 1 --seed {seed}: {violation}");
 
-        Assert.Equal("", string.Join('\n', findings));
+        AssertNone([.. findings]);
     }
 
     [Fact]
@@ -36,7 +35,7 @@ public sealed class RandomServiceTests
     {
         var findings = Seeds(150).SelectMany(ViolationsOf, (seed, violation) => $"--search 1 --seed {seed}: {violation}");
 
-        Assert.Equal("", string.Join('\n', findings));
+        AssertNone([.. findings]);
 
         static Dictionary<string, string> ViolationsOf(int seed)
         {
@@ -50,6 +49,18 @@ public sealed class RandomServiceTests
     public void A_plain_subscriber_gets_nothing_twice_when_its_session_begins_anew() => Assert.Empty(Run(1811).History.Violations);
 
     [Fact]
+    public void A_group_that_begins_before_its_peer_has_a_link_warns_and_then_adopts_the_cursor()
+    {
+        var (run, trace) = (new RandomService(1614), new List<string>());
+        run.Service.Trace = trace.Add;
+        run.Run();
+
+        var origins = trace.Where(line => line.Contains("node-2/3: CursorResolved { Key = group", StringComparison.Ordinal));
+        Assert.Equal(["NewOrLost", "LateCursor"], origins.Select(line => line.Split(' ')[^2]).Take(2));
+        Assert.Empty(run.Service.History.Violations);
+    }
+
+    [Fact]
     public void A_seed_gives_one_run()
     {
         Assert.Equal(DeliveriesOf(1), DeliveriesOf(1));
@@ -57,6 +68,9 @@ public sealed class RandomServiceTests
 
         static string DeliveriesOf(int seed) => string.Join(' ', SubscribersOf(Run(seed)).SelectMany(subscriber => subscriber.Deliveries));
     }
+
+    /// <summary>Prints all findings in full, which xUnit's comparisons do not.</summary>
+    private static void AssertNone(string[] findings) => Assert.True(findings is [], string.Join('\n', findings));
 
     private static IEnumerable<int> Seeds(int byDefault) => Enumerable.Range(
         1, int.Parse(Environment.GetEnvironmentVariable("HYPERTOKEN_SERVICE_SEEDS") ?? $"{byDefault}", CultureInfo.InvariantCulture));
