@@ -7,6 +7,7 @@ using HyperToken.Topics;
 namespace HyperToken.Clustering.Tests.Serializers;
 
 [Trait("Category", "Slow")]
+[Trait("Run", "Nightly")]
 public sealed class CorpusDeliveryTests : IDisposable
 {
     private static readonly ISample[] Messages = [.. MessageCorpus.All.Select((sample, index) => sample.Create(seed: index))];

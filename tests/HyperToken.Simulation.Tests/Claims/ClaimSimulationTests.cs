@@ -59,6 +59,7 @@ public sealed class ClaimSimulationTests
 
     [Fact]
     [Trait("Category", "Slow")]
+    [Trait("Run", "Nightly")]
     public void Claims_outlive_the_departure_of_all_their_first_keepers()
     {
         var claims = Run(Quiet with

@@ -16,6 +16,7 @@ public sealed class WarmNetworkTests
     private static readonly SimulationOptions Options = new() { Peers = 3_000, Broadcasts = 5, Threads = 1 };
 
     [Fact]
+    [Trait("Run", "Nightly")]
     public void A_warm_network_is_like_one_built_by_protocol_and_maintained_twice()
     {
         var (protocol, protocolTables) = Run(Options with { Build = NetworkBuild.Protocol, Settle = 2 });
