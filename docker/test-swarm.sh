@@ -85,9 +85,11 @@ say "deploy two relays and three peers"
 deploy docker/stack.yml hypertoken
 say_to=()
 lines=0
-until_ok 90 "five peers" are_peers 5
+# All containers share this machine, and a peer needs several seconds of CPU time to start.
+start_wait=240
+until_ok "$start_wait" "five peers" are_peers 5
 for n in "${machines[@]}"; do start_speaker "$n"; done
-until_ok 60 "five peers and three speakers" are_peers 8
+until_ok "$start_wait" "five peers and three speakers" are_peers 8
 status
 until_ok 30 "addresses that clients can reach" names_machines
 
@@ -114,10 +116,10 @@ check "rolling update"
 
 say "scale the peers to six, and down to one"
 on 1 service scale --detach hypertoken_peer=6 > /dev/null
-until_ok 60 "eight peers and three speakers" are_peers 11
+until_ok "$start_wait" "eight peers and three speakers" are_peers 11
 speak 3
 on 1 service scale --detach hypertoken_peer=1 > /dev/null
-until_ok 60 "three peers and three speakers" are_peers 6
+until_ok "$start_wait" "three peers and three speakers" are_peers 6
 speak 3
 check "scale up and down"
 say "passed"
