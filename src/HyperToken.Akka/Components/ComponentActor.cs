@@ -91,7 +91,15 @@ internal sealed class ComponentActor(ComponentHost host) : UntypedActor, IWithTi
 
         _isTurnQueued = true;
         host.OnTurnQueued();
-        Self.Tell(Turn.Instance, ActorRefs.NoSender);
+
+        // An actor with a thread of its own would begin at once, and commit a single message. Its turn waits behind the thread pool's
+        // work instead, which has the callers and frames that can share the commit. An idle pool adds almost no delay.
+        if (Thread.CurrentThread.IsThreadPoolThread)
+            QueueTurn(Self);
+        else
+            ThreadPool.UnsafeQueueUserWorkItem(QueueTurn, Self, preferLocal: false);
+
+        static void QueueTurn(IActorRef self) => self.Tell(Turn.Instance, ActorRefs.NoSender);
     }
 
     private sealed class Turn : IDeadLetterSuppression, INoSerializationVerificationNeeded

@@ -13,7 +13,7 @@ internal sealed class LocalLog(LogContext context, StreamCatalog catalog, LogMem
     {
         if (isToKeep)
             storage.Add(stream, entry);
-        if (stream.Topic.IsRead && (!isToKeep || HasFile) && memory.TryAdd(stream, entry))
+        if (stream.Topic.IsRead && (isToKeep ? HasFile && memory.TryCache(stream, entry) : memory.TryAdd(stream, entry)))
             stream.EntriesAdded++;
     }
 
@@ -21,7 +21,7 @@ internal sealed class LocalLog(LogContext context, StreamCatalog catalog, LogMem
     public void Cache(DurableStream stream, LogEntry entry)
     {
         if (HasFile)
-            memory.TryAdd(stream, entry);
+            memory.TryCache(stream, entry);
     }
 
     public void AddEvictionNotes(LogStream stream, ForeignRanges notes)

@@ -9,7 +9,13 @@ internal sealed class LogMemory(LogContext context, StreamCatalog catalog, Backl
     /// <summary>Recent entries always get this fraction of the limits, for the readers that this node does not know.</summary>
     private const int RecentShare = 8;
 
+    /// <summary>The cache gets this fraction of the limits, which is enough for readers that keep up. Others read the file.</summary>
+    private const int CacheShare = 16;
+
     private readonly Queue<(LogStream Stream, LogEntry Entry, Instant AddedAt)> _recent = [];
+
+    /// <summary>The latest entries of durable topics that the log file has too.</summary>
+    private readonly Queue<(LogStream Stream, LogEntry Entry, Instant AddedAt)> _cached = [];
 
     /// <summary>The entries that are kept only for a backlog.</summary>
     private readonly Queue<(LogStream Stream, LogEntry Entry, AwaitedMessage Reason)> _awaited = [];
@@ -18,6 +24,7 @@ internal sealed class LogMemory(LogContext context, StreamCatalog catalog, Backl
     private Backlogs? _checkedWith;
     private long _bytes;
     private long _recentBytes;
+    private long _cachedBytes;
 
     private Broadcast.Repair.RepairSettings Limits => context.PeerSettings.Broadcast.Repair;
 
@@ -30,6 +37,16 @@ internal sealed class LogMemory(LogContext context, StreamCatalog catalog, Backl
             return false;
         _recent.Enqueue((stream, entry, context.Now));
         (_bytes, _recentBytes) = (_bytes + entry.Bytes.Length, _recentBytes + entry.Bytes.Length);
+        return true;
+    }
+
+    /// <summary>Like <see cref="TryAdd"/> for an entry that goes to the log file. It takes no room from the others.</summary>
+    public bool TryCache(DurableStream stream, LogEntry entry)
+    {
+        if (!stream.InMemory.TryAdd(entry))
+            return false;
+        _cached.Enqueue((stream, entry, context.Now));
+        _cachedBytes += entry.Bytes.Length;
         return true;
     }
 
@@ -46,6 +63,13 @@ internal sealed class LogMemory(LogContext context, StreamCatalog catalog, Backl
 
         while (_recent.TryPeek(out var oldest) && context.Now - oldest.AddedAt >= Limits.Window)
             RetireOldest();
+
+        while (_cached.TryPeek(out var oldest)
+            && (Exceeds(_cached.Count, _cachedBytes, CacheShare) || context.Now - oldest.AddedAt >= Limits.Window))
+        {
+            _cachedBytes -= _cached.Dequeue().Entry.Bytes.Length;
+            oldest.Stream.Evict(oldest.Entry);
+        }
     }
 
     /// <summary>
@@ -120,8 +144,7 @@ internal sealed class LogMemory(LogContext context, StreamCatalog catalog, Backl
     private void Remove(LogStream stream, LogEntry entry)
     {
         _bytes -= entry.Bytes.Length;
-        stream.InMemory.Remove(entry);
-        stream.LastEvicted = TimestampedSequence.Max(stream.LastEvicted, new TimestampedSequence(entry.Last, entry.At));
+        stream.Evict(entry);
         if (HasOnlyCopy(stream))
             guard.OnEvicted(entry);
     }

@@ -72,6 +72,13 @@ internal class LogStream(StreamId id)
             End = End,
             EvictionNotes = EvictionNotes.IsSaved ? null : EvictionNotes.ToBytes(),
         };
+
+    /// <summary>Takes an entry out of memory.</summary>
+    public void Evict(LogEntry entry)
+    {
+        InMemory.Remove(entry);
+        LastEvicted = TimestampedSequence.Max(LastEvicted, new TimestampedSequence(entry.Last, entry.At));
+    }
 }
 
 /// <summary>Counts events in this second and the one before.</summary>
