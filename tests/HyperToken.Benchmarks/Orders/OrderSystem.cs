@@ -9,16 +9,19 @@ internal sealed record OrderSystem(Contender Column)
     public static readonly OrderSystem Plain = new(new Contender("plain", "not durable"));
     public static readonly OrderSystem Memory = new(new Contender("memory", "durable in memory")) { IsDurable = true };
     public static readonly OrderSystem Ordered = Memory with { Column = new("ordered", "in memory, `OrderBy`"), IsOrdered = true };
+    public static readonly OrderSystem Hyperion = Memory with { Column = new("hyperion", "in memory, Hyperion"), HasHyperion = true };
     public static readonly OrderSystem Files = Memory with { Column = new("files", "files, `sync = off`"), Sync = "off" };
     public static readonly OrderSystem Fsync = Memory with { Column = new("fsync", "files, `fsync`"), Sync = "on" };
     public static readonly OrderSystem JetStream1 = new(new Contender("jetstream1", "JetStream, 1 replica")) { Servers = 1 };
     public static readonly OrderSystem JetStream3 = new(new Contender("jetstream3", "JetStream, 3 replicas")) { Servers = 3 };
 
-    public static readonly IReadOnlyList<OrderSystem> All = [Plain, JetStream1, Memory, Files, JetStream3, Fsync, Ordered];
+    public static readonly IReadOnlyList<OrderSystem> All = [Plain, JetStream1, Memory, Files, JetStream3, Fsync, Ordered, Hyperion];
 
     public bool IsDurable { get; private init; }
 
     public bool IsOrdered { get; private init; }
+
+    public bool HasHyperion { get; private init; }
 
     /// <summary>The value of <c>log.sync</c>, or null without log files.</summary>
     public string? Sync { get; private init; }

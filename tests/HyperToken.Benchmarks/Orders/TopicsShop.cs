@@ -1,6 +1,7 @@
 using Akka.Actor;
 using Akka.Cluster;
 using Akka.Hosting;
+using Akka.Serialization;
 using HyperToken.Clustering;
 using HyperToken.Topics;
 using Microsoft.Extensions.DependencyInjection;
@@ -12,6 +13,11 @@ namespace HyperToken.Benchmarks.Orders;
 /// <summary>README's example without its web server.</summary>
 internal static class TopicsShop
 {
+    private static readonly string HyperionHocon = $"""
+        akka.extensions = ["HyperToken.Serializers.HyperionExtension, HyperToken.Akka.Hyperion"]
+        hypertoken.hyperion.types = ["{typeof(Order).AssemblyQualifiedName}"]
+        """;
+
     /// <summary>Returns the call that publishes an order, once all nodes are up.</summary>
     public static async Task<Func<Order, Task>> StartAsync(OrderSystem system, NodeSetup setup, Ledger ledger)
     {
@@ -27,6 +33,7 @@ internal static class TopicsShop
             {{ReadmeSettings.Hocon}}
             {{(system.IsDurable ? ReadmeSettings.Durable : "")}}
             {{(system.HasFiles ? $"hypertoken.log {{ path = \"\"\"{file}\"\"\", sync = {system.Sync} }}" : "")}}
+            {{(system.HasHyperion ? HyperionHocon : "")}}
             {{setup.Hocon}}
             """;
         var builder = Host.CreateEmptyApplicationBuilder(null);
@@ -38,7 +45,11 @@ internal static class TopicsShop
         var host = builder.Build();
         await host.StartAsync();
 
-        var membership = Membership.Get(host.Services.GetRequiredService<ActorSystem>());
+        var actors = host.Services.GetRequiredService<ActorSystem>();
+        if (system.HasHyperion && actors.Serialization.FindSerializerForType(typeof(Order)) is NewtonSoftJsonSerializer)
+            throw new InvalidOperationException("Hyperion did not start, so its column would measure JSON.");
+
+        var membership = Membership.Get(actors);
         while (membership.State.Members.Count(member => member.Status == MemberStatus.Up) < setup.Nodes)
             await Task.Delay(200);
 
