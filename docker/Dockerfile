@@ -13,6 +13,9 @@ ARG PetabridgeCmd=false
 
 # The analyzers take longer than the compiler, and their settings are not in the build context.
 ENV RunAnalyzers=false
+
+# Without precompiled code, containers that start together take the machine's cores from each other, and so does each health check.
+ENV PublishReadyToRun=true
 WORKDIR /source
 COPY . .
 RUN dotnet publish src/HyperToken.Node -c Release -a $TARGETARCH --self-contained false -p:PetabridgeCmd=$PetabridgeCmd -o /app \

@@ -53,8 +53,8 @@ spec:
           lifecycle:
             preStop: { sleep: { seconds: 3 } }
           resources:
-            requests: { cpu: 100m, memory: 512Mi }
-            limits: { memory: 512Mi }
+            requests: { cpu: 100m, memory: 1Gi }
+            limits: { memory: 1Gi }
           securityContext:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
@@ -125,8 +125,8 @@ spec:
           image: shop
           args: [warehouse, "--nodes=dns://nodes:8080"]
           resources:
-            requests: { cpu: 100m, memory: 512Mi }
-            limits: { memory: 512Mi }
+            requests: { cpu: 100m, memory: 1Gi }
+            limits: { memory: 1Gi }
           securityContext:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true

@@ -28,7 +28,7 @@ services:
       placement:
         constraints: [node.labels.shop == true]
       resources:
-        limits: { memory: 512M }
+        limits: { memory: 1G }
       update_config: { parallelism: 1, delay: 15s, monitor: 20s, order: stop-first, failure_action: rollback }
       rollback_config: { parallelism: 1, delay: 15s, order: stop-first }
 

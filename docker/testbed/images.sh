@@ -1,7 +1,10 @@
 # Builds images without a registry, from this machine's .NET and libraries. They have the paths and settings of the two Dockerfiles.
 # Sourced by bash, after machines.sh.
 
-publish() { dotnet publish "$1" -c Release -o "$work/root$2" -v quiet --nologo || fail "dotnet publish $1"; }
+publish() {
+    RunAnalyzers=false PublishReadyToRun=true dotnet publish "$1" -c Release --use-current-runtime --self-contained false \
+        -o "$work/root$2" -v quiet --nologo || fail "dotnet publish $1"
+}
 
 # image NAME CONFIG: prints an entry of the archive's manifest. All images share one layer.
 image() {
