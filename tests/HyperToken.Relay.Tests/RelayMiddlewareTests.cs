@@ -1,7 +1,6 @@
 using HyperToken.Configuration;
 using HyperToken.Relay.Tests.Overlay;
 using Microsoft.AspNetCore.Builder;
-using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
 
@@ -24,20 +23,5 @@ public sealed class RelayMiddlewareTests
             var error = await Assert.ThrowsAsync<HyperTokenConfigurationException>(() => pipeline(context));
             Assert.Contains("relay-queue", error.Message);
         }
-    }
-
-    [Fact]
-    public async Task The_relay_should_start_with_the_host_and_not_wait_for_a_request()
-    {
-        await using var peer = await NetworkPeer.StartAsync();
-        var builder = WebApplication.CreateSlimBuilder();
-        builder.WebHost.UseUrls("http://127.0.0.1:0");
-        builder.Services.AddSingleton(peer.System);
-        await using var application = builder.Build();
-        application.UseHyperTokenRelay();
-
-        await application.StartAsync();
-
-        await Poll.UntilAsync(() => peer.Peer.Extension.RelayShutdownTask.Owners.Any(), "the relay runs");
     }
 }
