@@ -50,6 +50,32 @@ internal sealed class Outbox(
         return (nodes.Length, needsBroadcast);
     }
 
+    /// <summary>
+    /// Credits a new session with the messages that earlier ones delivered to the same process, so that <see cref="CatchUp"/> sends only
+    /// the rest. A process gets a second session if it had one before the cluster removed its predecessor's address.
+    /// </summary>
+    public void Resume(TopicNode node, SessionReceipt? receipt)
+    {
+        if (sessions.LastReceiptFor(node.Id) is null)
+            return;
+
+        var ended = _retained.SelectMany(each => each.SentTo).Where(each => each.IsGone);
+        foreach (var earlier in ended.Where(each => (each.Id, each.Incarnation) == (node.Id, node.Incarnation)).ToHashSet())
+        {
+            // Of several equal messages, the missing ones are the latest.
+            var missing = earlier.Session!.MissingFrom(receipt).CountBy(item => SessionItem.Parser.ParseFrom(item).Message).ToDictionary();
+            foreach (var retained in _retained.Where(each => each.SentTo.Contains(earlier)).Reverse())
+            {
+                retained.Forget(earlier);
+                var payload = UnsafeByteOperations.UnsafeWrap(retained.Payload);
+                if (missing.GetValueOrDefault(payload) > 0)
+                    missing[payload]--;
+                else
+                    retained.SentTo = [.. retained.SentTo, node];
+            }
+        }
+    }
+
     /// <summary>Sends the messages missed by a node's new subscribers, and by its neighbours that run an earlier version.</summary>
     public void CatchUp(TopicNode node, List<(Registration Registration, Instant Since)> added)
     {
@@ -97,7 +123,10 @@ internal sealed class Outbox(
     {
         var item = message.SentTo.Length == 0 ? [] : ItemOf(message.Payload);
         foreach (var node in message.SentTo)
-            sessions.SendOrDrop(node, item);
+        {
+            if (!sessions.SendOrDrop(node, item))
+                message.Forget(node);
+        }
 
         _retained.Enqueue(message);
         _bytes += message.Payload.Length;
@@ -162,13 +191,8 @@ internal sealed class Outbox(
 
     private void Send(RetainedMessage retained, TopicNode to)
     {
-        // A process that joins at its predecessor's address may get a second session, after the first has delivered the message.
-        if (Array.Exists(retained.SentTo, each => each == to
-            || ((each.Id, each.Incarnation) == (to.Id, to.Incarnation) && each.WasRemovedWhileUpToDate)))
-            return;
-
-        retained.SentTo = [.. retained.SentTo, to];
-        sessions.SendOrDrop(to, ItemOf(retained.Payload));
+        if (!retained.SentTo.Contains(to) && sessions.SendOrDrop(to, ItemOf(retained.Payload)))
+            retained.SentTo = [.. retained.SentTo, to];
     }
 
     private void Broadcast(RetainedMessage retained)
@@ -190,5 +214,7 @@ internal sealed class Outbox(
         public bool ReachesLogs { get; set; }
 
         public bool IsDurable { get; init; }
+
+        public void Forget(TopicNode node) => SentTo = Array.FindAll(SentTo, each => each != node);
     }
 }

@@ -293,6 +293,7 @@ internal sealed class TopicRouter : ISessionHandler
                 break;
             case { Hello: { } hello }:
                 _exchange.OnHello(from, hello);
+                _outbox.Resume(from, hello.LastSession);
                 break;
             case { Registrations: { } list }:
                 _outbox.CatchUp(from, _exchange.OnRegistrations(from, list));

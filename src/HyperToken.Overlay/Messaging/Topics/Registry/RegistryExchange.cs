@@ -72,6 +72,7 @@ internal sealed class RegistryExchange(TopicContext context, SessionTable sessio
             Member = context.Self.ClusterAddress,
             HasWorkers = context.Self.SupportsWorkers,
             HasDurableTopics = context.Self.SupportsDurableTopics,
+            LastSession = sessions.LastReceiptFor(node.Id),
             Contact = ContactCodec.ToRecord(context.Contact).ToByteString(),
             Nodes = { others.Select(other => ByteString.CopyFrom(other.Id.ToByteArray())) },
             AbsentLogs =

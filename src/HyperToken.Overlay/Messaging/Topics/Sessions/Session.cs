@@ -92,6 +92,12 @@ internal sealed class Session(TopicContext context, IRouterOutput output, PeerId
     /// <summary>The items that have been sent, and may or may not have arrived.</summary>
     public IEnumerable<byte[]> InFlight => _inFlight.Select(each => each.Item);
 
+    public SessionReceipt Receipt => new() { To = RemoteNumber, Received = _received };
+
+    /// <summary>Returns the items that the other side lacks. Without its receipt for this session, all unacknowledged ones count.</summary>
+    public IEnumerable<byte[]> MissingFrom(SessionReceipt? receipt) =>
+        _inFlight.Where(each => receipt?.To != number || each.LastSegment > receipt.Received).Select(each => each.Item).Concat(_unsent);
+
     /// <summary>
     /// Converts a local time to the other node's. The result is too early by one packet's travel time, and never too late.
     /// </summary>

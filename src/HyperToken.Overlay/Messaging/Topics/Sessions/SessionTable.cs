@@ -13,6 +13,8 @@ internal sealed class SessionTable(TopicContext context, IRouterOutput output, I
 {
     public const int MaxNodes = 1000;
 
+    private const int MaxEnded = 10 * MaxNodes;
+
     /// <summary>
     /// Publishers wait once more than this many bytes are queued for a responsive node, until fewer than half as many are left.
     /// </summary>
@@ -30,6 +32,7 @@ internal sealed class SessionTable(TopicContext context, IRouterOutput output, I
 
     /// <summary>For each address that has left the cluster, the node whose session has ended for that reason.</summary>
     private readonly Dictionary<string, PeerId> _removedMembers = [];
+    private readonly Dictionary<PeerId, (SessionReceipt Receipt, Instant Until)> _receipts = [];
     private readonly HashSet<TopicNode> _touched = [];
     private readonly HashSet<TopicNode> _full = [];
     private readonly PriorityQueue<TopicNode, Instant> _batching = new();
@@ -62,6 +65,9 @@ internal sealed class SessionTable(TopicContext context, IRouterOutput output, I
         _clusterMembers.Except(Nodes.Where(node => node.LastAnsweredSync > 0).Select(node => node.ClusterAddress)).Any();
 
     public bool Contains(PeerId id) => _nodes.ContainsKey(id);
+
+    /// <summary>Returns the receipt for the last ended session with a node, while its messages may be retained. Otherwise null.</summary>
+    public SessionReceipt? LastReceiptFor(PeerId id) => _receipts.GetValueOrDefault(id).Receipt;
 
     /// <summary>Begins a session with a node, unless there is one, or an incarnation of the node has recently ended.</summary>
     public void EnsureSession(PeerId id)
@@ -153,8 +159,8 @@ internal sealed class SessionTable(TopicContext context, IRouterOutput output, I
             Add(node, bytes);
     }
 
-    /// <summary>Sends an application's message, unless too many bytes are queued for a silent node.</summary>
-    public void SendOrDrop(TopicNode to, byte[] item)
+    /// <summary>Sends an application's message. Drops it and returns false if too many bytes are queued for a silent node.</summary>
+    public bool SendOrDrop(TopicNode to, byte[] item)
     {
         if (to.Session?.UnsentBytes > context.RepairSettings.MaxBytes + BackPressureBytes)
         {
@@ -162,11 +168,12 @@ internal sealed class SessionTable(TopicContext context, IRouterOutput output, I
                 1,
                 nameof(SendOrDrop),
                 $"Node {to.Name} does not answer, and misses messages: more than hypertoken.broadcast.repair.max-bytes wait for it.");
-            return;
+            return false;
         }
 
         context.Counters.Sent++;
         Add(to, item);
+        return true;
     }
 
     /// <summary>Hands over the items that this node has sent to itself. Returns false if there were none.</summary>
@@ -226,6 +233,8 @@ internal sealed class SessionTable(TopicContext context, IRouterOutput output, I
             RemoveIncarnation(node, hasLeft: false);
         foreach (var id in _ended.Where(each => each.Value.Until <= context.Now).Select(each => each.Key).ToArray())
             _ended.Remove(id);
+        foreach (var id in _receipts.Where(each => each.Value.Until <= context.Now).Select(each => each.Key).ToArray())
+            _receipts.Remove(id);
         foreach (var node in Nodes)
             node.Session!.Advance();
 
@@ -294,13 +303,12 @@ internal sealed class SessionTable(TopicContext context, IRouterOutput output, I
     private void RemoveMember(TopicNode node)
     {
         _removedMembers[node.ClusterAddress] = node.Id;
-        node.WasRemovedWhileUpToDate = node.Session is { IsSilent: false, UnsentBytes: 0 };
         RemoveIncarnation(node, hasLeft: false);
     }
 
     private void RemoveIncarnation(TopicNode node, bool hasLeft)
     {
-        if (_ended.Count < 10 * MaxNodes)
+        if (_ended.Count < MaxEnded)
             _ended[node.Id] = (node.Incarnation, context.Now + context.RepairSettings.Window);
 
         Remove(node, hasLeft);
@@ -311,6 +319,8 @@ internal sealed class SessionTable(TopicContext context, IRouterOutput output, I
         _nodes.Remove(node.Id);
         node.IsGone = true;
         EndedCount++;
+        if (!hasLeft && node.Session!.Receipt is { Received: > 0 } receipt && _receipts.Count < MaxEnded)
+            _receipts[node.Id] = (receipt, context.Now + context.RepairSettings.Window);
 
         // A leaving node's last packet acknowledges everything that it received, so items still in flight are undelivered.
         handler.OnEnded(node, [.. hasLeft ? node.Session!.InFlight : [], .. node.Session!.Unsent]);

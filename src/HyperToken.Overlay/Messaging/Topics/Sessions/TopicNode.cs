@@ -41,9 +41,6 @@ internal sealed class TopicNode(PeerId id, Session? session)
 
     public bool IsGone { get; set; }
 
-    /// <summary>Whether its address left the cluster while it responded, and nothing waited for it.</summary>
-    public bool WasRemovedWhileUpToDate { get; set; }
-
     public bool IsOpen => Incarnation > 0 && !IsGone;
 
     public bool IsSilent => session?.IsSilent == true;
