@@ -27,6 +27,10 @@ public sealed class ReleasedClusterTests : IAsyncLifetime
         await _service.UntilAsync("it hears both", () => released.Plain.HighestOf(first) > 0 && released.Plain.HighestOf(second) > 0);
         _service.OnTick = null;
 
+        // A released node does not ask for a message that it missed before a burst, and may then get it too late to keep the order.
+        await _service.UntilAsync(
+            "it has no gap", () => Array.TrueForAll([first, second], member => released.Plain.HighestOf(member) == member.Ordered));
+
         ServiceNode[] nodes = [first, second, released];
         foreach (var publisher in (ServiceNode[])[second, released])
         {

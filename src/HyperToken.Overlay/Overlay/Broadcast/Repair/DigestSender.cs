@@ -29,9 +29,12 @@ internal sealed class DigestSender(
     /// <summary>Younger messages are still spreading. The age counts, because a message that came late has little time left.</summary>
     private TimeSpan MinAge => settings.DigestAge + memory.Patience;
 
-    /// <summary>Whether a digest of the latest messages covers less than half of its period.</summary>
-    public bool IsBurst(Instant now) =>
-        MinAge < settings.ActiveFor && EndOfSettled(now) - EndOfSettled(now + (-settings.ActiveFor / 2)) > settings.MaxLatestMessages;
+    /// <summary>Whether either half of the period of a digest of the latest messages has more than such a digest can list.</summary>
+    public bool IsBurst(Instant now)
+    {
+        var (first, middle) = (EndOfSettled(now + -settings.ActiveFor), EndOfSettled(now + (-settings.ActiveFor / 2)));
+        return MinAge < settings.ActiveFor && Math.Max(middle - first, EndOfSettled(now) - middle) > settings.MaxLatestMessages;
+    }
 
     public void SendQueueReport(Contact to, Turn turn)
     {

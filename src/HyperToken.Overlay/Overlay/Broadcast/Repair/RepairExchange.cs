@@ -245,9 +245,19 @@ internal sealed class RepairExchange : IPeerFeature
         _fetcher.FetchMore(turn);
         var isEmpty = _memory.Window.Count == 0;
         _nextFullDigestAt = isEmpty ? Instant.Never : turn.Now + Jittered(FullDigestInterval);
-        if (!isEmpty && DigestPartnerSelector.PickRandom(turn.Neighbours, _random) is { } partner)
+        if (isEmpty || DigestPartnerSelector.PickRandom(turn.Neighbours, _random) is not { } partner)
+            return;
+
+        if (!NeedsFullDigest(turn.Now) || !_sender.TrySendExtraFull(partner, wantsReply: true, turn))
             _sender.SendFull(partner, maySummarize: true, turn);
     }
+
+    /// <summary>
+    /// Whether a message is overdue that a burst may have pushed out of the digests of the latest ones. Full digests go to random
+    /// contacts, so one may not come for a long time unless this peer asks. On full lines, summaries do that job at less cost.
+    /// </summary>
+    private bool NeedsFullDigest(Instant now) =>
+        !_memory.Congestion.IsCongested && _sender.IsBurst(now) && _memory.Losses?.IsStalledSince(now + -DigestComparer.MinAge) == true;
 
     private void SendToReconnected(Turn turn)
     {

@@ -22,6 +22,9 @@ internal sealed class LossDetector(MessageMemory memory)
 
     private TimeSpan CheckInterval => memory.Keeps / MissingNumbers.ChecksPerWindow;
 
+    /// <inheritdoc cref="MissingNumbers.IsStalledSince"/>
+    public bool IsStalledSince(Instant time) => _streams.Values.Any(missing => missing.IsStalledSince(time));
+
     /// <summary>Records that a message has overtaken the ones after <paramref name="previous"/>.</summary>
     public void OnGap(EnvelopeBody message, ulong previous, Instant now)
     {

@@ -23,6 +23,9 @@ internal sealed class MissingNumbers(StreamId stream, MessageMemory memory)
 
     public bool IsWaiting => _marks.Count > 0 && IsAnyMissing(_first, _marks[^1].Last);
 
+    /// <summary>Whether a number has been missing since that time, and no earlier one has arrived meanwhile.</summary>
+    public bool IsStalledSince(Instant time) => _marks.Exists(mark => mark.DueAt <= time + memory.Keeps && IsAnyMissing(_first, mark.Last));
+
     public bool IsSettled(Instant now) =>
         !IsWaiting && !(_listed is var (_, numbers, until) && now < until && IsAnyMissing(numbers.First, numbers.Last));
 
