@@ -19,6 +19,7 @@ public sealed class RoomScaleTests(ITestOutputHelper output)
 
     [Fact]
     [Trait("Category", "Slow")]
+    [Trait("Run", "Nightly")]
     public void Among_100_relays_a_broadcast_costs_at_most_seven_copies_and_no_relay_has_twice_its_share()
     {
         var pages = int.Parse(Environment.GetEnvironmentVariable("HYPERTOKEN_ROOM_PAGES") ?? "4000");

@@ -132,6 +132,7 @@ public sealed class ReplicaTests : OrdersTest
 
     [Fact]
     [Trait("Category", "Slow")]
+    [Trait("Run", "Nightly")]
     public void After_an_idle_day_only_streams_with_unconfirmed_messages_should_be_left()
     {
         Service.LogSettings = Service.LogSettings with { KeepFor = TimeSpan.FromMinutes(1) };
