@@ -1,4 +1,3 @@
-using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Peer;
 using HyperToken.Overlay.Strategy;
 using HyperToken.Overlay.Tests.Support;
