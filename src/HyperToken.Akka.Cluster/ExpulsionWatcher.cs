@@ -28,6 +28,8 @@ internal sealed class ExpulsionWatcher(IActorRef peer, AkkaCluster view) : Untyp
         {
             case ClusterEvent.IMemberEvent { Member: var member } when !IsPredecessor(member):
                 _expulsion.OnMember(member.Address, member.Status);
+                if (message is ClusterEvent.MemberRemoved { PreviousStatus: MemberStatus.Down } && member.Address == _cluster.SelfAddress)
+                    ShutDown();
                 break;
             case ClusterEvent.UnreachableMember { Member: var member } when !IsPredecessor(member):
                 _expulsion.OnUnreachable(member.Address);
@@ -49,6 +51,16 @@ internal sealed class ExpulsionWatcher(IActorRef peer, AkkaCluster view) : Untyp
             Context.GetLogger().Warning("{Reason} It is not ready, and its topics refuse messages", reason);
 
         view.ExpulsionReason = reason;
+    }
+
+    /// <summary>
+    /// Akka.NET 1.5.71 misses this for a node that has heard that it is unreachable, and has downed all members. As their leader, it
+    /// removes itself before it notices that it is down, and would run on for ever.
+    /// </summary>
+    private void ShutDown()
+    {
+        if (_cluster.Settings.RunCoordinatedShutdownWhenDown)
+            _ = CoordinatedShutdown.Get(Context.System).Run(CoordinatedShutdown.ClusterDowningReason.Instance);
     }
 
     private bool IsPredecessor(Member member) =>
