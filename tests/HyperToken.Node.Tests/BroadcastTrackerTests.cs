@@ -77,7 +77,7 @@ public sealed class BroadcastTrackerTests
     {
         _tracker.CreateObserver(1).Delivered(Body with { Target = PeerId.Derive(1, 1) }, hops: 2);
 
-        Assert.Equal(0, _tracker.Count);
+        Assert.Null(_tracker.Find(Body.Id));
     }
 
     [Fact]
@@ -100,15 +100,13 @@ public sealed class BroadcastTrackerTests
     {
         var tracker = new BroadcastTracker(maxDeliveries: 20);
         tracker.CreateObserver(9);
-        var broadcasts = Enumerable.Range(1, 4)
-            .Select(sequence => tracker.FindOrAdd((Body with { Sequence = (ulong)sequence }).Id))
-            .ToArray();
+        var ids = Enumerable.Range(1, 4).Select(sequence => (Body with { Sequence = (ulong)sequence }).Id).ToArray();
+        var broadcasts = Array.ConvertAll(ids, tracker.FindOrAdd);
         tracker.OnReported(broadcasts[1]);
-        Assert.Equal(4, tracker.Count);
+        Assert.Equal(broadcasts, ids.Select(tracker.Find));
 
         tracker.OnReported(broadcasts[0]);
 
-        Assert.Equal(2, tracker.Count);
-        Assert.Null(tracker.Find(Body.Id));
+        Assert.Equal([null, null, broadcasts[2], broadcasts[3]], ids.Select(tracker.Find));
     }
 }

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Diagnostics.Tracing;
 using System.Globalization;
 using Akka.Event;
@@ -9,8 +8,7 @@ namespace HyperToken.Node.Reporting;
 internal sealed class ExportFailureListener(ILoggingAdapter log) : EventListener
 {
     private const string Exporter = "OpenTelemetry-Exporter-OpenTelemetryProtocol";
-    private static readonly TimeSpan MinLogInterval = TimeSpan.FromMinutes(1);
-    private readonly Stopwatch _sinceLast = new();
+    private readonly WarningLimit _warnings = new(TimeProvider.System, burst: 1);
 
     protected override void OnEventSourceCreated(EventSource eventSource)
     {
@@ -20,13 +18,8 @@ internal sealed class ExportFailureListener(ILoggingAdapter log) : EventListener
 
     protected override void OnEventWritten(EventWrittenEventArgs eventData)
     {
-        lock (_sinceLast)
-        {
-            if (_sinceLast.IsRunning && _sinceLast.Elapsed < MinLogInterval)
-                return;
-
-            _sinceLast.Restart();
-        }
+        if (!_warnings.TryAcquire(Exporter))
+            return;
 
         // The first line has the cause, and a stack trace follows.
         var text = string.Format(CultureInfo.InvariantCulture, eventData.Message ?? "", eventData.Payload?.ToArray() ?? []);

@@ -14,9 +14,6 @@ internal sealed class PeerLinks
 {
     private readonly Dictionary<PeerId, Link> _links = [];
 
-    /// <summary>The number of links that are open or opening.</summary>
-    public int Count => _links.Count;
-
     /// <summary>Returns the number of links that were fully open before a time.</summary>
     public int CountOpen(Instant now) => _links.Values.Count(link => link.OpenAt < now);
 

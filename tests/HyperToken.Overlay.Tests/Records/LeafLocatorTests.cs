@@ -238,7 +238,7 @@ public sealed class LeafLocatorTests : IDisposable
         for (var i = 0; i < 3000; i++)
             located.Set(new LocateResult(Ids.Of(i % 2000), Supernodes, 0, 0), null, _now);
 
-        Assert.Equal(1024, located.Count);
+        Assert.Equal(1024, Enumerable.Range(0, 2000).Count(leaf => located.Find(Ids.Of(leaf), _now) is not null));
         Assert.NotNull(located.Find(Ids.Of(999), _now));
     }
 

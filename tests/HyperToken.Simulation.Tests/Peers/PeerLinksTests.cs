@@ -26,7 +26,7 @@ public sealed class PeerLinksTests
         var excess = _links.LinksToEvict(Contacts[8], 8, NoTable, role: null);
         Assert.Equal([Contacts[1]], excess);
         Assert.True(_links.Remove(Contacts[1].Id));
-        Assert.Equal(8, _links.Count);
+        Assert.Equal(8, _links.CountOpen(Instant.Never));
     }
 
     [Fact]
@@ -60,7 +60,7 @@ public sealed class PeerLinksTests
         Assert.True(_links.Remove(Contacts[0].Id));
         Assert.False(_links.Remove(Contacts[0].Id));
         _links.MarkUsed(Contacts[0].Id, new Instant(9));
-        Assert.Equal(0, _links.Count);
+        Assert.Equal(0, _links.CountOpen(Instant.Never));
         Assert.False(_links.Has(Contacts[0].Id));
         Assert.Equal(new Instant(9), _links.OpenAt(Contacts[0].Id, new Instant(9)));
     }

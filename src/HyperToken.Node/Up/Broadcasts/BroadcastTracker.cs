@@ -36,9 +36,6 @@ internal sealed class BroadcastTracker
         }
     }
 
-    /// <summary>The number of tracked broadcasts.</summary>
-    public int Count => _broadcasts.Count;
-
     /// <summary>Creates the observer through which a new peer notifies this tracker.</summary>
     /// <param name="index">The peer's zero-based index, in start order.</param>
     public IPeerObserver CreateObserver(int index)

@@ -1,7 +1,6 @@
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Keepers;
 using HyperToken.Overlay.Peer;
-using HyperToken.Overlay.Records;
 
 namespace HyperToken.Overlay.Claims;
 

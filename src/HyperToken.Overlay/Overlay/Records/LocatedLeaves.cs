@@ -14,8 +14,6 @@ internal sealed class LocatedLeaves
     private readonly Dictionary<PeerId, Located> _located = [];
     private readonly Queue<PeerId> _order = [];
 
-    public int Count => _located.Count;
-
     public void Set(LocateResult result, SignedRecord? record, Instant now)
     {
         if (!_located.ContainsKey(result.Leaf))

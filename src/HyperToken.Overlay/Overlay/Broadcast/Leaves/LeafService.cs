@@ -47,11 +47,9 @@ internal sealed class LeafService
     /// <summary>Sends an announced message to a leaf that requests it, within the leaf's rate limit.</summary>
     public void OnWant(Contact leaf, MessageId id, Turn turn)
     {
-        // Apply the budget's limit for messages, but not its limit for requests: a leaf whose primary supernode has crashed sends one
-        // request for every message that is published.
-        _budget.Renew(turn.Now);
+        // Requests are not limited: a leaf whose primary supernode has crashed sends one for every message that is published.
         if (_memory.Find(id) is not { } held
-            || !_budget.TryConsume(leaf.Id, held.Length, _memory.Congestion.RepairRateFor(held.AgeAt(turn.Now)))
+            || !_budget.TryConsume(leaf.Id, held.Length, _memory.Congestion.RepairRateFor(held.AgeAt(turn.Now)), turn.Now)
             || !_memory.TryPrepareForward(held))
         {
             _counters.ServesRefused++;

@@ -33,7 +33,8 @@ internal sealed class RepairExchange : IPeerFeature
     private readonly PeerScratch _scratch;
     private readonly MessageFetcher _fetcher;
     private ResendBudget? _budget;
-    private ResendBudget? _summaryBudget;
+    private PeerRateLimiter? _fetches;
+    private PeerRateLimiter? _summaries;
     private Queue<Contact>? _reconnected;
     private Instant _nextLatestDigestAt = Instant.Never;
     private Instant _nextFullDigestAt = Instant.Never;
@@ -167,14 +168,14 @@ internal sealed class RepairExchange : IPeerFeature
     public void OnFetch(Contact from, FetchFrame fetch, Turn turn)
     {
         _counters.FetchesReceived++;
-        _budget ??= new ResendBudget(_settings);
-        if (!_budget.TryAcceptRequest(from.Id, turn.Now))
+        if (!TryAcceptRequest(ref _fetches, from, turn))
         {
             _counters.FetchesRefused++;
             return;
         }
 
         var wanted = WantedMessages.Of(fetch);
+        _budget ??= new ResendBudget(_settings);
         _memory.Expire(turn.Now);
         for (var index = 0; index < _memory.Window.Count; index++)
         {
@@ -183,7 +184,7 @@ internal sealed class RepairExchange : IPeerFeature
                 continue;
 
             var lineRate = _memory.Congestion.RepairRateFor(message.AgeAt(turn.Now));
-            if (_budget.TryConsume(from.Id, message.Length, lineRate) && _memory.TryPrepareForward(message))
+            if (_budget.TryConsume(from.Id, message.Length, lineRate, turn.Now) && _memory.TryPrepareForward(message))
             {
                 _counters.Served += message.Count;
                 _counters.PayloadsSent += message.Count;
@@ -281,11 +282,14 @@ internal sealed class RepairExchange : IPeerFeature
         return span > _settings.ActiveFor ? span : Durations.Shorter(span, _settings.ActiveFor / 2);
     }
 
+    private bool TryAcceptRequest(ref PeerRateLimiter? limiter, Contact from, Turn turn) =>
+        (limiter ??= new PeerRateLimiter(burst: _settings.MaxFetches, perSecond: _settings.MaxFetches)).TrySpend(from.Id, turn.Now);
+
     /// <summary>Offers the messages that a summary's sender lacks, and requests its list if this peer lacks some.</summary>
     private void Compare(Contact from, DigestSummary summary, TimeSpan span, Turn turn)
     {
         // Like a fetch, a short summary can make this peer search its whole window.
-        if (_memory.Window.Count > _settings.MaxDigestMessages && !(_summaryBudget ??= new(_settings)).TryAcceptRequest(from.Id, turn.Now))
+        if (_memory.Window.Count > _settings.MaxDigestMessages && !TryAcceptRequest(ref _summaries, from, turn))
         {
             _counters.DigestsDropped++;
             return;
