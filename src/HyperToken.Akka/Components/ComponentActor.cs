@@ -91,13 +91,10 @@ internal sealed class ComponentActor(ComponentHost host) : UntypedActor, IWithTi
 
         _isTurnQueued = true;
         host.OnTurnQueued();
-
-        // An actor with a thread of its own would begin at once, and commit a single message. Its turn waits behind the thread pool's
-        // work instead, which has the callers and frames that can share the commit. An idle pool adds almost no delay.
-        if (Thread.CurrentThread.IsThreadPoolThread)
-            QueueTurn(Self);
-        else
+        if (host.YieldsToThreadPool)
             ThreadPool.UnsafeQueueUserWorkItem(QueueTurn, Self, preferLocal: false);
+        else
+            QueueTurn(Self);
 
         static void QueueTurn(IActorRef self) => self.Tell(Turn.Instance, ActorRefs.NoSender);
     }

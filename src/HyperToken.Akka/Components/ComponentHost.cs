@@ -28,6 +28,9 @@ internal abstract class ComponentHost(HyperTokenExtension extension, string name
     /// <summary>The time of the next turn, that is, the next call of <see cref="Advance"/>. It is in the past if work is pending.</summary>
     public virtual Instant NextDeadline => Instant.Min(Component.NextDeadline, _reportAt);
 
+    /// <summary>Whether a turn waits behind the thread pool's work, which has the callers and frames that can share it.</summary>
+    public bool YieldsToThreadPool { get; protected init; }
+
     protected HyperTokenExtension Extension => extension;
 
     protected IActorContext Actor { get; private set; } = null!;

@@ -46,6 +46,9 @@ internal sealed class LogHost : ComponentHost
         var context = contextOf(this);
         (_calls, _durableTopics) = (calls, context.Settings.DurableTopics);
         (_log, _keepsCursors) = (new LogComponent(context, store), store is not null || context.IsClusterMember);
+
+        // A log with a file has a thread of its own, so it would commit each message alone. With fsync, messages gather during the flush.
+        YieldsToThreadPool = store is not null && !context.Settings.Sync;
     }
 
     public override Instant NextDeadline => _hasCallsToTake ? Instant.Zero : base.NextDeadline;
