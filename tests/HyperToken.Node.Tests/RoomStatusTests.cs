@@ -16,6 +16,8 @@ public sealed class RoomStatusTests
         using var far = await RunningNode.StartAsync("relay", "--join", near.Address);
         Assert.Equal("0 clients", await near.AskAsync("status", "--clients"));
 
+        // A relay refuses pages that want a room until it has joined.
+        await far.Process.ShowsAsync("\"relays\":1");
         using var ann = await EnterAsync(near, "plan", keepState: 3_600_000);
         using var ben = await EnterAsync(far, "plan");
         using var cem = await EnterAsync(far, "a\u001b[2Jb");
