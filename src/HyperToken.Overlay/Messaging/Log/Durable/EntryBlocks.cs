@@ -105,7 +105,9 @@ internal sealed class EntryBlocks
     private byte[] Compress(ReadOnlySpan<byte> bytes)
     {
         _scratch ??= new byte[BrotliEncoder.GetMaxCompressedLength(BlockBytes)];
-        return BrotliEncoder.TryCompress(bytes, _scratch, out var length, quality: 1, window: 18)
+
+        // Quality 1 saves a third of the space, but takes three times as long, much of it for the tables that each call allocates.
+        return BrotliEncoder.TryCompress(bytes, _scratch, out var length, quality: 0, window: 16)
             ? _scratch[..length]
             : throw new InvalidOperationException("A block does not fit its buffer.");
     }
