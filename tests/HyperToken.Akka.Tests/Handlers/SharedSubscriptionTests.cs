@@ -79,6 +79,23 @@ public sealed class SharedSubscriptionTests : HandlerTestKit
     }
 
     [Fact]
+    public async Task A_group_should_not_keep_the_keys_of_a_member_that_has_left()
+    {
+        var (topics, release) = ((await StartTopicsAsync(1))[0], new TaskCompletionSource());
+        var first = await HandleAsync<Order>(topics, new() { Group = Billing, OrderBy = _ => "all" });
+        await HandleAsync<Order>(
+            topics, new() { Group = Billing, OrderBy = order => order.Number, Concurrency = 2 },
+            order => order.Number == 0 ? release.Task : Task.CompletedTask);
+        await first.DisposeAsync();
+
+        await topics.PublishAsync(Orders, new Order(0));
+        await topics.PublishAsync(Orders, new Order(1));
+
+        await HandledAsync([new Order(1)]);
+        release.SetResult();
+    }
+
+    [Fact]
     public async Task A_message_should_go_to_the_latest_handler_of_its_most_specific_type()
     {
         var topics = (await StartTopicsAsync(1))[0];

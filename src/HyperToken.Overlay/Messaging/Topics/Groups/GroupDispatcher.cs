@@ -77,8 +77,8 @@ internal sealed class GroupDispatcher(
         Instant.EarliestOf(Members, static member => member.Node.Session?.LastAckedSendTime ?? Instant.Never)
         + (context.Self.ClusterAddress.Length > 0 ? TakeOverAfter : context.RepairSettings.Window);
 
-    /// <summary>Whether the jobs are ordered although no local member supplies keys, or the other way round.</summary>
-    private bool HasOrderingChanged => Jobs is { } jobs && jobs.IsOrdered != (_ordering.Count > 0);
+    /// <summary>Whether the member that supplied the keys has left, or a member supplies keys that the jobs lack.</summary>
+    private bool HasOrderingChanged => Jobs is { } jobs && (jobs.IsOrdered ? !_ordering.ContainsValue(_orderedBy) : _ordering.Count > 0);
 
     private Registration Claim => new(RegistrationKind.Dispatcher, key.Topic, key.Name);
 
@@ -151,7 +151,7 @@ internal sealed class GroupDispatcher(
                 }));
                 break;
 
-            // Keys are assigned when messages are queued, so switching ordering on or off needs a restart of the subscription.
+            // Keys are assigned when messages are queued, so a change of the key function needs a restart of the subscription.
             case Phase.Starting or Phase.Running when !IsElected || HasOrderingChanged:
                 _phase = Phase.Stopping;
                 Jobs!.Stop();
