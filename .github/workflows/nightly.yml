@@ -20,6 +20,7 @@ jobs:
       matrix:
         command:
           - .ci/run
+          - .ci/run --nightly tests
           - .ci/run --nightly checks
           - .ci/run --nightly faults
           - .ci/run --nightly services

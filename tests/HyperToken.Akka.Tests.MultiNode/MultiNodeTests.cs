@@ -7,30 +7,48 @@ namespace HyperToken.MultiNode;
 public sealed class MultiNodeTests
 {
     /// <summary>The one spec that is part of a test of the whole solution.</summary>
-    private static readonly Type Quick = typeof(MinorityCutOffSpec);
-    private static readonly Type[] Slow = [.. SpecRunner.Specs.Except([Quick])];
+    private static readonly Batch Quick = new([typeof(MinorityCutOffSpec)]);
+
+    private static readonly Batch Nightly = new(
+    [
+        typeof(DurableInvoicesSpec), typeof(GroupRestartSpec), typeof(NothingMissedSpec), typeof(RandomFaultsSpec),
+        typeof(ShardedUpdateSpec), typeof(SupervisedFatalOrderSpec),
+    ]);
+
+    private static readonly Batch Slow = new([.. SpecRunner.Specs.Except(Quick.Specs).Except(Nightly.Specs)]);
+
+    public static TheoryData<string> SlowSpecs => [.. Slow.Specs.Select(spec => spec.Name)];
+
+    public static TheoryData<string> NightlySpecs => [.. Nightly.Specs.Select(spec => spec.Name)];
+
+    [Fact]
+    public Task Nodes_should_agree_after_a_partition() => Quick.AssertPassedAsync(nameof(MinorityCutOffSpec));
+
+    [Theory]
+    [Trait("Category", "Slow")]
+    [MemberData(nameof(SlowSpecs))]
+    public Task Nodes_should_agree_in(string spec) => Slow.AssertPassedAsync(spec);
+
+    [Theory]
+    [Trait("Category", "Slow")]
+    [Trait("Run", "Nightly")]
+    [MemberData(nameof(NightlySpecs))]
+    public Task Nodes_should_agree_in_the_longer(string spec) => Nightly.AssertPassedAsync(spec);
 
     /// <summary>
     /// xUnit runs the rows of a theory one after the other. So the first row runs all specs side by side, and each row reports one.
     /// </summary>
-    private static readonly Lazy<Task<IReadOnlyCollection<SpecResult>>> Results = new(() =>
-        new SpecRunner().RunAsync(Slow, TextWriter.Null));
-
-    public static TheoryData<string> Specs => [.. Slow.Select(spec => spec.Name)];
-
-    [Fact]
-    public async Task Nodes_should_agree_after_a_partition()
+    private sealed class Batch(Type[] specs)
     {
-        var result = Assert.Single(await new SpecRunner().RunAsync([Quick], TextWriter.Null));
-        Assert.True(result.HasPassed, result.Failure);
-    }
+        private readonly Lazy<Task<IReadOnlyCollection<SpecResult>>> _results = new(() =>
+            new SpecRunner().RunAsync(specs, TextWriter.Null));
 
-    [Theory]
-    [Trait("Category", "Slow")]
-    [MemberData(nameof(Specs))]
-    public async Task Nodes_should_agree_in(string spec)
-    {
-        var result = (await Results.Value).Single(result => result.Spec == spec);
-        Assert.True(result.HasPassed, result.Failure);
+        public Type[] Specs => specs;
+
+        public async Task AssertPassedAsync(string spec)
+        {
+            var result = (await _results.Value).Single(result => result.Spec == spec);
+            Assert.True(result.HasPassed, result.Failure);
+        }
     }
 }

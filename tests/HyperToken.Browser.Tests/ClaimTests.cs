@@ -6,7 +6,6 @@ public sealed class ClaimTests(Browser browser) : PageTests(browser)
     private const string Signed = "module: '/hypertoken-signed.js'";
 
     [BrowserFact]
-    [Trait("Firefox", "Nightly")]
     public async Task Two_pages_at_two_relays_that_spend_the_same_coin_should_both_be_told()
     {
         await Relays.StartAsync(2);

@@ -6,7 +6,6 @@ namespace HyperToken.Browser.Tests;
 public sealed class DemoTests(Browser browser) : PageTests(browser)
 {
     [BrowserFact]
-    [Trait("Firefox", "Nightly")]
     public async Task Visitors_should_see_what_others_draw_and_have_drawn()
     {
         await Relays.StartAsync(2);

@@ -15,7 +15,7 @@ public sealed class ForwardingTests(Browser browser, ITestOutputHelper output) :
     private Visitor _speaker = null!;
 
     [BrowserFact]
-    [Trait("Firefox", "Nightly")]
+    [Trait("Run", "Nightly")]
     public async Task A_relay_should_send_a_third_of_the_bytes_at_most_and_replace_forwarders_that_fail()
     {
         var plain = await OpenRoomAsync();

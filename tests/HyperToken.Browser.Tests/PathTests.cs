@@ -13,7 +13,6 @@ public sealed class PathTests(Browser browser) : PageTests(browser)
     }
 
     [BrowserFact]
-    [Trait("Firefox", "Nightly")]
     public async Task Relays_should_have_next_to_nothing_to_carry_where_paths_are_direct()
     {
         await Relays.StartAsync(2);
@@ -29,7 +28,6 @@ public sealed class PathTests(Browser browser) : PageTests(browser)
     }
 
     [BrowserFact]
-    [Trait("Firefox", "Nightly")]
     public async Task The_relays_should_stand_in_while_a_direct_path_is_silent()
     {
         await Relays.StartAsync(2);
@@ -57,7 +55,6 @@ public sealed class PathTests(Browser browser) : PageTests(browser)
     }
 
     [BrowserFact(NeedsTurn = true)]
-    [Trait("Firefox", "Nightly")]
     public async Task A_path_through_a_turn_server_should_be_called_turn_even_if_the_browser_knows_it_late()
     {
         using var turn = await LeaveOnlyTurnAsync();

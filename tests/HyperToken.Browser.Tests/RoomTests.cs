@@ -10,7 +10,6 @@ public sealed class RoomTests(Browser browser) : PageTests(browser, Browser.Addr
     private const int Messages = 50;
 
     [BrowserFact]
-    [Trait("Firefox", "Nightly")]
     public async Task An_original_client_and_pages_should_hear_each_other()
     {
         await Relays.StartAsync(2);

@@ -50,6 +50,7 @@ public sealed class FaultTests : IDisposable
     }
 
     [MachinesFact(NeedsClock = true)]
+    [Trait("Run", "Nightly")]
     public async Task A_clock_may_jump_by_an_hour()
     {
         using var clock = new PresetClock();
@@ -65,6 +66,7 @@ public sealed class FaultTests : IDisposable
     }
 
     [MachinesFact]
+    [Trait("Run", "Nightly")]
     public async Task A_slow_peer_should_get_everything_and_keep_nobody_waiting()
     {
         await StartAsync();
@@ -89,6 +91,7 @@ public sealed class FaultTests : IDisposable
     }
 
     [MachinesFact]
+    [Trait("Run", "Nightly")]
     public async Task A_full_disk_should_cost_a_peer_only_its_saved_contacts()
     {
         var disk = Directory.CreateTempSubdirectory("hypertoken-").FullName;

@@ -21,6 +21,7 @@ public sealed partial class LoadBalancerTests : IDisposable
     public Task Clients_should_come_back_through_nginx_when_relays_end() => RunAsync("nginx");
 
     [LoadBalancerFact("haproxy")]
+    [Trait("Run", "Nightly")]
     public Task Clients_should_come_back_through_HAProxy_when_relays_end() => RunAsync("haproxy");
 
     public void Dispose()

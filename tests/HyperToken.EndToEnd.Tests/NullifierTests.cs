@@ -3,6 +3,7 @@ using System.Diagnostics;
 namespace HyperToken.EndToEnd.Tests;
 
 /// <summary>The sample in <c>src/samples/Nullifier</c>, which runs a fixed scenario and exits.</summary>
+[Trait("Run", "Nightly")]
 public sealed class NullifierTests
 {
     [Fact]

@@ -1,6 +1,7 @@
 namespace HyperToken.EndToEnd.Tests;
 
 /// <summary>Relays and peers as processes of their own, which know each other by addresses only.</summary>
+[Trait("Run", "Nightly")]
 public sealed class RelayNetworkTests : IDisposable
 {
     private const int Peers = 20;

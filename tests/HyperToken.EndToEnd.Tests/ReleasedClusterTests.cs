@@ -5,6 +5,7 @@ using specs::HyperToken.MultiNode.Service;
 namespace HyperToken.EndToEnd.Tests;
 
 /// <summary>Current members send each other no signatures. A released node that joins them must still get every message once.</summary>
+[Trait("Run", "Nightly")]
 public sealed class ReleasedClusterTests : IAsyncLifetime
 {
     private const string Plain = $"{PlainProgram.IsChosen} = on";

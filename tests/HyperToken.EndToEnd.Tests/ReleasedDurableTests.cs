@@ -16,6 +16,7 @@ public sealed class ReleasedDurableTests : IAsyncLifetime
 
     /// <summary>One group works all the time. The only worker of another is away, so its backlog spans all stages.</summary>
     [ReleasedFact]
+    [Trait("Run", "Nightly")]
     public async Task Backlogs_and_parked_messages_should_outlast_a_rolling_upgrade_and_a_rolling_declaration()
     {
         ServiceNode[] nodes = [.. "abc".Select(name => _service.Add($"{name}", hasFile: true))];

@@ -16,11 +16,13 @@ public sealed class ReleasedLogTests : IAsyncLifetime
     public Task Files_of_the_release_should_go_on_where_they_were(Libraries release) => GoOnFromFilesAsync(release, Libraries.Today);
 
     [ReleasedTheory]
+    [Trait("Run", "Nightly")]
     [MemberData(nameof(Releases))]
     public Task Files_of_today_should_go_on_where_they_were_after_a_rollback(Libraries release) =>
         GoOnFromFilesAsync(Libraries.Today, release);
 
     [ReleasedFact]
+    [Trait("Run", "Nightly")]
     public async Task A_rollback_should_repeat_the_messages_since_an_unconfirmed_one_with_marks_and_skip_none()
     {
         var member = _service.Add("member", hasFile: true, isMember: true);
@@ -63,6 +65,7 @@ public sealed class ReleasedLogTests : IAsyncLifetime
     }
 
     [ReleasedTheory]
+    [Trait("Run", "Nightly")]
     [MemberData(nameof(Releases))]
     public async Task Released_and_new_members_should_share_a_group_and_hand_it_over_in_both_directions(Libraries release)
     {

@@ -6,6 +6,7 @@ namespace HyperToken.EndToEnd.Tests;
 /// <summary>
 /// Three relays and five peers that are killed and started again with the same commands. Each of them has one bootstrap address or none.
 /// </summary>
+[Trait("Run", "Nightly")]
 public sealed class RestartTests(ITestOutputHelper output) : IDisposable
 {
     private const int Relays = 3;

@@ -7,6 +7,7 @@ using Npgsql;
 namespace HyperToken.EndToEnd.Tests;
 
 /// <summary>The Shop sample's outbox, while its nodes are paused and killed.</summary>
+[Trait("Run", "Nightly")]
 public sealed class ShopOutboxTests : IDisposable
 {
     private const string LongAgo = "'2000-01-01 00:00:00'";

@@ -27,6 +27,7 @@ public sealed partial class ShopTests : IDisposable
     }
 
     [UnixFact]
+    [Trait("Run", "Nightly")]
     public async Task An_order_should_reach_every_process_and_browsers_and_all_processes_should_end_with_the_shop()
     {
         await PrintsAsync("The shop is open.");
@@ -48,6 +49,7 @@ public sealed partial class ShopTests : IDisposable
     }
 
     [Fact]
+    [Trait("Run", "Nightly")]
     public async Task An_order_without_a_price_should_be_parked_found_and_retried_by_the_commands_of_the_readme()
     {
         var readme = await File.ReadAllTextAsync(Path.Combine(AppContext.BaseDirectory, "Shop.md"));

@@ -9,6 +9,7 @@ public sealed class SmallContainerTests : IDisposable
 
     [LinuxFact]
     [Trait("Category", "Slow")]
+    [Trait("Run", "Nightly")]
     public async Task A_peer_with_a_log_should_publish_more_than_its_memory_holds_and_say_once_what_it_has_lowered()
     {
         var limits = new Dictionary<string, string> { ["DOTNET_GCHeapHardLimit"] = "0x7800000", ["DOTNET_gcServer"] = "0" };

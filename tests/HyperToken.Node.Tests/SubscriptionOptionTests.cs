@@ -11,6 +11,7 @@ public sealed class SubscriptionOptionTests : IDisposable
 
     [LinuxFact]
     [Trait("Category", "Slow")]
+    [Trait("Run", "Nightly")]
     public async Task A_peer_should_print_what_it_has_missed_and_nothing_twice()
     {
         using var publisher = NodeProcess.Start([.. Peer, "--admin", "127.0.0.1:0"]);

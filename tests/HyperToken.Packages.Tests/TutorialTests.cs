@@ -13,6 +13,7 @@ public sealed partial class TutorialTests(PackedFolder folder)
     private readonly int[] _ports = [Ports.Free(), Ports.Free()];
 
     [Fact]
+    [Trait("Run", "Nightly")]
     public async Task The_service_should_pass_its_test_and_when_published_form_a_cluster_without_our_warnings()
     {
         WriteProjects();

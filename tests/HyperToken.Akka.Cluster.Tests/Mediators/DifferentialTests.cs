@@ -13,6 +13,7 @@ public sealed class DifferentialTests
 
     [Theory]
     [Trait("Category", "Slow")]
+    [Trait("Run", "Nightly")]
     [InlineData(11, 3, "")]
     [InlineData(36, 3, "")]
     [InlineData(61, 3, $"{Logic} = broadcast")]

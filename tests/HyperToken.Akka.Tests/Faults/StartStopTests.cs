@@ -21,6 +21,7 @@ public sealed class StartStopTests : LiveTestKit
 
     [Fact]
     [Trait("Category", "Slow")]
+    [Trait("Run", "Nightly")]
     public async Task A_thousand_peers_started_and_stopped_ten_times_should_leave_no_memory_thread_or_timer()
     {
         var observers = new List<WeakReference>();

@@ -47,6 +47,8 @@ public sealed class EveryOptionTests
     }
 
     [Theory]
+    [Trait("Category", "Slow")]
+    [Trait("Run", "Nightly")]
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]

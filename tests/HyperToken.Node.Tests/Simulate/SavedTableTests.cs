@@ -45,6 +45,7 @@ public sealed class SavedTableTests
 
     [Theory]
     [Trait("Category", "Slow")]
+    [Trait("Run", "Nightly")]
     [InlineData(Matrix)]
     [InlineData(Trace)]
     public async Task A_large_table_should_serve_a_sweep_under_a_heap_of_256_MiB(string option)

@@ -59,6 +59,7 @@ public sealed class HostileKeeperTests
 
     [Fact]
     [Trait("Category", "Slow")]
+    [Trait("Run", "Nightly")]
     public void A_claim_should_outlive_its_first_keepers_although_hostile_peers_surround_its_key()
     {
         var network = Network(seed: 1);

@@ -17,6 +17,7 @@ public sealed class BlockedKeyTests : HandlerTest
     [Theory]
     [MemberData(nameof(Kinds))]
     [Trait("Category", "Slow")]
+    [Trait("Run", "Nightly")]
     public void The_other_keys_should_proceed_and_a_restart_should_repeat_none_of_their_messages(bool isGroup, bool isDurable)
     {
         var subscribers = HandleOnThreeNodes(isGroup, isDurable, Keyed);

@@ -145,6 +145,8 @@ public sealed class HostileLogTests : ServiceTest
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
+    [Trait("Run", "Nightly")]
     public void A_subscription_should_hear_of_a_gap_if_too_many_streams_have_pushed_out_its_own()
     {
         var (keeper, node) = MembersWhoseBacklogExpires();

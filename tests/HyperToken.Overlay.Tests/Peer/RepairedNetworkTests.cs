@@ -81,6 +81,8 @@ public sealed class RepairedNetworkTests
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
+    [Trait("Run", "Nightly")]
     public void Halves_with_thousands_of_messages_should_have_everything_of_each_other_part_by_part()
     {
         var network = Network(16);

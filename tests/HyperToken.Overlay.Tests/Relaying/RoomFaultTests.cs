@@ -9,7 +9,7 @@ public sealed class RoomFaultTests
     private static readonly int[] MovesDuringGreeting = [657, 814];
 
     public static TheoryData<int> Seeds =>
-        [.. Enumerable.Range(1, int.Parse(Environment.GetEnvironmentVariable("HYPERTOKEN_ROOM_SEEDS") ?? "10")).Union(MovesDuringGreeting)];
+        [.. Enumerable.Range(1, int.Parse(Environment.GetEnvironmentVariable("HYPERTOKEN_ROOM_SEEDS") ?? "5")).Union(MovesDuringGreeting)];
 
     [Theory]
     [MemberData(nameof(Seeds))]

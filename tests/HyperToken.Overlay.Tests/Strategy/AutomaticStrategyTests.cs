@@ -34,6 +34,7 @@ public sealed class AutomaticStrategyTests
     [InlineData(1, 0)]
     [InlineData(2, 1)]
     [Trait("Category", "Slow")]
+    [Trait("Run", "Nightly")]
     public void A_network_that_grows_and_shrinks_should_lose_and_repeat_nothing(ulong seed, int lossPercent)
     {
         _network = new VirtualNetwork(Settings, seed) { LossPercent = lossPercent };

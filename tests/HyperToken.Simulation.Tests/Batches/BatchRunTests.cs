@@ -14,6 +14,7 @@ public sealed class BatchRunTests
     [Theory]
     [MemberData(nameof(Seeds))]
     [Trait("Category", "Slow")]
+    [Trait("Run", "Nightly")]
     public void Runs_of_random_options_that_share_a_network_should_give_what_each_gives_alone(ulong seed)
     {
         var drawn = RandomScenario.WithLightLoad(seed);

@@ -8,6 +8,8 @@ public sealed class DeterminismTests
     public static TheoryData<string> Faults => Fault.Names;
 
     [Theory]
+    [Trait("Category", "Slow")]
+    [Trait("Run", "Nightly")]
     [MemberData(nameof(Faults))]
     public void A_run_is_the_same_with_any_number_of_threads_and_another_with_another_seed(string fault)
     {

@@ -41,6 +41,8 @@ public sealed class FullLineTests
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
+    [Trait("Run", "Nightly")]
     public void Large_messages_are_admitted_only_as_fast_as_they_arrive()
     {
         var result = new GossipSimulator(Options with { Size = 1_000_000, Rate = 0.3, Broadcasts = 60 }).Run();

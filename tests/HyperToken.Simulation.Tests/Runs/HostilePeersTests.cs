@@ -26,6 +26,7 @@ public sealed class HostilePeersTests
 
     [Fact]
     [Trait("Category", "Slow")]
+    [Trait("Run", "Nightly")]
     public void Several_paths_should_find_those_whom_liars_hide()
     {
         var (defended, undefended) = Run(

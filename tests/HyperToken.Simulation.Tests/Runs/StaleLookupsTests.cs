@@ -16,6 +16,7 @@ public sealed class StaleLookupsTests
 
     [Fact]
     [Trait("Category", "Slow")]
+    [Trait("Run", "Nightly")]
     public void Peers_that_have_seen_failures_should_look_up_faster_unless_k_and_alpha_are_set()
     {
         var many = Stale with { Peers = 1_000, Build = NetworkBuild.Warm, Lookups = 6_000 };

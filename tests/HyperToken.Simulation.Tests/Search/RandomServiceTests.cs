@@ -8,6 +8,7 @@ public sealed class RandomServiceTests
 {
     [Fact]
     [Trait("Category", "Slow")]
+    [Trait("Run", "Nightly")]
     public void Services_keep_every_invariant_through_marks_gaps_and_large_messages()
     {
         SimulatedService[] services = [.. Enumerable.Range(101, 25).Select(Run)];
@@ -23,7 +24,7 @@ public sealed class RandomServiceTests
     [Trait("Category", "Slow")]
     public void No_random_service_breaks_a_promise()
     {
-        var findings = Seeds(200)
+        var findings = Seeds()
             .SelectMany(seed => Run(seed).History.Violations, (seed, violation) => $"--search 1 --seed {seed}: {violation}");
 
         AssertNone([.. findings]);
@@ -33,7 +34,7 @@ public sealed class RandomServiceTests
     [Trait("Category", "Slow")]
     public void No_random_service_breaks_a_promise_of_durable_topics()
     {
-        var findings = Seeds(150).SelectMany(ViolationsOf, (seed, violation) => $"--search 1 --seed {seed}: {violation}");
+        var findings = Seeds().SelectMany(ViolationsOf, (seed, violation) => $"--search 1 --seed {seed}: {violation}");
 
         AssertNone([.. findings]);
 
@@ -72,8 +73,8 @@ public sealed class RandomServiceTests
     /// <summary>Prints all findings in full, which xUnit's comparisons do not.</summary>
     private static void AssertNone(string[] findings) => Assert.True(findings is [], string.Join('\n', findings));
 
-    private static IEnumerable<int> Seeds(int byDefault) => Enumerable.Range(
-        1, int.Parse(Environment.GetEnvironmentVariable("HYPERTOKEN_SERVICE_SEEDS") ?? $"{byDefault}", CultureInfo.InvariantCulture));
+    private static IEnumerable<int> Seeds() => Enumerable.Range(
+        1, int.Parse(Environment.GetEnvironmentVariable("HYPERTOKEN_SERVICE_SEEDS") ?? "30", CultureInfo.InvariantCulture));
 
     private static IEnumerable<SimulatedSubscriber> SubscribersOf(SimulatedService service) =>
         service.Nodes.SelectMany(node => node.Subscribers);

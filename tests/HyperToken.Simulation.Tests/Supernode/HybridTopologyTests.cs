@@ -26,6 +26,7 @@ public sealed class HybridTopologyTests
 
     [Fact]
     [Trait("Category", "Slow")]
+    [Trait("Run", "Nightly")]
     public void After_a_crash_of_three_in_ten_leaves_should_be_found_again()
     {
         var run = new SimulationRun(Options with { Crash = 0.3, Broadcasts = 1 }, null, default);

@@ -21,6 +21,8 @@ public sealed class RegionTests
 
     /// <summary>The first two peers are alone in their regions, so their own trees need delegates from other regions everywhere.</summary>
     [Property(Replay = FixedSeed.Replay, MaxTest = 3)]
+    [Trait("Category", "Slow")]
+    [Trait("Run", "Nightly")]
     public void Regions_of_any_size_should_be_reached_without_repair(ulong seed)
     {
         var network = Network(200, seed, index => index switch

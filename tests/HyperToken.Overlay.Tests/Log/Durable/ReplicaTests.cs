@@ -164,10 +164,12 @@ public sealed class ReplicaTests : OrdersTest
 
     [Fact]
     [Trait("Category", "Slow")]
+    [Trait("Run", "Nightly")]
     public void An_order_should_cost_three_copies_among_a_hundred_nodes() => Assert.InRange(CopiesOnTheWire(nodes: 100), 2.9, 3.1);
 
     [Fact]
     [Trait("Category", "Slow")]
+    [Trait("Run", "Nightly")]
     public void No_node_should_store_or_dispatch_twice_its_share_of_a_hundred_topics()
     {
         string[] topics = [.. Enumerable.Range(0, 100).Select(index => $"topic-{index}")];
