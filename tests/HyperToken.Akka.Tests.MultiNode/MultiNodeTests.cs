@@ -9,13 +9,13 @@ public sealed class MultiNodeTests
     /// <summary>The one spec that is part of a test of the whole solution.</summary>
     private static readonly Batch Quick = new([typeof(MinorityCutOffSpec)]);
 
-    private static readonly Batch Nightly = new(
+    private static readonly Batch Slow = new(
     [
-        typeof(DurableInvoicesSpec), typeof(GroupRestartSpec), typeof(NothingMissedSpec), typeof(RandomFaultsSpec),
-        typeof(ShardedUpdateSpec), typeof(SupervisedFatalOrderSpec),
+        typeof(DurableOrdersSpec), typeof(DirectLinkCutSpec), typeof(DownedNodeSpec), typeof(KilledNodeSpec), typeof(RollingRestartSpec),
+        typeof(SupernodeCrashSpec),
     ]);
 
-    private static readonly Batch Slow = new([.. SpecRunner.Specs.Except(Quick.Specs).Except(Nightly.Specs)]);
+    private static readonly Batch Nightly = new([.. SpecRunner.Specs.Except(Quick.Specs).Except(Slow.Specs)]);
 
     public static TheoryData<string> SlowSpecs => [.. Slow.Specs.Select(spec => spec.Name)];
 
@@ -33,7 +33,7 @@ public sealed class MultiNodeTests
     [Trait("Category", "Slow")]
     [Trait("Run", "Nightly")]
     [MemberData(nameof(NightlySpecs))]
-    public Task Nodes_should_agree_in_the_longer(string spec) => Nightly.AssertPassedAsync(spec);
+    public Task Nodes_should_also_agree_in(string spec) => Nightly.AssertPassedAsync(spec);
 
     /// <summary>
     /// xUnit runs the rows of a theory one after the other. So the first row runs all specs side by side, and each row reports one.

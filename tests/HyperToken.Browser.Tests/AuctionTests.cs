@@ -7,6 +7,7 @@ namespace HyperToken.Browser.Tests;
 public sealed class AuctionTests(Browser browser) : PageTests(browser)
 {
     [BrowserFact(NeedsNodePackages = true, NotInFirefox = "The backplanes do not depend on the browser.")]
+    [Trait("Run", "Nightly")]
     public async Task Bidders_on_three_nodes_should_see_each_others_bids_and_no_stale_list()
     {
         string[] command = [.. Browser.Machine, "dotnet", Path.Combine(AppContext.BaseDirectory, "Auction.dll")];

@@ -19,6 +19,7 @@ public sealed class ClaimTests(Browser browser) : PageTests(browser)
     }
 
     [BrowserFact]
+    [Trait("Run", "Nightly")]
     public async Task A_page_should_know_who_wrote_what_it_hears()
     {
         await Relays.StartAsync(2);

@@ -6,6 +6,7 @@ public sealed class MemoryTests(Browser browser) : PageTests(browser)
     private const int Megabyte = 1 << 20;
 
     [BrowserFact(NotInFirefox = "only Chromium tells the size of its heap")]
+    [Trait("Run", "Nightly")]
     public async Task Pages_should_forget_what_they_have_said_and_heard()
     {
         await Relays.StartAsync(2);

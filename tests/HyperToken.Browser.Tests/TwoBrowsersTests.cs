@@ -6,6 +6,7 @@ public sealed class TwoBrowsersTests(Browser browser) : PageTests(browser, Brows
     private const int Messages = 50;
 
     [BrowserFact(NeedsFirefox = true, NotInFirefox = "The run in Chromium starts both browsers")]
+    [Trait("Run", "Nightly")]
     public async Task Chromium_and_Firefox_should_hear_each_other_directly_and_through_the_relay()
     {
         await Relays.StartAsync(1);

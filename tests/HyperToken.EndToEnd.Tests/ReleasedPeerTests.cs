@@ -46,6 +46,7 @@ public sealed class ReleasedPeerTests(ITestOutputHelper output) : IDisposable
     }
 
     [ReleasedFact]
+    [Trait("Run", "Nightly")]
     public async Task Peers_in_regions_should_forward_to_their_own_and_reach_a_released_peer()
     {
         var released = Start(ReleasedPrograms.WithLogs, Listen);
@@ -70,6 +71,7 @@ public sealed class ReleasedPeerTests(ITestOutputHelper output) : IDisposable
     }
 
     [ReleasedFact("nginx")]
+    [Trait("Run", "Nightly")]
     public async Task Peers_of_all_versions_should_be_one_network_behind_nginx_and_after_one_has_gone_back()
     {
         var port = Ports.FreeInARow(5);
@@ -107,6 +109,7 @@ public sealed class ReleasedPeerTests(ITestOutputHelper output) : IDisposable
 
     /// <summary>Each end of the chain is a leaf that allows a link to its neighbour only, so messages have no other way.</summary>
     [ReleasedFact]
+    [Trait("Run", "Nightly")]
     public async Task Signatures_of_packs_should_hold_along_a_chain_through_a_released_peer()
     {
         var forwarder = Start(Today, [.. Listen, .. RequireSignatures()]);

@@ -101,6 +101,7 @@ public sealed partial class ShopTests : IDisposable
     }
 
     [UnixFact]
+    [Trait("Run", "Nightly")]
     public async Task Every_order_that_a_node_accepts_while_it_is_terminated_should_reach_the_others()
     {
         await PrintsAsync("The shop is open.");

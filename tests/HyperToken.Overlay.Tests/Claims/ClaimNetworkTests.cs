@@ -70,6 +70,8 @@ public sealed class ClaimNetworkTests
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
+    [Trait("Run", "Nightly")]
     public void A_claim_should_outlive_its_author_and_the_first_keepers_until_it_ends()
     {
         var network = Network(60);
@@ -122,6 +124,8 @@ public sealed class ClaimNetworkTests
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
+    [Trait("Run", "Nightly")]
     public void Keepers_should_need_little_to_compare_their_claims()
     {
         var network = Network(40);

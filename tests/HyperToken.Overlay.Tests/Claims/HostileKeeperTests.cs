@@ -25,6 +25,8 @@ public sealed class HostileKeeperTests
     private static readonly BigInteger Step = BigInteger.One << 230;
 
     [Theory]
+    [Trait("Category", "Slow")]
+    [Trait("Run", "Nightly")]
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]

@@ -83,6 +83,8 @@ public sealed class BacklogRetentionTests : OrdersTest
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
+    [Trait("Run", "Nightly")]
     public void Thousands_of_short_lived_publishers_should_cause_no_gap()
     {
         var nodes = ClusterWithAbsentWorker(isDurable: false);

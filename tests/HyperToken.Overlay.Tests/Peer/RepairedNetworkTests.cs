@@ -62,6 +62,7 @@ public sealed class RepairedNetworkTests
     [InlineData(60)]
     [InlineData(100)]
     [Trait("Category", "Slow")]
+    [Trait("Run", "Nightly")]
     public void Two_halves_that_meet_again_should_have_everything_of_each_other_soon_and_once(int seconds)
     {
         var network = Network(60);

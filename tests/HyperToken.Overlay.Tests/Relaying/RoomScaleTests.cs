@@ -7,11 +7,13 @@ namespace HyperToken.Overlay.Tests.Relaying;
 public sealed class RoomScaleTests(ITestOutputHelper output)
 {
     [Theory]
+    [Trait("Category", "Slow")]
+    [Trait("Run", "Nightly")]
     [InlineData(true, 0.5)]
     [InlineData(false, 0.75)]
     public void Each_of_nine_relays_holds_and_receives_only_a_part_of_what_each_of_three_does(bool sharesRelay, double part)
     {
-        var (three, nine) = (Play(relayCount: 3, rooms: 600, sharesRelay), Play(relayCount: 9, rooms: 600, sharesRelay));
+        var (three, nine) = (Play(relayCount: 3, rooms: 1500, sharesRelay), Play(relayCount: 9, rooms: 1500, sharesRelay));
 
         Assert.InRange(nine.Max(load => load.Rooms), 1, part * three.Average(load => load.Rooms));
         Assert.InRange(nine.Max(load => load.Copies), 1, part * three.Average(load => load.Copies));

@@ -20,6 +20,8 @@ public sealed class GrowingNetworkTests
     };
 
     [Fact]
+    [Trait("Category", "Slow")]
+    [Trait("Run", "Nightly")]
     public void It_should_change_its_strategy_on_the_way_up_and_down_and_lose_or_repeat_no_message()
     {
         var network = new VirtualNetwork(Settings);

@@ -18,6 +18,7 @@ public sealed class BroadcastCostTests
     /// spread this cost over.
     /// </summary>
     [Theory]
+    [Trait("Run", "Nightly")]
     [InlineData(BroadcastPlan.Epidemic, 96)]
     [InlineData(BroadcastPlan.Tree, 640)]
     public void An_event_of_a_broadcast_allocates_little(BroadcastPlan plan, int mostBytes)

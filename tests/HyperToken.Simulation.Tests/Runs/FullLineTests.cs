@@ -61,6 +61,8 @@ public sealed class FullLineTests
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
+    [Trait("Run", "Nightly")]
     public void Digests_cost_little_even_if_everybody_publishes()
     {
         var result = new GossipSimulator(new SimulationOptions { Peers = 200, Threads = 1, Rate = 20, Broadcasts = 600 }).Run();

@@ -50,6 +50,8 @@ public sealed class RandomServiceTests
     public void A_plain_subscriber_gets_nothing_twice_when_its_session_begins_anew() => Assert.Empty(Run(1811).History.Violations);
 
     [Fact]
+    [Trait("Category", "Slow")]
+    [Trait("Run", "Nightly")]
     public void A_group_that_begins_before_its_peer_has_a_link_warns_and_then_adopts_the_cursor()
     {
         var (run, trace) = (new RandomService(1614), new List<string>());
@@ -62,6 +64,8 @@ public sealed class RandomServiceTests
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
+    [Trait("Run", "Nightly")]
     public void A_seed_gives_one_run()
     {
         Assert.Equal(DeliveriesOf(1), DeliveriesOf(1));

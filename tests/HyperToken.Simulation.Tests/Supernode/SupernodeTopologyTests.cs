@@ -73,6 +73,8 @@ public sealed class SupernodeTopologyTests
             new SimulationRun(Options with { Peers = 30, Topology = Topology.Kademlia, Broadcasts = 1 }, null, default).Run().Roles);
 
     [Fact]
+    [Trait("Category", "Slow")]
+    [Trait("Run", "Nightly")]
     public void Any_number_of_threads_should_make_the_same_run() =>
         Assert.Equal(
             new SimulationRun(Options, null, default).Run().TraceHash,

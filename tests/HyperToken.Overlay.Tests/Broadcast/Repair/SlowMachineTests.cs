@@ -16,6 +16,7 @@ public sealed class SlowMachineTests
     [InlineData(2)]
     [InlineData(3)]
     [Trait("Category", "Slow")]
+    [Trait("Run", "Nightly")]
     public void Retransmissions_of_late_messages_should_not_cause_a_congestion_collapse(ulong seed)
     {
         // This uses 60 % of the machine.
