@@ -24,6 +24,7 @@ public sealed class PowerCutTests(ITestOutputHelper output) : LogPeerTest
     private bool _isFull;
 
     [LinuxFact]
+    [Trait("Category", "Slow")]
     public async Task No_accepted_message_should_be_missing_after_a_hundred_power_cuts()
     {
         for (var cut = 0; cut < 100; cut++)

@@ -61,6 +61,7 @@ public sealed class RoutingTableModelTests
     }
 
     [Property(Replay = FixedSeed.Replay, MaxTest = 200, EndSize = 600)]
+    [Trait("Category", "Slow")]
     public void A_table_made_from_a_snapshot_should_go_on_as_the_one_the_snapshot_was_taken_from(byte[] program, byte taken)
     {
         var original = new RoutingTable(Self, Settings);

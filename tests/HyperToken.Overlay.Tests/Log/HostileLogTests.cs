@@ -218,6 +218,7 @@ public sealed class HostileLogTests : ServiceTest
     }
 
     [Theory]
+    [Trait("Category", "Slow")]
     [InlineData(false)]
     [InlineData(true)]
     public void Frames_with_extreme_values_should_never_throw(bool isCluster)

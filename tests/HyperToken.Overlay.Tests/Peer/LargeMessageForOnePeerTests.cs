@@ -45,6 +45,7 @@ public sealed class LargeMessageForOnePeerTests
     }
 
     [Theory]
+    [Trait("Category", "Slow")]
     [InlineData(1)]
     [InlineData(2)]
     public void It_should_travel_to_a_leaf_and_from_one(ulong seed)
@@ -59,6 +60,7 @@ public sealed class LargeMessageForOnePeerTests
 
     /// <summary>Half of the peers are old, also among those in between.</summary>
     [Theory]
+    [Trait("Category", "Slow")]
     [InlineData(false)]
     [InlineData(true)]
     public void A_peer_without_chunks_should_get_it_whole_or_not_at_all(bool isLeaf)

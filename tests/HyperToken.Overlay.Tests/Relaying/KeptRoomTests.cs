@@ -37,6 +37,7 @@ public sealed class KeptRoomTests
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public void A_busy_room_with_3000_members_at_a_relay_costs_each_under_two_messages_a_second()
     {
         var pages = Enumerable.Range(0, 3000).Select(_ => new VirtualPage(_network, _x, Wish with { WantsMemberList = false })).ToArray();

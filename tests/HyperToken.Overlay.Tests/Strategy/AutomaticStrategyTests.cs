@@ -19,6 +19,7 @@ public sealed class AutomaticStrategyTests
     private readonly List<(VirtualNode Origin, int Number, HashSet<VirtualNode> Expected)> _sent = [];
 
     [Theory]
+    [Trait("Category", "Slow")]
     [InlineData(1, RoutingStrategy.Naive)]
     [InlineData(10, RoutingStrategy.Naive)]
     [InlineData(70, RoutingStrategy.Supernode)]

@@ -22,6 +22,7 @@ public sealed class RoleNetworkPropertyTests
     }
 
     [Property(Replay = FixedSeed.Replay, MaxTest = 60, EndSize = 60)]
+    [Trait("Category", "Slow")]
     public Property Whatever_happened_each_leaf_should_find_its_way_back_to_supernodes() =>
         Prop.ForAll(Gen.Choose(5, 40).ToArbitrary(), OverlayArbitraries.Seeds(), Troubles(), (peers, seed, troubles) =>
         {

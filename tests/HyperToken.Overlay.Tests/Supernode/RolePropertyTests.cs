@@ -71,6 +71,7 @@ public sealed class RolePropertyTests
         (1, from who in Whos from frame in Frames select (Action<RoleRig>)(rig => Flood(rig, who, frame))));
 
     [Property(Replay = FixedSeed.Replay, MaxTest = 400, EndSize = 400)]
+    [Trait("Category", "Slow")]
     public Property Any_input_should_leave_exactly_one_role_and_every_list_bounded() =>
         Prop.ForAll(Inputs.ArrayOf().ToArbitrary(), Whos.ToArbitrary(), (inputs, seed) =>
         {

@@ -10,6 +10,7 @@ public sealed class HostilePeersTests
         new() { Peers = 300, Broadcasts = 30, Rate = 5, Seed = 3, Threads = 1, Build = NetworkBuild.Warm };
 
     [Theory]
+    [Trait("Category", "Slow")]
     [InlineData(HostileConduct.Claim)]
     [InlineData(HostileConduct.Delay)]
     public void Checks_should_make_broadcasts_faster_that_delegates_do_not_forward(HostileConduct conduct)

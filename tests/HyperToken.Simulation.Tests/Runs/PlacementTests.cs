@@ -21,6 +21,7 @@ public sealed class PlacementTests
     };
 
     [Theory]
+    [Trait("Category", "Slow")]
     [InlineData(Topology.Kademlia)]
     [InlineData(Topology.Supernode)]
     public void Regions_should_keep_payloads_inside_at_no_cost_in_latency(Topology topology)
@@ -62,6 +63,7 @@ public sealed class PlacementTests
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public void Supernodes_on_slow_lines_should_step_down_once_traffic_saturates_them()
     {
         var run = new SimulationRun(Busy, null, default);

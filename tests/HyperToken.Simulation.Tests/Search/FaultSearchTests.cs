@@ -20,11 +20,13 @@ public sealed class FaultSearchTests
     /// Here the simulator itself was wrong: links to dead peers stayed open, and all peers in a full mesh went on naming them.
     /// </summary>
     [Fact]
+    [Trait("Category", "Slow")]
     public void A_random_seed_that_once_failed_keeps_every_invariant() =>
         Assert.Empty(new InvariantRun(RandomScenario.WithLightLoad(20113), default).Run());
 
     /// <summary>In this network, frames are lost during a burst that raises the time-outs to several seconds.</summary>
     [Fact]
+    [Trait("Category", "Slow")]
     public void A_lost_frame_to_a_busy_delegate_does_not_keep_its_subtree_open_for_minutes() =>
         Assert.Empty(new InvariantRun(FaultSearch.ScenarioOf(425), default).Run());
 
@@ -34,6 +36,7 @@ public sealed class FaultSearchTests
         Assert.Empty(new InvariantRun(new RandomLoad(84).WithShortLoad(RandomScenario.WithLightLoad(84)), default).Run());
 
     [Fact]
+    [Trait("Category", "Slow")]
     public void Lookups_that_fill_the_lines_do_not_take_late_contacts_for_dead() =>
         Assert.Empty(new InvariantRun(RandomScenario.WithLightLoad(90) with { Bandwidth = 100_000 }, default).Run());
 
