@@ -8,6 +8,9 @@ namespace HyperToken.Browser.Tests;
 /// <summary>A page that a relay serves, with the browser client in it. <c>visitor.js</c> is its program.</summary>
 internal sealed class Visitor
 {
+    /// <summary>Firefox reports a connection that breaks or cannot open as if the page had thrown.</summary>
+    private static readonly string[] NetworkNotices = ["connection to ws://", "connection to the server at ws://", "WebRTC: ICE failed"];
+
     private readonly IPage _page;
     private readonly ConcurrentDictionary<string, int> _complaints = new();
     private string? _error;
@@ -18,9 +21,7 @@ internal sealed class Visitor
         page.Console += (_, message) => Complain(message.Text);
         page.PageError += (_, error) =>
         {
-            // Firefox reports a WebSocket that breaks or cannot connect as if the page had thrown.
-            if (error.Contains("connection to ws://", StringComparison.Ordinal) ||
-                error.Contains("connection to the server at ws://", StringComparison.Ordinal))
+            if (NetworkNotices.Any(notice => error.Contains(notice, StringComparison.Ordinal)))
                 Complain(error);
             else
                 _error ??= error;
