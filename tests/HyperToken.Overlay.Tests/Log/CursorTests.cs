@@ -44,6 +44,23 @@ public sealed class CursorTests : ServiceTest
     }
 
     [Fact]
+    public void The_last_save_should_reach_a_keeper_that_has_only_been_slow()
+    {
+        var (keeper, node) = (Member(), Member());
+        var subscriber = Subscribe(node);
+        subscriber.HandlingTime = TimeSpan.FromSeconds(8);
+        Publish(keeper, 1);
+        Run(1);
+        keeper.Pause(TimeSpan.FromSeconds(9));
+        Run(8);
+        Stop(node);
+        Start(node);
+        Run(10);
+
+        Assert.Equal([1], NumbersOf(subscriber));
+    }
+
+    [Fact]
     public void A_cut_off_member_should_deliver_nothing_beyond_its_lease()
     {
         var (_, node) = (Member(), Member());

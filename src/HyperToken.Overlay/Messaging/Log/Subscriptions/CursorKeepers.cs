@@ -92,6 +92,13 @@ internal sealed class CursorKeepers(
             });
         }
 
+        // A stopping subscription cannot try again, and a silent keeper may only be slow. It may also be gone, so nobody waits for it.
+        if (keepers is [] && !cursor.IsRunning)
+        {
+            foreach (var silent in KeepersOf(cursor.Name).Take(Copies))
+                requests.Ask(silent, new LogMessage { KeepCursor = cursor }, static _ => { });
+        }
+
         // Without a file, the copy in memory is enough only if no keeper exists: a restart then cannot find an older version.
         if (file is null)
             OnOutcome(!partners.LacksMembers && !KeepersOf(cursor.Name).Any());
