@@ -16,6 +16,8 @@ public enum Libraries
 /// <summary>The service of the multi-node specs, in a cluster whose processes run on today's libraries or on the released ones.</summary>
 internal sealed class MixedService : IAsyncDisposable
 {
+    public const int BatchSize = 20;
+
     private const string QuickCluster = """
         akka.cluster { gossip-interval = 300 ms, leader-actions-interval = 200 ms, periodic-tasks-initial-delay = 200 ms }
         akka.cluster { seed-node-timeout = 1 s, retry-unsuccessful-join-after = 2 s }
@@ -74,12 +76,11 @@ internal sealed class MixedService : IAsyncDisposable
         await node.KillAsync();
     }
 
-    /// <summary>Publishes some messages, and waits until they are accepted.</summary>
+    /// <summary>Publishes a batch of messages, and waits until they are accepted.</summary>
     public Task PublishAsync(ServiceNode node)
     {
-        const int count = 20;
-        var total = node.Accepted.Count + count;
-        node.Publish(count);
+        var total = node.Accepted.Count + BatchSize;
+        node.Publish(BatchSize);
         return UntilAsync($"{node} has published", () => node.Accepted.Count >= total);
     }
 

@@ -49,7 +49,12 @@ public sealed class ReleasedLogTests : IAsyncLifetime
         await _service.PublishAsync(first);
         await _service.UntilReceivedAsync(first, second);
 
-        foreach (var libraries in (Libraries[])[Libraries.Today, Libraries.WithLogs])
+        // The release skips its last save if its keeper has just been late with a response. The last messages then come again, marked.
+        var upgraded = await RestartBothAsync(Libraries.Today);
+        Assert.All(upgraded, node => Assert.InRange(node.Repeated, 0, MixedService.BatchSize));
+        Assert.Equal(upgraded, await RestartBothAsync(Libraries.WithLogs));
+
+        async Task<(int Repeated, int Marked)[]> RestartBothAsync(Libraries libraries)
         {
             foreach (var (node, keeper) in ((ServiceNode, ServiceNode)[])[(second, first), (first, second)])
             {
@@ -59,9 +64,9 @@ public sealed class ReleasedLogTests : IAsyncLifetime
                 await _service.PublishAsync(node);
                 await _service.UntilReceivedAsync(first, second);
             }
-        }
 
-        Assert.All([first, second], node => Assert.Equal((0, 0), (node.Named.Repeated, node.Named.Marked)));
+            return [(first.Named.Repeated, first.Named.Marked), (second.Named.Repeated, second.Named.Marked)];
+        }
     }
 
     [ReleasedTheory]
