@@ -93,9 +93,11 @@ public sealed class ReleasedPeerTests(ITestOutputHelper output) : IDisposable
         await GreetAsync();
         await AllSayAsync(count: 50);
         Assert.Equal(["webSocket tls1.3"], await CarriersAsync(leaf));
+
+        // On a busy machine, TLS on TCP can time out, and the peers then encrypt inside a WebSocket.
         Assert.Equal(
             ["tcp tls1.3", "tcp tls1.3", "webSocket none", "webSocket none"],
-            (await CarriersAsync(first)).Select(each => each.Replace("webSocket tls", "tcp tls")));
+            (await CarriersAsync(first)).Select(each => each.Replace("webSocket tls", "tcp tls")).Order(StringComparer.Ordinal));
 
         goingBack.Dispose();
         _peers.Remove(goingBack);
