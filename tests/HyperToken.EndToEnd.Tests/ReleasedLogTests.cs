@@ -83,7 +83,7 @@ public sealed class ReleasedLogTests : IAsyncLifetime
 
         // Today's dispatcher passes messages on only while its own member is busy.
         await _service.StartAsync(today, Libraries.Today, seed: publisher, $"{second}\n{ServiceProgram.Work}.member = 100 ms");
-        _service.OnTick = () => publisher.Publish(1);
+        _service.OnTick = PublishUnlessBehind;
         await ShareAsync(dispatcher: released, today);
 
         // The oldest node with a member dispatches.
@@ -95,6 +95,13 @@ public sealed class ReleasedLogTests : IAsyncLifetime
         await ShareAsync(dispatcher: released, today);
 
         Assert.DoesNotContain(_service.Handled.CountBy(each => each.Number), each => each.Value > 1);
+
+        // A released dispatcher that stops waits 3 s for confirmations. What the slow member has left by then comes again.
+        void PublishUnlessBehind()
+        {
+            if (publisher.Ordered - _service.Handled.Count() < 10)
+                publisher.Publish(1);
+        }
     }
 
     public Task InitializeAsync() => Task.CompletedTask;
