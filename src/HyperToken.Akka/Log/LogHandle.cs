@@ -94,6 +94,7 @@ internal sealed class LogHandle(HyperTokenExtension extension, Contact self, Key
             IsPrivateNetwork = TopicsHandle.IsPrivateNetwork(self, settings),
             Publish = settings.Publish,
             IsCancelled = static caller => caller.Target is DurablePublication { Cancellation.IsCancellationRequested: true },
+            HasResult = static caller => caller.Target is DurablePublication { Task.IsCompleted: true },
             KeyOf = static (subscriber, broadcast) => (subscriber.Target, TopicMessage.TryRead(broadcast)) switch
             {
                 (GroupMember member, { } message) => member.KeyOf(message),

@@ -32,7 +32,7 @@ internal sealed class ServiceNode(SimulatedService service, string label, bool i
     public Action<LogMessage>? Tamper { get; set; }
 
     /// <summary>The latency of each frame that the node sends.</summary>
-    public TimeSpan Latency { get; } = TimeSpan.FromMicroseconds(200 + service.Random.Next(10_000));
+    public TimeSpan Latency { get; set; } = TimeSpan.FromMicroseconds(200 + service.Random.Next(10_000));
 
     /// <summary>
     /// How far the node's wall clock is ahead of virtual time, which starts at zero. The 20,000 days give it a realistic date. By default,

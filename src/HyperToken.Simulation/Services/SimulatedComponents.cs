@@ -56,6 +56,7 @@ internal sealed class SimulatedComponents(SimulatedService service, SimulatedPro
             StartedAt = Instant.Zero + _logClockOffset,
             IsPrivateNetwork = true,
             DurableMemory = DurableStore,
+            HasResult = static caller => caller.Target is Publication { IsAccepted: true } or Publication { Failure: not null },
             KeyOf = (subscriber, body) =>
                 ((SubscriberInstance)subscriber.Target!).KeyOf(service.Processes[body.Origin].Application.PublicationOf(body)!),
         };

@@ -44,6 +44,9 @@ internal sealed record LogContext(Contact Self, string ClusterAddress, LogSettin
     /// <summary>Asks the host whether such a caller has withdrawn its object, just before that gets its sequence number.</summary>
     public Func<HostHandle, bool> IsCancelled { get; init; } = static _ => false;
 
+    /// <summary>Asks the host whether such a caller has its result, after its object was handed back to be broadcast.</summary>
+    public Func<HostHandle, bool> HasResult { get; init; } = static _ => true;
+
     /// <summary>Asks the host for a message's ordering key. That deserializes the message, so it is done only behind a failure.</summary>
     public Func<HostHandle, EnvelopeBody, object?> KeyOf { get; init; } = static (_, _) => null;
 

@@ -22,6 +22,48 @@ public sealed class DeclarationTests : OrdersTest
         Assert.Equal(20, Published.Count(order => order.Copies is not null));
     }
 
+    [Theory]
+    [InlineData(1, 50)]
+    [InlineData(200, 0)]
+    public void A_backlog_should_keep_its_order_when_its_topic_becomes_durable(int latencyMs, int laterBroadcasts)
+    {
+        var nodes = Cluster(4, files: 4);
+        var (publisher, reader) = (nodes[0], nodes[2]);
+        nodes[1].Latency = TimeSpan.FromMilliseconds(latencyMs);
+        var subscriber = reader.Subscribe(SubscriptionKind.Named, Orders);
+        DeclareOrdersIf(true);
+        Array.ForEach(nodes[..3], Restart);
+        Stop(reader);
+
+        Order(publisher, 500, bytes: 4000, perSecond: 500);
+        nodes[3].Stop();
+        Order(publisher, 600, perSecond: 500);
+        Order(publisher, laterBroadcasts, perSecond: 10, topic: "news");
+        Start(reader);
+        Run(10);
+
+        Assert.InRange(Published.Count(order => order.Copies is not null), 1, 600);
+        Assert.Equal(Enumerable.Range(1, 1100), NumbersOf(subscriber));
+    }
+
+    [Fact]
+    public void The_last_broadcast_should_have_a_second_to_arrive_before_the_first_durable_message()
+    {
+        var nodes = Cluster(3);
+        DeclareOrdersIf(true);
+        Array.ForEach(nodes[..2], Restart);
+        nodes[2].Stop();
+        List<(bool IsDurable, Instant At)> results = [];
+        for (var i = 0; i < 500; i++)
+        {
+            nodes[0].Process.Application.Publish(payloadLength: 100, Orders, order => results.Add((order.Copies is not null, Service.Now)));
+            Run(0.01);
+        }
+
+        var pause = results.First(each => each.IsDurable).At - results.Last(each => !each.IsDurable).At;
+        Assert.InRange(pause.TotalSeconds, 1, 2);
+    }
+
     [Fact]
     public void A_node_that_joins_without_the_declaration_should_not_undo_it()
     {

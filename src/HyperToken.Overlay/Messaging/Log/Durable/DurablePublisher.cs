@@ -2,6 +2,7 @@ using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Broadcast.Packs;
 using HyperToken.Overlay.Keepers;
 using HyperToken.Overlay.Wire;
+using HyperToken.Overlay.Wiring;
 
 namespace HyperToken.Overlay.Log;
 
@@ -25,6 +26,13 @@ internal sealed class DurablePublisher(
     /// <summary>Long enough for a replica to time out, and for another member to stand in.</summary>
     private static readonly TimeSpan CopyTimeout = TimeSpan.FromSeconds(10);
 
+    /// <summary>
+    /// The time between a topic's last broadcast and its first durable message. These take different paths, and readers order them by
+    /// their ages, which are off by the time on the way.
+    /// </summary>
+    private static readonly TimeSpan PauseAfterBroadcasts = TimeSpan.FromSeconds(1);
+
+    private readonly Queue<HostHandle> _declined = [];
     private readonly Queue<Call> _waiting = [];
     private readonly Queue<Call> _inFlight = [];
     private readonly List<Call> _awaitingFiles = [];
@@ -32,6 +40,7 @@ internal sealed class DurablePublisher(
     private ulong _incarnation;
     private ulong _numbered;
     private bool _isSending;
+    private Instant _pausedUntil;
 
     public DurableTopic Topic => topic;
 
@@ -59,16 +68,20 @@ internal sealed class DurablePublisher(
     {
         HasDeclined = true;
         while (_waiting.TryDequeue(out var call))
+        {
+            _declined.Enqueue(call.Request.Caller);
             End(call, DurableOutcome.NotDurableYet);
+        }
     }
 
     /// <summary>Numbers the messages that may go, and adds them to the next commit.</summary>
     public void Number()
     {
         Accept();
+        PauseWhileBroadcasting();
 
         // A replica takes one page at a time. Messages that come meanwhile share the next pack, and the next commit.
-        if (_waiting.Count == 0 || _inFlight.Count > 0 || FindObstacle() is not null)
+        if (_waiting.Count == 0 || _inFlight.Count > 0 || FindObstacle() is not null || !context.IsDueElseSchedule(_pausedUntil))
             return;
 
         var (calls, bytes) = (new List<Call>(), 0L);
@@ -123,6 +136,15 @@ internal sealed class DurablePublisher(
             End(call, DurableOutcome.Stopped, "The peer has stopped. The message was not published.");
         foreach (var call in _inFlight.Concat(_awaitingFiles))
             End(call, DurableOutcome.Stopped, "The peer has stopped before the message had enough copies. It may still be delivered.");
+    }
+
+    /// <summary>Declined messages may wait for a slow peer, and durable ones must not overtake them.</summary>
+    private void PauseWhileBroadcasting()
+    {
+        if (_declined.Count > 0)
+            _pausedUntil = context.Now + PauseAfterBroadcasts;
+        while (_declined.TryPeek(out var caller) && context.HasResult(caller))
+            _declined.Dequeue();
     }
 
     /// <summary>Returns why no message may be numbered now, or null.</summary>

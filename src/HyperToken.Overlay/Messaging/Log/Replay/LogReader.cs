@@ -147,7 +147,7 @@ internal sealed class LogReader(
             foreach (var track in _behind)
             {
                 // The negated comparison also holds while oldest is null.
-                if ((track.Position.LastRead > 0 || MayBegin(track.Stream, firstEnd))
+                if ((track.Position.LastRead > 0 || MayBegin(track, firstEnd))
                     && AdvanceToNextEntry(track) is { } entry
                     && !(oldest?.Entry.At <= entry.At))
                     oldest = (track, entry);
@@ -208,8 +208,25 @@ internal sealed class LogReader(
     /// Whether the reader may begin a stream. It waits for earlier streams, and until a restarted publisher has listed its streams, because
     /// its file may hold unsent messages of its previous run.
     /// </summary>
-    private bool MayBegin(LogStream stream, Instant firstEnd) =>
-        stream.FirstAt <= firstEnd && !(stream.Publisher is { } publisher && partners.AwaitsHeadsOf(publisher));
+    private bool MayBegin(Track track, Instant firstEnd) =>
+        track.Stream.FirstAt <= firstEnd
+        && !(track.Stream.Publisher is { } publisher && partners.AwaitsHeadsOf(publisher))
+        && !(track.Stream is DurableStream && AwaitsBroadcasts(track));
+
+    /// <summary>
+    /// Whether a durable stream waits for its publisher's broadcasts, which may be from before the topic was durable. Their stream goes on
+    /// with other topics, so only the part counts that is known at first.
+    /// </summary>
+    private bool AwaitsBroadcasts(Track waiting)
+    {
+        if (waiting.EarlierBroadcasts is null && _behind.Where(MayPrecede).MaxBy(each => each.Stream.FirstAt.Micros) is { } found)
+            waiting.EarlierBroadcasts = (found, found.Stream.Last);
+
+        return waiting.EarlierBroadcasts is var (track, last) && track.Next <= last && Follows(track);
+
+        bool MayPrecede(Track other) => other.Stream is not DurableStream and { EvictionNotes.WithoutTopics: 0 }
+            && other.Stream.Publisher == waiting.Stream.Publisher && other.Stream.FirstAt <= waiting.Stream.FirstAt;
+    }
 
     /// <summary>Moves past confirmed messages and gaps. Returns null at the end of the stream, or at an unresolved hole.</summary>
     private LogEntry? AdvanceToNextEntry(Track track)

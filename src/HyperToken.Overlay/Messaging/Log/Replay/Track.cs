@@ -41,6 +41,9 @@ internal sealed class Track(LogStream stream)
     /// <summary>Whether all <see cref="LogPartners"/> have been asked for a hole without success.</summary>
     public bool HasAskedAllPartners { get; set; }
 
+    /// <summary>The broadcasts that the reader has to pass before it begins this durable stream.</summary>
+    public (Track Track, ulong Last)? EarlierBroadcasts { get; set; }
+
     public ulong LastGapEnd { get; set; }
 
     /// <summary>The last message that was skipped because the reader began later.</summary>
