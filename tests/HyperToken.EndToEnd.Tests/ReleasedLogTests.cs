@@ -96,7 +96,7 @@ public sealed class ReleasedLogTests : IAsyncLifetime
 
         Assert.DoesNotContain(_service.Handled.CountBy(each => each.Number), each => each.Value > 1);
 
-        // A released dispatcher that stops waits 3 s for confirmations. What the slow member has left by then comes again.
+        // A released dispatcher that stops waits 3 s for confirmations. The next one repeats the messages that are still open.
         void PublishUnlessBehind()
         {
             if (publisher.Ordered - _service.Handled.Count() < 10)
