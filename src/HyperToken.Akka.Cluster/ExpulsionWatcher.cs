@@ -19,8 +19,15 @@ internal sealed class ExpulsionWatcher(IActorRef peer, AkkaCluster view) : Untyp
             Self, ClusterEvent.InitialStateAsEvents, typeof(ClusterEvent.IMemberEvent), typeof(ClusterEvent.IReachabilityEvent));
     }
 
-    /// <summary>The cluster's events come through the event stream too.</summary>
-    protected override void PostStop() => Context.System.EventStream.Unsubscribe(Self);
+    /// <summary>
+    /// The cluster's events come through the event stream too. If the cluster has terminated, the stream's unsubscriber may be gone, and
+    /// the call would cause a dead letter.
+    /// </summary>
+    protected override void PostStop()
+    {
+        if (!_cluster.IsTerminated)
+            Context.System.EventStream.Unsubscribe(Self);
+    }
 
     protected override void OnReceive(object message)
     {

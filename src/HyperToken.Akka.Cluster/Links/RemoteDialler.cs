@@ -14,6 +14,10 @@ namespace HyperToken.Clustering.Links;
 internal sealed class RemoteDialler(
     ExtendedActorSystem system, PeerAuthentication authentication, LinkSettings settings, DirectLinks? direct) : IDialler
 {
+    private static readonly TimeSpan ShutdownWait = TimeSpan.FromMilliseconds(500);
+
+    private readonly ShutdownTask _openFinds = new(system, CoordinatedShutdown.PhaseBeforeActorSystemTerminate, "hypertoken-end-dials");
+
     /// <remarks>Declines a non-member whose address also has a WebSocket URL, so that another dialler uses that URL.</remarks>
     public bool CanDial(string address) => MemberAddress.NodeIn(address) is { } node && (IsMember(node) || address == node.ToString());
 
@@ -23,6 +27,8 @@ internal sealed class RemoteDialler(
         var node = MemberAddress.NodeIn(address)!;
         if (!IsMember(node))
             throw new DialException($"{node} is not a member of this cluster.");
+        if (_openFinds.HasBegun)
+            throw new DialException("This node is shutting down.");
 
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(stop);
         deadline.CancelAfter(settings.HandshakeTimeout);
@@ -61,13 +67,23 @@ internal sealed class RemoteDialler(
     }
 
     /// <summary>
-    /// Finds a node's <see cref="RemoteListener"/>. Keeps waiting after the dial is cancelled, as when the peer stops, so that the response
-    /// does not become a dead letter.
+    /// Finds a node's <see cref="RemoteListener"/>. Keeps waiting after the dial is cancelled, as when the peer stops, and briefly holds up
+    /// the end of the actor system. Otherwise the response would become a dead letter on one of the two nodes.
     /// </summary>
     private async Task<IActorRef?> FindListenerAsync(Address node)
     {
         using var deadline = new CancellationTokenSource(2 * settings.HandshakeTimeout);
-        return await RemoteListener.FindAsync(system, node, Timeout.InfiniteTimeSpan, deadline.Token).ConfigureAwait(false);
+        var finding = RemoteListener.FindAsync(system, node, Timeout.InfiniteTimeSpan, deadline.Token);
+        _openFinds.Add(finding, () => Task.WhenAny(finding, Task.Delay(ShutdownWait)), deadline.Token);
+        try
+        {
+            return await finding.ConfigureAwait(false);
+        }
+        finally
+        {
+            // This removes the find from the shutdown task.
+            await deadline.CancelAsync().ConfigureAwait(false);
+        }
     }
 
     private bool IsMember(Address node) => MemberAddress.IsMember(system, node);

@@ -6,14 +6,15 @@ using Akka.Event;
 namespace HyperToken;
 
 /// <summary>
-/// Stops all peers or all relays in a single task of <see cref="CoordinatedShutdown"/>. Akka.NET never releases a task, and thousands of
-/// peers may start and stop, so they register here instead and are removed when they stop.
+/// Stops all peers, relays or dials in a single task of <see cref="CoordinatedShutdown"/>. Akka.NET never releases a task, and thousands
+/// of them may start and stop, so they register here instead and are removed when they stop.
 /// </summary>
 internal sealed class ShutdownTask
 {
     private readonly ConcurrentDictionary<object, Func<Task>> _stopActions = new();
     private readonly string _name;
     private readonly ILoggingAdapter _log;
+    private readonly Lazy<Task<Done>> _stopping;
 
     /// <param name="system">The actor system.</param>
     /// <param name="phase">The phase of the shutdown in which the task runs; the phase also limits its time.</param>
@@ -28,23 +29,26 @@ internal sealed class ShutdownTask
     {
         _name = name;
         _log = Logging.GetLogger(system, typeof(ShutdownTask));
-        var (shutdown, stopping) = (CoordinatedShutdown.Get(system), new Lazy<Task<Done>>(StopAllAsync));
-        shutdown.AddTask(lastPhase, name, () => stopping.Value);
+        _stopping = new Lazy<Task<Done>>(StopAllAsync);
+        var shutdown = CoordinatedShutdown.Get(system);
+        shutdown.AddTask(lastPhase, name, () => _stopping.Value);
         if (firstPhase == lastPhase)
             return;
 
         shutdown.AddTask(firstPhase, name, () =>
         {
-            _ = stopping.Value;
+            _ = _stopping.Value;
             return Task.FromResult(Done.Instance);
         });
     }
 
-    /// <summary>The running peers or relays.</summary>
+    public bool HasBegun => _stopping.IsValueCreated;
+
+    /// <summary>The running owners.</summary>
     public ICollection<object> Owners => _stopActions.Keys;
 
-    /// <summary>Registers a peer or relay until it stops.</summary>
-    /// <param name="owner">The peer or relay.</param>
+    /// <summary>Registers an owner until it stops.</summary>
+    /// <param name="owner">The peer, relay or dial.</param>
     /// <param name="stop">Stops the owner gracefully.</param>
     /// <param name="stopped">Cancelled when the owner has stopped.</param>
     public void Add(object owner, Func<Task> stop, CancellationToken stopped)
