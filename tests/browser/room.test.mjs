@@ -105,7 +105,7 @@ test('the oldest page is the host, and the next when it leaves', async () => {
     assert.deepEqual(pages.map(({ client }) => client.isHost), [true, false, false]);
 
     pages[0].client.close();
-    await until(() => pages[2].client.peers.get(pages[1].client.id).isHost);
+    await until(() => pages[1].client.isHost && pages[2].client.peers.get(pages[1].client.id).isHost);
     assert.deepEqual(pages.slice(1).map(page => page.details('host')), [[{ isHost: true }], []]);
 });
 
