@@ -25,6 +25,9 @@ internal sealed class ServiceProgram(ActorSystem system, HyperTokenTopics topics
     /// <summary>The setting that makes the node a member of a group, in place of its named subscription.</summary>
     public const string InGroup = "service.in-group";
 
+    /// <summary>The setting that gives the named subscription a handler, in place of an actor.</summary>
+    public const string HasHandler = "service.has-handler";
+
     /// <summary>The setting that lets the node join the group only when it has heard of another member.</summary>
     public const string AwaitsMember = "service.awaits-member";
 
@@ -77,11 +80,24 @@ internal sealed class ServiceProgram(ActorSystem system, HyperTokenTopics topics
         while (system.Settings.Config.GetBoolean(AwaitsMember) && !(await topics.SubscribersAsync(Topic)).Any(each => each.Group == Group))
             await Task.Delay(TimeSpan.FromMilliseconds(50));
 
-        await (system.Settings.Config.GetBoolean(InGroup)
-            ? topics.SubscribeGroupAsync(Topic, Group, NewSubscriber("member"))
-            : topics.SubscribeNamedAsync(Topic, Subscription, NewSubscriber("named")));
+        if (system.Settings.Config.GetBoolean(InGroup))
+            await topics.SubscribeGroupAsync(Topic, Group, NewSubscriber("member"));
+        else if (system.Settings.Config.GetBoolean(HasHandler))
+            await StartHandlerAsync();
+        else
+            await topics.SubscribeNamedAsync(Topic, Subscription, NewSubscriber("named"));
+
         Cluster.Get(system).RegisterOnMemberUp(() => reports.Write("ready"));
     }
+
+    private async Task StartHandlerAsync() => await topics.HandleAsync<string>(
+        Topic,
+        new() { Name = Subscription, OnGap = gap => reports.Write("named-gap", gap) },
+        (number, _) =>
+        {
+            reports.Write(number.MayBeRepeated ? "named-marked" : "named", number.Message);
+            return Task.CompletedTask;
+        });
 
     private void SubscribeAll()
     {

@@ -64,6 +64,9 @@ internal sealed class AllKilledSpec(string logs, TextWriter output) : ServiceSpe
         hypertoken.log.path = "{{Path.Combine(_files, node.Name).Replace('\\', '/')}}.db"
         hypertoken.publish { max-waiting = {{Burst}}, max-wait = 3 m }
 
+        # Two kills in a row may be blamed on one message. A handler waits for its back-off, but an actor would get later messages first.
+        {{ServiceProgram.HasHandler}} = on
+
         # The cluster forms sooner, and idle nodes wake less often.
         akka.cluster { gossip-interval = 300 ms, leader-actions-interval = 200 ms, periodic-tasks-initial-delay = 200 ms, seed-node-timeout = 1 s }
         akka.remote.retry-gate-closed-for = 500 ms
