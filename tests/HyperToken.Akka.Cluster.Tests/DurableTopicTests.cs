@@ -12,6 +12,7 @@ public sealed class DurableTopicTests
     private static readonly string[] Orders = [.. Enumerable.Range(0, 200).Select(number => $"order {number}")];
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task Plain_subscribers_and_a_later_group_should_get_all_of_a_publisher_that_leaves()
     {
         await using var first = await ClusterNode.StartAsync(config: Durable);

@@ -68,6 +68,7 @@ public sealed class HostingTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task A_node_that_does_not_get_into_its_cluster_should_say_so()
     {
         await StartServiceAsync();

@@ -90,6 +90,7 @@ public sealed class StartAndStopTests
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task A_node_that_is_cut_off_should_stop_within_its_phase_and_say_that_this_cuts_its_leave_wait_short()
     {
         await using var other = await ClusterNode.StartAsync();

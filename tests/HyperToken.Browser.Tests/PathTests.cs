@@ -13,6 +13,7 @@ public sealed class PathTests(Browser browser) : PageTests(browser)
     }
 
     [BrowserFact]
+    [Trait("Run", "Nightly")]
     public async Task Relays_should_have_next_to_nothing_to_carry_where_paths_are_direct()
     {
         await Relays.StartAsync(2);
@@ -55,6 +56,7 @@ public sealed class PathTests(Browser browser) : PageTests(browser)
     }
 
     [BrowserFact(NeedsTurn = true)]
+    [Trait("Run", "Nightly")]
     public async Task A_path_through_a_turn_server_should_be_called_turn_even_if_the_browser_knows_it_late()
     {
         using var turn = await LeaveOnlyTurnAsync();
@@ -66,6 +68,7 @@ public sealed class PathTests(Browser browser) : PageTests(browser)
     }
 
     [BrowserFact(NeedsTurn = true)]
+    [Trait("Run", "Nightly")]
     public async Task A_path_through_a_turn_server_should_be_called_turn_even_if_its_packets_overtake_the_candidates()
     {
         using var turn = await LeaveOnlyTurnAsync();

@@ -38,6 +38,7 @@ public sealed class FaultTests : IDisposable
     }
 
     [MachinesFact]
+    [Trait("Run", "Nightly")]
     public async Task A_fifth_of_all_packets_may_get_lost()
     {
         await StartAsync();

@@ -41,6 +41,7 @@ public sealed class ReleasedLogTests : IAsyncLifetime
     }
 
     [ReleasedFact]
+    [Trait("Run", "Nightly")]
     public async Task Cursors_that_members_keep_should_outlast_a_rolling_upgrade_and_a_rolling_rollback()
     {
         var (first, second) = (_service.Add("first"), _service.Add("second"));

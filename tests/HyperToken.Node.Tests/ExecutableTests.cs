@@ -76,6 +76,7 @@ public sealed class ExecutableTests
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task An_incomplete_broadcast_should_cause_exit_code_1()
     {
         using var config = new TemporaryFile(

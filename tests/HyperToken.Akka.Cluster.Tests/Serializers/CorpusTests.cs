@@ -6,6 +6,7 @@ namespace HyperToken.Clustering.Tests.Serializers;
 public sealed class CorpusTests
 {
     [Theory]
+    [Trait("Category", "Slow")]
     [InlineData(Format.Json)]
     [InlineData(Format.FastJson)]
     [InlineData(Format.Hyperion)]

@@ -44,6 +44,7 @@ public sealed class SmallDiskTests : LogPeerTest
     }
 
     [SmallDiskTheory]
+    [Trait("Category", "Slow")]
     [InlineData(1)]
     [InlineData(2)]
     public void No_write_should_fail_with_mixed_sizes_many_streams_and_another_program_that_comes_and_goes(int seed)

@@ -23,6 +23,7 @@ public sealed class StormTests : LiveTestKit
     }
 
     [Theory]
+    [Trait("Category", "Slow")]
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]

@@ -48,6 +48,7 @@ public sealed class HostileKeeperTests
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public void A_second_claim_should_be_told_to_everybody_although_hostile_peers_are_closer_to_the_key()
     {
         var network = Network(seed: 1);

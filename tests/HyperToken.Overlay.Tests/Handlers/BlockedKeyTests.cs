@@ -34,6 +34,7 @@ public sealed class BlockedKeyTests : HandlerTest
     }
 
     [Theory]
+    [Trait("Category", "Slow")]
     [InlineData(true, false)]
     [InlineData(true, true)]
     [InlineData(false, true)]

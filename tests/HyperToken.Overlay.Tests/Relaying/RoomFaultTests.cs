@@ -12,6 +12,7 @@ public sealed class RoomFaultTests
         [.. Enumerable.Range(1, int.Parse(Environment.GetEnvironmentVariable("HYPERTOKEN_ROOM_SEEDS") ?? "5")).Union(MovesDuringGreeting)];
 
     [Theory]
+    [Trait("Category", "Slow")]
     [MemberData(nameof(Seeds))]
     public void Nothing_is_lost_or_comes_twice_and_lists_and_states_agree(int seed)
     {

@@ -31,6 +31,7 @@ public sealed class DialFailureTests
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task The_handshake_timeout_should_begin_after_name_resolution()
     {
         await using var peer = await NetworkPeer.StartAsync("hypertoken.link.handshake-timeout = 5 s");

@@ -137,6 +137,7 @@ public sealed class NetworkLinkTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task Twenty_peers_should_join_through_one_and_hear_each_other()
     {
         var first = await StartAsync();

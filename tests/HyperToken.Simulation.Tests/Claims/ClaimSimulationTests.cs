@@ -38,6 +38,7 @@ public sealed class ClaimSimulationTests
 
     [Fact]
     [Trait("Category", "Slow")]
+    [Trait("Run", "Nightly")]
     public void The_partition_of_later_broadcasts_does_not_change_when_contradictions_were_told()
     {
         var options =

@@ -15,6 +15,7 @@ public sealed class FullLineTests
     };
 
     [Theory]
+    [Trait("Category", "Slow")]
     [InlineData(1)]
     [InlineData(40)]
     public void Busy_lines_carry_one_copy_and_nothing_is_refused(int publishers)

@@ -45,6 +45,7 @@ public sealed class HostilePeersTests
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public void One_network_should_not_fill_the_tables_of_others()
     {
         var (defended, undefended) = Run(

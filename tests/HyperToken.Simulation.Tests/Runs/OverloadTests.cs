@@ -19,6 +19,7 @@ public sealed class OverloadTests
 
     [Theory]
     [Trait("Category", "Slow")]
+    [Trait("Run", "Nightly")]
     [InlineData(1_000)]
     [InlineData(100_000)]
     public void Publishers_wait_and_nothing_gets_lost_when_more_is_published_than_can_be_processed(int perSecond)

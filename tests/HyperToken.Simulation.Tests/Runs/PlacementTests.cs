@@ -22,6 +22,7 @@ public sealed class PlacementTests
 
     [Theory]
     [Trait("Category", "Slow")]
+    [Trait("Run", "Nightly")]
     [InlineData(Topology.Kademlia)]
     [InlineData(Topology.Supernode)]
     public void Regions_should_keep_payloads_inside_at_no_cost_in_latency(Topology topology)

@@ -47,6 +47,7 @@ public sealed class RandomServiceTests
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public void A_plain_subscriber_gets_nothing_twice_when_its_session_begins_anew() => Assert.Empty(Run(1811).History.Violations);
 
     [Fact]

@@ -9,6 +9,7 @@ namespace HyperToken.Overlay.Tests.Broadcast.Packs;
 public sealed class PackNetworkTests
 {
     [Theory]
+    [Trait("Category", "Slow")]
     [InlineData(RoutingStrategy.Kademlia, 1)]
     [InlineData(RoutingStrategy.Kademlia, 2)]
     [InlineData(RoutingStrategy.Hybrid, 3)]

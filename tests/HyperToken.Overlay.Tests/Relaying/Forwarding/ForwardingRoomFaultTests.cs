@@ -122,6 +122,7 @@ public sealed class ForwardingRoomFaultTests
     }
 
     [Theory]
+    [Trait("Category", "Slow")]
     [MemberData(nameof(RoomFaultTests.Seeds), MemberType = typeof(RoomFaultTests))]
     public void Random_faults_lose_nothing_and_bad_forwarders_do_not_last(int seed)
     {
