@@ -171,8 +171,9 @@ internal sealed class PeerRequestHandler
     {
         switch (request)
         {
-            case PeerRequests.SendPack:
+            case PeerRequests.SendLastMessages:
                 _publisher.SendAtOnce(now);
+                _peer.SendOfferedMessages(now, output);
                 return true;
             case PeerRequests.Send send:
                 // The receiver should get the caller's earlier broadcasts first.

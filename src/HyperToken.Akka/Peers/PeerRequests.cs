@@ -24,10 +24,10 @@ internal static class PeerRequests
         public static readonly Maintain Instance = new();
     }
 
-    /// <summary>Flushes the send buffer to the links. It has no response.</summary>
-    internal sealed record SendPack : IDeadLetterSuppression, INoSerializationVerificationNeeded
+    /// <summary>Hands the peer's own messages to the links, because it is about to stop. It has no response.</summary>
+    internal sealed record SendLastMessages : IDeadLetterSuppression, INoSerializationVerificationNeeded
     {
-        public static readonly SendPack Instance = new();
+        public static readonly SendLastMessages Instance = new();
     }
 
     /// <summary>Answered with <see cref="Topics.TopicsHandle"/>.</summary>

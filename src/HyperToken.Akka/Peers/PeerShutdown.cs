@@ -50,7 +50,7 @@ internal sealed class PeerShutdown(HyperTokenPeer peer, PeerRequester requester)
         if (_memory.Topics is { } topics && peer.Settings.SelectiveTopics.Count > 0)
             await requester.AskUnlessStoppedAsync(topics.Actor, new TopicHost.SendAdmitted()).ConfigureAwait(false);
 
-        peer.Actor.Tell(PeerRequests.SendPack.Instance, ActorRefs.NoSender);
+        peer.Actor.Tell(PeerRequests.SendLastMessages.Instance, ActorRefs.NoSender);
         await peer.Actor.GracefulStop(peer.Settings.AskTimeout).ConfigureAwait(false);
         await peer.Log.Closed.WaitAsync(peer.Settings.AskTimeout).ConfigureAwait(false);
     }

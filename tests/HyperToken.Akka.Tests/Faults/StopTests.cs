@@ -64,6 +64,19 @@ public sealed class StopTests : FaultTestKit
     }
 
     [Fact]
+    public async Task A_peer_that_is_disposed_should_send_the_message_that_it_has_only_offered_to_a_slow_neighbour()
+    {
+        var peer = await StartPeerAsync(0);
+        await IntroduceSilentAsync(peer);
+        await peer.BroadcastAsync("never acknowledged", new byte[1]);
+        await AskedSilentAsync<OfferFrame>();
+        var offered = await peer.BroadcastAsync("only offered", new byte[1]);
+
+        await peer.DisposeAsync();
+        Assert.Equal(offered.Id, (await AskedSilentAsync<BroadcastFrame>()).Header.Id);
+    }
+
+    [Fact]
     public async Task A_message_that_comes_while_the_peer_leaves_should_be_refused()
     {
         var peers = await StartNetworkAsync(3);

@@ -139,6 +139,9 @@ public sealed class BroadcastRouter : IPeerFeature
         return Publisher.Publish(body, plan, reachLimit, new Turn(neighbours, now, output));
     }
 
+    /// <inheritdoc cref="SubtreeTracker.SendOfferedMessages"/>
+    internal void SendOfferedMessages(Turn turn) => _subtrees.SendOfferedMessages(turn);
+
     /// <summary>Processes a broadcast frame: detects duplicates, delivers new messages and forwards them.</summary>
     public ReceiveOutcome Receive(Contact from, BroadcastFrame frame, PeerNeighbours neighbours, Instant now, IPeerOutput output)
     {

@@ -335,6 +335,10 @@ public sealed class PeerComponent
     /// <summary>Publishes all messages in the send buffer, regardless of flow control.</summary>
     internal void SendAllPacks(Instant now, IPeerOutput output) => _features.Outbox.SendAllPacks(_features.BeginTurn(now, output));
 
+    /// <inheritdoc cref="BroadcastRouter.SendOfferedMessages"/>
+    internal void SendOfferedMessages(Instant now, IPeerOutput output) =>
+        _features.Broadcasts.SendOfferedMessages(_features.BeginTurn(now, output));
+
     /// <inheritdoc cref="PeerDispatcher.BeforeLinkOpens"/>
     internal void BeforeLinkOpens(Instant now, IPeerOutput output) => _dispatcher.BeforeLinkOpens(now, output);
 

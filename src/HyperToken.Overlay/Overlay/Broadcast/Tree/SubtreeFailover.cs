@@ -78,6 +78,22 @@ internal sealed class SubtreeFailover
         task.IsSilent = task.IsOpen && AreAllAskedSilent(task, turn.Now);
     }
 
+    /// <summary>If a subtree has had only offers, sends the message to the first of those contacts that this peer has a link to.</summary>
+    public void SendIfOnlyOffered(SubtreeTask task, Turn turn)
+    {
+        if (task is not { Phase: SubtreePhase.Offered, Offers: { } offers } || task.SentAt != default)
+            return;
+
+        foreach (ref readonly var asked in offers.All)
+        {
+            if (!turn.Neighbours.HasLink(asked.Contact.Id))
+                continue;
+
+            Send(task, asked.Contact, turn);
+            return;
+        }
+    }
+
     /// <summary>Waits until a delegate that has acknowledged reports how many peers it has reached.</summary>
     public void AwaitReachCount(SubtreeTask task, Turn turn)
     {

@@ -157,6 +157,19 @@ internal sealed class SubtreeTracker(
         ReportIfClosed(task, turn);
     }
 
+    /// <summary>
+    /// Sends the messages of this peer that it has only offered so far, because they are large or a contact was slow. A peer does so before
+    /// it stops: nobody could request them afterwards.
+    /// </summary>
+    public void SendOfferedMessages(Turn turn)
+    {
+        for (var i = 0; i < memory.Window.Count; i++)
+        {
+            if (memory.Window[i].ForwardingState is TreeMessage { IsOwnUnacknowledged: true } message)
+                message.Subtrees.ForEach(task => failover.SendIfOnlyOffered(task, turn));
+        }
+    }
+
     /// <summary>Does everything that is due.</summary>
     public void Advance(Turn turn)
     {
