@@ -70,6 +70,9 @@ public sealed class SlowLinkTests : PipeTestKit
         for (; read < Messages - slow.Traffic.Dropped; read++)
             await far.ReadAsync<BroadcastFrame>();
 
+        // A reader frees the pipe only with its next read. Without one, the peer's own pings would stay in the queue.
+        await far.WriteAsync(new PingFrame(2));
+        await far.ReadAsync<PongFrame>();
         await AwaitAssertAsync(async () => Assert.Equal(0, (await LinkToFarEndAsync(peers[0]))!.QueuedFrames), WaitTimeout);
     }
 
