@@ -23,6 +23,43 @@ public sealed class CrashingHandlerTests : HandlerTest
         Assert.Contains(Warnings, text => text.Contains($"{Report.OldestFailure!.Id:x16}") && text.Contains("process"));
     }
 
+    /// <summary>
+    /// A dispatcher that restarts takes its group back from its successor. The cluster removes a crashed process after 25 seconds, which
+    /// also ends the session of a new process at that address.
+    /// </summary>
+    [Theory]
+    [InlineData(1, 0.001, 10)]
+    [InlineData(1, 0.5, 30)]
+    [InlineData(1, 3, 25)]
+    [InlineData(1, 3, 27)]
+    [InlineData(2, 0.5, 20)]
+    [InlineData(7, 0.001, 25)]
+    public void A_slow_restart_should_cost_no_third_crash_and_park_no_bystander(int poison, double work, double restartsAfter)
+    {
+        var members = HandleOnThreeNodes(isGroup: true, isDurable: true, CrashesAt(poison, maxAttempts: 1), work);
+        Supervise(restartsAfter);
+        PublishObjects(Service.Nodes[0], 30);
+        Run(180);
+
+        Assert.Equal((2, 1), (_crashes, Report.Parked));
+        Assert.Equal(Enumerable.Range(1, 30).Except([poison]), ConfirmedBy(members).Distinct());
+    }
+
+    [Fact]
+    public void A_dispatcher_that_stops_should_tell_its_successor_which_messages_a_crashed_member_had()
+    {
+        HandleOnThreeNodes(isGroup: true, isDurable: true, CrashesAt(2, maxAttempts: 1), work: 0.5);
+        var dispatcher = Service.Nodes.Single(node => node.Process.Components.Log?.Report().Subscriptions is [_]);
+        Supervise(restartsAfter: 15);
+        PublishObjects(Service.Nodes[0], 30);
+        Run(10);
+        Assert.Equal((1, true), (_crashes, dispatcher.IsRunning));
+        Restart(dispatcher);
+        Run(150);
+
+        Assert.Equal((2, 1), (_crashes, Report.Parked));
+    }
+
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
@@ -119,9 +156,9 @@ public sealed class CrashingHandlerTests : HandlerTest
         Rules = new HandlerRules { MaxAttempts = maxAttempts, MaxConcurrency = 4, MaxUnconfirmed = 4 },
     };
 
-    private void Supervise() => Service.HandlerCrashed = node =>
+    private void Supervise(double restartsAfter = 2) => Service.HandlerCrashed = node =>
     {
         _crashes++;
-        Service.After(TimeSpan.FromSeconds(2), node.Start);
+        Service.After(TimeSpan.FromSeconds(restartsAfter), node.Start);
     };
 }

@@ -39,6 +39,9 @@ internal readonly record struct Outcome(OutcomeKind Kind)
     /// <summary>Whether the process ended during a <see cref="SingleRun"/>.</summary>
     public bool IsCrash { get; private init; }
 
+    /// <summary>For a message that a dispatcher hands back, whether its successor must still suspect it of a crash.</summary>
+    public bool WasInFlightAtCrash { get; init; }
+
     /// <summary>For <see cref="OutcomeKind.SingleRunBegins"/>, whether a crash parks the message.</summary>
     public bool IsLastAttempt { get; init; }
 

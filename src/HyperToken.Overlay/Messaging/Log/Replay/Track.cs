@@ -69,7 +69,7 @@ internal sealed class Track(LogStream stream)
     /// <summary>The deferred messages that no subscriber has seen, although the <see cref="Lease"/> covers them.</summary>
     public RangeSet Unseen { get; set; } = new();
 
-    /// <summary>The last message that may have been in flight when the previous run crashed.</summary>
+    /// <summary>The last message that may have been in flight when an earlier run crashed.</summary>
     public ulong LeaseAtCrash { get; set; }
 
     /// <summary>The failures of an earlier run, until the reader reaches their messages.</summary>

@@ -144,7 +144,7 @@ internal sealed class Delivery(long number, EnvelopeBody message, Instant arrive
 
     public bool IsParked => Failure?.IsParked == true;
 
-    /// <summary>Whether the last process may have been handling the message when it crashed.</summary>
+    /// <summary>Whether a process may have been handling the message when it crashed.</summary>
     public bool WasInFlightAtCrash { get; set; }
 
     /// <summary>During a <see cref="SingleRun"/> in this process, the failure that the cursor holds in advance.</summary>

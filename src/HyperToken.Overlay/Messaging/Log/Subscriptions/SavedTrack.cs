@@ -50,6 +50,8 @@ internal static class SavedTrack
             Done = { confirmed.Bounds },
             Unreadable = { track.Unreadable.Bounds },
             Failures = { failures },
+            LastSuspect = unconfirmed.Where(each => each.WasInFlightAtCrash).Select(each => each.Message.Sequence)
+                .Append(track.LeaseAtCrash >= track.Next ? track.LeaseAtCrash : 0).Max(),
         };
     }
 
@@ -91,7 +93,7 @@ internal static class SavedTrack
         // An earlier release does not record where the subscription began, so it may have skipped everything up to its position.
         (track.StartsAfter, track.AwaitsEnd) = (cursor.HasStarts ? saved.Start : track.Position.Next - 1, saved.AwaitsEnd);
         track.ConfirmedAhead = ConfirmedAheadOf(saved).Union(RangeSet.Of(PackedBoundsOf(saved)));
-        (track.Unreadable, track.LeaseAtCrash) = (RangeSet.Of(saved.Unreadable), cursor.IsRunning ? saved.Lease : 0);
+        (track.Unreadable, track.LeaseAtCrash) = (RangeSet.Of(saved.Unreadable), cursor.IsRunning ? saved.Lease : saved.LastSuspect);
         track.Lease.Use(saved.Lease);
         foreach (var failure in saved.Failures)
             track.RestoredFailures[failure.Number] = Read(failure);

@@ -141,6 +141,7 @@ internal sealed class SubscriberChannel(LogContext context, SubscriptionKey key,
             return;
 
         window.CrashRecords.End(delivery);
+        delivery.WasInFlightAtCrash |= outcome.WasInFlightAtCrash;
         if (outcome.Kind == OutcomeKind.SingleRunBegins)
             window.CrashRecords.Begin(delivery, outcome.IsLastAttempt);
         if (outcome.Kind == OutcomeKind.Hangs)

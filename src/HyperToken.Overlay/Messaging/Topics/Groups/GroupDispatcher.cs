@@ -25,6 +25,12 @@ internal sealed class GroupDispatcher(
     /// </summary>
     private static readonly TimeSpan TakeOverAfter = 2 * GroupTaskAssigner.LeaseTime;
 
+    /// <summary>
+    /// How long a hand-over waits for messages that are suspected of a crash. If one crashes its member, the dispatcher needs this time to
+    /// notice, and to count the attempt in the cursor.
+    /// </summary>
+    private static readonly TimeSpan WaitForSuspects = 2 * Session.SilenceThreshold;
+
     private readonly Instant _joinedAt = context.Now;
     private readonly DispatcherElection _election = new(registry, key);
 
@@ -39,6 +45,7 @@ internal sealed class GroupDispatcher(
     /// <summary>The number of the registry sync that began with this node's claim. A node that has answered it knows the claim.</summary>
     private ulong _claimSync;
     private Instant _retryAt;
+    private Instant _stopAt;
     private (Listener[] All, long Version) _members = ([], -1);
 
     private enum Phase
@@ -47,6 +54,7 @@ internal sealed class GroupDispatcher(
         Claiming,
         Starting,
         Running,
+        AwaitingSuspects,
         Stopping,
         Stopped,
     }
@@ -59,10 +67,11 @@ internal sealed class GroupDispatcher(
     /// <summary>Whether this node has to dispatch, and has yet to save the group's cursor or to apply a change of ordering.</summary>
     public bool IsStartPending => IsElected && (_phase != Phase.Running || HasOrderingChanged);
 
-    private bool IsStopping => _phase == Phase.Stopping;
+    private bool IsStopping => _phase is Phase.AwaitingSuspects or Phase.Stopping;
 
     /// <summary>Whether the dispatcher is in transition, so that any input may allow its next step.</summary>
-    public bool IsChanging => _phase is Phase.Claiming or Phase.Stopped || (_phase == Phase.Following && _retryAt > Instant.Zero);
+    public bool IsChanging =>
+        _phase is Phase.Claiming or Phase.AwaitingSuspects or Phase.Stopped || (_phase == Phase.Following && _retryAt > Instant.Zero);
 
     public Listener[] Members => _members.Version == registry.GroupsVersion
         ? _members.All
@@ -153,10 +162,15 @@ internal sealed class GroupDispatcher(
 
             // Keys are assigned when messages are queued, so a change of the key function needs a restart of the subscription.
             case Phase.Starting or Phase.Running when !IsElected || HasOrderingChanged:
-                _phase = Phase.Stopping;
+                (_phase, _stopAt) = (Phase.AwaitingSuspects, context.Now + WaitForSuspects);
                 Jobs!.Stop();
-                context.Signal(new LogRequest(new StopSubscriptions(Key)));
                 break;
+        }
+
+        if (_phase == Phase.AwaitingSuspects && (!Jobs!.HasAssignedSuspect || context.IsDueElseSchedule(_stopAt)))
+        {
+            _phase = Phase.Stopping;
+            context.Signal(new LogRequest(new StopSubscriptions(Key)));
         }
 
         return _phase != Phase.Following || Members.Any(member => member.Node == context.Self);

@@ -22,9 +22,10 @@ internal sealed class GroupJobs(TopicContext context, GroupTaskAssigner assigner
     /// <summary>The members that have left recently. One may return with the only handler for a type.</summary>
     private readonly List<(Listener Member, Instant AwaitedUntil)> _departed = [];
     private Listener[] _knownMembers = [];
-    private bool _isStopping;
 
     public GroupDispatcher Group => group;
+
+    public bool IsStopping { get; private set; }
 
     /// <summary>Whether the messages have ordering keys.</summary>
     public bool IsOrdered { get; init; }
@@ -33,6 +34,8 @@ internal sealed class GroupJobs(TopicContext context, GroupTaskAssigner assigner
     /// Whether any message is still assigned. A member may then hold it without knowing that it may be repeated, or confirm it late.
     /// </summary>
     public bool HasAssignments => _byDelivery.Values.Any(job => job.Assignments.Count > 0);
+
+    public bool HasAssignedSuspect => _byDelivery.Values.Any(job => job is { IsAssigned: true, Suspicion: not Suspicion.None });
 
     public MemberLoad LoadOf(Listener member) => _loads.GetOrCreateValue(member);
 
@@ -50,7 +53,7 @@ internal sealed class GroupJobs(TopicContext context, GroupTaskAssigner assigner
         // If the delivery is known, a parked message is being retried.
         Withdraw(delivered.DeliveryNumber);
         _queue.Add(_byDelivery[delivered.DeliveryNumber] = job);
-        if (_isStopping)
+        if (IsStopping)
             Settle(job, Outcome.Returned);
     }
 
@@ -83,9 +86,9 @@ internal sealed class GroupJobs(TopicContext context, GroupTaskAssigner assigner
     /// <summary>Hands back all unassigned messages, so that the subscription can end soon.</summary>
     public void Stop()
     {
-        _isStopping = true;
+        IsStopping = true;
         foreach (var job in _byDelivery.Values.Where(each => each.State != JobState.Finished && !each.IsAssigned).ToArray())
-            Settle(job, job.IsPossibleDuplicate ? Outcome.Abandoned : Outcome.Returned);
+            HandBack(job);
     }
 
     /// <summary>Revokes all messages, because the subscription has ended.</summary>
@@ -124,8 +127,8 @@ internal sealed class GroupJobs(TopicContext context, GroupTaskAssigner assigner
         if (outcome.Kind == OutcomeKind.Unreadable)
             (job.UnreadableOn ??= []).Add(member.Node);
 
-        if (_isStopping && job.State != JobState.Finished)
-            Settle(job, job.IsPossibleDuplicate ? Outcome.Abandoned : Outcome.Returned);
+        if (IsStopping && job.State != JobState.Finished)
+            HandBack(job);
         else
             _queue.PutBack(job, outcome.Kind == OutcomeKind.Failed ? context.Now + outcome.RetryDelay : Instant.Zero);
     }
@@ -266,6 +269,13 @@ internal sealed class GroupJobs(TopicContext context, GroupTaskAssigner assigner
         else if (outcome.Kind != OutcomeKind.Failed)
             End(job);
     }
+
+    private void HandBack(GroupJob job) => Settle(
+        job,
+        new Outcome(job.IsPossibleDuplicate ? OutcomeKind.Abandoned : OutcomeKind.Returned)
+        {
+            WasInFlightAtCrash = job.Suspicion == Suspicion.WasInFlight,
+        });
 
     private void Report(GroupJob job, Outcome outcome) =>
         context.Signal(new DeliverySettled(group.Key, job.Delivered.DeliveryNumber, outcome));

@@ -174,7 +174,7 @@ internal sealed class GroupTaskAssigner(TopicContext context, SessionTable sessi
         {
             SetRevoked(assignment);
             var late = new Outcome(OutcomeKind.Failed) { Cause = $"A member on {node.Name} has not confirmed it in time." };
-            if (node.IsGone || node.IsSilent)
+            if ((node.IsGone || node.IsSilent) && !HasReturned(node))
                 job.Owner.OnMemberLost(assignment);
             else
                 job.Owner.OnOutcome(job, assignment.Member, context.Now >= dueAt ? late : Outcome.Abandoned);
@@ -188,13 +188,18 @@ internal sealed class GroupTaskAssigner(TopicContext context, SessionTable sessi
 
     /// <summary>
     /// A silent node may have crashed because of the message. If another crash would be fatal, or if this one counts as an attempt, the
-    /// message waits until the node answers or is gone.
+    /// message waits until the node answers or is gone. A dispatcher that stops decides at once, so that its successor learns of the crash.
     /// </summary>
     private Instant RevocationEndOf(Assignment assignment) =>
-        assignment is { Job.HasEnded: false, Member.Node: { IsSilent: true, IsGone: false } }
+        assignment.Job is { HasEnded: false, Owner.IsStopping: false } && IsInDoubt(assignment.Member.Node)
         && (assignment.OutcomeIfCrashed is not null || Majority.IsAtRisk)
             ? Instant.Max(assignment.LeaseUntil, assignment.RevokingSince + RemovalTime)
             : assignment.LeaseUntil;
+
+    private bool IsInDoubt(TopicNode node) => node.IsGone ? node.MayReturn && !HasReturned(node) : node.IsSilent;
+
+    private bool HasReturned(TopicNode node) =>
+        node.MayReturn && sessions.Nodes.Any(each => each.Id == node.Id && each.Incarnation == node.Incarnation);
 
     /// <summary>
     /// Renews a node's leases in one group. The leases of an unresponsive node are not renewed, so that other members can soon take over

@@ -109,7 +109,10 @@ internal sealed class SessionTable(TopicContext context, IRouterOutput output, I
         from.WasClusterMember |= _clusterMembers.Contains(from.ClusterAddress);
         foreach (var earlier in Nodes.Where(each =>
             each.ClusterAddress.Length > 0 && each.ClusterAddress == from.ClusterAddress && each.Incarnation < from.Incarnation).ToArray())
+        {
+            from.HasListedPredecessor |= earlier.WasClusterMember;
             RemoveIncarnation(earlier, hasLeft: false);
+        }
     }
 
     public void OnPacket(PeerId sender, SessionPacket packet)
@@ -302,6 +305,7 @@ internal sealed class SessionTable(TopicContext context, IRouterOutput output, I
 
     private void RemoveMember(TopicNode node)
     {
+        node.MayReturn = node is { HasListedPredecessor: true, IsSilent: false };
         _removedMembers[node.ClusterAddress] = node.Id;
         RemoveIncarnation(node, hasLeft: false);
     }

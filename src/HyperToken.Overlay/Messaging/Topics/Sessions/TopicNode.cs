@@ -41,6 +41,12 @@ internal sealed class TopicNode(PeerId id, Session? session)
 
     public bool IsGone { get; set; }
 
+    /// <summary>Whether the cluster still listed an earlier process at this address when this one sent its hello.</summary>
+    public bool HasListedPredecessor { get; set; }
+
+    /// <summary>Whether its session may have ended only because the cluster has removed that earlier process.</summary>
+    public bool MayReturn { get; set; }
+
     public bool IsOpen => Incarnation > 0 && !IsGone;
 
     public bool IsSilent => session?.IsSilent == true;
