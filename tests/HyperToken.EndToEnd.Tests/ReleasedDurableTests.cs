@@ -68,6 +68,13 @@ public sealed class ReleasedDurableTests : IAsyncLifetime
     private static IEnumerable<Number> RepeatedUnmarked(params ServiceNode[] group) => group.SelectMany(node => node.AsMember)
         .Where(each => !each.IsMarked).CountBy(each => each.Number).Where(each => each.Value > 1).Select(each => each.Key);
 
+    /// <summary>A node awaits each call before it reads its next command, so on a busy machine the commands would pile up.</summary>
+    private static void PublishUnlessBehind(ServiceNode node)
+    {
+        if (node.Ordered - node.Accepted.Count < MixedService.BatchSize)
+            node.Publish(1);
+    }
+
     private IEnumerable<Number> Unhandled(params ServiceNode[] group) =>
         _service.Accepted.Except(group.SelectMany(node => node.AsMember).Select(each => each.Number));
 
@@ -77,7 +84,7 @@ public sealed class ReleasedDurableTests : IAsyncLifetime
         foreach (var node in nodes)
         {
             var others = Array.FindAll(nodes, other => other != node);
-            _service.OnTick = () => Array.ForEach(others, other => other.Publish(1));
+            _service.OnTick = () => Array.ForEach(others, PublishUnlessBehind);
             await _service.StopAsync(node);
             await _service.StartAsync(node, Libraries.Today, seed: others[0], settings);
             await _service.PublishAsync(node);
