@@ -12,16 +12,19 @@ public sealed class GroupTests : TopicsTestKit
     public async Task One_member_of_each_group_should_get_each_object()
     {
         var topics = await StartTopicsAsync(3);
+        var allHaveWork = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         foreach (var (node, member) in ((int, string)[])[(0, "billing 1"), (1, "billing 2"), (1, "billing 3"), (2, "shipping 1")])
-            await topics[node].SubscribeGroupAsync("orders", member[..^2], NewMember(member));
+            await topics[node].SubscribeGroupAsync("orders", member[..^2], NewMember(member, confirmAfter: allHaveWork.Task));
 
+        // A dispatcher prefers its own member, so the others get work only while that one is busy.
         await PublishAsync(topics[2], 0, 200);
+        await AwaitAssertAsync(() => Assert.Equal(4, _handled.DistinctBy(each => each.Member).Count()), WaitTimeout);
+        allHaveWork.SetResult();
         await AwaitAssertAsync(() => Assert.Equal(400, _handled.Count), WaitTimeout);
 
         Assert.All(
             _handled.GroupBy(each => each.Member[..^2]),
             group => Assert.Equal(Enumerable.Range(0, 200), group.Select(each => each.Number).Order()));
-        Assert.Equal(4, _handled.DistinctBy(each => each.Member).Count());
         Assert.DoesNotContain(_handled, each => each.IsMarked);
     }
 
@@ -79,14 +82,17 @@ public sealed class GroupTests : TopicsTestKit
     private static Task PublishAsync(HyperTokenTopics topics, int first, int count) =>
         Task.WhenAll(Enumerable.Range(first, count).Select(number => topics.PublishAsync("orders", number)));
 
-    private IActorRef NewMember(string name) => Sys.ActorOf(Props.Create(() => new Member(name, _handled)));
+    private IActorRef NewMember(string name, Task? confirmAfter = null) =>
+        Sys.ActorOf(Props.Create(() => new Member(name, _handled, confirmAfter ?? Task.CompletedTask)));
 
     private sealed class Member : ReceiveActor
     {
-        public Member(string name, ConcurrentQueue<(string, int, bool)> handled) => Receive<Confirmable<int>>(order =>
-        {
-            handled.Enqueue((name, order.Message, order.MayBeRepeated));
-            order.Confirm();
-        });
+        public Member(string name, ConcurrentQueue<(string, int, bool)> handled, Task confirmAfter) =>
+            ReceiveAsync<Confirmable<int>>(async order =>
+            {
+                handled.Enqueue((name, order.Message, order.MayBeRepeated));
+                await confirmAfter;
+                order.Confirm();
+            });
     }
 }
