@@ -15,6 +15,7 @@ internal static class LogSection
         NodeName = reader.Text("node-name", LogFrame.MaxNameLength),
         MaxUnconfirmed = reader.IntOrDefault("max-unconfirmed", 1, 100_000),
         ConfirmTimeout = reader.Duration("confirm-timeout", TimeSpan.FromMilliseconds(100), TimeSpan.FromDays(1)),
+        DetectOutages = reader.Flag("detect-outages"),
         WantedDrainTimeout = reader.DurationOrDefault("drain-timeout", TimeSpan.FromSeconds(1), DrainPhase.MaxDrainTimeout),
         GapTimeout = reader.Duration("gap-timeout", TimeSpan.FromMilliseconds(100), TimeSpan.FromDays(1)),
         ReplayBytesPerSecond = reader.Size("replay-rate", 256 << 10, 1 << 30),

@@ -81,7 +81,7 @@ internal sealed class NamedSubscriber(HyperTokenPeer peer, TopicsHandle? topics,
                 Close();
                 break;
             default:
-                UpdateWorker(static (worker, signal, _) => SubscriptionJobs.Apply(signal, worker), signal);
+                UpdateWorker(static (worker, signal, now) => SubscriptionJobs.Apply(signal, worker, now), signal);
                 break;
         }
     }

@@ -31,7 +31,10 @@ internal abstract class Subscriber : IWorkerOutput
 
     protected Subscriber(HyperTokenPeer peer, SubscriptionKey key, SubscriberSetup setup)
     {
-        (Peer, Key, Setup, _worker) = (peer, key, setup, new Worker(setup.Rules, this));
+        Peer = peer;
+        Key = key;
+        Setup = setup;
+        _worker = new Worker(peer.Log.Settings.Restrict(setup.Rules), this);
         using (ExecutionContext.SuppressFlow())
             _timer = TimeProvider.System.CreateTimer(_ => OnTimer(), state: null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
     }

@@ -90,7 +90,7 @@ internal sealed class SubscriberFactory<T>
             MaxConcurrency = isHandler ? _options.Concurrency : 1,
             MaxUnconfirmed = _options.Concurrency,
             MaxHung = isHandler ? HandlerRules.MaxHungHandlers : 0,
-            SlowsDown = _options.IsDurable,
+            DetectsOutages = _options.IsDurable,
             NeedsOrder = _options.OrderBy is not null,
             MaxAttempts = _options.MaxAttempts ?? (_options.IsDurable ? int.MaxValue : UnnamedAttempts),
             Backoff = _options.Backoff,

@@ -23,7 +23,7 @@ internal sealed class SubscriberInstance : IWorkerOutput
         SimulatedService service, SimulatedProcess process, SimulatedSubscriber subscriber, SubscriptionChecker checker)
     {
         (_service, _process, _subscriber, _checker) = (service, process, subscriber, checker);
-        _worker = new Worker(subscriber.Handler.Rules ?? service.LogSettings.ActorRules, this);
+        _worker = new Worker(service.LogSettings.Restrict(subscriber.Handler.Rules ?? service.LogSettings.ActorRules), this);
         _registration = checker.Kind switch
         {
             SubscriptionKind.Plain => new Registration(RegistrationKind.Topic, Key.Topic),
@@ -85,7 +85,7 @@ internal sealed class SubscriberInstance : IWorkerOutput
                 _worker.Close();
                 break;
             default:
-                SubscriptionJobs.Apply(signal, _worker);
+                SubscriptionJobs.Apply(signal, _worker, _process.LocalNow);
                 break;
         }
 

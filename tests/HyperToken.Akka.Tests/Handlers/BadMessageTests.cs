@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using HyperToken.Topics;
 
 namespace HyperToken.Tests.Handlers;
 
@@ -37,6 +38,42 @@ public sealed class BadMessageTests : HandlerTestKit
         await UntilAsync(() => Assert.Equal(16_000, _billed.Count));
         fix.SetResult();
         await UntilAsync(() => Assert.Equal(Enumerable.Range(0, 4000).Select(each => 5 * each), _billed.Skip(16_000)));
+    }
+
+    [Theory]
+    [MemberData(nameof(Kinds))]
+    public async Task The_messages_that_an_outage_has_parked_should_be_retried_when_it_ends(string? name, string? group)
+    {
+        var topics = (await StartTopicsAsync(1))[0];
+        var end = new TaskCompletionSource();
+        var options = new SubscriptionOptions<int> { Name = name, Group = group, MaxAttempts = 1 };
+        await topics.HandleAsync(Orders, options, (order, _) => end.Task.IsCompleted ? Bill(order) : throw new TimeoutException());
+        await PublishAsync(topics, 0, 30);
+        await WarnedAsync("may be an outage");
+
+        end.SetResult();
+        await topics.PublishAsync(Orders, 30);
+
+        await UntilAsync(() => Assert.Equal(Enumerable.Range(0, 31), _billed.Order()));
+    }
+
+    [Fact]
+    public async Task Without_the_detection_of_outages_a_batch_of_bad_messages_should_cost_one_call_each()
+    {
+        var topics = await HyperTokenTopics.StartAsync((await StartNetworkAsync(1, "hypertoken.log.detect-outages = off"))[0]);
+        var calls = new ConcurrentQueue<int>();
+        await topics.HandleAsync(Orders, new SubscriptionOptions<int> { Name = Billing, MaxAttempts = 1 }, (order, _) =>
+        {
+            calls.Enqueue(order.Message);
+            return order.Message < 15 ? throw new FormatException() : Bill(order);
+        });
+
+        // With detection, a probe would come between the two good messages.
+        for (var number = 0; number < 17; number++)
+            await topics.PublishAsync(Orders, number);
+
+        await UntilAsync(() => Assert.Equal([15, 16], _billed));
+        Assert.Equal(Enumerable.Range(0, 17), calls);
     }
 
     private Task Bill(Confirmable<int> order)

@@ -16,10 +16,10 @@ public sealed class JobQueueTests
         for (var step = 0; step < 2000; step++)
         {
             var some = unfinished.ElementAtOrDefault(random.Next(Math.Min(unfinished.Count, 5)));
-            switch (random.Next(5))
+            switch (random.Next(6))
             {
                 case 0:
-                    unfinished.Add(new Item { OrderingKey = keys[random.Next(keys.Length)] });
+                    unfinished.Add(new Item { OrderingKey = keys[random.Next(keys.Length)], DeliveryNumber = step });
                     queue.Add(unfinished[^1]);
                     break;
                 case 1 when some is not null:
@@ -29,6 +29,9 @@ public sealed class JobQueueTests
                 case 2 when some is { IsTaken: true }:
                     some.IsTaken = false;
                     queue.PutBack(some, now + TimeSpan.FromSeconds(random.Next(4)));
+                    break;
+                case 3 when step % 10 == 0:
+                    queue.OnRetriesOffered(now);
                     break;
                 default:
                     queue.Advance(now += TimeSpan.FromSeconds(1));

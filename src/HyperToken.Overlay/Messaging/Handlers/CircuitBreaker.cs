@@ -1,22 +1,22 @@
 namespace HyperToken.Overlay.Handlers;
 
 /// <summary>
-/// Tells an outage from bad messages. When many different messages fail in a row, the cause is most likely a service that the handlers
-/// need. The breaker then opens: it lets only probes through, and spares messages from being parked, until one succeeds.
+/// Slows a subscription down when many different messages fail in a row, because the cause is most likely a service that the handlers
+/// need. The breaker then opens, and lets only probes through until one succeeds.
 /// </summary>
+/// <remarks>
+/// It ignores messages with a limit on their attempts. Those may just be bad, and must be parked quickly. The limit on parked messages
+/// slows such a subscription down, and <see cref="Log.OutageRecovery"/> retries them.
+/// </remarks>
 internal sealed class CircuitBreaker
 {
-    private const int MaxFailuresInARow = 10;
+    public const int MaxFailuresInARow = 10;
 
     private static readonly TimeSpan MinProbeInterval = TimeSpan.FromMilliseconds(50);
     private static readonly TimeSpan MaxProbeInterval = TimeSpan.FromSeconds(1);
 
-    /// <summary>The messages may be bad after all, and then must not hold up those behind them for good.</summary>
-    private static readonly TimeSpan ParkInterval = TimeSpan.FromMinutes(1);
-
     private int _failuresInARow;
     private TimeSpan _probeInterval;
-    private Instant _nextParkAt;
 
     public bool IsOpen => _failuresInARow > MaxFailuresInARow;
 
@@ -31,26 +31,22 @@ internal sealed class CircuitBreaker
         _probeInterval = 2 * _probeInterval < MaxProbeInterval ? 2 * _probeInterval : MaxProbeInterval;
     }
 
-    /// <summary>Records the outcome of an attempt, and returns the outcome that applies.</summary>
-    public Outcome Judge(QueuedJob job, Outcome outcome, Instant now)
+    public void OnOutcome(QueuedJob job, Outcome outcome)
     {
         if (outcome.Kind == OutcomeKind.Confirmed)
-            (_failuresInARow, PausedUntil) = (0, null);
+            _failuresInARow = 0;
 
-        // Such a message has probed nothing.
-        if (outcome.Kind is OutcomeKind.Unwanted or OutcomeKind.Unreadable)
+        // A declined message has probed nothing, so the next one may try at once.
+        if (outcome.Kind is OutcomeKind.Confirmed or OutcomeKind.Unwanted or OutcomeKind.Unreadable)
             PausedUntil = null;
-        if (!outcome.IsError)
-            return outcome;
+        if (outcome is not { Kind: OutcomeKind.Failed, IsError: true, HasAttemptLimit: false })
+            return;
 
-        if (job.Errors++ == 0 && !IsOpen && ++_failuresInARow > MaxFailuresInARow)
-            (_probeInterval, _nextParkAt) = (MinProbeInterval, now + ParkInterval);
-        if (!IsOpen)
-            return outcome;
-        if (outcome.Kind == OutcomeKind.Failed || now < _nextParkAt)
-            return outcome with { Kind = OutcomeKind.Failed, IsOutage = true };
+        job.Errors++;
+        if (job.Errors > 1 || IsOpen)
+            return;
 
-        _nextParkAt = now + ParkInterval;
-        return outcome with { IsOutage = true };
+        _failuresInARow++;
+        _probeInterval = MinProbeInterval;
     }
 }

@@ -23,8 +23,8 @@ internal sealed record HandlerRules
     /// </summary>
     public int MaxHung { get; init; }
 
-    /// <summary>Whether it has a <see cref="CircuitBreaker"/>. Without a log behind it, slowing down would overflow its buffer.</summary>
-    public bool SlowsDown { get; init; } = true;
+    /// <summary>Whether its failures count towards an outage. Without a log behind it, slowing down would overflow its buffer.</summary>
+    public bool DetectsOutages { get; init; } = true;
 
     /// <summary>The number of failed attempts after which a message is parked.</summary>
     public int MaxAttempts { get; init; } = int.MaxValue;
@@ -38,8 +38,13 @@ internal sealed record HandlerRules
     public TimeSpan? Timeout { get; init; }
 
     /// <summary>Returns the outcome of a failed attempt, whose number counts from 1.</summary>
-    public Outcome FailureOf(int attempt, string cause) =>
-        new(attempt >= MaxAttempts ? OutcomeKind.Parked : OutcomeKind.Failed) { Cause = cause, RetryDelay = BackoffAfter(attempt) };
+    public Outcome FailureOf(int attempt, string cause) => new(attempt >= MaxAttempts ? OutcomeKind.Parked : OutcomeKind.Failed)
+    {
+        Cause = cause,
+        RetryDelay = BackoffAfter(attempt),
+        IsError = DetectsOutages,
+        HasAttemptLimit = MaxAttempts != int.MaxValue,
+    };
 
     public TimeSpan BackoffAfter(int failures) =>
         TimeSpan.FromTicks(

@@ -13,6 +13,10 @@ internal sealed class JobQueue<TJob>
     /// <summary>Most crashes are no message's fault. If one is, and its turn comes too late, the next crash restarts this time.</summary>
     private static readonly TimeSpan SuspicionTime = TimeSpan.FromMinutes(1);
 
+    /// <summary>The subscription answers within milliseconds, unless its disk stalls.</summary>
+    private static readonly TimeSpan MaxWaitForRetries = TimeSpan.FromSeconds(5);
+
+    private readonly CircuitBreaker _breaker = new();
     private readonly PriorityQueue<TJob, long> _ready = new();
     private readonly PriorityQueue<TJob, Instant> _awaitingRetry = new();
 
@@ -28,14 +32,17 @@ internal sealed class JobQueue<TJob>
     private bool _isBarrierAdmitted;
     private Instant? _suspectsUntil;
 
-    public CircuitBreaker Breaker { get; } = new();
+    /// <summary>Whether an error has parked a job with a key since the last success.</summary>
+    private bool _hasParkedWithKey;
+    private Instant? _awaitsRetriesUntil;
 
     /// <summary>Whether probes are the newest jobs, which lie beyond a run of bad messages. Only a group may reorder so.</summary>
     public bool ProbesNewest { get; init; }
 
-    public Instant NextDeadline => Instant.Min(NextRetryAt, Breaker.PausedUntil ?? Instant.Never);
+    public Instant NextDeadline =>
+        Instant.EarliestOf(NextRetryAt, _breaker.PausedUntil ?? Instant.Never, _awaitsRetriesUntil ?? Instant.Never);
 
-    public bool HasReady => _ready.Count > 0 && Breaker.PausedUntil is null;
+    public bool HasReady => _ready.Count > 0 && _breaker.PausedUntil is null && _awaitsRetriesUntil is null;
 
     private Instant NextRetryAt => _awaitingRetry.TryPeek(out _, out var at) ? at : Instant.Never;
 
@@ -49,7 +56,10 @@ internal sealed class JobQueue<TJob>
     /// <summary>Releases the jobs whose retry delay is over.</summary>
     public void Advance(Instant now)
     {
-        Breaker.Advance(now);
+        _breaker.Advance(now);
+        if (_awaitsRetriesUntil <= now)
+            _awaitsRetriesUntil = null;
+
         while (NextRetryAt <= now)
         {
             var job = _awaitingRetry.Dequeue();
@@ -64,9 +74,40 @@ internal sealed class JobQueue<TJob>
         if (!HasReady)
             return null;
 
-        var job = Breaker.IsOpen ? TakeProbe(now) : _ready.Dequeue();
+        var job = _breaker.IsOpen ? TakeProbe(now) : _ready.Dequeue();
         job.State = JobState.Taken;
         return job;
+    }
+
+    /// <summary>Records the outcome of an attempt, and returns it with the additions that the subscription needs.</summary>
+    public Outcome Judge(TJob job, Outcome outcome, Instant now)
+    {
+        _breaker.OnOutcome(job, outcome);
+        if (outcome.IsError)
+        {
+            _hasParkedWithKey |= outcome.Kind == OutcomeKind.Parked && job.OrderingKey is not null;
+            return outcome with { IsSlowedDown = _breaker.IsOpen };
+        }
+
+        var mayEndOutage = _hasParkedWithKey || job is { IsProbe: true, OrderingKey: not null };
+        if (outcome.Kind != OutcomeKind.Confirmed || !mayEndOutage)
+            return outcome;
+
+        // The subscription may now retry parked messages, and the queued ones must not overtake those.
+        _hasParkedWithKey = false;
+        _awaitsRetriesUntil = now + MaxWaitForRetries;
+        return outcome with { AwaitsRetries = true };
+    }
+
+    /// <summary>Moves the messages that the subscription has retried ahead of the waiting ones with their keys, and goes on.</summary>
+    public void OnRetriesOffered(Instant now)
+    {
+        _awaitsRetriesUntil = null;
+        foreach (var job in RemoveWaiting().OrderBy(each => each.DeliveryNumber))
+            _awaitingAdmission.Enqueue(job);
+
+        Admit();
+        Advance(now);
     }
 
     public bool NeedsSingleRun(TJob job, Instant now)
@@ -114,11 +155,35 @@ internal sealed class JobQueue<TJob>
         Admit();
     }
 
+    /// <summary>Removes and returns all unfinished jobs that are not taken. A taken job keeps its key blocked.</summary>
+    private List<TJob> RemoveWaiting()
+    {
+        List<TJob> waiting = [.. _ready.UnorderedItems.Select(each => each.Element)];
+        waiting.AddRange(_awaitingRetry.UnorderedItems.Select(each => each.Element));
+        object[] freeKeys = [.. waiting.Select(job => job.OrderingKey).OfType<object>()];
+        foreach (var behindKey in _waitingByKey.Values.OfType<Queue<TJob>>())
+        {
+            waiting.AddRange(behindKey.Where(job => job.State == JobState.BehindSameKey));
+            behindKey.Clear();
+        }
+
+        foreach (var key in freeKeys)
+            _waitingByKey.Remove(key);
+
+        _admitted -= waiting.Count;
+        waiting.AddRange(_awaitingAdmission.Where(job => job.State != JobState.Finished));
+        _awaitingAdmission.Clear();
+        _awaitingRetry.Clear();
+        _ready.Clear();
+        waiting.ForEach(job => job.State = JobState.AtBarrier);
+        return waiting;
+    }
+
     private TJob TakeProbe(Instant now)
     {
         var probe = _ready.UnorderedItems.MinBy(each => (each.Element.Errors, ProbesNewest ? -each.Priority : each.Priority)).Element;
         _ready.Remove(probe, out _, out _);
-        Breaker.OnProbe(now);
+        _breaker.OnProbe(now);
         return probe;
     }
 
@@ -185,6 +250,12 @@ internal abstract class QueuedJob
 
     /// <summary>Jobs with equal keys run one after the other. Null means no ordering.</summary>
     public object? OrderingKey { get; init; }
+
+    /// <summary>Its position among the messages of its subscription, which a retry keeps. Zero for a notice.</summary>
+    public long DeliveryNumber { get; init; }
+
+    /// <inheritdoc cref="Log.Delivery.IsProbe"/>
+    public bool IsProbe { get; init; }
 
     /// <summary>The end of the retry delay, or zero if there is none.</summary>
     public Instant NotBefore { get; set; }

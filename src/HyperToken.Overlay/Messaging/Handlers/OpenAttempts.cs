@@ -62,7 +62,12 @@ internal sealed class OpenAttempts
             attempt.TimeoutStart = Instant.Max(attempt.TimeoutStart, confirmedAt = Instant.Max(confirmedAt, attempt.PreviousConfirmedAt));
     }
 
-    public bool HangsAt(ulong messageId) => Cancelled + Hung > 0 && _attempts.Any(each => each.Hangs && each.Job.MessageId == messageId);
+    /// <summary>Whether an earlier attempt at the message of a group's job or a probe still hangs.</summary>
+    public bool HangsAt(Job job) => Cancelled + Hung > 0 && HasHangingAttemptAt(job);
+
+    private bool HasHangingAttemptAt(Job job) => _attempts.Any(each => job.IsProbe
+        ? each.IsRunning && each.Job.Id == job.Id
+        : each.Hangs && job.MessageId != 0 && each.Job.MessageId == job.MessageId);
 
     private void Tally(Attempt attempt, int step)
     {

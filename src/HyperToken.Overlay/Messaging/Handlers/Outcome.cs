@@ -30,11 +30,20 @@ internal readonly record struct Outcome(OutcomeKind Kind)
     /// <summary>The time before the next attempt.</summary>
     public TimeSpan RetryDelay { get; init => field = value < MaxRetryDelay ? value : MaxRetryDelay; }
 
-    /// <summary>Whether the handler has thrown or timed out, as opposed to asking for a retry or parking the message.</summary>
+    /// <summary>
+    /// Whether the failure counts towards an outage: the handler has thrown or timed out, as opposed to asking for a retry or parking the
+    /// message. Never true without <see cref="HandlerRules.DetectsOutages"/>.
+    /// </summary>
     public bool IsError { get; init; }
 
+    /// <summary>Whether the message will be parked if it keeps failing.</summary>
+    public bool HasAttemptLimit { get; init; }
+
     /// <summary>Whether the attempt failed while the <see cref="CircuitBreaker"/> was open.</summary>
-    public bool IsOutage { get; init; }
+    public bool IsSlowedDown { get; init; }
+
+    /// <summary>Whether the queue begins no further job until the subscription answers with <see cref="Log.RetriesOffered"/>.</summary>
+    public bool AwaitsRetries { get; init; }
 
     /// <summary>Whether the process ended during a <see cref="SingleRun"/>.</summary>
     public bool IsCrash { get; private init; }

@@ -56,7 +56,7 @@ internal sealed class Worker(HandlerRules rules, IWorkerOutput output)
             return;
         }
 
-        if (job.MessageId != 0 && _attempts.HangsAt(job.MessageId))
+        if (_attempts.HangsAt(job))
         {
             output.Settle(job, rules.FailureOf(job.Failures + 1, "Its handler still hangs in an earlier attempt."));
             return;
@@ -124,7 +124,7 @@ internal sealed class Worker(HandlerRules rules, IWorkerOutput output)
         var failure = rules.FailureOf(attempt.Number, cause);
 
         // A subscriber that collects messages before it confirms them would never get enough of them from an open circuit breaker.
-        var isError = retryDelay is null && attempt.IsRunning;
+        var isError = failure.IsError && retryDelay is null && attempt.IsRunning;
         EndFailedAttempt(attempt, now, failure with { RetryDelay = retryDelay ?? failure.RetryDelay, IsError = isError });
     }
 
@@ -166,6 +166,9 @@ internal sealed class Worker(HandlerRules rules, IWorkerOutput output)
         if (_jobs.TryGetValue(id, out var job))
             _queue.RetryNow(job);
     }
+
+    /// <inheritdoc cref="JobQueue{TJob}.OnRetriesOffered"/>
+    public void OnRetriesOffered(Instant now) => _queue.OnRetriesOffered(now);
 
     /// <summary>Hands back the queued messages. The subscriber may still finish the messages that it has taken.</summary>
     public void Stop()
@@ -268,9 +271,8 @@ internal sealed class Worker(HandlerRules rules, IWorkerOutput output)
         FinishJob(attempt.Job, Judge(attempt.Job, outcome, now));
     }
 
-    /// <summary>A group has one circuit breaker, at its dispatcher.</summary>
-    private Outcome Judge(Job job, Outcome outcome, Instant now) =>
-        rules.SlowsDown && !job.IsGroupJob ? _queue.Breaker.Judge(job, outcome, now) : outcome;
+    /// <summary>The outcomes of a group are judged in one place, at its dispatcher.</summary>
+    private Outcome Judge(Job job, Outcome outcome, Instant now) => job.IsGroupJob ? outcome : _queue.Judge(job, outcome, now);
 
     private void OnOverdue(Attempt attempt, Instant now)
     {

@@ -25,6 +25,8 @@ internal sealed record LogSettings
 
     public TimeSpan ConfirmTimeout { get; init; } = TimeSpan.FromSeconds(30);
 
+    public bool DetectOutages { get; init; } = true;
+
     /// <summary>The time to drain that the user has set, if any. A starting peer derives <see cref="DrainTimeout"/> from it.</summary>
     public TimeSpan? WantedDrainTimeout { get; init; }
 
@@ -51,4 +53,7 @@ internal sealed record LogSettings
 
     /// <summary>The number of messages that a group's dispatcher reads ahead.</summary>
     public int GroupWindow { get; init; } = DeliveryWindow.MaxOpen;
+
+    /// <summary>Returns a subscriber's rules as they apply on this node.</summary>
+    public HandlerRules Restrict(HandlerRules rules) => DetectOutages ? rules : rules with { DetectsOutages = false };
 }

@@ -144,6 +144,9 @@ internal sealed class Delivery(long number, EnvelopeBody message, Instant arrive
 
     public bool IsParked => Failure?.IsParked == true;
 
+    /// <summary>Whether the message was parked, and gets one attempt that shows whether an outage is over.</summary>
+    public bool IsProbe => Failure is { IsParked: false, MayBeOutage: true };
+
     /// <summary>Whether a process may have been handling the message when it crashed.</summary>
     public bool WasInFlightAtCrash { get; set; }
 
@@ -158,6 +161,7 @@ internal sealed class Delivery(long number, EnvelopeBody message, Instant arrive
         new(Stamp.Id, (Failure?.Attempts ?? 0) + 1, outcome.Cause, at, outcome.RetryDelay, outcome.Kind == OutcomeKind.Parked)
         {
             Crashes = outcome.IsCrash ? (Failure?.Crashes ?? 0) + 1 : 0,
+            IsError = outcome.IsError,
         };
 }
 
@@ -174,6 +178,12 @@ internal sealed record Failure(ulong Id, int Attempts, string Cause, Instant At,
 {
     /// <summary>The number of the last attempts that have ended their process.</summary>
     public int Crashes { get; init; }
+
+    /// <summary>See <see cref="Outcome.IsError"/>. The cursor does not store it.</summary>
+    public bool IsError { get; init; }
+
+    /// <summary>Whether an outage may have parked the message, so that <see cref="OutageRecovery"/> retries it.</summary>
+    public bool MayBeOutage { get; init; }
 
     /// <summary>Returns the remaining delay. It never exceeds the full delay, even if a clock was changed.</summary>
     public TimeSpan RemainingDelayAt(Instant now) =>

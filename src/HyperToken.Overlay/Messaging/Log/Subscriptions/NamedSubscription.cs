@@ -84,7 +84,7 @@ internal sealed class NamedSubscription
     /// <summary>Retries or skips one message, or all that are parked or unreadable. Returns the number of messages affected.</summary>
     public long RetryOrSkip(ulong? id, bool isRetry)
     {
-        Delivery[] chosen = [.. id is null ? _window.Parked : _window.All.Where(each => each.Stamp.Id == id)];
+        Delivery[] chosen = [.. _window.All.Where(each => id is null ? each.IsParked || each.IsProbe : each.Stamp.Id == id)];
         Array.ForEach(chosen, isRetry ? _subscriber.Retry : _subscriber.Skip);
         _running?.Writer.SaveSoon();
         return chosen.Length + (_running is null ? 0 : _subscriber.Unreadable.RetryOrSkip(_running.Reader, id, isRetry));
@@ -277,6 +277,7 @@ internal sealed class NamedSubscription
             _subscriber.Notify(new SubscriptionBegun { HadCursor = _hadCursor });
 
         _isAnnounced = true;
+        _subscriber.RetryAfterOutage();
         if (!_subscriber.TryRedeliver())
         {
             if (_subscriber.HasPendingRedeliveries)

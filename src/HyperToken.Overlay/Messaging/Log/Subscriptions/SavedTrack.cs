@@ -131,6 +131,7 @@ internal static class SavedTrack
         PauseMillis = (uint)failure.RetryDelay.TotalMilliseconds,
         IsParked = failure.IsParked,
         Crashes = (uint)failure.Crashes,
+        MayBeOutage = failure.MayBeOutage,
     };
 
     private static Failure Read(CursorFailure saved) =>
@@ -138,5 +139,6 @@ internal static class SavedTrack
             saved.IsParked)
         {
             Crashes = (int)Math.Min(saved.Crashes, (uint)saved.Attempts + 1),
+            MayBeOutage = saved.MayBeOutage,
         };
 }

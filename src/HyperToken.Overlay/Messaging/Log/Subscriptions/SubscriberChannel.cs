@@ -12,13 +12,17 @@ internal sealed class SubscriberChannel(LogContext context, SubscriptionKey key,
     /// <summary>A subscription is stalled when messages wait behind a failed one, and none was confirmed for this long.</summary>
     private static readonly TimeSpan StalledAfter = TimeSpan.FromSeconds(5);
 
-    private readonly Queue<Delivery> _redeliveries = [];
+    private readonly OutageRecovery _recovery = new(context, window);
+    private Queue<Delivery> _redeliveries = [];
     private StartSubscription? _subscriber;
 
     /// <summary>Whether the previous subscriber may have yet to hand back its messages.</summary>
     private bool _awaitsReturns;
     private Instant _lastProgressAt;
-    private bool _isOutage;
+    private bool _isSlowedDown;
+
+    /// <summary>Whether the subscriber needs a <see cref="RetriesOffered"/> after the pending redeliveries.</summary>
+    private bool _owesRetriesOffered;
 
     public OpenGaps Gaps { get; } = new(context, window);
 
@@ -38,7 +42,7 @@ internal sealed class SubscriberChannel(LogContext context, SubscriptionKey key,
     public bool HasPendingRedeliveries => _redeliveries.Count > 0;
 
     public bool IsStalled => window.IsFullOfParked
-        || (HasOnlyFailedLately && (window.Open.Count > window.FailingCount || !window.HasCapacity || _isOutage));
+        || (HasOnlyFailedLately && (window.Open.Count > window.FailingCount || !window.HasCapacity || _isSlowedDown));
 
     public bool HasOnlyFailedLately => window.FailingCount > 0 && context.Now - _lastProgressAt >= StalledAfter;
 
@@ -104,8 +108,28 @@ internal sealed class SubscriberChannel(LogContext context, SubscriptionKey key,
         window.Add(delivery);
         if (failure is { Crashes: > 0, At.Micros: 0 })
             OnFailed(delivery, failure with { At = context.Now });
+        if (failure is { MayBeOutage: true })
+            _recovery.OnMarked();
         if (!delivery.IsParked)
             Offer(delivery);
+    }
+
+    /// <summary>Opens the parked messages that are due for another attempt. <see cref="TryRedeliver"/> offers them.</summary>
+    public void RetryAfterOutage()
+    {
+        foreach (var victim in _recovery.TakeVictims())
+        {
+            Retry(victim);
+            _owesRetriesOffered = true;
+        }
+
+        if (_recovery.TakeProbe() is not { } probe)
+            return;
+
+        // It keeps its count of attempts, so that one more failure parks it again.
+        window.SetFailure(probe, probe.Failure! with { RetryDelay = TimeSpan.Zero, IsParked = false });
+        _redeliveries.Enqueue(probe);
+        _owesRetriesOffered = true;
     }
 
     /// <summary>
@@ -117,8 +141,8 @@ internal sealed class SubscriberChannel(LogContext context, SubscriptionKey key,
         if (_awaitsReturns && window.Open.Any(delivery => delivery.IsInFlight))
             return false;
 
-        foreach (var delivery in _awaitsReturns ? window.Open : [])
-            _redeliveries.Enqueue(delivery);
+        if (_awaitsReturns)
+            _redeliveries = new Queue<Delivery>(window.Open.OrderBy(delivery => delivery.Number));
 
         for (_awaitsReturns = false; _redeliveries.TryPeek(out var next); _redeliveries.Dequeue())
         {
@@ -132,11 +156,16 @@ internal sealed class SubscriberChannel(LogContext context, SubscriptionKey key,
             Offer(next);
         }
 
+        if (_owesRetriesOffered)
+            Notify(new RetriesOffered());
+
+        _owesRetriesOffered = false;
         return true;
     }
 
     public void Settle(long number, Outcome outcome)
     {
+        _owesRetriesOffered |= outcome.AwaitsRetries;
         if (window.Find(number) is not { } delivery)
             return;
 
@@ -157,7 +186,11 @@ internal sealed class SubscriberChannel(LogContext context, SubscriptionKey key,
         switch (outcome.Kind)
         {
             case OutcomeKind.Confirmed or OutcomeKind.Unwanted:
-                _isOutage &= outcome.Kind == OutcomeKind.Unwanted;
+                if (outcome.Kind == OutcomeKind.Confirmed)
+                {
+                    _isSlowedDown = false;
+                    _recovery.OnConfirmed(delivery);
+                }
 
                 // A late confirmation may come from an earlier subscriber, while the current one has the message too.
                 Remove(delivery, notifiesSubscriber: delivery.OfferCount > 1);
@@ -195,8 +228,8 @@ internal sealed class SubscriberChannel(LogContext context, SubscriptionKey key,
         if (delivery.Failure is not { } failure)
             return;
 
-        window.SetFailure(
-            delivery, failure with { Attempts = failure.IsParked ? 0 : failure.Attempts, RetryDelay = TimeSpan.Zero, IsParked = false });
+        var retried = failure.IsParked ? failure with { Attempts = 0, IsParked = false, MayBeOutage = false } : failure;
+        window.SetFailure(delivery, retried with { RetryDelay = TimeSpan.Zero });
         if (delivery.IsInFlight)
             Notify(new RetryRequested(delivery.Number));
         else if (IsAttached)
@@ -241,6 +274,7 @@ internal sealed class SubscriberChannel(LogContext context, SubscriptionKey key,
             Crashes = delivery.Failure?.Crashes ?? 0,
             Suspicion = delivery.Failure?.Crashes > 0 ? Suspicion.Strong : delivery.WasInFlightAtCrash ? Suspicion.WasInFlight : default,
             RetryDelay = retryDelay,
+            IsProbe = delivery.IsProbe,
         });
     }
 
@@ -262,24 +296,41 @@ internal sealed class SubscriberChannel(LogContext context, SubscriptionKey key,
 
     private void OnFailed(Delivery delivery, Outcome outcome)
     {
-        if (outcome.IsOutage && !_isOutage)
+        if (outcome.IsSlowedDown && !_isSlowedDown)
             context.Warn(
                 $"outage {key}", $"Every message of subscription {key} fails, so it slows down until one succeeds. {outcome.Cause}");
 
-        _isOutage |= outcome.IsOutage;
-        OnFailed(delivery, delivery.FailureAfter(outcome, context.Now));
+        _isSlowedDown |= outcome.IsSlowedDown;
+        var wasOutage = _recovery.IsOutage;
+        var mayBeOutage = outcome.IsError && _recovery.OnError(delivery, isParked: outcome.Kind == OutcomeKind.Parked);
+        if (_recovery.IsOutage && !wasOutage && outcome.HasAttemptLimit)
+        {
+            context.Warn($"outage {key}", $"Every message of subscription {key} fails, which may be an outage. It will retry the " +
+                $"messages that it parks meanwhile, once one of them succeeds. {outcome.Cause}");
+        }
+
+        OnFailed(delivery, delivery.FailureAfter(outcome, context.Now) with { MayBeOutage = mayBeOutage });
     }
 
     private void OnFailed(Delivery delivery, Failure failure)
     {
+        var wasProbe = delivery.IsProbe;
         _lastProgressAt = window.FailingCount == 0 ? context.Now : _lastProgressAt;
         window.SetFailure(delivery, failure);
         window.CrashRecords.Version += failure.Crashes > 0 ? 1 : 0;
         (delivery.AvailableSince, delivery.WasInFlightAtCrash) = (context.Now + failure.RetryDelay, false);
         FailureCount++;
-        if (_isOutage && failure is { IsParked: false, Crashes: 0 })
-            return;
+        if (failure.MayBeOutage)
+            _recovery.OnMarked();
 
+        // One warning stands for all failures of an outage.
+        var isNews = failure.Crashes > 0 || !(wasProbe || (_isSlowedDown && !failure.IsParked));
+        if (isNews)
+            WarnOf(delivery, failure);
+    }
+
+    private void WarnOf(Delivery delivery, Failure failure)
+    {
         var (kind, consequence) =
             window.IsFullOfParked ? ("full", "is parked, and the subscription stops until parked messages are retried or skipped")
             : delivery.IsParked ? ("parked", "is parked")

@@ -15,6 +15,8 @@ internal static class SubscriptionJobs
         new(new HostHandle(delivered.DeliveryNumber), content)
         {
             OrderingKey = orderingKey,
+            DeliveryNumber = delivered.DeliveryNumber,
+            IsProbe = delivered.IsProbe,
             IsPossibleDuplicate = delivered.MayBeRepeated,
             Failures = delivered.Failures,
             Suspicion = delivered.Suspicion,
@@ -22,7 +24,7 @@ internal static class SubscriptionJobs
         };
 
     /// <summary>Passes on a signal about a message that the worker has already.</summary>
-    public static void Apply(SubscriberSignal signal, Worker worker)
+    public static void Apply(SubscriberSignal signal, Worker worker, Instant now)
     {
         switch (signal)
         {
@@ -34,6 +36,9 @@ internal static class SubscriptionJobs
                 break;
             case RetryRequested retry:
                 worker.RetryNow(new HostHandle(retry.DeliveryNumber));
+                break;
+            case RetriesOffered:
+                worker.OnRetriesOffered(now);
                 break;
             case SingleRunRecorded recorded:
                 worker.OnSingleRunRecorded(new HostHandle(recorded.DeliveryNumber));

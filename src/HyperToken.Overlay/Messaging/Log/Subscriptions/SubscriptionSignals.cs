@@ -96,6 +96,9 @@ internal sealed record MessageDelivered(long DeliveryNumber, EnvelopeBody Messag
 
     public Suspicion Suspicion { get; init; }
 
+    /// <inheritdoc cref="Delivery.IsProbe"/>
+    public bool IsProbe { get; init; }
+
     /// <summary>The time that has to pass before the next attempt.</summary>
     public TimeSpan RetryDelay { get; init; }
 }
@@ -111,6 +114,9 @@ internal sealed record SingleRunRecorded(long DeliveryNumber) : SubscriberSignal
 
 /// <summary>An operator wants the next attempt at a failed message now.</summary>
 internal sealed record RetryRequested(long DeliveryNumber) : SubscriberSignal;
+
+/// <summary>The subscription has offered all parked messages that it retries by itself for now, which may be none.</summary>
+internal sealed record RetriesOffered : SubscriberSignal;
 
 internal sealed record GapFound(LogGap Gap) : SubscriberSignal;
 

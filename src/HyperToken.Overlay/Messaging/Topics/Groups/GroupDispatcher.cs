@@ -120,6 +120,9 @@ internal sealed class GroupDispatcher(
             case RetryRequested retry:
                 Jobs?.RetryNow(retry.DeliveryNumber);
                 break;
+            case RetriesOffered:
+                Jobs?.OnRetriesOffered();
+                break;
             case SubscriptionBegun:
                 _phase = _phase == Phase.Starting ? Phase.Running : _phase;
                 break;

@@ -44,6 +44,8 @@ internal sealed class GroupJobs(TopicContext context, GroupTaskAssigner assigner
         var job = new GroupJob(this, delivered, context.Now)
         {
             OrderingKey = key,
+            DeliveryNumber = delivered.DeliveryNumber,
+            IsProbe = delivered.IsProbe,
             IsPossibleDuplicate = delivered.MayBeRepeated,
             Failures = delivered.Failures,
             Suspicion = delivered.Suspicion,
@@ -83,6 +85,9 @@ internal sealed class GroupJobs(TopicContext context, GroupTaskAssigner assigner
             _queue.RetryNow(job);
     }
 
+    /// <inheritdoc cref="JobQueue{TJob}.OnRetriesOffered"/>
+    public void OnRetriesOffered() => _queue.OnRetriesOffered(context.Now);
+
     /// <summary>Hands back all unassigned messages, so that the subscription can end soon.</summary>
     public void Stop()
     {
@@ -104,7 +109,7 @@ internal sealed class GroupJobs(TopicContext context, GroupTaskAssigner assigner
         if (job.HasEnded)
             return;
 
-        outcome = _queue.Breaker.Judge(job, outcome, context.Now);
+        outcome = _queue.Judge(job, outcome, context.Now);
         job.IsPossibleDuplicate |= outcome.Kind is not (OutcomeKind.Returned or OutcomeKind.Unreadable or OutcomeKind.Unwanted);
         if (outcome.Kind is OutcomeKind.Confirmed or OutcomeKind.Parked or OutcomeKind.Failed)
             Settle(job, outcome);

@@ -17,6 +17,7 @@ internal static class TaskResultCodec
         IsParked = outcome.Kind == OutcomeKind.Parked,
         IsUnreadable = outcome.Kind == OutcomeKind.Unreadable,
         IsError = outcome.IsError,
+        HasAttemptLimit = outcome.HasAttemptLimit,
         Hangs = outcome.Kind == OutcomeKind.Hangs,
 
         // Without this, an earlier version would take the task for returned.
@@ -37,6 +38,7 @@ internal static class TaskResultCodec
             Cause = result.Cause,
             RetryDelay = TimeSpan.FromMilliseconds((long)result.PauseMillis),
             IsError = result.IsError,
+            HasAttemptLimit = result.HasAttemptLimit,
         },
         { Hangs: true } => new Outcome(OutcomeKind.Hangs),
         { SingleRunBegins: true } => new Outcome(OutcomeKind.SingleRunBegins) { IsLastAttempt = result.IsLastAttempt },
