@@ -43,12 +43,14 @@ internal sealed class ExactJson
     private readonly ILoggingAdapter _log;
     private readonly JsonContracts _writing;
     private readonly JsonContracts _reading;
+    private readonly NonPublicTrials _trials;
 
     private ExactJson(NewtonSoftJsonSerializer akka, ActorSystem system)
     {
         (_akka, _system, _log) = (akka, system, Logging.GetLogger(system, typeof(ExactJson)));
         _writing = new JsonContracts(this, isReading: false);
         _reading = new JsonContracts(this, isReading: true);
+        _trials = new NonPublicTrials(this);
         Fast = new FastJson(Settings);
     }
 
@@ -68,11 +70,29 @@ internal sealed class ExactJson
     public byte[] Write(object message)
     {
         using var writer = new MessageWriter(WarnOnce);
-        var json = Encode(writer.Write(message, CreateSerializer(), _writing), message.GetType(), writer);
-        if (writer.NeedsTrialRead)
-            ReadOnTrial(json, message, expectsEqual: !writer.HasWarned);
+        if (TryWriteAll(message, writer) is { } json)
+            return Check(json, message, writer);
 
-        return json;
+        // The first attempt may have been the one to meet a new type.
+        var sendable = new NonPublicValues(_trials.FindSendable(message));
+        using var second = new MessageWriter(WarnOnce) { NonPublic = sendable, NeedsTrialRead = writer.NeedsTrialRead };
+        return Check(Encode(Write(message, second), message.GetType(), second), message, second);
+    }
+
+    public string Write(object message, MessageWriter writer) => writer.Write(message, CreateSerializer(), _writing);
+
+    /// <summary>Reads a message without a warning, to learn what a receiver would get.</summary>
+    public Readability ReadabilityOf(byte[] json)
+    {
+        try
+        {
+            ReadAllMembers(json);
+            return Readability.Complete;
+        }
+        catch (Exception)
+        {
+            return TryReadWithAkka(json) is null ? Readability.None : Readability.OnlyWithAkka;
+        }
     }
 
     public object? Read(byte[] json)
@@ -112,7 +132,33 @@ internal sealed class ExactJson
     private string TextOf(object value)
     {
         using var writer = new MessageWriter(warn: null) { OmitsComputedValues = true };
-        return writer.Write(value, CreateSerializer(), _writing);
+        return Write(value, writer);
+    }
+
+    /// <summary>Returns null if a non-public member may be the reason why the message cannot be written or read.</summary>
+    private byte[]? TryWriteAll(object message, MessageWriter writer)
+    {
+        try
+        {
+            var json = Encode(Write(message, writer), message.GetType(), writer);
+            return _trials.ReadabilityOf(json, writer.NonPublic) == Readability.Complete ? json : null;
+        }
+        catch (Exception) when (writer.NonPublic.Written.Count > 0)
+        {
+            return null;
+        }
+    }
+
+    /// <summary>Warns of what does not arrive, and returns the JSON.</summary>
+    private byte[] Check(byte[] json, object message, MessageWriter writer)
+    {
+        foreach (var value in writer.NonPublic.LeftOut)
+            WarnOfLeftOut(value);
+
+        if (writer.NeedsTrialRead)
+            ReadOnTrial(json, message, expectsEqual: !writer.HasWarned && writer.NonPublic.LeftOut.Count == 0);
+
+        return json;
     }
 
     /// <summary>Returns a serializer with the application's settings. It remembers references, so it serves only one message.</summary>
@@ -197,6 +243,18 @@ internal sealed class ExactJson
     private void WarnOnce(Type type, string problem, string detail)
     {
         if (_warned.TryAdd((type, problem), true))
-            _log.Warning("{Type} {Problem}: {Detail}", type, problem, detail[..Math.Min(detail.Length, MaxLogged)]);
+            Warn(type, problem, detail);
     }
+
+    /// <summary>Warns once for each member, because later messages of the same type may lose other members.</summary>
+    private void WarnOfLeftOut(NonPublicValue value)
+    {
+        var type = value.Member.Info.DeclaringType!;
+        var name = value.Member.Info.Name;
+        if (_warned.TryAdd((type, name), true))
+            Warn(type, JsonLosses.LostFields, $"{name}. Its {value.Type} cannot be sent. Add [IgnoreDataMember] if no receiver needs it.");
+    }
+
+    private void Warn(Type type, string problem, string detail) =>
+        _log.Warning("{Type} {Problem}: {Detail}", type, problem, detail[..Math.Min(detail.Length, MaxLogged)]);
 }

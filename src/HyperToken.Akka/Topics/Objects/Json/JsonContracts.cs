@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.ComponentModel;
 using System.Dynamic;
 using System.Reflection;
@@ -16,6 +17,9 @@ internal sealed class JsonContracts(ExactJson json, bool isReading) : DefaultCon
 {
     private readonly JsonSerializer _settings = JsonSerializer.CreateDefault(json.Settings);
 
+    /// <summary>The program's types limit its size.</summary>
+    private readonly ConcurrentDictionary<Type, bool> _isHandle = new();
+
     /// <summary>False if the application has its own binder. That is usually an allow-list, which lacks types such as Guid.</summary>
     public bool MayNameAnyType =>
         _settings.TypeNameHandling != TypeNameHandling.None
@@ -29,7 +33,7 @@ internal sealed class JsonContracts(ExactJson json, bool isReading) : DefaultCon
         var type = Nullable.GetUnderlyingType(objectType) ?? objectType;
         var hasConverter = contract.Converter is not null || _settings.Converters.Any(each => each.CanConvert(objectType));
         if (!hasConverter && ReplacementFor(contract, type) is { } replacement)
-            return isReading ? replacement : JsonLosses.Watch(replacement, type, shape: null);
+            return isReading ? replacement : Watch(replacement, type, shape: null);
 
         var shape = contract is JsonObjectContract members ? Adjust(members, type, hasConverter) : null;
         if (contract is JsonDictionaryContract dictionary)
@@ -40,7 +44,7 @@ internal sealed class JsonContracts(ExactJson json, bool isReading) : DefaultCon
             JsonValues.Adjust(contract, type);
 
         JsonCollections.Adjust(contract);
-        return JsonLosses.Watch(contract, type, shape);
+        return Watch(contract, type, shape);
     }
 
     protected override List<MemberInfo> GetSerializableMembers(Type objectType)
@@ -79,6 +83,21 @@ internal sealed class JsonContracts(ExactJson json, bool isReading) : DefaultCon
         && type.GetMethod(nameof(ToString), []) is { } toString
         && (TypeMembers.IsBuiltIn(toString.DeclaringType!) || toString.IsDefined(typeof(CompilerGeneratedAttribute)));
 
+    /// <summary>Whether a type is a handle that Json.NET would take apart, rather than write as items or through a converter.</summary>
+    private bool IsHandle(Type type) => _isHandle.GetOrAdd(type, static (type, contracts) =>
+        NonPublicValues.IsHandle(type)
+        && !contracts._settings.Converters.Any(each => each.CanConvert(type))
+        && contracts.CreateStandardContract(type) is (JsonObjectContract or JsonISerializableContract)
+            and { Converter: null, InternalConverter: null },
+        this);
+
+    private JsonContract Watch(JsonContract contract, Type type, ObjectShape? shape)
+    {
+        var isHandle = IsHandle(type);
+        contract.OnSerializingCallbacks.Add((_, _) => MessageWriter.Current.NonPublic.Visit(type, isHandle));
+        return JsonLosses.Watch(contract, type, shape);
+    }
+
     private JsonContract CreateStandardContract(Type type) => base.CreateContract(type) switch
     {
         JsonStringContract when HasNoText(Nullable.GetUnderlyingType(type) ?? type) => CreateObjectContract(type),
@@ -107,7 +126,7 @@ internal sealed class JsonContracts(ExactJson json, bool isReading) : DefaultCon
         if (isReading)
             shape.PrepareReading();
         else
-            shape.PrepareWriting();
+            shape.PrepareWriting(IsHandle);
 
         var skipsUnknownProperties = !hasConverter && contract.ExtensionDataSetter is null && contract.ItemConverter is null
             && (contract.MissingMemberHandling ?? _settings.MissingMemberHandling) == MissingMemberHandling.Ignore

@@ -8,6 +8,8 @@ namespace HyperToken.Topics;
 /// <summary>Warns the publisher of the parts of an object that do not travel as their author would expect.</summary>
 internal static class JsonLosses
 {
+    public const string LostFields = "has fields that do not arrive";
+
     public static JsonContract Watch(JsonContract contract, Type type, ObjectShape? shape)
     {
         // Json.NET also creates contracts for types that are merely declared, so wait for the first value.
@@ -67,7 +69,7 @@ internal static class JsonLosses
         }
 
         Warn(
-            "has fields that do not arrive",
+            LostFields,
             shape.LostFields.Select(TypeMembers.NameOf),
             "Mark a field [JsonInclude] to send it, or [NonSerialized] if receivers do not need it.");
         Warn(

@@ -85,6 +85,24 @@ internal sealed class JsonMember : IValueProvider
         }
     }
 
+    /// <summary>Returns false if the getter throws, or if no <c>object</c> can hold a value of the member's type.</summary>
+    public bool TryGetValue(object target, out object? value)
+    {
+        value = null;
+        if (Type.IsPointer || Type.IsFunctionPointer || Type.IsByRefLike)
+            return false;
+
+        try
+        {
+            value = GetValue(target);
+            return true;
+        }
+        catch (JsonSerializationException)
+        {
+            return false;
+        }
+    }
+
     public void SetValue(object target, object? value)
     {
         if (!CanAssign)

@@ -41,6 +41,8 @@ internal sealed class MessageWriter : JsonTextWriter, IReferenceResolver
 
     public bool IsAtFirstKey { get; set; }
 
+    public NonPublicValues NonPublic { get; init; } = new();
+
     /// <summary>The enclosing objects that a reader can only create after it has read their members.</summary>
     public Stack<object> Unconstructed { get; } = new();
 
@@ -92,7 +94,14 @@ internal sealed class MessageWriter : JsonTextWriter, IReferenceResolver
     public override void WriteStartObject()
     {
         base.WriteStartObject();
-        NeedsTrialRead |= Top >= ExactJson.MaxDepth;
+        if (Top < ExactJson.MaxDepth)
+            return;
+
+        // Without this limit, a long chain or a loop through a private getter could also overflow the stack.
+        if (NonPublic.Enclosing is { } member)
+            throw new JsonSerializationException($"{member.Info.Name} is nested too deeply.");
+
+        NeedsTrialRead = true;
     }
 
     bool IReferenceResolver.IsReferenced(object context, object value)

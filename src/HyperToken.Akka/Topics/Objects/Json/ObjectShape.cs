@@ -69,10 +69,13 @@ internal sealed class ObjectShape
             MessageWriter.Current.WriteSkippable(() => inner.WriteJson(writer, value, serializer), reportsLosses));
     }
 
-    public void PrepareWriting()
+    public void PrepareWriting(Predicate<Type> isHandle)
     {
         foreach (var member in Members.Where(member => member.IsSent))
         {
+            if (member.IsNonPublicInput)
+                NonPublicValues.Guard(member, isHandle);
+
             if (!Arrives(member))
                 PrepareComputed(member);
             else if (member.IsNonPublicInput)
