@@ -164,7 +164,7 @@ namespace Petabridge.Cmd.Host
             Listen();
         }
 
-        /// <summary>Only the stand-in for the program, in tests/pbm, opens a port.</summary>
+        /// <summary>Only the stand-in package, in tests/stand-ins, opens a port.</summary>
         partial void Listen();
 
         private sealed class Provider : ExtensionIdProvider<PetabridgeCmd>

@@ -3,13 +3,14 @@ using Akka.Cluster;
 using Akka.Hosting;
 using HyperToken;
 using HyperToken.Clustering;
-#if PETABRIDGE_CMD
-using HyperToken.Commands;
-#endif
 using HyperToken.Relay;
 using HyperToken.Relay.Admin;
 using HyperToken.Serializers;
 using HyperToken.Topics;
+#if PETABRIDGE_CMD
+using HyperToken.Commands;
+using Petabridge.Cmd.Cluster;
+#endif
 
 namespace Shop;
 
@@ -41,7 +42,7 @@ internal static class Service
             .WithTopicHandler<Journal, Order>(Order.Topic, Journal.Options)
             .WithTopicHandler<Reminders, Order>(Reminders.Topic, new() { Group = "reminders" })
 #if PETABRIDGE_CMD
-            .WithHyperTokenCommands()
+            .WithHyperTokenCommands(pbm => pbm.RegisterCommandPalette(ClusterCommands.Instance))
 #endif
             .WithActors((system, registry) =>
             {

@@ -5,7 +5,7 @@ using Akka.Actor;
 namespace Petabridge.Cmd.Host;
 
 /// <summary>
-/// Answers the script <c>pbm</c> in this folder, which sends one line of words with tabs between them. The real pbm has another protocol.
+/// Answers the stand-in for <c>pbm</c>, which sends one line of words with tabs between them. The real pbm has another protocol.
 /// </summary>
 [Obsolete("This warning shows that a warning from the types of Petabridge.Cmd fails neither the package's build nor the program's.")]
 public sealed partial class PetabridgeCmd
