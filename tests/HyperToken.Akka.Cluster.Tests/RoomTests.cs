@@ -18,7 +18,7 @@ public sealed class RoomTests
         using var system = ActorSystem.Create("shop", ClusterNode.Config);
         var peer = (await ClusterPeer.StartAsync(system)).Peer;
         await using var server = await RelayServer.StartAsync(new IPEndPoint(IPAddress.Loopback, 0));
-        await server.ServeAsync(peer);
+        await server.ServeAsync(peer, new ClientSettings { Relay = new() { AloneTimeout = TimeSpan.FromHours(1) } });
         using var http = new HttpClient();
         var page = new Uri($"http://{server.Endpoint}/?hypertoken-client=2&hypertoken-start=room");
 

@@ -1,8 +1,10 @@
 using System.Net;
+using System.Text.RegularExpressions;
 using Akka.Event;
 using Akka.TestKit.Xunit2;
 using HyperToken.Overlay.Identity;
 using HyperToken.Relay.Clients;
+using HyperToken.Relay.Rooms;
 using HyperToken.Relay.Tests.Clients;
 using HyperToken.Relay.Tests.Overlay;
 using HyperToken.Seeds;
@@ -47,6 +49,22 @@ public sealed class LogTests : TestKit
         {
             await using var keeper = await JoinAsync(peer, gone.Address, _ => failures++);
             await Poll.UntilAsync(() => Volatile.Read(ref failures) > 1, "it is tried again");
+        });
+    }
+
+    [Fact]
+    public async Task A_relay_that_serves_alone_should_say_once_what_it_waits_for()
+    {
+        await using var peer = await StartPeerAsync();
+        peer.NotReadyReason = "Its bootstrap peer is down.";
+        var settings = new ClientSettings { Relay = new() { AloneTimeout = TimeSpan.FromMilliseconds(1) } };
+
+        await EventFilter.Warning(new Regex("now serves pages alone.*Its bootstrap peer is down")).ExpectOneAsync(async () =>
+        {
+            await using var relay = await ClientRelay.StartAsync(peer, settings);
+            await using var room = await peer.JoinRoomAsync("GAME").WaitAsync(Poll.Timeout);
+            var report = relay.Report;
+            await Poll.UntilAsync(() => !ReferenceEquals(relay.Report, report), "the relay has had another tick");
         });
     }
 

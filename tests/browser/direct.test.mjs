@@ -3,7 +3,8 @@ import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { after, before, test } from 'node:test';
 import { startRelay } from '../compat/relay.mjs';
-import { connectPair, until } from './page.mjs';
+import { reserveAddress } from './network.mjs';
+import { connectPair, Page, until } from './page.mjs';
 
 const connections = [];
 let shouldDrop = () => false;
@@ -103,4 +104,29 @@ test('a page that closes its client still says everything', async () => {
     one.client.close();
     await other.until(() => other.client.peers.size === 0);
     assert.deepEqual([other.payloads('long'), other.payloads('last')], [[text], [null]]);
+});
+
+test('at a lone relay, the default of an earlier module stays provisional in the page that gets it directly', async () => {
+    class EarlierSocket extends WebSocket {
+        send(text) { super.send(text.replace(',"knowsProvisional":true', '')); }
+    }
+
+    const down = await reserveAddress();
+    const lone = await startRelay('--join', down.address);
+    const owner = new Page(relay.ready.clients, { room: 'LONE' });
+    const earlier = new Page(lone.ready.clients, { room: 'LONE', WebSocket: EarlierSocket });
+    const current = new Page(lone.ready.clients, { room: 'LONE', relays: [down.address] });
+    await Promise.all([owner, earlier, current].map(({ client }) => client.ready));
+    owner.client.state.score = 41;
+    await earlier.until(() => earlier.client.peers.get(current.client.id)?.path === 'direct');
+
+    earlier.client.state.score ??= 0;
+    await current.until(() => current.client.state.score === 0);
+    earlier.client.close();
+    await lone.stop('SIGKILL');
+    down.leadTo(relay);
+
+    await until(() => current.client.state.score === owner.client.state.score);
+    assert.equal(owner.client.state.score, 41);
+    [owner, current].forEach(({ client }) => client.close());
 });

@@ -44,3 +44,18 @@ export class Network {
         this.#sockets.push([page, relay]);
     }
 }
+
+/** The address of a relay that is down until `leadTo` names it. */
+export async function reserveAddress() {
+    let port;
+    const server = createServer(socket => {
+        if (!port)
+            return socket.destroy();
+
+        accepted.push(socket);
+        const target = connect(port, '127.0.0.1').on('error', () => socket.destroy());
+        socket.on('error', () => target.destroy()).pipe(target).pipe(socket);
+    }).unref();
+    await once(server.listen(0, '127.0.0.1'), 'listening');
+    return { address: `ws://127.0.0.1:${server.address().port}`, leadTo: relay => port = new URL(relay.ready.clients).port };
+}

@@ -29,6 +29,7 @@ internal sealed class ClientEndpoint
     private const int MaxSessionLength = 128;
     private static readonly TimeSpan FinalSendTimeout = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan DrainTimeout = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan JoinPollInterval = TimeSpan.FromMilliseconds(100);
     private readonly SharedRelayState _shared;
     private readonly IActorRef _relay;
     private readonly ConnectionLimiter _connections = new();
@@ -55,6 +56,10 @@ internal sealed class ClientEndpoint
     /// </param>
     public async Task HandleAsync(HttpContext context, bool isInline)
     {
+        // A page without another relay waits here, because after a refusal it would back off for up to 45 seconds.
+        while (HasOtherRelays(context.Request) == false && IsTooEarly(context.Request) && !context.RequestAborted.IsCancellationRequested)
+            await Task.Delay(JoinPollInterval).ConfigureAwait(false);
+
         // The web server keeps listening while the peer leaves. A load balancer tries another relay only if the handshake fails.
         if (_shared.Stopped.IsCancellationRequested)
         {
@@ -93,8 +98,7 @@ internal sealed class ClientEndpoint
             return;
         }
 
-        // The page would find its room empty, and the defaults that it writes would later replace the real state.
-        if (_shared.IsJoining && StartOf(context.Request) == "room")
+        if (IsTooEarly(context.Request))
         {
             const string reason = "The relay has not joined its network yet.";
             _shared.Peer.Extension.LimitLog.WarnOf(nameof(_shared.IsJoining), $"A page that wants a room is refused with 503. {reason}");
@@ -140,6 +144,12 @@ internal sealed class ClientEndpoint
             _connections.Leave(address);
         }
     }
+
+    /// <summary>Whether a page may find its room empty or stale, although this relay may join soon, or another may have it.</summary>
+    private bool IsTooEarly(HttpRequest request) =>
+        _shared is { IsJoining: true, Stopped.IsCancellationRequested: false }
+        && StartOf(request) == "room"
+        && (!_shared.HasStoppedWaiting || HasOtherRelays(request) == true);
 
     private AdmissionChecks CreateAdmissionChecks(ClientSettings settings, OverlayListenerSettings listener)
     {
@@ -224,6 +234,10 @@ internal sealed class ClientEndpoint
 
     /// <summary>Reads where a page starts: <c>room</c> or <c>lobby</c>. Null for other clients.</summary>
     private static string? StartOf(HttpRequest request) => request.Query["hypertoken-start"].FirstOrDefault();
+
+    /// <summary>Reads whether a page has relays left to try. Null for an earlier <c>hypertoken.js</c>, which does not say.</summary>
+    private static bool? HasOtherRelays(HttpRequest request) =>
+        request.Query["hypertoken-others"].FirstOrDefault() is { } others ? others == "1" : null;
 
     /// <summary>Reads the secret from the query string, because browsers cannot set headers for a WebSocket.</summary>
     private static string? SessionSecretOf(HttpRequest request) => request.Query["hypertoken-session"].FirstOrDefault();

@@ -174,6 +174,7 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
                 _relay.IsAlone = !_shared.Peer.HasLinks;
                 _relay.SetJoining(_shared.IsJoining, _now);
                 _relay.Advance(_now, _output);
+                StopWaitingIfDue();
                 RunMaintenance();
                 break;
             case ListClients:
@@ -348,6 +349,18 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
         _log.Debug("The connection of a client has ended: {Reason}", reason);
         _shared.Counters.Count(reason);
         connection.OnReadEnded();
+    }
+
+    private void StopWaitingIfDue()
+    {
+        if (_shared.HasStoppedWaiting || !_relay.ServesAlone(_now))
+            return;
+
+        _shared.HasStoppedWaiting = true;
+        _log.Warning(
+            "This relay still waits for its network, and now serves pages alone. Their rooms may be empty or stale, and their changes "
+            + "yield to those of the other relays when it joins. {Reason}",
+            _shared.Peer.NotReadyReason ?? "It has not joined its cluster yet.");
     }
 
     private void RunMaintenance()

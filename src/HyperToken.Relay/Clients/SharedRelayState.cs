@@ -11,6 +11,7 @@ internal sealed class SharedRelayState
     private readonly CancellationTokenSource _stopped = new();
     private volatile RelayReport _report = new(0, 0, 0, new RelayCounters());
     private volatile bool _hadLink;
+    private volatile bool _hasStoppedWaiting;
 
     public SharedRelayState(HyperTokenPeer peer, ClientSettings settings) => (Peer, Settings) = (peer, settings);
 
@@ -41,6 +42,13 @@ internal sealed class SharedRelayState
 
             return !_hadLink && (Peer.NotReadyReason is not null || Peer.Log.Cluster is { IsJoining: true });
         }
+    }
+
+    /// <summary>Whether the relay has waited long enough for its network, and takes pages even while it <see cref="IsJoining"/>.</summary>
+    public bool HasStoppedWaiting
+    {
+        get => _hasStoppedWaiting;
+        set => _hasStoppedWaiting = value;
     }
 
     /// <summary>Cancelled when the relay has stopped for good.</summary>

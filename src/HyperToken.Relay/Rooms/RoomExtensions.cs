@@ -13,7 +13,8 @@ public static class RoomExtensions
 
     /// <summary>
     /// Enters a room, and creates it if necessary. The task completes when the member has the room's state. If the peer has no relay, this
-    /// starts one that accepts no clients. Like any relay, it is a home to its share of the rooms.
+    /// starts one that accepts no clients. Like any relay, it is a home to its share of the rooms. If the peer has not joined its network
+    /// within 4 seconds, the member gets the state that this relay has, and its changes yield to those of the others when the peer joins.
     /// </summary>
     /// <param name="peer">A peer of the relays' network.</param>
     /// <param name="room">The name of the room, as pages give it.</param>

@@ -62,6 +62,23 @@ internal sealed class RelayMachine : IRelayOutput, VirtualNetwork.IPolled
         void Read() => IfAlive(() => Component.Hear(message, Now, this));
     }
 
+    /// <summary>Begins like a relay whose bootstrap peers are down.</summary>
+    public void StartAlone()
+    {
+        Side = -1 - (int)Index;
+        Component.IsAlone = true;
+        Component.SetJoining(true, Now);
+        Component.Start(Now, hasNetwork: true);
+    }
+
+    /// <summary>Ends <see cref="StartAlone"/>.</summary>
+    public void Join()
+    {
+        Side = 0;
+        Component.IsAlone = false;
+        Component.SetJoining(false, Now);
+    }
+
     public FakeClient Connect(string? session = null) => new(this, session);
 
     /// <summary>Connects a client that uses <c>hypertoken.js</c>.</summary>

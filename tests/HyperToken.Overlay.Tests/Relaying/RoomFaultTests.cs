@@ -3,7 +3,7 @@ using HyperToken.Overlay.Tests.Support;
 
 namespace HyperToken.Overlay.Tests.Relaying;
 
-/// <summary>Members broadcast and write while relays die and start, and connections break, all at random.</summary>
+/// <summary>Members broadcast and write while relays die and start, some alone, and connections break, all at random.</summary>
 public sealed class RoomFaultTests
 {
     private static readonly int[] MovesDuringGreeting = [657, 814];
@@ -20,6 +20,7 @@ public sealed class RoomFaultTests
         for (var step = 0; step < 600; step++)
             run.Step();
 
+        run.Network.RunUntil(() => run.Network.Relays.All(relay => relay.Side == 0));
         run.Network.RunFor(TimeSpan.FromSeconds(10));
 
         foreach (var page in run.Pages)
@@ -38,8 +39,10 @@ public sealed class RoomFaultTests
         run.Network.RunFor(TimeSpan.FromSeconds(5));
         Assert.All(newcomers, newcomer => Assert.Equal(run.Pages[0].State, newcomer.FirstState));
         Assert.All(run.Visitors, visitor => Assert.Equal("score=41", visitor.FirstState));
+        Assert.All(run.LoneVisitors, visitor => Assert.Equal("score=41", visitor.State));
 
-        foreach (var page in run.Pages.Concat(newcomers).Concat(run.Visitors).Where(page => page.Relay is not null))
+        VirtualPage[] everybody = [.. run.Pages, .. newcomers, .. run.Visitors, .. run.LoneVisitors];
+        foreach (var page in everybody.Where(page => page.Relay is not null))
             page.Leave();
 
         run.Network.TimerResolution = TimeSpan.FromMilliseconds(500);
@@ -74,6 +77,8 @@ public sealed class RoomFaultTests
             Network.LossPercent = 2 * Network.Random.Next(2);
             Pages.ForEach(page => page.Events.Clear());
             Host = Pages[0].View.HostPageId;
+            if (seed % 3 == 2)
+                Network.After(TimeSpan.FromMilliseconds(Network.Random.Next(5000)), StartAlone);
         }
 
         public VirtualNetwork Network { get; }
@@ -83,7 +88,12 @@ public sealed class RoomFaultTests
         /// <summary>Pages that look into a kept room without members.</summary>
         public List<VirtualPage> Visitors { get; } = [];
 
+        /// <summary>Pages that fill in a default at a relay that has not joined.</summary>
+        public List<VirtualPage> LoneVisitors { get; } = [];
+
         public string? Host { get; }
+
+        private RelayMachine[] Joined => [.. Network.Relays.Where(relay => relay.Side == 0)];
 
         public void Step()
         {
@@ -108,7 +118,7 @@ public sealed class RoomFaultTests
                     ComeBack(page);
                     break;
                 case >= 97 when Network.Now > _calmUntil:
-                    Replace(Any([.. Network.Relays]));
+                    Replace(Any(Joined));
                     break;
             }
 
@@ -125,7 +135,7 @@ public sealed class RoomFaultTests
                 victim.Component.Leave(Network.Now, victim);
 
             Network.Kill(victim);
-            foreach (var page in Pages.Concat(Visitors).Where(page => page.Relay == victim))
+            foreach (var page in Pages.Concat(Visitors).Concat(LoneVisitors).Where(page => page.Relay == victim))
             {
                 page.Break();
                 ComeBack(page);
@@ -143,11 +153,35 @@ public sealed class RoomFaultTests
             return relay;
         }
 
-        private VirtualPage Visit(int room) =>
-            new(Network, Any([.. Network.Relays]), new RoomJoinOptions($"KEPT-{room}") { StateRetention = TimeSpan.FromHours(1) });
+        /// <summary>Starts a relay that joins late. Some of its pages move to another relay before that.</summary>
+        private void StartAlone()
+        {
+            _started++;
+            var relay = Network.Start(_started, incarnation: _started, _hasFolders ? new() : null);
+            relay.StartAlone();
+            LoneVisitors.AddRange(Enumerable.Range(0, KeptRooms).Select(room => Visit(room, relay)));
+            Network.After(TimeSpan.FromSeconds(5), () => LoneVisitors.ForEach(FillInAndPerhapsMove));
+            Network.After(TimeSpan.FromMilliseconds(5000 + Network.Random.Next(8000)), relay.Join);
+        }
+
+        private void FillInAndPerhapsMove(VirtualPage page)
+        {
+            Assert.True(page.Client.IsInRoom);
+            page.FillIn("score", "0");
+            if (Network.Random.Next(3) > 0)
+                return;
+
+            page.Break(isNoticed: Network.Random.Next(2) == 0);
+            ComeBack(page);
+        }
+
+        private VirtualPage Visit(int room) => Visit(room, Any(Joined));
+
+        private VirtualPage Visit(int room, RelayMachine relay) =>
+            new(Network, relay, new RoomJoinOptions($"KEPT-{room}") { StateRetention = TimeSpan.FromHours(1) });
 
         private void ComeBack(VirtualPage page) =>
-            Network.After(TimeSpan.FromMilliseconds(Network.Random.Next(1500)), () => page.Connect(Any([.. Network.Relays])));
+            Network.After(TimeSpan.FromMilliseconds(Network.Random.Next(1500)), () => page.Connect(Any(Joined)));
 
         private RelayMachine Any(RelayMachine[] relays) => relays[Network.Random.Next(relays.Length)];
     }

@@ -50,20 +50,13 @@ public sealed class RoomHomeTests
         AssertKept(30, Start(8, seconds: 0)[0]);
     }
 
-    [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public void A_page_waits_for_the_state_at_a_relay_that_has_not_joined_or_is_cut_off(bool isJoining)
+    [Fact]
+    public void A_page_waits_for_the_state_at_a_relay_that_is_cut_off()
     {
         Keep(Enumerable.Range(0, 30), Start(5)[0]);
-        var relay = Start(1, seconds: isJoining ? 0 : 10)[0];
+        var relay = Start(1, seconds: 10)[0];
         relay.Side = 1;
-        relay.Component.SetJoining(isJoining, _network.Now);
-        _network.After(TimeSpan.FromMinutes(1), () =>
-        {
-            relay.Side = 0;
-            relay.Component.SetJoining(false, _network.Now);
-        });
+        _network.After(TimeSpan.FromMinutes(1), () => relay.Side = 0);
 
         AssertKept(30, relay);
     }

@@ -37,6 +37,12 @@ internal sealed class VirtualPage : IRoomClientOutput
     /// <summary>The application's answer to each request for a room.</summary>
     public RoomPermit? Permit { get; init; }
 
+    /// <summary>Whether it stamps every write with its clock, as an earlier <c>hypertoken.js</c> does.</summary>
+    public bool IsEarlierVersion { get; init; }
+
+    /// <summary>How far its clock is ahead.</summary>
+    public TimeSpan ClockError { get; init; }
+
     public RelayMachine? Relay => _connection?.Relay;
 
     /// <summary>The received payloads, by sender.</summary>
@@ -82,11 +88,22 @@ internal sealed class VirtualPage : IRoomClientOutput
     public void Broadcast(int padding) =>
         Client.Broadcast("number", Encoding.UTF8.GetBytes($"{++Broadcasts},\"padding\":\"{new string('x', padding)}\""), _network.Now);
 
-    public void Write(string key, string value) => Assert.True(Client.TryWrite(key, value, _network.Now.ToDate(DateTimeOffset.UnixEpoch)));
+    public void Write(string key, string value) =>
+        Assert.True(Client.TryWrite(key, value, _network.Now.ToDate(DateTimeOffset.UnixEpoch) + ClockError));
+
+    /// <summary>Does what <c>state.key ??= value</c> does.</summary>
+    public void FillIn(string key, string value)
+    {
+        if (View.State.Find(key) is not { Value.Length: > 0 })
+            Write(key, value);
+    }
 
     public void Send(ReadOnlyMemory<byte> message)
     {
         Sent++;
+        if (IsEarlierVersion)
+            message = Encoding.UTF8.GetBytes(Encoding.UTF8.GetString(message.Span).Replace("\"knowsProvisional\":true,", ""));
+
         Assert.Null(ClientMessage.TryRead(message, int.MaxValue, hasModule: true, out var read));
         _connection!.Carry(Permit is null ? read! : read!.With(Permit));
     }

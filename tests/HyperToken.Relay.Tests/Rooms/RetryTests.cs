@@ -14,19 +14,36 @@ public sealed class RetryTests
     private const string PageQuery = "?hypertoken-client=2&hypertoken-start=room";
 
     [Fact]
-    public async Task A_relay_takes_pages_into_rooms_only_once_it_has_joined()
+    public async Task A_relay_makes_pages_wait_while_it_waits_for_its_network()
     {
-        await using var relay = await TestRelay.StartAsync(TestRelay.Lenient);
+        var patient = TestRelay.Lenient.Relay with { AloneTimeout = TimeSpan.FromHours(1) };
+        await using var relay = await TestRelay.StartAsync(TestRelay.Lenient with { Relay = patient });
         relay.Peer.NotReadyReason = SeedKeeper.NotTriedYet;
         using var http = new HttpClient();
 
+        var connecting = ProtocolClient.ConnectAsync(new Uri($"ws://{relay.Endpoint}/{PageQuery}&hypertoken-others=0"));
         using var refusal = await http.GetAsync(new Uri($"http://{relay.Endpoint}/{PageQuery}"));
         Assert.Equal(HttpStatusCode.ServiceUnavailable, refusal.StatusCode);
         Assert.Contains("has not joined", await refusal.Content.ReadAsStringAsync());
         using var original = await relay.ConnectAsync();
 
         await using var other = await NetworkPeer.StartAsync();
+        Assert.False(connecting.IsCompleted);
         await relay.Peer.JoinAsync(await relay.Peer.IntroduceAsync(other.Address));
+        using var page = await connecting;
+    }
+
+    [Fact]
+    public async Task A_relay_that_serves_alone_sends_away_only_pages_that_have_another_relay()
+    {
+        var impatient = TestRelay.Lenient.Relay with { AloneTimeout = TimeSpan.Zero };
+        await using var relay = await TestRelay.StartAsync(TestRelay.Lenient with { Relay = impatient });
+        relay.Peer.NotReadyReason = SeedKeeper.NotTriedYet;
+        await Poll.UntilAsync(() => relay.Relay.Shared.HasStoppedWaiting, "it serves alone");
+        using var http = new HttpClient();
+
+        using var refusal = await http.GetAsync(new Uri($"http://{relay.Endpoint}/{PageQuery}&hypertoken-others=1"));
+        Assert.Equal(HttpStatusCode.ServiceUnavailable, refusal.StatusCode);
         using var page = await ConnectPageAsync(relay);
     }
 

@@ -65,6 +65,9 @@ public sealed class RelayClient
     /// </summary>
     internal bool ReceivesNews { get; set; }
 
+    /// <summary>Null unless the room that the client last entered as a member is provisional.</summary>
+    internal ProvisionalStay? ProvisionalStay { get; set; }
+
     /// <summary>The role in a <see cref="ForwardingTree"/> that the relay has accepted for this connection.</summary>
     internal ForwardingRole Forwarding { get; set; }
 

@@ -74,7 +74,8 @@ public sealed class RelayComponent
         _start = new RelayStartup(settings, _relays, syncs, posts);
         _sync = new RoomSync(settings, _rooms, Snapshots, archive, RemovedUsers, syncs, _start, _letterSender, Counters);
 
-        Homes = new(self, settings, _presence.Profile, _rooms, _moves, Snapshots, archive, posts, _relays, _letterSender, Counters);
+        Homes = new(
+            self, settings, _presence.Profile, _rooms, _moves, Snapshots, archive, posts, _relays, _letterSender, _start, Counters);
         _presence.Changed = Homes.OnClientChanged;
         _relays.Removed = Homes.OnRelayRemoved;
         _letterReceiver.RoomLetterReceived = Homes.OnLetter;
@@ -383,6 +384,9 @@ public sealed class RelayComponent
 
     /// <inheritdoc cref="RelayStartup.IsJoining"/>
     internal void SetJoining(bool isJoining, Instant now) => _start.SetJoining(isJoining, now);
+
+    /// <inheritdoc cref="RelayStartup.ServesAlone"/>
+    internal bool ServesAlone(Instant now) => _start.ServesAlone(now);
 
     private RelayClient CreateClient(IClientPort port)
     {

@@ -24,6 +24,9 @@ public sealed record RelaySettings
     /// <summary>The region of the relay's peer. The homes of a room are spread over regions.</summary>
     internal RegionId Region { get; init; }
 
+    /// <summary>How long a relay waits for its network before it serves rooms alone.</summary>
+    internal TimeSpan AloneTimeout { get; init; } = TimeSpan.FromSeconds(4);
+
     /// <summary>Limits for the members, state and history of rooms.</summary>
     public RoomSettings Rooms { get; init; } = new();
 

@@ -121,6 +121,9 @@ export class Dialer {
     // VERSION + 1 tells peers to wait for this client's profile.
     searchParams.set("hypertoken-client", VERSION + Number(this.#client.presence.me !== null));
     searchParams.set("hypertoken-start", this.#client.rooms.next || this.#client.rooms.isRefused ? "room" : "lobby");
+
+    // A relay that has not joined its network sends the page on, until all others have failed too.
+    searchParams.set("hypertoken-others", Number(this.#failures < this.#relays.length - 1));
     if (this.#tokenProvider)
       searchParams.set("hypertoken-renews", 1);
     if (this.#token)

@@ -20,6 +20,9 @@ export class KeptRoom {
   size = 0;
   rank = 0;
 
+  /** The stamp for new keys while the room is provisional, because its relay may lack the real state. Otherwise 0. */
+  newKeyStamp = 0;
+
   #client;
   #access = FULL_ACCESS;
   #keepState;
@@ -55,7 +58,7 @@ export class KeptRoom {
     this.#requestedProfile = me;
     return this.key && welcome.key && {
       id, key: this.key, entry: ++this.#joinCount, stay: sendLog.stream + Number(!isSameRoom), me, rank,
-      memberList: this.list.isWanted, keepState: this.#keepState, at: isSameRoom ? this.#positions : null,
+      memberList: this.list.isWanted, keepState: this.#keepState, at: isSameRoom ? this.#positions : null, knowsProvisional: true,
     };
   }
 
@@ -72,6 +75,7 @@ export class KeptRoom {
     this.isInUse = true;
     this.#access = Object.freeze({ user, mayPublish, mayWrite });
     this.rank = rank;
+    this.newKeyStamp = member.provisional ?? 0;
     this.#publishedProfile = JSON.stringify({ me: this.#requestedProfile, rank });
     this.#positions ??= {};
     if (hasLeft)
@@ -92,6 +96,7 @@ export class KeptRoom {
     this.isInUse = false;
     this.#access = FULL_ACCESS;
     this.size = 0;
+    this.newKeyStamp = 0;
     this.#positions = null;
     this.#authors.clear();
     this.#unsent.clear();
@@ -167,7 +172,8 @@ export class KeptRoom {
     this.#client.post("", { replaces: `room:${type}`, write: () => complete(this.isInUse && write()) });
   }
 
-  #applyHeader({ at = {}, size, host }) {
+  #applyHeader({ at = {}, size, host, provisional }) {
+    this.newKeyStamp = provisional ?? this.newKeyStamp;
     for (const [stream, position] of Object.entries(at))
       this.#positions[stream] = Math.max(this.#positions[stream] ?? 0, position);
 

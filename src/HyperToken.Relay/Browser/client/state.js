@@ -62,6 +62,10 @@ export class SharedState {
       return;
     }
 
+    // A member with an earlier module stamps by its clock even in a provisional room. Its relay sends the write with the right stamp.
+    if (peer.isMember && this.#client.kept.newKeyStamp)
+      return;
+
     for (const [key, stamp, text] of this.#client.requiresAuth ? [] : writes) {
       // Allow twice the limit, because members that write at the same time can exceed it together.
       const isValid = typeof key === "string" && Number.isFinite(stamp) && this.#sizeWith(key, text) <= 2 * MAX_STATE;
@@ -154,11 +158,21 @@ export class SharedState {
     if (this.#sizeWith(key, text) > Math.max(MAX_STATE, this.#size))
       throw new RangeError(`The state of a room can have ${MAX_STATE} characters of JSON.`);
 
-    const stamp = stampAfter(this.#lastStamp);
+    const stamp = this.#stampFor(key);
     this.#sendToPeers([[key, stamp, text]], peer => !peer.isMember || peer.channel?.isOpen);
     kept.write(key);
     this.#set(key, stamp, text, id, kept.access.user);
     return true;
+  }
+
+  /** In a provisional room, a write comes just after the entry that it replaces. So it loses against any that the relay has missed. */
+  #stampFor(key) {
+    const { newKeyStamp } = this.#client.kept;
+    if (!newKeyStamp)
+      return stampAfter(this.#lastStamp);
+
+    const known = this.#entries.get(key);
+    return known ? known[0] * (1 + Number.EPSILON) : newKeyStamp;
   }
 
   #sendToPeers(state, isRecipient) {

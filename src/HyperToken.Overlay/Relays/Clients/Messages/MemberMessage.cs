@@ -77,6 +77,7 @@ internal static class MemberMessage
         ProfileOf(member))
     {
         WantsMemberList = !member.TryGetProperty("memberList", out var list) || list.GetBoolean(),
+        KnowsProvisional = member.TryGetProperty("knowsProvisional", out var knows) && knows.GetBoolean(),
         StateRetention = member.TryGetProperty("keepState", out var retention)
             ? TimeSpan.FromMilliseconds(retention.GetDouble())
             : TimeSpan.Zero,
@@ -124,6 +125,9 @@ internal sealed record EnterRequest(string Id, string Key, ulong Number, ulong S
 {
     /// <summary>Whether the client wants the member list. Otherwise it gets the number of members.</summary>
     public bool WantsMemberList { get; init; } = true;
+
+    /// <summary>Whether the client can give its writes provisional stamps.</summary>
+    public bool KnowsProvisional { get; init; }
 
     /// <summary>How long the client wants the state to outlive the last member.</summary>
     public TimeSpan StateRetention { get; init; }

@@ -92,6 +92,14 @@ internal static class RoomNotices
         return writer.ToMessage();
     }
 
+    /// <summary>Writes the notice that a room is no longer provisional. As news, it is harmless for clients that do not know it.</summary>
+    public static ServerMessage ProvisionalEnded()
+    {
+        var writer = BeginNews([]);
+        writer.Raw(",\"provisional\":0"u8);
+        return writer.ToMessage();
+    }
+
     /// <summary>Wraps a member's message for one other member, so that the receiver learns who has sent it.</summary>
     public static ServerMessage Letter(string author, string user, ServerMessage message)
     {

@@ -35,7 +35,14 @@ internal sealed class OpenRoom(string code, Instant now)
     public ulong LastEvent { get; set; } = (ulong)now.Micros;
 
     /// <summary>Whether the room has clients, and this relay has all that they were given.</summary>
-    public bool IsLive { get; set; }
+    public bool IsLive
+    {
+        get => field && !IsProvisional;
+        set;
+    }
+
+    /// <summary>Whether this relay has admitted members while it was alone, and has yet to hear what the others have of the room.</summary>
+    public bool IsProvisional { get; set; }
 
     public Instant ClosesAt { get; private set; } = now + Linger;
 

@@ -2,9 +2,10 @@ namespace HyperToken.Overlay.Relaying;
 
 /// <summary>
 /// Decides when a client may enter a room: once this relay has the room's content, or knows that there is none. A page that took a room for
-/// new by mistake would overwrite its state with defaults.
+/// new by mistake would overwrite its state with defaults. A relay that has not joined cannot know, so its rooms are provisional.
 /// </summary>
-internal sealed class RoomAdmission(OpenRooms openRooms, RoomList rooms, RoomPlacement placement, RoomExchange exchange, Seats seats)
+internal sealed class RoomAdmission(
+    OpenRooms openRooms, RoomList rooms, RoomPlacement placement, RoomExchange exchange, Seats seats, RelayStartup start)
 {
     /// <summary>How long a client waits for a holder whose content others have too. It may have crashed.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromMilliseconds(750);
@@ -22,6 +23,10 @@ internal sealed class RoomAdmission(OpenRooms openRooms, RoomList rooms, RoomPla
             return Admission.NoMemory;
 
         var room = rooms.Find(open.Code);
+
+        // Only the first member makes a room provisional, because all members must stamp alike.
+        var isFirstMember = request is { IsNew: false, Entry: not null } && room is not { News.RecipientCount: > 0 };
+        open.IsProvisional |= start.IsJoining && isFirstMember;
         open.IsLive &= room?.IsEmpty == false;
         exchange.Greet(open, openRooms.HomesOf(open).Others, now);
         if (request.IsNew || room?.HasOwnClients == true)
@@ -29,7 +34,7 @@ internal sealed class RoomAdmission(OpenRooms openRooms, RoomList rooms, RoomPla
         if (!HasHeardEnough(open, waited: now - since, now))
             return Admission.Waits;
 
-        var isCutOff = request.Entry is not null && room?.Exists != true && placement.IsCutOff(open.Code);
+        var isCutOff = request.Entry is not null && !open.IsProvisional && room?.Exists != true && placement.IsCutOff(open.Code);
         WasCutOff |= isCutOff;
         return isCutOff ? Admission.Waits : Admission.Granted;
     }
@@ -46,6 +51,30 @@ internal sealed class RoomAdmission(OpenRooms openRooms, RoomList rooms, RoomPla
             true => Admission.Granted,
             false => Admission.Full,
         };
+    }
+
+    public bool IsProvisional(string code) => openRooms.Find(code) is { IsProvisional: true };
+
+    /// <summary>Ends the provisional time of the rooms whose holders have all responded.</summary>
+    public void Tick(Instant now)
+    {
+        if (start.IsJoining || start.IsSynchronizing)
+            return;
+
+        foreach (var open in openRooms.All.Where(open => open.IsProvisional))
+        {
+            exchange.Greet(open, openRooms.HomesOf(open).Others, now);
+            if (!HasHeardEnough(open, waited: TimeSpan.Zero, now) || placement.IsCutOff(open.Code))
+                continue;
+
+            open.IsProvisional = false;
+            if (rooms.Find(open.Code) is not { } room)
+                continue;
+
+            open.IsLive = !room.IsEmpty;
+            ProvisionalStay.EndAll(room);
+            rooms.AdvanceRoom(room, now);
+        }
     }
 
     private bool HasHeardEnough(OpenRoom open, TimeSpan waited, Instant now)

@@ -29,7 +29,7 @@ internal sealed class RoomHomes
 
     public RoomHomes(
         PeerId self, RelaySettings settings, RelayProfile profile, RoomList rooms, RoomMoves moves, RoomSnapshots snapshots,
-        RoomArchive archive, RemotePosts posts, RemoteRelayList relays, LetterSender letters, RelayCounters counters)
+        RoomArchive archive, RemotePosts posts, RemoteRelayList relays, LetterSender letters, RelayStartup start, RelayCounters counters)
     {
         (_self, _profile, _rooms, Archive, _counters) = (self, profile, rooms, archive, counters);
         Placement = new RoomPlacement(self, profile, relays);
@@ -41,7 +41,7 @@ internal sealed class RoomHomes
         _receiver = new RoomEventReceiver(settings, rooms, moves, snapshots, posts, _exchange, _seats, counters);
         _handOver = new RoomHandOver(Placement, Open, archive, snapshots, relays, Events, _channel);
         _upkeep = new RoomUpkeep(Open, rooms, _exchange, _receiver, _handOver, _channel);
-        Admission = new RoomAdmission(Open, rooms, Placement, _exchange, _seats);
+        Admission = new RoomAdmission(Open, rooms, Placement, _exchange, _seats, start);
         Census = new RoomCensus(Placement, Open, rooms, archive, _channel);
     }
 
@@ -79,6 +79,8 @@ internal sealed class RoomHomes
         foreach (var relay in Placement.Others.Where(relay => relay.NeedsReset))
             Reset(relay, now);
 
+        // The upkeep forgets which relays have denied a room, so the admission looks first.
+        Admission.Tick(now);
         _upkeep.Tick(now);
         _seats.Tick(now);
         _handOver.Tick(now);

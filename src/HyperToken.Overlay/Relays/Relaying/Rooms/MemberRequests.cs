@@ -21,7 +21,7 @@ internal sealed class MemberRequests(
 
     /// <summary>Admits a client to a room, and sends it the state, the members, and the broadcasts that it has missed.</summary>
     /// <returns>The reason for a rejection, or null.</returns>
-    public string? TryEnter(RelayClient client, RoomRequest request, Instant now)
+    public string? TryEnter(RelayClient client, RoomRequest request, bool isProvisional, Instant now)
     {
         var (enter, permit, existingRoom) = (request.Entry!, request.Permit, rooms.Find(request.Code));
         var keepMs = (ulong)Math.Max(0, RetentionOf(request).TotalMilliseconds);
@@ -55,6 +55,7 @@ internal sealed class MemberRequests(
         var room = moves.Move(client, request, member, now);
         room.TryExtendRetention(member.KeepMs, isOwn: true);
         (client.Permit, client.ReceivesNews) = (permit, true);
+        client.ProvisionalStay = isProvisional ? new ProvisionalStay(enter, now.ToDate(module.TimeOrigin)) : null;
         room.News.NoteNewcomer(client.Audience!);
         Welcome(client, room, request, hasLeft, lastPostNumber);
         if (client.Forwarding != ForwardingRole.None)
@@ -146,6 +147,8 @@ internal sealed class MemberRequests(
         response.WriteField(",\"hasLeft\":"u8, hasLeft);
         if (lastPostNumber is { } last)
             response.WriteField(",\"heard\":"u8, last);
+        if (enter.KnowsProvisional && client.ProvisionalStay is { } stay)
+            response.WriteField(",\"provisional\":"u8, stay.NewKeyStamp);
 
         response.Raw("}"u8);
         response.WriteList(",\"members\":"u8, others.Select(other => (ReadOnlyMemory<byte>)other.Json));
@@ -253,7 +256,10 @@ internal sealed class MemberRequests(
         }
 
         var member = client.Member!;
+        var restamped = client.ProvisionalStay?.Restamp(entries, room.State);
         var (accepted, refused) = room.Write(entries, member.Id, member.User, isOwn: true);
+        if (restamped is { Count: > 0 })
+            ProvisionalStay.CorrectPages(room, restamped);
         if (refused.Count > 0)
             Refuse(client, room, refused, "The state is too large for the room, or for the relay's memory.");
         if (accepted.Count > 0)
@@ -272,9 +278,6 @@ internal sealed class MemberRequests(
         rooms.AdvanceRoom(room, turn.Now);
     }
 
-    private static void Refuse(RelayClient client, Room room, IReadOnlyCollection<StateEntry> refused, string reason)
-    {
-        var currentEntries = refused.Select(entry => entry.Key).Distinct().Select(room.State.Find).OfType<StateEntry>();
-        client.Send(RoomNotices.WritesRefused(reason, refused, currentEntries), Urgency.Certain);
-    }
+    private static void Refuse(RelayClient client, Room room, IReadOnlyCollection<StateEntry> refused, string reason) =>
+        client.Send(RoomNotices.WritesRefused(reason, refused, room.State.CurrentEntriesFor(refused)), Urgency.Certain);
 }

@@ -8,9 +8,6 @@ internal sealed class RelayStartup(RelaySettings settings, RemoteRelayList relay
 {
     private const int MaxCreatedRooms = 10_000;
 
-    /// <summary>A relay whose peer finds no network serves plain clients after this time.</summary>
-    private static readonly TimeSpan AloneTimeout = TimeSpan.FromSeconds(4);
-
     /// <summary>The longest start-up phase. It is shorter than the 10 seconds that web pages wait for a room.</summary>
     private static readonly TimeSpan SyncTimeout = TimeSpan.FromSeconds(8);
 
@@ -23,8 +20,9 @@ internal sealed class RelayStartup(RelaySettings settings, RemoteRelayList relay
     private Instant _startedAt;
     private Instant _rediscoveryDeadline;
     private Instant _discoveryEndsAt = Instant.Never;
+    private Instant _joiningSince;
 
-    /// <summary>Whether the relay's peer has yet to reach its network. Members wait for that however long it takes.</summary>
+    /// <summary>Whether the relay's peer has yet to reach its network.</summary>
     public bool IsJoining { get; private set; }
 
     public bool IsSynchronizing { get; private set; }
@@ -50,8 +48,14 @@ internal sealed class RelayStartup(RelaySettings settings, RemoteRelayList relay
         if (IsJoining && !isJoining && !IsSynchronizing)
             Begin(now, hasNetwork: true);
 
+        if (!IsJoining && isJoining)
+            _joiningSince = now;
+
         IsJoining = isJoining;
     }
+
+    /// <summary>Whether the relay has stopped waiting for its network, and admits members to provisional rooms.</summary>
+    public bool ServesAlone(Instant now) => IsJoining && now - _joiningSince >= settings.AloneTimeout;
 
     /// <summary>Ends the start-up phase once the rooms are copied, or at the time-out.</summary>
     /// <returns>Whether this call ended the phase.</returns>
@@ -67,7 +71,7 @@ internal sealed class RelayStartup(RelaySettings settings, RemoteRelayList relay
         MayFetchSnapshots |= now >= _discoveryEndsAt && relays.All.All(relay => relay.IsUpToDate);
         NextDeadline = now + PollInterval;
         var areRoomsCopied = MayFetchSnapshots && sync.IsIdle;
-        if (!areRoomsCopied && now - _startedAt < (_discoveryEndsAt == Instant.Never ? AloneTimeout : SyncTimeout))
+        if (!areRoomsCopied && now - _startedAt < (_discoveryEndsAt == Instant.Never ? settings.AloneTimeout : SyncTimeout))
             return false;
 
         (IsSynchronizing, MayFetchSnapshots, NextDeadline) = (false, true, Instant.Never);

@@ -108,7 +108,10 @@ internal sealed class RoomClient
     public bool TryWrite(string key, string value, DateTimeOffset date)
     {
         var state = _view.State;
-        var entry = new StateEntry { Key = key, Value = value, Stamp = RoomState.StampAfter(state.LastStamp, date, _secrets()) };
+        var stamp = _view.NewKeyStamp > 0
+            ? state.ProvisionalStamp(key, _view.NewKeyStamp)
+            : RoomState.StampAfter(state.LastStamp, date, _secrets());
+        var entry = new StateEntry { Key = key, Value = value, Stamp = stamp };
         if (state.CharactersAddedBy(entry) is > 0 and var growth && state.Characters + growth > RoomState.MaxCharacters)
             return false;
 
@@ -140,7 +143,7 @@ internal sealed class RoomClient
         writer.WriteField(",\"name\":"u8, _joinOptions.ExactName);
         writer.WriteField(",\"member\":{\"id\":"u8, Id);
         writer.WriteField(",\"key\":"u8, _key);
-        writer.WriteField(",\"stay\":1,\"entry\":"u8, ++_enterRequestCount);
+        writer.WriteField(",\"knowsProvisional\":true,\"stay\":1,\"entry\":"u8, ++_enterRequestCount);
         writer.WriteField(",\"rank\":"u8, _rank);
         writer.WriteField(",\"memberList\":"u8, _joinOptions.WantsMemberList);
         writer.WriteField(",\"keepState\":"u8, _joinOptions.StateRetention.TotalMilliseconds);

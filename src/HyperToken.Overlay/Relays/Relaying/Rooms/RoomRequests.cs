@@ -139,7 +139,8 @@ internal sealed class RoomRequests(
     {
         // A freshly generated code needs nothing from other relays.
         var request = pending.Request;
-        if (!request.IsNew && (start.IsSynchronizing || (start.IsJoining && request.Entry is not null)))
+        var waitsForNetwork = request.Entry is not null && start.IsJoining && !start.ServesAlone(now);
+        if (!request.IsNew && (start.IsSynchronizing || waitsForNetwork))
             return false;
 
         var result = admission.Check(request, pending.FetchedSince ??= now, now);
@@ -172,7 +173,7 @@ internal sealed class RoomRequests(
             Forbid(client, "a room of another name has the same code", now);
         else if (request.Entry is null)
             EnterPlain(client, request, now);
-        else if (members.TryEnter(client, request, now) is { } reason)
+        else if (members.TryEnter(client, request, admission.IsProvisional(request.Code), now) is { } reason)
             Refuse(client, ServerNotices.RoomError(reason), now);
     }
 

@@ -12,6 +12,9 @@ internal sealed class RoomState
     /// <summary>The limit that members observe for the total length of keys and values.</summary>
     public const int MaxCharacters = 256 << 10;
 
+    /// <summary>Lower stamps belong to keys that were created in a provisional room.</summary>
+    public const double MinClockStamp = 1;
+
     /// <summary>A deleted key leaves a tombstone, so that an older write cannot bring it back.</summary>
     private const int MaxTombstones = 1000;
 
@@ -53,6 +56,12 @@ internal sealed class RoomState
     public static double StampAfter(double stamp, DateTimeOffset now, ulong random) =>
         Math.Max(now.ToUnixTimeMilliseconds(), Math.Floor(stamp) + 1) + (random % 1024 / 1024.0);
 
+    /// <summary>
+    /// Returns the stamp for keys that a member creates in a provisional room. It is below every clock's stamp, and falls with time: a
+    /// value that was created provisionally long ago must withstand a later default too.
+    /// </summary>
+    public static double NewKeyStamp(DateTimeOffset enteredAt) => MinClockStamp - (enteredAt.ToUnixTimeMilliseconds() / MaxPlausibleTime);
+
     /// <summary>Whether a stamp or a member's rank (its time of joining) is a plausible time, or not far above the highest known.</summary>
     public static bool IsPlausible(double stamp, double highest) => stamp > 0 && stamp <= Math.Max(MaxPlausibleTime, highest + (1 << 20));
 
@@ -71,6 +80,16 @@ internal sealed class RoomState
     }
 
     public StateEntry? Find(string key) => _entries.GetValueOrDefault(key);
+
+    /// <summary>Returns what the state has for the keys of these entries.</summary>
+    public IEnumerable<StateEntry> CurrentEntriesFor(IEnumerable<StateEntry> entries) =>
+        entries.Select(entry => entry.Key).Distinct().Select(Find).OfType<StateEntry>();
+
+    /// <summary>
+    /// Returns the stamp for a write in a provisional room: the next one after the entry that it replaces. The write thus wins against that
+    /// entry, but loses against any that this replica has missed. Files and relays of any version keep this order.
+    /// </summary>
+    public double ProvisionalStamp(string key, double newKeyStamp) => Find(key) is { } known ? Math.BitIncrement(known.Stamp) : newKeyStamp;
 
     /// <summary>Whether an entry would replace the one for its key.</summary>
     public bool IsNewer(StateEntry entry) => Find(entry.Key) is not { } known

@@ -37,6 +37,9 @@ internal sealed class RoomView(IRoomClientOutput output)
     /// <summary>The position in each relay's stream, or null until the client has first entered the room.</summary>
     public Dictionary<ulong, ulong>? Positions { get; private set; }
 
+    /// <summary>The stamp for new keys while the room is provisional, otherwise 0. It outlasts a lost connection.</summary>
+    public double NewKeyStamp { get; private set; }
+
     public void BeginJoin()
     {
         _plainClientIds.Clear();
@@ -55,6 +58,7 @@ internal sealed class RoomView(IRoomClientOutput output)
             Put(peer);
 
         Positions ??= [];
+        NewKeyStamp = response.GetProperty("member").TryGetProperty("provisional", out var stamp) ? stamp.GetDouble() : 0;
         ApplyHeader(response);
         var theirs = new RoomState();
         foreach (var entry in _snapshot)
@@ -127,6 +131,8 @@ internal sealed class RoomView(IRoomClientOutput output)
     {
         if (message.TryGetProperty("size", out var size))
             (Size, HostPageId) = (size.GetInt32(), TextOf(FieldOf(message, "host"), "id"));
+        if (message.TryGetProperty("provisional", out var stamp))
+            NewKeyStamp = stamp.GetDouble();
         if (Positions is null || !message.TryGetProperty("at", out var at))
             return;
 
