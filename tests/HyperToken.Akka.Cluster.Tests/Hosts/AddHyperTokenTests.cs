@@ -137,7 +137,7 @@ public sealed class AddHyperTokenTests
     }
 
     [Theory]
-    [InlineData("Log:MaxUnconfirmd", "7", "HyperToken:Log:MaxUnconfirmd is not a setting; allowed: ConfirmTimeout, DrainTimeout,")]
+    [InlineData("Log:MaxUnconfirmd", "7", "HyperToken:Log:MaxUnconfirmd is not a setting; allowed: ConfirmTimeout, DetectOutages,")]
     [InlineData("MaxUnconfirmed", "7", "HyperToken:MaxUnconfirmed is not a setting; allowed: HyperToken:Log:MaxUnconfirmed.")]
     [InlineData("Log:MaxUnconfirmed", "many", "HyperToken:Log:MaxUnconfirmed is 'many'; allowed: a whole number")]
     [InlineData("Log:ConfirmTimeout", "30", "HyperToken:Log:ConfirmTimeout is '30', without a unit")]
