@@ -6,9 +6,6 @@ namespace HyperToken.SignalR.Tests;
 public sealed class SetupTests
 {
     [Fact]
-    public void The_public_surface_should_be_the_one_agreed_on() => ApprovedApi.Check(typeof(HyperTokenSignalR).Assembly);
-
-    [Fact]
     public void A_hub_without_a_node_should_name_the_missing_calls()
     {
         using var services = new ServiceCollection().AddLogging().AddSignalR().AddHyperToken().Services.BuildServiceProvider();

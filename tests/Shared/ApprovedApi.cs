@@ -3,10 +3,7 @@ using PublicApiGenerator;
 
 namespace HyperToken.Tests.Shared;
 
-/// <summary>
-/// Compares the public API of an assembly with its approved listing. This file is linked into the test project of each published assembly,
-/// and the listing is that project's <c>PublicApi.(assembly).txt</c>.
-/// </summary>
+/// <summary>Compares the public API of an assembly with its listing, the test project's <c>PublicApi.(assembly).txt</c>.</summary>
 internal static class ApprovedApi
 {
     private static readonly ApiGeneratorOptions Options = new()

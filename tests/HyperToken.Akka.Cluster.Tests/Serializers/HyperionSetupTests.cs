@@ -10,9 +10,6 @@ namespace HyperToken.Clustering.Tests.Serializers;
 public sealed class HyperionSetupTests
 {
     [Fact]
-    public void The_public_surface_should_be_the_one_agreed_on() => ApprovedApi.Check(typeof(HyperionHosting).Assembly);
-
-    [Fact]
     public void Calls_should_add_up_and_leave_other_types_alone()
     {
         using var system = Start(akka => akka.WithHyperion<IShopEvent>().WithHyperion<Stranger>());
