@@ -1,32 +1,31 @@
-# .ci/run and the parts of .ci/run --nightly. Each has its own job, because GitHub ends a job after six hours.
+# .ci/run --nightly, and on Sundays also the parts of .ci/run --weekly. Each has its own job, because GitHub ends a job after six hours.
 name: nightly
 
 on:
   schedule:
     - cron: "17 2 * * *"
+    - cron: "17 8 * * 0"
   workflow_dispatch:
+    inputs:
+      weekly:
+        description: Run the weekly checks instead
+        type: boolean
 
 permissions:
   contents: read
 
 concurrency:
-  group: ${{ github.workflow }}-${{ github.ref }}
+  group: ${{ github.workflow }}-${{ github.ref }}-${{ github.event.schedule }}
 
 jobs:
   run:
-    name: ${{ matrix.command }}
+    name: .ci/run ${{ matrix.loop }}
     strategy:
       fail-fast: false
       matrix:
-        command:
-          - .ci/run
-          - .ci/run --nightly tests
-          - .ci/run --nightly checks
-          - .ci/run --nightly faults
-          - .ci/run --nightly services
-          - .ci/run --nightly containers
-          - .ci/run --nightly scenarios
-          - .ci/run --nightly search
+        loop: >-
+          ${{ fromJSON((inputs.weekly || github.event.schedule == '17 8 * * 0')
+          && '["--weekly containers", "--weekly kills", "--weekly scenarios", "--weekly search"]' || '["--nightly"]') }}
     runs-on: ubuntu-latest
     container:
       image: debian:12
@@ -63,4 +62,4 @@ jobs:
       - uses: mamba-org/setup-micromamba@v3
         with:
           init-shell: none
-      - run: ${{ matrix.command }}
+      - run: .ci/run ${{ matrix.loop }}

@@ -9,11 +9,8 @@ public sealed class MultiNodeTests
     /// <summary>The one spec that is part of a test of the whole solution.</summary>
     private static readonly Batch Quick = new([typeof(MinorityCutOffSpec)]);
 
-    private static readonly Batch Slow = new(
-    [
-        typeof(DurableOrdersSpec), typeof(DirectLinkCutSpec), typeof(DownedNodeSpec), typeof(KilledNodeSpec), typeof(RollingRestartSpec),
-        typeof(SupernodeCrashSpec),
-    ]);
+    private static readonly Batch Slow =
+        new([typeof(DurableOrdersSpec), typeof(KilledNodeSpec), typeof(RollingRestartSpec), typeof(SupernodeCrashSpec)]);
 
     private static readonly Batch Nightly = new([.. SpecRunner.Specs.Except(Quick.Specs).Except(Slow.Specs)]);
 

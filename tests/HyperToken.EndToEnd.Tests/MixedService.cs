@@ -9,6 +9,7 @@ public enum Libraries
 {
     BeforePacks,
     WithLogs,
+    BeforeDurableTopics,
     LatestRelease,
     Today,
 }
@@ -143,6 +144,7 @@ internal sealed class MixedService : IAsyncDisposable
         {
             Libraries.BeforePacks => ReleasedPrograms.BeforePacks,
             Libraries.WithLogs => ReleasedPrograms.WithLogs,
+            Libraries.BeforeDurableTopics => ReleasedPrograms.BeforeDurableTopics,
             _ => ReleasedPrograms.Latest,
         };
         foreach (var file in Directory.GetFiles(release, "*", SearchOption.AllDirectories))

@@ -6,6 +6,7 @@ using specs::HyperToken.MultiNode.Service;
 namespace HyperToken.EndToEnd.Tests;
 
 /// <summary>A cluster of the last release without durable topics gets them, and goes back.</summary>
+[Trait("Run", "Nightly")]
 public sealed class ReleasedDurableTests : IAsyncLifetime
 {
     private const string Declaration = $"hypertoken.topics.durable = [{ServiceProgram.Topic}]";
@@ -16,14 +17,13 @@ public sealed class ReleasedDurableTests : IAsyncLifetime
 
     /// <summary>One group works all the time. The only worker of another is away, so its backlog spans all stages.</summary>
     [ReleasedFact]
-    [Trait("Run", "Nightly")]
     public async Task Backlogs_and_parked_messages_should_outlast_a_rolling_upgrade_and_a_rolling_declaration()
     {
         ServiceNode[] nodes = [.. "abc".Select(name => _service.Add($"{name}", hasFile: true))];
         var worker = _service.Add("worker", hasFile: true);
         foreach (var node in nodes)
-            await _service.StartAsync(node, Libraries.LatestRelease, seed: nodes[0], Shipping);
-        await _service.StartAsync(worker, Libraries.LatestRelease, seed: nodes[0], Billing);
+            await _service.StartAsync(node, Libraries.BeforeDurableTopics, seed: nodes[0], Shipping);
+        await _service.StartAsync(worker, Libraries.BeforeDurableTopics, seed: nodes[0], Billing);
         await _service.PublishAsync(nodes[0]);
         await _service.UntilAsync("both groups have parked", () => Unhandled(worker).Concat(Unhandled(nodes)).All(ParkingProgram.Parks));
         await _service.StopAsync(worker);
@@ -53,7 +53,7 @@ public sealed class ReleasedDurableTests : IAsyncLifetime
         await _service.PublishAsync(node);
         await _service.StopAsync(node);
 
-        await _service.StartAsync(node, Libraries.LatestRelease, seed: node, plain);
+        await _service.StartAsync(node, Libraries.BeforeDurableTopics, seed: node, plain);
         node.Publish(count: 40, length: 100_000);
         await _service.UntilAsync("the release has filled the file", () => node.Accepted.Count == node.Ordered);
         await _service.StopAsync(node);

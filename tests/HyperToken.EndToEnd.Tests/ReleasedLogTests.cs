@@ -9,11 +9,16 @@ public sealed class ReleasedLogTests : IAsyncLifetime
 {
     private readonly MixedService _service = new();
 
-    public static TheoryData<Libraries> Releases => [Libraries.WithLogs, Libraries.LatestRelease];
+    public static TheoryData<Libraries> Releases => [Libraries.WithLogs, Libraries.BeforeDurableTopics, Libraries.LatestRelease];
+
+    [ReleasedFact]
+    public Task Files_of_the_latest_release_should_go_on_where_they_were() => GoOnFromFilesAsync(Libraries.LatestRelease, Libraries.Today);
 
     [ReleasedTheory]
-    [MemberData(nameof(Releases))]
-    public Task Files_of_the_release_should_go_on_where_they_were(Libraries release) => GoOnFromFilesAsync(release, Libraries.Today);
+    [Trait("Run", "Nightly")]
+    [InlineData(Libraries.WithLogs)]
+    [InlineData(Libraries.BeforeDurableTopics)]
+    public Task Files_of_an_earlier_release_should_go_on_where_they_were(Libraries release) => GoOnFromFilesAsync(release, Libraries.Today);
 
     [ReleasedTheory]
     [Trait("Run", "Nightly")]

@@ -28,12 +28,14 @@ public sealed class ReleasedPeerTests(ITestOutputHelper output) : IDisposable
     private int _lines;
 
     [ReleasedFact]
+    [Trait("Run", "Nightly")]
     public async Task Peers_of_all_versions_should_hear_everything_once()
     {
         var first = Start(Today, Listen);
         string[] join = [.. Listen, "--join", await ReportedAsync(first, "address")];
         var second = Start(Today, join);
         Start(ReleasedPrograms.BeforeSignatures, join);
+        var earlier = Start(ReleasedPrograms.BeforeDurableTopics, join);
         var latest = Start(ReleasedPrograms.Latest, join);
         var released = Start(ReleasedPrograms.BeforePacks, join);
         await Task.WhenAll(_peers.Skip(1).Select(peer => peer.JoinedAsync()));
@@ -42,7 +44,7 @@ public sealed class ReleasedPeerTests(ITestOutputHelper output) : IDisposable
         await PublishPacksAsync(through: first, released);
         await AllSayAsync(count: 200);
 
-        await AssertNoneRefusedOrHeardAgainAsync(first, second, latest, released);
+        await AssertNoneRefusedOrHeardAgainAsync(first, second, earlier, latest, released);
     }
 
     [ReleasedFact]
@@ -131,6 +133,21 @@ public sealed class ReleasedPeerTests(ITestOutputHelper output) : IDisposable
     }
 
     [ReleasedFact]
+    public async Task A_cluster_with_a_member_of_the_latest_release_should_hear_everything_once()
+    {
+        var port = Ports.FreeInARow(2);
+        var today = Start(Today, MemberAt(port, seedPort: port));
+        await today.ReadyAsync();
+        var released = Start(ReleasedPrograms.Latest, MemberAt(port + 1, seedPort: port));
+        await GreetAsync();
+
+        await AllSayAsync(count: 200);
+
+        await AssertNoneRefusedOrHeardAgainAsync(today, released);
+    }
+
+    [ReleasedFact]
+    [Trait("Run", "Nightly")]
     public async Task A_cluster_with_a_released_member_should_hear_everything_once()
     {
         var port = Ports.FreeInARow(3);
@@ -148,10 +165,11 @@ public sealed class ReleasedPeerTests(ITestOutputHelper output) : IDisposable
         await Poll.UntilAsync(
             async () => await CarriersAsync(second) is ["akkaRemote none", "tcp tls1.3"], () => "today's members do not link directly");
 
-        string[] Member(int number) => [.. Listen, "--cluster", $"127.0.0.1:{port + number}", "--cluster-seed", $"127.0.0.1:{port}"];
+        string[] Member(int number) => MemberAt(port + number, seedPort: port);
     }
 
     [ReleasedFact]
+    [Trait("Run", "Nightly")]
     public async Task A_selective_topic_should_be_broadcast_for_a_released_peer_and_arrive_once_behind_it()
     {
         var released = Start(ReleasedPrograms.BeforePacks, Listen);
@@ -193,6 +211,9 @@ public sealed class ReleasedPeerTests(ITestOutputHelper output) : IDisposable
         _http.Dispose();
         Directory.Delete(_folder, recursive: true);
     }
+
+    private static string[] MemberAt(int port, int seedPort) =>
+        [.. Listen, "--cluster", $"127.0.0.1:{port}", "--cluster-seed", $"127.0.0.1:{seedPort}"];
 
     private static async Task<string> ReportedAsync(NodeProcess peer, string field) =>
         (await peer.ReadyAsync()).GetProperty(field).GetString()!;

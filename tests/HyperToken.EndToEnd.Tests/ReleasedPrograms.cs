@@ -17,7 +17,11 @@ internal static class ReleasedPrograms
     /// <summary>The first release with log files, named subscriptions and groups.</summary>
     public static string WithLogs => Path.Combine(Folder, "5c140d6a");
 
-    public static string Latest => Path.Combine(Folder, "2f6d450c");
+    /// <summary>The last release without durable topics, whose relays hold every room.</summary>
+    public static string BeforeDurableTopics => Path.Combine(Folder, "2f6d450c");
+
+    /// <summary>Only the nightly run builds the others, so a test that needs one of those has the trait <c>Run=Nightly</c>.</summary>
+    public static string Latest => Path.Combine(Folder, "f8387604");
 }
 
 /// <summary>A test that is skipped unless the environment names the folder of the <see cref="ReleasedPrograms"/>.</summary>

@@ -3,17 +3,30 @@ using System.Text.Json;
 
 namespace HyperToken.EndToEnd.Tests;
 
-/// <summary>A released relay holds every room, and today's relays hold only some. They must still share all of them.</summary>
+/// <summary>Released relays and today's share all their rooms.</summary>
 public sealed class ReleasedRoomTests : IDisposable
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("rooms-").FullName;
     private readonly List<IDisposable> _started = [];
 
     [ReleasedFact]
-    [Trait("Category", "Slow")]
-    public async Task Rooms_should_open_from_a_released_folder_and_outlast_the_visit_of_a_released_relay()
+    public Task Rooms_should_open_from_a_folder_of_the_latest_release_and_outlast_a_visit_of_its_relay() =>
+        ShareRoomsWithAsync(ReleasedPrograms.Latest);
+
+    [ReleasedFact]
+    [Trait("Run", "Nightly")]
+    public Task Rooms_should_open_from_the_folder_of_a_relay_that_holds_all_rooms_and_outlast_its_visit() =>
+        ShareRoomsWithAsync(ReleasedPrograms.BeforeDurableTopics);
+
+    public void Dispose()
     {
-        var released = Start(ReleasedPrograms.Latest, "a");
+        _started.ForEach(each => each.Dispose());
+        Directory.Delete(_folder, recursive: true);
+    }
+
+    private async Task ShareRoomsWithAsync(string release)
+    {
+        var released = Start(release, "a");
         var kept = await KeepAsync(released, "FOLDER");
         await Poll.UntilAsync(() => Directory.GetFiles(Path.Combine(_folder, "a"), "*.room").Length == kept.Length, () => "not saved");
         released.Dispose();
@@ -27,7 +40,7 @@ public sealed class ReleasedRoomTests : IDisposable
         await Task.WhenAll(live.Select(page => page.WriteAsync("before")));
         await StatusShowsAsync(first, [.. kept, .. live.Select(page => page.Room)]);
 
-        released = Start(ReleasedPrograms.Latest, "e", join);
+        released = Start(release, "e", join);
         await KnowAsync([released, .. relays]);
         await OpenAsync(released, kept);
         kept = [.. kept, .. await KeepAsync(released, "VISITOR")];
@@ -49,12 +62,6 @@ public sealed class ReleasedRoomTests : IDisposable
             Assert.All(["before", "key during 0", "key during 1"], key => Assert.Contains(key, late.Received));
             await ShareAsync("after", [page, late]);
         }));
-    }
-
-    public void Dispose()
-    {
-        _started.ForEach(each => each.Dispose());
-        Directory.Delete(_folder, recursive: true);
     }
 
     private static async Task<string> ReportedAsync(NodeProcess relay, string field) =>

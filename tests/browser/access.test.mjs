@@ -3,12 +3,11 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { startRelay, startRelayWith } from '../compat/relay.mjs';
+import { releasedProgram, startRelay, startRelayWith } from '../compat/relay.mjs';
 import { folder, inSeconds, jwt, keyFile } from './jwt.mjs';
 import { Network } from './network.mjs';
 import { connectPair, moduleAddress, numbers, Page, until, window } from './page.mjs';
 
-const released = process.env.RELEASED_PROGRAMS;
 const errorsOf = page => page.details('error').map(({ message }) => message);
 
 /** Returns a function that opens pages at a relay, which all close with the test. */
@@ -21,7 +20,7 @@ function pagesAt(t, relay) {
     return (options, address = relay.ready.clients) => pages[pages.push(new Page(address, options)) - 1];
 }
 
-for (const program of [undefined, ...released ? [`${released}/2f6d450c/hypertoken`] : []]) {
+for (const program of [undefined, ...[releasedProgram('2f6d450c')].filter(Boolean)]) {
     test(`a page that its room refuses is not in the lobby of ${program ? 'a released' : "today's"} relay`, async t => {
         const relay = await startRelayWith({ program, variables: { HYPERTOKEN__RELAY__ROOM__MAX_MEMBERS: '1' } });
         const [open, network] = [pagesAt(t, relay), await Network.to(relay)];

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { after, test } from 'node:test';
 import { WebSocket } from 'ws';
 import { Meter } from '../../src/HyperToken.Relay/Browser/forwarding/meter.js';
-import { startRelay, startRelayWith } from '../compat/relay.mjs';
+import { releasedProgram, startRelay, startRelayWith } from '../compat/relay.mjs';
 import { FakeConnection, RecordingSocket } from './fake-webrtc.mjs';
 import { download, moduleAddress, numbers, Page, until } from './page.mjs';
 
@@ -248,10 +248,10 @@ test('a link\'s rate leaves out idle time and round trips, and its loss the chec
     assert.deepEqual(await transfer(400_000, 19, 8), [800_000, 0.2]);
 });
 
-const released = process.env.RELEASED_PROGRAMS;
+const released = releasedProgram('5c140d6a');
 
 test('the module and the relay of 5c140d6a work beside pages that forward', { skip: !released }, async t => {
-    const old = await startRelayWith({ program: `${released}/5c140d6a/hypertoken` }, '--join', relay.ready.clients);
+    const old = await startRelayWith({ program: released }, '--join', relay.ready.clients);
     const { HyperToken: Released } = await import(await download(old, 'hypertoken.js'));
 
     // Nothing is said until all are there: through another relay, a newcomer can hear broadcasts from before it came.

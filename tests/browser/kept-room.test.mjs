@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { WebSocket } from 'ws';
-import { startRelay, startRelayWith } from '../compat/relay.mjs';
+import { releasedProgram, startRelay, startRelayWith } from '../compat/relay.mjs';
 import { download, numbers, Page, until } from './page.mjs';
 
 const folder = mkdtempSync(join(tmpdir(), 'hypertoken-'));
@@ -172,26 +172,28 @@ for (const [alg, [key, signText]] of Object.entries(signers)) test(`a JWT with $
     await guarded.stop();
 });
 
-const released = process.env.RELEASED_PROGRAMS;
+for (const commit of ['5c140d6a', 'f8387604']) {
+    const program = releasedProgram(commit);
 
-test('pages of 5c140d6a and new ones share state and one host, over an old and a new relay', { skip: !released }, async () => {
-    const old = await startRelayWith({ program: `${released}/5c140d6a/hypertoken` }, '--join', relay.ready.clients);
-    const { HyperToken: Released } = await import(await download(old, 'hypertoken.js'));
-    const pages = [];
-    for (const [at, Client] of [[relay, Released], [relay], [old], [old, Released], [relay]]) {
-        pages.push(await enter(at, { room: 'MIXED', me: pages.length }, Client));
-        pages.at(-1).client.state[pages.length] = true;
-        await until(() => pages.every(({ client }) => client.peers.size === pages.length - 1 && client.state[pages.length]));
-    }
+    test(`pages of release ${commit} and new ones share state and one host, over both kinds of relay`, { skip: !program }, async () => {
+        const old = await startRelayWith({ program }, '--join', relay.ready.clients);
+        const { HyperToken: Released } = await import(await download(old, 'hypertoken.js'));
+        const pages = [];
+        for (const [at, Client] of [[relay, Released], [relay], [old], [old, Released], [relay]]) {
+            pages.push(await enter(at, { room: `MIXED-${commit}`, me: pages.length }, Client));
+            pages.at(-1).client.state[pages.length] = true;
+            await until(() => pages.every(({ client }) => client.peers.size === pages.length - 1 && client.state[pages.length]));
+        }
 
-    pages.forEach(({ client }) => client.broadcast('said', client.me));
-    await until(() => pages.every(page => page.payloads('said').length === 4 && Object.keys(page.client.state).length === 5));
-    await until(() => pages.filter(({ client }) => client.isHost).length === 1);
-    for (const page of pages) {
-        const others = numbers(5).filter(me => me !== page.client.me);
-        assert.deepEqual([page.details('joined').map(({ me }) => me).sort(), page.details('error')], [others, []]);
-    }
+        pages.forEach(({ client }) => client.broadcast('said', client.me));
+        await until(() => pages.every(page => page.payloads('said').length === 4 && Object.keys(page.client.state).length === 5));
+        await until(() => pages.filter(({ client }) => client.isHost).length === 1);
+        for (const page of pages) {
+            const others = numbers(5).filter(me => me !== page.client.me);
+            assert.deepEqual([page.details('joined').map(({ me }) => me).sort(), page.details('error')], [others, []]);
+        }
 
-    closeAll(pages);
-    await old.stop();
-});
+        closeAll(pages);
+        await old.stop();
+    });
+}

@@ -4,7 +4,7 @@ import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { after, before, test } from 'node:test';
 import { WebSocket } from 'ws';
-import { startRelay, startRelayWith } from '../compat/relay.mjs';
+import { releasedProgram, startRelay, startRelayWith } from '../compat/relay.mjs';
 import { mockClock, download, numbers, Page, until } from './page.mjs';
 
 const token = 'a+b/c+0123456789abcdef=';
@@ -199,11 +199,11 @@ test('the round trip is measured anew while the page looks at it', async t => {
     await until(() => roundTrip() < 5000);
 });
 
-const released = process.env.RELEASED_PROGRAMS;
+const released = releasedProgram('bb3fb8d');
 
 for (const age of ['new', 'released'])
     test(`pages with the released module share a room with new ones, at a ${age} relay`, { skip: !released }, async () => {
-        const old = await startRelayWith({ program: `${released}/bb3fb8d/hypertoken` });
+        const old = await startRelayWith({ program: released });
         const at = age === 'new' ? await startRelay() : old;
         const { HyperToken: Released } = await import(await download(old, 'hypertoken.js'));
         const first = new Page(at.ready.clients, { exactRoom: 'Mixed', me: 'Ann' });

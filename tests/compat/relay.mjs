@@ -1,11 +1,18 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
+import { existsSync } from 'node:fs';
 import { createInterface } from 'node:readline';
 import { after } from 'node:test';
 import { fileURLToPath } from 'node:url';
 
 const built = fileURLToPath(new URL('../../src/HyperToken.Node/bin/Release/net10.0/hypertoken', import.meta.url));
 const hypertoken = process.env.HYPERTOKEN ?? built;
+
+/** Returns the program of a release, or undefined if .ci/build-released has not built it. */
+export function releasedProgram(commit) {
+    const program = `${process.env.RELEASED_PROGRAMS}/${commit}/hypertoken`;
+    return existsSync(program) ? program : undefined;
+}
 
 // On a busy machine, relays answer each other late. None of these tests waits for a relay to notice that another is dead.
 const env = {

@@ -8,8 +8,15 @@ public sealed class RoomFaultTests
 {
     private static readonly int[] MovesDuringGreeting = [657, 814];
 
-    public static TheoryData<int> Seeds =>
-        [.. Enumerable.Range(1, int.Parse(Environment.GetEnvironmentVariable("HYPERTOKEN_ROOM_SEEDS") ?? "5")).Union(MovesDuringGreeting)];
+    public static TheoryData<int> Seeds
+    {
+        get
+        {
+            var first = int.Parse(Environment.GetEnvironmentVariable("HYPERTOKEN_FIRST_ROOM_SEED") ?? "1");
+            var count = int.Parse(Environment.GetEnvironmentVariable("HYPERTOKEN_ROOM_SEEDS") ?? "5");
+            return [.. Enumerable.Range(first, count).Union(MovesDuringGreeting)];
+        }
+    }
 
     [Theory]
     [Trait("Category", "Slow")]

@@ -29,6 +29,7 @@ public sealed class FullLineTests
 
     [Theory]
     [Trait("Category", "Slow")]
+    [Trait("Run", "Nightly")]
     [InlineData(Topology.Kademlia, 100_000)]
     [InlineData(Topology.Hybrid, 500_000)]
     public void Overloaded_lines_stay_useful_and_all_that_was_accepted_arrives_once(Topology topology, long bandwidth)

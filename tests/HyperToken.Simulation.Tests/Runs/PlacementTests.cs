@@ -65,6 +65,7 @@ public sealed class PlacementTests
 
     [Fact]
     [Trait("Category", "Slow")]
+    [Trait("Run", "Nightly")]
     public void Supernodes_on_slow_lines_should_step_down_once_traffic_saturates_them()
     {
         var run = new SimulationRun(Busy, null, default);

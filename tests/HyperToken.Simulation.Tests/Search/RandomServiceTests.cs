@@ -78,8 +78,9 @@ public sealed class RandomServiceTests
     /// <summary>Prints all findings in full, which xUnit's comparisons do not.</summary>
     private static void AssertNone(string[] findings) => Assert.True(findings is [], string.Join('\n', findings));
 
+    /// <summary><see cref="FaultSearchTests"/> runs the services of the first twenty seeds.</summary>
     private static IEnumerable<int> Seeds() => Enumerable.Range(
-        1, int.Parse(Environment.GetEnvironmentVariable("HYPERTOKEN_SERVICE_SEEDS") ?? "30", CultureInfo.InvariantCulture));
+        21, int.Parse(Environment.GetEnvironmentVariable("HYPERTOKEN_SERVICE_SEEDS") ?? "10", CultureInfo.InvariantCulture));
 
     private static IEnumerable<SimulatedSubscriber> SubscribersOf(SimulatedService service) =>
         service.Nodes.SelectMany(node => node.Subscribers);

@@ -44,6 +44,7 @@ public sealed class HybridTopologyTests
 
     [Fact]
     [Trait("Category", "Slow")]
+    [Trait("Run", "Nightly")]
     public void Any_number_of_threads_should_make_the_same_run() =>
         Assert.Equal(
             new SimulationRun(Options, null, default).Run().TraceHash,
