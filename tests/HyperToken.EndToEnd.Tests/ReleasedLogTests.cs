@@ -85,16 +85,18 @@ public sealed class ReleasedLogTests : IAsyncLifetime
         var publisher = _service.Add("publisher");
         var (released, today) = (_service.Add("released", isMember: true), _service.Add("today", isMember: true));
         await _service.StartAsync(publisher, Libraries.Today, seed: publisher);
-        await _service.StartAsync(released, release, seed: publisher);
 
-        // Today's dispatcher passes messages on only while its own member is busy.
-        await _service.StartAsync(today, Libraries.Today, seed: publisher, $"{second}\n{ServiceProgram.Work}.member = 100 ms");
+        // The dispatchers of today and of the latest release pass messages on only while their own member is busy.
+        const string busy = $"{ServiceProgram.Work}.member = 100 ms";
+        var releasedPace = release == Libraries.LatestRelease ? busy : "";
+        await _service.StartAsync(released, release, seed: publisher, releasedPace);
+        await _service.StartAsync(today, Libraries.Today, seed: publisher, $"{second}\n{busy}");
         _service.OnTick = PublishUnlessBehind;
         await ShareAsync(dispatcher: released, today);
 
         // The oldest node with a member dispatches.
         await _service.StopAsync(released);
-        await _service.StartAsync(released, release, seed: publisher, second);
+        await _service.StartAsync(released, release, seed: publisher, $"{second}\n{releasedPace}");
         await ShareAsync(dispatcher: today, released);
         await _service.StopAsync(today);
         await _service.StartAsync(today, Libraries.Today, seed: publisher, second);
