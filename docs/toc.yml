@@ -72,6 +72,7 @@
     - href: explanation/regions.md
     - href: explanation/log.md
     - href: explanation/durable-topics.md
+    - href: explanation/life-cycle.md
     - href: explanation/claims.md
     - href: explanation/federation.md
     - href: explanation/security.md

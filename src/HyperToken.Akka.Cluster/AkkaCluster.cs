@@ -17,6 +17,10 @@ internal sealed class AkkaCluster(ActorSystem system) : ICluster
     public bool IsJoining =>
         !_cluster.IsTerminated && _cluster.SelfMember.Status is MemberStatus.Removed or MemberStatus.Joining or MemberStatus.WeaklyUp;
 
+    public bool HasMembers => !_cluster.State.Members.IsEmpty;
+
+    public bool IsSingleProcess => SingleProcess.Is(system);
+
     public string? ExpulsionReason { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
 
     public void ReportMembersTo(IActorRef peer, Func<IEnumerable<string>> linked, TimeSpan grace)
@@ -32,7 +36,7 @@ internal sealed class AkkaCluster(ActorSystem system) : ICluster
 
     public IEnumerable<string> Advise()
     {
-        if (SingleProcess.Is(system))
+        if (IsSingleProcess)
         {
             yield return "It runs as a single process. To form a cluster, set akka.actor.provider = cluster and akka.cluster.seed-nodes.";
             yield break;

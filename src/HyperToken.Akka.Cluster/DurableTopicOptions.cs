@@ -11,6 +11,12 @@ public sealed record DurableTopicOptions(string Topic)
     /// <summary>The number of nodes that have a message when its publish call completes: by default 2, and at most all replicas.</summary>
     public int? Copies { get; init; }
 
+    /// <summary>
+    /// The number of copies without which a publish call is refused, even if the cluster has fewer members: by default 1, so that a single
+    /// process works. Use 2 in production, where a node that is alone has lost its cluster.
+    /// </summary>
+    public int? MinCopies { get; init; }
+
     /// <summary>How long confirmed messages stay; by default as long as broadcasts. Unconfirmed ones stay whatever their age.</summary>
     public TimeSpan? KeepFor { get; init; }
 

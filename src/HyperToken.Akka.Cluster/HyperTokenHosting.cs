@@ -12,8 +12,8 @@ public static class HyperTokenHosting
     /// <summary>
     /// Starts the peer of this node together with the actor system. <see cref="ClusterPeer.Of"/> returns it, and the registry has its actor
     /// under <see cref="HyperTokenPeer"/>. Actors that subscribe on start belong in a later <c>WithActors</c> call. The health check
-    /// <c>hypertoken</c>, tagged <c>ready</c>, reports whether the peer has reached other peers. On SIGTERM the web server answers its last
-    /// requests before the peer leaves.
+    /// <c>hypertoken</c>, tagged <c>ready</c>, reports whether the peer has reached other peers, and has copied its share. On SIGTERM the
+    /// web server answers its last requests before the peer leaves.
     /// </summary>
     /// <remarks><c>AddHyperToken</c> does this too, registers <c>ITopics</c>, and reads the host's configuration.</remarks>
     /// <param name="akka">The actor system. It must be a cluster node.</param>
@@ -48,8 +48,11 @@ public static class HyperTokenHosting
         if (Cluster.Get(system).State.Members.IsEmpty)
             return HealthCheckResult.Unhealthy("This node has not joined its cluster.");
 
-        return peer.NotReadyReason is { } obstacle
-            ? HealthCheckResult.Unhealthy($"The HyperToken peer is alone. {obstacle}")
+        if (peer.NotReadyReason is { } obstacle)
+            return HealthCheckResult.Unhealthy($"The HyperToken peer is alone. {obstacle}");
+
+        return peer.Memory.LifeCycle.WhyNotReady() is { } awaited
+            ? HealthCheckResult.Unhealthy($"The HyperToken peer does not hold its share yet. {awaited}")
             : HealthCheckResult.Healthy();
     }
 }

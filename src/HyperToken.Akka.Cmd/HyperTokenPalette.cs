@@ -51,6 +51,12 @@ internal static class HyperTokenPalette
             "Switches the peer to another strategy.",
             [new(NameSwitch, "name", $"One of {StrategyNames}."), Peer],
             SwitchStrategyAsync) { IsChange = true },
+        Query("lifecycle", "lifecycle", "Shows whether the node is catching up, ready or draining, and which copies are missing."),
+        new("drain", "Hands what the node keeps to the others, and returns when its disk may be deleted.", [Peer], DrainAsync)
+        {
+            IsChange = true,
+        },
+        new("undo-drain", "Makes a drained node keep its share again.", [Peer], UndoDrainAsync) { IsChange = true },
         new("leave", "Makes the peer leave its network, and stops it.", [Peer], LeaveAsync) { IsChange = true },
     ];
 
@@ -90,6 +96,18 @@ internal static class HyperTokenPalette
         var peer = invocation.Peer;
         await peer.SwitchStrategyAsync(strategy).ConfigureAwait(false);
         return await new PeerInspector(peer).PeerAsync().ConfigureAwait(false);
+    }
+
+    private static async Task<object> DrainAsync(CommandInvocation invocation)
+    {
+        await invocation.Peer.DrainAsync().ConfigureAwait(false);
+        return await AskAsync(invocation, "lifecycle").ConfigureAwait(false);
+    }
+
+    private static async Task<object> UndoDrainAsync(CommandInvocation invocation)
+    {
+        await invocation.Peer.UndoDrainAsync().ConfigureAwait(false);
+        return await AskAsync(invocation, "lifecycle").ConfigureAwait(false);
     }
 
     private static async Task<object> LeaveAsync(CommandInvocation invocation)

@@ -5,6 +5,7 @@ using Akka.Event;
 using Akka.Streams;
 using HyperToken.Components;
 using HyperToken.Configuration;
+using HyperToken.LifeCycle;
 using HyperToken.Links;
 using HyperToken.Links.Sockets;
 using HyperToken.Log;
@@ -38,6 +39,7 @@ public sealed class HyperTokenExtension : IExtension
 {
     private readonly ShutdownTask _subscriptionShutdownTask;
     private readonly ShutdownTask _memberShutdownTask;
+    private readonly ILoggingAdapter _lifeCycleLog;
 
     internal HyperTokenExtension(ExtendedActorSystem system)
     {
@@ -57,13 +59,15 @@ public sealed class HyperTokenExtension : IExtension
         // Not the system's default materializer, which the application may shut down.
         Materializer = ActorMaterializer.Create(system, namePrefix: "hypertoken-packs");
         LimitLog = new LimitLog(log);
+        _lifeCycleLog = Logging.GetLogger(system, typeof(PeerLifeCycle));
         Guardian = system.ActorOf(Props.Create<HyperTokenGuardian>().WithDeploy(Deploy.Local), "hypertoken");
 
         ClaimFiles = new ClaimFiles(props =>
             Guardian.Ask<IActorRef>(new HyperTokenGuardian.StartCompanion(props, "claims"), Settings.AskTimeout));
 
         // Relays close first: they need a running peer to publish that their clients have disconnected.
-        RelayShutdownTask = new ShutdownTask(system, CoordinatedShutdown.PhaseServiceUnbind, "hypertoken-close-relays");
+        RelayShutdownTask =
+            new ShutdownTask(system, CoordinatedShutdown.PhaseServiceUnbind, DrainPhase.NameIn(system), "hypertoken-close-relays");
         _subscriptionShutdownTask =
             new ShutdownTask(system, CoordinatedShutdown.PhaseServiceRequestsDone, DrainPhase.NameIn(system), "hypertoken-save-cursors");
         PeerShutdownTask = new ShutdownTask(system, LeavePhase.OfPeers.Name, "hypertoken-leave");
@@ -148,10 +152,12 @@ public sealed class HyperTokenExtension : IExtension
 
         contact = contact.With(settings.Peer.Region);
         settings = SettingsOf(contact, settings, options);
-        var log = new LogHandle(this, contact, keys, settings, options.Cluster);
+        var lifeCycle = new PeerLifeCycle(Clock, _lifeCycleLog);
+        var log = new LogHandle(this, contact, keys, settings, options.Cluster, lifeCycle);
         var memory = new PeerMemory(contact, settings, new NodeParts(this, log))
         {
             Authentication = keys is null ? null : new PeerAuthentication(keys, settings),
+            LifeCycle = lifeCycle,
         };
         if (memory.Authentication?.Tls.Certificate is { } certificate)
         {

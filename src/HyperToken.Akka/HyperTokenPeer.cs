@@ -1,6 +1,7 @@
 using Akka.Actor;
 using HyperToken.Configuration;
 using HyperToken.Inspection;
+using HyperToken.LifeCycle;
 using HyperToken.Links;
 using HyperToken.Links.Channels;
 using HyperToken.Links.Tls;
@@ -44,6 +45,8 @@ public sealed class HyperTokenPeer : IAsyncDisposable
         _connections = new PeerConnections(this);
         _shutdown = new PeerShutdown(this, _requester);
         Sender = new PeerSender(this, _requester);
+        Drain = new PeerDrain(this, _requester);
+        memory.LifeCycle.HasJoined = () => NotReadyReason is null && log.Cluster?.HasMembers != false;
     }
 
     /// <summary>The peer's id.</summary>
@@ -69,6 +72,11 @@ public sealed class HyperTokenPeer : IAsyncDisposable
 
     internal PeerSender Sender { get; }
 
+    internal PeerDrain Drain { get; }
+
+    /// <summary>Dials the bootstrap peers without waiting for their back-off; null if the peer has none outside a cluster.</summary>
+    internal Action? DialSeedsNow { get; set; }
+
     /// <summary>Proves the peer's id on its connections. Available only if the peer has <see cref="Keys"/>.</summary>
     internal PeerAuthentication Authentication => Memory.Authentication!;
 
@@ -88,6 +96,9 @@ public sealed class HyperTokenPeer : IAsyncDisposable
 
     /// <summary>Whether a graceful shutdown was requested, so that the peer's stop is not a crash.</summary>
     internal bool IsLeaveRequested => _shutdown.IsRequested;
+
+    /// <inheritdoc cref="PeerShutdown.LeavesAtShutdown"/>
+    internal bool LeavesAtShutdown => _shutdown.LeavesAtShutdown;
 
     /// <summary>Exchanges status requests with other peers; null if it was not started.</summary>
     internal NetworkStatus? Status { get; set; }
@@ -302,10 +313,33 @@ public sealed class HyperTokenPeer : IAsyncDisposable
     public Task<PeerReport> InspectAsync() => _requester.AskAsync<PeerReport>(PeerRequests.GetReport.Instance);
 
     /// <summary>
-    /// Leaves the network and stops. The peer waits until others have acknowledged its last messages, for
-    /// <c>hypertoken.publish.leave-wait</c> at most, and says goodbye to its neighbours.
+    /// Hands what this node keeps for others to the nodes that stay: durable messages, cursors, rooms, removed users and claims. The task
+    /// completes when the node's disk may be deleted. The node keeps running, and takes no new copies until
+    /// <see cref="UndoDrainAsync"/>, also after a failure.
     /// </summary>
-    public Task LeaveAsync() => LeaveAsync(Settings.Publish.LeaveWait);
+    /// <param name="stop">Cancels the wait, but not the drain.</param>
+    /// <exception cref="DrainException">No other node stays, or copying has made no progress for ten seconds.</exception>
+    public Task DrainAsync(CancellationToken stop = default) => Drain.DrainAsync(progress: null, stop);
+
+    /// <inheritdoc cref="DrainAsync(CancellationToken)"/>
+    /// <param name="progress">Called about once a second, on any thread.</param>
+    /// <param name="stop">Cancels the wait, but not the drain.</param>
+    public Task DrainAsync(IProgress<DrainProgress> progress, CancellationToken stop = default)
+    {
+        ArgumentNullException.ThrowIfNull(progress);
+        return Drain.DrainAsync(progress, stop);
+    }
+
+    /// <summary>Ends a drain, so that the node keeps its share again.</summary>
+    /// <exception cref="PeerUnavailableException">The peer is stopping.</exception>
+    public Task UndoDrainAsync() => Drain.UndoAsync();
+
+    /// <summary>
+    /// Leaves the network and stops. The peer first hands over what it keeps for others, while that makes progress and its host allows.
+    /// It then waits until others have acknowledged its last messages, for <c>hypertoken.publish.leave-wait</c> at most, and says goodbye
+    /// to its neighbours. If you set that time, it limits both steps together.
+    /// </summary>
+    public Task LeaveAsync() => _shutdown.LeaveAsync(Settings.Publish.LeaveWait, DrainPhase.HandOverLimitOf(this));
 
     /// <summary>Hands buffered messages to the links and stops the peer, without awaiting acknowledgements or saying goodbye.</summary>
     public Task KillAsync() => _shutdown.KillAsync();
@@ -343,7 +377,10 @@ public sealed class HyperTokenPeer : IAsyncDisposable
 
     internal void RefuseStrangers(bool evenIfDialled) => _connections.RefuseStrangers(evenIfDialled);
 
-    internal Task LeaveAsync(TimeSpan wait) => _shutdown.LeaveAsync(wait);
+    internal Task LeaveAsync(TimeSpan wait) => _shutdown.LeaveAsync(wait, handOverLimit: wait);
+
+    /// <inheritdoc cref="PeerDrain.HandOverBeforeStopAsync"/>
+    internal Task HandOverBeforeStopAsync() => Drain.HandOverBeforeStopAsync(DrainPhase.HandOverLimitOf(this));
 
     internal Task LeaveAtShutdownAsync(LeavePhase phase) => _shutdown.LeaveAtShutdownAsync(phase);
 

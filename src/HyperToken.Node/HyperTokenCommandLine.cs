@@ -5,6 +5,7 @@ using HyperToken.Configuration;
 using HyperToken.Node.Claims;
 using HyperToken.Node.CommandLine;
 using HyperToken.Node.Configuration;
+using HyperToken.Node.Drain;
 using HyperToken.Node.Health;
 using HyperToken.Node.Inspect;
 using HyperToken.Node.MessageLog;
@@ -107,6 +108,7 @@ internal static class HyperTokenCommandLine
         root.Subcommands.Add(StatusCommand.Create());
         root.Subcommands.Add(InspectCommand.Create());
         root.Subcommands.Add(SubscriptionsCommand.Create());
+        root.Subcommands.Add(DrainVerb.Create());
         root.Subcommands.Add(ReloadCommand.Create());
         root.Subcommands.Add(LogCommand.Create());
         root.Subcommands.Add(HealthCommand.Create());

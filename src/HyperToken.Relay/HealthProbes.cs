@@ -34,8 +34,11 @@ internal sealed class HealthProbes
         if (peer.ExpulsionReason is { } expulsion)
             return RefuseAsync(context, expulsion);
 
-        return peer.NotReadyReason is { } reason
-            ? RefuseAsync(context, $"The {_name} is alone. {reason}")
+        if (peer.NotReadyReason is { } reason)
+            return RefuseAsync(context, $"The {_name} is alone. {reason}");
+
+        return peer.Memory.LifeCycle.WhyNotReady() is { } awaited
+            ? RefuseAsync(context, $"The {_name} does not hold its share yet. {awaited}")
             : WriteAsync(context, new { ready = true });
     }
 

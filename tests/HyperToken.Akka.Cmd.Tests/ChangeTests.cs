@@ -12,6 +12,8 @@ public sealed class ChangeTests
     [Theory]
     [InlineData("broadcast -t hello")]
     [InlineData("strategy -n naive")]
+    [InlineData("drain")]
+    [InlineData("undo-drain")]
     [InlineData("leave")]
     [InlineData("retry -n billing -i all")]
     [InlineData("skip -n billing -i all")]
@@ -58,6 +60,16 @@ public sealed class ChangeTests
 
         Assert.Matches("\nstrategy +naive\n", answer);
         Assert.Equal(RoutingStrategy.Naive, (await peer.InspectAsync()).Strategy);
+    }
+
+    [Fact]
+    public async Task A_peer_should_drain_until_that_is_undone()
+    {
+        await using var pbm = new Terminal(Allowed);
+        await pbm.StartPeersAsync(2);
+
+        Assert.StartsWith("stage  drained\n", await pbm.TypeAsync("hypertoken drain -p 01"));
+        Assert.StartsWith("stage  ready\n", await pbm.TypeAsync("hypertoken undo-drain -p 01"));
     }
 
     [Fact]

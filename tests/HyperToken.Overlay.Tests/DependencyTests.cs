@@ -18,7 +18,7 @@ public sealed class DependencyTests
     private static readonly string[] Layers =
     [
         // The overlay.
-        Core, "Strategy", "Identity", "Ordering", "Wire", "Kademlia", "Handshake", "Keepers",
+        Core, "LifeCycle", "Strategy", "Identity", "Ordering", "Wire", "Kademlia", "Handshake", "Keepers",
         "Supernode", "Records", "Broadcast", "Claims", "Joining", "Peer",
 
         // Messaging.

@@ -11,7 +11,7 @@ public sealed class InstallationTests(PackedFolder folder)
     private const string Cluster = "HyperToken.Akka.Cluster";
 
     [Theory]
-    [InlineData("docs/tutorials/akka-service.md", Cluster)]
+    [InlineData("docs/tutorials/akka-service.md", Cluster, "HyperToken.Akka.Sqlite")]
     [InlineData(Installation.Recipe, Cluster, "HyperToken.Akka.Hyperion", "HyperToken.Akka.Discovery")]
     public async Task The_documented_installation_should_give_one_current_version_of_Akka(string document, params string[] libraries)
     {

@@ -54,7 +54,7 @@ public sealed partial class TutorialTests(PackedFolder folder)
         string[] blocks = [.. CodeBlock().Matches(File.ReadAllText(Repository.PathOf(Tutorial))).Select(match => match.Groups[1].Value)];
         var packages = Installation.PackagesIn(Tutorial).ToLookup(package => package.Name.StartsWith("Akka", StringComparison.Ordinal));
         var cluster = blocks[1].Replace(":4053\"", $":{_ports[0]}\"").Replace(":4054\"", $":{_ports[1]}\"");
-        folder.WriteProject("Orders", ["HyperToken.Akka.Cluster"], packages[true]);
+        folder.WriteProject("Orders", ["HyperToken.Akka.Cluster", "HyperToken.Akka.Sqlite"], packages[true]);
         Edit("Orders", "Microsoft.NET.Sdk", "Microsoft.NET.Sdk.Web");
         folder.Write("Orders/Program.cs", blocks[0].Replace(".WithTopicHandler", $"{cluster}.WithTopicHandler"));
 
@@ -68,7 +68,7 @@ public sealed partial class TutorialTests(PackedFolder folder)
     }
 
     private RunningProgram Start(int port) => new(
-        new("dotnet", ["Orders.dll", "--cluster-port", $"{port}", "--urls", "http://127.0.0.1:0"])
+        new("dotnet", ["Orders.dll", "--cluster-port", $"{port}", "--log", $"{port}.db", "--urls", "http://127.0.0.1:0"])
         {
             WorkingDirectory = folder.PathOf("published"),
         });

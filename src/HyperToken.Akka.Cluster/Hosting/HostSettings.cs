@@ -125,6 +125,7 @@ internal sealed class HostSettings
         ["topic"] = topic?.Topic ?? "",
         ["replicas"] = topic?.Replicas,
         ["copies"] = topic?.Copies,
+        ["min-copies"] = topic?.MinCopies,
         ["keep-for"] = HoconOf(topic?.KeepFor),
         ["keep-bytes"] = topic?.KeepBytes,
     }.Where(option => option.Value is not null).ToDictionary();

@@ -186,6 +186,9 @@ internal sealed class NodeParts
         _outbox.Flush();
     }
 
+    /// <summary>Tells the log, if it runs, whether the peer drains.</summary>
+    public void FollowDrain() => _outbox.Signal(new DrainingChanged(_blueprint.Memory.LifeCycle.IsDraining));
+
     /// <summary>Gives the log the peer's last broadcasts, and notifies it that the peer is leaving.</summary>
     public void HandOverLog()
     {
@@ -200,6 +203,9 @@ internal sealed class NodeParts
             return Log;
 
         Introduce(NodePart.Log, _log.Start(_self, Topics?.Actor), other: NodePart.Topics);
+        if (_blueprint.Memory.LifeCycle.IsDraining)
+            FollowDrain();
+
         _onLogStarted();
         return Log = new PeerLog(_log, _blueprint, _outbox);
     }

@@ -15,7 +15,7 @@ internal static class DurableTopicsSetting
     private const string Entry = "entry";
     private const string Example = """a list such as ["orders", {topic = "invoices.>", replicas = 5}]""";
 
-    public static IReadOnlyList<string> Options { get; } = ["topic", "replicas", "copies", "keep-for", "keep-bytes"];
+    public static IReadOnlyList<string> Options { get; } = ["topic", "replicas", "copies", "min-copies", "keep-for", "keep-bytes"];
 
     public static IReadOnlyList<DurableDeclaration> Read(Config config)
     {
@@ -59,7 +59,11 @@ internal static class DurableTopicsSetting
 
         var reader = new SettingsReader(entry.AtKey(Entry), Entry);
         var replicas = Option("replicas", name => reader.Int(name, 1, LogFrame.MaxReplicas)) ?? topic.Replicas;
-        var copies = Option("copies", name => reader.Int(name, 1, LogFrame.MaxReplicas)) ?? Math.Min(topic.Copies, replicas);
+        var minCopies = Option("min-copies", name => reader.Int(name, 1, LogFrame.MaxReplicas)) ?? topic.MinCopies;
+        var copies = Option("copies", name => reader.Int(name, 1, LogFrame.MaxReplicas))
+            ?? Math.Max(minCopies, Math.Min(topic.Copies, replicas));
+        if (minCopies > copies)
+            throw Invalid($"'{topic.Name}' with min-copies {minCopies} and copies {copies}", "min-copies of at most copies");
         if (copies > replicas)
             throw Invalid($"'{topic.Name}' with {copies} copies on {replicas} replicas", "at most as many copies as replicas");
 
@@ -71,6 +75,7 @@ internal static class DurableTopicsSetting
         {
             Replicas = replicas,
             Copies = copies,
+            MinCopies = minCopies,
             KeepFor = Option("keep-for", _ => LogSection.ReadKeepFor(reader)),
             KeepBytes = Option("keep-bytes", _ => LogSection.ReadKeepBytes(reader)),
         };

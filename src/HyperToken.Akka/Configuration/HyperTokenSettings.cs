@@ -342,7 +342,7 @@ public sealed record HyperTokenSettings
         MaxWaiting = reader.Int("max-waiting", 0, 1_000_000),
         MaxWait = reader.Duration("max-wait", TimeSpan.FromMilliseconds(10), TimeSpan.FromHours(1)),
         ConfiguredMaxUnacknowledged = reader.IntOrDefault("max-unacknowledged", 1, 1_000_000),
-        LeaveWait = reader.Duration("leave-wait", TimeSpan.Zero, TimeSpan.FromMinutes(5)),
+        ConfiguredLeaveWait = reader.DurationIfSet("leave-wait", TimeSpan.Zero, TimeSpan.FromMinutes(5)),
     };
 }
 

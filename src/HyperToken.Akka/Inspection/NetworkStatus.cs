@@ -3,6 +3,7 @@ using System.Diagnostics;
 using System.Reflection;
 using Akka.Actor;
 using HyperToken.Components;
+using HyperToken.Log;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Payloads;
 using HyperToken.Overlay.Status;
@@ -140,6 +141,7 @@ public sealed class NetworkStatus
                 : UpdateMissing(inTime.ToDictionary(answer => answer.Key, answer => answer.Value.Status), report);
             var isolationReason = reach.Reached == 0 ? _peer.IsolationReason ?? _peer.NotReadyReason : null;
             var own = await DescribeAsync().ConfigureAwait(false);
+            NodeStatus[] statuses = [own, .. inTime.Select(answer => answer.Value.Status)];
             var self = NodeView.Of(_peer.Id, own, answerMs: 0);
             return new NetworkView(
                 _peer.Id.ToString(), reach.Reached + 1, reach.IsComplete && missing.Length == 0 && isolationReason is null, isSample,
@@ -149,8 +151,8 @@ public sealed class NetworkStatus
                 WhyAlone = isolationReason,
                 Left = left,
                 Region = report.Region,
-                DurableTopics = DurableTopicView.Merge(
-                    inTime.Select(answer => answer.Value.Status).Prepend(own).Select(status => (status.Name, status.DurableTopics))),
+                DurableTopics = DurableTopicView.Merge(statuses.Select(status => (status.Name, status.DurableTopics))),
+                Stop = StopAdvice.Of(statuses, isSample),
             };
         }
         finally
@@ -248,11 +250,20 @@ public sealed class NetworkStatus
             Topics = [.. topics.Take(NodeStatus.MaxTopics)],
             TopicCount = topics.Length,
             DurableTopics = report.Log.DurableTopics,
+            LifeCycle = report.LifeCycle,
             Troubles = [.. new EnvironmentHealth(_peer, report).Problems()],
-            Advice = _peer.Log.Cluster is { } cluster ? [.. cluster.Advise(), .. AdviseOnGroups(listeners)] : [],
+            Advice = _peer.Log.Cluster is { } cluster
+                ? [.. cluster.Advise(), .. AdviseOnCopies(cluster), .. AdviseOnGroups(listeners)]
+                : [],
             SecretFingerprints = [.. _peer.Memory.Authentication?.Admission.Secret?.Fingerprints ?? []],
         };
     }
+
+    private IEnumerable<string> AdviseOnCopies(ICluster cluster) => _peer.Settings.Log.DurableTopics
+        .Where(topic => topic is { MinCopies: 1, Copies: > 1 } && !cluster.IsSingleProcess)
+        .Take(1)
+        .Select(topic => $"A node that forms a cluster of its own accepts messages for '{topic.Name}' with one copy, and may lose them. "
+            + "Give the durable topics min-copies = 2 (MinCopies).");
 
     private IEnumerable<string> AdviseOnGroups(ListenerInfo[] listeners) => listeners
         .Where(each => each.Registration.Kind == RegistrationKind.Member)

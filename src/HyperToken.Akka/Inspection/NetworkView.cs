@@ -33,6 +33,10 @@ public sealed record NetworkView(
     [JsonInclude]
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     internal IReadOnlyList<DurableTopicView>? DurableTopics { get; init; }
+
+    /// <summary>Whether any one node may be stopped now. Null in the answer of an earlier release.</summary>
+    [JsonInclude]
+    internal StopAdvice? Stop { get; init; }
 }
 
 /// <summary>A peer that does not answer any more.</summary>
@@ -114,6 +118,10 @@ public sealed record NodeView(
     [JsonInclude]
     internal int TopicCount { get; init; }
 
+    /// <summary>Null if it runs a release without a life cycle.</summary>
+    [JsonInclude]
+    internal LifeCycleView? LifeCycle { get; init; }
+
     /// <summary>Its problems, each with a remedy.</summary>
     [JsonInclude]
     internal IReadOnlyList<string> Troubles { get; init; } = [];
@@ -141,6 +149,7 @@ public sealed record NodeView(
         Encryption = status.LinksByEncryption.ToDictionary(),
         Topics = status.Topics.ToDictionary(),
         TopicCount = status.TopicCount,
+        LifeCycle = status.LifeCycle is { } lifeCycle ? LifeCycleView.Of(lifeCycle) : null,
         Troubles = status.Troubles,
         Advice = status.Advice,
         Secrets = status.SecretFingerprints,

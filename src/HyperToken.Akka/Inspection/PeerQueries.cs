@@ -25,6 +25,7 @@ public static class PeerQueries
             new LogQuery(peer),
             new TopicsQuery(peer),
             new SubscriptionsQuery(peer),
+            new LifeCycleQuery(peer),
         ];
     }
 

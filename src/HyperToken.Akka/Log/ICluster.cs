@@ -11,6 +11,12 @@ internal interface ICluster
     /// <summary>Whether this node is not up yet.</summary>
     bool IsJoining { get; }
 
+    /// <summary>Whether this node has found its cluster, or has formed one.</summary>
+    bool HasMembers { get; }
+
+    /// <summary>Whether the node has no cluster settings, and so will never have other members.</summary>
+    bool IsSingleProcess { get; }
+
     /// <summary>Why this node knows that the others have expelled it, or null.</summary>
     string? ExpulsionReason { get; }
 

@@ -2,6 +2,7 @@ using Akka.Actor;
 using HyperToken.Components;
 using HyperToken.Configuration;
 using HyperToken.Handlers;
+using HyperToken.LifeCycle;
 using HyperToken.Overlay.Broadcast.Signatures;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Log;
@@ -15,7 +16,8 @@ namespace HyperToken.Log;
 /// <summary>
 /// Opens a peer's log file and starts the log's actor, which owns the file from then on. Any thread may read its properties.
 /// </summary>
-internal sealed class LogHandle(HyperTokenExtension extension, Contact self, KeyPair? keys, HyperTokenSettings settings, ICluster? cluster)
+internal sealed class LogHandle(
+    HyperTokenExtension extension, Contact self, KeyPair? keys, HyperTokenSettings settings, ICluster? cluster, PeerLifeCycle lifeCycle)
 {
     /// <summary>A commit blocks until the data is on disk, so a log with a file gets a thread of its own.</summary>
     private const string FileDispatcher = "akka.io.pinned-dispatcher";
@@ -85,7 +87,7 @@ internal sealed class LogHandle(HyperTokenExtension extension, Contact self, Key
         return actor;
     }
 
-    private LogHost NewHost(ILogStore? store) => new(extension, settings.AskTimeout, store, DurableCalls, _closed, output =>
+    private LogHost NewHost(ILogStore? store) => new(extension, settings.AskTimeout, store, DurableCalls, lifeCycle, _closed, output =>
         new LogContext(self, ClusterAddress: cluster?.Self ?? "", Settings, settings.Peer, output)
         {
             ClockOffset = ClockOffset,

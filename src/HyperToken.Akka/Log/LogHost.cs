@@ -2,6 +2,7 @@ using Akka.Actor;
 using Akka.Event;
 using HyperToken.Components;
 using HyperToken.Handlers;
+using HyperToken.LifeCycle;
 using HyperToken.Links;
 using HyperToken.Overlay;
 using HyperToken.Overlay.Identity;
@@ -23,6 +24,7 @@ internal sealed class LogHost : ComponentHost
     private readonly TaskCompletionSource _closed;
     private readonly LogComponent _log;
     private readonly DurableCalls _calls;
+    private readonly PeerLifeCycle _lifeCycle;
     private readonly IReadOnlyList<DurableDeclaration> _durableTopics;
 
     /// <summary>Whether a named subscription's cursor can outlast the process. If not, its subscriber has been warned already.</summary>
@@ -35,17 +37,20 @@ internal sealed class LogHost : ComponentHost
     /// <param name="askTimeout">The time-out for requests to the peer.</param>
     /// <param name="store">The file, or null.</param>
     /// <param name="calls">The publish calls for durable topics.</param>
+    /// <param name="lifeCycle">Gets what the log holds.</param>
     /// <param name="closed">Completed when the file is released.</param>
     /// <param name="contextOf">Creates the log's context for a given output.</param>
     public LogHost(
-        HyperTokenExtension extension, TimeSpan askTimeout, ILogStore? store, DurableCalls calls, TaskCompletionSource closed,
-        Func<INodeOutput, LogContext> contextOf)
+        HyperTokenExtension extension, TimeSpan askTimeout, ILogStore? store, DurableCalls calls, PeerLifeCycle lifeCycle,
+        TaskCompletionSource closed, Func<INodeOutput, LogContext> contextOf)
         : base(extension, "log")
     {
         (_askTimeout, _store, _closed) = (askTimeout, store, closed);
         var context = contextOf(this);
         (_calls, _durableTopics) = (calls, context.Settings.DurableTopics);
         (_log, _keepsCursors) = (new LogComponent(context, store), store is not null || context.IsClusterMember);
+        _lifeCycle = lifeCycle;
+        lifeCycle.Update(_log.Measure());
 
         // A log with a file has a thread of its own, so it would commit each message alone. With fsync, messages gather during the flush.
         YieldsToThreadPool = store is not null && !context.Settings.Sync;
@@ -114,6 +119,9 @@ internal sealed class LogHost : ComponentHost
             case DurablePublishEnded ended:
                 _calls.OnEnded(ended);
                 break;
+            case HoldingsChanged changed:
+                _lifeCycle.Update(changed.Holdings);
+                break;
             case CursorResolved resolved:
                 LogStartingPoint(resolved);
                 break;
@@ -137,7 +145,7 @@ internal sealed class LogHost : ComponentHost
     {
         try
         {
-            _log.Close();
+            _lifeCycle.End(_log.Close());
         }
         finally
         {

@@ -1,5 +1,6 @@
 using HyperToken.Inspection;
 using HyperToken.Overlay.Kademlia;
+using HyperToken.Overlay.LifeCycle;
 using HyperToken.Overlay.Log;
 using HyperToken.Overlay.Payloads;
 using HyperToken.Overlay.Strategy;
@@ -215,7 +216,19 @@ internal sealed record ReportInstrument(
         new(InstrumentKind.Gauge, "hypertoken.durable.missing_copies", "{copy}",
             "Copies of unconfirmed messages that a durable topic's replicas lack. Only replicas report it.",
             report => Replicated(report, each => each.MissingCopies)),
+        new(InstrumentKind.UpDownCounter, "hypertoken.life_cycle.stage", "{peer}",
+            "1 for the stage of the node's life cycle, and 0 for the others.",
+            report => States("hypertoken.stage", report.LifeCycle.Stage, Enum.GetValues<LifeStage>())),
+        new(InstrumentKind.Gauge, "hypertoken.kept.missing", "{item}",
+            "Items that their holders have yet to copy, as far as this node knows. While it drains, those that it has yet to hand over.",
+            report => Kept(report, each => each.Missing)),
+        new(InstrumentKind.Gauge, "hypertoken.kept.last_copies", "{item}",
+            "Items of this node that no other node which stays is known to have.",
+            report => Kept(report, each => each.LastCopies)),
     ];
+
+    private static IEnumerable<Reading> Kept(PeerReport report, Func<Holding, double> read) =>
+        report.LifeCycle.Holdings.Select(each => new Reading(read(each), "hypertoken.kind", ViewFormat.Of(each.Kind)));
 
     private static IEnumerable<Reading> Durable(PeerReport report, Func<DurableTopicReport, double> read) =>
         report.Log.DurableTopics.Select(each => new Reading(read(each), "hypertoken.topic", each.Name));

@@ -1,12 +1,14 @@
 using Akka.Actor;
 using Akka.Event;
 using HyperToken.Components;
+using HyperToken.LifeCycle;
 using HyperToken.Links;
 using HyperToken.Metrics;
 using HyperToken.Overlay;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Kademlia;
+using HyperToken.Overlay.LifeCycle;
 using HyperToken.Overlay.Log;
 using HyperToken.Overlay.Peer;
 using HyperToken.Overlay.Strategy;
@@ -40,6 +42,7 @@ internal sealed class PeerActor : UntypedActor, IWithTimers, IPeerOutput
     private readonly PeerRequestHandler _requestHandler;
     private readonly Publisher _publisher;
     private readonly Departure _departure;
+    private readonly ClaimReporter _claims;
     private DeadlineTimer _timer = null!;
     private PeerChildren _children = null!;
     private SignalRouter _signals = null!;
@@ -71,6 +74,7 @@ internal sealed class PeerActor : UntypedActor, IWithTimers, IPeerOutput
         memory.InitialClaims = [];
         _publisher = new Publisher(blueprint, _peer, _book, Self, this, _log);
         _departure = new Departure(_publisher, memory.Parts);
+        _claims = new ClaimReporter(blueprint, _peer, this);
         _requestHandler = new PeerRequestHandler(_peer, _publisher, memory, Report);
     }
 
@@ -121,7 +125,8 @@ internal sealed class PeerActor : UntypedActor, IWithTimers, IPeerOutput
         var limitLog = HyperTokenExtension.For(Context.System).LimitLog;
         _links = new PeerLinks(_blueprint, _book, endpoint, _children.Transport, this, limitLog, _log);
         _frames = new FrameReceiver(_blueprint, _peer, _links, this);
-        _signals = new SignalRouter(_blueprint, _peer, _children, _links, endpoint, _requestHandler, _publisher, this, limitLog, _log);
+        _signals = new SignalRouter(
+            _blueprint, _peer, _children, _links, endpoint, _requestHandler, _publisher, _claims, this, limitLog, _log);
         Parts.OnPeerStarted(_blueprint, Self, _book, onLogStarted: () => _peer.OnLogStarted(_blueprint.Clock.Now, this));
     }
 
@@ -151,6 +156,8 @@ internal sealed class PeerActor : UntypedActor, IWithTimers, IPeerOutput
         _peer.Handle(new SnapshotPublished(memory.Table), _now, this);
         if (_rejoin.Contacts is { } contacts)
             _peer.Join(contacts, _now, this);
+        if (memory.LifeCycle.IsDraining)
+            _claims.FollowDrain(_now);
 
         _signals.Dispatch(_now);
         _timer.Arm(_peer.NextDeadline);
@@ -170,6 +177,7 @@ internal sealed class PeerActor : UntypedActor, IWithTimers, IPeerOutput
 
         Parts.Log?.FailAll(new PeerUnavailableException($"The message may or may not arrive. {reason}"));
         _requestHandler.Stop();
+        _claims.End();
         _blueprint.Network.Release(_blueprint.Self.Id);
         _blueprint.Memory.Stop();
     }
@@ -242,6 +250,9 @@ internal sealed class PeerActor : UntypedActor, IWithTimers, IPeerOutput
             case PeerRequests.Send when _links.HasLeft:
                 Sender.Tell(new Status.Failure(new PeerUnavailableException(HasLeftMessage)));
                 break;
+            case PeerRequests.FollowDrain:
+                FollowDrain();
+                break;
             case PeerRequests.Leave leave:
                 _departure.Request(Sender, _now + leave.Wait);
                 break;
@@ -306,7 +317,19 @@ internal sealed class PeerActor : UntypedActor, IWithTimers, IPeerOutput
             HyperTokenExtension.For(Context.System).LimitLog.WarnOf(nameof(FullLine), FullLine.Describe(_peer.Neighbours.Role));
 
         Parts.Flush(_peer.LastRecipientCount);
-        _timer.Arm(Instant.Min(Instant.Min(_peer.NextDeadline, _publisher.NextDeadline), _departure.NextDeadline));
+        if (_claims.NextDeadline <= _now)
+            _claims.Report(_now);
+
+        _timer.Arm(Instant.EarliestOf(_peer.NextDeadline, _publisher.NextDeadline, _departure.NextDeadline, _claims.NextDeadline));
+    }
+
+    private void FollowDrain()
+    {
+        _claims.FollowDrain(_now);
+        Parts.FollowDrain();
+        _blueprint.Memory.Subscribers.TellCompanions(new DrainChanged());
+        if (!Sender.IsNobody())
+            Sender.Tell(PeerRequests.Done.Instance);
     }
 
     private void Leave(IActorRef caller)
@@ -339,8 +362,15 @@ internal sealed class PeerActor : UntypedActor, IWithTimers, IPeerOutput
         Region = _blueprint.Settings.RegionName,
         Log = Parts.Log?.Report ?? LogReport.Idle,
         Topics = Parts.TopicReport,
+        LifeCycle = ReportLifeCycle(),
         Uptime = _now - _blueprint.Memory.FirstStartedAt,
     };
+
+    private LifeCycleReport ReportLifeCycle()
+    {
+        _claims.Report(_now);
+        return _blueprint.Memory.LifeCycle.Report();
+    }
 
     /// <summary>Bytes that came over a link.</summary>
     internal sealed record FrameArrived(ILink Link, EncodedFrame Bytes) : IInternalMessage;

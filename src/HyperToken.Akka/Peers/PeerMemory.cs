@@ -1,5 +1,6 @@
 using HyperToken.Components;
 using HyperToken.Configuration;
+using HyperToken.LifeCycle;
 using HyperToken.Links;
 using HyperToken.Overlay;
 using HyperToken.Overlay.Broadcast;
@@ -57,6 +58,8 @@ internal sealed class PeerMemory
 
     /// <summary>Proves the peer's id on its connections; null if it has no key.</summary>
     public PeerAuthentication? Authentication { get; init; }
+
+    public required PeerLifeCycle LifeCycle { get; init; }
 
     /// <summary>The peer's latest contact record.</summary>
     public Contact Self

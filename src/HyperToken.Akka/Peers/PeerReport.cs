@@ -2,6 +2,7 @@ using HyperToken.Links;
 using HyperToken.Overlay;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Kademlia;
+using HyperToken.Overlay.LifeCycle;
 using HyperToken.Overlay.Log;
 using HyperToken.Overlay.Peer;
 using HyperToken.Overlay.Strategy;
@@ -57,6 +58,8 @@ public sealed record PeerReport(
 
     /// <summary>The state of the peer's log, as the log's actor last reported it.</summary>
     internal LogReport Log { get; init; } = LogReport.Idle;
+
+    internal LifeCycleReport LifeCycle { get; init; } = new(LifeStage.Joining, []);
 
     /// <summary>The counters of the peer's topics.</summary>
     internal TopicReport Topics { get; init; } = TopicReport.Idle;

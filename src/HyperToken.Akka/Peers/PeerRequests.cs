@@ -73,6 +73,12 @@ internal static class PeerRequests
     /// <param name="Wait">The longest wait for the acknowledgements.</param>
     internal sealed record Leave(TimeSpan Wait) : IInternalMessage;
 
+    /// <summary>The peer's life cycle has begun or undone a drain. Answered with <see cref="Done"/>.</summary>
+    internal sealed record FollowDrain : IInternalMessage
+    {
+        public static readonly FollowDrain Instance = new();
+    }
+
     /// <summary>A request has taken effect.</summary>
     internal sealed record Done : IInternalMessage
     {

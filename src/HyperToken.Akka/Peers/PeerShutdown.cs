@@ -8,8 +8,8 @@ using HyperToken.Topics;
 namespace HyperToken.Peers;
 
 /// <summary>
-/// Stops a peer, gracefully or at once. A graceful shutdown stops the subscriptions, then the topics, and then starts the
-/// <see cref="Departure"/> in the peer's actor. Any thread may call it.
+/// Stops a peer, gracefully or at once. A graceful shutdown stops the subscriptions while it hands over, then the topics, and then starts
+/// the <see cref="Departure"/> in the peer's actor. Any thread may call it.
 /// </summary>
 internal sealed class PeerShutdown(HyperTokenPeer peer, PeerRequester requester)
 {
@@ -20,6 +20,13 @@ internal sealed class PeerShutdown(HyperTokenPeer peer, PeerRequester requester)
     /// <summary>Whether a graceful shutdown was requested.</summary>
     public bool IsRequested { get; private set; }
 
+    /// <summary>
+    /// Whether the peer leaves when its actor system shuts down. Not if all neighbours are in the same system: they are about to stop, and
+    /// thousands of goodbyes would only hold up the shutdown. But a node with durable topics has to report its last copies, while its
+    /// logger still runs.
+    /// </summary>
+    public bool LeavesAtShutdown => IsLinkedToOtherSystems || IsLeafWithoutLinks || peer.Log.HasDurableTopics;
+
     private bool IsLinkedToOtherSystems =>
         peer.Extension.InProcessNetwork.TryFind(peer.Id, out var endpoint)
         && endpoint.OpenConnections.Any(open => open is StreamLink { IsInProcess: false });
@@ -27,22 +34,18 @@ internal sealed class PeerShutdown(HyperTokenPeer peer, PeerRequester requester)
     /// <summary>Whether the peer is a disconnected leaf, which may still hold messages for the next supernode that it finds.</summary>
     private bool IsLeafWithoutLinks => peer.Keys is not null && _memory.Self.Mode == ContactMode.Leaf && !peer.HasLinks;
 
-    /// <summary>Leaves, and waits up to about <paramref name="wait"/> for the acknowledgements of its last messages.</summary>
-    public Task LeaveAsync(TimeSpan wait)
+    /// <param name="wait">About how long the peer waits for the acknowledgements of its last messages.</param>
+    /// <param name="handOverLimit">How long it may hand over before that, unless it has done so already.</param>
+    public Task LeaveAsync(TimeSpan wait, TimeSpan handOverLimit)
     {
         IsRequested = true;
 
         // The actor responds to one caller only. If the application and the actor system's shutdown both call, they share a task.
         lock (_lock)
-            return _leaving = _leaving.IsCompleted ? LeaveOnceAsync(wait) : _leaving;
+            return _leaving = _leaving.IsCompleted ? LeaveOnceAsync(wait, handOverLimit) : _leaving;
     }
 
-    /// <summary>
-    /// Leaves because the actor system shuts down. Does nothing if all neighbours are in the same system: they are about to stop, and
-    /// thousands of goodbyes would only hold up the shutdown.
-    /// </summary>
-    public Task LeaveAtShutdownAsync(LeavePhase phase) =>
-        IsLinkedToOtherSystems || IsLeafWithoutLinks ? phase.LeaveAsync(peer) : Task.CompletedTask;
+    public Task LeaveAtShutdownAsync(LeavePhase phase) => LeavesAtShutdown ? phase.LeaveAsync(peer) : Task.CompletedTask;
 
     public async Task KillAsync()
     {
@@ -55,17 +58,30 @@ internal sealed class PeerShutdown(HyperTokenPeer peer, PeerRequester requester)
         await peer.Log.Closed.WaitAsync(peer.Settings.AskTimeout).ConfigureAwait(false);
     }
 
-    private async Task LeaveOnceAsync(TimeSpan wait)
+    private async Task LeaveOnceAsync(TimeSpan wait, TimeSpan handOverLimit)
     {
-        // First, because subscribers may publish while they handle their last messages.
-        await peer.StopSubscriptionsAsync().ConfigureAwait(false);
+        var handingOver = peer.Drain.HandOverBeforeStopAsync(handOverLimit);
         try
         {
+            // First, because subscribers may publish while they handle their last messages.
+            await peer.StopSubscriptionsAsync().ConfigureAwait(false);
+
+            // Topics and relays still need broadcasts for their own last steps.
+            _memory.Publications.SetLeaving(_memory.Topics is null && peer.CountClients is null);
+            var handOverTime = await handingOver.ConfigureAwait(false);
+            if (peer.Settings.Publish.ConfiguredLeaveWait is { } limit && limit - handOverTime < wait)
+                wait = PeerDeparture.TimeLeft(wait, used: wait - (limit - handOverTime));
+
             wait = await LeaveTopicsAsync(wait).ConfigureAwait(false);
             await (peer.Status?.SayGoodbyeAsync() ?? Task.CompletedTask).ConfigureAwait(false);
             _memory.Publications.SetLeaving(true);
             await requester.AskAsync<PeerRequests.Done>(new PeerRequests.Leave(wait), wait + peer.Settings.Link.CloseTimeout)
                 .ConfigureAwait(false);
+        }
+        catch (PeerUnavailableException) when (!peer.Stopped.IsCancellationRequested)
+        {
+            peer.Drain.OnStopFailed();
+            throw;
         }
         finally
         {

@@ -1,5 +1,6 @@
 using Akka.Actor;
 using Akka.Event;
+using HyperToken.LifeCycle;
 using HyperToken.Links;
 using HyperToken.Overlay;
 using HyperToken.Overlay.Broadcast.Repair;
@@ -13,7 +14,8 @@ namespace HyperToken.Peers;
 /// <summary>Queues the signals inside a peer's actor, and dispatches each to the parts that <see cref="PeerWiring"/> names.</summary>
 internal sealed class SignalRouter(
     PeerBlueprint blueprint, PeerComponent peer, PeerChildren children, PeerLinks links, InProcessEndpoint endpoint,
-    PeerRequestHandler requestHandler, Publisher publisher, IPeerOutput output, LimitLog limitLog, ILoggingAdapter log)
+    PeerRequestHandler requestHandler, Publisher publisher, ClaimReporter claims, IPeerOutput output, LimitLog limitLog,
+    ILoggingAdapter log)
 {
     private readonly Queue<PeerSignal> _signals = [];
 
@@ -73,6 +75,7 @@ internal sealed class SignalRouter(
                 break;
             case JoinCompleted joined:
                 log.Debug("Peer {0} has joined; contacts: {1}", peer.Self.Id.ShortId, joined.Contacts);
+                claims.OnJoined(now);
                 break;
             case SelfChanged changed:
                 // Update the endpoint at once, so that the following frames are sent under the new contact record.

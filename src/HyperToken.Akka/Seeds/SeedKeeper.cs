@@ -49,7 +49,6 @@ public sealed class SeedKeeper : IAsyncDisposable
     private readonly SeedAddresses _addresses;
     private readonly SavedContacts? _saved;
     private readonly PeerClock _clock = new();
-    private readonly DialBackoff _dialBackoff = new(MaxAddresses, NewRandom()) { Limit = MaxDialBackoff };
     private readonly DialBackoff _checkBackoff = new(MaxAddresses, NewRandom()) { Limit = MaxCheckBackoff };
     private readonly Dictionary<string, Contact> _seeds = [];
     private readonly FailedMembers _failedMembers = new();
@@ -58,6 +57,8 @@ public sealed class SeedKeeper : IAsyncDisposable
     private readonly CancellationToken _stopping;
     private readonly TaskCompletionSource<JoinCompleted> _tried = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly Task _running;
+    private DialBackoff _dialBackoff = NewDialBackoff();
+    private volatile TaskCompletionSource _dialNow = NewSignal();
     private Task? _joiningAlone;
     private Instant _nextPollAt;
     private bool _hasJoined;
@@ -72,6 +73,9 @@ public sealed class SeedKeeper : IAsyncDisposable
         _saved = saved;
         _ownAddresses.Add(peer.Contact.Address);
         _peer.NotReadyReason = options.Sources.Count > 0 || saved?.Addresses.Count > 0 ? NotTriedYet : null;
+        if (_peer.NotReadyReason is not null && !_addresses.AreClusterMembersOnly)
+            _peer.DialSeedsNow = () => _dialNow.TrySetResult();
+
         _stop = CancellationTokenSource.CreateLinkedTokenSource(peer.Stopped);
         _stopping = _stop.Token;
         if (saved?.Warning is { } warning)
@@ -105,6 +109,7 @@ public sealed class SeedKeeper : IAsyncDisposable
             return;
 
         _isDisposed = true;
+        _peer.DialSeedsNow = null;
         await _stop.CancelAsync().ConfigureAwait(false);
         await (_joiningAlone ?? Task.CompletedTask).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await _running.ConfigureAwait(false);
@@ -120,7 +125,14 @@ public sealed class SeedKeeper : IAsyncDisposable
                 _nextPollAt = _clock.Now + PollInterval;
                 await PollAsync().ConfigureAwait(false);
                 if (_nextPollAt - _clock.Now is var pause && pause > TimeSpan.Zero)
-                    await Task.Delay(pause, _stopping).ConfigureAwait(false);
+                    await _dialNow.Task.WaitAsync(pause, _stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+
+                _stopping.ThrowIfCancellationRequested();
+                if (_dialNow.Task.IsCompleted)
+                {
+                    _dialNow = NewSignal();
+                    _dialBackoff = NewDialBackoff();
+                }
             }
         }
         catch (OperationCanceledException) when (_stopping.IsCancellationRequested)
@@ -286,6 +298,10 @@ public sealed class SeedKeeper : IAsyncDisposable
 
         return await joining.ConfigureAwait(false);
     }
+
+    private static DialBackoff NewDialBackoff() => new(MaxAddresses, NewRandom()) { Limit = MaxDialBackoff };
+
+    private static TaskCompletionSource NewSignal() => new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     private static RandomSource NewRandom() => new((ulong)Random.Shared.NextInt64());
 

@@ -8,8 +8,9 @@ using HyperToken.Overlay.Log;
 namespace HyperToken;
 
 /// <summary>
-/// The phase of <see cref="CoordinatedShutdown"/> that waits for running handlers. A host adds one for this alone: the phases are fixed
-/// before the host's time-out can be read, and a longer phase of Akka.NET would also lift the limit on the application's own tasks.
+/// The phase of <see cref="CoordinatedShutdown"/> that waits for running handlers, and for the hand-over of what the node keeps for others.
+/// A host adds one for this alone: the phases are fixed before the host's time-out can be read, and a longer phase of Akka.NET would also
+/// lift the limit on the application's own tasks.
 /// </summary>
 internal static class DrainPhase
 {
@@ -23,6 +24,9 @@ internal static class DrainPhase
     private static readonly TimeSpan Reserve = TimeSpan.FromSeconds(5);
 
     private static readonly LogSettings Defaults = new();
+
+    /// <summary>The part of the phase that is kept free to save the cursors.</summary>
+    private static readonly TimeSpan SaveTime = Defaults.StopTimeout - Defaults.DrainTimeout;
 
     /// <summary>Returns the settings that add the phase. They have to override <paramref name="config"/>, whose phases they keep.</summary>
     public static Config ConfigFor(Config config)
@@ -41,30 +45,46 @@ internal static class DrainPhase
     /// <summary>Returns a peer's time to drain. It has to fit into the phase, or the peer would have no time left to leave.</summary>
     public static TimeSpan DrainTimeoutFor(HyperTokenSettings settings, ActorSystem system, LimitLog log)
     {
-        var (phase, saveTime) = (NameIn(system), Defaults.StopTimeout - Defaults.DrainTimeout);
-        var hostTimeout = system.Settings.Setup.Get<HostSetup>().GetOrElse(null!)?.ShutdownTimeoutOf(system) ?? TimeSpan.Zero;
-        var wanted = settings.Log.WantedDrainTimeout ?? (hostTimeout == Timeout.InfiniteTimeSpan
-            ? MaxDrainTimeout
-            : Clamp(hostTimeout - LeavePhase.MaxLeaveDuration(settings) - Reserve));
-        var allowed = Clamp(CoordinatedShutdown.Get(system).Timeout(phase) - saveTime);
+        var wanted = settings.Log.WantedDrainTimeout ?? AllowedByHost(settings, system) ?? Defaults.DrainTimeout;
+        var allowed = AllowedByPhase(system);
         if (wanted <= allowed)
             return wanted;
 
         log.WarnOf(
             nameof(DrainPhase),
             $"Handlers get only {SettingsReader.Describe(allowed)} to finish, less than hypertoken.log.drain-timeout. "
-            + $"Set {Phases}.{phase}.timeout to {Math.Ceiling((wanted + saveTime).TotalSeconds)} s.");
+            + $"Set {Phases}.{NameIn(system)}.timeout to {Math.Ceiling((wanted + SaveTime).TotalSeconds)} s.");
         return allowed;
     }
 
-    /// <summary>Stops a peer's subscriptions. A node that its cluster has expelled waits briefly, because others redo its work.</summary>
-    public static async Task DrainAsync(HyperTokenPeer peer)
+    /// <summary>Returns how long a peer that stops now may hand over. Without a host, only a lack of progress ends that earlier.</summary>
+    public static TimeSpan HandOverLimitOf(HyperTokenPeer peer)
+    {
+        var system = peer.Extension.System;
+        var wanted = peer.Settings.Publish.ConfiguredLeaveWait ?? AllowedByHost(peer.Settings, system) ?? MaxDrainTimeout;
+        var allowed = CoordinatedShutdown.Get(system).ShutdownReason is null ? MaxDrainTimeout : AllowedByPhase(system);
+        return wanted < allowed ? wanted : allowed;
+    }
+
+    public static Task DrainAsync(HyperTokenPeer peer) =>
+        Task.WhenAll(peer.LeavesAtShutdown ? peer.HandOverBeforeStopAsync() : Task.CompletedTask, StopSubscriptionsAsync(peer));
+
+    /// <summary>A node that its cluster has expelled waits briefly, because others redo its work.</summary>
+    private static async Task StopSubscriptionsAsync(HyperTokenPeer peer)
     {
         var stopping = peer.StopSubscriptionsAsync();
         await stopping.WaitAsync(Defaults.StopTimeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (peer.ExpulsionReason is null || stopping.IsCompleted)
             await stopping.ConfigureAwait(false);
     }
+
+    /// <summary>Returns null if there is no host.</summary>
+    private static TimeSpan? AllowedByHost(HyperTokenSettings settings, ActorSystem system) =>
+        system.Settings.Setup.Get<HostSetup>().GetOrElse(null!)?.ShutdownTimeoutOf(system) is not { } timeout ? null
+        : timeout == Timeout.InfiniteTimeSpan ? MaxDrainTimeout
+        : Clamp(timeout - LeavePhase.MaxLeaveDuration(settings) - Reserve);
+
+    private static TimeSpan AllowedByPhase(ActorSystem system) => Clamp(CoordinatedShutdown.Get(system).Timeout(NameIn(system)) - SaveTime);
 
     private static TimeSpan Clamp(TimeSpan time) => new(Math.Clamp(time.Ticks, Defaults.DrainTimeout.Ticks, MaxDrainTimeout.Ticks));
 

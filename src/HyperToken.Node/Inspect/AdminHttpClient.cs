@@ -74,7 +74,7 @@ internal sealed class AdminHttpClient : IDisposable
             return $"{_settings.Endpoint} cannot {action}: it is an older version, or does not offer that. Ask another node.";
         if (_settings.IsCommand && response.StatusCode == HttpStatusCode.MethodNotAllowed)
             return $"{_settings.Endpoint} cannot {_settings.Query}: it is an older version, or not a peer or relay of this program. "
-                + "Restart it instead.";
+                + _settings.RemedyForOlderVersion;
         if (response.StatusCode != HttpStatusCode.Unauthorized)
             return $"{_settings.Endpoint} refuses: {error.TrimEnd('.')}.";
 

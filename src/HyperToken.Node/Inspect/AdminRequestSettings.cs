@@ -30,6 +30,9 @@ internal sealed record AdminRequestSettings
     /// </summary>
     public string? ActionDescription { get; init; }
 
+    /// <summary>What the user can do if the process does not know the command.</summary>
+    public string RemedyForOlderVersion { get; init; } = "Restart it instead.";
+
     /// <summary>Whether the request changes the state of the process, and is therefore sent as a POST.</summary>
     public bool IsCommand { get; init; }
 

@@ -92,6 +92,9 @@ internal sealed class PeerRun
         // The peer keeps running after its input has ended.
         await Task.Delay(Timeout.Infinite, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await sending;
+
+        // The hand-over may have to dial a bootstrap peer, so the keeper still runs.
+        await peer.HandOverBeforeStopAsync();
     }
 
     private void OnPeerEvent(IPeerEvent peerEvent)

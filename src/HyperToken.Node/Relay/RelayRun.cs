@@ -1,6 +1,5 @@
 using System.Net;
 using System.Net.Sockets;
-using Akka.Actor;
 using Akka.Configuration;
 using HyperToken.Node.Pbm;
 using HyperToken.Node.Peer;
@@ -55,9 +54,13 @@ internal sealed class RelayRun
             PeerSetup.WarnAboutListenAddress(peerSettings, peer, _output);
             _ = CheckAuthorityAsync();
             using var end = CancellationTokenSource.CreateLinkedTokenSource(stop, relay.Stopped, peer.Stopped);
-            await WorkAsync(system, peer, relay, end.Token);
+            await using var seeds = await PeerSetup.JoinAsync(peerSettings, system, peer, _output);
+            await WorkAsync(relay, end.Token);
             if (relay.Stopped.IsCancellationRequested || peer.Stopped.IsCancellationRequested)
                 failure = PeerSetup.FailureOf(system, peer);
+
+            // The hand-over may have to dial a bootstrap peer, so the keeper still runs. The admin endpoint shows the progress.
+            await Task.WhenAll(peer.HandOverBeforeStopAsync(), relay.DisposeAsync().AsTask());
         }
 
         await PeerSetup.LeaveAsync(peer);
@@ -102,9 +105,8 @@ internal sealed class RelayRun
         server.Reload(_settings.Jwt?.ApplyTo(reloaded, running.Relay.IsStrict) ?? reloaded, OverlayListenerSettings.Create(config));
     }
 
-    private async Task WorkAsync(ActorSystem system, HyperTokenPeer peer, ClientRelay relay, CancellationToken stop)
+    private async Task WorkAsync(ClientRelay relay, CancellationToken stop)
     {
-        await using var seeds = await PeerSetup.JoinAsync(_settings.Peer, system, peer, _output);
         try
         {
             await ReportAsync(relay, stop);

@@ -53,6 +53,7 @@ internal static class StatusText
             .. network.Nodes.SelectMany(node => node.Troubles, (node, trouble) => $"trouble at {node.Name}: {trouble}"),
             .. network.Nodes.SelectMany(node => node.Advice, (node, advice) => (node.Name, Advice: advice))
                 .GroupBy(each => each.Advice, each => each.Name, (advice, names) => $"advice for {ListOf([.. names])}: {advice}"),
+            .. network.Stop?.Notes.Append(network.Stop.Summary) ?? [],
         ];
         if (notes.Length > 0)
             yield return "";

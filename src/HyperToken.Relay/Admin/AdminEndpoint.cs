@@ -46,11 +46,13 @@ public sealed class AdminEndpoint : IDisposable
         settings.Check();
         _settings = settings;
 
-        // Earlier releases had no "log", "topics" or "subscriptions" query, so an application's query of such a name takes precedence.
-        var byIsReplaceable = queries.ToLookup(query => query is LogQuery or TopicsQuery or SubscriptionsQuery);
+        // Earlier releases lacked these queries, so an application's query of such a name takes precedence.
+        var byIsReplaceable = queries.ToLookup(query => query is LogQuery or TopicsQuery or SubscriptionsQuery or LifeCycleQuery);
         _queries = byIsReplaceable[false].ToDictionary(query => query.Name);
         foreach (var replaceable in byIsReplaceable[true])
             _queries.TryAdd(replaceable.Name, replaceable);
+        if (_queries.GetValueOrDefault(LifeCycleQuery.QueryName) is LifeCycleQuery lifeCycle)
+            _queries.TryAdd(DrainCommand.CommandName, new DrainCommand(lifeCycle));
 
         _peer = peer;
         _metrics = new MetricsCollector(settings.ShowsRuntime ? [PeerMetrics.MeterName, RuntimeMeter] : [PeerMetrics.MeterName]);

@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using Akka.Actor;
 using Akka.Event;
+using HyperToken.Overlay.LifeCycle;
 using HyperToken.Relay.Access;
 using HyperToken.Relay.Overlay;
 using HyperToken.Relay.Rooms;
@@ -15,6 +16,10 @@ namespace HyperToken.Relay.Clients;
 public sealed class ClientRelay : IAsyncDisposable
 {
     private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(10);
+
+    /// <summary>The clients' last writes need this time, even if <c>leave-wait</c> is shorter.</summary>
+    private static readonly TimeSpan MinHandOverTime = TimeSpan.FromSeconds(3);
+
     private static readonly ConditionalWeakTable<HyperTokenPeer, SemaphoreSlim> StartLocks = [];
     private readonly IActorRef _actor;
 
@@ -81,11 +86,16 @@ public sealed class ClientRelay : IAsyncDisposable
         AccessRules.ReportOpenings(Shared.Peer, Shared.Settings);
     }
 
-    /// <summary>Closes the connections of all clients with 1012, notifies the other relays, and stops.</summary>
+    /// <summary>Closes the connections of all clients with 1012, hands its rooms to the relays that stay, and stops.</summary>
     public async ValueTask DisposeAsync()
     {
-        _actor.Tell(RelayMessages.Stop.Instance, ActorRefs.NoSender);
-        await Task.Delay(StopTimeout, Shared.Stopped).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (Stopped.IsCancellationRequested)
+            return;
+
+        Shared.Peer.Drain.LookForSuccessors();
+        var limit = DrainPhase.HandOverLimitOf(Shared.Peer);
+        _actor.Tell(new RelayMessages.Stop(limit > MinHandOverTime ? limit : MinHandOverTime), ActorRefs.NoSender);
+        await Task.Delay(limit + StopTimeout, Shared.Stopped).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     /// <summary>
@@ -127,7 +137,11 @@ public sealed class ClientRelay : IAsyncDisposable
             RoomFileStore.Prepare(folder);
 
         var shared = new SharedRelayState(peer, settings);
+
+        // No probe may pass before the actor has started and reported. Afterwards, a relay without a network is ready at once.
+        peer.Memory.LifeCycle.Update(new Holding(KeptKind.RemovedUsers) { IsCounting = true });
         var relay = new ClientRelay(await peer.StartCompanionAsync(RelayActor.Props(shared), "relay").ConfigureAwait(false), shared);
+        await peer.AskAsync<ActorIdentity>(relay._actor, new Identify(messageId: null)).ConfigureAwait(false);
         peer.CountClients = () => relay.Clients;
         RelayMeter.Add(relay);
         shared.Stopped.Register(() => RelayMeter.Remove(relay));

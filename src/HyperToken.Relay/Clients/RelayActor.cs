@@ -18,10 +18,10 @@ namespace HyperToken.Relay.Clients;
 internal sealed class RelayActor : UntypedActor, IWithTimers
 {
     private static readonly TimeSpan MaintenanceInterval = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan HandOverTimeout = TimeSpan.FromSeconds(3);
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly SharedRelayState _shared;
     private readonly RelayComponent _relay;
+    private readonly RelayLifeCycle _lifeCycle;
     private readonly RelayOutput _output;
     private readonly ClientWriter _writer;
     private readonly HashSet<ClientConnection> _connections = [];
@@ -37,7 +37,6 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
     private readonly Action<ClientConnection> _onOverflow;
     private DeadlineTimer _timer = null!;
     private Instant _maintenanceAt = Instant.Zero;
-    private Instant _handOverEndsAt = Instant.Never;
     private Instant _now;
     private bool _isStopping;
     private bool _isRestarting;
@@ -51,6 +50,7 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
         };
         _relay.Rooms.Forwarding.OnFailure = (link, cause, detail) => _log.Debug(
             "Page {Parent} no longer forwards to {Child}: {Cause} {Detail}", link.Parent.Client.Id, link.Child.Client.Id, cause, detail);
+        _lifeCycle = new RelayLifeCycle(_relay.Drain, shared.Peer.Memory.LifeCycle);
         _output = new RelayOutput(shared.Peer, Self);
         _writer = new ClientWriter(Self);
         _batcher = new ConnectionBatcher(_relay, _writer);
@@ -67,7 +67,7 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
         MaxPayloadBytes = _shared.Peer.Settings.Peer.Broadcast.MaxPayloadBytes,
         MaxUnpackedBytes = Math.Max(_shared.Settings.Relay.MaxUnpackedBytes, _shared.Settings.MaxMessageBytes),
         RateLimit = _shared.Settings.MessageLimit is { } limit ? (limit.MaxMessages, limit.Window) : null,
-        HasFolder = _shared.Settings.RoomFolder is not null,
+        FolderPath = _shared.Settings.RoomFolder,
         Region = _shared.Peer.Contact.Region,
     };
 
@@ -84,6 +84,7 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
         var isLinkedOrJoining = !_relay.IsAlone || _shared.IsJoining;
         _relay.SetJoining(_shared.IsJoining, _shared.Clock.Now);
         _relay.Start(_shared.Clock.Now, hasNetwork: isLinkedOrJoining);
+        _lifeCycle.Advance(_shared.Clock.Now);
         Context.Watch(_shared.Peer.Actor);
         _log.Info("The relay of peer {Peer} takes clients", _shared.Peer.Id.ShortId);
     }
@@ -111,7 +112,11 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
 
         _roomStore?.Close(_shared.Clock.Now);
         if (!_isRestarting)
+        {
+            _lifeCycle.End(_shared.Clock.Now);
             _shared.MarkStopped();
+        }
+
 
         _local.EndAll();
     }
@@ -188,8 +193,12 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
                 _batcher.Flush(_now);
                 Sender.Tell(_relay.RemovedUsers.TryRemove(remove.User, remove.RefuseFor, new RelayTurn(_now, _output)));
                 break;
-            case Stop or Terminated:
-                _handOverEndsAt = Instant.Min(_handOverEndsAt, message is Stop ? _now + HandOverTimeout : _now);
+            case Stop stop:
+                _lifeCycle.BeginStop(stop.HandOverLimit, _now);
+                CloseAll();
+                break;
+            case Terminated:
+                _lifeCycle.Abandon();
                 CloseAll();
                 break;
             case RelayOutput.CaughtUp:
@@ -213,10 +222,11 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
         while (_deferred.Count > 0 && (_isStopping || !_writer.NeedsBackPressure(_now)))
             Handle(_deferred.Dequeue());
 
-        if (_isStopping && _connections.Count == 0 && (_relay.HasHandedOver || _relay.IsAlone || _now >= _handOverEndsAt))
+        _lifeCycle.Advance(_now);
+        if (_lifeCycle.MayStop && _connections.Count == 0)
             Leave();
         else
-            _timer.Arm(Instant.Min(Instant.Min(_relay.NextDeadline, _batcher.NextDeadline), _maintenanceAt));
+            _timer.Arm(Instant.EarliestOf(_relay.NextDeadline, _batcher.NextDeadline, _lifeCycle.NextDeadline, _maintenanceAt));
     }
 
     private static bool IsMessage(IClientEvent clientEvent) => clientEvent is Received or LocalConnection.Submitted;
@@ -318,7 +328,6 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
                 _connections.Count);
 
         _isStopping = true;
-        _relay.BeginHandOver();
         _batcher.DisconnectNow(_connections, _now);
         foreach (var connection in _connections)
             Close(connection, CloseReason.Stopping);
@@ -387,9 +396,6 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
 
     private void Leave()
     {
-        if (_relay.Homes.Placement.IsLeaving && !_relay.HasHandedOver && !_relay.IsAlone)
-            _log.Warning("This relay stops before it has handed over all rooms. Their other homes copy them; stop those only later");
-
         _relay.Leave(_now, _output);
         Context.Stop(Self);
     }

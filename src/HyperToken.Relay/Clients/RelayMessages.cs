@@ -49,13 +49,6 @@ internal static class RelayMessages
         }
     }
 
-    /// <summary>Close the connections of all clients, then stop.</summary>
-    internal sealed class Stop : IInternalMessage
-    {
-        public static readonly Stop Instance = new();
-
-        private Stop()
-        {
-        }
-    }
+    /// <summary>Close the connections of all clients, hand over for at most the given time, then stop.</summary>
+    internal sealed record Stop(TimeSpan HandOverLimit) : IInternalMessage;
 }

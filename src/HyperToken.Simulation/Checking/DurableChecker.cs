@@ -3,18 +3,24 @@ using HyperToken.Overlay;
 namespace HyperToken.Simulation.Checking;
 
 /// <summary>
-/// Checks the guarantee of durable topics. The only excuse for a missing message is that faults have destroyed its copies.
+/// Checks the guarantee of durable topics. The only excuse for a missing message is that faults have destroyed its copies. A graceful stop
+/// is no fault: the node has to hand its copies to the nodes that stay, or to report their loss if none does.
 /// </summary>
 internal sealed class DurableChecker(ServiceHistory history)
 {
     public const string AcceptedIsCopied = "an accepted durable message has two copies";
     public const string NoLoss = "no durable message is lost while one of its copies survives";
+    public const string StopLosesNothing = "a graceful stop loses no durable message";
+    public const string LossIsReported = "a node that stops with last copies says so";
     public const string CopiesReplaced = "lost copies are replaced";
     public const string FullRefuses = "a full topic refuses";
     public const string RefusedStaysUnpublished = "a refused message is never delivered";
 
     /// <summary>Long enough to notice that a node is gone, and to copy a small backlog.</summary>
     private static readonly TimeSpan RepairTime = TimeSpan.FromSeconds(20);
+
+    /// <summary>A node that has been a member for this long is known to the others.</summary>
+    private static readonly TimeSpan JoinTime = TimeSpan.FromSeconds(1);
 
     public void OnAccepted(MessageHistory message, int neededCopies, Instant at)
     {
@@ -48,6 +54,43 @@ internal sealed class DurableChecker(ServiceHistory history)
         }
     }
 
+    /// <summary>
+    /// Whether faults have taken all copies of a message. They must have taken as many as were promised, or as nodes had stayed when a
+    /// holder stopped. Nodes that delete too many copies themselves have no excuse.
+    /// </summary>
+    public bool AreDestroyed(CopyHistory copies)
+    {
+        if (copies.Surviving > 0 || copies.Holders.Count < copies.Needed)
+            return false;
+
+        var stops = GracefulStopsOf(copies);
+        return copies.Holders.Count - stops.Length >= stops.Select(CountSuccessors).Append(copies.Needed).Min();
+    }
+
+    /// <summary>Names the guarantee that the loss of a message has violated.</summary>
+    public string GuaranteeOf(CopyHistory copies) => copies.Surviving == 0 && GracefulStopsOf(copies) is not [] ? StopLosesNothing : NoLoss;
+
+    /// <summary>Checks that somebody was told if all holders of a lost message have stopped gracefully, and without a file.</summary>
+    public void CheckLossIsReported(MessageHistory message, Instant now)
+    {
+        if (message.Copies!.Holders.All(holder => holder is { File: null, HasStoppedGracefully: true, HasReportedLoss: false }))
+            history.RecordViolation(LossIsReported, now, $"no holder of {message} has");
+    }
+
+    /// <summary>Returns the processes that have taken a copy with them although nothing was wrong with them.</summary>
+    private ProcessHistory[] GracefulStopsOf(CopyHistory copies) =>
+    [
+        .. copies.Holders.Select(holder => holder.File is null ? holder : holder.File.DiscardedAfter).OfType<ProcessHistory>()
+            .Where(last => last.HasStoppedGracefully && IsConnectedDuringStop(last, last)),
+    ];
+
+    private int CountSuccessors(ProcessHistory stopped) => history.Processes.Count(other =>
+        other.IsHealthy(stopped.StoppingAt + -JoinTime, stopped.EndedAt) && IsConnectedDuringStop(other, stopped)
+        && !(other.File?.FullUntil > stopped.StoppingAt));
+
+    private bool IsConnectedDuringStop(ProcessHistory process, ProcessHistory stopped) =>
+        !history.HasOutageBesidesJoining(process, stopped.StoppingAt + -history.SettleTime, stopped.EndedAt);
+
     /// <summary>A reader's cache may only just have brought a lost message back, so it takes two checks.</summary>
     private void OnTooFewCopies(MessageHistory message, int count, Instant now)
     {
@@ -76,8 +119,7 @@ internal sealed class CopyHistory
     /// <summary>The first replica that deleted it as confirmed, and when.</summary>
     public (ProcessHistory By, Instant At)? Release { get; set; }
 
-    /// <summary>Whether faults have taken all copies. Nodes that delete too many copies themselves have no such excuse.</summary>
-    public bool AreDestroyed => Surviving == 0 && _holders.Count >= Needed;
+    public IReadOnlyList<ProcessHistory> Holders => _holders;
 
     public bool IsHeldBy(ProcessHistory process) => _holders.Exists(holder => ShareStore(holder, process));
 

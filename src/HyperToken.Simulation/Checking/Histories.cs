@@ -26,6 +26,9 @@ internal sealed class ProcessHistory(string name, string node, Instant startedAt
     /// <summary>Whether the graceful shutdown completed.</summary>
     public bool HasStoppedGracefully { get; set; }
 
+    /// <summary>Whether it has logged an error about the last copies of durable messages when it ended.</summary>
+    public bool HasReportedLoss { get; set; }
+
     /// <summary>The outages: periods in which the process was paused, cut off, downed or not yet in its cluster.</summary>
     public List<(Instant From, Instant To)> Outages { get; } = [];
 
@@ -49,6 +52,15 @@ internal sealed class FileHistory
     public Instant FullUntil { get; set; }
 
     public bool IsIntact => LostAt == Instant.Never;
+
+    /// <summary>Its last process, if the operator has deleted the file on purpose.</summary>
+    public ProcessHistory? DiscardedAfter { get; private set; }
+
+    public void Discard(ProcessHistory last, Instant at)
+    {
+        DiscardedAfter = last;
+        LostAt = at;
+    }
 }
 
 /// <summary>A published message.</summary>

@@ -164,7 +164,7 @@ internal sealed class SubscriptionChecker(ServiceHistory history, SubscriptionKi
         // A gap excuses nothing in a durable topic. A message that cannot be read waits for the subscriber's next process.
         var durable = Outstanding()
             .Where(message => message.Copies is { } copies && !(_unreadable.Contains(message) && copies.Surviving > 0))
-            .Select(message => (message, message.Copies!.AreDestroyed ? Exemption.AllCopiesLost : (Exemption?)null));
+            .Select(message => (message, history.Durable.AreDestroyed(message.Copies!) ? Exemption.AllCopiesLost : (Exemption?)null));
         return Outstanding().Where(message => message.Copies is null && !_gaps.Exists(gap => gap.Covers(message)))
             .Select(message => (Message: message, Excuse: message.At < expectedSince ? Exemption.CursorLost : ExemptionOf(message)))
             .GroupBy(each => each.Message.Publisher)
@@ -200,10 +200,14 @@ internal sealed class SubscriptionChecker(ServiceHistory history, SubscriptionKi
     {
         foreach (var (message, exemption) in Missing())
         {
+            if (exemption == Exemption.AllCopiesLost)
+                history.Durable.CheckLossIsReported(message, now);
+
+            var guarantee = message.Copies is { } copies ? history.Durable.GuaranteeOf(copies) : NoSilentLoss;
             if (exemption is not null)
                 history.Count(exemption.Value);
             else
-                history.RecordViolation(message.Copies is null ? NoSilentLoss : DurableChecker.NoLoss, now, $"{name} lacks {message}");
+                history.RecordViolation(guarantee, now, $"{name} lacks {message}");
         }
     }
 

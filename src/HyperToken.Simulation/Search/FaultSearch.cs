@@ -67,13 +67,18 @@ public sealed class FaultSearch
         return [.. findings.OrderBy(finding => unchecked(finding.Seed - firstSeed))];
     }
 
-    /// <summary>Runs a second simulation from the same seed: a small application with all kinds of subscriptions.</summary>
+    /// <summary>Runs further simulations from the same seed: small applications with all kinds of subscriptions.</summary>
     private static IEnumerable<FaultFinding> ExamineService(SimulationOptions scenario)
     {
-        var (plain, durable) = (new RandomService(scenario.Seed), new RandomDurableService(scenario.Seed));
+        var plain = new RandomService(scenario.Seed);
+        var durable = new RandomDurableService(scenario.Seed);
+        var deployed = new RandomDeployedService(scenario.Seed);
         plain.Run();
         durable.Run();
-        return FindingsOf(plain.Service, $"service [{plain}]").Concat(FindingsOf(durable.Service, $"durable service [{durable}]"));
+        deployed.Run();
+        return FindingsOf(plain.Service, $"service [{plain}]")
+            .Concat(FindingsOf(durable.Service, $"durable service [{durable}]"))
+            .Concat(FindingsOf(deployed.Service, $"deployed service [{deployed}]"));
 
         IEnumerable<FaultFinding> FindingsOf(Services.SimulatedService service, string name) => service.History.Violations.Select(
             each => new FaultFinding(scenario.Seed, each.Key, $"{each.Value}, in the seed's {name}", scenario));

@@ -8,19 +8,25 @@ namespace HyperToken.Simulation.Search;
 
 /// <summary>
 /// Generates a cluster with durable topics in which things are scarce, and runs it through the faults of a <see cref="RandomService"/>.
-/// Budgets are small, a noisy topic fills the memory, handlers publish, workers come late, and nodes are added, removed and replaced.
+/// Budgets are small, a noisy topic fills the memory, handlers publish, workers come late, and deployments overlap the faults.
 /// </summary>
 internal sealed class RandomDurableService
 {
     private const string Orders = SimulatedService.Topic, Invoices = "invoices.paid", Drafts = "invoices.drafts", Noise = "telemetry";
 
+    /// <summary>Replacing more nodes in turn takes long, and shows nothing new.</summary>
+    private const int MaxDeployedNodes = 8;
+
     private readonly Dice _dice;
     private readonly RandomFaults _faults;
     private readonly RandomHandlers _handlers;
+    private readonly RandomDeployments _deployments;
     private readonly SimulatedHandler _billing;
     private readonly DurableDeclaration _orders;
     private readonly int _filePercent;
     private Instant _disksWorkAt;
+    private bool _hasWorkers;
+    private bool _readsDrafts;
     private bool _isPublishing = true;
 
     public RandomDurableService(ulong seed)
@@ -52,6 +58,7 @@ internal sealed class RandomDurableService
         _faults = new RandomFaults(Service, _dice, (node, bytes) => node.Process.Application.Publish(bytes)) { ExpelledNodesRunOn = true };
         _handlers = new RandomHandlers(Service, _dice);
         _billing = _handlers.Generate() with { Publishes = _dice.Chance(30) ? (Invoices, 200) : null };
+        _deployments = new RandomDeployments(Service, _dice, _faults, SubscribeAgain);
     }
 
     public SimulatedService Service { get; }
@@ -74,7 +81,9 @@ internal sealed class RandomDurableService
         Service.RunFor(_dice.UpTo(_dice.OneOf(5, 40)));
         for (var faults = 2 + _dice.Random.Next(6); faults > 0; faults--)
         {
-            if (_dice.Chance(35))
+            if (_dice.Chance(10) && Service.Nodes.Count < MaxDeployedNodes)
+                _deployments.Deploy();
+            else if (_dice.Chance(30))
                 ChangeNodes();
             else if (_dice.Chance(10))
                 FillDisk();
@@ -84,8 +93,8 @@ internal sealed class RandomDurableService
         }
 
         // Until now, the other subscription of their pattern has only passed over the drafts.
-        if (hasDrafts)
-            Service.Nodes[0].Subscribe(SubscriptionKind.Group, Drafts);
+        _readsDrafts = hasDrafts;
+        SubscribeAgain(Service.Nodes[0]);
         Service.After(_dice.UpTo(20), () => (_isPublishing, _handlers.AreCalm) = (false, true));
         Settling.RunToEnd(Service, _faults, _handlers, () => _isPublishing);
         CheckThatPublishingResumes();
@@ -94,9 +103,9 @@ internal sealed class RandomDurableService
     public override string ToString() =>
         $"{_orders}: {string.Join(", ", Service.Nodes.Select(node => node.Store is null ? $"{node}" : $"{node} with a file"))}; {_faults}";
 
-    /// <summary>The first two nodes are never removed, so each subscription keeps a subscriber.</summary>
     private void Subscribe()
     {
+        _hasWorkers = true;
         var memberPercent = _dice.OneOf(0, 50, 100);
         foreach (var node in Service.Nodes.Where((each, index) => index == 0 || (each.Subscribers is [] && _dice.Chance(memberPercent))))
             node.Subscribe(SubscriptionKind.Group, Orders, handler: _billing).HandlingTime = DrawHandlingTime();
@@ -107,6 +116,19 @@ internal sealed class RandomDurableService
         _handlers.ScheduleOperatorActions();
 
         TimeSpan DrawHandlingTime() => TimeSpan.FromMilliseconds(_dice.OneOf(0, 1, 80, 400));
+    }
+
+    /// <summary>Makes a node a member of the groups, so that each keeps a member when other nodes are removed.</summary>
+    private void SubscribeAgain(ServiceNode node)
+    {
+        if (_hasWorkers && !IsMemberFor(Orders))
+            node.Subscribe(SubscriptionKind.Group, Orders, handler: _billing);
+        if (_hasWorkers && _billing.Publishes is not null && !IsMemberFor(Invoices))
+            node.Subscribe(SubscriptionKind.Group, Invoices);
+        if (_readsDrafts && !IsMemberFor(Drafts))
+            node.Subscribe(SubscriptionKind.Group, Drafts);
+
+        bool IsMemberFor(string topic) => node.Subscribers.Any(each => each.Key.IsGroup && each.Key.Topic == topic);
     }
 
     private void FillDisk()
@@ -125,10 +147,10 @@ internal sealed class RandomDurableService
         var (adds, removes) = Service.Nodes.Count < 3 ? (true, false) : _dice.OneOf((true, false), (false, true), (true, true));
         if (removes)
         {
-            var (node, grace) = (_dice.OneOf([.. Service.Nodes.Skip(2)]), TimeSpan.FromSeconds(_dice.OneOf(0, 10)));
+            var (node, grace) = (_dice.OneOf([.. Service.Nodes]), TimeSpan.FromSeconds(_dice.OneOf(0, 10)));
             _faults.Record($"{node} removed", grace);
             node.Stop();
-            Service.After(grace, node.Remove);
+            Service.After(grace, () => _deployments.Retire(node));
         }
 
         if (adds)

@@ -6,20 +6,27 @@ using HyperToken.Simulation.Services;
 
 namespace HyperToken.Simulation.Search;
 
-/// <summary>Generates a small service with all kinds of subscriptions from a random seed, and runs it through overlapping faults.</summary>
+/// <summary>
+/// Generates a small service with all kinds of subscriptions from a random seed, and runs it through faults and a deployment.
+/// </summary>
 internal sealed class RandomService
 {
     private readonly Dice _dice;
     private readonly RandomFaults _faults;
     private readonly RandomHandlers _handlers;
 
+    /// <summary>Deployments draw from their own dice, so that a seed without one keeps its faults.</summary>
+    private readonly Dice _deploymentDice;
+
     /// <summary>Empty if the service uses broadcasts instead of a topic.</summary>
     private readonly string _topic;
+    private SimulatedHandler? _groupHandler;
     private bool _isPublishing = true;
 
     public RandomService(ulong seed)
     {
         _dice = new Dice(new RandomSource(seed ^ StatelessRandom.Salt("service")));
+        _deploymentDice = new Dice(new RandomSource(seed ^ StatelessRandom.Salt("deployments")));
         Service = new SimulatedService(_dice.Random.NextBits())
         {
             // With the shorter repair window, messages expire while a node is away.
@@ -62,6 +69,9 @@ internal sealed class RandomService
             Service.RunFor(_dice.UpTo(_dice.OneOf(2, 15, 40)));
         }
 
+        if (Service.History.IsCluster && _deploymentDice.Chance(30))
+            new RandomDeployments(Service, _deploymentDice, _faults, JoinGroup).Deploy();
+
         Service.After(_dice.UpTo(20), () => (_isPublishing, _handlers.AreCalm) = (false, true));
         Settling.RunToEnd(Service, _faults, _handlers, () => _isPublishing);
     }
@@ -89,9 +99,18 @@ internal sealed class RandomService
                 node.Subscribe(SubscriptionKind.Plain, _topic);
         }
 
+        _groupHandler = Service.Nodes.Exists(IsInGroup) ? groupHandler : null;
         _handlers.ScheduleOperatorActions();
 
         TimeSpan DrawHandlingTime() => TimeSpan.FromMilliseconds(_dice.OneOf(0, 1, 1, 80, 80, 400));
+    }
+
+    private static bool IsInGroup(ServiceNode node) => node.Subscribers.Any(subscriber => subscriber.Key.IsGroup);
+
+    private void JoinGroup(ServiceNode node)
+    {
+        if (_groupHandler is not null && !IsInGroup(node))
+            node.Subscribe(SubscriptionKind.Group, _topic, handler: _groupHandler);
     }
 
     private void KeepPublishing(ServiceNode node, double maxPause, int largePercent) => Service.After(_dice.UpTo(maxPause), () =>

@@ -81,13 +81,13 @@ internal sealed class ServiceNode(SimulatedService service, string label, bool i
     public void Remove()
     {
         Crash();
-        FileHistory?.LostAt = service.Now;
+        FileHistory?.Discard(Process.History, service.Now);
         service.Nodes.Remove(this);
     }
 
     public void Crash() => Process.End(isGraceful: false);
 
-    public void Stop() => Process.Stop();
+    public void Stop() => Process.Stop(service.LogSettings.DrainTimeout);
 
     public void Pause(TimeSpan length) => Process.Pause(length);
 
@@ -103,6 +103,13 @@ internal sealed class ServiceNode(SimulatedService service, string label, bool i
     {
         FileHistory!.LostAt = service.Now;
         (Store, FileHistory) = (store, new FileHistory());
+    }
+
+    /// <summary>Gives the next process an empty disk, as a deployment does.</summary>
+    public void DiscardFile()
+    {
+        FileHistory!.Discard(Process.History, service.Now);
+        ReplaceFile(new MemoryStore());
     }
 
     public bool Reaches(ServiceNode other) =>

@@ -56,21 +56,23 @@ internal sealed class SimulatedApplication(SimulatedService service, SimulatedPr
     public Publication? PublicationOf(EnvelopeBody body) =>
         TopicMessage.TryRead(body) is { } message ? Read(message) : _broadcasts.GetValueOrDefault(body.Sequence);
 
-    /// <summary>Drains the subscriptions, then stops the topics and the peer, as <c>HyperTokenPeer.LeaveAsync</c> does.</summary>
-    public void Leave()
+    /// <summary>
+    /// Stops the subscriptions while the node hands over, and then the topics and the peer, as <c>HyperTokenPeer.LeaveAsync</c> does.
+    /// </summary>
+    public void Leave(TimeSpan handOverLimit)
     {
-        var componentsToStop = (Components.Log is null ? 0 : 1) + (Components.Topics is null ? 0 : 1);
-        var stopped = Callback(() =>
-        {
-            if (--componentsToStop == 0)
-                LeaveTopics();
-        });
+        var openSteps = 1 + (Components.Log is null ? 0 : 1) + (Components.Topics is null ? 0 : 1);
         if (Components.Log is not null)
-            Components.Signal(new LogRequest(new StopSubscriptions(Key: null) { Caller = stopped }));
+            Components.Signal(new LogRequest(new StopSubscriptions(Key: null) { Caller = Callback(OnStepEnded) }));
         if (Components.Topics is not null)
-            Components.Signal(new LeaveGroups { Caller = stopped });
-        if (componentsToStop == 0)
-            LeaveTopics();
+            Components.Signal(new LeaveGroups { Caller = Callback(OnStepEnded) });
+        process.LifeCycle.HandOver(handOverLimit, OnStepEnded);
+
+        void OnStepEnded()
+        {
+            if (--openSteps == 0)
+                LeaveTopics();
+        }
     }
 
     /// <summary>Resumes pending publications and a pending shutdown. Call this after each input.</summary>
@@ -94,7 +96,7 @@ internal sealed class SimulatedApplication(SimulatedService service, SimulatedPr
         if (!_departure.TryFinish(peer.IsAllAcknowledged, process.LocalNow))
             return;
 
-        Components.Log?.Close();
+        process.LifeCycle.End(Components.Log?.Close() ?? []);
         process.End(isGraceful: true);
     }
 
@@ -125,6 +127,9 @@ internal sealed class SimulatedApplication(SimulatedService service, SimulatedPr
                 break;
             case LogHandedOver:
                 _departure.OnHandedOver();
+                break;
+            case HoldingsChanged changed:
+                process.LifeCycle.Update(changed.Holdings);
                 break;
             case Warning warning:
                 if (Warnings.Add(warning.Message))
@@ -196,12 +201,14 @@ internal sealed class SimulatedApplication(SimulatedService service, SimulatedPr
         service.WriteTrace(process.History, $"{message} {ended.Outcome} {ended.Reason}");
         message.IsRefused = ended.Outcome is DurableOutcome.Refused or DurableOutcome.FileFailed;
         if (ended.Outcome == DurableOutcome.Accepted)
-            service.History.Durable.OnAccepted(message, Math.Min(ended.Request.Declaration.Copies, process.MemberCount), service.Now);
+            service.History.Durable.OnAccepted(message, NeededCopiesOf(ended.Request.Declaration), service.Now);
         if (ended.Outcome == DurableOutcome.NotDurableYet)
             RouteOrBroadcast(message);
         else
             message.End(ended.Outcome == DurableOutcome.Accepted ? null : new InvalidOperationException(ended.Reason));
     }
+
+    private int NeededCopiesOf(DurableDeclaration topic) => Math.Clamp(process.MemberCount, topic.MinCopies, topic.Copies);
 
     private byte[] PayloadOf(Publication message)
     {

@@ -22,6 +22,7 @@ internal sealed class SimulatedComponents(SimulatedService service, SimulatedPro
     private (LogComponent Component, Mailbox Mailbox, LogGateway Gateway)? _log;
     private (TopicComponent Component, Mailbox Mailbox)? _topics;
     private ClusterMembersChanged? _members;
+    private DrainingChanged? _draining;
     private List<EnvelopeBody>? _received;
 
     public Instant NextDeadline => Instant.Min(_log?.Mailbox.NextDeadline ?? Instant.Never, _topics?.Mailbox.NextDeadline ?? Instant.Never);
@@ -65,6 +66,9 @@ internal sealed class SimulatedComponents(SimulatedService service, SimulatedPro
         var (log, feed) = (new LogComponent(context, _store), new LogFeed(memory, process.LocalNow, _logClockOffset));
         feed.Restore(log.ReadOwnRecent(), process.LocalNow);
         _log = (log, CreateMailbox(log), new LogGateway(process.Contact.Id, feed, _store is null ? null : memory, this));
+        process.LifeCycle.Update(log.Measure());
+        if (_draining is not null)
+            Signal(_draining);
         return _log.Value.Gateway;
     }
 
@@ -89,6 +93,7 @@ internal sealed class SimulatedComponents(SimulatedService service, SimulatedPro
     {
         var to = NodeWiring.AddresseesOf(signal);
         _members = signal as ClusterMembersChanged ?? _members;
+        _draining = signal as DrainingChanged ?? _draining;
         if (to.HasFlag(NodePart.Peer))
             _forPeer.Enqueue(signal);
         if (to.HasFlag(NodePart.Log))

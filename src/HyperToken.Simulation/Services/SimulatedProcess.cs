@@ -39,6 +39,7 @@ internal sealed class SimulatedProcess : IPeerOutput
         Links = new ProcessLinks(service, this);
         Components = new SimulatedComponents(service, this, memory);
         Application = new SimulatedApplication(service, this);
+        LifeCycle = new SimulatedLifeCycle(service, this);
     }
 
     public ServiceNode Node { get; }
@@ -63,6 +64,8 @@ internal sealed class SimulatedProcess : IPeerOutput
     public SimulatedComponents Components { get; }
 
     public SimulatedApplication Application { get; }
+
+    public SimulatedLifeCycle LifeCycle { get; }
 
     /// <summary>The peer's clock. It begins with the process, as a live one does.</summary>
     public Instant LocalNow => Instant.Zero + (_service.Now - History.StartedAt);
@@ -96,14 +99,15 @@ internal sealed class SimulatedProcess : IPeerOutput
     }
 
     /// <summary>Starts a graceful shutdown.</summary>
-    public void Stop()
+    /// <param name="limit">How long the host lets the node hand over what it keeps.</param>
+    public void Stop(TimeSpan limit)
     {
         if (History.StoppingAt != Instant.Never || HasEnded)
             return;
 
         History.StoppingAt = _service.Now;
         _service.WriteTrace(History, "stops");
-        Do(Application.Leave);
+        Do(() => Application.Leave(limit));
     }
 
     public void End(bool isGraceful)
@@ -136,7 +140,11 @@ internal sealed class SimulatedProcess : IPeerOutput
     public void OnClusterMembers(string[] others)
     {
         if (_members is null)
+        {
             History.Outages[_joiningOutageIndex] = (History.StartedAt, _service.Now);
+            LifeCycle.OnJoined();
+        }
+
         if (_members?.SequenceEqual(others) != true)
             Do(() => Components.Signal(new ClusterMembersChanged(others)));
 

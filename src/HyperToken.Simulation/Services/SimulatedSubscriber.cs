@@ -29,6 +29,8 @@ internal sealed class SimulatedSubscriber(
     /// <summary>Whether the subscription has started in the node's latest process.</summary>
     public bool HasBegun => _instance?.HasBegun == true;
 
+    public bool IsNamed => kind == SubscriptionKind.Named;
+
     public SubscriptionKey Key => new(topic, Name) { IsGroup = kind == SubscriptionKind.Group };
 
     public void Start(SimulatedProcess process)

@@ -30,8 +30,8 @@ internal static class Service
                 akka.loglevel = {{settings["akka-log"] ?? "WARNING"}}
                 hypertoken { strategy = hybrid, supernode.permanent = on, relay.access = strict }
                 hypertoken.topics.durable = [
-                  { topic = {{Order.Topic}}, keep-bytes = 256 MiB },
-                  { topic = {{Reminders.Topic}}, keep-bytes = 16 MiB }
+                  { topic = {{Order.Topic}}, min-copies = 2, keep-bytes = 256 MiB },
+                  { topic = {{Reminders.Topic}}, min-copies = 2, keep-bytes = 16 MiB }
                 ]
                 {{settings.ClusterHocon()}}
                 {{settings.SecretHocon()}}

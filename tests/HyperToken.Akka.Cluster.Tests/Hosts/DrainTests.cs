@@ -7,7 +7,7 @@ using Microsoft.Extensions.Hosting;
 
 namespace HyperToken.Clustering.Tests.Hosts;
 
-/// <summary>The time that a stopping host gives its handlers.</summary>
+/// <summary>The time that a stopping host gives its handlers, and its hand-over.</summary>
 public sealed class DrainTests
 {
     private const string OwnPhase = """
@@ -31,6 +31,20 @@ public sealed class DrainTests
             .Configure<HostOptions>(options => options.ShutdownTimeout = TimeSpan.FromMilliseconds(hostMillis));
         await host.StartAsync();
         Assert.Equal(seconds, ClusterPeer.Of(host.System).Peer.Settings.Log.DrainTimeout.TotalSeconds);
+    }
+
+    [Theory]
+    [InlineData(30_000, "", 20)]
+    [InlineData(Timeout.Infinite, "", 3600)]
+    [InlineData(30_000, "hypertoken.log.drain-timeout = 3 s", 20)]
+    [InlineData(30_000, "hypertoken.publish.leave-wait = 3 s", 3)]
+    public async Task The_time_to_hand_over_should_follow_the_host_unless_leave_wait_is_set(int hostMillis, string config, int seconds)
+    {
+        await using var host = new TestHost();
+        host.AddAkka(config).AddHyperToken()
+            .Configure<HostOptions>(options => options.ShutdownTimeout = TimeSpan.FromMilliseconds(hostMillis));
+        await host.StartAsync();
+        Assert.Equal(seconds, DrainPhase.HandOverLimitOf(ClusterPeer.Of(host.System).Peer).TotalSeconds);
     }
 
     [Theory]

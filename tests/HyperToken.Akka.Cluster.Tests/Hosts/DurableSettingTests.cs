@@ -13,18 +13,19 @@ public sealed class DurableSettingTests
     private static readonly DurableDeclaration[] Expected =
     [
         new("Orders"),
-        new("invoices.>") { Replicas = 5, Copies = 3, KeepFor = TimeSpan.FromDays(2), KeepBytes = 8L << 30 },
+        new("invoices.>") { Replicas = 5, Copies = 3, MinCopies = 2, KeepFor = TimeSpan.FromDays(2), KeepBytes = 8L << 30 },
         new("single") { Replicas = 1, Copies = 1 },
     ];
 
     [Fact]
     public void Hocon_should_declare_topics() => Assert.Equal(Expected, OfHocon("""
-        [Orders, {topic = "invoices.>", replicas = 5, copies = 3, keep-for = 2 d, keep-bytes = 8 GiB}, {topic = single, replicas = 1}]
+        [Orders, {topic = "invoices.>", replicas = 5, copies = 3, min-copies = 2, keep-for = 2 d, keep-bytes = 8 GiB},
+         {topic = single, replicas = 1}]
         """));
 
     [Fact]
     public void Json_should_declare_topics() => Assert.Equal(Expected, OfJson("""
-        ["Orders", { "Topic": "invoices.>", "Replicas": 5, "Copies": 3, "KeepFor": "2.00:00:00", "KEEP_BYTES": "8 GiB" },
+        ["Orders", { "Topic": "invoices.>", "Replicas": 5, "Copies": 3, "MinCopies": 2, "KeepFor": "2.00:00:00", "KEEP_BYTES": "8 GiB" },
          { "Topic": "single", "Replicas": 1 }]
         """));
 
@@ -34,7 +35,7 @@ public sealed class DurableSettingTests
         DurableTopics =
         [
             "Orders",
-            new("invoices.>") { Replicas = 5, Copies = 3, KeepFor = TimeSpan.FromDays(2), KeepBytes = 8L << 30 },
+            new("invoices.>") { Replicas = 5, Copies = 3, MinCopies = 2, KeepFor = TimeSpan.FromDays(2), KeepBytes = 8L << 30 },
             new("single") { Replicas = 1 },
         ],
     })));
@@ -58,6 +59,8 @@ public sealed class DurableSettingTests
     [InlineData("[[a]]", "names no topic")]
     [InlineData("[{topic = a, replica = 3}]", "unknown option replica; allowed: topic, replicas")]
     [InlineData("[{topic = a, copies = 4}]", "4 copies on 3 replicas")]
+    [InlineData("[{topic = a, min-copies = 4}]", "4 copies on 3 replicas")]
+    [InlineData("[{topic = a, copies = 1, min-copies = 2}]", "min-copies 2 and copies 1")]
     [InlineData("[{topic = a, replicas = 10}]", "'a' with replicas '10'; allowed: a whole number from 1 to 9")]
     [InlineData("[{topic = a, keep-bytes = 1 KiB}]", "'a' with keep-bytes '1 KiB'; allowed: a size from 1048576 B")]
     [InlineData("[{topic = a, keep-for = 3600}]", "no unit")]

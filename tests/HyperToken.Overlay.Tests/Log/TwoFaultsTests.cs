@@ -170,10 +170,10 @@ public sealed class TwoFaultsTests : ServiceTest
         Subscribe(node);
         Stop(node);
         Publish(publisher, 2);
-        var warnings = publisher.Process.Application.Warnings;
         Stop(publisher);
 
-        Assert.Contains("stops before another one has taken over", Assert.Single(warnings), StringComparison.Ordinal);
+        var parting = Assert.Single(publisher.Process.LifeCycle.Partings);
+        Assert.Contains("stops before another one has taken over", parting.Message, StringComparison.Ordinal);
     }
 
     [Theory]

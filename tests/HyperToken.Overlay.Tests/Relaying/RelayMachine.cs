@@ -14,6 +14,7 @@ internal sealed class RelayMachine : IRelayOutput, VirtualNetwork.IPolled
     private readonly RandomSource _secrets;
     private readonly ulong _incarnation;
     private ulong _sequence;
+    private Instant _lineFreeAt;
     private ulong _directSequence = EnvelopeBody.FirstDirectSequence - 1;
 
     public RelayMachine(VirtualNetwork network, PeerId id, RelaySettings settings, ulong incarnation = 1)
@@ -23,6 +24,7 @@ internal sealed class RelayMachine : IRelayOutput, VirtualNetwork.IPolled
         _secrets = new RandomSource(id.Prefix + incarnation);
         Id = id;
         Component = new RelayComponent(id, settings, _secrets.NextBits);
+        LifeCycle = new VirtualLifeCycle(network, this);
     }
 
     public PeerId Id { get; }
@@ -41,6 +43,8 @@ internal sealed class RelayMachine : IRelayOutput, VirtualNetwork.IPolled
 
     public RelayComponent Component { get; }
 
+    public VirtualLifeCycle LifeCycle { get; }
+
     public Instant Now => _network.Now;
 
     public Instant NextDeadline => Component.NextDeadline;
@@ -49,6 +53,9 @@ internal sealed class RelayMachine : IRelayOutput, VirtualNetwork.IPolled
 
     /// <summary>How long messages from other relays wait before this relay reads them, as on an overloaded machine.</summary>
     public TimeSpan? ReceiveDelay { get; set; }
+
+    /// <summary>The speed of its line to other relays, or null if sending takes no time.</summary>
+    public int? BytesPerSecond { get; set; }
 
     public void ReceiveBroadcast(EnvelopeBody message)
     {
@@ -93,6 +100,18 @@ internal sealed class RelayMachine : IRelayOutput, VirtualNetwork.IPolled
     public void Send(PeerId to, ReadOnlyMemory<byte> payload)
     {
         SentToRelays++;
+        if (BytesPerSecond is not { } speed)
+        {
+            Transmit(to, payload);
+            return;
+        }
+
+        _lineFreeAt = Instant.Max(_lineFreeAt, Now) + TimeSpan.FromSeconds((double)payload.Length / speed);
+        _network.After(_lineFreeAt - Now, () => IfAlive(() => Transmit(to, payload)));
+    }
+
+    private void Transmit(PeerId to, ReadOnlyMemory<byte> payload)
+    {
         var message = new EnvelopeBody(Id, _incarnation, ++_directSequence, 0, RelayComponent.MessageType, payload.ToArray(), to);
         var receiver = _network.Relays.FirstOrDefault(relay => relay.Id == to && relay.Side == Side);
         var arrives = receiver is not null && !_network.Loses();

@@ -8,13 +8,15 @@ public sealed class RoomFaultTests
 {
     private static readonly int[] MovesDuringGreeting = [657, 814];
 
-    public static TheoryData<int> Seeds
+    public static TheoryData<int> Seeds => [.. SearchedSeeds.Union(MovesDuringGreeting)];
+
+    internal static IEnumerable<int> SearchedSeeds
     {
         get
         {
             var first = int.Parse(Environment.GetEnvironmentVariable("HYPERTOKEN_FIRST_ROOM_SEED") ?? "1");
             var count = int.Parse(Environment.GetEnvironmentVariable("HYPERTOKEN_ROOM_SEEDS") ?? "5");
-            return [.. Enumerable.Range(first, count).Union(MovesDuringGreeting)];
+            return Enumerable.Range(first, count);
         }
     }
 

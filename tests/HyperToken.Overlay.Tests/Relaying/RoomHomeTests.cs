@@ -80,13 +80,8 @@ public sealed class RoomHomeTests
     {
         var relays = Start(9);
         Keep(Enumerable.Range(0, 30), relays[0]);
-        Array.ForEach(relays[3..], relay => relay.Component.BeginHandOver());
-        foreach (var relay in relays[3..])
-        {
-            _network.RunUntil(() => relay.Component.HasHandedOver);
-            relay.Component.Leave(relay.Now, relay);
-            _network.Kill(relay);
-        }
+        Array.ForEach(relays[3..], relay => relay.LifeCycle.Stop(TimeSpan.FromSeconds(3)));
+        _network.RunUntil(() => _network.Relays.Count() == 3);
 
         AssertKept(30, relays[0]);
     }

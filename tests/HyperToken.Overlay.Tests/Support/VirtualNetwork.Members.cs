@@ -45,7 +45,7 @@ internal sealed partial class VirtualNetwork
 
     public RelayMachine Start(ulong index, ulong incarnation = 1, VirtualFolder? folder = null)
     {
-        var relaySettings = (_relaySettings ?? new RelaySettings()) with { HasFolder = folder is not null };
+        var relaySettings = (_relaySettings ?? new RelaySettings()) with { FolderPath = folder is null ? null : "rooms" };
         var relay = new RelayMachine(this, PeerId.Derive(7, index), relaySettings, incarnation) { Index = index, Folder = folder };
         Polled.Add(relay);
         folder?.Attach(relay, this);

@@ -45,7 +45,7 @@ public sealed class AdminServerTests : IAsyncLifetime
         var queries = (await _client.AnswerAsync("/admin")).GetProperty("queries").EnumerateArray().ToArray();
 
         Assert.Equal(
-            ["peer", "table", "links", "roles", "stats", "lookup", "echo", "log", "topics", "subscriptions"],
+            ["peer", "table", "links", "roles", "stats", "lookup", "echo", "log", "topics", "subscriptions", "lifecycle"],
             queries.Select(query => query.GetProperty("name").GetString()));
         Assert.Equal("ID", queries[5].GetProperty("argument").GetString());
         Assert.All(queries, query => Assert.NotEmpty(query.GetProperty("does").GetString()!));

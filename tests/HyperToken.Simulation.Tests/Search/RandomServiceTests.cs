@@ -48,6 +48,22 @@ public sealed class RandomServiceTests
 
     [Fact]
     [Trait("Category", "Slow")]
+    public void No_random_deployment_loses_a_durable_message()
+    {
+        var findings = Seeds().SelectMany(ViolationsOf, (seed, violation) => $"--search 1 --seed {seed}: {violation}");
+
+        AssertNone([.. findings]);
+
+        static Dictionary<string, string> ViolationsOf(int seed)
+        {
+            var run = new RandomDeployedService((ulong)seed);
+            run.Run();
+            return run.Service.History.Violations;
+        }
+    }
+
+    [Fact]
+    [Trait("Category", "Slow")]
     public void A_plain_subscriber_gets_nothing_twice_when_its_session_begins_anew() => Assert.Empty(Run(1811).History.Violations);
 
     [Fact]

@@ -89,5 +89,8 @@ internal sealed record OwnBroadcast(string Type, ReadOnlyMemory<byte> Payload) :
 /// <summary>The link to a neighbour broke without a goodbye. Only the peer's companions receive this event.</summary>
 internal sealed record LinkBroken(Contact Contact) : IPeerEvent;
 
+/// <summary>The peer has begun or undone a drain. Only the peer's companions receive this event.</summary>
+internal sealed record DrainChanged : IPeerEvent;
+
 /// <summary>A neighbour has left, or has stepped down as a supernode. Only the peer's companions receive this event.</summary>
 internal sealed record NeighbourLeft(Contact Contact) : IPeerEvent;

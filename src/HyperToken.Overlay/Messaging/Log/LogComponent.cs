@@ -1,6 +1,7 @@
 using HyperToken.Overlay.Broadcast.Repair;
 using HyperToken.Overlay.Broadcast.Signatures;
 using HyperToken.Overlay.Identity;
+using HyperToken.Overlay.LifeCycle;
 using HyperToken.Overlay.Peer;
 using HyperToken.Overlay.Records;
 using HyperToken.Overlay.Wire;
@@ -45,8 +46,7 @@ internal sealed class LogComponent : INodeComponent
     private readonly LogPartners _partners;
     private readonly DiskWaitTracker _diskWaits;
     private readonly StreamEnds _ends;
-    private readonly HandOverSender _handOver;
-    private readonly EarlyHandOver _earlyHandOver;
+    private readonly LogDrain _drain;
     private readonly HandOverReceiver _handOverReceiver;
     private readonly SubscriptionSurvey _survey;
     private readonly SubscriptionSteering _steering;
@@ -56,7 +56,6 @@ internal sealed class LogComponent : INodeComponent
     private readonly OrderedDictionary<(LogPeer From, LogMessage.SaysOneofCase Kind), LogMessage> _pendingQueries = [];
     private Instant _tickedAt;
     private long _bytesRead;
-    private bool _isHandedOver;
 
     /// <exception cref="IOException">The store cannot be read.</exception>
     public LogComponent(LogContext context, ILogStore? store)
@@ -84,8 +83,9 @@ internal sealed class LogComponent : INodeComponent
         _fetcher = new PageFetcher(context, _local, _partners, _requests, _signatures);
         _durable = new DurableTopics(context, _catalog, _local, storage, _cursors, _partners, _requests, _fetcher);
         _keepers = new CursorKeepers(context, _file, _cursors, _partners, _requests, _durable);
-        var newSender = () => new HandOverSender(context, _catalog, _cursors, _keepers, _partners, _requests);
-        (_handOver, _earlyHandOver) = (newSender(), new EarlyHandOver(context, newSender));
+        _drain = new LogDrain(
+            context, _cursors, _partners, _durable, hasFile: store is not null,
+            newSender: () => new HandOverSender(context, _catalog, _cursors, _keepers, _partners, _requests, hasFile: store is not null));
         _handOverReceiver = new HandOverReceiver(context, _catalog, _local, _file, _heads, _fetcher, _requests);
         _readers = new LogReaders(context, _catalog, _local, _partners, _fetcher, _chunks, _durable.Fetcher);
         _subscriptions = new SubscriptionTable(context, _catalog, _keepers, _readers, _durable);
@@ -109,6 +109,9 @@ internal sealed class LogComponent : INodeComponent
     private bool NeedsPartners =>
         _file is not null || _subscriptions.All.Count > 0 || _cursors.InMemory.Count > 0 || _diskWaits.NextDeadline != Instant.Never
         || _durable.IsInUse;
+
+    /// <summary>Returns what the log holds. Changes are signalled with <see cref="HoldingsChanged"/>.</summary>
+    public Holding[] Measure() => _drain.Measure();
 
     /// <inheritdoc cref="LocalLog.ReadOwnRecent"/>
     public IReadOnlyCollection<LogEntry> ReadOwnRecent() => _local.ReadOwnRecent();
@@ -153,20 +156,14 @@ internal sealed class LogComponent : INodeComponent
                 break;
             case PeerCrashed crashed:
                 _diskWaits.FailAll(crashed.Cause);
-                _earlyHandOver.End();
-                _handOver.Cancel();
-                _durable.SetLeaving(_isHandedOver = false);
+                _drain.SetLeaving(false);
                 break;
-            case StopSubscriptions { Key: null } when !_handOver.HasBegun: // The first step of a node's shutdown.
-                _earlyHandOver.Begin();
-                _durable.BeginDraining();
-                _subscriptions.Handle(signal);
+            case DrainingChanged changed:
+                _drain.SetDraining(changed.IsDraining);
                 break;
             case HandOverLog:
                 _ends.CloseOwn();
-                _earlyHandOver.End();
-                _handOver.Begin();
-                _durable.SetLeaving(true);
+                _drain.SetLeaving(true);
                 break;
             case SteeringRequest request:
                 _steering.Handle(request);
@@ -189,11 +186,11 @@ internal sealed class LogComponent : INodeComponent
 
         _survey.Advance();
         var hasMore = BackfillFile();
-        _handOverReceiver.Advance(isLeaving: _handOver.HasBegun);
+        _handOverReceiver.Advance(_drain.IsDraining, _drain.IsLeaving);
         _file?.Advance();
         _subscriptions.Advance();
         _durable.Fetcher.Replicate();
-        HandOver();
+        _drain.Advance(isTick);
         _diskWaits.Advance();
         _sender.Advance();
         _memory.Evict();
@@ -214,15 +211,10 @@ internal sealed class LogComponent : INodeComponent
     }
 
     /// <summary>Commits the pending changes to the file, and ends every subscription.</summary>
-    public void Close()
+    /// <returns>What the log takes with it.</returns>
+    public Holding[] Close()
     {
         _durable.Close();
-        if (_handOver.HasBegun && !_isHandedOver)
-            _durable.WarnOfLastCopies();
-        if (_handOver.HasFailed && _file is null)
-            _context.Warn(nameof(HandOver),
-                "This node stops before another one has taken over its messages and cursors. Offline subscriptions may miss messages.");
-
         foreach (var subscription in _subscriptions.All)
             subscription.SaveBeforeClose();
 
@@ -230,6 +222,7 @@ internal sealed class LogComponent : INodeComponent
         _file?.Advance();
         foreach (var subscription in _subscriptions.All)
             subscription.Close();
+        return _drain.MeasureAtClose();
     }
 
     public LogReport Report() => new(
@@ -315,22 +308,8 @@ internal sealed class LogComponent : INodeComponent
         _readers.OnBroadcast(stream, entry);
         if (stream.IsOwn)
             _diskWaits.OnOwnEntry(entry);
-        if (stream.IsOwn && entry.At >= _context.StartedAt && !_handOver.HasBegun)
+        if (stream.IsOwn && entry.At >= _context.StartedAt && !_drain.IsLeaving)
             _ends.OnOwnBroadcast(stream);
-    }
-
-    private void HandOver()
-    {
-        _earlyHandOver.Advance();
-        if (!_handOver.HasBegun || _isHandedOver)
-            return;
-
-        _handOver.Advance();
-        _isHandedOver = _handOver.HasEnded && _durable.IsHandedOver;
-        if (!_isHandedOver)
-            return;
-        _durable.WarnOfLastCopies();
-        _context.Signal(new LogHandedOver());
     }
 
     /// <summary>

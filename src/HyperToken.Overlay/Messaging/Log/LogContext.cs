@@ -24,6 +24,9 @@ internal sealed record LogContext(Contact Self, string ClusterAddress, LogSettin
     /// <summary>Whether the node belongs to a cluster. If so, the log trusts only other members.</summary>
     public bool IsClusterMember => ClusterAddress.Length > 0;
 
+    /// <summary>The log file in messages to the operator, if there is one.</summary>
+    public string FilePath => Settings.Path ?? "its log file";
+
     /// <summary>How far the log's clock is ahead of the peer's. It is fixed, so that the log's time never jumps.</summary>
     public required TimeSpan ClockOffset { get; init; }
 

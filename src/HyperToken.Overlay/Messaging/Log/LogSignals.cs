@@ -1,5 +1,6 @@
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Identity;
+using HyperToken.Overlay.LifeCycle;
 using HyperToken.Overlay.Wire;
 using HyperToken.Overlay.Wiring;
 
@@ -45,6 +46,11 @@ internal sealed record MemberHasNoPeer(string Node) : NodeSignal;
 internal sealed record FindDirectory(PeerId Target) : NodeSignal;
 
 internal sealed record DirectoryFound(IReadOnlyList<Contact> Closest) : NodeSignal;
+
+/// <summary>The node has begun or undone a drain; see <see cref="NodeLifeCycle"/>.</summary>
+internal sealed record DrainingChanged(bool IsDraining) : NodeSignal;
+
+internal sealed record HoldingsChanged(IReadOnlyList<Holding> Holdings) : NodeSignal;
 
 /// <summary>The peer leaves, and has given the log its last broadcast. The response is <see cref="LogHandedOver"/>.</summary>
 internal sealed record HandOverLog : NodeSignal;

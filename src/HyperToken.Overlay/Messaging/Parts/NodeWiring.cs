@@ -16,6 +16,7 @@ internal static class NodeWiring
         // The peer reports what it receives, and handles everything that needs its links.
         NeighbourLinked or NeighbourUnlinked or ClusterMembersChanged => NodePart.Log | NodePart.Topics,
         BroadcastsKept or LogFrameArrived or PeerCrashed or MemberHasNoPeer or DirectoryFound or HandOverLog => NodePart.Log,
+        DrainingChanged => NodePart.Log,
         BroadcastsReceived or OwnObjectBroadcast or PacketArrived or NeighbourGone or JoiningChanged => NodePart.Topics,
         BroadcastsTaken or RetainedBroadcastsListed => NodePart.Topics,
         SendLogFrame or SendPacket or Connect or ConnectToMember or FindDirectory or BroadcastObject or GetRetainedBroadcasts =>
@@ -34,7 +35,7 @@ internal static class NodeWiring
         PublishDurably or ReadPayload => NodePart.Log,
         DurableObjectsAccepted or DurableRoleChanged or PayloadRead => NodePart.Topics,
         DurablePublishEnded => NodePart.Application,
-        Answer or Warning or CursorResolved => NodePart.Application,
+        Answer or Warning or CursorResolved or HoldingsChanged => NodePart.Application,
         _ => throw new ArgumentOutOfRangeException(nameof(signal), signal, "This signal is not wired to any part of a node."),
     };
 }

@@ -1,6 +1,7 @@
 using Google.Protobuf;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Handlers;
+using HyperToken.Overlay.LifeCycle;
 using HyperToken.Overlay.Log;
 using HyperToken.Overlay.Wire;
 using HyperToken.Overlay.Wire.Messages;
@@ -100,6 +101,9 @@ public sealed record NodeStatus(string Name, string Version, string Role)
     /// <summary>Its view of the durable topics. <see cref="DurableTopicStatus"/> selects those that an answer lists.</summary>
     internal IReadOnlyList<DurableTopicReport> DurableTopics { get; init; } = [];
 
+    /// <summary>Null if it runs a release without a life cycle.</summary>
+    internal LifeCycleReport? LifeCycle { get; init; }
+
     /// <summary>Its problems, each with a remedy.</summary>
     internal IReadOnlyList<string> Troubles { get; init; } = [];
 
@@ -145,6 +149,7 @@ public sealed record NodeStatus(string Name, string Version, string Role)
                 .ToDictionary(topic => Truncate(topic.Key), topic => (uint)topic.Value) },
             TopicCount = (uint)TopicCount,
             DurableTopics = { DurableTopicStatus.Write(DurableTopics) },
+            LifeCycle = LifeCycle is null ? null : LifeCycleStatus.Write(LifeCycle),
             Troubles = { TruncateTroubles(Troubles) },
             Advice = { TruncateTroubles(Advice) },
             Secrets = { SecretFingerprints },
@@ -193,6 +198,7 @@ public sealed record NodeStatus(string Name, string Version, string Role)
                 .Select(topic => KeyValuePair.Create(topic.Key, Int(topic.Value)))],
             TopicCount = Int(wire.TopicCount),
             DurableTopics = DurableTopicStatus.Read(wire.DurableTopics),
+            LifeCycle = LifeCycleStatus.Read(wire.LifeCycle),
             Troubles = [.. TruncateTroubles(wire.Troubles)],
             Advice = [.. TruncateTroubles(wire.Advice)],
             SecretFingerprints = [.. wire.Secrets.Take(MaxSecretFingerprints).Select(Truncate)],

@@ -108,8 +108,18 @@ public sealed record PublishSettings
     /// </summary>
     internal PublishCapacity? MaxReceiverBacklog { get; private init; }
 
-    /// <summary>The time that a leaving peer waits until its own last messages are acknowledged, not negative.</summary>
-    public TimeSpan LeaveWait { get; init; } = TimeSpan.FromSeconds(3);
+    /// <summary>
+    /// The time that a leaving peer waits until its own last messages are acknowledged, not negative. If it is set, it also limits the
+    /// hand-over of what the peer keeps for others.
+    /// </summary>
+    public TimeSpan LeaveWait
+    {
+        get => ConfiguredLeaveWait ?? TimeSpan.FromSeconds(3);
+        init => ConfiguredLeaveWait = value;
+    }
+
+    /// <summary>The user's time, or null for the default.</summary>
+    internal TimeSpan? ConfiguredLeaveWait { get; init; }
 
     /// <summary>
     /// Returns these settings for publishers that respect back-pressure, so that their messages wait instead of being refused.

@@ -1,5 +1,6 @@
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Identity;
+using HyperToken.Overlay.LifeCycle;
 using HyperToken.Overlay.Peer;
 using HyperToken.Overlay.Strategy;
 using HyperToken.Overlay.Wire;
@@ -25,6 +26,12 @@ internal sealed class ClaimExchange : IPeerFeature
     private readonly ConflictAnnouncer _announcer;
     private readonly ClaimSearches _searches;
     private readonly ClaimFetcher _fetcher;
+    private readonly ClaimCatchUp _catchUp;
+
+    /// <summary>Null unless the peer drains.</summary>
+    private ClaimHandOver? _handOver;
+
+    private long _fetchesServed;
 
     public ClaimExchange(
         PeerId self, ClaimSettings settings, LookupStarter lookups, PeerCounters counters, Action<byte[], Turn> broadcastConflict)
@@ -35,6 +42,7 @@ internal sealed class ClaimExchange : IPeerFeature
         _announcer = new ConflictAnnouncer(counters, broadcastConflict);
         _searches = new ClaimSearches(self, this, _rounds, _announcer, lookups, counters);
         _fetcher = new ClaimFetcher(_store, counters);
+        _catchUp = new ClaimCatchUp(_store, _fetcher, _rounds, self);
     }
 
     /// <summary>The date at which the peer's time was zero.</summary>
@@ -51,7 +59,35 @@ internal sealed class ClaimExchange : IPeerFeature
         _rounds.NextDeadline,
         _announcer.NextDeadline,
         _fetcher.NextDeadline,
+        _catchUp.NextDeadline,
+        _handOver?.NextDeadline ?? Instant.Never,
         _searches.NextDeadline);
+
+    /// <inheritdoc cref="ClaimCatchUp"/>
+    public void CatchUp(Turn turn) => _catchUp.Begin(turn);
+
+    /// <summary>A draining peer takes no further claims, and hands over those that it has.</summary>
+    public void SetDraining(bool isDraining)
+    {
+        // A hand-over that has ended begins anew, because its keepers may be gone by now.
+        var isRunning = _handOver is not null && _handOver.NextDeadline != Instant.Never;
+        _handOver = !isDraining ? null : isRunning ? _handOver : new ClaimHandOver(_store, _rounds);
+    }
+
+    /// <summary>Measures the claims for the node's life cycle. The host adds its file.</summary>
+    public Holding Measure(PeerNeighbours neighbours)
+    {
+        var hasSuccessors = _handOver?.HasSuccessors ?? _rounds.NearbyKeepers(neighbours) is not [];
+        return new Holding(KeptKind.Claims)
+        {
+            IsDraining = _handOver is not null,
+            IsCounting = _handOver is null && _catchUp.IsRunning,
+            Missing = _handOver?.Missing ?? _fetcher.Lacking,
+            LastCopies = _handOver?.LastCopies ?? (hasSuccessors ? 0 : _store.Count),
+            Progress = _handOver is null ? _store.Count : _fetchesServed,
+            Successors = hasSuccessors ? Successors.Some : Successors.None,
+        };
+    }
 
     /// <summary>Asks the keepers of a key to keep a claim. A <see cref="ClaimCompleted"/> signal follows.</summary>
     /// <returns>The request's number.</returns>
@@ -76,6 +112,7 @@ internal sealed class ClaimExchange : IPeerFeature
         {
             case ContactAdded or ContactEvicted or ContactReturned or RolePublished:
                 OnNeighboursChanged(turn.Now);
+                _handOver?.OnNeighboursChanged();
                 break;
             case LinkOpened opened:
                 _rounds.OnLinkOpened(opened.Contact, turn.Now);
@@ -95,16 +132,28 @@ internal sealed class ClaimExchange : IPeerFeature
             case KeepClaimFrame keep:
                 turn.Send(from, Respond(from.Id, keep.Request, keep.Claim.Key, keep.Claim, turn));
                 return true;
+            case FindClaimsFrame { Request: ClaimHandOver.RequestNumber } query:
+                turn.Send(from, new KeptClaimsFrame(query.Request, StateOfHandOverFrom(from.Id, query.Key, turn), []));
+                return true;
             case FindClaimsFrame find:
+                if (find.Request == ClaimCatchUp.RequestNumber)
+                    _rounds.OnDigestRequested(from, _store, turn);
+                _fetchesServed += find.Request == ClaimFetcher.RequestNumber ? 1 : 0;
                 turn.Send(from, Respond(from.Id, find.Request, find.Key, claim: null, turn));
                 return true;
             case ClaimDigestFrame digest:
-                if (!turn.Neighbours.IsLeaf)
+                if (TakesClaims(turn))
                     _fetcher.OnDigest(from, digest, turn);
 
                 return true;
             case KeptClaimsFrame { Request: ClaimFetcher.RequestNumber } fetched:
                 return OnFetched(from, fetched.Claims, turn);
+            case KeptClaimsFrame { Request: ClaimHandOver.RequestNumber } response:
+                _handOver?.OnResponse(from.Id, response.Outcome, turn.Now);
+                return true;
+            case KeptClaimsFrame { Request: ClaimCatchUp.RequestNumber }:
+                _catchUp.OnAnswered(from.Id);
+                return true;
             default:
                 return _searches.OnKeptClaims(from, (KeptClaimsFrame)frame, turn);
         }
@@ -128,6 +177,10 @@ internal sealed class ClaimExchange : IPeerFeature
         };
         if (request == ClaimFetcher.RequestNumber)
             _fetcher.GiveUp(contact.Id);
+        else if (request == ClaimHandOver.RequestNumber)
+            _handOver?.OnUnreachable(contact.Id, turn.Now);
+        else if (request == ClaimCatchUp.RequestNumber)
+            _catchUp.OnAnswered(contact.Id);
         else
             _searches.OnSendFailed(contact, request, turn);
     }
@@ -182,10 +235,18 @@ internal sealed class ClaimExchange : IPeerFeature
         _rounds.Advance(_store, turn);
         _announcer.Advance(DateOf(turn.Now), turn);
         _fetcher.Advance(turn.Now);
+        _catchUp.Advance(turn);
+        _handOver?.Advance(turn);
         _searches.Advance(turn);
     }
 
     public DateTimeOffset DateOf(Instant now) => now.ToDate(TimeOrigin);
+
+    /// <summary>Searches never query a leaf, and a draining peer will soon be gone.</summary>
+    private bool TakesClaims(Turn turn) => !turn.Neighbours.IsLeaf && _handOver is null;
+
+    private ClaimOutcome StateOfHandOverFrom(in PeerId keeper, in PeerId lastKey, Turn turn) =>
+        !TakesClaims(turn) ? ClaimOutcome.Full : _fetcher.HasAllOfDigest(keeper, lastKey) ? ClaimOutcome.Kept : ClaimOutcome.Busy;
 
     /// <summary>Schedules a check for new keepers among the neighbours, because the contacts or this peer's role have changed.</summary>
     private void OnNeighboursChanged(Instant now)
@@ -222,8 +283,7 @@ internal sealed class ClaimExchange : IPeerFeature
     /// <returns>The outcome for the last claim, or <see cref="ClaimOutcome.BadSignature"/> if any is forged.</returns>
     private ClaimOutcome Keep(IReadOnlyList<Claim> claims, in PeerId from, Turn turn, bool areRequested = false)
     {
-        // A leaf accepts no claims, because searches never query it.
-        if (turn.Neighbours.IsLeaf)
+        if (!TakesClaims(turn))
         {
             _counters.ClaimsRefused += claims.Count;
             return ClaimOutcome.Full;

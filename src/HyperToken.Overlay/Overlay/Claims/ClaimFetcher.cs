@@ -19,17 +19,37 @@ internal sealed class ClaimFetcher(ClaimStore store, PeerCounters counters)
     /// <summary>The request number of all fetches. The application's searches never use it.</summary>
     public const ulong RequestNumber = ulong.MaxValue;
 
+    /// <summary>The maximum number of keys that wait to be fetched from one keeper.</summary>
+    public const int MaxKeys = 8 * ClaimDigestFrame.MaxKeys;
+
     private const int MaxKeepers = 64;
-    private const int MaxKeys = 8 * ClaimDigestFrame.MaxKeys;
     private static readonly TimeSpan ResponseTimeout = TimeSpan.FromSeconds(3);
     private readonly Dictionary<PeerId, KeeperBacklog> _keepers = [];
+    private readonly Dictionary<PeerId, (PeerId LastKey, bool LackedNothing)> _latestDigests = [];
 
     /// <summary>The time at which <see cref="Advance"/> has to be called next.</summary>
     public Instant NextDeadline => Instant.EarliestOf(_keepers.Values, keeper => keeper.Deadline);
 
+    public bool IsIdle => _keepers.Count == 0;
+
+    /// <summary>The longest backlog. Keepers list much the same keys, so their sum would say too much.</summary>
+    public int Lacking => _keepers.Values.Select(keeper => keeper.Keys.Count + keeper.InFlight).DefaultIfEmpty().Max();
+
+    /// <summary>Whether a keeper's latest digest ended with a key, and listed nothing that this peer lacked.</summary>
+    public bool HasAllOfDigest(in PeerId keeper, in PeerId lastKey) => _latestDigests.GetValueOrDefault(keeper) == (lastKey, true);
+
     /// <summary>Requests the missing claims that a keeper's digest lists.</summary>
     public void OnDigest(Contact from, ClaimDigestFrame digest, Turn turn)
     {
+        // A draining keeper repeats its digest until this peer has everything.
+        var lastKey = digest.Keys[^1].Key;
+        if (_keepers.ContainsKey(from.Id) && _latestDigests.GetValueOrDefault(from.Id) == (lastKey, false))
+            return;
+
+        if (_latestDigests.Count >= MaxKeepers && !_latestDigests.ContainsKey(from.Id))
+            _latestDigests.Clear();
+        _latestDigests[from.Id] = (lastKey, !digest.Keys.Any(entry => store.Lacks(entry.Key, entry.Tag)));
+
         if (!_keepers.TryGetValue(from.Id, out var keeper))
         {
             if (_keepers.Count >= MaxKeepers)

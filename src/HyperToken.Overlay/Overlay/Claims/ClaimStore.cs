@@ -251,7 +251,9 @@ public enum ClaimOutcome : byte
     /// <summary>Rejected: the signature does not match.</summary>
     BadSignature = 6,
 
-    /// <summary>Rejected: the store is full, and holds no key that is farther from this peer. Leaves reject all claims this way.</summary>
+    /// <summary>
+    /// Rejected: the store is full, and holds no key that is farther from this peer. Leaves and draining peers reject all claims this way.
+    /// </summary>
     Full = 7,
 
     /// <summary>Rejected: the author has too many claims here, or the author or the sender writes too fast.</summary>

@@ -33,6 +33,7 @@ internal sealed class KeeperRounds(PeerId self, PeerCounters counters)
 
     /// <summary>When each neighbour was last compared with, and its contact's sequence number then, which a restart raises.</summary>
     private readonly Dictionary<PeerId, (Instant At, ulong Sequence)> _compared = [];
+    private TokenBucket _requestedDigests = new(burst: ClaimResult.MaxKeepers, NewcomerInterval);
     private Instant _roundAt = Instant.Never;
     private NeighbourSnapshot? _table;
     private Contact[] _nearby = [];
@@ -114,7 +115,24 @@ internal sealed class KeeperRounds(PeerId self, PeerCounters counters)
         }
     }
 
-    private Contact[] NearbyKeepers(PeerNeighbours neighbours)
+    /// <summary>Lists all shared keys for a peer that catches up. A digest costs a pass over the store, so requests are limited.</summary>
+    public void OnDigestRequested(Contact from, ClaimStore store, Turn turn)
+    {
+        if (store.Count > 0 && _requestedDigests.TryTake(turn.Now))
+            SendDigest(from, static _ => true, store, NearbyKeepers(turn.Neighbours), RangeIn(turn.Neighbours), turn.Output);
+    }
+
+    public void SendDigest(Contact to, List<(PeerId Key, ClaimTag Tag)> keys, IPeerOutput output)
+    {
+        foreach (var part in keys.Chunk(ClaimDigestFrame.MaxKeys))
+        {
+            counters.ClaimDigestsSent++;
+            output.Send(to, new ClaimDigestFrame(part));
+        }
+    }
+
+    /// <summary>Returns the contacts that are closest to this peer and can keep claims, closest first.</summary>
+    public Contact[] NearbyKeepers(PeerNeighbours neighbours)
     {
         Refresh(neighbours.Table);
         return _nearby;
@@ -143,12 +161,7 @@ internal sealed class KeeperRounds(PeerId self, PeerCounters counters)
                 shared.Add((key, kept.Tag));
         }
 
-        foreach (var part in shared.Chunk(ClaimDigestFrame.MaxKeys))
-        {
-            counters.ClaimDigestsSent++;
-            output.Send(to, new ClaimDigestFrame(part));
-        }
-
+        SendDigest(to, shared, output);
         return shared.Count > 0;
     }
 

@@ -5,6 +5,7 @@ using HyperToken.Overlay.Claims;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Joining;
 using HyperToken.Overlay.Kademlia;
+using HyperToken.Overlay.LifeCycle;
 using HyperToken.Overlay.Strategy;
 using HyperToken.Overlay.Supernode;
 using HyperToken.Overlay.Wire;
@@ -300,6 +301,19 @@ public sealed class PeerComponent
         ArgumentNullException.ThrowIfNull(claims);
         _features.RestoreClaims(claims, now);
     }
+
+    /// <inheritdoc cref="ClaimCatchUp"/>
+    internal void CatchUpOnClaims(Instant now, IPeerOutput output) => _features.Claims.CatchUp(_features.BeginTurn(now, output));
+
+    /// <inheritdoc cref="ClaimExchange.SetDraining"/>
+    internal void SetDraining(bool isDraining, Instant now, IPeerOutput output)
+    {
+        _features.Claims.SetDraining(isDraining);
+        _features.Claims.Advance(_features.BeginTurn(now, output));
+    }
+
+    /// <inheritdoc cref="ClaimExchange.Measure"/>
+    internal Holding MeasureClaims() => _features.ClaimsIfStarted?.Measure(Neighbours) ?? new Holding(KeptKind.Claims);
 
     /// <summary>Processes a frame from a link that may authenticate its sender.</summary>
     internal FrameVerdict Receive(Contact from, Frame frame, LinkTrust trust, Instant now, IPeerOutput output) =>

@@ -76,6 +76,7 @@ public sealed class RelayComponent
 
         Homes = new(
             self, settings, _presence.Profile, _rooms, _moves, Snapshots, archive, posts, _relays, _letterSender, _start, Counters);
+        Drain = new RelayDrain(settings, _presence, _relays, Homes, RemovedUsers, _start, syncs, _letterSender, _clients);
         _presence.Changed = Homes.OnClientChanged;
         _relays.Removed = Homes.OnRelayRemoved;
         _letterReceiver.RoomLetterReceived = Homes.OnLetter;
@@ -120,10 +121,8 @@ public sealed class RelayComponent
 
     internal RoomHomes Homes { get; }
 
-    /// <summary>Whether other relays have all that this relay holds, so that it can stop without a loss.</summary>
-    internal bool HasHandedOver => _relays.Count == 0 || (Homes.IsSettled && _letterSender.IsIdle);
-
-    private bool MayLeave => Homes.Placement.IsLeaving || Math.Max(Relays + 1, Homes.Placement.Spread) <= RoomPlacement.HomeCount;
+    /// <summary>The relay's part in its node's life cycle.</summary>
+    internal RelayDrain Drain { get; }
 
     internal RoomSnapshots Snapshots { get; }
 
@@ -365,7 +364,7 @@ public sealed class RelayComponent
 
     /// <summary>Notifies the other relays that this relay is leaving with all its clients.</summary>
     public void Leave(Instant now, IRelayOutput output) =>
-        new RelayTurn(now, output).Publish(new RelayMessage { Farewell = new Farewell { HasHandedOver = HasHandedOver && MayLeave } });
+        new RelayTurn(now, output).Publish(new RelayMessage { Farewell = new Farewell { HasHandedOver = Drain.HasHandedOver } });
 
     /// <summary>Applies a new rate limit and TURN servers to future welcomes, and a new address to future heartbeats.</summary>
     internal void Reload(RelaySettings settings) => (_jsModule.Settings, _presence.Address) = (settings, settings.Address);
@@ -374,13 +373,6 @@ public sealed class RelayComponent
     /// <param name="now">The current time.</param>
     /// <param name="hasNetwork">Whether the relay's peer has links or bootstrap peers. If not, there is nothing to synchronize.</param>
     internal void Start(Instant now, bool hasNetwork) => _start.Begin(now, hasNetwork);
-
-    /// <summary>Hands the rooms to the relays that stay, unless all have them anyway. The other homes may be stopping too.</summary>
-    internal void BeginHandOver()
-    {
-        if (!MayLeave)
-            _presence.AnnounceLeaving();
-    }
 
     /// <inheritdoc cref="RelayStartup.IsJoining"/>
     internal void SetJoining(bool isJoining, Instant now) => _start.SetJoining(isJoining, now);

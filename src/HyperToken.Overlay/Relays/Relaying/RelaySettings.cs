@@ -19,7 +19,10 @@ public sealed record RelaySettings
     internal bool IsStrict { get; init; }
 
     /// <summary>Whether the host saves rooms. Such relays are preferred as homes.</summary>
-    internal bool HasFolder { get; init; }
+    internal bool HasFolder => FolderPath is not null;
+
+    /// <summary>The folder in which the host saves rooms, for messages to the operator; null if there is none.</summary>
+    internal string? FolderPath { get; init; }
 
     /// <summary>The region of the relay's peer. The homes of a room are spread over regions.</summary>
     internal RegionId Region { get; init; }

@@ -74,8 +74,7 @@ public sealed class ReplicaTests : OrdersTest
         Order(nodes[0], 1);
         Array.ForEach(nodes, Stop);
 
-        var warnings = nodes.Select(node => string.Concat(node.Process.Application.Warnings));
-        Assert.Equal([false, true], warnings.Select(text => text.Contains("stops before all replicas", StringComparison.Ordinal)));
+        Assert.Equal([false, true], nodes.Select(node => node.Process.History.HasReportedLoss));
     }
 
     [Fact]

@@ -12,6 +12,11 @@ internal sealed record DurableDeclaration(string Name)
     /// <summary>The number of nodes that have a message when its publish call completes.</summary>
     public int Copies { get; init; } = 2;
 
+    /// <summary>
+    /// The number of copies that a publish call needs even if the cluster has fewer members. Only the publisher's own declaration counts.
+    /// </summary>
+    public int MinCopies { get; init; } = 1;
+
     /// <summary>How long confirmed messages stay, or null for the retention of broadcasts.</summary>
     public TimeSpan? KeepFor { get; init; }
 

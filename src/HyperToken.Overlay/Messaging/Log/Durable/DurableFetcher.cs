@@ -1,7 +1,7 @@
 namespace HyperToken.Overlay.Log;
 
 /// <summary>Fetches messages of durable topics from the members that hold them: for a replica that lacks them, and for readers.</summary>
-internal sealed class DurableFetcher(DurableMembers members, PageFetcher pages)
+internal sealed class DurableFetcher(LogContext context, DurableMembers members, PageFetcher pages)
 {
     private readonly HashSet<DurableStream> _incomplete = [];
 
@@ -57,10 +57,13 @@ internal sealed class DurableFetcher(DurableMembers members, PageFetcher pages)
 
     private bool TryReplicate(DurableStream stream, RangeSet except)
     {
-        foreach (var member in members.All.Where(each => each.IsResponsive && each.CopyOf(stream.Topic).Held.ContainsKey(stream)))
+        // Each new replica prefers another holder, because a holder limits what it sends to all of them together.
+        var holders = members.All.Where(each => each.IsResponsive && each.CopyOf(stream.Topic).Held.ContainsKey(stream))
+            .OrderBy(each => (pages.IsFetchingFrom(each.Peer), each.Peer.Contact.Id.Prefix ^ context.Self.Id.Prefix));
+        foreach (var member in holders)
         {
-            // Recent messages are on their way from their publisher. But a member that leaves cannot wait for that.
-            var upTo = member.Profile!.IsLeaving ? stream.Last : stream.LastAtTicks.Two;
+            // Recent messages are on their way from their publisher. But a member that drains cannot wait for that.
+            var upTo = member.IsStaying ? Math.Max(stream.LastBeforeReplica, stream.LastAtTicks.Two) : stream.Last;
             if (member.HeldOf(stream).Between(1, upTo).Except(except).Ranges is not [var (first, last), ..])
                 continue;
             pages.FillFrom(member.Peer, new Hole(stream, first, Since: Instant.Zero, stream.GrewAt) { Last = last });

@@ -28,6 +28,9 @@ internal sealed class DurableMember(LogPeer peer, ulong ownEpoch)
 
     public bool IsResponsive => peer is { IsLinked: true, IsSilent: false } && Profile is not null && SentProfile is not null;
 
+    /// <summary>Whether it can take over from a node that drains.</summary>
+    public bool IsStaying => IsResponsive && Profile is { IsLeaving: false, IsDraining: false };
+
     public string Name => Profile?.Name ?? peer.ClusterAddress ?? "";
 
     public int BytesInFlight { get; set; }
@@ -70,6 +73,9 @@ internal sealed class RemoteCopy
 
     /// <summary>Whether the member has listed all its streams since this node began to read.</summary>
     public bool HasListedAll { get; set; }
+
+    /// <summary>Whether the member has listed all its streams since this node became a replica.</summary>
+    public bool HasListedToReplica { get; set; }
 
     /// <summary>What the inventories so far have told the member.</summary>
     public (TopicRole? Role, ulong Version, bool IsComplete) Sent { get; set; } = (new TopicRole(), 0, false);

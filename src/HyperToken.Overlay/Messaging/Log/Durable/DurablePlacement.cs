@@ -13,15 +13,8 @@ internal sealed class DurablePlacement(LogContext context, StreamCatalog catalog
     private readonly Dictionary<DurableTopic, DurableTopicReport> _reports = [];
     private MemberProfile _profile = new();
     private bool _hasSeenFiles;
+    private bool _hasWarnedOfMemory;
     private (int Count, int Outdated, int Topics) _placedFor;
-
-    /// <summary>
-    /// A node that waits for its last handlers may be killed, so it resigns as a replica, and others copy its messages. But it stays a
-    /// replica if publishers need it for their copies.
-    /// </summary>
-    public bool WantsToResign { get; set; }
-
-    public bool HasResigned { get; private set; }
 
     /// <summary>Returns the parts of a topic's report that follow from the members.</summary>
     public DurableTopicReport ReportOf(DurableTopic topic) => _reports.GetValueOrDefault(topic) ?? new DurableTopicReport(topic.Name);
@@ -35,7 +28,7 @@ internal sealed class DurablePlacement(LogContext context, StreamCatalog catalog
     public bool IsInUse(DurableTopic topic) =>
         topic.IsDeclared || topic.Bytes > 0 || members.Listed.Any(member => member.DeclarationOf(topic)?.IsDeclared == true);
 
-    public void Update(bool isLeaving)
+    public void Update(bool isDraining, bool isLeaving)
     {
         var hasChanged = members.Refresh();
         var sizes = (members.Count, members.Outdated.Length, catalog.DurableTopics.Count(topic => topic.IsActive));
@@ -43,12 +36,13 @@ internal sealed class DurablePlacement(LogContext context, StreamCatalog catalog
         if (hasChanged)
             Activate();
 
-        UpdateResignation();
+        var hasResigned = isDraining && MayResign();
         var profile = new MemberProfile
         {
             Name = context.Settings.NodeName,
             HasFile = storage.IsFile,
-            IsLeaving = isLeaving || HasResigned,
+            IsLeaving = isLeaving || hasResigned,
+            IsDraining = isDraining,
             IsFailing = storage.IsFailing,
             MaxPayload = context.PeerSettings.Broadcast.MaxPayloadBytes,
             Topics = { catalog.DurableTopics.Where(IsInUse).Take(LogFrame.MaxDurableTopics).Select(Describe) },
@@ -59,8 +53,11 @@ internal sealed class DurablePlacement(LogContext context, StreamCatalog catalog
         {
             SetBudget(topic);
             topic.NeedsReview = true;
+            topic.HasResigned = hasResigned;
             if (topic.IsActive && members.IsKnown)
                 Place(topic);
+            if (topic.IsActive)
+                WarnOnceWithoutFiles(topic);
             Compare(topic);
         }
 
@@ -86,16 +83,12 @@ internal sealed class DurablePlacement(LogContext context, StreamCatalog catalog
         KeepBytes = topic.KeepBytes == 0 ? null : topic.KeepBytes,
     };
 
-    private void UpdateResignation()
+    /// <summary>A draining node resigns as a replica, unless publishers need it for their copies.</summary>
+    private bool MayResign()
     {
-        var mayResign = WantsToResign && catalog.DurableTopics.All(topic => topic.Declaration.Copies <= members.Listed.Count(IsStaying))
-            && (!storage.IsFile || members.Listed.Any(member => IsStaying(member) && member.Profile!.HasFile));
-
-        // A node that had to return stays. Otherwise nodes that stop together would resign and return in turn.
-        WantsToResign &= mayResign || !HasResigned;
-        HasResigned = mayResign;
-
-        static bool IsStaying(DurableMember member) => member is { IsResponsive: true, Profile: { IsLeaving: false, IsFailing: false } };
+        var staying = Array.FindAll(members.Listed, member => member.IsStaying && !member.Profile!.IsFailing);
+        return catalog.DurableTopics.All(topic => topic.Declaration.Copies <= staying.Length)
+            && (!storage.IsFile || Array.Exists(staying, member => member.Profile!.HasFile));
     }
 
     private void Activate()
@@ -126,8 +119,18 @@ internal sealed class DurablePlacement(LogContext context, StreamCatalog catalog
         topic.KeepBytes = storage.IsFile ? declared ?? context.Settings.KeepBytes
             : _hasSeenFiles ? Math.Min(declared ?? memory, memory)
             : declared ?? memory;
-        if (_hasSeenFiles && !topic.IsBesideFiles && !_profile.IsLeaving)
+        if (_hasSeenFiles && !topic.IsBesideFiles && !_profile.IsDraining)
             context.Warn(nameof(SetBudget), "No member with a log file is left, so new durable messages are kept only in memory.");
+    }
+
+    private void WarnOnceWithoutFiles(DurableTopic topic)
+    {
+        if (storage.IsFile || _hasSeenFiles || _hasWarnedOfMemory || !members.AllRespond)
+            return;
+
+        _hasWarnedOfMemory = true;
+        context.Warn(nameof(WarnOnceWithoutFiles), $"The durable topic '{topic.Name}' is only in memory, because no member has a log file. "
+            + "Its messages are lost if all nodes stop, or if most of them crash. Set hypertoken.log.path (LogPath).");
     }
 
     private void Place(DurableTopic topic)
@@ -137,8 +140,8 @@ internal sealed class DurablePlacement(LogContext context, StreamCatalog catalog
             .Select(each => each!.Replicas).Append(topic.Declaration.Replicas).Max();
         var candidates = members.Listed.Append(null).Where(member => ProfileOf(member)?.IsLeaving == false)
             .OrderBy(member => member?.Peer.ClusterAddress ?? context.ClusterAddress, StringComparer.Ordinal).ToArray();
-        var regular = Placement.Choose(topic.Name, candidates, count, Describe);
-        var replicas = regular.All(IsAvailable) ? regular : Placement.Choose(topic.Name, candidates.Where(IsAvailable), count, Describe);
+        var regular = Choose(candidates);
+        var replicas = regular.All(IsAvailable) ? regular : Choose([.. candidates.Where(IsAvailable)]);
 
         if (!_signalledRoles.TryGetValue(topic, out var wasRegular) || wasRegular != regular.Contains(null))
             context.Signal(new DurableRoleChanged(topic.Declaration, _signalledRoles[topic] = regular.Contains(null)));
@@ -149,11 +152,28 @@ internal sealed class DurablePlacement(LogContext context, StreamCatalog catalog
             return;
 
         Array.ForEach(topic.OtherReplicas, member => member.CopyOf(topic).Settled.Clear());
+        if (replicas.Contains(null) && !topic.IsReplica)
+            ExpectInventories(topic);
+
         foreach (var stream in topic.Streams.Where(each => replicas.Contains(null) ? !topic.IsReplica : !each.Held.IsEmpty))
             topic.Announce(stream);
         (topic.IsReplica, topic.OtherReplicas, topic.ReplicasSince) = (replicas.Contains(null), others, context.Now);
 
         bool IsAvailable(DurableMember? member) => member?.IsResponsive != false && !ProfileOf(member)!.IsFailing;
+
+        // A draining member that could not resign must not keep a member that stays from becoming a replica.
+        DurableMember?[] Choose(DurableMember?[] among) =>
+        [
+            .. Placement.Choose(topic.Name, among, count, Describe)
+                .Union(Placement.Choose(topic.Name, among.Where(member => !ProfileOf(member)!.IsDraining), count, Describe)),
+        ];
+    }
+
+    /// <summary>A member lists its streams again for a new replica, but not for one of whose short break it has not heard.</summary>
+    private void ExpectInventories(DurableTopic topic)
+    {
+        foreach (var copy in members.All.Select(member => member.CopyOf(topic)).Where(each => each.Sent.Role is { IsReplica: false }))
+            copy.HasListedToReplica = false;
     }
 
     private MemberProfile? ProfileOf(DurableMember? member) => member is null ? _profile : member.Profile;

@@ -49,7 +49,7 @@ internal sealed class DurablePublisher(
 
     public bool HasOpenCalls => _waiting.Count + _inFlight.Count + _awaitingFiles.Count > 0;
 
-    private int NeededCopies => Math.Min(topic.Declaration.Copies, members.Count);
+    private int NeededCopies => Math.Clamp(members.Count, topic.Declaration.MinCopies, topic.Declaration.Copies);
 
     public void Add(PublishDurably request)
     {
@@ -153,6 +153,9 @@ internal sealed class DurablePublisher(
         if (!members.IsKnown || !topic.IsActive)
             return "this node has not joined its cluster yet, or has not heard from all members";
 
+        if (members.Count < topic.Declaration.MinCopies)
+            return $"it needs {topic.Declaration.MinCopies} copies (min-copies), and this node's cluster has fewer members";
+
         // The cluster is about to expel the smaller side of a partition, with all copies that were made there.
         if (2 * members.ResponsiveCount <= members.Count || 1 + topic.OtherReplicas.Length < NeededCopies)
             return $"only {members.ResponsiveCount} of {members.Count} members respond, or the others take no copies";
@@ -225,7 +228,11 @@ internal sealed class DurablePublisher(
         var holders = members.Listed.Select(member => (member.CopyOf(topic).Appends, HasFile: member.Profile?.HasFile == true))
             .Where(each => each.Appends.Kept.Last > 0).ToArray();
         var ahead = Array.FindAll(holders, each => each.Appends.HasKept(_stream!.Last + 1));
-        var last = ahead.Select(each => each.Appends.Kept.Last).Append(_numbered).OrderDescending().ElementAtOrDefault(NeededCopies - 1);
+
+        // The disk of a node that has resigned may be deleted at any time, so its own copy does not count.
+        var isOwnCopyKept = !topic.HasResigned || topic.OtherReplicas.Length < NeededCopies;
+        var last = ahead.Select(each => each.Appends.Kept.Last).Concat(isOwnCopyKept ? [_numbered] : [])
+            .OrderDescending().ElementAtOrDefault(NeededCopies - 1);
 
         // A replica without a file responds first, and two copies in memory would not survive a stop of all nodes.
         if (!storage.IsFile && topic.HasOtherReplicaWithFile)

@@ -26,8 +26,7 @@ internal sealed class DurableRetention(
     private Instant _expireAt;
 
     /// <summary>Whether the replicas have all unconfirmed messages of this node, which is none itself.</summary>
-    public bool IsHandedOver => topic.Streams.All(stream =>
-        stream.Held.Except(topic.IsWhollyRead ? stream.Confirmed : stream.Released).Except(AcknowledgedOf(stream)).IsEmpty);
+    public bool IsHandedOver => topic.Streams.All(stream => stream.Unconfirmed(stream.Held).Except(AcknowledgedOf(stream)).IsEmpty);
 
     private TimeSpan KeepFor => topic.KeepsOnlyBacklog || topic.Streams.Count > MaxStreams / 4 ? ExpiryInterval
         : topic.Declaration.KeepFor ?? (storage.IsFile ? context.Settings.KeepFor : context.PeerSettings.Broadcast.Repair.Window);
@@ -37,13 +36,14 @@ internal sealed class DurableRetention(
     /// <summary>Whether a topic has so many streams that some node may have forgotten released ones early.</summary>
     public static bool IsCrowded(DurableTopic topic) => topic.Streams.Count > MaxStreams / 8;
 
-    /// <param name="isLeaving">A node that leaves deletes nothing, because it may return with its file.</param>
-    public void Review(bool isLeaving)
+    public void Review(bool isDraining, bool isLeaving)
     {
-        if (topic.IsReplica || isLeaving || storage.IsFailing)
+        if (topic.IsReplica || isDraining || storage.IsFailing)
             FollowCursors();
 
-        if (!isLeaving && Delete() && !storage.IsFailing)
+        // A node that has resigned may return with its file, so it deletes only to make room for what it still publishes.
+        var mayDelete = !isLeaving && !(topic.HasResigned && storage.IsFile && !topic.IsNearlyFull);
+        if (mayDelete && Delete() && !storage.IsFailing)
         {
             topic.NeedsReview = true;
             context.WakeAt(context.Now);
@@ -51,7 +51,7 @@ internal sealed class DurableRetention(
         }
 
         var cause = !IsFull ? "" : topic.IsReplica ? _backlog.DescribeObstacle(topic.Streams) : "its replicas take no more copies";
-        if (cause.Length > 0 && cause != topic.FullBecause && !isLeaving)
+        if (cause.Length > 0 && cause != topic.FullBecause && !isDraining)
         {
             context.Warn($"full {topic.Name}", $"The durable topic '{topic.Name}' is full on this node, because {cause}. Publishers may be "
                 + "refused. Work off the backlog, delete subscriptions that are no longer used, or raise the topic's keep-bytes.");
@@ -77,7 +77,8 @@ internal sealed class DurableRetention(
         }
     }
 
-    private void FollowCursors()
+    /// <summary>Updates what the subscriptions have confirmed.</summary>
+    public void FollowCursors()
     {
         if (_backlogOf.Streams == topic.Streams.Count
             && _backlogOf.Cursors.SequenceEqual(topic.Cursors, ReferenceEqualityComparer.Instance))
@@ -176,18 +177,11 @@ internal sealed class DurableRetention(
         return budget <= 0;
     }
 
-    /// <summary>
-    /// Returns what all replicas have. One that is full does not count while enough others have room, as when it has no file.
-    /// </summary>
-    private RangeSet AcknowledgedOf(DurableStream stream)
-    {
-        var all = Array.ConvertAll(topic.OtherReplicas, member => member.CopyOf(topic));
-        var withRoom = Array.FindAll(all, copy => !copy.IsFull);
-        return (withRoom.Length >= topic.Declaration.Copies ? withRoom : all)
-            .Select(copy => copy.Settled.GetValueOrDefault(stream) ?? new RangeSet())
-            .DefaultIfEmpty(new RangeSet())
-            .Aggregate((common, next) => common.Intersect(next));
-    }
+    /// <summary>Returns what all replicas have.</summary>
+    private RangeSet AcknowledgedOf(DurableStream stream) => topic.Needed(topic.OtherReplicas)
+        .Select(member => member.CopyOf(topic).Settled.GetValueOrDefault(stream) ?? new RangeSet())
+        .DefaultIfEmpty(new RangeSet())
+        .Aggregate((common, next) => common.Intersect(next));
 
     /// <summary>Enumerates the held entries that lie wholly within the given ranges.</summary>
     private IEnumerable<(DurableStream Stream, EntryHeader Header)> OldestFirst(Func<DurableStream, RangeSet> rangesOf)

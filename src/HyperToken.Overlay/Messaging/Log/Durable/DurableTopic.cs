@@ -29,6 +29,9 @@ internal sealed class DurableTopic(DurableDeclaration declaration)
     /// <summary>Whether this node would be a replica if all members responded, and all files worked.</summary>
     public bool IsRegularReplica { get; set; }
 
+    /// <summary>Whether this node drains, and enough others stay that publishers do not need its copy.</summary>
+    public bool HasResigned { get; set; }
+
     /// <summary>The other replicas. The next member in rank stands in for one that does not respond.</summary>
     public DurableMember[] OtherReplicas { get; set; } = [];
 
@@ -77,6 +80,17 @@ internal sealed class DurableTopic(DurableDeclaration declaration)
     /// <summary>Whether something has happened that should not wait for the log's next tick.</summary>
     public bool NeedsReview { get; set; }
 
+    /// <summary>
+    /// Returns the replicas that must have a message before this node may give it up. One that is full does not count while enough others
+    /// have room, as when it has no file.
+    /// </summary>
+    public DurableMember[] Needed(IEnumerable<DurableMember> replicas)
+    {
+        DurableMember[] all = [.. replicas];
+        var withRoom = Array.FindAll(all, member => !member.CopyOf(this).IsFull);
+        return withRoom.Length >= Declaration.Copies ? withRoom : all;
+    }
+
     /// <summary>Puts a stream into the next inventories.</summary>
     public void Announce(DurableStream stream) => stream.InventoryVersion = ++_version;
 }
@@ -108,9 +122,21 @@ internal sealed class DurableStream(StreamId id, DurableTopic topic) : LogStream
     /// <summary>The values of <c>Last</c> at the latest three ticks, newest first. Later messages may simply be on their way.</summary>
     public (ulong One, ulong Two, ulong Three) LastAtTicks { get; set; }
 
+    /// <summary>The last message that existed when this node became a replica. No publisher sends it these.</summary>
+    public ulong LastBeforeReplica { get; set; }
+
+    /// <summary>The last message that a replica should have by now.</summary>
+    public ulong Due => Math.Max(LastBeforeReplica, LastAtTicks.Three);
+
+    /// <summary>The value of <c>Last</c> when this node began to drain.</summary>
+    public ulong LastAtDrain { get; set; }
+
     /// <summary>Caches the time of the oldest unconfirmed message, which costs a read.</summary>
     public TimestampedSequence OldestUnconfirmed { get; set; }
 
     /// <summary>Orders the changes of the topic's streams; 0 if this node has nothing to say about this one.</summary>
     public ulong InventoryVersion { get; set; }
+
+    /// <summary>Returns those of some messages that a subscription may still need.</summary>
+    public RangeSet Unconfirmed(RangeSet messages) => messages.Except(topic.IsWhollyRead ? Confirmed.Union(Released) : Released);
 }

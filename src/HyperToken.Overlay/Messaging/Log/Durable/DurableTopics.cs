@@ -1,3 +1,4 @@
+using HyperToken.Overlay.LifeCycle;
 using HyperToken.Overlay.Wire.Messages;
 
 namespace HyperToken.Overlay.Log;
@@ -8,7 +9,7 @@ namespace HyperToken.Overlay.Log;
 /// </summary>
 internal sealed class DurableTopics
 {
-    /// <summary>A node that leaves has only seconds, so it asks for receipts this often.</summary>
+    /// <summary>A node that stops has only seconds, so it asks for receipts this often while it has messages to hand over.</summary>
     private static readonly TimeSpan HandOverInterval = TimeSpan.FromMilliseconds(50);
 
     private readonly LogContext _context;
@@ -22,10 +23,13 @@ internal sealed class DurableTopics
     private readonly AppendExchange _appends;
     private readonly CursorSpreader _spreader;
     private readonly DurableFigures _figures;
+    private readonly DurableHolding _holding;
     private readonly Dictionary<string, DurablePublisher> _publishers;
     private readonly Dictionary<DurableTopic, DurableRetention> _retentions = [];
     private string[] _subscribedTopics = [];
     private Instant _handOverAt = Instant.Never;
+    private bool _isDraining;
+    private bool _isLeaving;
 
     public DurableTopics(
         LogContext context, StreamCatalog catalog, LocalLog local, DurableStorage storage, KeptCursors cursors, LogPartners partners,
@@ -33,10 +37,11 @@ internal sealed class DurableTopics
     {
         (_context, _catalog, _storage, _cursors, _partners, _requests) = (context, catalog, storage, cursors, partners, requests);
         Members = new DurableMembers(context, partners, requests);
-        Fetcher = new DurableFetcher(Members, pages);
+        Fetcher = new DurableFetcher(context, Members, pages);
         pages.Lacking = Fetcher.OnLacking;
         _placement = new DurablePlacement(context, catalog, Members, storage);
-        _inventories = new InventoryExchange(context, catalog, Members, storage, requests);
+        _holding = new DurableHolding(context, catalog, Members, storage);
+        _inventories = new InventoryExchange(context, catalog, Members, storage, _holding, requests);
         _appends = new AppendExchange(context, catalog, local, Members, storage, requests);
         _spreader = new CursorSpreader(context, Members);
         _figures = new DurableFigures(context, Members, storage);
@@ -61,15 +66,34 @@ internal sealed class DurableTopics
     /// <summary>Whether this process has never broadcast a topic that it declares, and never will.</summary>
     public bool BroadcastsNone => _publishers.Values.All(each => each is { Topic.IsActive: true, HasDeclined: false });
 
-    private bool IsLeaving => _handOverAt != Instant.Never;
-
     public void Publish(PublishDurably request) => _publishers[request.Declaration.Name].Add(request);
 
-    /// <inheritdoc cref="DurablePlacement.WantsToResign"/>
-    public void BeginDraining() => (_placement.WantsToResign, Members.IsStale) = (true, true);
+    /// <param name="isDraining">Whether this node hands its messages to the members that stay.</param>
+    /// <param name="isLeaving">Whether it does so for the last time, and is no replica even if publishers need one.</param>
+    public void SetDraining(bool isDraining, bool isLeaving)
+    {
+        _isDraining = isDraining;
+        _isLeaving = isLeaving;
+        _handOverAt = isDraining ? _context.Now : Instant.Never;
+        Members.IsStale = true;
+        foreach (var stream in _catalog.DurableTopics.SelectMany(topic => topic.Streams))
+            stream.LastAtDrain = stream.Last;
+    }
 
-    public void SetLeaving(bool isLeaving) =>
-        (_handOverAt, _placement.WantsToResign, Members.IsStale) = (isLeaving ? _context.Now : Instant.Never, false, true);
+    public Holding Measure() => _isDraining ? _holding.OfDrainingNode(_isLeaving)
+        : IsInUse ? _holding.OfStayingNode()
+        : new Holding(KeptKind.DurableMessages);
+
+    public Holding MeasureAtClose()
+    {
+        foreach (var topic in _catalog.DurableTopics)
+        {
+            UpdateCursors(topic);
+            RetentionOf(topic).FollowCursors();
+        }
+
+        return _isDraining ? _holding.OfDrainingNode(isLeaving: true) : _holding.OfAbruptEnd();
+    }
 
     /// <summary>Sets the topics and patterns of the subscriptions that this node runs.</summary>
     public void OnSubscriptionsChanged(IEnumerable<string> topics)
@@ -104,7 +128,7 @@ internal sealed class DurableTopics
 
         var name = request.Append?.Topic ?? request.Inventory.Topic;
         if (Members.IsStale && _catalog.FindTopic(name) is not { IsActive: true })
-            _placement.Update(IsLeaving);
+            _placement.Update(_isDraining, _isLeaving);
         if (Members.Find(from) is not { Profile: not null } member || _catalog.FindTopic(name) is not { } topic)
         {
             _requests.Answer(from, request, new LogMessage());
@@ -115,8 +139,9 @@ internal sealed class DurableTopics
         }
         else
         {
+            var isUrgent = !member.IsStaying || !member.CopyOf(topic).HasListedToReplica;
             _inventories.OnInventory(member, topic, request);
-            if (member.Profile.IsLeaving)
+            if (isUrgent)
                 Fetcher.Review(topic);
         }
     }
@@ -127,13 +152,13 @@ internal sealed class DurableTopics
         if (!IsInUse)
             return;
         if (isTick || Members.IsStale)
-            _placement.Update(IsLeaving);
+            _placement.Update(_isDraining, _isLeaving);
 
         foreach (var publisher in _publishers.Values.Where(static each => each.HasOpenCalls))
         {
             if (_placement.IsBroadcast(publisher.Topic))
                 publisher.Decline();
-            else if (IsLeaving && !_storage.IsFile && publisher.Topic.OtherReplicas.Length == 0)
+            else if (_isLeaving && !_storage.IsFile && publisher.Topic.OtherReplicas.Length == 0)
                 publisher.Close();
             publisher.Number();
             if (isTick)
@@ -146,7 +171,11 @@ internal sealed class DurableTopics
 
         var isHandOverDue = _context.IsDueElseSchedule(_handOverAt);
         if (isHandOverDue)
-            _context.WakeAt(_handOverAt = _context.Now + HandOverInterval);
+        {
+            var goesOn = _isLeaving || Measure() is { IsSettled: false, Successors: not Successors.None };
+            _context.WakeAt(_handOverAt = goesOn ? _context.Now + HandOverInterval : Instant.Never);
+        }
+
         foreach (var topic in _catalog.DurableTopics)
         {
             if (topic.IsActive && Members.IsKnown && (isTick || isHandOverDue || topic.NeedsReview))
@@ -163,23 +192,13 @@ internal sealed class DurableTopics
             publisher.Close();
     }
 
-    /// <summary>Call it when the hand-over has ended, or has run out of time.</summary>
-    public void WarnOfLastCopies()
-    {
-        if (!_storage.IsFile && _retentions.FirstOrDefault(each => !each.Value.IsHandedOver).Key is { } topic)
-        {
-            _context.Warn(nameof(IsHandedOver), $"This node stops before all replicas of '{topic.Name}' have its unconfirmed messages. "
-                + "They are lost if no other node has a copy. Set hypertoken.log.path to keep them across a restart.");
-        }
-    }
-
     private void Review(DurableTopic topic, bool isTick)
     {
         UpdateReading(topic);
         topic.NeedsReview = false;
-        topic.Cursors = [.. _cursors.Known.Where(copy => topic.Declaration.IsReadBy(copy.Cursor.Name.Topic))];
+        UpdateCursors(topic);
         if (_cursors.AreAllKnown)
-            RetentionOf(topic).Review(IsLeaving || (_placement.HasResigned && _storage.IsFile));
+            RetentionOf(topic).Review(_isDraining, _isLeaving);
         if (isTick)
         {
             RetentionOf(topic).ExpireStreams();
@@ -190,6 +209,9 @@ internal sealed class DurableTopics
         _spreader.Spread(topic);
         _inventories.Send(topic, isTick);
     }
+
+    private void UpdateCursors(DurableTopic topic) =>
+        topic.Cursors = [.. _cursors.Known.Where(copy => topic.Declaration.IsReadBy(copy.Cursor.Name.Topic))];
 
     private void UpdateReading(DurableTopic topic)
     {

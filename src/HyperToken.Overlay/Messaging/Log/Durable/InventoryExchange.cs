@@ -9,8 +9,10 @@ namespace HyperToken.Overlay.Log;
 /// so an idle topic costs nothing.
 /// </summary>
 internal sealed class InventoryExchange(
-    LogContext context, StreamCatalog catalog, DurableMembers members, DurableStorage storage, LogRequests requests)
+    LogContext context, StreamCatalog catalog, DurableMembers members, DurableStorage storage, DurableHolding holding, LogRequests requests)
 {
+    private readonly Dictionary<DurableTopic, uint> _lacking = [];
+
     public static StreamCopy Describe(DurableStream stream, RangeSet held, LogContext context) =>
         new() { Head = HeadExchange.HeadOf(stream, context), Held = { held.Bounds }, Released = { stream.Released.Bounds } };
 
@@ -22,7 +24,14 @@ internal sealed class InventoryExchange(
         foreach (var stream in isTick && needsReceipts ? topic.Streams.Where(each => !each.Held.IsEmpty) : [])
             topic.Announce(stream);
 
-        var role = new TopicRole { IsReplica = topic.IsReplica, IsReading = topic.IsRead, FullBecause = topic.FullBecause };
+        var role = new TopicRole
+        {
+            IsReplica = topic.IsReplica,
+            IsReading = topic.IsRead,
+            FullBecause = topic.FullBecause,
+            IsCounting = holding.AwaitsInventories(topic),
+            Lacking = LackingOf(topic, isTick),
+        };
         foreach (var member in members.Listed.Where(each => each.IsResponsive))
         {
             var copy = member.CopyOf(topic);
@@ -54,11 +63,21 @@ internal sealed class InventoryExchange(
             }
         }
 
+        topic.NeedsReview |= inventory.IsComplete && !copy.HasListedToReplica;
+        copy.HasListedToReplica |= inventory.IsComplete;
         requests.Answer(from.Peer, request, new LogMessage { Receipt = receipt });
     }
 
     private static IEnumerable<DurableStream> ChangedFor(RemoteCopy copy, DurableTopic topic) =>
         topic.Streams.Where(stream => stream.InventoryVersion > copy.Sent.Version && stream.Last > 0);
+
+    /// <summary>Every change of the role costs a request to each member, so a count that is falling waits for a tick.</summary>
+    private uint LackingOf(DurableTopic topic, bool isTick)
+    {
+        if (isTick || _lacking.GetValueOrDefault(topic) == 0)
+            _lacking[topic] = uint.CreateSaturating(holding.LackingOf(topic));
+        return _lacking[topic];
+    }
 
     private void Send(DurableMember to, DurableTopic topic, TopicRole role, bool withStreams)
     {
@@ -113,6 +132,9 @@ internal sealed class InventoryExchange(
         if (topic.IsReplica && !released.Except(stream.Released).IsEmpty)
             storage.Save(stream);
         (copy.Held[stream], stream.Released) = (RangeSet.Of(theirs.Held), stream.Released.Union(released));
+        if (!copy.HasListedToReplica)
+            stream.LastBeforeReplica = Math.Max(stream.LastBeforeReplica, head.Last);
+
         stream.Publisher ??= head.Publisher.IsEmpty ? null : new PeerId(head.Publisher.Span);
         stream.FirstAt = Instant.Min(stream.FirstAt, context.TimeOf(head.FirstAge));
 

@@ -14,7 +14,7 @@ internal sealed class HandOverReceiver(
         if (from.ClusterAddress is null && (context.IsClusterMember || !context.IsPrivateNetwork))
         {
             context.Counters.Refused++;
-            Answer(from, request, isAccepted: false);
+            Answer(from, request, new HandedOver { IsAccepted = false });
             return;
         }
 
@@ -24,8 +24,9 @@ internal sealed class HandOverReceiver(
         _fetches[from] = new Fetch(request, new Queue<KeptRange>(request.HandOver.Ranges.Select(range => range.Clone())));
     }
 
+    /// <param name="isDraining">Whether this node will not stay, so that the sender needs a further receiver.</param>
     /// <param name="isLeaving">Whether this node leaves too. Then the messages are safe here only if it has a working file.</param>
-    public void Advance(bool isLeaving)
+    public void Advance(bool isDraining, bool isLeaving)
     {
         foreach (var (peer, fetch) in _fetches)
         {
@@ -37,9 +38,12 @@ internal sealed class HandOverReceiver(
 
             // A failed commit matters only if this node leaves too. Otherwise its memory still has the messages.
             if (file is null || isRefused)
-                Answer(peer, fetch.Request, !isRefused);
+                Finish(!isRefused);
             else
-                file.AfterCommit(failure => Answer(peer, fetch.Request, isAccepted: failure is null || !isLeaving));
+                file.AfterCommit(failure => Finish(isAccepted: failure is null || !isLeaving));
+
+            void Finish(bool isAccepted) =>
+                Answer(peer, fetch.Request, new HandedOver { IsAccepted = isAccepted, IsDraining = isDraining });
         }
     }
 
@@ -100,8 +104,8 @@ internal sealed class HandOverReceiver(
         return hole.LackingPeers.Contains(peer);
     }
 
-    private void Answer(LogPeer to, LogMessage request, bool isAccepted) =>
-        requests.Answer(to, request, new LogMessage { HandedOver = new HandedOver { IsAccepted = isAccepted } });
+    private void Answer(LogPeer to, LogMessage request, HandedOver outcome) =>
+        requests.Answer(to, request, new LogMessage { HandedOver = outcome });
 
     private sealed record Fetch(LogMessage Request, Queue<KeptRange> Ranges)
     {

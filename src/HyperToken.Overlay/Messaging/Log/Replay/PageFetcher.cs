@@ -21,6 +21,8 @@ internal sealed class PageFetcher(
 
     public bool IsFetching(LogStream stream) => _reading.ContainsValue(stream);
 
+    public bool IsFetchingFrom(LogPeer peer) => _reading.ContainsKey(peer);
+
     /// <summary>Asks the next peer that may have the beginning of a hole. Returns false if no peer is left to ask or to wait for.</summary>
     public bool TryFill(Hole hole)
     {

@@ -39,6 +39,13 @@ internal sealed class KeptCursors(LogContext context, StreamCatalog catalog, Log
         return isRead;
     }
 
+    /// <summary>Brings the cursors that are only in the file into memory, from where they are handed to other nodes.</summary>
+    public void LoadStored()
+    {
+        foreach (var copy in Known.Where(each => !_copies.ContainsKey(each.Cursor.Name)).ToArray())
+            KeepStored(new Cursor(copy.Cursor));
+    }
+
     /// <summary>Adds the local copies of one of this node's cursors to a search. Returns false if the file cannot be read.</summary>
     public bool TryAddCopiesTo(CursorSearch search)
     {
@@ -122,15 +129,18 @@ internal sealed class KeptCursors(LogContext context, StreamCatalog catalog, Log
         if (file is not null
             && !(name.IsGroup ? file.TryReadCursor(FileKeyOf(name), out bytes) : file.TryReadCursor(MemberKeyOf(name), out bytes)))
             return false;
-        if (Parse(bytes) is not { } cursor)
-            return true;
+        if (Parse(bytes) is { } cursor)
+            KeepStored(new Cursor(cursor) { Name = name });
+        return true;
+    }
 
+    private void KeepStored(Cursor cursor)
+    {
         // The subscription may have advanced while this node was offline, so the stored delivery limits (see Lease) prove nothing. An
         // earlier release, whose cursors lack HasStarts, records whether a subscription is running only for groups.
-        var mayHaveRun = cursor.IsRunning || !(cursor.HasStarts || name.IsGroup);
-        (cursor.Name, cursor.MarkUntil) = (name, mayHaveRun ? long.MaxValue : cursor.MarkUntil);
+        if (cursor.IsRunning || !(cursor.HasStarts || cursor.Name.IsGroup))
+            cursor.MarkUntil = long.MaxValue;
         KeepInMemory(cursor, from: null);
-        return true;
     }
 
     private Cursor? KeepInMemory(Cursor cursor, PeerId? from)

@@ -17,6 +17,11 @@ internal sealed class RemovedUsers(
 
     private readonly Dictionary<string, UserRemoval> _removals = [];
 
+    /// <summary>Equal at relays that know the same removals. Those that have ended count too, so others may differ for good.</summary>
+    public ulong Hash => profile.Removals;
+
+    public int CountRefused(Instant now) => _removals.Keys.Count(user => Refuses(user, now));
+
     public bool Refuses(string user, Instant now) => _removals.GetValueOrDefault(user)?.RefuseUntil > DateOf(now);
 
     public UserRemoval[] Snapshot(Instant now) => [.. _removals.Values.Where(removal => removal.KeepUntil > DateOf(now))];

@@ -23,6 +23,9 @@ internal sealed class RoomChannel(RelaySettings settings, LetterSender letters)
 
     public bool WouldCongest(RemoteRelay relay, int bytes) => letters.QueuedRoomBytes(relay) + bytes > 2 * BusyBytes;
 
+    /// <summary>Whether copies of rooms wait for the line to a relay.</summary>
+    public bool IsBusy(RemoteRelay relay) => _bulk.ContainsKey(relay) || letters.QueuedRoomBytes(relay) > PageBytes;
+
     public void Send(RemoteRelay to, RoomMessage message, Instant now) => Send([to], message, now);
 
     public void Send(IEnumerable<RemoteRelay> to, RoomMessage message, Instant now)

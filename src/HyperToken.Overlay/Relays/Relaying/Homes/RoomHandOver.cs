@@ -29,12 +29,24 @@ internal sealed class RoomHandOver(
 
     /// <summary>The rooms that a home is likely to lack. A room that has merely closed is not among them.</summary>
     private readonly HashSet<string> _unsettled = [];
+    /// <summary>Those of them for which some home has sent a receipt.</summary>
+    private readonly HashSet<string> _copied = [];
+
     private long _offeredBytes;
     private long _viewVersion = -1;
 
     public bool HasWork => !archive.IsListing && (_viewVersion != placement.Version || (_queue.Count > 0 && _offeredBytes < WindowBytes));
 
     public bool IsSettled => !archive.IsListing && _viewVersion == placement.Version && _unsettled.Count == 0;
+
+    /// <summary>The number of rooms that a home may lack.</summary>
+    public int UnsettledCount => _viewVersion == placement.Version ? _unsettled.Count : archive.Codes.Count();
+
+    /// <summary>The number of rooms that no home is known to have.</summary>
+    public int UncopiedCount => _viewVersion == placement.Version ? _unsettled.Count - _copied.Count : UnsettledCount;
+
+    /// <summary>The number of parts of states that this relay has sent or received so far.</summary>
+    public long Progress { get; private set; }
 
     public void Enqueue(string code)
     {
@@ -49,6 +61,7 @@ internal sealed class RoomHandOver(
             (_viewVersion, _offeredBytes) = (placement.Version, 0);
             _offers.Clear();
             _unsettled.Clear();
+            _copied.Clear();
             foreach (var code in archive.Codes)
                 Unsettle(code);
         }
@@ -59,8 +72,14 @@ internal sealed class RoomHandOver(
 
     public void Tick(Instant now)
     {
-        foreach (var (code, _) in _offers.Where(each => each.Value.EndsAt <= now))
+        foreach (var (code, offer) in _offers)
         {
+            // On a slow line, an offer waits behind the states of earlier ones.
+            if (offer.Awaited.Exists(channel.IsBusy))
+                offer.EndsAt = now + ReceiptTimeout;
+            if (now < offer.EndsAt)
+                continue;
+
             Withdraw(code);
             Unsettle(code);
         }
@@ -82,9 +101,24 @@ internal sealed class RoomHandOver(
             return;
 
         if (message.WantsState)
+        {
             channel.SendLazily(from, PartsOf(message.Room, offer, now));
-        else if (offer.Awaited.Remove(from) && offer.Awaited.Count == 0)
+            return;
+        }
+
+        if (!offer.Awaited.Remove(from))
+            return;
+
+        if (_unsettled.Contains(message.Room))
+            _copied.Add(message.Room);
+        if (offer.Awaited.Count == 0)
             Complete(message.Room, offer, now);
+    }
+
+    private void Settle(string code)
+    {
+        _unsettled.Remove(code);
+        _copied.Remove(code);
     }
 
     private void Unsettle(string code)
@@ -99,11 +133,12 @@ internal sealed class RoomHandOver(
         Withdraw(code);
         if (archive.Describe(code, now) is not { } state || placement.HomesOf(code) is not { Others.Length: > 0 } homes)
         {
-            _unsettled.Remove(code);
+            Settle(code);
             return;
         }
 
-        var offer = _offers[code] = new Offer(channel.NextNumber(now), state, homes.IncludesSelf, [.. homes.Others], now + ReceiptTimeout);
+        var offer = _offers[code] = new Offer(channel.NextNumber(now), state, homes.IncludesSelf, [.. homes.Others]);
+        offer.EndsAt = now + ReceiptTimeout;
         _offeredBytes += state.Bytes;
         channel.Send(homes.Others, new() { Room = code, Number = offer.Number, Offer = new() { Fingerprint = state.Fingerprint } }, now);
     }
@@ -114,6 +149,7 @@ internal sealed class RoomHandOver(
         for (var i = 0; i < parts.Length; i++)
         {
             var part = new RoomOffer { Part = parts[i], Index = (uint)i, IsLast = i == parts.Length - 1 };
+            Progress++;
             yield return new RoomMessage { Room = code, Number = offer.Number, Offer = part };
         }
     }
@@ -129,6 +165,7 @@ internal sealed class RoomHandOver(
             return false;
 
         from.LastOfferedPart = (message.Number, offer.Index);
+        Progress++;
         if (archive.Describe(code, now)?.Fingerprint != before)
             events.Send(new RoomMessage { Room = code, Writes = offer.Part }, now);
         if (offer.IsLast && !placement.HomesOf(code).IncludesSelf)
@@ -140,7 +177,7 @@ internal sealed class RoomHandOver(
     private void Complete(string code, Offer offer, Instant now)
     {
         Withdraw(code);
-        _unsettled.Remove(code);
+        Settle(code);
 
         // A legacy relay would send the room again, and this one may return. An open room is offered again when it closes.
         if (offer.IsHome || relays.HasLegacy || placement.IsLeaving || _viewVersion != placement.Version
@@ -155,5 +192,8 @@ internal sealed class RoomHandOver(
 
     private void Withdraw(string code) => _offeredBytes -= _offers.Remove(code, out var offer) ? offer.State.Bytes : 0;
 
-    private sealed record Offer(ulong Number, KeptState State, bool IsHome, List<RemoteRelay> Awaited, Instant EndsAt);
+    private sealed record Offer(ulong Number, KeptState State, bool IsHome, List<RemoteRelay> Awaited)
+    {
+        public Instant EndsAt { get; set; }
+    }
 }

@@ -22,7 +22,6 @@ internal sealed class RoomHomes
     private readonly RoomExchange _exchange;
     private readonly RoomEventReceiver _receiver;
     private readonly Seats _seats;
-    private readonly RoomHandOver _handOver;
     private readonly RoomUpkeep _upkeep;
     private bool _hasHadRooms;
     private Instant _tickAt;
@@ -39,8 +38,8 @@ internal sealed class RoomHomes
         _exchange = new RoomExchange(settings, Open, rooms, snapshots, relays, _channel);
         _seats = new Seats(settings.Rooms, Open, rooms, _channel);
         _receiver = new RoomEventReceiver(settings, rooms, moves, snapshots, posts, _exchange, _seats, counters);
-        _handOver = new RoomHandOver(Placement, Open, archive, snapshots, relays, Events, _channel);
-        _upkeep = new RoomUpkeep(Open, rooms, _exchange, _receiver, _handOver, _channel);
+        HandOver = new RoomHandOver(Placement, Open, archive, snapshots, relays, Events, _channel);
+        _upkeep = new RoomUpkeep(Open, rooms, _exchange, _receiver, HandOver, _channel);
         Admission = new RoomAdmission(Open, rooms, Placement, _exchange, _seats, start);
         Census = new RoomCensus(Placement, Open, rooms, archive, _channel);
     }
@@ -57,14 +56,16 @@ internal sealed class RoomHomes
 
     public RoomCensus Census { get; }
 
+    public RoomHandOver HandOver { get; }
+
     /// <summary>Whether a message has come that may end a client's wait. The caller resets this.</summary>
     public bool HasProgress { get; set; }
 
     /// <summary>Whether the homes in the present view have all rooms of this relay.</summary>
-    public bool IsSettled => _handOver.IsSettled && Open.All.All(open => open.ViewVersion == Placement.Version && !open.IsMoving);
+    public bool IsSettled => HandOver.IsSettled && Open.All.All(open => open.ViewVersion == Placement.Version && !open.IsMoving);
 
     /// <summary>A relay without rooms in memory ticks only with its heartbeat.</summary>
-    public Instant NextDeadline => _handOver.HasWork
+    public Instant NextDeadline => HandOver.HasWork
         ? Instant.Zero
         : Instant.Min(Census.NextDeadline, Open.All.Count + _rooms.All.Count > 0 ? _tickAt : Instant.Never);
 
@@ -83,16 +84,17 @@ internal sealed class RoomHomes
         Admission.Tick(now);
         _upkeep.Tick(now);
         _seats.Tick(now);
-        _handOver.Tick(now);
+        HandOver.Tick(now);
         Placement.Tick(now);
         Archive.Unload(code => Open.Find(code) is not null, now);
         _profile.SettledView = IsSettled ? Placement.ViewHash : 0;
+        _profile.UnsettledRooms = (uint)HandOver.UnsettledCount;
     }
 
     /// <summary>Sends what this turn has queued.</summary>
     public void Flush(RelayTurn turn)
     {
-        _handOver.Advance(turn.Now);
+        HandOver.Advance(turn.Now);
         _channel.Flush(turn);
     }
 
@@ -148,9 +150,9 @@ internal sealed class RoomHomes
     {
         var open = Open.Find(message.Room);
         if (message.Offer is not null)
-            _handOver.OnOffer(from, message, now);
+            HandOver.OnOffer(from, message, now);
         else if (message.WantsState || message.Receipt)
-            _handOver.OnResponse(from, message, now);
+            HandOver.OnResponse(from, message, now);
         else if (message.Fetch is not null)
             OnFetch(from, message, isOpen: open is not null, now);
         else if (open?.Find(from) is { } holder)

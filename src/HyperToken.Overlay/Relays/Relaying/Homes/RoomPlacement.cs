@@ -25,7 +25,7 @@ internal sealed class RoomPlacement(PeerId self, RelayProfile own, RemoteRelayLi
     private long _version = -1;
 
     /// <summary>Changes whenever the view may have changed.</summary>
-    public long Version => relays.ViewVersion + (IsLeaving ? 1 : 0);
+    public long Version => relays.ViewVersion;
 
     public bool IsLeaving => own.IsLeaving;
 
@@ -35,6 +35,9 @@ internal sealed class RoomPlacement(PeerId self, RelayProfile own, RemoteRelayLi
     public ulong ViewHash => Candidates.Aggregate(1UL, (hash, each) => hash + each.Profile.Start);
 
     public IEnumerable<RemoteRelay> Others => relays.All.Where(relay => relay.Profile?.HasRooms == true);
+
+    /// <summary>The other relays that can be homes.</summary>
+    public IEnumerable<RemoteRelay> Staying => Others.Where(relay => !relay.Profile!.IsLeaving);
 
     /// <summary>The relays that may have a room which its homes lack.</summary>
     public IEnumerable<RemoteRelay> Unsettled
@@ -55,7 +58,7 @@ internal sealed class RoomPlacement(PeerId self, RelayProfile own, RemoteRelayLi
 
             _version = Version;
             _lost.RemoveAll(each => relays.Find(each.Candidate.Relay!.Id.Prefix)?.Profile is not null);
-            Candidate[] others = [.. Others.Where(relay => !relay.Profile!.IsLeaving).Select(CandidateOf)];
+            Candidate[] others = [.. Staying.Select(CandidateOf)];
             return _candidates = IsLeaving && others.Length > 0 ? others : [new Candidate(Relay: null, self.ToString(), own), .. others];
         }
     }

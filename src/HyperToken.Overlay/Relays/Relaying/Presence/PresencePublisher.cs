@@ -89,7 +89,11 @@ internal sealed class PresencePublisher(RelaySettings settings, ClientList clien
             _rosterAt = now < _rosterNotBefore ? _rosterNotBefore : now;
     }
 
-    public void AnnounceLeaving() => (Profile.IsLeaving, _heartbeatAt) = (true, Instant.Zero);
+    public void AnnounceLeaving(bool isLeaving)
+    {
+        Profile.IsLeaving = isLeaving;
+        _heartbeatAt = Instant.Zero;
+    }
 
     /// <summary>Publishes everything that is due.</summary>
     public void Advance(RelayTurn turn, bool isAlone)

@@ -51,6 +51,12 @@ internal sealed class RemoteRelay
     /// <summary>Whether it has fetched a snapshot from this relay.</summary>
     public bool HasSynchronized { get; set; }
 
+    /// <summary>The hash of this relay's removed users at the start of the snapshot that it is fetching.</summary>
+    public ulong OfferedRemovals { get; set; }
+
+    /// <summary>The hash of this relay's removed users in the last snapshot that it has fetched completely.</summary>
+    public ulong FetchedRemovals { get; set; }
+
     /// <summary>The address at which clients connect to the relay, or null.</summary>
     public string? Address { get; set; }
 

@@ -24,7 +24,7 @@ internal sealed class RemoteRelayList(
     /// <summary>Whether there is a relay that expects the traffic of all rooms.</summary>
     public bool HasLegacy { get; private set; }
 
-    /// <summary>Grows whenever a relay has sent its first profile, begins to leave, or is removed.</summary>
+    /// <summary>Grows whenever a relay has sent its first profile, has begun or undone a drain, or is removed.</summary>
     public long ViewVersion { get; private set; }
 
     /// <summary>The number of clients of all relays that they do not list.</summary>
@@ -70,6 +70,9 @@ internal sealed class RemoteRelayList(
         relay.LastSeenHeartbeat = publisher.HeartbeatCount;
         return relay;
     }
+
+    /// <summary>This relay has begun or undone a drain, which changes the homes of its rooms.</summary>
+    public void OnOwnRoleChanged() => ViewVersion++;
 
     /// <summary>Records a relay's version, which each of its messages tells.</summary>
     public void Classify(RemoteRelay relay, RelayMessage message, Instant now)

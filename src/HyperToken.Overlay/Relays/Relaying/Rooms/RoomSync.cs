@@ -97,6 +97,7 @@ internal sealed class RoomSync(
     {
         var removals = Pagination.Split(removedUsers.Snapshot(now), PageBytes).Select(page => new SyncPage { Removals = { page } });
         var pages = requester.PlacesRooms == true ? removals : removals.Concat(RoomsFor(requester, request, now));
+        requester.OfferedRemovals = removedUsers.Hash;
         (requester.OutgoingSync, requester.HasSynchronized) = ((number, pages.GetEnumerator()), true);
     }
 
@@ -120,7 +121,12 @@ internal sealed class RoomSync(
     private void SendNext(RemoteRelay requester, ulong number, IEnumerator<SyncPage> pages, RelayTurn turn)
     {
         var page = pages.MoveNext() ? pages.Current : new SyncPage { IsLast = true };
-        requester.OutgoingSync = page.IsLast ? null : requester.OutgoingSync;
+        if (page.IsLast)
+        {
+            requester.OutgoingSync = null;
+            requester.FetchedRemovals = requester.OfferedRemovals;
+        }
+
         Send(requester, new SyncMessage { Number = number, Page = page }, turn);
     }
 

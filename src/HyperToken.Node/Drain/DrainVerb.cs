@@ -1,0 +1,47 @@
+using System.CommandLine;
+using System.CommandLine.Help;
+using HyperToken.Node.CommandLine;
+using HyperToken.Node.Inspect;
+
+namespace HyperToken.Node.Drain;
+
+/// <summary>The verb <c>drain</c>: makes a running node hand over what it keeps for others.</summary>
+internal static class DrainVerb
+{
+    private const string Help = """
+        The node hands its durable messages, cursors, rooms, removed users and claims to the nodes that stay, and takes no new ones.
+        It keeps running, and serves its clients and subscriptions as before. Stop it afterwards, or undo the drain.
+        The command waits as long as copying makes progress. The node keeps draining if the command fails or is interrupted.
+        A node that restarts is not draining.
+
+        Exit code:
+          0  the node is drained, so its disk may be deleted; or the drain was undone
+          1  the node is not drained, or did not respond; one line on standard error says why
+          2  wrong usage; one line on standard error says what is wrong and how to fix it
+
+        Examples:
+          hypertoken relay --admin 127.0.0.1:9100 --room-folder rooms
+          hypertoken drain
+          hypertoken drain 127.0.0.1:9100 --undo
+        """;
+
+    public static Command Create()
+    {
+        var requestOptions = new AdminRequestOptions();
+        var url = AdminRequestOptions.Url();
+        var undo = new Option<bool>("--undo") { Description = "Make the node keep its share again" };
+        var command = new Command("drain", "Hands what a node keeps to the others, and returns when its disk may be deleted.");
+        command.Arguments.Add(url);
+        command.Options.Add(undo);
+        requestOptions.AddWithoutWatchTo(command);
+        command.SetAction(async (parsed, cancellation) =>
+        {
+            var settings = requestOptions.Read(parsed, parsed.GetValue(url)!);
+            var run = new DrainRun(settings, parsed.InvocationConfiguration.Output, parsed.InvocationConfiguration.Error);
+            using var signals = StopSignals.IncludingClosedOutput(cancellation);
+            return await run.RunAsync(parsed.GetValue(undo), signals.Token);
+        });
+        command.Options.Add(new HelpOption { Action = new VerbHelp(Help) });
+        return command;
+    }
+}

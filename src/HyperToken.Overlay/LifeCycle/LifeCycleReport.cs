@@ -1,0 +1,42 @@
+namespace HyperToken.Overlay.LifeCycle;
+
+/// <summary>A snapshot of a node's life cycle, for operators.</summary>
+internal sealed record LifeCycleReport(LifeStage Stage, IReadOnlyList<Holding> Holdings)
+{
+    /// <summary>A clause that says why a drain has failed, or null.</summary>
+    public string? Failure { get; init; }
+
+    /// <summary>
+    /// A clause about this node that says why no node should be stopped now, or null. While all nodes report null, everything has a second
+    /// copy, and no copy is under way.
+    /// </summary>
+    public string? StopHazard
+    {
+        get
+        {
+            if (Holdings.Any(each => !each.IsSettled && each.Successors != Successors.None))
+                return $"waits for copies ({LifeCycleText.OfCopying(Holdings)})";
+
+            var last = Holdings.Where(each => each.LastCopies > 0).Select(each => LifeCycleText.Count(each.LastCopies, each.Kind));
+            return last.Any() ? $"has the last copies of {string.Join(" and ", last)}"
+                : Stage == LifeStage.CatchingUp ? "is catching up"
+                : null;
+        }
+    }
+}
+
+/// <summary>The stages of <see cref="NodeLifeCycle"/>. The numeric values must match status.proto.</summary>
+internal enum LifeStage
+{
+    Joining,
+
+    /// <summary>The node has joined, and the holders copy what they lack.</summary>
+    CatchingUp,
+
+    Ready,
+
+    /// <summary>The node counts as no holder, and hands over what it has.</summary>
+    Draining,
+
+    Drained,
+}

@@ -1,0 +1,35 @@
+using System.Globalization;
+
+namespace HyperToken.Overlay.LifeCycle;
+
+/// <summary>Describes holdings to an operator, in the same words for probes, logs, <c>drain</c> and <c>status</c>.</summary>
+internal static class LifeCycleText
+{
+    public static string Plural(KeptKind kind) => $"{Singular(kind)}s";
+
+    public static string Count(long count, KeptKind kind) =>
+        string.Create(CultureInfo.InvariantCulture, $"{count:N0} {(count == 1 ? Singular(kind) : Plural(kind))}");
+
+    /// <summary>Returns a clause such as "1,200 durable messages and 3 rooms still to copy".</summary>
+    public static string OfCopying(IEnumerable<Holding> holdings)
+    {
+        var missing = holdings.Where(each => each.Missing > 0).Select(each => Count(each.Missing, each.Kind)).ToArray();
+        return missing is [] ? "other nodes have yet to say what they hold" : $"{string.Join(" and ", missing)} still to copy";
+    }
+
+    public static string OfStall(Holding holding)
+    {
+        var what = holding.Missing > 0 ? Count(holding.Missing, holding.Kind) : $"its {Plural(holding.Kind)}";
+        var cause = holding.Obstacle ?? "the other nodes do not respond, or cannot store them";
+        return $"copying {what} has made no progress for {NodeLifeCycle.Patience.TotalSeconds} s, because {cause}";
+    }
+
+    private static string Singular(KeptKind kind) => kind switch
+    {
+        KeptKind.DurableMessages => "durable message",
+        KeptKind.Cursors => "cursor",
+        KeptKind.Rooms => "room",
+        KeptKind.RemovedUsers => "removed user",
+        _ => "claim",
+    };
+}

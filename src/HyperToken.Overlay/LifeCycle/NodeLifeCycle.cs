@@ -1,0 +1,174 @@
+namespace HyperToken.Overlay.LifeCycle;
+
+/// <summary>
+/// The life cycle of a node that keeps state for others: joining, catching up, ready, draining, drained. The parts of the node report
+/// their <see cref="Holding"/>s, and readiness, the end of a hand-over and the operator's view all follow from those. Every wait ends
+/// when copying stands still. docs/explanation/life-cycle.md explains the rules. Instances are not thread-safe.
+/// </summary>
+internal sealed class NodeLifeCycle
+{
+    /// <summary>How long a wait lasts without progress. It exceeds the time in which a holder that has crashed is replaced.</summary>
+    public static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
+
+    private readonly SortedList<KeptKind, Part> _parts = [];
+    private bool _hasBeenReady;
+    private Instant _successorsDueAt;
+
+    /// <summary>Whether the node has reached its network. Until then it cannot know its share, and its host fails the probes.</summary>
+    public bool HasJoined { get; private set; }
+
+    /// <summary>Whether the parts have to hand their state over, and to take no more.</summary>
+    public bool IsDraining { get; private set; }
+
+    private IEnumerable<Holding> Holdings => _parts.Values.Select(part => part.Holding);
+
+    public void SetJoined(bool hasJoined, Instant now)
+    {
+        if (hasJoined == HasJoined)
+            return;
+
+        HasJoined = hasJoined;
+        RenewPatience(now);
+        foreach (var part in _parts.Values)
+            part.HasCaughtUp = false;
+    }
+
+    /// <summary>Begins or undoes a drain. Beginning again gives a hand-over that has failed a new try.</summary>
+    public void SetDraining(bool isDraining, Instant now)
+    {
+        IsDraining = isDraining;
+        RenewPatience(now);
+    }
+
+    /// <summary>Keeps a hand-over from failing for lack of successors, while the host dials the nodes that it has lost.</summary>
+    public void ExpectSuccessors(Instant until) => _successorsDueAt = until;
+
+    public void Update(Holding holding, Instant now)
+    {
+        if (!_parts.TryGetValue(holding.Kind, out var part))
+            _parts.Add(holding.Kind, part = new Part(holding, now));
+
+        part.Update(holding, now);
+    }
+
+    /// <summary>Forgets a kind whose part has ended. Returns what the operator has to know about its state, if anything.</summary>
+    public Parting? End(Holding last) =>
+        Parting.Of(last.WithoutHistory(), hadSuccessors: _parts.Remove(last.Kind, out var part) && part.HasHadSuccessors);
+
+    /// <summary>Answers a readiness probe whose other conditions hold. Once the answer has been null, it stays null.</summary>
+    /// <returns>A sentence that says what the node waits for, or null if it holds its share.</returns>
+    public string? WhyNotReady(Instant now)
+    {
+        var awaited = CatchingUp(now);
+        _hasBeenReady |= HasJoined && awaited is [];
+        return _hasBeenReady || !HasJoined ? null : $"It is catching up: {LifeCycleText.OfCopying(awaited)}.";
+    }
+
+    /// <summary>Returns how far the hand-over is that a stop waits for.</summary>
+    /// <param name="now">The current time.</param>
+    /// <param name="kinds">The kinds, or none for all.</param>
+    public HandOverState HandOver(Instant now, params KeptKind[] kinds) => HandOverOf(
+        [.. Holdings.Where(holding => kinds is [] || kinds.Contains(holding.Kind)).Select(holding => holding.WithoutHistory())], now);
+
+    public LifeCycleReport Report(Instant now)
+    {
+        var handOver = IsDraining ? HandOverOf([.. Holdings], now) : null;
+        var stage = handOver is not null ? (handOver.Outcome == HandOverOutcome.Done ? LifeStage.Drained : LifeStage.Draining)
+            : _hasBeenReady ? LifeStage.Ready
+            : !HasJoined ? LifeStage.Joining
+            : CatchingUp(now) is [] ? LifeStage.Ready
+            : LifeStage.CatchingUp;
+        return new LifeCycleReport(stage, [.. Holdings])
+        {
+            Failure = handOver?.Outcome == HandOverOutcome.Failed ? handOver.Detail : null,
+        };
+    }
+
+    private void RenewPatience(Instant now)
+    {
+        foreach (var part in _parts.Values)
+            part.ProgressAt = now;
+    }
+
+    private Holding[] CatchingUp(Instant now)
+    {
+        foreach (var part in _parts.Values)
+            part.HasCaughtUp |= HasJoined && (part.Holding.IsSettled || part.IsStalled(now));
+
+        return [.. _parts.Values.Where(part => !part.HasCaughtUp).Select(part => part.Holding)];
+    }
+
+    private HandOverState HandOverOf(Holding[] holdings, Instant now)
+    {
+        var states = Array.ConvertAll(holdings, holding => HandOverOf(holding, now));
+        if (Array.Exists(states, state => state.Outcome == HandOverOutcome.Running))
+            return new HandOverState(HandOverOutcome.Running, LifeCycleText.OfCopying(holdings));
+
+        var failures = Array.FindAll(states, state => state.Outcome == HandOverOutcome.Failed);
+        return failures is [] ? HandOverState.Done : new(HandOverOutcome.Failed, string.Join("; ", failures.Select(each => each.Detail)));
+    }
+
+    private HandOverState HandOverOf(Holding holding, Instant now)
+    {
+        var isKnown = holding is { IsDraining: true, IsCounting: false };
+        if (isKnown && holding is { Missing: > 0, Successors: Successors.None } && now >= _successorsDueAt)
+            return Failed(holding.Obstacle ?? $"no other node stays that could take {LifeCycleText.Count(holding.Missing, holding.Kind)}");
+
+        if (isKnown && holding.Missing == 0)
+        {
+            return holding is { Path: not null, Successors: Successors.InMemory }
+                ? Failed($"the nodes that stay would keep its {LifeCycleText.Plural(holding.Kind)} only in memory")
+                : HandOverState.Done;
+        }
+
+        return _parts[holding.Kind].IsStalled(now)
+            ? Failed(LifeCycleText.OfStall(holding))
+            : new HandOverState(HandOverOutcome.Running, Detail: "");
+
+        static HandOverState Failed(string why) => new(HandOverOutcome.Failed, why);
+    }
+
+    /// <summary>One kind of state, and what its reports have shown over time.</summary>
+    private sealed class Part(Holding first, Instant since)
+    {
+        public Holding Holding { get; private set; } = first;
+
+        public Instant ProgressAt { get; set; } = since;
+
+        public bool HasCaughtUp { get; set; }
+
+        public bool HasHadSuccessors { get; private set; }
+
+        public bool IsStalled(Instant now) => now >= ProgressAt + Patience;
+
+        public void Update(Holding next, Instant now)
+        {
+            // A wait begins anew when there is something to wait for again, as after the crash of a successor.
+            if (Holding.IsSettled || next.IsDraining != Holding.IsDraining || next.Missing < Holding.Missing
+                || next.Progress > Holding.Progress)
+                ProgressAt = now;
+
+            HasHadSuccessors |= next.Successors != Successors.None;
+            Holding = next;
+        }
+    }
+}
+
+/// <summary>How far a hand-over is.</summary>
+/// <param name="Outcome">Whether it has ended, and how.</param>
+/// <param name="Detail">A clause that says what is left while it runs, or why it has failed.</param>
+internal sealed record HandOverState(HandOverOutcome Outcome, string Detail)
+{
+    public static readonly HandOverState Done = new(HandOverOutcome.Done, Detail: "");
+}
+
+internal enum HandOverOutcome
+{
+    Running,
+
+    /// <summary>The nodes that stay have everything, so this node's disk may be deleted.</summary>
+    Done,
+
+    /// <summary>Waiting longer would not help. The parts keep trying, so it may still succeed.</summary>
+    Failed,
+}

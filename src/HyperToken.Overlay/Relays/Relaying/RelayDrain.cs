@@ -1,0 +1,77 @@
+using HyperToken.Overlay.LifeCycle;
+
+namespace HyperToken.Overlay.Relaying;
+
+/// <summary>A relay's part in its node's life cycle: it measures the rooms and the removed users, and gives up being a home.</summary>
+internal sealed class RelayDrain(
+    RelaySettings settings, PresencePublisher presence, RemoteRelayList relays, RoomHomes homes, RemovedUsers removedUsers,
+    RelayStartup start, SyncQueue syncs, LetterSender letters, ClientList clients)
+{
+    public static readonly KeptKind[] Kinds = [KeptKind.Rooms, KeptKind.RemovedUsers];
+
+    public bool IsDraining => presence.Profile.IsLeaving;
+
+    /// <summary>Whether the relays that stay have all rooms of this one, so that they need not expect it back.</summary>
+    public bool HasHandedOver =>
+        homes.IsSettled && (IsDraining || Math.Max(relays.Count + 1, homes.Placement.Spread) <= RoomPlacement.HomeCount);
+
+    private bool IsStarting => start.IsJoining || start.IsSynchronizing;
+
+    public void SetDraining(bool isDraining)
+    {
+        if (isDraining == IsDraining)
+            return;
+
+        presence.AnnounceLeaving(isDraining);
+        relays.OnOwnRoleChanged();
+    }
+
+    public Holding[] Measure(Instant now) => settings.HasRooms ? [MeasureRooms(), MeasureRemovedUsers(now)] : [MeasureRemovedUsers(now)];
+
+    private Holding MeasureRooms()
+    {
+        RemoteRelay[] staying = [.. homes.Placement.Staying];
+        var kept = staying is [] ? homes.Archive.Codes.Count() : homes.HandOver.UnsettledCount;
+        var holding = new Holding(KeptKind.Rooms)
+        {
+            Path = settings.FolderPath,
+            IsDraining = IsDraining,
+            LastCopies = staying is [] ? kept : homes.HandOver.UncopiedCount,
+            Progress = homes.HandOver.Progress,
+            Successors = staying is [] ? Successors.None
+                : Array.Exists(staying, relay => relay.Profile!.HasFolder) || !homes.Archive.Codes.Any() ? Successors.Some
+                : Successors.InMemory,
+        };
+
+        // A relay that stops has closed its connections, and their last writes may still be queued.
+        if (IsDraining)
+        {
+            var isMoving = staying is not [] && (!homes.IsSettled || (clients.Count == 0 && !letters.IsIdle));
+            return holding with { Missing = kept, IsCounting = homes.Archive.IsListing || (kept > 0 ? start.IsSynchronizing : isMoving) };
+        }
+
+        // An orchestrator stops the next relay as soon as this one is ready, so the rooms of all relays count.
+        RemoteRelay[] unsettled = [.. homes.Placement.Unsettled];
+        return holding with
+        {
+            Missing = (staying is [] ? 0 : kept) + unsettled.Sum(relay => relay.Profile!.UnsettledRooms),
+            IsCounting = IsStarting || unsettled is not [] || (staying is not [] && homes.Archive.IsListing),
+        };
+    }
+
+    private Holding MeasureRemovedUsers(Instant now)
+    {
+        RemoteRelay[] staying = [.. relays.All.Where(relay => relay.Profile?.IsLeaving != true)];
+        var isCopied = Array.Exists(
+            staying, relay => relay.Profile?.Removals == removedUsers.Hash || relay.FetchedRemovals == removedUsers.Hash);
+        var lastCopies = isCopied ? 0 : removedUsers.CountRefused(now);
+        return new Holding(KeptKind.RemovedUsers)
+        {
+            IsDraining = IsDraining,
+            IsCounting = !IsDraining && (IsStarting || !syncs.IsIdle),
+            Missing = IsDraining ? lastCopies : 0,
+            LastCopies = lastCopies,
+            Successors = staying is [] ? Successors.None : Successors.Some,
+        };
+    }
+}

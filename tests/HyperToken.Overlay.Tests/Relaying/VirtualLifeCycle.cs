@@ -1,0 +1,63 @@
+using HyperToken.Overlay.LifeCycle;
+using HyperToken.Overlay.Tests.Support;
+
+namespace HyperToken.Overlay.Tests.Relaying;
+
+/// <summary>Runs the <see cref="NodeLifeCycle"/> of a <see cref="RelayMachine"/>. It measures the relay whenever it is asked.</summary>
+internal sealed class VirtualLifeCycle(VirtualNetwork network, RelayMachine relay)
+{
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(50);
+
+    private readonly NodeLifeCycle _core = new();
+
+    public bool IsReady => Measure().WhyNotReady(network.Now) is null;
+
+    public bool HasDrainEnded => Measure().HandOver(network.Now).Outcome != HandOverOutcome.Running;
+
+    public bool IsDrained => Report.Stage == LifeStage.Drained;
+
+    public bool IsStopping { get; private set; }
+
+    public LifeCycleReport Report => Measure().Report(network.Now);
+
+    /// <summary>What the relay has logged about its state when it stopped.</summary>
+    public List<Parting> Partings { get; } = [];
+
+    public void SetDraining(bool isDraining)
+    {
+        _core.SetDraining(isDraining, network.Now);
+        relay.Component.Drain.SetDraining(isDraining);
+    }
+
+    /// <summary>Hands over for at most the given time, and then leaves the network.</summary>
+    public void Stop(TimeSpan limit)
+    {
+        var deadline = network.Now + limit;
+        IsStopping = true;
+        SetDraining(true);
+        network.After(PollInterval, Poll);
+
+        void Poll()
+        {
+            if (!HasDrainEnded && network.Now < deadline)
+            {
+                network.After(PollInterval, Poll);
+                return;
+            }
+
+            Partings.AddRange(relay.Component.Drain.Measure(network.Now).Select(_core.End).OfType<Parting>());
+            relay.Component.Leave(network.Now, relay);
+            network.Kill(relay);
+        }
+    }
+
+    public override string ToString() => $"{Report.Stage}, {Report.Failure ?? Report.StopHazard}";
+
+    private NodeLifeCycle Measure()
+    {
+        _core.SetJoined(true, network.Now);
+        foreach (var holding in relay.Component.Drain.Measure(network.Now))
+            _core.Update(holding, network.Now);
+        return _core;
+    }
+}
