@@ -56,6 +56,7 @@ internal static class Program
         : settings.HasPath(ParkingProgram.Group) ? ParkingProgram.RunAsync(node, life, settings)
         : settings.GetBoolean(ShardedProgram.IsChosen) ? ShardedProgram.RunAsync(node, life, settings)
         : settings.GetBoolean(OrdersProgram.IsChosen) ? OrdersProgram.RunAsync(node, life, settings)
+        : settings.HasPath(HostedProgram.Url) ? HostedProgram.RunAsync(node, life, settings)
         : ServiceProgram.RunAsync(node, life, settings);
 
     private static int Refuse(string reason)

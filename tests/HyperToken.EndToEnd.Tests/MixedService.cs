@@ -57,6 +57,12 @@ internal sealed class MixedService : IAsyncDisposable
     /// <summary>Starts a node, and waits until it has joined the cluster of a seed node, which may be itself, and has subscribed.</summary>
     public Task StartAsync(ServiceNode node, Libraries libraries, ServiceNode seed, string settings = "")
     {
+        Start(node, libraries, seed, settings);
+        return UntilAsync($"{node} is ready", () => node.IsReady);
+    }
+
+    public void Start(ServiceNode node, Libraries libraries, ServiceNode seed, string settings)
+    {
         // The files of the command list the libraries of its folder, the native ones included.
         var folder = libraries == Libraries.Today ? AppContext.BaseDirectory : CopyOf(libraries);
         node.Command =
@@ -67,7 +73,6 @@ internal sealed class MixedService : IAsyncDisposable
             Path.Combine(folder, Program),
         ];
         node.Start([seed], $"{_settings[node]}\n{settings}");
-        return UntilAsync($"{node} is ready", () => node.IsReady);
     }
 
     public async Task StopAsync(ServiceNode node)
@@ -100,18 +105,21 @@ internal sealed class MixedService : IAsyncDisposable
     }
 
     /// <summary>Waits for a condition. A gap, disorder or an unmarked repetition in a named subscription fails the test.</summary>
-    public async Task UntilAsync(string goal, Func<bool> isReached)
+    public Task UntilAsync(string goal, Func<bool> isReached) => UntilAsync(() => goal, () => Task.FromResult(isReached()));
+
+    /// <inheritdoc cref="UntilAsync(string, Func{bool})"/>
+    public async Task UntilAsync(Func<string> goal, Func<Task<bool>> isReached)
     {
         try
         {
-            await Poll.UntilAsync(Check, () => goal);
+            await Poll.UntilAsync(CheckAsync, goal);
         }
         catch (XunitException failure)
         {
             Assert.Fail(failure.Message + string.Concat(_nodes.Where(node => node.Life > 0).Select(node => $"\n{node}:\n{LogOf(node)}")));
         }
 
-        bool Check()
+        Task<bool> CheckAsync()
         {
             _nodes.ForEach(node => node.ReadReports());
             Assert.Empty(_nodes.SelectMany(node => node.Gaps));

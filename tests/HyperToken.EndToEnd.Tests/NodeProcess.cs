@@ -72,7 +72,16 @@ internal sealed class NodeProcess : IDisposable
     public void Kill() => _process.Kill();
 
     /// <summary>SIGTERM: the process shuts down gracefully.</summary>
-    public void Terminate() => Machines.Run("kill", $"{_process.Id}");
+    public void Terminate() => Signal("TERM");
+
+    public void Signal(string name) => Machines.Run("kill", $"-{name} {_process.Id}");
+
+    /// <summary>Waits until it has ended, and <see cref="Error"/> is complete.</summary>
+    public async Task<int> ExitCodeAsync()
+    {
+        await _process.WaitForExitAsync().WaitAsync(Poll.Timeout);
+        return _process.ExitCode;
+    }
 
     public void Dispose()
     {

@@ -45,6 +45,9 @@ internal sealed class RoomClient(string room, bool isMember) : IDisposable
 
     public Task WriteAsync(string key) => SendAsync($$"""{"type":"room:write","entries":[["{{key}}",1,"1"]]}""");
 
+    public Task WriteAsync(string key, string text) => SendAsync(JsonSerializer.Serialize(
+        new { type = "room:write", entries = new object[][] { [key, 1, JsonSerializer.Serialize(text)] } }));
+
     public Task BroadcastAsync(string type) =>
         SendAsync(isMember ? $$"""{"type":"{{type}}","room:post":[1,{{_posts}},{{++_posts}}]}""" : $$"""{"type":"{{type}}"}""");
 
@@ -58,10 +61,18 @@ internal sealed class RoomClient(string room, bool isMember) : IDisposable
     private async Task ReceiveAsync()
     {
         var buffer = new byte[1 << 16];
+        var length = 0;
         try
         {
-            while (await _socket.ReceiveAsync(buffer, default) is { MessageType: WebSocketMessageType.Text } received)
-                _received.Enqueue(Encoding.UTF8.GetString(buffer, 0, received.Count));
+            while (await _socket.ReceiveAsync(buffer.AsMemory(length), default) is { MessageType: WebSocketMessageType.Text } received)
+            {
+                length += received.Count;
+                if (!received.EndOfMessage)
+                    continue;
+
+                _received.Enqueue(Encoding.UTF8.GetString(buffer, 0, length));
+                length = 0;
+            }
         }
         catch (Exception over) when (over is WebSocketException or OperationCanceledException or ObjectDisposedException)
         {

@@ -86,7 +86,7 @@ internal sealed class ServiceNode(string name, string logs)
     /// <summary>Publishes the next numbers, without waiting for one before the next.</summary>
     public void Publish(int count) => Order(count, $"{count}");
 
-    /// <summary>Lets a <see cref="PlainProgram"/> publish the next numbers, padded to a length.</summary>
+    /// <summary>Lets a <see cref="PlainProgram"/> or a <see cref="Orders.HostedProgram"/> publish the next numbers, padded.</summary>
     public void Publish(int count, int length) => Order(count, $"{count} {length}");
 
     /// <summary>Gives a <see cref="PlainProgram"/> a named subscription from the beginning of the log.</summary>
@@ -94,6 +94,9 @@ internal sealed class ServiceNode(string name, string logs)
 
     /// <summary>Lets a <see cref="ParkingProgram"/> handle all messages from now on, and retry those that its group has parked.</summary>
     public void RetryParked() => _process!.Send("retry", "");
+
+    /// <summary>Lets a <see cref="Orders.HostedProgram"/> join the group that bills, or leave it.</summary>
+    public void Bill(bool isOn) => _process!.Send(isOn ? "bill" : "rest", "");
 
     /// <summary>Begins a graceful shutdown.</summary>
     public void Stop()
@@ -104,6 +107,9 @@ internal sealed class ServiceNode(string name, string logs)
 
     /// <inheritdoc cref="NodeProcess.SignalAsync"/>
     public Task SignalAsync(string signal) => _process!.SignalAsync(signal);
+
+    /// <inheritdoc cref="NodeProcess.ExitCodeAsync"/>
+    public Task<int> ExitCodeAsync() => _process!.ExitCodeAsync();
 
     /// <summary>Kills the process if it still runs, and waits for its last reports.</summary>
     public Task KillAsync()

@@ -1,0 +1,57 @@
+extern alias specs;
+
+using specs::HyperToken.MultiNode.Service;
+
+namespace HyperToken.EndToEnd.Tests;
+
+/// <summary>Two of three nodes crash. The third has every order, and downs itself.</summary>
+[Trait("Run", "Nightly")]
+public sealed class MajorityCrashTests : IAsyncLifetime
+{
+    private const string MemoryWarning = "is only in memory";
+    private const string LastCopies = "This node stops with the last copies of";
+
+    private readonly HostedOrders _orders = new() { Settings = HostedOrders.QuickDowning };
+
+    [UnixFact]
+    public async Task With_log_files_every_order_should_be_billed_after_the_restart()
+    {
+        var nodes = _orders.Add("abc", hasFiles: true);
+        await CrashTwoAsync(nodes);
+        Assert.All(nodes, node => Assert.Empty(Logged(node, MemoryWarning)));
+        Assert.Empty(Logged(nodes[2], "[ERROR]", LastCopies));
+
+        await _orders.StartAsync(nodes, seed: nodes[0]);
+
+        await _orders.BillAllAsync(nodes);
+    }
+
+    [UnixFact]
+    public async Task Without_log_files_each_node_should_have_warned_once_and_the_last_should_say_how_many_orders_are_lost()
+    {
+        var nodes = _orders.Add("abc");
+
+        await CrashTwoAsync(nodes);
+
+        Assert.All(nodes, node => Assert.Single(Logged(node, "[WARNING]", MemoryWarning)));
+        Assert.Single(Logged(nodes[2], "[ERROR]", $"{LastCopies} 1,047 durable messages"));
+    }
+
+    public Task InitializeAsync() => Task.CompletedTask;
+
+    public Task DisposeAsync() => _orders.DisposeAsync().AsTask();
+
+    private static IEnumerable<string> Logged(ServiceNode node, params string[] texts) =>
+        MixedService.LogOf(node).Split('\n').Where(line => texts.All(line.Contains));
+
+    private async Task CrashTwoAsync(ServiceNode[] nodes)
+    {
+        await _orders.StartAsync(nodes, seed: nodes[0]);
+        await _orders.HoldBillingAsync(nodes[0]);
+
+        // A node has a copy of each order that it has accepted, whereas the third copy of other orders may still be under way.
+        await _orders.OrderAsync([nodes[2]], each: 1047);
+        await Task.WhenAll(nodes[0].KillAsync(), nodes[1].KillAsync());
+        Assert.Equal(255, await _orders.ExitCodeOfAsync(nodes[2]));
+    }
+}

@@ -1,0 +1,20 @@
+namespace HyperToken.EndToEnd.Tests;
+
+/// <summary>Probes <c>/ready</c>, as an orchestrator does.</summary>
+internal static class Readiness
+{
+    private static readonly HttpClient Http = new(new SocketsHttpHandler { UseProxy = false }) { Timeout = Poll.Timeout };
+
+    public static async Task<bool> PassesAsync(int port)
+    {
+        try
+        {
+            using var response = await Http.GetAsync($"http://127.0.0.1:{port}/ready");
+            return response.IsSuccessStatusCode;
+        }
+        catch (HttpRequestException)
+        {
+            return false;
+        }
+    }
+}

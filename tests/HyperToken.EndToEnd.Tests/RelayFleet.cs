@@ -1,0 +1,77 @@
+namespace HyperToken.EndToEnd.Tests;
+
+/// <summary>Starts and stops relays as an orchestrator does. Each begins with an empty room folder.</summary>
+internal sealed class RelayFleet : IDisposable
+{
+    private const int RoomsPerWait = 1000;
+
+    private readonly string _folder = Directory.CreateTempSubdirectory("rooms-").FullName;
+    private readonly List<NodeProcess> _started = [];
+
+    /// <summary>The HOCON of the relays that start from now on.</summary>
+    public string Settings { get; set; } = "";
+
+    /// <summary>Starts a relay, and waits until it passes <c>/ready</c>.</summary>
+    /// <param name="join">Its bootstrap peer, if it has one.</param>
+    /// <param name="inPlaceOf">A relay that has ended, whose port it gets.</param>
+    /// <param name="program">The folder of one of the <see cref="ReleasedPrograms"/>; by default today's.</param>
+    public async Task<FleetRelay> StartAsync(FleetRelay? join = null, FleetRelay? inPlaceOf = null, string? program = null)
+    {
+        var port = inPlaceOf?.Port ?? Ports.Free();
+        var folder = Path.Combine(_folder, $"{_started.Count}");
+        var config = $"{folder}.conf";
+        await File.WriteAllTextAsync(config, $"hypertoken {{\n{Settings}\n}}");
+        string[] seed = join is null ? [] : ["--join", $"127.0.0.1:{join.Port}"];
+        string[] options = ["--listen", $"127.0.0.1:{port}", "--admin", "127.0.0.1:0", "--room-folder", folder, "--config", config];
+        var process = NodeProcess.StartFrom(program ?? AppContext.BaseDirectory, ["relay", .. options, .. seed]);
+        _started.Add(process);
+        var admin = (await process.ReadyAsync()).GetProperty("admin").GetString()!;
+        var relay = new FleetRelay(process, port, admin, folder);
+
+        // On a busy machine, thousands of rooms take longer to copy than one wait may last.
+        while (!await Readiness.PassesAsync(port))
+        {
+            var goal = relay.SavedRooms + RoomsPerWait;
+            await Poll.UntilAsync(
+                async () => await Readiness.PassesAsync(port) || relay.SavedRooms >= goal,
+                () => $"the relay is not ready: {process.Error}");
+        }
+
+        return relay;
+    }
+
+    public void Dispose()
+    {
+        _started.ForEach(process => process.Dispose());
+        Directory.Delete(_folder, recursive: true);
+    }
+}
+
+/// <summary>One relay of a <see cref="RelayFleet"/>.</summary>
+internal sealed record FleetRelay(NodeProcess Process, int Port, string Admin, string Folder)
+{
+    public string Clients => $"ws://127.0.0.1:{Port}";
+
+    public int SavedRooms => Directory.GetFiles(Folder, "*.room").Length;
+
+    /// <summary>Sends SIGTERM, waits for the end, and deletes the folder.</summary>
+    public Task RetireAsync()
+    {
+        Process.Terminate();
+        return UntilRetiredAsync();
+    }
+
+    /// <summary>Waits for the end of a relay that has got SIGTERM, and deletes its folder.</summary>
+    public async Task UntilRetiredAsync()
+    {
+        Assert.True(await Process.ExitCodeAsync() == 0, Process.Error);
+        Directory.Delete(Folder, recursive: true);
+    }
+
+    /// <summary>Sends SIGKILL, and deletes the folder.</summary>
+    public void Destroy()
+    {
+        Process.Dispose();
+        Directory.Delete(Folder, recursive: true);
+    }
+}
