@@ -196,6 +196,8 @@ internal sealed class NodeParts
         _outbox.Signal(new HandOverLog());
     }
 
+    public void OnPeerLeft() => _outbox.Signal(new PeerLeft());
+
     /// <summary>Returns the log, and starts it first unless it is running.</summary>
     public PeerLog StartLog()
     {

@@ -336,6 +336,7 @@ internal sealed class PeerActor : UntypedActor, IWithTimers, IPeerOutput
     {
         _blueprint.Memory.Publications.Close(HasLeftMessage);
         _publisher.TakeAdmitted();
+        Parts.OnPeerLeft();
         _peer.Leave(_now, this);
         _links.HasLeft = true;
         _publisher.Stop(new PeerUnavailableException(HasLeftMessage));

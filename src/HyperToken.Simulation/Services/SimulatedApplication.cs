@@ -96,7 +96,7 @@ internal sealed class SimulatedApplication(SimulatedService service, SimulatedPr
         if (!_departure.TryFinish(peer.IsAllAcknowledged, process.LocalNow))
             return;
 
-        process.LifeCycle.End(Components.Log?.Close() ?? []);
+        process.LifeCycle.End(Components.CloseLog());
         process.End(isGraceful: true);
     }
 

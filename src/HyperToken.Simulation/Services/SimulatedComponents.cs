@@ -2,6 +2,7 @@ using HyperToken.Overlay;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Broadcast.Repair;
 using HyperToken.Overlay.Identity;
+using HyperToken.Overlay.LifeCycle;
 using HyperToken.Overlay.Log;
 using HyperToken.Overlay.Parts;
 using HyperToken.Overlay.Topics;
@@ -155,6 +156,20 @@ internal sealed class SimulatedComponents(SimulatedService service, SimulatedPro
     {
         _log?.Mailbox.Advance(process.LocalNow);
         _topics?.Mailbox.Advance(process.LocalNow);
+    }
+
+    /// <summary>Closes the log after the peer's goodbye. A live log sees the links close before it is closed itself.</summary>
+    public Holding[] CloseLog()
+    {
+        if (Log is not { } log)
+            return [];
+
+        log.Handle(new PeerLeft(), process.LocalNow);
+        foreach (var other in process.Links.Open)
+            log.Handle(new NeighbourUnlinked(other.Contact.Id), process.LocalNow);
+
+        log.Advance(process.LocalNow);
+        return log.Close();
     }
 
     private void Execute(NodeSignal signal)

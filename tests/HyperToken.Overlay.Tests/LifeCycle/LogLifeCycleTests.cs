@@ -147,6 +147,30 @@ public sealed class LogLifeCycleTests : OrdersTest
     }
 
     [Fact]
+    public void A_lone_node_should_count_its_newest_orders_as_last_copies()
+    {
+        var node = Cluster(1)[0];
+
+        node.Process.Application.Publish(100, Orders);
+        Run(1);
+
+        Assert.Equal("has the last copies of 1 durable message", node.Process.LifeCycle.Report.StopHazard);
+    }
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(3)]
+    public void A_node_that_has_handed_over_should_stop_without_a_word(int files)
+    {
+        var nodes = Cluster(3, files);
+        Order(nodes[0], 12);
+
+        Stop(nodes[0]);
+
+        Assert.Empty(nodes[0].Process.LifeCycle.Partings);
+    }
+
+    [Fact]
     public void A_node_whose_orders_are_all_billed_should_stop_without_a_word()
     {
         var node = Cluster(1)[0];

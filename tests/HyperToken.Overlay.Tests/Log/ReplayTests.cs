@@ -146,6 +146,25 @@ public sealed class ReplayTests : ServiceTest
     }
 
     [Fact]
+    public void A_peer_should_not_take_its_own_goodbye_for_the_crash_of_a_publisher()
+    {
+        var publisher = FreePeer();
+        var node = FreePeer(hasFile: true);
+        var subscriber = Subscribe(node);
+        Publish(publisher, 2);
+        Run(3);
+        var unknownEnd = GapOf(publisher, first: 0, last: 0);
+        Stop(node);
+        Publish(publisher, 2);
+        Stop(publisher);
+        FreePeer();
+        Start(node);
+        Run(200);
+
+        Assert.Equal([unknownEnd], subscriber.Gaps);
+    }
+
+    [Fact]
     public void A_subscription_should_begin_at_a_time()
     {
         var publisher = Member(hasFile: true);

@@ -142,6 +142,9 @@ internal sealed class LogComponent : INodeComponent
                 _partners.OnLinkOpened(linked.Contact, linked.ClusterAddress, linked.Abilities);
                 _durable.Members.OnLinkOpened(linked.Contact.Id);
                 break;
+            case NeighbourUnlinked when _drain.HasPeerLeft:
+                // The peer's own goodbye has closed the link. A publisher behind it has not crashed, and may publish more.
+                break;
             case NeighbourUnlinked unlinked:
                 _partners.OnLinkClosed(unlinked.Id);
                 break;
@@ -164,6 +167,9 @@ internal sealed class LogComponent : INodeComponent
             case HandOverLog:
                 _ends.CloseOwn();
                 _drain.SetLeaving(true);
+                break;
+            case PeerLeft:
+                _drain.OnPeerLeft();
                 break;
             case SteeringRequest request:
                 _steering.Handle(request);

@@ -58,6 +58,9 @@ internal sealed record HandOverLog : NodeSignal;
 /// <summary>The file is up to date, and other nodes have the data that only this node kept, unless no node could take it.</summary>
 internal sealed record LogHandedOver : NodeSignal;
 
+/// <summary>The peer says goodbye, and its links are about to close.</summary>
+internal sealed record PeerLeft : NodeSignal;
+
 internal sealed record LogReported(LogReport Report) : NodeSignal;
 
 /// <summary>

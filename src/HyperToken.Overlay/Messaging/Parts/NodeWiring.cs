@@ -16,7 +16,7 @@ internal static class NodeWiring
         // The peer reports what it receives, and handles everything that needs its links.
         NeighbourLinked or NeighbourUnlinked or ClusterMembersChanged => NodePart.Log | NodePart.Topics,
         BroadcastsKept or LogFrameArrived or PeerCrashed or MemberHasNoPeer or DirectoryFound or HandOverLog => NodePart.Log,
-        DrainingChanged => NodePart.Log,
+        DrainingChanged or PeerLeft => NodePart.Log,
         BroadcastsReceived or OwnObjectBroadcast or PacketArrived or NeighbourGone or JoiningChanged => NodePart.Topics,
         BroadcastsTaken or RetainedBroadcastsListed => NodePart.Topics,
         SendLogFrame or SendPacket or Connect or ConnectToMember or FindDirectory or BroadcastObject or GetRetainedBroadcasts =>

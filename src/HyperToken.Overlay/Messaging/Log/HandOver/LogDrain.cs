@@ -17,6 +17,7 @@ internal sealed class LogDrain(
     /// <summary>The latest round of this drain that has ended.</summary>
     private HandOverSender? _result;
 
+    private Holding? _messagesAtGoodbye;
     private Holding[] _reported = [];
     private Instant _reportAt;
     private bool _isHandedOver;
@@ -26,6 +27,8 @@ internal sealed class LogDrain(
 
     /// <summary>Whether the peer has given the log its last broadcast.</summary>
     public bool IsLeaving { get; private set; }
+
+    public bool HasPeerLeft => _messagesAtGoodbye is not null;
 
     private CursorCopy[] Kept => [.. cursors.InMemory.Where(copy => !copy.Cursor.IsDeleted)];
 
@@ -42,6 +45,9 @@ internal sealed class LogDrain(
         IsLeaving = isLeaving;
         Restart();
     }
+
+    /// <summary>Measures the messages for the last time, because the members cannot respond from now on.</summary>
+    public void OnPeerLeft() => _messagesAtGoodbye = durable.MeasureAtClose();
 
     public void Advance(bool isTick)
     {
@@ -76,7 +82,8 @@ internal sealed class LogDrain(
     {
         // A file keeps the cursors anyway, so it matters only that no round had the time to end.
         var hasFailed = (_round ?? _result)?.HasFailed == true && (!hasFile || _result is null);
-        return [durable.MeasureAtClose(), MeasureCursors() with { Missing = hasFailed ? Kept.Length : 0, LastCopies = 0 }];
+        var messages = _messagesAtGoodbye ?? durable.MeasureAtClose();
+        return [messages, MeasureCursors() with { Missing = hasFailed ? Kept.Length : 0, LastCopies = 0 }];
     }
 
     private void Restart()
