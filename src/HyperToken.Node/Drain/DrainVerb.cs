@@ -30,16 +30,24 @@ internal static class DrainVerb
         var requestOptions = new AdminRequestOptions();
         var url = AdminRequestOptions.Url();
         var undo = new Option<bool>("--undo") { Description = "Make the node keep its share again" };
+        var atLeast = NumberOption.Of(
+            "--at-least", "Return after N seconds at the earliest, so that a load balancer can withdraw the node", min: 0, max: 3600);
         var command = new Command("drain", "Hands what a node keeps to the others, and returns when its disk may be deleted.");
         command.Arguments.Add(url);
         command.Options.Add(undo);
+        command.Options.Add(atLeast);
         requestOptions.AddWithoutWatchTo(command);
         command.SetAction(async (parsed, cancellation) =>
         {
             var settings = requestOptions.Read(parsed, parsed.GetValue(url)!);
             var run = new DrainRun(settings, parsed.InvocationConfiguration.Output, parsed.InvocationConfiguration.Error);
             using var signals = StopSignals.IncludingClosedOutput(cancellation);
-            return await run.RunAsync(parsed.GetValue(undo), signals.Token);
+
+            // A pod has one preStop hook, and an image without a shell cannot chain a sleep to it. A failed drain needs the pause too.
+            var pause = Task.Delay(TimeSpan.FromSeconds(parsed.GetValue(atLeast) ?? 0), signals.Token);
+            var exitCode = await run.RunAsync(parsed.GetValue(undo), signals.Token);
+            await pause.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            return exitCode;
         });
         command.Options.Add(new HelpOption { Action = new VerbHelp(Help) });
         return command;
