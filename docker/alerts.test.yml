@@ -324,3 +324,51 @@ tests:
               summary: "The members disagree about the durable topic orders"
               description: >-
                 Messages may not be durable. 'hypertoken status' names the members. Give all the same hypertoken.topics.durable.
+
+  - name: copies that stay missing, but not those that arrive or have an alert of their own
+    interval: 1m
+    input_series:
+      - { series: 'hypertoken_kept_missing{instance="a", hypertoken_kind="rooms"}', values: "7x10" }
+      - { series: 'hypertoken_kept_missing{instance="b", hypertoken_kind="rooms"}', values: "3x10" }
+      - { series: 'hypertoken_kept_missing{instance="a", hypertoken_kind="cursors"}', values: "0x6 9 5 1 1" }
+      - { series: 'hypertoken_kept_missing{instance="a", hypertoken_kind="durableMessages"}', values: "9x10" }
+      - { series: 'hypertoken_kept_missing{instance="c", hypertoken_kind="claims"}', values: "9x10" }
+      - { series: 'hypertoken_life_cycle_stage{instance="a", hypertoken_stage="draining"}', values: "0x10" }
+      - { series: 'hypertoken_life_cycle_stage{instance="b", hypertoken_stage="draining"}', values: "0x10" }
+      - { series: 'hypertoken_life_cycle_stage{instance="c", hypertoken_stage="draining"}', values: "1x10" }
+    alert_rule_test:
+      - eval_time: 10m
+        alertname: HyperTokenCopiesMissing
+        exp_alerts:
+          - exp_labels: { hypertoken_kind: rooms }
+            exp_annotations:
+              summary: "Some rooms have lacked copies for five minutes"
+              description: >-
+                Restore the nodes that 'hypertoken status' shows as missing, full or failing. Stop no other node until then.
+
+  - name: a drain that does not end, a node that is left drained, and a drain that is undone
+    interval: 1m
+    input_series:
+      - { series: 'hypertoken_life_cycle_stage{instance="a", hypertoken_stage="draining"}', values: "1x40" }
+      - { series: 'hypertoken_life_cycle_stage{instance="a", hypertoken_stage="drained"}', values: "0x40" }
+      - { series: 'hypertoken_life_cycle_stage{instance="b", hypertoken_stage="draining"}', values: "1x4 0x35" }
+      - { series: 'hypertoken_life_cycle_stage{instance="b", hypertoken_stage="drained"}', values: "0x4 1x35" }
+      - { series: 'hypertoken_life_cycle_stage{instance="c", hypertoken_stage="drained"}', values: "1x19 0x20" }
+      - { series: 'hypertoken_life_cycle_stage{instance="c", hypertoken_stage="ready"}', values: "0x19 1x20" }
+    alert_rule_test:
+      - { eval_time: 4m, alertname: HyperTokenDrainStuck }
+      - { eval_time: 19m, alertname: HyperTokenLeftDrained }
+      - eval_time: 40m
+        alertname: HyperTokenDrainStuck
+        exp_alerts:
+          - exp_labels: { instance: a, hypertoken_stage: draining }
+            exp_annotations:
+              summary: "a has been draining for ten minutes"
+              description: "Keep its disk. 'hypertoken status' says what is left, and why. Add a node, or run 'hypertoken drain --undo'."
+      - eval_time: 40m
+        alertname: HyperTokenLeftDrained
+        exp_alerts:
+          - exp_labels: { instance: b, hypertoken_stage: drained }
+            exp_annotations:
+              summary: "b is drained but still runs, and keeps no copies for the others"
+              description: "Stop the node, or run 'hypertoken drain --undo'."

@@ -169,6 +169,33 @@ groups:
           summary: "The members disagree about the durable topic {{ $labels.hypertoken_topic }}"
           description: "Messages may not be durable. 'hypertoken status' names the members. Give all the same hypertoken.topics.durable."
 
+      # Durable messages have HyperTokenDurableTopicLacksCopies, and what a draining node has yet to hand over has HyperTokenDrainStuck.
+      - alert: HyperTokenCopiesMissing
+        expr: >-
+          max by (job, hypertoken_kind) (
+          hypertoken_kept_missing{hypertoken_kind!="durableMessages"}
+          unless on (job, instance) hypertoken_life_cycle_stage{hypertoken_stage="draining"} == 1
+          ) > 0
+        for: 5m
+        annotations:
+          summary: "Some {{ $labels.hypertoken_kind }} have lacked copies for five minutes"
+          description: "Restore the nodes that 'hypertoken status' shows as missing, full or failing. Stop no other node until then."
+
+      # A drain that has failed keeps trying, so it stays in this stage. Raise the time if your drains take longer.
+      - alert: HyperTokenDrainStuck
+        expr: hypertoken_life_cycle_stage{hypertoken_stage="draining"} == 1
+        for: 10m
+        annotations:
+          summary: "{{ $labels.instance }} has been draining for ten minutes"
+          description: "Keep its disk. 'hypertoken status' says what is left, and why. Add a node, or run 'hypertoken drain --undo'."
+
+      - alert: HyperTokenLeftDrained
+        expr: hypertoken_life_cycle_stage{hypertoken_stage="drained"} == 1
+        for: 30m
+        annotations:
+          summary: "{{ $labels.instance }} is drained but still runs, and keeps no copies for the others"
+          description: "Stop the node, or run 'hypertoken drain --undo'."
+
       - alert: HyperTokenLogFileFails
         expr: increase(hypertoken_log_file_failures_total[5m]) > 0
         annotations:

@@ -35,7 +35,8 @@ public sealed class DocumentedInstrumentsTests
             .. ReportInstrument.All.Select(NameOf),
             .. EnvironmentInstrument.All.Select(NameOf),
             .. RelayInstrument.All.Select(NameOf),
-            "hypertoken_peer_id", "hypertoken_neighbour_id", "hypertoken_subscription", "hypertoken_topic",
+            "hypertoken_peer_id", "hypertoken_neighbour_id", "hypertoken_subscription", "hypertoken_topic", "hypertoken_kind",
+            "hypertoken_stage",
         ];
         var used = Regex.Matches(File.ReadAllText(Repository.PathOf(path)), @"(?<!\$labels\.)hypertoken_[a-z_]+")
             .Select(match => match.Value)
