@@ -8,8 +8,8 @@ x-node: &node
   cap_drop: [ALL]
   security_opt: ["no-new-privileges:true"]
   secrets: [network-secret, admin-token]
-  # Docker's default of 10 s is too short when many peers stop on a busy machine.
-  stop_grace_period: 20s
+  # A container that stops hands its rooms and claims to those that stay. It ends when that is done, or Docker kills it after this time.
+  stop_grace_period: 5m
   # For the peer, and for 'docker compose exec … hypertoken status'.
   environment: &environment
     HYPERTOKEN_ADMIN_TOKEN_FILE: /run/secrets/admin-token
@@ -23,8 +23,9 @@ services:
       dockerfile: docker/Dockerfile
     command: >-
       relay --name relay1 --access strict --join ws://relay2:3000 --secret-file /run/secrets/network-secret
-      --admin 0.0.0.0:9100
+      --admin 0.0.0.0:9100 --room-folder /data/rooms
     ports: ["127.0.0.1:3000:3000", "127.0.0.1:9100:9100"]
+    volumes: ["relay1:/data"]
     environment:
       <<: *environment
       # Clients outside Docker cannot use the address at which the relays reach each other.
@@ -35,8 +36,9 @@ services:
     depends_on: [relay1]
     command: >-
       relay --name relay2 --access strict --join ws://relay1:3000 --secret-file /run/secrets/network-secret
-      --admin 0.0.0.0:9100
+      --admin 0.0.0.0:9100 --room-folder /data/rooms
     ports: ["127.0.0.1:3001:3000"]
+    volumes: ["relay2:/data"]
     environment:
       <<: *environment
       HYPERTOKEN__RELAY__ADDRESS: ws://127.0.0.1:3001
@@ -54,6 +56,10 @@ services:
     ports: ["127.0.0.1:9090:9090"]
     volumes: ["./prometheus.yml:/etc/prometheus/prometheus.yml:ro"]
     secrets: [admin-token]
+
+volumes:
+  relay1:
+  relay2:
 
 # Example secrets, safe only while no other machine can reach the network. Replace them before you expose a port.
 secrets:

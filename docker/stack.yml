@@ -17,8 +17,8 @@ x-node: &node
   configs:
     - source: settings
       target: /etc/hypertoken.conf
-  # Time for a graceful shutdown, after which Docker kills the container.
-  stop_grace_period: 20s
+  # A task that stops hands its rooms and claims to those that stay. It ends when that is done, or Docker kills it after this time.
+  stop_grace_period: 5m
 
 x-update: &update
   # Update one task at a time, and wait until it is healthy. Roll back a version that does not start.
@@ -33,7 +33,7 @@ services:
     <<: *node
     command: >-
       relay --join dns://tasks.relay:3000 --config /etc/hypertoken.conf --secret-file /run/secrets/network-secret
-      --access strict --admin 0.0.0.0:9100
+      --access strict --admin 0.0.0.0:9100 --room-folder /data/rooms
     environment:
       <<: *environment
       # Clients fail over to this address when their relay is down. Behind a load balancer, use the load balancer's address.
@@ -41,6 +41,8 @@ services:
     ports:
       # Clients connect to the machines themselves. The routing mesh would hide their addresses.
       - { target: 3000, published: 3000, mode: host }
+    # Each machine has its own volume. The port keeps a second relay off the machine, even while the first is stopping.
+    volumes: ["relay:/data"]
     deploy:
       replicas: 2
       endpoint_mode: dnsrr
@@ -68,6 +70,10 @@ networks:
   overlay:
     # So that 'docker run --network hypertoken_overlay' can join, too.
     attachable: true
+
+volumes:
+  # Keep the local driver: two relays must never share a room folder.
+  relay:
 
 configs:
   settings:

@@ -16,7 +16,7 @@ spec:
     spec:
       automountServiceAccountToken: false
       enableServiceLinks: false
-      terminationGracePeriodSeconds: 45
+      terminationGracePeriodSeconds: 300
       securityContext:
         runAsNonRoot: true
         runAsUser: 1654
@@ -44,6 +44,8 @@ spec:
           startupProbe: { httpGet: { path: /health, port: overlay }, periodSeconds: 2, failureThreshold: 60 }
           livenessProbe: { httpGet: { path: /health, port: overlay }, periodSeconds: 10, timeoutSeconds: 5 }
           readinessProbe: { httpGet: { path: /ready, port: overlay }, periodSeconds: 2, timeoutSeconds: 2 }
+          lifecycle:
+            preStop: { exec: { command: [hypertoken, drain] } }
           resources:
             requests: { cpu: 100m, memory: 512Mi }
             limits: { memory: 512Mi }

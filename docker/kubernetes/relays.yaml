@@ -16,7 +16,7 @@ spec:
     spec:
       automountServiceAccountToken: false
       enableServiceLinks: false
-      terminationGracePeriodSeconds: 45
+      terminationGracePeriodSeconds: 300
       securityContext:
         runAsNonRoot: true
         runAsUser: 1654
@@ -32,7 +32,7 @@ spec:
       containers:
         - name: relay
           image: hypertoken
-          args: [relay, --access, strict, --key, /data/relay.key]
+          args: [relay, --access, strict, --key, /data/relay.key, --room-folder, /data/rooms]
           envFrom:
             - configMapRef: { name: hypertoken-options }
           env:
@@ -45,7 +45,7 @@ spec:
           livenessProbe: { httpGet: { path: /health, port: overlay }, periodSeconds: 10, timeoutSeconds: 5 }
           readinessProbe: { httpGet: { path: /ready, port: overlay }, periodSeconds: 2, timeoutSeconds: 2 }
           lifecycle:
-            preStop: { sleep: { seconds: 5 } }
+            preStop: { exec: { command: [hypertoken, drain, --at-least, "5"] } }
           resources:
             requests: { cpu: 100m, memory: 1Gi }
             limits: { memory: 1Gi }

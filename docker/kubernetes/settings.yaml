@@ -23,6 +23,9 @@ data:
       # The address of the Ingress. Clients cannot reach pod addresses.
       relay.address = "wss://relay.example"
 
+      # Keeps the rooms within a relay's volume. Raise both together.
+      relay.room.folder-size = 512 MiB
+
       # The network of your pods, from which the Ingress connects.
       listener.trusted-proxies = ["10.0.0.0/8"]
     }

@@ -10,14 +10,15 @@ x-container: &container
   secrets: [network-secret, admin-token]
   # A node that the cluster has downed exits with code 0, and must be restarted.
   restart: unless-stopped
-  stop_grace_period: 45s
+  # A node that stops hands over what it keeps for others. This has to exceed its --shutdownTimeoutSeconds.
+  stop_grace_period: 5m
   mem_limit: 1g
 
 x-node: &node
   <<: *container
   command: >-
     service --urls=http://0.0.0.0:8080 --cluster-listen=0.0.0.0 "--seeds=node1:4053 node2:4053 node3:4053"
-    --admin=0.0.0.0:9100 --HyperToken:Log:Path=/data/log.db
+    --admin=0.0.0.0:9100 --HyperToken:Log:Path=/data/log.db --HyperToken:Relay:Room:Folder=/data/rooms --shutdownTimeoutSeconds=280
 
 services:
   # Only this service builds the image. Compose would run several builds of it at once, and fail.

@@ -16,7 +16,7 @@ spec:
     spec:
       automountServiceAccountToken: false
       enableServiceLinks: false
-      terminationGracePeriodSeconds: 45
+      terminationGracePeriodSeconds: 300
       securityContext:
         runAsNonRoot: true
         runAsUser: 1654
@@ -41,6 +41,9 @@ spec:
             - --HyperToken:Address=ws://$(POD_NAME).nodes:8080
             - --HyperToken:Relay:Address=wss://shop.example/relay
             - --HyperToken:Log:Path=/data/log.db
+            - --HyperToken:Relay:Room:Folder=/data/rooms
+            - --HyperToken:Relay:Room:FolderSize=128MiB
+            - --shutdownTimeoutSeconds=280
           env:
             - { name: POD_NAME, valueFrom: { fieldRef: { fieldPath: metadata.name } } }
             - { name: POD_IP, valueFrom: { fieldRef: { fieldPath: status.podIP } } }
@@ -51,7 +54,7 @@ spec:
           livenessProbe: { httpGet: { path: /health, port: http }, periodSeconds: 10, timeoutSeconds: 5 }
           readinessProbe: { httpGet: { path: /ready, port: http }, periodSeconds: 2, timeoutSeconds: 2 }
           lifecycle:
-            preStop: { sleep: { seconds: 3 } }
+            preStop: { exec: { command: [hypertoken, drain, --at-least, "3"] } }
           resources:
             requests: { cpu: 100m, memory: 1Gi }
             limits: { memory: 1Gi }

@@ -6,12 +6,15 @@ x-container: &container
   read_only: true
   networks: [overlay]
   secrets: [network-secret, admin-token]
-  stop_grace_period: 45s
+  # A node that stops hands over what it keeps for others. This has to exceed its --shutdownTimeoutSeconds.
+  stop_grace_period: 5m
 
 services:
   node:
     <<: *container
-    command: service --urls=http://0.0.0.0:8080 --cluster-listen=0.0.0.0 --admin=0.0.0.0:9100 --HyperToken:Log:Path=/data/log.db
+    command: >-
+      service --urls=http://0.0.0.0:8080 --cluster-listen=0.0.0.0 --admin=0.0.0.0:9100 --HyperToken:Log:Path=/data/log.db
+      --HyperToken:Relay:Room:Folder=/data/rooms --shutdownTimeoutSeconds=280
     hostname: "shop-{{.Node.Hostname}}"
     environment:
       cluster-host: "shop-{{.Node.Hostname}}"

@@ -18,6 +18,17 @@ public sealed partial class DeploymentFileTests
     public void One_service_should_build_the_image_because_parallel_builds_of_it_fail(string path) =>
         Assert.StartsWith("    build:", Assert.Single(LinesOf(path), line => line.Contains("build:", StringComparison.Ordinal)));
 
+    /// <summary>A hand-over would save the rooms in each trial, but a restart of all relays needs the folder.</summary>
+    [Theory]
+    [InlineData("docker/compose.yml", "--room-folder /data/rooms", 2)]
+    [InlineData("docker/stack.yml", "--room-folder /data/rooms", 1)]
+    [InlineData("docker/kubernetes/relays.yaml", "--room-folder, /data/rooms", 1)]
+    [InlineData("docker/shop/compose.yml", "Room:Folder=/data/rooms", 1)]
+    [InlineData("docker/shop/stack.yml", "Room:Folder=/data/rooms", 1)]
+    [InlineData("docker/shop/kubernetes.yaml", "Room:Folder=/data/rooms", 1)]
+    public void Each_relay_should_keep_its_rooms_on_its_volume(string path, string option, int commands) =>
+        Assert.Equal(commands, LinesOf(path).Count(line => line.Contains(option, StringComparison.Ordinal)));
+
     [Fact]
     public void The_advice_for_ipv6_should_move_every_listener()
     {
