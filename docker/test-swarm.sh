@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Tests docker/stack.yml on a swarm of three Docker engines on this machine. It verifies message delivery, not Docker's status.
-# Needs root, and installs Docker if there is none.
+# Needs root and Node.js, and installs Docker if there is none. With ONLY=replace, it only replaces the relays and their volumes.
 #   sudo docker/test-swarm.sh               builds an image with the .NET SDK
 #   sudo docker/test-swarm.sh IMAGE.tar     uses an image from 'docker save hypertoken'
 set -euo pipefail
@@ -8,6 +8,7 @@ cd "$(dirname "$0")/.."
 source docker/testbed/machines.sh
 source docker/testbed/images.sh
 source docker/testbed/swarm.sh
+source docker/testbed/rooms.sh
 
 # Each machine runs a "speaker": a peer outside the stack that broadcasts numbered lines and logs the lines it receives.
 start_speaker() {
@@ -69,6 +70,45 @@ names_machines() {
     grep -aq 'ws://machine[1-3]:3000' "$work/welcomes" && ! grep -aq 'ws://hypertoken_relay' "$work/welcomes"
 }
 
+run_broadcasts() {
+    for n in "${machines[@]}"; do start_speaker "$n"; done
+    until_ok "$start_wait" "five peers and three speakers" are_peers 8
+    status
+    until_ok 30 "addresses that clients can reach" names_machines
+
+    speak 5
+    check "traffic"
+
+    say "cut machine3 off for 20 s"
+    cut_off 3
+    speak 20
+    reconnect 3
+    speak 5
+    check "cut and heal"
+
+    say "update the relays and the peers with a second network secret, under traffic"
+    since=$EPOCHSECONDS
+    openssl rand -hex 32 >> "$SECRETS/network-secret"
+    SECRETS_VERSION=2
+    deploy docker/stack.yml hypertoken
+    until are_updated "$since" hypertoken_relay hypertoken_peer > /dev/null 2>&1; do
+        [ $((EPOCHSECONDS - since)) -lt 400 ] || fail "the update: not within 400 s"
+        speak 2
+    done
+    check "rolling update"
+
+    say "scale the peers to six, and down to one"
+    on 1 service scale --detach hypertoken_peer=6 > /dev/null
+    until_ok "$start_wait" "eight peers and three speakers" are_peers 11
+    speak 3
+    on 1 service scale --detach hypertoken_peer=1 > /dev/null
+    until_ok "$start_wait" "three peers and three speakers" are_peers 6
+    speak 3
+    check "scale up and down"
+}
+
+replace_relays() { replace_volumes hypertoken_relay; }
+
 export HYPERTOKEN_IMAGE=hypertoken SECRETS=$work/secrets SECRETS_VERSION=1
 cp -r docker/secrets "$SECRETS"
 if [ $# -eq 0 ]; then
@@ -88,38 +128,11 @@ lines=0
 # All containers share this machine, and a peer needs several seconds of CPU time to start.
 start_wait=240
 until_ok "$start_wait" "five peers" are_peers 5
-for n in "${machines[@]}"; do start_speaker "$n"; done
-until_ok "$start_wait" "five peers and three speakers" are_peers 8
-status
-until_ok 30 "addresses that clients can reach" names_machines
+[ "${ONLY:-}" = replace ] || run_broadcasts
 
-speak 5
-check "traffic"
-
-say "cut machine3 off for 20 s"
-cut_off 3
-speak 20
-reconnect 3
-speak 5
-check "cut and heal"
-
-say "update the relays and the peers with a second network secret, under traffic"
-since=$EPOCHSECONDS
-openssl rand -hex 32 >> "$SECRETS/network-secret"
-SECRETS_VERSION=2
-deploy docker/stack.yml hypertoken
-until are_updated "$since" hypertoken_relay hypertoken_peer > /dev/null 2>&1; do
-    [ $((EPOCHSECONDS - since)) -lt 400 ] || fail "the update: not within 400 s"
-    speak 2
-done
-check "rolling update"
-
-say "scale the peers to six, and down to one"
-on 1 service scale --detach hypertoken_peer=6 > /dev/null
-until_ok "$start_wait" "eight peers and three speakers" are_peers 11
-speak 3
-on 1 service scale --detach hypertoken_peer=1 > /dev/null
-until_ok "$start_wait" "three peers and three speakers" are_peers 6
-speak 3
-check "scale up and down"
+say "replace both relays with new volumes, while pages write to kept rooms"
+relays=(http://10.77.0.{1,2,3}:3000)
+fill_rooms "${relays[@]}"
+while_writing_rooms replace_relays "${relays[@]}"
+check_rooms "replace all relays" "${relays[@]}"
 say "passed"

@@ -1,11 +1,12 @@
 #!/usr/bin/env bash
 # Tests kubernetes.yaml, and then the manifests in docker/kubernetes, on a four-node Kubernetes cluster on this machine.
-# Needs root, the .NET SDK, and the programs that README.md names.
+# Needs root, the .NET SDK, Node.js, and the programs that README.md names.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 source docker/testbed/machines.sh
 source docker/testbed/images.sh
 source docker/testbed/kubernetes.sh
+source docker/testbed/rooms.sh
 source docker/shop/trial.sh
 
 shop_addresses() { echo "http://$service"; }
@@ -65,6 +66,28 @@ apply_secrets() {
     update
 }
 
+volume_of() { kube get pvc "data-$1" -o 'jsonpath={.spec.volumeName}'; }
+
+# replace_pods POD…: gives each pod a new volume in turn. Unlike a rolling update, it goes on as soon as a pod is ready.
+replace_pods() {
+    local pod old
+    kube delete events --all > /dev/null
+    for pod; do
+        old=$(volume_of "$pod")
+        kube delete pvc "data-$pod" --wait=false > /dev/null
+        kube delete pod "$pod" > /dev/null
+        until_ok 300 "$pod with a new volume" kube wait --for condition=Ready "pod/$pod"
+        [ "$(volume_of "$pod")" != "$old" ] || fail "$pod has its old volume"
+
+        # The stop hands over too, and would hide a hook that does not work.
+        ! kube get events --field-selector "reason=FailedPreStopHook,involvedObject.name=$pod" -o name | grep -q . \
+            || fail "$pod was not drained: $(grep -ah 'PreStop hook failed\|lifecycle hook' "$work"/logs/kubelet* | tail -n 3)"
+    done
+}
+
+replace_all() { replace_pods shop-{0,1,2}; }
+replace_relays() { replace_pods relays-{0,1,2} peers-0; }
+
 has_peers() { kube exec relays-0 -- hypertoken status --json | grep "\"peers\":$1,"; }
 
 say "make the images"
@@ -74,7 +97,7 @@ build_judge
 say "start Kubernetes on four machines"
 start_machines 4
 start_kubernetes "$work/images.tar"
-add_volumes 6
+add_volumes 12
 use_namespace shop
 write_secret shop
 apply docker/shop/kubernetes.yaml
@@ -89,4 +112,10 @@ until_ok 300 "seven peers and three relays" has_peers 10
 kube delete pod relays-0 > /dev/null
 until_ok 120 "the relay with the key on its volume" has_peers 10
 say "docker/kubernetes: seven peers and three relays have found each other"
+
+relay=http://$(kube get service relay -o 'jsonpath={.spec.clusterIP}')
+until_ok 120 "three ready relays" kube wait --for condition=Ready pod/relays-{0,1,2}
+fill_rooms "$relay"
+while_writing_rooms replace_relays "$relay"
+check_rooms "replace all relays" "$relay"
 say "passed"

@@ -1,10 +1,12 @@
 #!/usr/bin/env bash
-# Tests stack.yml on a swarm of four Docker engines on this machine. Needs root and the .NET SDK, and installs Docker if there is none.
+# Tests stack.yml on a swarm of four Docker engines on this machine. Needs root, the .NET SDK and Node.js.
+# Installs Docker if there is none.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 source docker/testbed/machines.sh
 source docker/testbed/images.sh
 source docker/testbed/swarm.sh
+source docker/testbed/rooms.sh
 source docker/shop/trial.sh
 
 # The first seed node is the one that could form a second cluster, so the faults hit its machine. The manager has to stay reachable.
@@ -48,6 +50,8 @@ cut_off_a_machine() {
     reconnect 3
     note healed shop-machine3
 }
+
+replace_all() { replace_volumes shop_node; }
 
 apply_secrets() {
     local since=$EPOCHSECONDS

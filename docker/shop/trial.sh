@@ -1,4 +1,5 @@
-# Sends orders to a deployed shop during updates, scaling and injected faults. Sourced by bash, after testbed/machines.sh.
+# Sends orders to a deployed shop during updates, scaling and injected faults. Sourced by bash, after testbed/machines.sh and
+# testbed/rooms.sh. With ONLY=replace, it skips all steps but the complete replacement.
 # The "judge" is the program that verifies from the logs that every accepted order was billed and recorded.
 # The script of a platform defines these functions:
 #   shop_addresses        prints the addresses that accept orders
@@ -9,6 +10,7 @@
 #   kill_a_node           kills a node's process
 #   drain_a_machine       drains a machine, deletes its node's volume, and returns the machine to service
 #   cut_off_a_machine SECONDS
+#   replace_all           replaces each node with one that has a new, empty volume, and waits until that is done
 #   apply_secrets         rolls out the files in $secrets, and waits until the rollout completes
 secrets=$work/secrets
 mkdir "$secrets" "$work/logs/containers"
@@ -108,16 +110,60 @@ change_secret() {
     done
 }
 
-run_trial() {
-    local helpers
-    keep_logs &
-    helpers=$!
-    until_ok 300 "a cluster of 3 nodes" has_members 3
-    send_orders &
-    helpers+=" $!"
-    check "deploy"
-    in_a_node hypertoken status
+# ask_shop METHOD PATH: sends a request to the first node that accepts it.
+ask_shop() {
+    local address
+    for address in $(shop_addresses); do outside curl -sf -m 20 -X "$1" "$address$2" && return; done
+    return 1
+}
 
+# Honey has no price yet, so these orders are parked. With 1,000 of them billing stalls, and later orders wait on the volumes too.
+# The customers' names give each order 4 KB.
+build_backlog() {
+    local n padding
+    padding=$(openssl rand -hex 2000)
+    for n in $(seq "$1"); do
+        ask_shop POST "/orders/Honey?customer=$n-$padding" || fail "order $n of the backlog is refused"
+        echo
+    done > "$work/logs/backlog"
+}
+
+# A retry may reach a node before the price does, so the caller repeats this.
+bill_backlog() {
+    ask_shop PUT '/prices/Honey?amount=5' && ask_shop POST /billing/retry && are_billed "$work/logs/backlog"
+}
+
+ids_in() { grep -oE '[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}' "$@" | sort -u; }
+billed_ids() { cat "$work/logs/containers"/* | grep -a ' bills ' | ids_in; }
+
+# are_billed FILE: whether each order in the file has a bill. Unlike the judge, it excuses nothing.
+are_billed() { ! comm -23 <(ids_in "$1") <(billed_ids) | grep .; }
+
+partings() { grep -ah 'This node stops' "$work/logs/containers"/* | sort; }
+
+replace_everything() {
+    local backlog=1000 before began relays
+    mapfile -t relays < <(shop_addresses | sed 's|$|/relay|')
+    build_backlog "$backlog"
+    fill_rooms "${relays[@]}"
+    [ -z "$(comm -12 <(ids_in "$work/logs/backlog") <(billed_ids))" ] || fail "the backlog was billed before the replacement"
+
+    before=$(wc -l < "$work/logs/orders")
+    began=$SECONDS
+    partings > "$work/partings" || true
+    while_writing_rooms replace_all "${relays[@]}"
+    cp "$work/logs/orders" "$work/accepted"
+    say "replace all nodes: $((SECONDS - began)) s, in which $(($(wc -l < "$work/accepted") - before)) orders were accepted"
+
+    until_ok 300 "a bill for each order of the backlog" bill_backlog
+    until_ok 120 "a bill for each accepted order" are_billed "$work/accepted"
+    check "replace all nodes"
+    say "replace all nodes: all $(wc -l < "$work/accepted") orders and the backlog of $(ids_in "$work/logs/backlog" | wc -l) are billed"
+    check_rooms "replace all nodes" "${relays[@]}"
+    ! comm -13 "$work/partings" <(partings) | grep . || fail "a node has stopped before it had handed everything over"
+}
+
+run_faults() {
     update
     check "update"
 
@@ -140,5 +186,19 @@ run_trial() {
 
     change_secret
     check "change the secret"
+}
+
+run_trial() {
+    local helpers
+    keep_logs &
+    helpers=$!
+    until_ok 300 "a cluster of 3 nodes" has_members 3
+    send_orders &
+    helpers+=" $!"
+    check "deploy"
+    in_a_node hypertoken status
+
+    [ "${ONLY:-}" = replace ] || run_faults
+    replace_everything
     kill $helpers
 }

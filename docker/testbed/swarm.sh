@@ -55,3 +55,12 @@ are_updated() {
     on 1 service inspect -f '{{.UpdateStatus.State}} {{.UpdateStatus.StartedAt.Unix}}' "${@:2}" \
         | awk -v since="$1" -v count=$(($# - 1)) '{ print } $1 == "completed" && $2 >= since { done++ } END { exit done != count }'
 }
+
+# replace_volumes SERVICE: replaces each task with one that has a new, empty volume at /data, by the service's own rules for updates.
+replace_volumes() {
+    local since=$EPOCHSECONDS
+    on 1 service update --detach --no-resolve-image --mount-add "type=volume,source=$1-$since,target=/data" "$1" > /dev/null
+    until_ok 600 "new volumes for $1" are_updated "$since" "$1"
+    [ "$(on 1 service inspect -f '{{range .Spec.TaskTemplate.ContainerSpec.Mounts}}{{.Source}}{{end}}' "$1")" = "$1-$since" ] \
+        || fail "$1 has its old volumes"
+}
