@@ -28,6 +28,8 @@ internal sealed class CommandProcess : IDisposable
 
     public bool HasPrinted => !_lines.IsEmpty;
 
+    public bool HasExited => _process.HasExited;
+
     public static async Task<Result> RunAsync(params string[] arguments)
     {
         using var command = new CommandProcess(arguments);

@@ -54,6 +54,19 @@ public sealed class DrainCommandTests : IDisposable
         await _rooms.AssertWholeAsync(first);
     }
 
+    [UnixFact]
+    [Trait("Run", "Nightly")]
+    public async Task It_should_keep_waiting_after_a_quick_drain_if_it_has_a_minimum_time()
+    {
+        var relay = await _relays.StartAsync();
+        using var waiting = new CommandProcess("drain", relay.Admin, "--at-least", "3600");
+        await Poll.UntilAsync(() => waiting.HasPrinted, () => "the drain shows nothing");
+
+        await CommandProcess.SucceedAsync("drain", relay.Admin);
+
+        Assert.False(waiting.HasExited);
+    }
+
     [ReleasedFact]
     public async Task It_should_say_how_to_replace_a_relay_of_the_latest_release()
     {

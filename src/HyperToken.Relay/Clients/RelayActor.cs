@@ -117,7 +117,6 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
             _shared.MarkStopped();
         }
 
-
         _local.EndAll();
     }
 

@@ -29,6 +29,7 @@ internal sealed class RoomHandOver(
 
     /// <summary>The rooms that a home is likely to lack. A room that has merely closed is not among them.</summary>
     private readonly HashSet<string> _unsettled = [];
+
     /// <summary>Those of them for which some home has sent a receipt.</summary>
     private readonly HashSet<string> _copied = [];
 
