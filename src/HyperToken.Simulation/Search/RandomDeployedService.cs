@@ -13,7 +13,7 @@ namespace HyperToken.Simulation.Search;
 internal sealed class RandomDeployedService
 {
     private const string Orders = SimulatedService.Topic;
-    private const int LargeOrderBytes = 16 << 10, LargeBacklog = 200, SlowBytesPerSecond = 384 << 10;
+    private const int SmallOrderBytes = 200, LargeOrderBytes = 16 << 10, LargeBacklog = 200, SlowBytesPerSecond = 384 << 10;
 
     private readonly Dice _dice;
     private readonly RandomFaults _faults;
@@ -26,10 +26,11 @@ internal sealed class RandomDeployedService
     {
         _dice = new Dice(new RandomSource(seed ^ StatelessRandom.Salt("deployed")));
         var (replicas, copies) = _dice.OneOf((1, 1), (2, 2), (3, 2), (3, 2), (3, 2), (3, 3));
-        _orders = new DurableDeclaration(Orders) { Replicas = replicas, Copies = copies };
 
         // A single replica has no second copy that could outlast a stop which runs out of time.
         _isBacklogLarge = replicas > 1 && _dice.Chance(40);
+        var keepBytes = _isBacklogLarge && _dice.Chance(40) ? (long?)(LargeBacklog * LargeOrderBytes * _dice.OneOf(1, 1.2, 2)) : null;
+        _orders = new DurableDeclaration(Orders) { Replicas = replicas, Copies = copies, KeepBytes = keepBytes };
         var settings = new LogSettings { DurableTopics = [_orders] };
         Service = new SimulatedService(_dice.Random.NextBits())
         {
@@ -50,8 +51,14 @@ internal sealed class RandomDeployedService
         Service.Nodes.ForEach(node => node.Start());
         Service.RunFor(TimeSpan.FromSeconds(5));
         for (var order = 0; order < (_isBacklogLarge ? LargeBacklog : 20); order++)
-            _dice.OneOf([.. Service.Nodes]).Process.Application.Publish(_isBacklogLarge ? LargeOrderBytes : 200);
-        KeepPublishing(_dice.OneOf(0.3, 3));
+            _dice.OneOf([.. Service.Nodes]).Process.Application.Publish(_isBacklogLarge ? LargeOrderBytes : SmallOrderBytes);
+
+        // With a tight budget, orders come faster than a new replica can copy the backlog, and compete with it for the room.
+        if (_orders.KeepBytes is null)
+            KeepPublishing(_dice.OneOf(0.3, 3), SmallOrderBytes);
+        else
+            KeepPublishing(maxPause: 0.04, LargeOrderBytes);
+
         if (_dice.Chance(40))
             StartWorkers();
 
@@ -86,12 +93,12 @@ internal sealed class RandomDeployedService
             node.Subscribe(SubscriptionKind.Group, Orders).HandlingTime = TimeSpan.FromMilliseconds(_dice.OneOf(1, 400));
     }
 
-    private void KeepPublishing(double maxPause) => Service.After(_dice.UpTo(maxPause), () =>
+    private void KeepPublishing(double maxPause, int bytes) => Service.After(_dice.UpTo(maxPause), () =>
     {
         if (!_isPublishing)
             return;
 
-        _dice.OneOf([.. Service.Nodes]).Process.Application.Publish(payloadLength: 200);
-        KeepPublishing(maxPause);
+        _dice.OneOf([.. Service.Nodes]).Process.Application.Publish(bytes);
+        KeepPublishing(maxPause, bytes);
     });
 }

@@ -104,6 +104,24 @@ public sealed class LogLifeCycleTests : OrdersTest
     }
 
     [Theory]
+    [InlineData(1.0)]
+    [InlineData(1.2)]
+    public void New_replicas_should_keep_room_for_the_backlog_of_the_old_ones(double budgetInBacklogs)
+    {
+        var budget = (long)(budgetInBacklogs * Backlog * LargeOrder);
+        Declare(new DurableDeclaration(Orders) { KeepBytes = budget });
+        var old = ClusterWithSlowBacklog(3, files: 0);
+        for (var added = 0; added < 3; added++)
+            Service.AddNode(isMember: true, hasFile: false).Start();
+
+        Array.ForEach(old, node => node.Process.LifeCycle.SetDraining(true));
+        Order(old[0], 2 * Backlog, LargeOrder, perSecond: 200);
+
+        Assert.True(Drain(old));
+        Assert.InRange(Published.Where(order => order.IsAccepted).Sum(order => order.Bytes), Backlog * LargeOrder * 0.9, budget * 1.2);
+    }
+
+    [Theory]
     [InlineData(1, 1, "no other node stays that could take 5 durable messages")]
     [InlineData(3, 1, "the nodes that stay would keep its durable messages only in memory")]
     public void A_drain_should_fail_and_say_why(int count, int files, string why)

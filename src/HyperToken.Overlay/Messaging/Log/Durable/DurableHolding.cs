@@ -10,9 +10,8 @@ internal sealed class DurableHolding(LogContext context, StreamCatalog catalog, 
     private IEnumerable<DurableStream> Streams => Topics.SelectMany(topic => topic.Streams);
 
     /// <summary>Counts the messages that this node lacks as a replica, has room for, and can fetch.</summary>
-    public long LackingOf(DurableTopic topic) => topic is { IsReplica: true, TakesCopies: true }
-        ? topic.Streams.Sum(stream => members.AvailableOf(stream).Between(1, stream.Due).Except(stream.Settled).Count)
-        : 0;
+    public long LackingOf(DurableTopic topic) =>
+        topic is { IsReplica: true, TakesCopies: true } ? topic.Streams.Sum(stream => members.LackingOf(stream).Count) : 0;
 
     /// <summary>Whether this node is a replica, and has yet to hear what some member holds.</summary>
     public bool AwaitsInventories(DurableTopic topic) =>

@@ -160,13 +160,20 @@ internal sealed class DurablePublisher(
         if (2 * members.ResponsiveCount <= members.Count || 1 + topic.OtherReplicas.Length < NeededCopies)
             return $"only {members.ResponsiveCount} of {members.Count} members respond, or the others take no copies";
 
-        var causes = topic.OtherReplicas.Select(member => member.CopyOf(topic).Role.FullBecause)
-            .Concat(topic.IsReplica ? [topic.FullBecause] : []).ToArray();
+        var causes = topic.OtherReplicas.Select(WhyFull).Concat(topic.IsReplica ? [topic.FullBecause] : []).ToArray();
         var cause = causes.Count(each => each.Length == 0) < NeededCopies ? causes.FirstOrDefault(each => each.Length > 0, "")
             : topic.Bytes >= 2 * topic.KeepBytes ? "its replicas have yet to take over this node's copies"
             : "";
         return cause.Length > 0 ? $"it is full, because {cause}" : null;
     }
+
+    /// <summary>A new replica is empty, but that does not mean that a topic which fills other nodes has room again.</summary>
+    private string WhyFull(DurableMember replica) => replica.CopyOf(topic).Role switch
+    {
+        { FullBecause: "" } and ({ IsReplica: false } or { IsCounting: true }) => members.Listed
+            .Select(member => member.CopyOf(topic).Role.FullBecause).FirstOrDefault(cause => cause.Length > 0, topic.FullBecause),
+        var role => role.FullBecause,
+    };
 
     private DurableStream BeginStream()
     {

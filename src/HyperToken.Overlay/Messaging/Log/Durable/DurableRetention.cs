@@ -50,7 +50,9 @@ internal sealed class DurableRetention(
             return;
         }
 
-        var cause = !IsFull ? "" : topic.IsReplica ? _backlog.DescribeObstacle(topic.Streams) : "its replicas take no more copies";
+        var cause = !(IsFull || IsRoomTakenByBacklog()) ? ""
+            : topic.IsReplica ? _backlog.DescribeObstacle(topic.Streams)
+            : "its replicas take no more copies";
         if (cause.Length > 0 && cause != topic.FullBecause && !isDraining)
         {
             context.Warn($"full {topic.Name}", $"The durable topic '{topic.Name}' is full on this node, because {cause}. Publishers may be "
@@ -90,6 +92,21 @@ internal sealed class DurableRetention(
         topic.IsWhollyRead = backlog.IsWhollyRead;
         foreach (var stream in topic.Streams)
             (stream.Confirmed, stream.Unclaimed) = (backlog.ConfirmedOf(stream), hasNewSubscription ? new RangeSet() : stream.Unclaimed);
+    }
+
+    /// <summary>
+    /// Whether this replica will be full when it has fetched the backlog. If publishers took that room, the old replicas could not hand
+    /// over. Inventories list no sizes, so the messages that this node has give the average.
+    /// </summary>
+    private bool IsRoomTakenByBacklog()
+    {
+        var lacking = !topic.IsReplica ? 0 : topic.Streams.Sum(stream => stream.Unconfirmed(members.LackingOf(stream)).Count);
+        topic.LacksBacklog = lacking > 0;
+        if (lacking == 0 || topic.Bytes == 0)
+            return false;
+
+        var averageBytes = (double)topic.Bytes / topic.Streams.Sum(stream => stream.Held.Count);
+        return averageBytes * (lacking + topic.Streams.Sum(stream => stream.Unconfirmed(stream.Held).Count)) >= topic.KeepBytes;
     }
 
     /// <summary>Returns true if more is to be done.</summary>

@@ -148,7 +148,7 @@ internal sealed class DurableStorage
         // The size of a damaged entry is unknown, and counts until its stream is empty.
         var (topic, bytes) = (stream.Topic, change.Held.IsEmpty ? 0 : change.Bytes);
         topic.Bytes += bytes - stream.Bytes;
-        topic.NeedsReview |= topic.Bytes >= topic.KeepBytes && topic.FullBecause.Length == 0;
+        topic.NeedsReview |= (topic.Bytes >= topic.KeepBytes || topic.LacksBacklog) && topic.FullBecause.Length == 0;
         (stream.Held, stream.Bytes) = (change.Held, bytes);
         stream.EntriesAdded++;
         topic.Announce(stream);

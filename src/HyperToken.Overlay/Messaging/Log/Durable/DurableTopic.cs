@@ -65,6 +65,9 @@ internal sealed class DurableTopic(DurableDeclaration declaration)
     /// <summary>The bytes beyond the limit of <see cref="TakesCopies"/>. They come from this node's own publisher.</summary>
     public long Overflow => Bytes - KeepBytes - (KeepBytes / 2);
 
+    /// <summary>Whether this node is a replica that has yet to fetch unconfirmed messages, and has to keep room for them.</summary>
+    public bool LacksBacklog { get; set; }
+
     /// <inheritdoc cref="DurableTopicReport.FullBecause"/>
     public string FullBecause { get; set; } = "";
 

@@ -29,7 +29,7 @@ internal sealed class InventoryExchange(
             IsReplica = topic.IsReplica,
             IsReading = topic.IsRead,
             FullBecause = topic.FullBecause,
-            IsCounting = holding.AwaitsInventories(topic),
+            IsCounting = holding.AwaitsInventories(topic) || topic is { LacksBacklog: true, Bytes: 0 },
             Lacking = LackingOf(topic, isTick),
         };
         foreach (var member in members.Listed.Where(each => each.IsResponsive))
