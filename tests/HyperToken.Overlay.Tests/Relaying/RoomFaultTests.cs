@@ -6,9 +6,11 @@ namespace HyperToken.Overlay.Tests.Relaying;
 /// <summary>Members broadcast and write while relays die and start, some alone, and connections break, all at random.</summary>
 public sealed class RoomFaultTests
 {
+    private const int VisitJustAfterJoining = 917;
+
     private static readonly int[] MovesDuringGreeting = [657, 814];
 
-    public static TheoryData<int> Seeds => [.. SearchedSeeds.Union(MovesDuringGreeting)];
+    public static TheoryData<int> Seeds => [.. SearchedSeeds.Union([.. MovesDuringGreeting, VisitJustAfterJoining])];
 
     internal static IEnumerable<int> SearchedSeeds
     {

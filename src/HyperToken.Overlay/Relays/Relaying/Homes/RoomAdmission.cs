@@ -29,7 +29,10 @@ internal sealed class RoomAdmission(
         open.IsProvisional |= start.IsJoining && isFirstMember;
         open.IsLive &= room?.IsEmpty == false;
         exchange.Greet(open, openRooms.HomesOf(open).Others, now);
-        if (request.IsNew || room?.HasOwnClients == true)
+
+        // A room with members here has its content, unless they entered before the relay had joined. Then it is about to arrive.
+        var awaitsRealState = open.IsProvisional && !start.IsJoining && now - since < Patience;
+        if (request.IsNew || (room?.HasOwnClients == true && !awaitsRealState))
             return Admission.Granted;
         if (!HasHeardEnough(open, waited: now - since, now))
             return Admission.Waits;
