@@ -6,7 +6,9 @@ namespace HyperToken.Overlay.Tests.Relaying;
 /// <summary>Relays are replaced, added and removed at random, as an orchestrator does it, while pages keep writing.</summary>
 public sealed class RoomDeploymentTests
 {
-    public static TheoryData<int> Seeds => [.. RoomFaultTests.SearchedSeeds];
+    private const int FarewellsDuringHandOver = 963;
+
+    public static TheoryData<int> Seeds => [.. RoomFaultTests.SearchedSeeds.Union([FarewellsDuringHandOver])];
 
     [Theory]
     [Trait("Category", "Slow")]
@@ -99,7 +101,7 @@ public sealed class RoomDeploymentTests
             var run = $"{string.Join(", ", _steps)}; folders: {_hasFolders}, slow: {_isSlow}, drains: {_alwaysDrains}";
             var lost = visitors.Count(visitor => visitor.FirstState != $"text={_text}");
             Assert.True(lost == 0, $"{lost} of {KeptRooms} rooms are lost in: {run}");
-            Assert.Equal($"turn={_turn}", spectator.FirstState);
+            Assert.Equal(_turn == 0 ? "" : $"turn={_turn}", spectator.FirstState);
             Assert.All(Relays, relay => Assert.True(relay.Component.RemovedUsers.Refuses(RemovedUser, _network.Now), run));
             Assert.True(_errors is [] || (_isSlow && !_alwaysDrains), $"{_errors.FirstOrDefault()} In: {run}");
         }

@@ -24,7 +24,7 @@ internal sealed class RemoteRelayList(
     /// <summary>Whether there is a relay that expects the traffic of all rooms.</summary>
     public bool HasLegacy { get; private set; }
 
-    /// <summary>Grows whenever a relay has sent its first profile, has begun or undone a drain, or is removed.</summary>
+    /// <summary>Grows whenever a relay has sent its first profile, has begun or undone a drain, or is removed without one.</summary>
     public long ViewVersion { get; private set; }
 
     /// <summary>The number of clients of all relays that they do not list.</summary>
@@ -88,7 +88,9 @@ internal sealed class RemoteRelayList(
         clients.RemoveAll(relay, departure, now);
         SetAddress(relay, address: null);
         _relays.Remove(relay.Id.Prefix);
-        ViewVersion++;
+
+        // A draining relay was no home. Starting all hand-overs anew at each farewell would hold up the relays that stop together.
+        ViewVersion += relay.Profile?.IsLeaving == true ? 0 : 1;
         var legacy = _relays.Values.Where(other => other.PlacesRooms == false).ToArray();
         publisher.ListEverything(HasLegacy = legacy.Length > 0, now);
         Removed?.Invoke(relay, departure, now);
