@@ -42,15 +42,25 @@ public sealed class LoneSeedTests : IAsyncLifetime
         await _orders.HoldBillingAsync(seed);
         await _orders.OrderAsync([seed], each: 50);
 
-        var status = await CommandProcess.SucceedAsync("status", _orders.AdminOf(seed));
+        var status = await StatusEndingInAsync("has the last copies of 50 durable messages", _orders.AdminOf(seed));
         await _orders.TerminateAsync(seed);
 
         Assert.Contains(status, line => line.StartsWith("advice for ", StringComparison.Ordinal) && line.Contains(Advice));
-        Assert.Matches("^not every node may be stopped now: .* has the last copies of 50 durable messages", status[^1]);
+        Assert.StartsWith("not every node may be stopped now: ", status[^1], StringComparison.Ordinal);
         Assert.Matches(@"\[ERROR\].*This node stops with the last copies of 50 durable messages", MixedService.LogOf(seed));
     }
 
     public Task InitializeAsync() => Task.CompletedTask;
 
     public Task DisposeAsync() => _orders.DisposeAsync().AsTask();
+
+    /// <summary>A node counts its copies once a second, so the first status may not know the latest orders.</summary>
+    private static async Task<IReadOnlyList<string>> StatusEndingInAsync(string text, string admin)
+    {
+        IReadOnlyList<string> status = [];
+        await Poll.UntilAsync(
+            async () => (status = await CommandProcess.SucceedAsync("status", admin))[^1].Contains(text),
+            () => string.Join('\n', status));
+        return status;
+    }
 }
