@@ -168,6 +168,8 @@ internal static class JoinedNetwork
         Processing = run.Processing,
         DialCost = run.DialCost,
         MaxLinks = run.MaxLinks,
+        Nat = run.Nat,
+        BlockedPairs = run.BlockedPairs,
         Holes = run.Holes,
         SlowPeers = run.SlowPeers,
         SlowLines = run.SlowLines,

@@ -130,12 +130,20 @@ internal sealed class ChunkPool
 /// <param name="Sequence">The sender's own count of its events.</param>
 /// <param name="Content">A frame, a link notice or a command. Null only wakes the peer for its timers.</param>
 /// <param name="OpensLink">Whether this is the first frame on a link that the sender has just opened.</param>
-/// <param name="IsFromLeaf">Whether the sender was a leaf when it sent this.</param>
+/// <param name="SenderMode">What the sender was when it sent this.</param>
 /// <param name="HasWaited">Whether the frame has already waited for the receiver's bandwidth or processing.</param>
 internal readonly record struct SimulatedEvent(
-    Instant Time, int Receiver, int Sender, uint Sequence, object? Content, bool OpensLink = false, bool IsFromLeaf = false,
-    bool HasWaited = false)
+    Instant Time, int Receiver, int Sender, uint Sequence, object? Content, bool OpensLink = false,
+    SenderMode SenderMode = SenderMode.Server, bool HasWaited = false)
 {
     /// <summary>The sender of events that the simulation itself schedules.</summary>
     public const int Simulator = -1;
+}
+
+/// <summary>Selects the contact record of an event's sender.</summary>
+internal enum SenderMode : byte
+{
+    Server,
+    Leaf,
+    LeafWithoutAddress,
 }

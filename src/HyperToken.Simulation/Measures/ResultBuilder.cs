@@ -56,7 +56,7 @@ internal static class ResultBuilder
             Lookups = world.Lookups?.Figures(),
             Claims = world.Claims?.Figures(world),
             HostileContactsRate = HostileContactShare(world, honest),
-            Roles = Topologies.HasRoles(options.Topology) ? RoleStatistics.Of(world) : null,
+            Roles = options.HasLeaves ? RoleStatistics.Of(world) : null,
             Events = world.Events,
             LoopSeconds = world.Loop.Elapsed.TotalSeconds,
             WallSeconds = wall.TotalSeconds,
@@ -73,6 +73,7 @@ internal static class ResultBuilder
                 : null,
             WireBytesPerPeer = PerPeer(traffic.WireBytes),
             Load = LoadStatistics.Of(world, honest, traffic),
+            Sends = world.Probes?.Figures(),
             TraceHash = TraceHashOf(world.Peers).ToString("x16"),
             IsPartial = isPartial,
         };

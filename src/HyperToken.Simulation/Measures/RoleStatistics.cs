@@ -9,6 +9,9 @@ namespace HyperToken.Simulation.Measures;
 /// <summary>Counts supernodes and leaves, and evaluates their attachments.</summary>
 internal static class RoleStatistics
 {
+    /// <summary>Under a strategy without roles, a peer starts its role only when the first leaf asks for it.</summary>
+    private static readonly RoleSnapshot WithoutRole = new(PeerRole.Supernode, [], [], []);
+
     public static RoleFigures Of(SimulationWorld world)
     {
         var supernodes = world.Alive.Where(IsSupernode).ToDictionary(peer => peer.Contact.Id);
@@ -36,5 +39,5 @@ internal static class RoleStatistics
 
     private static bool IsSupernode(SimulatedPeer peer) => RoleOf(peer).Role == PeerRole.Supernode;
 
-    private static RoleSnapshot RoleOf(SimulatedPeer peer) => peer.Local!.Peer.Neighbours.Role!;
+    private static RoleSnapshot RoleOf(SimulatedPeer peer) => peer.Local!.Peer.Neighbours.Role ?? WithoutRole;
 }

@@ -16,6 +16,9 @@ public sealed record SimulationOptions
     /// <summary>The maximum length of a payload in bytes, 16 MiB.</summary>
     public const int MaxSize = 16 << 20;
 
+    /// <summary>The default of <c>hypertoken.max-links</c>.</summary>
+    internal const int LiveMaxLinks = 128;
+
     private static readonly BroadcastSettings Defaults = new();
 
     /// <summary>The number of peers, 1 to <see cref="MaxPeers"/>.</summary>
@@ -29,7 +32,7 @@ public sealed record SimulationOptions
 
     /// <summary>
     /// How the network is built. By default, the protocol builds networks of up to <see cref="MaxPeersByProtocol"/> peers, and larger ones
-    /// start with generated routing tables (<see cref="NetworkBuild.Warm"/>), unless they have supernodes.
+    /// start with generated routing tables (<see cref="NetworkBuild.Warm"/>), unless they have leaves.
     /// </summary>
     public NetworkBuild? Build { get; init; }
 
@@ -86,6 +89,12 @@ public sealed record SimulationOptions
 
     /// <summary>The maximum number of links per peer, 8 to 65,536, or null for no limit. Leaf-supernode links do not count.</summary>
     public int? MaxLinks { get; init; }
+
+    /// <summary>The share of peers behind NAT, 0 to 0.99. They can dial others, but nobody can dial them.</summary>
+    public double Nat { get; init; }
+
+    /// <summary>The share of pairs of peers between which a firewall forbids links, 0 to 0.99.</summary>
+    public double BlockedPairs { get; init; }
 
     /// <summary>The share of peers that crash without notice, 0 to 0.99.</summary>
     public double Crash { get; init; }
@@ -156,6 +165,9 @@ public sealed record SimulationOptions
     /// </summary>
     public int Lookups { get; init; }
 
+    /// <summary>The number of direct messages between random live peers before the broadcasts, 0 to 10,000,000.</summary>
+    public int Sends { get; init; }
+
     /// <summary>The share of peers that crash for good before the lookups, leaving dead routing table entries, 0 to 0.99.</summary>
     public double Stale { get; init; }
 
@@ -218,7 +230,12 @@ public sealed record SimulationOptions
 
     /// <summary>The way in which the network is actually built.</summary>
     public NetworkBuild EffectiveBuild =>
-        Build ?? (Peers <= MaxPeersByProtocol || Topologies.HasRoles(Topology) ? NetworkBuild.Protocol : NetworkBuild.Warm);
+        Build ?? (Peers <= MaxPeersByProtocol || HasLeaves ? NetworkBuild.Protocol : NetworkBuild.Warm);
+
+    /// <summary>Whether the topology has leaves, or peers become leaves because nobody can dial them.</summary>
+    internal bool HasLeaves => Topologies.HasRoles(Topology) || Nat > 0;
+
+    internal bool HasFirewalls => Nat > 0 || BlockedPairs > 0;
 
     internal int MaxPayloadBytes => Math.Max(Size, Large?.Size ?? 0);
 

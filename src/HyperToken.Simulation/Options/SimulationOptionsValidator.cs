@@ -92,6 +92,9 @@ public static class SimulationOptionsValidator
                 "protocol with this topology");
         }
 
+        if (options is { Nat: > 0, EffectiveBuild: NetworkBuild.Warm })
+            throw new SimulationOptionsException("build", "warm tables have no leaves, which peers behind NAT become", "protocol with nat");
+
         if (options.Topology == Topology.Kademlia && options.EffectivePlan == BroadcastPlan.Naive)
         {
             throw new SimulationOptionsException(

@@ -24,6 +24,9 @@ internal struct NetworkAdapter(SimulationWorld world, Worker worker, int index)
     /// <summary>The new links whose first frame is still on the line.</summary>
     private HashSet<int>? _unannounced;
 
+    /// <summary>The frames that wait for a dial which a firewall swallows. A null frame only wants the link.</summary>
+    private Dictionary<PeerId, List<Frame?>>? _blockedDials;
+
     // Numbers the events that this peer causes.
     private uint _sent;
 
@@ -31,6 +34,13 @@ internal struct NetworkAdapter(SimulationWorld world, Worker worker, int index)
     public readonly Instant NextDeparture => _line?.NextDeparture ?? Instant.Never;
 
     public readonly FanOutLoad Load => _line?.Load ?? default;
+
+    private readonly SenderMode Mode => _peer?.Peer.Self switch
+    {
+        { IsDialable: false } => SenderMode.LeafWithoutAddress,
+        { Mode: ContactMode.Leaf } => SenderMode.Leaf,
+        _ => SenderMode.Server,
+    };
 
     /// <summary>Returns the number of open links as counted by the simulated machine, or null if it does not track them.</summary>
     public readonly int? OpenLinkCount(Instant now) => _links?.CountOpen(now);
@@ -58,6 +68,8 @@ internal struct NetworkAdapter(SimulationWorld world, Worker worker, int index)
         _line?.Abort();
         TakeDropped();
         (_peer, _line, _unannounced) = (null, null, null);
+        foreach (var id in _blockedDials?.Keys.ToArray() ?? [])
+            TakeBlockedFrames(id);
     }
 
     /// <summary>After a restart, resets the links from before the crash.</summary>
@@ -81,11 +93,17 @@ internal struct NetworkAdapter(SimulationWorld world, Worker worker, int index)
     {
         var now = worker.Now;
         var opensLink = !HasLink(to);
+        worker.CountInFlight(frame, 1);
+        if (opensLink && !CanDial(to, receiver))
+        {
+            DialInVain(to, frame);
+            return;
+        }
+
         if (opensLink)
             Dial(to, receiver, now);
 
         _links?.MarkUsed(to.Id, now);
-        worker.CountInFlight(frame, 1);
         if (_line is null)
         {
             Transmit(to, receiver, frame, opensLink);
@@ -121,7 +139,9 @@ internal struct NetworkAdapter(SimulationWorld world, Worker worker, int index)
     {
         _links?.MarkUsed(from.Id, item.Time);
         if (item.OpensLink)
-            OnOpened(item.Sender, item.Time);
+            OnOpened(LinkedContactOf(item), item.Time);
+        else if (item.Content is HelloFrame && _peer!.Peer.Neighbours.HasLink(from.Id))
+            _peer.Peer.Neighbours.OnLinkOpened(from);
     }
 
     public void OnLinkEvent(in SimulatedEvent item)
@@ -130,10 +150,25 @@ internal struct NetworkAdapter(SimulationWorld world, Worker worker, int index)
             OnBroken(broken, item.Time);
         else if (item.Content is LinkDialled dialled)
             OnDialled(dialled, item.Time);
+        else if (item.Content is DialTimedOut timedOut)
+            OnDialTimedOut(timedOut.Contact, item.Time);
         else if (ReferenceEquals(item.Content, LinkNotice.Opened))
-            OnOpened(item.Sender, item.Time);
+            OnOpened(LinkedContactOf(item), item.Time);
         else
             OnClosed(world.Contacts[item.Sender], isLost: ReferenceEquals(item.Content, LinkNotice.Reset));
+    }
+
+    /// <summary>
+    /// Sends a new hello over every link, as a live peer does. Without firewalls that would only cost time, because each frame tells its
+    /// receiver whether it comes from a leaf.
+    /// </summary>
+    public void OnOwnContactChanged(Contact self)
+    {
+        if (world.Firewalls is null)
+            return;
+
+        foreach (var contact in _peer!.Peer.Neighbours.Linked.ToArray())
+            Send(contact, world.Directory.IndexOf(contact.Id), new HelloFrame(self));
     }
 
     /// <summary>Reports the send queues to the peer.</summary>
@@ -147,6 +182,12 @@ internal struct NetworkAdapter(SimulationWorld world, Worker worker, int index)
 
         var now = worker.Now;
         var receiver = world.Directory.IndexOf(contact.Id);
+        if (!CanDial(contact, receiver))
+        {
+            DialInVain(contact, frame: null);
+            return;
+        }
+
         Dial(contact, receiver, now);
         if (world.HasCrashedPermanently(receiver, now))
             BreakLater(receiver, isNew: true, now);
@@ -163,11 +204,47 @@ internal struct NetworkAdapter(SimulationWorld world, Worker worker, int index)
         Notify(contact, LinkNotice.Closed, worker.Now);
     }
 
-    public void OnOpened(int other, Instant now)
+    public void OnOpened(Contact contact, Instant now)
     {
-        _peer!.Handle(new LinkOpened(world.Contacts[other]), now);
+        _peer!.Handle(new LinkOpened(contact), now);
         if (_links is not null)
-            TrackLink(world.Contacts[other], now);
+            TrackLink(contact, now);
+    }
+
+    private readonly Contact LinkedContactOf(in SimulatedEvent item) =>
+        item.SenderMode == SenderMode.LeafWithoutAddress ? world.SenderOf(item) : world.Contacts[item.Sender];
+
+    private readonly bool CanDial(Contact contact, int receiver) =>
+        world.Firewalls is not { } firewalls || (contact.IsDialable && firewalls.CanDial(index, receiver));
+
+    /// <summary>A firewall drops the attempt silently, so the machine waits for its time-out. Without an address it fails at once.</summary>
+    private void DialInVain(Contact contact, Frame? frame)
+    {
+        if (!(_blockedDials ??= []).TryGetValue(contact.Id, out var frames))
+        {
+            _blockedDials.Add(contact.Id, frames = []);
+            var wait = contact.IsDialable ? LinkBreak.Timeout : TimeSpan.FromMicroseconds(world.Links.MinMicros);
+            PostToSelf(worker.Now + wait, index, new DialTimedOut(contact));
+        }
+
+        frames.Add(frame);
+    }
+
+    private readonly void OnDialTimedOut(Contact contact, Instant now)
+    {
+        foreach (var frame in TakeBlockedFrames(contact.Id))
+            _peer!.Handle(new SendFailed(contact, frame), now);
+    }
+
+    private readonly List<Frame?> TakeBlockedFrames(in PeerId id)
+    {
+        if (_blockedDials is null || !_blockedDials.Remove(id, out var frames))
+            return [];
+
+        foreach (var frame in frames.OfType<Frame>())
+            Lose(world.Directory.IndexOf(id), frame);
+
+        return frames;
     }
 
     private void Transmit(Contact to, int receiver, Frame frame, bool opensLink)
@@ -184,8 +261,7 @@ internal struct NetworkAdapter(SimulationWorld world, Worker worker, int index)
 
         // Several frames may wait for the link to open, and any of them may arrive first.
         var mayBeFirst = opensLink || departure > now;
-        var isLeaf = _peer?.Peer.Self.Mode == ContactMode.Leaf;
-        worker.Post(new SimulatedEvent(new Instant(departure.Micros + micros), receiver, index, sequence, frame, mayBeFirst, isLeaf));
+        worker.Post(new SimulatedEvent(new Instant(departure.Micros + micros), receiver, index, sequence, frame, mayBeFirst, Mode));
     }
 
     private readonly void TakeDropped()
@@ -210,7 +286,7 @@ internal struct NetworkAdapter(SimulationWorld world, Worker worker, int index)
         {
             // Nobody answers at the address of a dead peer.
             if (!world.HasCrashedPermanently(receiver, now))
-                OnOpened(receiver, now);
+                OnOpened(world.Contacts[receiver], now);
 
             return;
         }
@@ -287,6 +363,6 @@ internal struct NetworkAdapter(SimulationWorld world, Worker worker, int index)
 
         var sequence = ++_sent;
         var micros = world.Links.LatencyMicros(index, receiver, sequence);
-        worker.Post(new SimulatedEvent(new Instant(now.Micros + micros), receiver, index, sequence, notice));
+        worker.Post(new SimulatedEvent(new Instant(now.Micros + micros), receiver, index, sequence, notice, SenderMode: Mode));
     }
 }

@@ -27,6 +27,15 @@ internal abstract record PeerCommand
     /// <summary>Searches for a leaf.</summary>
     internal sealed record Locate(PeerId Leaf) : PeerCommand;
 
+    /// <summary>Sends a direct message.</summary>
+    internal sealed record Send(PeerId Target) : PeerCommand;
+
+    /// <summary>Counts the peers with an acknowledged broadcast.</summary>
+    internal sealed record Count : PeerCommand
+    {
+        public static readonly Count Instance = new();
+    }
+
     /// <summary>Makes the claim with this number, or one that contradicts it.</summary>
     internal sealed record MakeClaim(int Number, bool IsContradiction) : PeerCommand;
 

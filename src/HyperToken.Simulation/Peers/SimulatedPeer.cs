@@ -183,8 +183,15 @@ internal sealed class SimulatedPeer : IPeerOutput
             case SendQueuesWanted request when _world.Links.BandwidthOf(Index) is not null:
                 _network.SampleQueues(request.ForBroadcasts);
                 break;
-            case SelfChanged:
+            case SelfChanged changed:
                 RoleChangedAt = _worker.Now;
+                _network.OnOwnContactChanged(changed.Self);
+                break;
+            case SendCompleted sent:
+                _world.Probes?.OnCompleted(sent, _worker.Now);
+                break;
+            case ReachKnown count:
+                _world.Probes?.OnCounted(count);
                 break;
             case LookupCompleted completed:
                 PendingOperations--;
@@ -208,7 +215,7 @@ internal sealed class SimulatedPeer : IPeerOutput
 
     void IPeerOutput.Deliver(EnvelopeBody body, int hops)
     {
-        if (body.Type == ClaimConflict.MessageType)
+        if (body.Type is ClaimConflict.MessageType or Probes.MessageType)
             return;
 
         _world.Observer?.Delivered(body);
@@ -248,7 +255,7 @@ internal sealed class SimulatedPeer : IPeerOutput
                 Contact[] linked = [.. _peer!.Peer.Neighbours.Linked];
                 Resume(replace.Since, now, replace.Table);
                 foreach (var contact in linked)
-                    _network.OnOpened(_world.Directory.IndexOf(contact.Id), now);
+                    _network.OnOpened(contact, now);
 
                 break;
             case PeerCommand.Crash:
@@ -274,6 +281,12 @@ internal sealed class SimulatedPeer : IPeerOutput
                 _world.Lookups?.Began(this, locate.Leaf, now);
                 _peer!.Locate(locate.Leaf, now);
                 break;
+            case PeerCommand.Send send when IsUp:
+                _world.Probes!.OnSent(_peer!.Send(send.Target, Probes.MessageType, payload: default, now), now);
+                break;
+            case PeerCommand.Count when IsUp:
+                _peer!.BroadcastAcknowledged(Probes.MessageType, payload: default, Probes.CountLimit, now);
+                break;
             case PeerCommand.MakeClaim make when IsUp:
                 _peer!.MakeClaim(_world.Claims!.BeginClaim(make.Number, make.IsContradiction, now), now);
                 break;
@@ -288,7 +301,7 @@ internal sealed class SimulatedPeer : IPeerOutput
 
     private void OnFrame(in SimulatedEvent item, Frame frame)
     {
-        var from = (item.IsFromLeaf ? _world.LeafContacts : _world.Contacts)[item.Sender];
+        var from = _world.SenderOf(item);
         _lastSender = (from, item.Sender);
         _worker.Traffic.CountReceived(frame);
         _network.OnFrame(from, item);

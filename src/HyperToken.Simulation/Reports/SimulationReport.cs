@@ -26,6 +26,7 @@ public static class SimulationReport
             LoadTable.Format(results),
             LargeBroadcastTable.Format(results),
             LookupTable.Format(results),
+            SendTable.Format(results),
             ClaimTable.Format(results),
             RoleTable.Format(results),
             PlacementTable.Format(results),

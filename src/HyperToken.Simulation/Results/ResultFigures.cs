@@ -91,6 +91,12 @@ public static class ResultFigures
         Trailing("loadFromCallMsP99", result => result.Load?.FromCallMs?.P99),
         Trailing("loadFromCallMsMax", result => result.Load?.FromCallMs?.Max),
         Trailing("loadDroppedFrames", result => result.Load?.DroppedFrames),
+        Trailing("sendsCount", result => result.Sends?.Count),
+        Trailing("sendsFailed", result => result.Sends?.Failed),
+        Trailing("sendsConfirmedMsP50", result => result.Sends?.ConfirmedMs?.P50),
+        Trailing("sendsConfirmedMsP90", result => result.Sends?.ConfirmedMs?.P90),
+        Trailing("sendsConfirmedMsP99", result => result.Sends?.ConfirmedMs?.P99),
+        Trailing("sendsConfirmedMsMax", result => result.Sends?.ConfirmedMs?.Max),
     ];
 
     /// <summary>Returns the figure with this name, or null.</summary>

@@ -112,7 +112,7 @@ public sealed record SimulationResult
     /// <summary>The results of random lookups, or null if there were none.</summary>
     public required LookupFigures? Lookups { get; init; }
 
-    /// <summary>The supernodes and leaves at the end, or null in a topology without them.</summary>
+    /// <summary>The supernodes and leaves at the end, or null in a network without leaves.</summary>
     public RoleFigures? Roles { get; init; }
 
     /// <summary>The number of frames and timers processed during the whole run.</summary>
@@ -160,6 +160,10 @@ public sealed record SimulationResult
     /// <summary>How publishers have fared. Null if lines and processors had no limit, and no broadcast was refused.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public LoadFigures? Load { get; init; }
+
+    /// <summary>The outcome of the direct messages, or null if there were none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public SendFigures? Sends { get; init; }
 
     /// <summary>A fingerprint of every event at every peer, in 16 hexadecimal digits. Identical runs have identical fingerprints.</summary>
     public required string TraceHash { get; init; }
@@ -210,6 +214,12 @@ public sealed record RoleFigures(int Supernodes, double? AttachedRate, double? M
 /// </param>
 /// <param name="Recall">The share of the k closest live peers that were found. For leaves: of the supernodes they are attached to.</param>
 public sealed record LookupFigures(int Count, double QueriesAvg, double RoundsAvg, double ClosestFoundRate, double Recall);
+
+/// <summary>The outcome of direct messages between random live peers.</summary>
+/// <param name="Count">The number of messages.</param>
+/// <param name="Failed">The number of these whose sender got no confirmation.</param>
+/// <param name="ConfirmedMs">The time until the sender had the confirmation.</param>
+public sealed record SendFigures(int Count, int Failed, Latencies? ConfirmedMs);
 
 /// <summary>The outcome of the claims.</summary>
 /// <param name="Made">The number of claims that at least one peer has kept.</param>

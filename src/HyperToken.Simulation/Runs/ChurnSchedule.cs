@@ -62,7 +62,7 @@ internal sealed class ChurnSchedule(Func<int, IEnumerable<(long Leaves, long Ret
     public Contact[] BootstrapPeersOf(int peer, int returnNumber, int[] upAtStart, Contact[] contacts)
     {
         var chosen = new List<Contact>(BootstrapPeerCount);
-        for (var n = 0UL; n < MaxBootstrapDraws && chosen.Count < BootstrapPeerCount; n++)
+        for (var n = 0UL; n < MaxBootstrapDraws && upAtStart.Length > 0 && chosen.Count < BootstrapPeerCount; n++)
         {
             var bits = StatelessRandom.Mix(StatelessRandom.Bits(_bootstrapChoiceSeed, (ulong)peer, (ulong)returnNumber) ^ n);
             var other = upAtStart[StatelessRandom.Below(bits, upAtStart.Length)];

@@ -35,7 +35,7 @@ internal sealed class LookupPhase
     {
         _peers = [.. among ?? world.Alive];
         _k = world.Options.K;
-        _truth = new ClosestPeers(_peers.Select(peer => peer.Contact.Id));
+        _truth = new ClosestPeers(_peers.Where(peer => world.Options.Nat == 0 || !peer.IsLeaf).Select(peer => peer.Contact.Id));
         if (!FindsLeaves(world))
             return;
 

@@ -18,6 +18,10 @@ internal sealed class SimulationRun
     private static readonly TimeSpan TimeToJoin = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan RoleTimeout = TimeSpan.FromMinutes(2);
     private static readonly TimeSpan TaskTimeout = TimeSpan.FromMinutes(10);
+
+    /// <summary>The time in which the last peer behind NAT becomes a leaf, and the leaves spread.</summary>
+    private static readonly TimeSpan TimeToBecomeLeaves = TimeSpan.FromSeconds(60);
+
     private readonly SimulationOptions _options;
     private readonly SimulationWorld _world;
     private readonly RandomSource _random;
@@ -73,6 +77,8 @@ internal sealed class SimulationRun
         if (_options.Stale > 0)
             CrashNow(ChooseVictims(_world.Alive, _options.Stale));
         LookUp();
+        if (_options.Sends > 0 && !_stop.IsCancellationRequested)
+            Probe(_options.Sends, counts: 0);
         if (_options is { EffectiveCrashShare: > 0, CrashBefore: true })
             CrashNow(ChooseVictims());
         Settle();
@@ -99,6 +105,8 @@ internal sealed class SimulationRun
             BuildTimeout,
             () => _world.Peers.Count(peer => peer.IsUp && peer.PendingOperations == 0),
             _options.Peers);
+        if (_options.Nat > 0)
+            RunTasks(SimulationPhase.Settling, TimeToBecomeLeaves, () => 0, total: 1);
         if (Topologies.HasRoles(_options.Topology))
             SettleRoles();
         if (_options.Holes > 0 && !_stop.IsCancellationRequested)
@@ -138,6 +146,16 @@ internal sealed class SimulationRun
         _world.Lookups = new LookupPhase(_world, among);
         _world.Lookups.Schedule(_world, lookups);
         RunTasks(SimulationPhase.LookingUp, TaskTimeout, () => (int)_world.Lookups.Completed(), lookups);
+    }
+
+    /// <summary>Sends direct messages and acknowledged broadcasts from random live peers, and waits for their outcomes.</summary>
+    public void Probe(int sends, int counts)
+    {
+        var probes = _world.Probes = new Probes(_world);
+        var total = probes.ScheduleSends(sends) + counts;
+        probes.ScheduleCounts(counts);
+        if (total > 0)
+            RunTasks(SimulationPhase.LookingUp, BuildTimeout, () => probes.Ended, total);
     }
 
     private void Settle()
@@ -270,6 +288,7 @@ internal sealed class SimulationRun
     /// <summary>Schedules the churn. Peers that crash permanently do not return.</summary>
     private void ScheduleChurn(ChurnSchedule churn, int[] upAtStart, Instant start, Instant end)
     {
+        var dialable = Array.FindAll(upAtStart, index => _world.Firewalls?.IsBehindNat(index) != true);
         foreach (var index in upAtStart)
         {
             var gone = _crashTimes is null ? end : Instant.Min(end, _crashTimes[index]);
@@ -279,7 +298,7 @@ internal sealed class SimulationRun
                 _world.Commands.Add(index, absence.Leaves, PeerCommand.Crash.Instance);
                 if (absence.Returns < gone)
                     _world.Commands.Add(
-                        index, absence.Returns, new PeerCommand.Join(churn.BootstrapPeersOf(index, ++returns, upAtStart, _world.Contacts)));
+                        index, absence.Returns, new PeerCommand.Join(churn.BootstrapPeersOf(index, ++returns, dialable, _world.Contacts)));
             }
         }
     }

@@ -18,12 +18,15 @@ internal sealed class SimulationWorld
 {
     private readonly Instant[] _crashTimes;
     private readonly byte[] _payload;
+    private readonly Contact[] _leafContacts;
+    private readonly Contact[] _contactsWithoutAddress;
 
     public SimulationWorld(SimulationOptions options)
     {
         Options = options;
         Settings = PeerSettingsOfRun.Of(options);
         Links = new LinkModel(options);
+        Firewalls = options.HasFirewalls ? new Firewalls(options) : null;
         _payload = PayloadBytesOf(options);
         Contacts = new Contact[options.Peers];
         Hostile = options.Hostile is { } hostile ? new HostilePeers(hostile, options.Seed, options.Peers) : null;
@@ -37,10 +40,8 @@ internal sealed class SimulationWorld
         if (options.HostileKeepers > 0)
             HostileKeepers = new HostileKeepers(options, Contacts);
 
-        LeafContacts = Topologies.HasRoles(options.Topology)
-            ? [.. Contacts.Select(peer =>
-                new Contact(peer.Id, peer.Address, ContactMode.Leaf, peer.Plans, peer.Sequence).With(peer.Region))]
-            : Contacts;
+        _leafContacts = options.HasLeaves ? Array.ConvertAll(Contacts, peer => AsLeaf(peer, peer.Address)) : Contacts;
+        _contactsWithoutAddress = options.HasFirewalls ? Array.ConvertAll(Contacts, peer => AsLeaf(peer, Contact.NoAddress)) : [];
         _crashTimes = new Instant[options.Peers];
         Array.Fill(_crashTimes, Instant.Never);
         Directory = new PeerDirectory(Contacts);
@@ -61,11 +62,11 @@ internal sealed class SimulationWorld
 
     public LinkModel Links { get; }
 
+    /// <summary>Null if every peer can dial every other.</summary>
+    public Firewalls? Firewalls { get; }
+
     /// <summary>The contact record of every peer, by index.</summary>
     public Contact[] Contacts { get; }
-
-    /// <summary>The contact record of every peer while it is a leaf, by index.</summary>
-    public Contact[] LeafContacts { get; }
 
     public PeerDirectory Directory { get; }
 
@@ -87,6 +88,8 @@ internal sealed class SimulationWorld
     public DeliveryLog? Deliveries { get; set; }
 
     public LookupPhase? Lookups { get; set; }
+
+    public Probes? Probes { get; set; }
 
     /// <summary>The log of the claims, or null if there are none.</summary>
     public ClaimLog? Claims { get; set; }
@@ -124,6 +127,14 @@ internal sealed class SimulationWorld
             [options, settings, settings.Broadcast, links, payload, batch];
     }
 
+    /// <summary>Returns the contact record under which a peer has sent something.</summary>
+    public Contact SenderOf(in SimulatedEvent item) => item.SenderMode switch
+    {
+        SenderMode.Server => Contacts[item.Sender],
+        SenderMode.Leaf => _leafContacts[item.Sender],
+        _ => _contactsWithoutAddress[item.Sender],
+    };
+
     /// <summary>Whether the broadcast with this number is a large one among small ones.</summary>
     public bool IsLarge(int number) => Options.Large?.Includes(number) == true;
 
@@ -149,6 +160,9 @@ internal sealed class SimulationWorld
 
         return total;
     }
+
+    private static Contact AsLeaf(Contact peer, string address) =>
+        new Contact(peer.Id, address, ContactMode.Leaf, peer.Plans, peer.Sequence).With(peer.Region);
 
     /// <summary>
     /// Generates the bytes from which all payloads are sliced. The array is never empty, because <see cref="ObjectGraphCopier"/> shares

@@ -133,6 +133,8 @@ internal static class RandomScenario
             parts.Add(Text($"churn {churn.MeanSession.TotalSeconds} s up, {churn.MeanDowntime.TotalSeconds} s down, shape {churn.Shape}"));
         Add(scenario.MaxLinks is not null, Text($"at most {scenario.MaxLinks} links"));
         Add(scenario.DialCost, "dial cost");
+        Add(scenario.Nat > 0, Text($"NAT {scenario.Nat}"));
+        Add(scenario.BlockedPairs > 0, Text($"blocked pairs {scenario.BlockedPairs}"));
         Add(scenario.Bandwidth is not null, Text($"{scenario.Bandwidth} bytes per second"));
         if (scenario.SlowPeers is { } slow)
             parts.Add(Text($"{slow.Share} slow by {slow.Factor}"));

@@ -140,6 +140,20 @@ internal static class LinkSettings
             new(8, 65_536),
             o => o.MaxLinks,
             (o, n) => o with { MaxLinks = (int?)n }),
+        make.Number(
+            "nat",
+            "P",
+            "Share of the peers that are behind NAT: they can dial others, but nobody can dial them",
+            NumberRange.ShareBelowOne,
+            o => o.Nat,
+            (o, share) => o with { Nat = share }),
+        make.Number(
+            "blockedPairs",
+            "P",
+            "Share of the pairs of peers between which a firewall forbids links",
+            NumberRange.ShareBelowOne,
+            o => o.BlockedPairs,
+            (o, share) => o with { BlockedPairs = share }),
     ];
 }
 
@@ -230,6 +244,12 @@ internal static class LookupSettings
             new(0, 10_000_000),
             o => o.Lookups,
             (o, n) => o with { Lookups = (int)n }),
+        make.Whole(
+            "sends",
+            "Number of direct messages after the lookups, each from a random live peer to another",
+            new(0, 10_000_000),
+            o => o.Sends,
+            (o, n) => o with { Sends = (int)n }),
         make.Number(
             "stale",
             "P",
