@@ -68,6 +68,7 @@
     - href: explanation/broadcast.md
     - href: explanation/congestion.md
     - href: explanation/supernodes.md
+    - href: explanation/nat.md
     - href: explanation/low-latency.md
     - href: explanation/regions.md
     - href: explanation/log.md

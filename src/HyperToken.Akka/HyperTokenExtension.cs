@@ -158,6 +158,7 @@ public sealed class HyperTokenExtension : IExtension
         {
             Authentication = keys is null ? null : new PeerAuthentication(keys, settings),
             LifeCycle = lifeCycle,
+            MustStayServer = options.Cluster is not null || settings.ClaimsFile is not null,
         };
         if (memory.Authentication?.Tls.Certificate is { } certificate)
         {
@@ -248,6 +249,7 @@ public sealed class HyperTokenExtension : IExtension
     {
         var advertisesClusterAddress = options.Cluster?.Self == self.Address;
         var isInClosedCluster = advertisesClusterAddress && settings.Peer.Signatures == SignaturePolicy.On && !settings.ChecksPeers;
+        var listensOnNetwork = UrlDialler.CanDial(self.Address);
         return settings with
         {
             Link = settings.Link with { IsInClosedCluster = isInClosedCluster, HasOnlyClusterAddress = advertisesClusterAddress },
@@ -260,6 +262,8 @@ public sealed class HyperTokenExtension : IExtension
                 DelaysAcks = options.DelaysAcks && AckPolicy.AllowsDelay(settings.Publish),
                 HasLogFile = settings.Log.Path is not null,
                 IsInClosedCluster = isInClosedCluster,
+                ChecksReachability = listensOnNetwork && settings.Link.ChecksReachability,
+                MaxCostlyLinks = listensOnNetwork ? settings.MaxLinks : 0,
             },
         };
     }

@@ -291,7 +291,7 @@ public sealed class HyperTokenPeer : IAsyncDisposable
     public async Task<LookupResult> FindNodeAsync(PeerId target) =>
         (await _requester.AskAsync<LookupCompleted>(new PeerRequests.FindNode(target)).ConfigureAwait(false)).Result;
 
-    /// <summary>Finds the supernodes of a leaf from the record that the leaf has published. Requires the hybrid strategy.</summary>
+    /// <summary>Finds the supernodes of a leaf from the record that the leaf has published.</summary>
     public async Task<LocateResult> LocateAsync(PeerId leaf) =>
         (await _requester.AskAsync<LocateCompleted>(new PeerRequests.Locate(leaf)).ConfigureAwait(false)).Result;
 
@@ -299,7 +299,7 @@ public sealed class HyperTokenPeer : IAsyncDisposable
     /// Switches to another strategy without losing or repeating a message. With <see cref="RoutingStrategy.Auto"/> the peer keeps adapting
     /// its strategy to the size of the network. Subscribers receive <see cref="PeerStrategyChanged"/> for every switch.
     /// </summary>
-    /// <exception cref="InvalidOperationException">The peer cannot be dialled, so it is a leaf and follows its supernodes.</exception>
+    /// <exception cref="InvalidOperationException">The peer has no address, so it is a leaf and follows its supernodes.</exception>
     public Task SwitchStrategyAsync(RoutingStrategy strategy) =>
         Contact.IsDialable
             ? _requester.AskAsync<PeerRequests.Done>(new PeerRequests.SwitchStrategy(strategy))

@@ -19,7 +19,7 @@ public sealed class DependencyTests
     [
         // The overlay.
         Core, "LifeCycle", "Strategy", "Identity", "Ordering", "Wire", "Kademlia", "Handshake", "Keepers",
-        "Supernode", "Records", "Broadcast", "Claims", "Joining", "Peer",
+        "Supernode", "Records", "Broadcast", "Claims", "Reachability", "Joining", "Peer",
 
         // Messaging.
         "Wiring", "Payloads", "Handlers", "Log", "Topics", "Parts", "Status",
@@ -49,6 +49,7 @@ public sealed class DependencyTests
         ("Keepers", typeof(IPeerOutput), "takes what a component sends"),
         ("Keepers", typeof(PeerSignal), "connects components"),
         ("Supernode", typeof(SettlePurpose), "says for what the routing table is waited for"),
+        ("Supernode", typeof(OwnReachability), "says whether a peer has to be a leaf"),
         ("Keepers", typeof(LookupPurpose), "says which component started a lookup"),
         ("Keepers", typeof(PeerNeighbours), "shows the routing table and the links"),
         ("Supernode", typeof(PeerCounters), "counts for all components"),

@@ -68,6 +68,9 @@ public sealed record LinkSettings
     /// <summary>The time after which a silent network connection is pinged, and the time-out for the response.</summary>
     public required TimeSpan KeepAlive { get; init; }
 
+    /// <summary>Whether the peer asks others to dial it, and dials those that ask.</summary>
+    internal bool ChecksReachability { get; init; } = true;
+
     /// <summary>Whether links over a network use TLS.</summary>
     internal EncryptionPolicy Encryption { get; init; } = EncryptionPolicy.On;
 
@@ -97,6 +100,7 @@ public sealed record LinkSettings
             MaxWaitingDials = link.Int("max-waiting-dials", 0, 100_000),
             KeepAlive = link.Duration("keep-alive", TimeSpan.FromMilliseconds(100), TimeSpan.FromHours(1)),
             CloseTimeout = link.Duration("close-timeout", TimeSpan.FromMilliseconds(10), TimeSpan.FromMinutes(5)),
+            ChecksReachability = link.Flag("check-reachability"),
             Encryption = link.Choice("encryption", EncryptionPolicy.On, EncryptionPolicy.Required, EncryptionPolicy.Off),
             ClusterPort = link.IntOrOff("cluster-port", 0, ushort.MaxValue),
         };

@@ -20,6 +20,7 @@ namespace HyperToken.Links;
 /// </summary>
 /// <param name="blueprint">The peer's settings and dependencies.</param>
 /// <param name="book">The links in use.</param>
+/// <param name="neighbours">Knows which links are needed.</param>
 /// <param name="self">The peer's side of direct links.</param>
 /// <param name="transport">The transport's actor.</param>
 /// <param name="output">Is notified of opened and closed links, and of frames that could not be sent.</param>
@@ -28,12 +29,15 @@ namespace HyperToken.Links;
 internal sealed class PeerLinks(
     PeerBlueprint blueprint,
     LinkBook book,
+    PeerNeighbours neighbours,
     InProcessEndpoint self,
     IActorRef transport,
     IPeerOutput output,
     LimitLog limitLog,
     ILoggingAdapter log)
 {
+    private readonly ReachabilityHost _reachability = new(blueprint, self.Peer, log);
+
     /// <summary>Whether the peer has left: it opens no more links.</summary>
     public bool HasLeft { get; set; }
 
@@ -53,6 +57,12 @@ internal sealed class PeerLinks(
                 break;
             case LinkUnwanted { Contact: var contact } when book.Find(contact.Id) is { } link:
                 Close(link, LinkCloseReason.Normal);
+                break;
+            case DialBackWanted wanted:
+                _reachability.DialBack(wanted, book.Find(wanted.Asker.Id));
+                break;
+            case ReachabilityMeasured measured:
+                _reachability.OnMeasured(measured);
                 break;
             case SendQueuesWanted request:
                 // Skip in-process links: their queues indicate a busy receiver, not low bandwidth.
@@ -180,9 +190,7 @@ internal sealed class PeerLinks(
     /// <summary>Closes links that exceed the link limit, but never <paramref name="newest"/>.</summary>
     private void CloseExcessLinks(ILink newest, Instant now)
     {
-        var memory = blueprint.Memory;
-        foreach (var contact in LinkBudget.ExcessBeside(
-            newest.Remote.Id, book.LastUses, blueprint.Settings.MaxLinks, memory.Table, memory.Role))
+        foreach (var contact in LinkBudget.ExcessBeside(newest.Remote.Id, book.LastUses, blueprint.Settings.MaxLinks, neighbours))
             Handle(new LinkUnwanted(contact), now);
     }
 }

@@ -73,6 +73,9 @@ internal sealed class StreamLink : ILink, IThreadPoolWorkItem
     /// <summary>Whether the other side is a peer of the same actor system.</summary>
     public bool IsInProcess => _channel is PipeChannel;
 
+    /// <inheritdoc cref="IByteChannel.RemoteName"/>
+    public string RemoteName => _channel.RemoteName;
+
     public bool IsRemoteKnown => Volatile.Read(ref _remote) is not null;
 
     /// <summary>Whether the other side's hello has arrived.</summary>

@@ -387,6 +387,12 @@ internal sealed record PeerCounterInstrument(string Counter, Func<PeerCounters, 
             "hypertoken.claim.conflict.untold",
             "{conflict}",
             "Contradictions left for other keepers to broadcast, because too many were pending or the claims were too large."),
+        new(
+            nameof(PeerCounters.DialBacksDeclined),
+            c => c.DialBacksDeclined,
+            "hypertoken.dial_back.declined",
+            "{request}",
+            "Requests to dial a neighbour back that this peer declined, because of its limits or the address."),
     ];
 
     /// <summary>Sums each counter over the given peers. The keys are the counters' JSON names.</summary>

@@ -123,7 +123,7 @@ internal sealed class PeerActor : UntypedActor, IWithTimers, IPeerOutput
         endpoint.OnOwnContactChanged(_peer.Self);
         _children = new PeerChildren(Context, _blueprint, _book, endpoint);
         var limitLog = HyperTokenExtension.For(Context.System).LimitLog;
-        _links = new PeerLinks(_blueprint, _book, endpoint, _children.Transport, this, limitLog, _log);
+        _links = new PeerLinks(_blueprint, _book, _peer.Neighbours, endpoint, _children.Transport, this, limitLog, _log);
         _frames = new FrameReceiver(_blueprint, _peer, _links, this);
         _signals = new SignalRouter(
             _blueprint, _peer, _children, _links, endpoint, _requestHandler, _publisher, _claims, this, limitLog, _log);
@@ -237,6 +237,9 @@ internal sealed class PeerActor : UntypedActor, IWithTimers, IPeerOutput
             case Tick:
                 _timer.OnFired();
                 _peer.TimeOrigin = _blueprint.Clock.TimeOrigin;
+                if (_blueprint.Memory.MustStayServer)
+                    _peer.StayServer();
+
                 _peer.Advance(_now, this);
                 break;
             case Terminated { ActorRef: var stopped } when _children.IsEssential(stopped):

@@ -30,6 +30,7 @@ internal sealed class PeerMemory
     private volatile RoutingStrategy _strategy;
     private volatile bool _isStrategyAutomatic;
     private volatile TopicsHandle? _topics;
+    private volatile bool _mustStayServer;
     private ulong _roleIncarnation;
     private ulong _incarnation = ClockSequenceNumber;
 
@@ -91,6 +92,13 @@ internal sealed class PeerMemory
     {
         get => _isStrategyAutomatic;
         set => _isStrategyAutomatic = value;
+    }
+
+    /// <summary>Whether the peer keeps state for others, and so does not become a leaf if nobody can dial it.</summary>
+    public bool MustStayServer
+    {
+        get => _mustStayServer;
+        set => _mustStayServer = value;
     }
 
     /// <summary>The latest supernode score and estimate of the network's size.</summary>

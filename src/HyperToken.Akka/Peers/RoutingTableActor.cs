@@ -21,7 +21,10 @@ internal sealed class RoutingTableActor : UntypedActor, IWithTimers
                 blueprint.Settings.Peer.Kademlia,
                 blueprint.Clock.Now,
                 mode: blueprint.Memory.Self.Mode)
-            { OwnAddress = blueprint.Self.Address };
+            {
+                OwnAddress = blueprint.Self.Address,
+                AreLinksCostly = blueprint.Settings.Peer.MaxCostlyLinks > 0,
+            };
         _output = new ChildOutput(Context.Parent, Self, blueprint.Memory) { Clock = blueprint.Clock, Links = links };
     }
 

@@ -12,7 +12,7 @@ internal static class StrategyOption
         {
             Description =
                 "Routing strategy: kademlia (default; each peer knows a few others), naive (full mesh, for fewer than 50 peers), supernode "
-                + "(most peers are leaves attached to a few supernodes), hybrid (like supernode, but leaves can be looked up by id) or "
+                + "(most peers are leaves attached to a few supernodes), hybrid (the same as supernode) or "
                 + "auto (each peer chooses by network size)",
             HelpName = "NAME",
         };

@@ -143,6 +143,7 @@ public sealed class ClientRelay : IAsyncDisposable
         var relay = new ClientRelay(await peer.StartCompanionAsync(RelayActor.Props(shared), "relay").ConfigureAwait(false), shared);
         await peer.AskAsync<ActorIdentity>(relay._actor, new Identify(messageId: null)).ConfigureAwait(false);
         peer.CountClients = () => relay.Clients;
+        peer.Memory.MustStayServer = true;
         RelayMeter.Add(relay);
         shared.Stopped.Register(() => RelayMeter.Remove(relay));
         peer.Extension.RelayShutdownTask.Add(relay, () => relay.DisposeAsync().AsTask(), shared.Stopped);

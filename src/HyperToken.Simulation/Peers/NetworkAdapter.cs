@@ -152,6 +152,8 @@ internal struct NetworkAdapter(SimulationWorld world, Worker worker, int index)
             OnDialled(dialled, item.Time);
         else if (item.Content is DialTimedOut timedOut)
             OnDialTimedOut(timedOut.Contact, item.Time);
+        else if (item.Content is DialBackEnded ended)
+            _peer!.Handle(ended, item.Time);
         else if (ReferenceEquals(item.Content, LinkNotice.Opened))
             OnOpened(LinkedContactOf(item), item.Time);
         else
@@ -195,6 +197,15 @@ internal struct NetworkAdapter(SimulationWorld world, Worker worker, int index)
             NotifyOpenedOrBreak(contact, receiver, isNew: true, now);
     }
 
+    /// <summary>Tries a second connection to a neighbour. A failure always takes the whole time-out, which is the worst case.</summary>
+    public void DialBack(DialBackWanted wanted)
+    {
+        var asker = world.Directory.IndexOf(wanted.Asker.Id);
+        var isReached = world.Firewalls!.CanDial(index, asker);
+        var ended = new DialBackEnded(wanted, isReached ? DialBackOutcome.Reached : DialBackOutcome.Unreachable);
+        PostToSelf(worker.Now + (isReached ? world.Links.RoundTrip(index, asker) : LinkBreak.Timeout), index, ended);
+    }
+
     public void CloseUnwanted(Contact contact)
     {
         if (!HasLink(contact))
@@ -217,7 +228,7 @@ internal struct NetworkAdapter(SimulationWorld world, Worker worker, int index)
     private readonly bool CanDial(Contact contact, int receiver) =>
         world.Firewalls is not { } firewalls || (contact.IsDialable && firewalls.CanDial(index, receiver));
 
-    /// <summary>A firewall drops the attempt silently, so the machine waits for its time-out. Without an address it fails at once.</summary>
+    /// <summary>A firewall drops the dial silently, so the machine waits for its time-out. Without an address it fails at once.</summary>
     private void DialInVain(Contact contact, Frame? frame)
     {
         if (!(_blockedDials ??= []).TryGetValue(contact.Id, out var frames))
@@ -313,8 +324,7 @@ internal struct NetworkAdapter(SimulationWorld world, Worker worker, int index)
         if (world.Options.MaxLinks is not { } maxLinks)
             return;
 
-        var neighbours = _peer!.Peer.Neighbours;
-        foreach (var evicted in _links.LinksToEvict(contact, maxLinks, neighbours.Table, neighbours.Role))
+        foreach (var evicted in _links.LinksToEvict(contact, maxLinks, _peer!.Peer.Neighbours))
         {
             OnClosed(evicted, isLost: false);
             Notify(evicted, LinkNotice.Closed, now);

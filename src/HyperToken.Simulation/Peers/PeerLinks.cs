@@ -1,8 +1,6 @@
 using HyperToken.Overlay;
 using HyperToken.Overlay.Identity;
-using HyperToken.Overlay.Kademlia;
 using HyperToken.Overlay.Peer;
-using HyperToken.Overlay.Supernode;
 
 namespace HyperToken.Simulation.Peers;
 
@@ -40,12 +38,12 @@ internal sealed class PeerLinks
     public bool Remove(in PeerId id) => _links.Remove(id);
 
     /// <summary>Returns the links to close so that the newest one is within the limit (see <see cref="LinkBudget"/>).</summary>
-    public IReadOnlyList<Contact> LinksToEvict(Contact newest, int maxLinks, NeighbourSnapshot table, RoleSnapshot? role)
+    public IReadOnlyList<Contact> LinksToEvict(Contact newest, int maxLinks, PeerNeighbours neighbours)
     {
         if (_links.Count <= maxLinks)
             return [];
 
-        return LinkBudget.ExcessBeside(newest.Id, _links.Values.Select(link => (link.Contact, link.LastUsed)), maxLinks, table, role);
+        return LinkBudget.ExcessBeside(newest.Id, _links.Values.Select(link => (link.Contact, link.LastUsed)), maxLinks, neighbours);
     }
 
     private readonly record struct Link(Contact Contact, Instant LastUsed, Instant OpenAt);

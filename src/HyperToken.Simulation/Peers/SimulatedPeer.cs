@@ -180,6 +180,9 @@ internal sealed class SimulatedPeer : IPeerOutput
             case LinkUnwanted unwanted:
                 _network.CloseUnwanted(unwanted.Contact);
                 break;
+            case DialBackWanted wanted:
+                _network.DialBack(wanted);
+                break;
             case SendQueuesWanted request when _world.Links.BandwidthOf(Index) is not null:
                 _network.SampleQueues(request.ForBroadcasts);
                 break;

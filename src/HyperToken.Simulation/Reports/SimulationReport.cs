@@ -6,6 +6,9 @@ namespace HyperToken.Simulation.Reports;
 /// <summary>Formats all tables about a batch of simulations as text.</summary>
 public static class SimulationReport
 {
+    private static readonly string FreeLinksNotice =
+        $"Links were free or unlimited here. For the limits of live peers, add --max-links {SimulationOptions.LiveMaxLinks} --dial-cost.\n";
+
     /// <summary>Formats every table that has content.</summary>
     /// <param name="options">The options of the planned runs.</param>
     /// <param name="results">One result for each run that started, in the same order. There are fewer if the batch was stopped.</param>
@@ -32,6 +35,7 @@ public static class SimulationReport
             PlacementTable.Format(results),
             ExpectationTable.Format(comparable) is { } table ? $"Beside the original design's estimate:\n\n{table}" : null,
             RunTable.Format(results),
+            options.All(run => run is { DialCost: true, MaxLinks: not null }) ? null : FreeLinksNotice,
         ];
         return string.Join('\n', parts.Where(part => part is not null));
     }

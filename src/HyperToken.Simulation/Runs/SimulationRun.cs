@@ -22,6 +22,9 @@ internal sealed class SimulationRun
     /// <summary>The time in which the last peer behind NAT becomes a leaf, and the leaves spread.</summary>
     private static readonly TimeSpan TimeToBecomeLeaves = TimeSpan.FromSeconds(60);
 
+    /// <summary>The time in which the last peer opens the links that its trees need.</summary>
+    private static readonly TimeSpan TimeToOpenTreeLinks = TimeSpan.FromSeconds(3);
+
     private readonly SimulationOptions _options;
     private readonly SimulationWorld _world;
     private readonly RandomSource _random;
@@ -93,6 +96,9 @@ internal sealed class SimulationRun
             WarmBuild.Run(_world, _progress, _stop);
         else
             BuildByProtocol();
+
+        if (_options.DialCost)
+            RunTasks(SimulationPhase.Settling, TimeToOpenTreeLinks, () => 0, total: 1);
 
         _buildTime = _clock.Elapsed;
     }

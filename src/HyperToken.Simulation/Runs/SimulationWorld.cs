@@ -220,6 +220,8 @@ internal static class PeerSettingsOfRun
             Claims = settings.Claims with { UsesKeeperRange = !options.Undefended },
             // Simulated peers have no keys.
             Records = settings.Records with { AcceptsUnsigned = true },
+            ChecksReachability = options.HasFirewalls,
+            MaxCostlyLinks = options.DialCost ? options.MaxLinks ?? SimulationOptions.LiveMaxLinks : 0,
             MaxNaiveLinks = isMesh ? Math.Max(settings.MaxNaiveLinks, options.Peers) : settings.MaxNaiveLinks,
         };
     }

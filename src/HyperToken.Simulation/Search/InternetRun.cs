@@ -1,6 +1,8 @@
 using HyperToken.Overlay;
+using HyperToken.Overlay.Identity;
 using HyperToken.Simulation.Engine;
 using HyperToken.Simulation.Options;
+using HyperToken.Simulation.Peers;
 using HyperToken.Simulation.Results;
 using HyperToken.Simulation.Runs;
 
@@ -18,6 +20,9 @@ internal sealed class InternetRun(ulong seed, CancellationToken stop)
     /// <summary>Long enough for the keep-alives to find crashed peers, and for repair to end.</summary>
     private static readonly TimeSpan RecoveryTime = TimeSpan.FromSeconds(90);
 
+    /// <summary>Long enough for a leaf to change its primary supernode.</summary>
+    private static readonly TimeSpan MoveTime = TimeSpan.FromSeconds(1);
+
     public SimulationOptions Scenario { get; } = Draw(seed);
 
     public IReadOnlyList<FaultFinding> Run()
@@ -25,17 +30,16 @@ internal sealed class InternetRun(ulong seed, CancellationToken stop)
         var run = new SimulationRun(Scenario, progress: null, stop);
         var world = run.World;
         var claims = run.Run().Claims;
-        var recovered = world.Loop.Now + RecoveryTime;
-        world.Loop.RunUntil(() => world.Loop.Now >= recovered || stop.IsCancellationRequested);
-        run.Probe(Sends, Counts);
+        RunFor(world, RecoveryTime);
+        var findings = new Findings(Scenario);
+        CheckSends(run, findings);
+        CheckCounts(run, findings);
         if (stop.IsCancellationRequested)
             return [];
 
-        var findings = new Findings(Scenario);
         var twice = world.TotalTraffic().DeliveredTwice;
         findings.Require(twice == 0, "nothing is delivered twice", $"{twice} deliveries");
         RepairInvariants.Check(world, healedAt: Instant.Zero, findings);
-        CheckProbes(world, findings);
         CheckClaims(world, claims!, findings);
         return findings.All;
     }
@@ -66,19 +70,39 @@ internal sealed class InternetRun(ulong seed, CancellationToken stop)
         };
     }
 
-    private static void CheckProbes(SimulationWorld world, Findings findings)
+    private static void CheckSends(SimulationRun run, Findings findings)
     {
-        var sends = world.Probes!.Figures();
+        run.Probe(Sends, counts: 0);
+        var sends = run.World.Probes!.Figures();
         findings.Require(sends is { Failed: 0 }, "every send to a live peer arrives", $"{sends?.Failed} of {Sends} did not");
+    }
 
-        var others = world.Alive.Count() - 1;
-        long[] wrong = [.. world.Probes.Counts.Where(count => count.IsComplete && count.Reached != others).Select(count => count.Reached)];
-        findings.Require(wrong is [], "a complete count is true", $"{string.Join(", ", wrong)} instead of {others}");
+    private static PeerId? PrimaryOf(SimulatedPeer peer) => peer.Local!.Peer.Neighbours.Role?.Primary?.Id;
 
-        // Where pairs cannot connect, a peer may know of a neighbour that it cannot count.
-        var incomplete = Counts - world.Probes.Counts.Count(count => count.IsComplete);
-        findings.Require(
-            incomplete == 0 || world.Options.BlockedPairs > 0, "a count is complete", $"{incomplete} of {Counts} were not");
+    private void CheckCounts(SimulationRun run, Findings findings)
+    {
+        var world = run.World;
+        var primaries = world.Alive.ToDictionary(peer => peer, PrimaryOf);
+        RunFor(world, MoveTime);
+        run.Probe(sends: 0, Counts);
+        RunFor(world, MoveTime);
+
+        // Both supernodes may count a leaf that moves meanwhile, or neither.
+        var moved = primaries.Count(before => before.Value != PrimaryOf(before.Key));
+        var others = primaries.Count - 1;
+
+        // A peer that its close neighbour cannot connect to may get a broadcast only by repair, which no count includes.
+        var least = Scenario.BlockedPairs > 0 ? 0 : others - moved;
+        var counts = world.Probes!.Counts;
+        var isTrue = counts.All(count => count.IsComplete && count.Reached >= least && count.Reached <= others + moved);
+        var figures = string.Join(", ", counts.Select(count => $"{count.Reached}{(count.IsComplete ? "" : " (incomplete)")}"));
+        findings.Require(isTrue, "a count is complete and true", $"{figures} instead of {others}, while {moved} leaves moved");
+    }
+
+    private void RunFor(SimulationWorld world, TimeSpan time)
+    {
+        var end = world.Loop.Now + time;
+        world.Loop.RunUntil(() => world.Loop.Now >= end || stop.IsCancellationRequested);
     }
 
     private static void CheckClaims(SimulationWorld world, ClaimFigures claims, Findings findings)
@@ -89,6 +113,9 @@ internal sealed class InternetRun(ulong seed, CancellationToken stop)
         var keepers = world.Alive.Where(peer => !peer.IsLeaf && !world.Firewalls!.IsBehindNat(peer.Index)).ToArray();
         var kept = keepers.Sum(peer => peer.Local!.Peer.ClaimKeysKept);
         var wanted = world.Options.Claims * Math.Min(keepers.Length, world.Options.K);
-        findings.Require(kept >= wanted, "claims have all their keepers", $"{kept} copies instead of {wanted}");
+
+        // Keepers that the author could not reach, or that take the place of others, get the claim in rounds of a minute each.
+        var isStable = world.Options is { Crash: 0, BlockedPairs: 0, Topology: Topology.Kademlia or Topology.Naive };
+        findings.Require(kept >= (isStable ? wanted : wanted / 2), "claims have all their keepers", $"{kept} copies instead of {wanted}");
     }
 }

@@ -46,6 +46,34 @@ public sealed class DirectRouterTests
     }
 
     [Fact]
+    public void A_target_whose_link_does_not_open_should_be_reached_through_another_contact()
+    {
+        _neighbours = Knows(0, 10);
+        var id = Send();
+        Assert.Equal(Target, TakeRoute().To);
+
+        Advance(0.5);
+
+        Assert.Equal(Ids.At(10), TakeRoute().To);
+        Result(10, id, RouteOutcome.Delivered);
+        Assert.Equal(new SendCompleted(id, SendOutcome.Delivered), Completed());
+    }
+
+    [Fact]
+    public void No_route_should_be_reported_only_when_no_contact_can_still_deliver()
+    {
+        _neighbours = Knows(0, 10);
+        var id = Send();
+        Advance(0.5);
+
+        Result(10, id, RouteOutcome.NoRoute);
+        Assert.Empty(_output.Take<SendCompleted>());
+        Result(0, id, RouteOutcome.NoRoute);
+
+        Assert.Equal(new SendCompleted(id, SendOutcome.NoRoute), Completed());
+    }
+
+    [Fact]
     public void A_linked_target_should_be_sent_to_though_it_is_in_no_table()
     {
         _neighbours.OnLinkOpened(new Contact(Target, mode: ContactMode.Leaf));
@@ -236,6 +264,7 @@ public sealed class DirectRouterTests
     [Fact]
     public void An_own_message_should_time_out_and_a_relayed_one_be_forgotten()
     {
+        _neighbours.OnLinkOpened(At(10));
         var id = Send();
         Receive(2000, Incoming());
         Assert.Equal(_now + Settings.RouteTimeout, _router.NextDeadline);
@@ -274,6 +303,7 @@ public sealed class DirectRouterTests
     [Fact]
     public void Finished_messages_should_leave_nothing_behind()
     {
+        _neighbours.OnLinkOpened(At(10));
         for (var i = 0; i < 1000; i++)
         {
             Result(10, Send(), RouteOutcome.Delivered);

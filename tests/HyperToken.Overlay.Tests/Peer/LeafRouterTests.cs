@@ -35,7 +35,7 @@ public sealed class LeafRouterTests
         _store = new RecordStore(Self, Settings.Records, _counters);
         _router = new DirectRouter(Self, Settings, new SeenCache(Settings.Broadcast.SeenWindow, 1000), _counters);
         _locator = new LeafLocator(Settings, _store, new LookupStarter(Settings, _counters), _counters, _router.OnLeafLocated);
-        _handOvers = new LeafRouter(Self, _locator, Settings, _counters);
+        _handOvers = new LeafRouter(Self, _locator);
         _router.LeafRouter = _handOvers;
     }
 
@@ -153,13 +153,12 @@ public sealed class LeafRouterTests
     public void A_silent_supernode_should_be_passed_over_and_believed_when_it_speaks_after_all()
     {
         Keep(5001, 5002);
+        _neighbours.OnLinkOpened(new Contact(Ids.At(5001)));
         var id = Send();
         Assert.Equal(5001, Handed());
         Assert.Equal(TimeSpan.FromSeconds(1), _router.NextDeadline - _now);
         Advance(1);
         Assert.Equal(5002, Handed());
-        Result(5001, id, RouteOutcome.NoRoute);
-        Assert.Empty(_output.Sent);
         Result(5001, id, RouteOutcome.Delivered);
         Assert.Equal(new SendCompleted(id, SendOutcome.Delivered), Completed());
         Assert.Equal(Instant.Never, _router.NextDeadline);

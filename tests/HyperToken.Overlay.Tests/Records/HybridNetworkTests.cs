@@ -68,12 +68,11 @@ public sealed class HybridNetworkTests
     }
 
     [Fact]
-    public void Without_records_a_leaf_elsewhere_should_have_no_route()
+    public void A_leaf_should_be_reached_under_the_supernode_strategy_too()
     {
         var network = Settled(seed: 3, RoutingStrategy.Supernode);
         var outcomes = Pairs(network, 60).Select(pair => Sent(network, pair.Sender, pair.Leaf)).ToList();
-        Assert.Contains(SendOutcome.NoRoute, outcomes);
-        Assert.All(network.Alive, node => Assert.Equal((0, 0), (node.Counters.RecordsPublished, node.Peer.Peer.RecordsKept)));
+        Assert.All(outcomes, outcome => Assert.Equal(SendOutcome.Delivered, outcome));
     }
 
     [Property]

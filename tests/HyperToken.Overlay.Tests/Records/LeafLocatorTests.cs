@@ -140,13 +140,14 @@ public sealed class LeafLocatorTests : IDisposable
     }
 
     [Fact]
-    public void The_abilities_of_a_supernode_should_be_known_even_if_it_was_silent()
+    public void A_silent_supernode_should_be_found_through_the_peers_that_know_it()
     {
         var lookup = Search(7);
         LookedUp(lookup, 1);
         _locator.OnFindReply(Ids.Peer(1), new FindRecordReplyFrame(lookup.Number, null, [new Contact(Leaf), Ids.Peer(2)]), Turn);
         var result = Assert.Single(_located);
-        Assert.Equal((false, PlanSet.All), (result.Found, result.Plans));
+        Assert.Equal(Ids.Of(1), Assert.Single(result.Supernodes).Id);
+        Assert.Equal(PlanSet.All, result.Plans);
     }
 
     [Fact]

@@ -74,14 +74,15 @@ public sealed class RecordExchangeTests
     }
 
     [Theory]
-    [InlineData(RoutingStrategy.Hybrid, 1)]
-    [InlineData(RoutingStrategy.Supernode, 0)]
-    public void Only_leaves_that_are_to_be_found_should_publish(RoutingStrategy strategy, int lookups)
+    [InlineData(RoutingStrategy.Hybrid)]
+    [InlineData(RoutingStrategy.Supernode)]
+    [InlineData(RoutingStrategy.Kademlia)]
+    public void A_leaf_should_publish_under_every_strategy(RoutingStrategy strategy)
     {
         var peer = new PeerComponent(Ids.Peer(0), Settings with { Strategy = strategy }, 1, new RandomSource(1));
         peer.Handle(new RolePublished(new RoleSnapshot(PeerRole.Leaf, [Ids.Peer(1)], [], [])), default, _output);
         peer.Advance(Make.At(1), _output);
-        Assert.Equal(lookups, _output.Take<LookupRequested>().Count);
+        Assert.Single(_output.Take<LookupRequested>());
     }
 
     [Fact]

@@ -65,6 +65,24 @@ public sealed class UndialableLeafTests
         Assert.Single(_output.Take<JoinCompleted>());
     }
 
+    [Fact]
+    public void It_should_follow_referrals_past_full_supernodes_whose_limit_is_lower_than_its_own()
+    {
+        Join(Ids.Peer(1));
+        _output.TakeSent<RegisterFrame>();
+        SupernodeLoad[] full = [new(Ids.Peer(1), 5, 0), new(Ids.Peer(2), 5, 0)];
+
+        Refuse(Ids.Peer(1), full);
+        Assert.Equal(Ids.Of(2), Assert.Single(_output.TakeSent<RegisterFrame>()).To.Id);
+        Refuse(Ids.Peer(2), [.. full, new(Ids.Peer(3), 4, 0)]);
+
+        Assert.Equal(Ids.Of(3), Assert.Single(_output.TakeSent<RegisterFrame>()).To.Id);
+    }
+
+    private void Refuse(Contact supernode, SupernodeLoad[] others) =>
+        _role.Handle(
+            new RoleFrameReceived(supernode, new RegisteredFrame(RegisterOutcome.Full, 5, 0, 2, others, null)), Instant.Zero, _output);
+
     private void Join(params Contact[] seeds) =>
         _role.Handle(new RoleStarted(seeds, RoutingStrategy.Hybrid, IsServer: false), Instant.Zero, _output);
 

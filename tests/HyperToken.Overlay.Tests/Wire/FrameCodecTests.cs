@@ -78,6 +78,8 @@ public sealed class FrameCodecTests
                 Assert.Null(log.Message.ListHeads);
             else if (frame is SessionFrame session)
                 Assert.True(session.Packet.CalculateSize() < bytes.Length - 2);
+            else if (frame is DialBackResultFrame result)
+                Assert.Equal(DialBackOutcome.Declined, result.Outcome);
             else if (frame is not null)
                 Assert.False(EnvelopeOf(frame).TryOpen(out _));
         }

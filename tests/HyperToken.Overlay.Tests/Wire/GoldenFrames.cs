@@ -140,6 +140,8 @@ internal static class GoldenFrames
         [FrameKind.Session] = (
             new SessionFrame(new() { Life = 300, From = 301, To = 7, Clock = 5, Sent = 2, Received = 1, IsProbe = true }),
             "012508ac0210ad0218072005280230014001"),
+        [FrameKind.DialBack] = (new DialBackFrame(300, "ws://a"), "012608ac02120677733a2f2f61"),
+        [FrameKind.DialBackResult] = (new DialBackResultFrame(300, DialBackOutcome.Unreachable), "012708ac021002"),
     };
 
     public static TheoryData<FrameKind> Kinds => [.. All.Keys];

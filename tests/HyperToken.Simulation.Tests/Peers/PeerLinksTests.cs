@@ -1,6 +1,7 @@
 using HyperToken.Overlay;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Kademlia;
+using HyperToken.Overlay.Peer;
 using HyperToken.Simulation.Peers;
 
 namespace HyperToken.Simulation.Tests.Peers;
@@ -8,14 +9,14 @@ namespace HyperToken.Simulation.Tests.Peers;
 public sealed class PeerLinksTests
 {
     private static readonly Contact[] Contacts = [.. Enumerable.Range(0, 20).Select(i => new Contact(PeerId.Derive(1, (ulong)i)))];
-    private static readonly NeighbourSnapshot NoTable = NeighbourSnapshot.Empty(PeerId.Derive(2, 0), 20);
+    private static readonly PeerNeighbours NoNeighbours = new(NeighbourSnapshot.Empty(PeerId.Derive(2, 0), 20));
     private readonly PeerLinks _links = new();
 
     [Fact]
     public void Up_to_the_cap_nothing_is_closed()
     {
         Open(8);
-        Assert.Empty(_links.LinksToEvict(Contacts[7], 8, NoTable, role: null));
+        Assert.Empty(_links.LinksToEvict(Contacts[7], 8, NoNeighbours));
     }
 
     [Fact]
@@ -23,7 +24,7 @@ public sealed class PeerLinksTests
     {
         Open(9);
         _links.MarkUsed(Contacts[0].Id, new Instant(100));
-        var excess = _links.LinksToEvict(Contacts[8], 8, NoTable, role: null);
+        var excess = _links.LinksToEvict(Contacts[8], 8, NoNeighbours);
         Assert.Equal([Contacts[1]], excess);
         Assert.True(_links.Remove(Contacts[1].Id));
         Assert.Equal(8, _links.CountOpen(Instant.Never));
@@ -36,7 +37,7 @@ public sealed class PeerLinksTests
         foreach (var contact in Contacts[..19])
             _links.MarkUsed(contact.Id, new Instant(1_000));
 
-        Assert.DoesNotContain(Contacts[19], _links.LinksToEvict(Contacts[19], 8, NoTable, role: null));
+        Assert.DoesNotContain(Contacts[19], _links.LinksToEvict(Contacts[19], 8, NoNeighbours));
     }
 
     [Fact]

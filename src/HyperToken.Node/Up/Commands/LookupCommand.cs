@@ -14,7 +14,7 @@ internal sealed class LookupCommand : ISlashCommand
     public string Usage => "/lookup ID|random N";
 
     public string Description =>
-        "looks up an id, or the ids of N random peers, each from a random peer; leaves can be found only with the hybrid strategy";
+        "looks up an id, or the ids of N random peers, each from a random peer";
 
     public Task<ProgramEvent> RunAsync(string argument, SlashContext context, CancellationToken stop) =>
         argument.Split(' ', StringSplitOptions.RemoveEmptyEntries) switch

@@ -98,16 +98,30 @@ public sealed class Contact
     /// </summary>
     internal RegionId Region { get; private init; }
 
+    /// <summary>
+    /// The address at which the peer listens, while it leaves that out of its record because nobody can dial it. Only the peer itself
+    /// knows it.
+    /// </summary>
+    internal string? WithheldAddress { get; private init; }
+
+    /// <summary>Where the peer listens, whether or not it tells others.</summary>
+    internal string ListeningAddress => WithheldAddress ?? Address;
+
     /// <summary>The prefix of the signed bytes, for domain separation: nothing else that the peer signs begins with it.</summary>
     private static ReadOnlySpan<byte> Domain => "hypertoken contact v1\0"u8;
 
     /// <summary>Creates the next version of the record with another mode. Only the peer itself may call this.</summary>
-    internal Contact With(ContactMode mode) => Proof?.Signer is { } keys
-        ? Sign(keys, Address, mode, Plans, Sequence + 1).With(Region)
-        : new Contact(Id, Address, mode, Plans, Sequence + 1) { Region = Region };
+    internal Contact With(ContactMode mode) => Next(mode == ContactMode.Server ? ListeningAddress : Address, mode);
+
+    /// <summary>Creates the next version of a leaf's record, with or without its address. Only the peer itself may call this.</summary>
+    internal Contact WithAddress(bool isWithheld) => Next(isWithheld ? NoAddress : ListeningAddress, Mode);
 
     /// <summary>Returns the same version of the record with a region.</summary>
-    internal Contact With(RegionId region) => region == Region ? this : new Contact(this, Proof) { Region = region };
+    internal Contact With(RegionId region) => region == Region ? this : new Contact(this, Proof)
+    {
+        Region = region,
+        WithheldAddress = WithheldAddress,
+    };
 
     /// <summary>Creates a contact as it was received, together with its signature, which has not been checked yet.</summary>
     internal static Contact FromWire(Contact source, ReadOnlyMemory<byte> publicKey, ReadOnlyMemory<byte> signature) =>
@@ -179,6 +193,14 @@ public sealed class Contact
 
     /// <inheritdoc />
     public override string ToString() => IsDialable ? $"{Id.ShortId}@{Address}" : Id.ShortId;
+
+    private Contact Next(string address, ContactMode mode)
+    {
+        var next = Proof?.Signer is { } keys
+            ? Sign(keys, address, mode, Plans, Sequence + 1)
+            : new Contact(Id, address, mode, Plans, Sequence + 1);
+        return new Contact(next, next.Proof) { Region = Region, WithheldAddress = address == ListeningAddress ? null : ListeningAddress };
+    }
 }
 
 /// <summary>Whether the peer routes and forwards for others, or is a leaf.</summary>

@@ -124,6 +124,11 @@ internal sealed class Membership
             case MeshUnwanted:
                 LeaveMesh();
                 break;
+            // A peer that cannot be dialled may become a leaf before it has filled its table.
+            case RolePublished { Snapshot: { Primary: not null } role } when !_isJoinReported && !_isEnteringMesh:
+                _isJoinReported = true;
+                turn.Signal(new JoinCompleted(role.Supernodes.Count, Lookups: 0, Queries: 0));
+                break;
             case ProbesFinished probed when _activity == Activity.Probing:
                 _probed = probed;
                 Begin(Activity.Round, turn);

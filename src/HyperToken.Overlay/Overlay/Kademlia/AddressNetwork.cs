@@ -31,14 +31,14 @@ internal static class AddressNetwork
         if (ip.IsIPv4MappedToIPv6)
             ip = ip.MapToIPv4();
 
-        var bytes = ip.GetAddressBytes();
-        if (ip.AddressFamily == AddressFamily.InterNetwork)
-            return IsPrivate(bytes) ? null : Convert.ToHexString(bytes, 0, Ipv4SubnetBytes);
-
-        return IPAddress.IsLoopback(ip) || ip.IsIPv6LinkLocal || ip.IsIPv6UniqueLocal || ip.IsIPv6SiteLocal
-            ? null
-            : Convert.ToHexString(bytes, 0, Ipv6SubnetBytes);
+        var subnetBytes = ip.AddressFamily == AddressFamily.InterNetwork ? Ipv4SubnetBytes : Ipv6SubnetBytes;
+        return IsPrivate(ip) ? null : Convert.ToHexString(ip.GetAddressBytes(), 0, subnetBytes);
     }
+
+    /// <summary>Whether an address is not routed on the internet. An IPv4 address must not be mapped to IPv6.</summary>
+    public static bool IsPrivate(IPAddress ip) => ip.AddressFamily == AddressFamily.InterNetwork
+        ? IsPrivate(ip.GetAddressBytes())
+        : IPAddress.IsLoopback(ip) || ip.IsIPv6LinkLocal || ip.IsIPv6UniqueLocal || ip.IsIPv6SiteLocal;
 
     private static bool IsPrivate(byte[] ip) => ip is
         [10 or 127, ..] or [172, >= 16 and < 32, ..] or [192, 168, ..] or [169, 254, ..] or [100, >= 64 and < 128, ..] or [0, ..];

@@ -62,11 +62,15 @@ public readonly struct TableEntry
 
     internal TableEntry WithFailure() => new(Contact, _lastSeen, _roundTrip, (byte)Math.Min(byte.MaxValue, Failures + 1));
 
-    /// <summary>Smooths the round trip with weight 1/8 (RFC 6298).</summary>
+    /// <summary>
+    /// Smooths the round trip with weight 1/8 (RFC 6298). A sample under half of it replaces it, because the earlier ones have then
+    /// included the time to open a link.
+    /// </summary>
     internal TableEntry WithRoundTrip(TimeSpan roundTrip)
     {
         var micros = roundTrip.Ticks / TimeSpan.TicksPerMicrosecond;
-        var smoothed = _roundTrip == 0 ? micros : ((7 * _roundTrip * RoundTripUnitMicros) + micros) / 8;
+        var known = _roundTrip * RoundTripUnitMicros;
+        var smoothed = known == 0 || 2 * micros < known ? micros : ((7 * known) + micros) / 8;
         return new TableEntry(Contact, _lastSeen, (ushort)Math.Clamp(smoothed / RoundTripUnitMicros, 1, ushort.MaxValue), Failures);
     }
 

@@ -1,36 +1,28 @@
 using HyperToken.Overlay.Identity;
-using HyperToken.Overlay.Records;
 using HyperToken.Overlay.Strategy;
-using HyperToken.Overlay.Supernode;
 using HyperToken.Overlay.Wire;
 
 namespace HyperToken.Overlay.Peer;
 
 /// <summary>
-/// The routing strategy that a peer follows now. It determines the plan for the peer's broadcasts, the full mesh (naive strategy), the use
-/// of locate records, which name a leaf's supernodes (hybrid strategy), and whether the peer takes part in supernode roles. A change closes
-/// no links and drops no messages, because each message names its own plan.
+/// The routing strategy that a peer follows now. It determines the plan for the peer's broadcasts, the full mesh (naive strategy), and
+/// whether the peer takes part in supernode roles. A change closes no links and drops no messages, because each message names its own plan.
 /// </summary>
 internal sealed class ActiveStrategy
 {
     private readonly PeerSettings _settings;
     private readonly PeerCounters _counters;
     private readonly LookupStarter _lookups;
-    private readonly RecordExchange _records;
-    private readonly DirectRouter _routes;
 
-    public ActiveStrategy(PeerSettings settings, PeerCounters counters, LookupStarter lookups, RecordExchange records, DirectRouter routes)
+    public ActiveStrategy(PeerSettings settings, PeerCounters counters, LookupStarter lookups)
     {
         _settings = settings;
         _counters = counters;
         _lookups = lookups;
-        _records = records;
-        _routes = routes;
         Current = settings.Strategy;
         IsAutomatic = Current == RoutingStrategy.Auto;
         HasRole = IsAutomatic || StrategyPlans.HasRoles(Current);
         Mesh = MeshFor(Current);
-        UpdateRecordUse(role: null, Instant.Zero);
     }
 
     /// <summary>The current strategy, or <see cref="RoutingStrategy.Auto"/> until the first one was chosen.</summary>
@@ -68,7 +60,7 @@ internal sealed class ActiveStrategy
             Change(wanted, networkSize: 0, turn);
     }
 
-    /// <summary>Sets <c>HasRole</c>, because a leaf that cannot be dialled depends on this peer.</summary>
+    /// <summary>Sets <c>HasRole</c>, because this peer or a neighbour cannot be dialled.</summary>
     /// <returns>Whether the peer now has to start its supernode role.</returns>
     public bool TryStartRole() => !HasRole && (HasRole = true);
 
@@ -88,24 +80,12 @@ internal sealed class ActiveStrategy
             _counters.StrategyChanges++;
 
         turn.Signal(new StrategyChanged(from, strategy, networkSize, turn.Now + _settings.Broadcast.Repair.Window));
-        UpdateRecordUse(turn.Neighbours.Role, turn.Now);
         if (Mesh is null)
             return;
 
         var self = turn.Neighbours.Table.Self;
         Mesh.RequestLinks(turn.Neighbours.Table.Closest(self, _settings.MaxNaiveLinks), turn);
         _lookups.Start(LookupPurpose.Maintenance, self, _settings.Kademlia.K, turn.Neighbours, turn.Output);
-    }
-
-    /// <summary>
-    /// Starts using locate records if the strategy is hybrid. They stay in use afterwards, so that deliveries in flight can
-    /// finish.
-    /// </summary>
-    private void UpdateRecordUse(RoleSnapshot? role, Instant now)
-    {
-        _records.OnStrategyChanged(Current, role, now);
-        if (Current == RoutingStrategy.Hybrid)
-            _routes.UseRecords(_records.Locator);
     }
 
     private MeshLinks? MeshFor(RoutingStrategy strategy) =>

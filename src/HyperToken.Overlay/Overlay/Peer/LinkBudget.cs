@@ -1,3 +1,4 @@
+using HyperToken.Overlay.Broadcast.Tree;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Kademlia;
 using HyperToken.Overlay.Strategy;
@@ -6,9 +7,9 @@ using HyperToken.Overlay.Supernode;
 namespace HyperToken.Overlay.Peer;
 
 /// <summary>
-/// Chooses the links to close when a peer has too many: first those to peers outside its routing table, then those unused for longest. A
-/// closed link does not count as a failure of the contact, and is reopened when needed. Links between leaves and supernodes have limits of
-/// their own (<see cref="SupernodeSettings"/>): they neither count here nor are closed.
+/// Chooses the links to close when a peer has too many: first those to peers outside its routing table, then those unused for longest, and
+/// last those that broadcast trees need. A closed link does not count as a failure of the contact, and is reopened when needed. Links
+/// between leaves and supernodes have limits of their own (<see cref="SupernodeSettings"/>): they neither count here nor are closed.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class LinkBudget
@@ -24,12 +25,7 @@ public static class LinkBudget
         IEnumerable<(Contact Contact, Instant LastUsed)> links,
         int maxLinks,
         NeighbourSnapshot table,
-        RoleSnapshot? role = null)
-    {
-        var attached = AttachedTo(role);
-        var rest = links.Where(link => link.Contact.Id != newest && !attached.Contains(link.Contact.Id));
-        return Excess([.. rest], attached.Contains(newest) ? maxLinks : maxLinks - 1, table);
-    }
+        RoleSnapshot? role = null) => ExcessBeside(newest, links, maxLinks, table, role, treeLinks: null);
 
     /// <summary>Chooses the links to close so that an eighth of <paramref name="maxLinks"/> becomes free.</summary>
     /// <param name="links">The open links with the time of their last use.</param>
@@ -37,7 +33,33 @@ public static class LinkBudget
     /// <param name="table">The peer's routing table.</param>
     /// <returns>The contacts whose links must be closed. Empty if there are at most <paramref name="maxLinks"/>.</returns>
     public static IReadOnlyList<Contact> Excess(
-        IReadOnlyCollection<(Contact Contact, Instant LastUsed)> links, int maxLinks, NeighbourSnapshot table)
+        IReadOnlyCollection<(Contact Contact, Instant LastUsed)> links, int maxLinks, NeighbourSnapshot table) =>
+        Excess(links, maxLinks, table, treeLinks: null);
+
+    /// <summary>Like the public overload, but spares the links that broadcast trees need.</summary>
+    internal static IReadOnlyList<Contact> ExcessBeside(
+        PeerId newest, IEnumerable<(Contact Contact, Instant LastUsed)> links, int maxLinks, PeerNeighbours neighbours) =>
+        ExcessBeside(newest, links, maxLinks, neighbours.Table, neighbours.Role, neighbours.TreeLinks);
+
+    /// <summary>Returns the leaves and supernodes that a role is attached to.</summary>
+    internal static HashSet<PeerId> AttachedTo(RoleSnapshot? role) =>
+        role is null ? [] : [.. role.Supernodes.Concat(role.PrimaryLeaves).Concat(role.StandbyLeaves).Select(contact => contact.Id)];
+
+    private static IReadOnlyList<Contact> ExcessBeside(
+        PeerId newest,
+        IEnumerable<(Contact Contact, Instant LastUsed)> links,
+        int maxLinks,
+        NeighbourSnapshot table,
+        RoleSnapshot? role,
+        TreeLinks? treeLinks)
+    {
+        var attached = AttachedTo(role);
+        var rest = links.Where(link => link.Contact.Id != newest && !attached.Contains(link.Contact.Id));
+        return Excess([.. rest], attached.Contains(newest) ? maxLinks : maxLinks - 1, table, treeLinks);
+    }
+
+    private static IReadOnlyList<Contact> Excess(
+        IReadOnlyCollection<(Contact Contact, Instant LastUsed)> links, int maxLinks, NeighbourSnapshot table, TreeLinks? treeLinks)
     {
         ArgumentNullException.ThrowIfNull(links);
         ArgumentNullException.ThrowIfNull(table);
@@ -48,16 +70,13 @@ public static class LinkBudget
         return
         [
             .. links
-                .OrderBy(link => table.Contains(link.Contact.Id))
+                .OrderBy(link => treeLinks?.Contains(link.Contact.Id) == true)
+                .ThenBy(link => table.Contains(link.Contact.Id))
                 .ThenBy(link => link.LastUsed)
                 .Take(closeCount)
                 .Select(link => link.Contact),
         ];
     }
-
-    /// <summary>Returns the leaves and supernodes that a role is attached to.</summary>
-    internal static HashSet<PeerId> AttachedTo(RoleSnapshot? role) =>
-        role is null ? [] : [.. role.Supernodes.Concat(role.PrimaryLeaves).Concat(role.StandbyLeaves).Select(contact => contact.Id)];
 }
 
 /// <summary>

@@ -52,7 +52,11 @@ public sealed class LocalPeer
         ArgumentNullException.ThrowIfNull(settings);
         _settings = settings;
         Peer = new PeerComponent(self, settings, incarnation, random, scratch: scratch, memory: memory, keys: keys);
-        _table = new RoutingTableComponent(self.Id, settings.Kademlia, now, table, Peer.Self.Mode) { OwnAddress = self.Address };
+        _table = new RoutingTableComponent(self.Id, settings.Kademlia, now, table, Peer.Self.Mode)
+        {
+            OwnAddress = self.Address,
+            AreLinksCostly = settings.MaxCostlyLinks > 0,
+        };
         _random = random;
         if (table is not null)
             Peer.Neighbours.Table = table;
@@ -221,9 +225,20 @@ public sealed class LocalPeer
         if ((to & PeerPart.Lookups) != 0)
             DispatchToLookups(signal, now);
         if (signal is RoleStarted)
-            _role ??= new SupernodeComponent(Peer.Self, _settings, _random);
+            _role ??= CreateRole();
         if ((to & PeerPart.Role) != 0)
             _role?.Handle(signal, now, _pump);
+    }
+
+    /// <summary>A role that starts late has missed the signals about the table and the links.</summary>
+    private SupernodeComponent CreateRole()
+    {
+        var role = new SupernodeComponent(Peer.Self, _settings, _random);
+        role.Neighbours.Table = Peer.Neighbours.Table;
+        foreach (var contact in Peer.Neighbours.Linked)
+            role.Neighbours.OnLinkOpened(contact);
+
+        return role;
     }
 
     private void DispatchToLookups(PeerSignal signal, Instant now)

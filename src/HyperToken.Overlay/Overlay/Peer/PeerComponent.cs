@@ -52,6 +52,7 @@ public sealed class PeerComponent
     {
         ArgumentNullException.ThrowIfNull(self);
         ArgumentNullException.ThrowIfNull(settings);
+        self = self.WithheldAddress is null ? self : self.With(ContactMode.Server);
         seen ??= new SeenCache(settings.Broadcast.SeenWindow, settings.Broadcast.SeenCapacity);
         scratch ??= new PeerScratch();
         _settings = settings;
@@ -257,10 +258,10 @@ public sealed class PeerComponent
     /// stay open for <see cref="RepairSettings.Window"/>, so nothing is lost or delivered twice. If the strategy changes, a
     /// <see cref="StrategyChanged"/> signal follows.
     /// </summary>
-    /// <exception cref="InvalidOperationException">The peer cannot be dialled, so it always stays a leaf.</exception>
+    /// <exception cref="InvalidOperationException">The peer has no address, so it always stays a leaf.</exception>
     public void SwitchStrategy(RoutingStrategy wanted, Instant now, IPeerOutput output)
     {
-        if (!Self.IsDialable)
+        if (Self.ListeningAddress == Contact.NoAddress)
         {
             throw new InvalidOperationException(
                 "This peer has no address that others can dial, so it stays a leaf and follows the strategy of its supernodes.");
@@ -301,6 +302,9 @@ public sealed class PeerComponent
         ArgumentNullException.ThrowIfNull(claims);
         _features.RestoreClaims(claims, now);
     }
+
+    /// <summary>Keeps the peer from becoming a leaf if nobody can dial it, because it keeps state for others.</summary>
+    internal void StayServer() => _features.Reachability?.MayBecomeLeaf = false;
 
     /// <inheritdoc cref="ClaimCatchUp"/>
     internal void CatchUpOnClaims(Instant now, IPeerOutput output) => _features.Claims.CatchUp(_features.BeginTurn(now, output));

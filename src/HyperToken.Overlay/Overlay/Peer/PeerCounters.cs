@@ -220,6 +220,9 @@ public sealed class PeerCounters
     /// <summary>Messages refused because they were not signed.</summary>
     public long UnsignedRefused { get; internal set; }
 
+    /// <summary>Requests to dial a neighbour back that this peer has declined, because of its limits or the address.</summary>
+    public long DialBacksDeclined { get; internal set; }
+
     /// <summary>Counts messages that the <see cref="MessageMemory"/> has refused.</summary>
     internal void CountRefused(MemoryVerdict verdict, int count = 1)
     {

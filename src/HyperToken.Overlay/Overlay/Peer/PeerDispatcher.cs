@@ -96,6 +96,8 @@ internal sealed class PeerDispatcher(
             case BroadcastFrame broadcast:
                 return DispatchPayload(from, broadcast, trust, turn);
             case PingFrame ping:
+                if (ping.Request == TreeLinks.Ping.Request)
+                    neighbours.TreeLinks?.OnPing(from, turn.Now);
                 turn.Send(from, new PongFrame(ping.Request));
                 break;
             case PongFrame pong:
@@ -103,6 +105,10 @@ internal sealed class PeerDispatcher(
                 break;
             case FindNodeFrame { Request: FindNodeFrame.ContactRecordRequestId } find when _verifier?.Find(find.Target) is { } record:
                 turn.Send(from, new FindNodeReplyFrame(find.Request, [record]));
+                break;
+            // A leaf may be somebody's bootstrap peer.
+            case FindNodeFrame find when neighbours is { IsLeaf: true, Table.Count: 0 }:
+                turn.Send(from, new FindNodeReplyFrame(find.Request, [.. neighbours.Role!.Supernodes.Take(find.Count)]));
                 break;
             case FindNodeFrame find:
                 if (_strategy.Mesh is null)
@@ -115,13 +121,17 @@ internal sealed class PeerDispatcher(
                 _strategy.Mesh?.RequestLinks(reply.Contacts, turn);
                 break;
             // A leaf that cannot be dialled needs a supernode, so this peer becomes one even if its strategy has no roles.
-            case RegisterFrame when !from.IsDialable && _strategy.TryStartRole():
-                turn.Signal(new RoleStarted(membership.Seeds, _strategy.Current, IsServer: true));
+            case RegisterFrame when !from.IsDialable:
+                StartRole(turn);
                 turn.Signal(new RoleFrameReceived(from, frame));
                 break;
             case RegisterFrame or RegisteredFrame or DetachFrame or AnnounceFrame or InviteFrame or CandidateFrame or ConfirmFrame
                 when _strategy.HasRole:
                 turn.Signal(new RoleFrameReceived(from, frame));
+                break;
+            // The sender may be in a replacement cache too, from which it would enter the table later.
+            case AnnounceFrame or HelloFrame when from.Mode == ContactMode.Leaf && !from.IsDialable:
+                turn.Signal(new ContactFailed(from, Refused: true));
                 break;
             // A second hello on an open link is a cluster member's request that this peer sign its messages from now on.
             case HelloFrame:
@@ -135,6 +145,12 @@ internal sealed class PeerDispatcher(
         }
 
         return FrameVerdict.Accepted;
+    }
+
+    private void StartRole(Turn turn)
+    {
+        if (_strategy.TryStartRole())
+            turn.Signal(new RoleStarted(membership.Seeds, _strategy.Current, IsServer: true));
     }
 
     /// <summary>
@@ -211,6 +227,15 @@ internal sealed class PeerDispatcher(
                 break;
             case SelfChanged changed:
                 Self = changed.Self;
+                break;
+            // The asker will want to attach while its record still has its address.
+            case DialBackEnded { Outcome: DialBackOutcome.Unreachable }:
+                StartRole(turn);
+                break;
+            // The role has missed this signal, because it starts only now.
+            case ReachabilityMeasured { Reachability: OwnReachability.Leaf } when !_strategy.HasRole:
+                StartRole(turn);
+                turn.Signal(signal);
                 break;
             case StrategyChosen chosen when _strategy.IsAutomatic:
                 _strategy.Change(chosen.Strategy, chosen.NetworkSize, turn);

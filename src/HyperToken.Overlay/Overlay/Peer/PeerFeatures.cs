@@ -1,8 +1,10 @@
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Broadcast.Repair;
 using HyperToken.Overlay.Broadcast.Signatures;
+using HyperToken.Overlay.Broadcast.Tree;
 using HyperToken.Overlay.Claims;
 using HyperToken.Overlay.Identity;
+using HyperToken.Overlay.Reachability;
 using HyperToken.Overlay.Records;
 using HyperToken.Overlay.Wire;
 
@@ -22,6 +24,7 @@ internal sealed class PeerFeatures
     // These start on first use, because most simulated peers never need them.
     private ChunkSender? _directSender;
     private ClaimExchange? _claims;
+    private Witness? _witness;
 
     private IPeerFeature[] _features;
 
@@ -55,10 +58,22 @@ internal sealed class PeerFeatures
             Verifier = authentication.Verifier,
             Plans = self.Plans,
         };
-        DirectRouter = new DirectRouter(self.Id, settings, seen, counters) { Signer = _signer, Signatures = authentication.Signatures };
+        DirectRouter = new DirectRouter(self.Id, settings, seen, counters)
+        {
+            Signer = _signer,
+            Signatures = authentication.Signatures,
+            Records = Records,
+        };
         _features = [Broadcasts, Repair, DirectRouter, Records];
+        if (settings.ChecksReachability && self.IsDialable)
+            Reachability = Start(new ReachabilityCheck(self.Address, random) { MayBecomeLeaf = !settings.Supernode.IsPermanent });
+        if (settings.MaxCostlyLinks > 0)
+        {
+            neighbours.TreeLinks = Start(
+                new TreeLinks(settings.MaxCostlyLinks, settings.Broadcast.Tree, Broadcasts.Timeouts, memory, scratch.Subtrees, random));
+        }
 
-        Strategy = new ActiveStrategy(settings, counters, lookups, Records, DirectRouter);
+        Strategy = new ActiveStrategy(settings, counters, lookups);
         MessageFactory = new MessageFactory(self.Id, incarnation, settings.Broadcast);
         Outbox = new BroadcastOutbox(settings, Broadcasts, Repair, Strategy, neighbours);
     }
@@ -70,6 +85,9 @@ internal sealed class PeerFeatures
     public DirectRouter DirectRouter { get; }
 
     public RecordExchange Records { get; }
+
+    /// <summary>Null if the peer has no address, or does not check it.</summary>
+    public ReachabilityCheck? Reachability { get; }
 
     public ActiveStrategy Strategy { get; }
 
@@ -123,6 +141,8 @@ internal sealed class PeerFeatures
         RouteFrame or RouteResultFrame => DirectRouter,
         StoreFrame or StoreReplyFrame or FindRecordFrame or FindRecordReplyFrame => Records,
         KeepClaimFrame or FindClaimsFrame or KeptClaimsFrame or ClaimDigestFrame => Claims,
+        DialBackFrame => _witness ??= Start(new Witness(_settings.ChecksReachability, _lookups.Counters)),
+        DialBackResultFrame => Reachability,
         _ => null,
     };
 
@@ -189,13 +209,14 @@ internal sealed class PeerFeatures
     }
 
     /// <summary>
-    /// Filters out the signals that joining raises by the hundred, so that the cached deadline stays valid. Only claims need the signals
-    /// about new contacts and links.
+    /// Filters out the signals that joining raises by the hundred, so that the cached deadline stays valid. Only some features need the
+    /// signals about new contacts and links.
     /// </summary>
     private bool IsRelevant(PeerSignal signal) => signal switch
     {
         SnapshotPublished or TableSettled or LookupCompleted { Purpose: LookupPurpose.Maintenance } => false,
-        ContactAdded or LinkOpened => _claims is not null,
+        ContactAdded => _claims is not null || _neighbours.TreeLinks is not null,
+        LinkOpened => _claims is not null || Reachability is not null,
         _ => true,
     };
 

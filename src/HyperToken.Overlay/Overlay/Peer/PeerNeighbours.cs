@@ -23,6 +23,9 @@ public sealed class PeerNeighbours
     /// <summary>The peer's own geographic region.</summary>
     internal RegionId Region { get; init; }
 
+    /// <summary>The links that broadcast trees need. Null if links open without delay.</summary>
+    internal Broadcast.Tree.TreeLinks? TreeLinks { get; set; }
+
     /// <summary>Whether the peer is a leaf, which relies on supernodes.</summary>
     internal bool IsLeaf => Role is { IsLeaf: true };
 

@@ -75,6 +75,12 @@ public sealed record PeerSettings
     /// <summary>Whether this peer is a member of a <see cref="Overlay.Broadcast.Signatures.ClosedCluster"/>.</summary>
     internal bool IsInClosedCluster { get; init; }
 
+    /// <summary>Whether the peer asks others to dial it, and dials those that ask. The host turns this on for peers on a network.</summary>
+    internal bool ChecksReachability { get; init; }
+
+    /// <summary>The host's limit on links if opening one takes time, and otherwise 0; see <see cref="Broadcast.Tree.TreeLinks"/>.</summary>
+    internal int MaxCostlyLinks { get; init; }
+
     /// <summary>The region that the host writes into the peer's contact record.</summary>
     internal RegionId Region { get; init; }
 

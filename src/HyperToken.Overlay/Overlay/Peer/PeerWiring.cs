@@ -50,6 +50,11 @@ public static class PeerWiring
         SelfChanged => PeerPart.Peer | PeerPart.Table | PeerPart.Links,
         RoleChanged => PeerPart.Application,
 
+        // A peer that its neighbours cannot dial becomes a leaf.
+        DialBackWanted => PeerPart.Links,
+        DialBackEnded => PeerPart.Peer,
+        ReachabilityMeasured => PeerPart.Peer | PeerPart.Role | PeerPart.Links,
+
         JoinCompleted => PeerPart.Peer | PeerPart.Role | PeerPart.Application,
 
         // In PartReceived and PartsGivenUp, a part is a chunk of a large broadcast.

@@ -69,7 +69,7 @@ internal sealed class LeafLocator : KeeperSearches<LocateSearch>
             return true;
         }
 
-        search.OnContacts(reply.Closest);
+        search.OnContacts(from, reply.Closest);
         var isValid = reply.Record is not { } record || Consider(search, record, turn.Now);
         Continue(search, turn);
         return isValid;

@@ -17,6 +17,7 @@ internal sealed class LocateSearch(PeerId leaf, Instant now) : KeeperSearch(leaf
     private static readonly TimeSpan ResponseTimeout = TimeSpan.FromSeconds(1);
     private readonly Instant _endsAt = now + SearchTimeout;
     private readonly Queue<Contact> _toAsk = [];
+    private readonly List<Contact> _neighbours = [];
     private PlanSet _plans;
     private int _queries;
     private int _rounds;
@@ -31,8 +32,13 @@ internal sealed class LocateSearch(PeerId leaf, Instant now) : KeeperSearch(leaf
 
     public IReadOnlyList<Contact> Supernodes { get; private set; } = [];
 
-    public LocateResult Result =>
-        new(Key, _foundDirectly is null ? Supernodes : [_foundDirectly], _queries, _rounds) { Plans = _foundDirectly?.Plans ?? _plans };
+    public LocateResult Result => new(Key, _foundDirectly is null ? [.. Supernodes, .. Detours] : [_foundDirectly], _queries, _rounds)
+    {
+        Plans = _foundDirectly?.Plans ?? _plans,
+    };
+
+    /// <summary>A leaf's record names the better way. Routing tables may still list a peer that has just become a leaf.</summary>
+    private List<Contact> Detours => Record is null ? _neighbours : [];
 
     /// <summary>
     /// Whether a record is better than the current one. Signed records win over unsigned ones, then the higher sequence wins.
@@ -46,10 +52,17 @@ internal sealed class LocateSearch(PeerId leaf, Instant now) : KeeperSearch(leaf
         (Record, Supernodes, _plans) = (record, located.Supernodes, located.Plans);
 
     /// <summary>
-    /// If a reply lists the sought peer, copies that peer's plans and capabilities. This happens when the sought peer is itself a
-    /// supernode, but did not answer during the lookup.
+    /// Notes a peer that lists the sought peer among its contacts. The sought peer is then no leaf, but did not answer the lookup. If a
+    /// firewall is the cause, its neighbours can still reach it.
     /// </summary>
-    public void OnContacts(IReadOnlyList<Contact> known) => _plans = known.FirstOrDefault(contact => contact.Id == Key)?.Plans ?? _plans;
+    public void OnContacts(Contact from, IReadOnlyList<Contact> known)
+    {
+        if (known.FirstOrDefault(contact => contact.Id == Key) is not { } sought)
+            return;
+
+        _plans = sought.Plans;
+        _neighbours.Add(from);
+    }
 
     /// <summary>Processes the result of the lookup. The contacts it found will be asked, closest first.</summary>
     public void OnPeersFound(LookupResult result)
@@ -70,7 +83,7 @@ internal sealed class LocateSearch(PeerId leaf, Instant now) : KeeperSearch(leaf
     public override void Continue(Turn turn)
     {
         // A record stored by this peer does not end the search, because others may have a newer one.
-        if (IsWaiting || (_hasQueried && Record is not null) || _endsAt <= turn.Now)
+        if (IsWaiting || (_hasQueried && (Record is not null || _neighbours.Count > 0)) || _endsAt <= turn.Now)
             return;
 
         _hasQueried = true;
@@ -90,7 +103,7 @@ internal sealed class LocateSearch(PeerId leaf, Instant now) : KeeperSearch(leaf
 /// <param name="Leaf">The id that was searched for.</param>
 /// <param name="Supernodes">
 /// The supernodes through which the leaf can be reached, the primary first. If the id belongs to a supernode, it is the only
-/// entry. Empty if nothing was found.
+/// entry, or else the peers that know it if it did not answer. Empty if nothing was found.
 /// </param>
 /// <param name="Queries">The number of queries sent, in the lookup and for the record.</param>
 /// <param name="Rounds">The lookup's longest chain of responses, or 0 if no contact answered.</param>

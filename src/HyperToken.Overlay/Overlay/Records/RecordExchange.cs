@@ -22,7 +22,6 @@ internal sealed class RecordExchange : IPeerFeature
     private readonly LookupStarter _lookups;
     private readonly Action<LocateResult, Turn> _onLocated;
     private LocatePublisher? _publisher;
-    private bool _publishes;
 
     // Allocated on first use: most peers never search for a leaf.
     private LeafLocator? _locator;
@@ -69,24 +68,6 @@ internal sealed class RecordExchange : IPeerFeature
         var number = ++_lastLocate;
         Locator.Search(leaf, number, turn);
         return number;
-    }
-
-    /// <summary>
-    /// Applies a change of strategy. With <see cref="RoutingStrategy.Hybrid"/>, a leaf publishes a record of its supernodes.
-    /// </summary>
-    public void OnStrategyChanged(RoutingStrategy strategy, RoleSnapshot? role, Instant now)
-    {
-        _publishes = strategy == RoutingStrategy.Hybrid;
-        if (_publishes)
-        {
-            _publisher ??= new LocatePublisher(_self, _incarnation, _keys, _random, _lookups, _counters)
-            {
-                Plans = Plans,
-                TimeToLive = _settings.Records.MaxTimeToLive,
-            };
-        }
-
-        OnRolePublished(role ?? RoleSnapshot.Unattached, now);
     }
 
     public void OnSignal(PeerSignal signal, Turn turn)
@@ -149,8 +130,19 @@ internal sealed class RecordExchange : IPeerFeature
             _locator?.OnLookupCompleted(lookup, turn);
     }
 
-    private void OnRolePublished(RoleSnapshot role, Instant now) =>
-        _publisher?.OnRolePublished(_publishes ? role : RoleSnapshot.Unattached, now);
+    private void OnRolePublished(RoleSnapshot role, Instant now)
+    {
+        if (role.IsLeaf)
+        {
+            _publisher ??= new LocatePublisher(_self, _incarnation, _keys, _random, _lookups, _counters)
+            {
+                Plans = Plans,
+                TimeToLive = _settings.Records.MaxTimeToLive,
+            };
+        }
+
+        _publisher?.OnRolePublished(role, now);
+    }
 
     /// <summary>
     /// Stores a record, unless this peer is a leaf: nobody would look for the record there. Records stored while it was a

@@ -12,7 +12,7 @@ public enum RoutingStrategy
     /// <summary>Leaves that are attached to a mesh of supernodes. For networks of 50 to 100 peers, some of them stable.</summary>
     Supernode = 2,
 
-    /// <summary>Kademlia among the supernodes, with leaves attached to them.</summary>
+    /// <summary>Kademlia among the supernodes, with leaves attached to them. It is the same as <see cref="Supernode"/>.</summary>
     Hybrid = 3,
 
     /// <summary>The strategy follows the estimated size of the network.</summary>

@@ -25,6 +25,9 @@ internal sealed class Attachment(SupernodeLoad load, bool wantsPrimary)
 
     public bool WantsPrimary { get; set; } = wantsPrimary;
 
+    /// <summary>The leaf does not ask the supernode to be its primary before this time, because it has just been refused.</summary>
+    public Instant FullUntil { get; set; }
+
     public bool IsAttached { get; private set; }
 
     public int UnansweredRequests { get; private set; }

@@ -26,11 +26,15 @@ internal sealed class ChosenSupernodes
     /// <summary>On average once in this many heartbeats, a standby is exchanged for a less loaded supernode.</summary>
     private const int ExchangeOneIn = 8;
 
+    /// <summary>Each refusal names further supernodes. In a full network, a leaf would otherwise ask them without a pause.</summary>
+    private const int MaxRefusalsPerHeartbeat = 32;
+
     private readonly SupernodeSettings _settings;
     private readonly RandomSource _random;
     private readonly List<Attachment> _all = [];
     private readonly HeartbeatTimeout _timeout;
     private Attachment? _primary;
+    private int _refusals;
 
     public ChosenSupernodes(SupernodeSettings settings, RandomSource random)
     {
@@ -71,10 +75,11 @@ internal sealed class ChosenSupernodes
     public IEnumerable<SupernodeLoad> Loads =>
         _all.Where(attachment => attachment.IsAttached).Select(attachment => attachment.Load);
 
-    private IEnumerable<Attachment> StandbysWithCapacity =>
-        _all.Where(attachment => attachment != _primary && attachment.Load.PrimaryLeaves < _settings.MaxLeaves);
+    private TimeSpan FullExpiry => FullExpiryHeartbeats * _settings.HeartbeatInterval;
 
     public bool Contains(in PeerId id) => Find(id) is not null;
+
+    public void OnHeartbeat() => _refusals = 0;
 
     public void RegisterUntilEnough(SupernodeDirectory directory, Turn turn)
     {
@@ -105,6 +110,8 @@ internal sealed class ChosenSupernodes
         _timeout.OnResponse(from.Id, attachment?.RequestedAt, turn.Now);
         if (response.Outcome is RegisterOutcome.Full or RegisterOutcome.NotSupernode)
         {
+            _refusals++;
+            directory.MarkFull(from.Id, turn.Now + FullExpiry);
             if (attachment is null)
                 return false;
 
@@ -172,7 +179,7 @@ internal sealed class ChosenSupernodes
 
         // Move only with some probability. All leaves of the same two supernodes see the same difference, and would otherwise
         // overload the other one together.
-        var standby = StandbysWithCapacity
+        var standby = StandbysWithCapacity(turn.Now)
             .Where(attachment => IsForeign(primary.Contact, turn) || !IsForeign(attachment.Contact, turn))
             .MinBy(attachment => attachment.CostRelativeTo(primary));
         var difference = primary.Load.PrimaryLeaves - (standby?.CostRelativeTo(primary) ?? double.PositiveInfinity);
@@ -180,7 +187,7 @@ internal sealed class ChosenSupernodes
             && difference > 1
             && (standby.IsNewAndNearerThan(primary) || _random.Next(MoveOneIn * primary.Load.PrimaryLeaves) < difference))
             SendRegister(standby, isPrimary: true, turn);
-        else if (_random.Next(ExchangeOneIn) == 0)
+        else
             Exchange(directory, turn);
     }
 
@@ -196,7 +203,7 @@ internal sealed class ChosenSupernodes
         var lacksLocalPrimary = IsForeign(primary.Contact, turn);
         var lacksForeign = _settings.SupernodesPerLeaf > 1 && !_all.Exists(attachment => IsForeign(attachment.Contact, turn));
         if (lacksLocalPrimary
-            && StandbysWithCapacity.FirstOrDefault(attachment => !IsForeign(attachment.Contact, turn)) is { } standby)
+            && StandbysWithCapacity(turn.Now).FirstOrDefault(attachment => !IsForeign(attachment.Contact, turn)) is { } standby)
             SendRegister(standby, isPrimary: true, turn);
         else if ((lacksLocalPrimary || lacksForeign)
             && PickAnother(directory, turn, contact => IsForeign(contact, turn) == lacksForeign) is { } other)
@@ -207,6 +214,9 @@ internal sealed class ChosenSupernodes
         return true;
     }
 
+    private IEnumerable<Attachment> StandbysWithCapacity(Instant now) => _all.Where(attachment =>
+        attachment != _primary && attachment.Load.PrimaryLeaves < _settings.MaxLeaves && attachment.FullUntil <= now);
+
     private static bool IsForeign(Contact supernode, Turn turn) => turn.Neighbours.Region.IsForeign(supernode);
 
     private bool IsSoleForeignSupernode(Attachment attachment, Turn turn) =>
@@ -214,7 +224,7 @@ internal sealed class ChosenSupernodes
 
     /// <summary>Picks another supernode that may have capacity, at random.</summary>
     private SupernodeDirectory.Entry? PickAnother(SupernodeDirectory directory, Turn turn, Predicate<Contact>? isWanted = null) =>
-        directory.PickLessLoadedOfTwo(
+        _refusals >= MaxRefusalsPerHeartbeat ? null : directory.PickLessLoadedOfTwo(
             _random, known => Find(known.Contact.Id) is null && HasCapacity(known, turn.Now) && isWanted?.Invoke(known.Contact) != false);
 
     private void Exchange(SupernodeDirectory directory, Turn turn)
@@ -223,7 +233,11 @@ internal sealed class ChosenSupernodes
             return;
 
         var fullest = _all.Where(attachment => attachment != _primary).Max(attachment => attachment.LeafCount);
-        if (other.PrimaryLeaves + other.StandbyLeaves < fullest)
+        var load = other.PrimaryLeaves + other.StandbyLeaves;
+
+        // The bootstrap peer gets every leaf first, and has to lose them quickly.
+        var isFarLessLoaded = 2 * (load + _settings.SupernodesPerLeaf) < fullest;
+        if (load < fullest && (isFarLessLoaded || _random.Next(ExchangeOneIn) == 0))
             AddAndRegister(other, isPrimary: false, directory, turn);
     }
 
@@ -266,7 +280,7 @@ internal sealed class ChosenSupernodes
     /// otherwise never retry.
     /// </summary>
     private bool HasCapacity(SupernodeDirectory.Entry known, Instant now) =>
-        known.PrimaryLeaves < _settings.MaxLeaves || now - known.UpdatedAt >= FullExpiryHeartbeats * _settings.HeartbeatInterval;
+        known.FullUntil <= now && (known.PrimaryLeaves < _settings.MaxLeaves || now - known.UpdatedAt >= FullExpiry);
 
     private RegisterFrame CreateRegisterFrame(bool isPrimary) => new(isPrimary, OwnRating.Score, OwnRating.IsEligible);
 
@@ -303,6 +317,7 @@ internal sealed class ChosenSupernodes
     private void OnPrimaryRefused(Attachment attachment, SupernodeDirectory directory, Turn turn)
     {
         attachment.WantsPrimary = false;
+        attachment.FullUntil = turn.Now + FullExpiry;
         if (_primary == attachment)
             _primary = null;
 
@@ -325,7 +340,8 @@ internal sealed class ChosenSupernodes
         if (HasPrimary || _all.Exists(attachment => attachment.WantsPrimary))
             return;
 
-        var standby = StandbysWithCapacity.MinBy(attachment => (IsForeign(attachment.Contact, turn), attachment.Load.PrimaryLeaves));
+        var standby = StandbysWithCapacity(turn.Now)
+            .MinBy(attachment => (IsForeign(attachment.Contact, turn), attachment.Load.PrimaryLeaves));
         if (standby is not null)
             SendRegister(standby, isPrimary: true, turn);
         else if (PickAnother(directory, turn) is { } known)

@@ -40,6 +40,7 @@ internal sealed class LeafDuties(
         if (Supernodes.Count == 0)
             directory.ForgetStale();
 
+        Supernodes.OnHeartbeat();
         Supernodes.RegisterUntilEnough(directory, turn);
         Supernodes.Balance(directory, turn);
 
@@ -49,9 +50,13 @@ internal sealed class LeafDuties(
             return;
 
         RegisterWith(directory.Fallbacks, turn);
-        if (own.Self.IsDialable
-            && turn.Now - withoutSupernodeSince >= settings.ElectionDelay
-            && BestRival(turn.Now).Contact.Id == own.Self.Id)
+        if (turn.Now - withoutSupernodeSince < settings.ElectionDelay)
+            return;
+
+        // An office that has lost the internet can still run a network of its own.
+        if (own.IsUndialable)
+            ReturnToMesh(turn.Output);
+        else if (own.Self.IsDialable && BestRival(turn.Now).Contact.Id == own.Self.Id)
             EnterMesh(turn.Output);
     }
 
@@ -170,14 +175,7 @@ internal sealed class LeafDuties(
     /// The first step to becoming a supernode: joins the mesh, the Kademlia network of the supernodes. The peer stays attached as a leaf
     /// until its routing table is filled, so that it misses nothing.
     /// </summary>
-    public void EnterMesh(IPeerOutput output)
-    {
-        own.Enter(RolePhase.Entering, output);
-        _candidacy = null;
-        _leavingMeshSince = null;
-        own.SetMode(ContactMode.Server, output);
-        output.Signal(new MeshWanted([.. Supernodes.ToContacts().Concat(directory.Contacts).DistinctBy(contact => contact.Id)]));
-    }
+    public void EnterMesh(IPeerOutput output) => EnterMesh(Supernodes.ToContacts().Concat(directory.Contacts), output);
 
     /// <summary>
     /// Detaches from all supernodes because this peer has become one. Announces the new role to them, to its rivals (the other peers in the
@@ -251,6 +249,22 @@ internal sealed class LeafDuties(
     private static RegisteredFrame NotSupernodeResponse(int networkSize, IReadOnlyList<SupernodeLoad> referrals, Rival? rival) =>
         new(RegisterOutcome.NotSupernode, PrimaryLeaves: 0, StandbyLeaves: 0, networkSize, referrals, rival);
 
+    private void EnterMesh(IEnumerable<Contact> through, IPeerOutput output)
+    {
+        own.Enter(RolePhase.Entering, output);
+        _candidacy = null;
+        _leavingMeshSince = null;
+        own.SetMode(ContactMode.Server, output);
+        output.Signal(new MeshWanted([.. through.DistinctBy(contact => contact.Id)]));
+    }
+
+    /// <summary>Becomes a server again, until the next witnesses say otherwise.</summary>
+    private void ReturnToMesh(IPeerOutput output)
+    {
+        own.IsUndialable = false;
+        EnterMesh(directory.Fallbacks, output);
+    }
+
     private void RegisterWith(IReadOnlyList<Contact> contacts, Turn turn)
     {
         foreach (var contact in contacts)
@@ -273,13 +287,17 @@ internal sealed class LeafDuties(
         if (own.Role == PeerRole.Supernode && !table.Contains(id) && table.HasRoomFor(id) && !directory.Contains(id))
             turn.Send(load.Contact, PingFrame.Untracked);
 
-        directory.UpdateLoad(load, turn.Now);
+        // A referral reports no leaves if its sender does not know the load. That must not replace what this leaf has seen itself.
+        if (load is { PrimaryLeaves: 0, StandbyLeaves: 0 } && !own.Self.IsDialable)
+            directory.AddUnlessKnown([load.Contact], turn.Now);
+        else
+            directory.UpdateLoad(load, turn.Now);
     }
 
     private void Decide(Candidacy candidacy, IPeerOutput output)
     {
         _candidacy = null;
-        if (candidacy.IsConfirmed)
+        if (candidacy.IsConfirmed && !own.IsUndialable)
             EnterMesh(output);
         else
             own.Enter(RolePhase.Leaf, output);

@@ -123,7 +123,13 @@ public sealed class SupernodeComponent
                 ResetAutomaticStrategy(wanted.Strategy, now);
                 break;
             case StrategyChanged changed:
-                OnStrategyChanged(changed, output);
+                _strategy = changed.To;
+                _linksStayUntil = changed.LinksStayUntil;
+                break;
+            case ReachabilityMeasured measured:
+                _own.IsUndialable = measured.Reachability == OwnReachability.Leaf;
+                if (_own.IsUndialable)
+                    _directory.AddUnlessKnown(measured.Witnesses, now);
                 break;
             case MeshEntered when _own.Phase == RolePhase.Entering:
                 _supernode.Begin(turn);
@@ -131,8 +137,7 @@ public sealed class SupernodeComponent
                 break;
         }
 
-        Publish(output);
-        _leaf.ReportJoin(_supernode.Leaves, turn);
+        EndTurn(turn);
     }
 
     /// <summary>Does everything that is due.</summary>
@@ -164,8 +169,7 @@ public sealed class SupernodeComponent
             RunHeartbeatDuties(turn);
         }
 
-        Publish(output);
-        _leaf.ReportJoin(_supernode.Leaves, turn);
+        EndTurn(turn);
     }
 
     /// <summary>
@@ -194,7 +198,7 @@ public sealed class SupernodeComponent
         ArgumentNullException.ThrowIfNull(output);
         var turn = new Turn(_neighbours, now, output);
         _neighbours.Table = table;
-        if (last.Role == PeerRole.Supernode || _settings.IsPermanent || !StrategyPlans.HasRoles(strategy))
+        if (!_own.IsUndialable && (last.Role == PeerRole.Supernode || _settings.IsPermanent || !StrategyPlans.HasRoles(strategy)))
             ResumeAsSupernode(last, strategy, seeds, turn);
         else
             BeginAsLeaf(last, strategy, seeds, turn);
@@ -325,13 +329,36 @@ public sealed class SupernodeComponent
         _automatic.Begin(now);
     }
 
-    private void OnStrategyChanged(StrategyChanged changed, IPeerOutput output)
+    private void EndTurn(Turn turn)
     {
-        _strategy = changed.To;
-        _linksStayUntil = changed.LinksStayUntil;
-        if (HasRoles)
-            return;
+        var hasStarted = _nextHeartbeat != Instant.Never;
+        if (hasStarted && _own.IsUndialable)
+            BecomeLeaf(turn);
+        else if (hasStarted && !HasRoles)
+            BecomeServer(turn.Output);
+        else
+            _own.SetAddress(isWithheld: false, turn.Output);
 
+        Publish(turn.Output);
+        _leaf.ReportJoin(_supernode.Leaves, turn);
+    }
+
+    /// <summary>Takes the next step for a peer that cannot be dialled. It stays a server until a supernode has accepted it.</summary>
+    private void BecomeLeaf(Turn turn)
+    {
+        if (_own.Phase == RolePhase.Supernode)
+        {
+            _own.Enter(RolePhase.SteppingDown, turn.Output);
+            _leaf.SeekSupernodes(turn);
+        }
+        else if (_own.Phase == RolePhase.Leaf)
+        {
+            _own.SetAddress(isWithheld: true, turn.Output);
+        }
+    }
+
+    private void BecomeServer(IPeerOutput output)
+    {
         if (_own.Phase == RolePhase.SteppingDown)
             _own.Enter(RolePhase.Supernode, output);
         else if (_own.Phase is RolePhase.Leaf or RolePhase.Applying)

@@ -57,7 +57,10 @@ internal sealed class SupernodeDirectory
         if (_known.Count >= MaxKnown && !_known.ContainsKey(load.Contact.Id))
             _known.Remove(_known.MinBy(known => (known.Value.UpdatedAt, known.Key)).Key);
 
-        _known[load.Contact.Id] = new Entry(load.Contact, load.PrimaryLeaves, load.StandbyLeaves, score, supernodes, now);
+        _known[load.Contact.Id] = new Entry(load.Contact, load.PrimaryLeaves, load.StandbyLeaves, score, supernodes, now)
+        {
+            FullUntil = _known.GetValueOrDefault(load.Contact.Id)?.FullUntil ?? Instant.Zero,
+        };
         _former.RemoveAll(former => former.Id == load.Contact.Id);
     }
 
@@ -66,6 +69,25 @@ internal sealed class SupernodeDirectory
     {
         _known.TryGetValue(load.Contact.Id, out var known);
         Update(load, known?.Score ?? 0, known?.Supernodes ?? 0, now);
+    }
+
+    /// <summary>Adds peers that accept leaves. They count as idle until they report their load.</summary>
+    public void AddUnlessKnown(IEnumerable<Contact> contacts, Instant now)
+    {
+        foreach (var contact in contacts.Where(contact => !Contains(contact.Id)))
+            UpdateLoad(new SupernodeLoad(contact, PrimaryLeaves: 0, StandbyLeaves: 0), now);
+    }
+
+    /// <summary>Returns the last reported load of a peer. One that has reported none counts as idle.</summary>
+    public SupernodeLoad LoadOf(Contact contact) => _known.GetValueOrDefault(contact.Id) is { } known
+        ? new SupernodeLoad(contact, known.PrimaryLeaves, known.StandbyLeaves)
+        : new SupernodeLoad(contact, PrimaryLeaves: 0, StandbyLeaves: 0);
+
+    /// <summary>Records that a supernode has refused this leaf. Its load does not show that, because each has its own limit.</summary>
+    public void MarkFull(in PeerId id, Instant until)
+    {
+        if (_known.TryGetValue(id, out var known))
+            _known[id] = known with { FullUntil = until };
     }
 
     /// <summary>Counts a leaf that was referred to a supernode and will soon attach to it.</summary>
@@ -148,5 +170,9 @@ internal sealed class SupernodeDirectory
     /// <param name="Score">Its score, or 0 if unknown.</param>
     /// <param name="Supernodes">Its estimate of the number of supernodes, or 0 if unknown.</param>
     /// <param name="UpdatedAt">The time of the last update.</param>
-    public sealed record Entry(Contact Contact, int PrimaryLeaves, int StandbyLeaves, float Score, int Supernodes, Instant UpdatedAt);
+    public sealed record Entry(Contact Contact, int PrimaryLeaves, int StandbyLeaves, float Score, int Supernodes, Instant UpdatedAt)
+    {
+        /// <inheritdoc cref="Attachment.FullUntil"/>
+        public Instant FullUntil { get; init; }
+    }
 }

@@ -191,20 +191,20 @@ internal sealed class SupernodeDuties(
     }
 
     /// <summary>
-    /// Lists the supernodes that a leaf can fail over to. Under a strategy without roles no peer announces itself as a supernode, but every
-    /// peer accepts a leaf that cannot be dialled. The list then contains neighbours. It always names the closest ones, so that few peers
-    /// have to start a supernode role for the leaf.
+    /// Lists the supernodes that a leaf can move to. Under a strategy without roles, every peer accepts a leaf that cannot be dialled, but
+    /// announces itself only once it has one. So the list also names the contacts closest to the leaf's id, which spreads leaves as evenly
+    /// as their ids. A full supernode adds a random contact, so that the leaf can find any peer that has room.
     /// </summary>
     private IReadOnlyList<SupernodeLoad> ReferralsFor(Contact leaf, bool hasRoles)
     {
         var known = directory.ChooseReferrals(leaf.Id, directory.FreshSince, random);
-        var wanted = Math.Min(settings.SupernodesPerLeaf - 1, MaxNeighbourReferrals);
-        if (hasRoles || leaf.IsDialable || known.Count >= wanted)
+        var isFull = Leaves.PrimaryCount >= settings.MaxLeaves;
+        if ((hasRoles && !isFull) || neighbours.Table.Count == 0)
             return known;
 
-        var nearby = neighbours.Table.Closest(own.Self.Id, wanted, skipSuspects: true)
-            .Select(contact => new SupernodeLoad(contact, PrimaryLeaves: 0, StandbyLeaves: 0));
-        return [.. known.Concat(nearby).DistinctBy(load => load.Contact.Id).Take(wanted)];
+        var contacts = neighbours.Table.Closest(leaf.Id, MaxNeighbourReferrals, skipSuspects: true).Concat(isFull ? [DrawAny()] : []);
+        var referrals = known.Take(isFull ? known.Count : 1).Concat(contacts.Select(directory.LoadOf));
+        return [.. referrals.Where(load => load.Contact.Id != leaf.Id).DistinctBy(load => load.Contact.Id)];
     }
 
     /// <summary>
@@ -234,21 +234,21 @@ internal sealed class SupernodeDuties(
     /// </summary>
     private Contact DrawFromTable()
     {
-        var drawn = Draw();
+        var drawn = DrawAny();
         for (var tries = 1; tries < MaxDraws && !neighbours.HasLink(drawn.Id); tries++)
-            drawn = Draw();
+            drawn = DrawAny();
 
         return drawn;
+    }
 
-        Contact Draw()
-        {
-            var table = neighbours.Table;
-            var index = random.Next(table.Count);
-            var bucket = table.LowestBucket;
-            while (index >= table.Bucket(bucket).Length)
-                index -= table.Bucket(bucket++).Length;
+    private Contact DrawAny()
+    {
+        var table = neighbours.Table;
+        var index = random.Next(table.Count);
+        var bucket = table.LowestBucket;
+        while (index >= table.Bucket(bucket).Length)
+            index -= table.Bucket(bucket++).Length;
 
-            return table.Bucket(bucket)[index].Contact;
-        }
+        return table.Bucket(bucket)[index].Contact;
     }
 }

@@ -128,6 +128,10 @@ public static class FrameCodec
                 return Head(EncodeMessage(FrameKind.Log, log.Message));
             case SessionFrame session:
                 return Head(EncodeMessage(FrameKind.Session, session.Packet));
+            case DialBackFrame request:
+                return Head(EncodeMessage(FrameKind.DialBack, request.ToMessage()));
+            case DialBackResultFrame result:
+                return Head(EncodeMessage(FrameKind.DialBackResult, result.ToMessage()));
             default:
                 throw new ArgumentException($"The frame type {frame.GetType().Name} cannot be encoded.", nameof(frame));
         }
@@ -247,6 +251,10 @@ public static class FrameCodec
                 return DecodeMessage(encoded, LogMessage.Parser, LogFrame.FromMessage, out frame);
             case FrameKind.Session:
                 return DecodeMessage(encoded, SessionPacket.Parser, static packet => new SessionFrame(packet), out frame);
+            case FrameKind.DialBack:
+                return DecodeMessage(encoded, DialBack.Parser, DialBackFrame.FromMessage, out frame);
+            case FrameKind.DialBackResult:
+                return DecodeMessage(encoded, DialBackResult.Parser, DialBackResultFrame.FromMessage, out frame);
             default:
                 return FrameError.UnknownKind;
         }

@@ -109,4 +109,10 @@ public enum FrameKind : byte
     /// Subscriptions, and objects addressed to subscribers. Protobuf. Sent only to peers that advertise support in their hello.
     /// </summary>
     Session = 37,
+
+    /// <summary>Asks the receiver to dial the sender. Protobuf. Sent only to peers that advertise support in their hello.</summary>
+    DialBack = 38,
+
+    /// <summary>Answers a DialBack. Protobuf.</summary>
+    DialBackResult = 39,
 }

@@ -63,7 +63,10 @@ internal enum LinkAbilities : ulong
     /// <summary>The log's requests for durable topics.</summary>
     DurableTopics = 256,
 
-    All = Packs | Log | Sessions | HandOver | Steering | LateAcks | Summaries | DurableTopics,
+    /// <summary><see cref="DialBackFrame"/>. Peers without this flag are no witnesses.</summary>
+    DialBack = 512,
+
+    All = Packs | Log | Sessions | HandOver | Steering | LateAcks | Summaries | DurableTopics | DialBack,
 
     /// <summary>
     /// Broadcasts without a signature, from other members of a <see cref="Broadcast.Signatures.ClosedCluster"/>. It depends on settings, so

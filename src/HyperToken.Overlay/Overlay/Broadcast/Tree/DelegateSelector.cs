@@ -22,6 +22,12 @@ internal static class DelegateSelector
     /// <summary>A contact in another region counts as this many times as far away: round trips alone do not tell zones apart.</summary>
     private const double ForeignFactor = 1_000;
 
+    /// <summary>
+    /// Where <see cref="TreeLinks"/> keeps links open, a contact without one counts as this many times as far away. Everything behind it
+    /// would wait for the handshake, which only a much lower load is worth.
+    /// </summary>
+    private const double UnlinkedFactor = 100;
+
     /// <summary>Returns the delegate, or null if no candidate is trusted.</summary>
     /// <param name="candidates">The contacts in the subtree.</param>
     /// <param name="settings">The number of contacts to compare, and the cost of opening a link.</param>
@@ -32,6 +38,20 @@ internal static class DelegateSelector
     public static Contact? Choose(
         ReadOnlySpan<Candidate> candidates, TreeSettings settings, Turn turn, RandomSource random, NeighbourScores scores, bool isCongested)
     {
+        var unlinkedFactor = turn.Neighbours.TreeLinks is null ? 1 + settings.DialRoundTrips : UnlinkedFactor;
+        return Choose(candidates, settings.DelegateSample, unlinkedFactor, turn, random, scores, isCongested);
+    }
+
+    /// <summary>Like the other overload, with any preference for the contacts that have an open link.</summary>
+    public static Contact? Choose(
+        ReadOnlySpan<Candidate> candidates,
+        int sampleSize,
+        double unlinkedFactor,
+        Turn turn,
+        RandomSource random,
+        NeighbourScores scores,
+        bool isCongested)
+    {
         Contact? best = null;
         var bestMicros = double.MaxValue;
         var ties = 0;
@@ -40,7 +60,7 @@ internal static class DelegateSelector
             left += candidate.Trust == Trust.Trusted ? 1 : 0;
 
         // Selection sampling (Knuth, algorithm S): every trusted candidate has the same chance.
-        var wanted = Math.Min(settings.DelegateSample, left);
+        var wanted = Math.Min(sampleSize, left);
         foreach (ref readonly var candidate in candidates)
         {
             if (wanted == 0)
@@ -50,8 +70,8 @@ internal static class DelegateSelector
 
             wanted--;
             var micros = (isCongested ? 1 : candidate.RoundTripMicros) * LoadFactor(candidate.Load);
-            if (settings.DialRoundTrips > 0 && !turn.Neighbours.HasLink(candidate.Contact.Id))
-                micros *= 1 + settings.DialRoundTrips;
+            if (unlinkedFactor > 1 && !turn.Neighbours.HasLink(candidate.Contact.Id))
+                micros *= unlinkedFactor;
             if (turn.Neighbours.Region.IsForeign(candidate.Contact))
                 micros *= ForeignFactor;
             if (scores.Count > 0)

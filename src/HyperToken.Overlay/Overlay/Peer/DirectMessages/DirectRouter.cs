@@ -9,9 +9,9 @@ namespace HyperToken.Overlay.Peer;
 /// <summary>
 /// Delivers a message to one peer. The message goes straight to the target if it is known, otherwise to the closest known contact, which
 /// does the same. Each hop is strictly closer to the target than the one before, so a message never loops. The outcome travels back along
-/// the same path. If a hop cannot be reached, the next closest contact takes its place. If the target is a leaf with a
-/// <see cref="LocateRecord"/>, the closest peer hands the message to the supernodes that the record names. If nobody knows the target and
-/// locate records are in use, the sender tries once more later, because the target may just be joining.
+/// the same path. If a hop cannot be reached, the next closest contact takes its place. If the target is a leaf or behind a firewall, the
+/// <see cref="Peer.LeafRouter"/> of the closest peer finds the last hop. If nobody knows the target, the sender tries once more later,
+/// because the target may just be joining.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class DirectRouter : IPeerFeature
@@ -26,6 +26,7 @@ public sealed class DirectRouter : IPeerFeature
     // Allocated on first use: most simulated peers never route a message.
     private PendingRoutes? _routes;
     private DirectReceiver? _receiver;
+    private LeafRouter? _leafRouter;
 
     /// <summary>Creates a router. It shares the memory of message ids with the rest of the peer.</summary>
     public DirectRouter(PeerId self, PeerSettings settings, SeenCache seen, PeerCounters counters)
@@ -37,14 +38,19 @@ public sealed class DirectRouter : IPeerFeature
     }
 
     /// <summary>The time at which <see cref="Advance"/> has to be called next.</summary>
-    public Instant NextDeadline => Instant.EarliestOf(
-        _routes?.NextDeadline ?? Instant.Never, LeafRouter?.NextDeadline ?? Instant.Never, _receiver?.NextDeadline ?? Instant.Never);
+    public Instant NextDeadline => Instant.Min(_routes?.NextDeadline ?? Instant.Never, _receiver?.NextDeadline ?? Instant.Never);
 
     /// <summary>The number of messages in flight through this peer.</summary>
     public int Count => _routes?.Count ?? 0;
 
-    /// <summary>Delivers messages to leaves. Null if the network has no locate records.</summary>
-    internal LeafRouter? LeafRouter { get; set; }
+    /// <summary>Finds leaves. A router without it routes only by id.</summary>
+    internal RecordExchange? Records { private get; init; }
+
+    internal LeafRouter? LeafRouter
+    {
+        get => _leafRouter ??= Records is null ? null : new LeafRouter(_self, Records.Locator);
+        set => _leafRouter = value;
+    }
 
     /// <summary>
     /// Handles the outcome of a chunk of this peer. The router has forgotten the chunk by then, so the handler may send more.
@@ -67,6 +73,12 @@ public sealed class DirectRouter : IPeerFeature
     private bool IsFull => Count >= _settings.MaxRoutes;
 
     private IPeerFeature Feature => this;
+
+    /// <summary>A firewall drops a dial silently. So another contact is tried long before the dial times out.</summary>
+    private TimeSpan DialWait => _settings.RouteTimeout / 10;
+
+    /// <summary>A peer to which a message is handed over has only one hop left, so it answers soon or never.</summary>
+    private TimeSpan HandOverWait => _settings.RouteTimeout / 5;
 
     /// <summary>Sends a message from this peer. A <see cref="SendCompleted"/> signal reports the outcome.</summary>
     public void Send(EnvelopeBody body, PeerNeighbours neighbours, Instant now, IPeerOutput output)
@@ -99,9 +111,6 @@ public sealed class DirectRouter : IPeerFeature
     /// <summary>Does everything that is due.</summary>
     public void Advance(PeerNeighbours neighbours, Instant now, IPeerOutput output) =>
         Feature.Advance(new Turn(neighbours, now, output));
-
-    /// <summary>Starts to find leaves by their locate records.</summary>
-    internal void UseRecords(LeafLocator locator) => LeafRouter ??= new LeafRouter(_self, locator, _settings, _counters);
 
     /// <summary>Sends a message from this peer. A <see cref="SendCompleted"/> signal reports the outcome.</summary>
     internal void Send(EnvelopeBody body, Turn turn)
@@ -148,20 +157,27 @@ public sealed class DirectRouter : IPeerFeature
         return true;
     }
 
-    /// <summary>
-    /// Processes an outcome on its way back. Only the contact that the message was sent to last may report a failure. Earlier ones may
-    /// still report a delivery if a supernode of the target has timed out.
-    /// </summary>
+    /// <summary>Processes an outcome on its way back. Each contact that the message was sent to may report one.</summary>
     private void OnResult(Contact from, RouteResultFrame frame, Turn turn)
     {
-        var isDelivered = frame.Outcome == RouteOutcome.Delivered;
-        if (Find(frame.Id) is not { } route
-            || (route.LastTried?.Id != from.Id && !(isDelivered && route.LeafDelivery is { WasSilent: true } && route.HasTried(from))))
+        if (Find(frame.Id) is not { } route || !route.Unanswered.Remove(from.Id))
+        {
             _counters.UnmatchedReplies++;
-        else if (isDelivered)
+        }
+        else if (frame.Outcome == RouteOutcome.Delivered)
+        {
             Close(route, SendOutcome.Delivered, turn);
+        }
+        else if (from.Id == route.Frame.Target && route.Unanswered.Count == 0)
+        {
+            // The target has refused the message, so another way to it would not help.
+            Close(route, SendOutcome.NoRoute, turn);
+        }
         else
-            TryNext(route, turn);
+        {
+            route.WasReturned = true;
+            OnHopFailed(route, from, turn);
+        }
 
         // Messages wait to be signed as a batch only while others are in flight. Sign now if all of this peer's messages are waiting.
         if (OwnCount <= Signer?.Waiting)
@@ -171,16 +187,16 @@ public sealed class DirectRouter : IPeerFeature
     /// <summary>Tries the next contact because the last one could not be reached.</summary>
     void IPeerFeature.OnSendFailed(Contact contact, Frame frame, Turn turn)
     {
-        if (frame is RouteFrame message && Find(message.Id) is { } route && route.LastTried?.Id == contact.Id)
-            TryNext(route, turn);
+        if (frame is RouteFrame message && Find(message.Id) is { } route && route.Unanswered.Remove(contact.Id))
+            OnHopFailed(route, contact, turn);
     }
 
     /// <summary>Gives up messages that are past their deadline, and tries other contacts where one was silent for too long.</summary>
     void IPeerFeature.Advance(Turn turn)
     {
         _receiver?.Advance(turn.Now);
-        while (LeafRouter?.TakeTimedOut(turn.Now) is { } silent)
-            TryNext(silent, turn);
+        while (_routes?.TakeDueNextTry(turn.Now) is { } waiting)
+            OnHopSilent(waiting, turn);
 
         while (_routes?.TakeDueRetry(turn.Now) is { } retry)
             TryNext(retry, turn);
@@ -196,7 +212,7 @@ public sealed class DirectRouter : IPeerFeature
     /// <summary>Continues with the messages that waited for the result of a search for their leaf.</summary>
     internal void OnLeafLocated(LocateResult located, Turn turn)
     {
-        foreach (var route in LeafRouter?.TakeLocated(located) ?? [])
+        foreach (var route in _leafRouter?.TakeLocated(located) ?? [])
             TryNext(route, turn);
     }
 
@@ -216,27 +232,69 @@ public sealed class DirectRouter : IPeerFeature
         TryNext(route, turn);
     }
 
+    private void OnHopFailed(Route route, Contact contact, Turn turn)
+    {
+        if (route.Awaited?.Id == contact.Id || route.IsExhausted)
+            TryNext(route, turn);
+    }
+
+    private void OnHopSilent(Route route, Turn turn)
+    {
+        if (route.IsDialling && turn.Neighbours.HasLink(route.Awaited!.Id))
+            LimitWait(route, turn);
+        else
+            TryNext(route, turn);
+    }
+
     private void TryNext(Route route, Turn turn)
     {
-        if (route.LeafDelivery is null && route.Tried.Count < MaxAttempts && NextHop(route, turn.Neighbours) is { } next)
+        route.StopWaiting();
+        if (route.LeafDelivery is null && route.TriedCount < MaxAttempts && NextHop(route, turn.Neighbours) is { } next)
         {
-            route.Tried.Add(next);
-            turn.Send(next, route.Frame);
+            Forward(route, next, turn);
         }
-        else if (LeafRouter?.TryNextSupernode(route, turn) != true && !TryScheduleRetry(route, turn.Now))
+        else if (LeafRouter?.NextSupernode(route, turn) is { } supernode)
         {
-            Close(route, SendOutcome.NoRoute, turn);
+            _counters.RoutesHandedOver++;
+            Forward(route, supernode, turn);
         }
+        else if (LeafRouter?.TrySearch(route, turn) != true)
+        {
+            // A contact that has not answered may still deliver the message.
+            route.IsExhausted = true;
+            if (route.Unanswered.Count == 0 && !TryScheduleRetry(route, turn))
+                Close(route, SendOutcome.NoRoute, turn);
+        }
+    }
+
+    private void Forward(Route route, Contact to, Turn turn)
+    {
+        route.IsExhausted = false;
+        route.OnSent(to);
+        LimitWait(route, turn);
+        turn.Send(to, route.Frame);
+    }
+
+    private void LimitWait(Route route, Turn turn)
+    {
+        route.IsDialling = !turn.Neighbours.HasLink(route.Awaited!.Id);
+        if (route.IsDialling || route.LeafDelivery is not null)
+            _routes!.ScheduleNextTry(route, turn.Now + (route.IsDialling ? DialWait : HandOverWait));
     }
 
     /// <summary>
     /// Schedules a second attempt for a message of this peer. The locate record of a leaf that has just joined is stored with a
     /// short delay, and a response to the leaf's first message must not fail because of it.
     /// </summary>
-    private bool TryScheduleRetry(Route route, Instant now)
+    private bool TryScheduleRetry(Route route, Turn turn)
     {
-        var retryAt = now + (_settings.RouteTimeout / 2);
-        if (LeafRouter is null || route.From is not null || route.RetryAt != Instant.Never || retryAt >= route.Deadline)
+        var retryAt = turn.Now + (_settings.RouteTimeout / 2);
+        var isAlone = turn.Neighbours is { Role: null, Table.Count: 0 };
+        if (LeafRouter is null || isAlone || route.From is not null || route.RetryAt != Instant.Never || retryAt >= route.Deadline)
+            return false;
+
+        // The ChunkSender repeats chunks itself.
+        if (route.Frame.Envelope.TryOpen(out var body) && body.Chunk is not null)
             return false;
 
         _routes!.ScheduleRetry(route, retryAt);
@@ -287,7 +345,7 @@ public sealed class DirectRouter : IPeerFeature
     private void Forget(Route route)
     {
         _routes!.Remove(route);
-        LeafRouter?.Forget(route);
+        _leafRouter?.Forget(route);
     }
 
     private void Complete(Route route, SendOutcome outcome, Turn turn)

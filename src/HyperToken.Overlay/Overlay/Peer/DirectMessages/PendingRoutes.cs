@@ -12,6 +12,9 @@ internal sealed class PendingRoutes(int maxRoutes)
     private readonly Queue<Route> _deadlines = [];
     private readonly Queue<Route> _retries = [];
 
+    // An entry counts only while its time is the route's NextTryAt.
+    private readonly PriorityQueue<Route, long> _nextTries = new();
+
     public int Count => _routes.Count;
 
     /// <summary>The number of messages whose origin is this peer.</summary>
@@ -20,8 +23,9 @@ internal sealed class PendingRoutes(int maxRoutes)
     /// <summary>The number of deadlines in the queue, including those of ended messages.</summary>
     public int DeadlineCount => _deadlines.Count;
 
-    public Instant NextDeadline => Instant.Min(
+    public Instant NextDeadline => Instant.EarliestOf(
         _deadlines.TryPeek(out var oldest) ? oldest.Deadline : Instant.Never,
+        PeekNextTry()?.NextTryAt ?? Instant.Never,
         _retries.TryPeek(out var retry) ? retry.RetryAt : Instant.Never);
 
     public Route? Find(MessageId id) => _routes.GetValueOrDefault(id);
@@ -37,6 +41,23 @@ internal sealed class PendingRoutes(int maxRoutes)
     {
         route.ScheduleRetry(at);
         _retries.Enqueue(route);
+    }
+
+    /// <summary>Limits the wait for the contact that a message was just sent to.</summary>
+    public void ScheduleNextTry(Route route, Instant at)
+    {
+        route.NextTryAt = at;
+        _nextTries.Enqueue(route, at.Micros);
+    }
+
+    /// <summary>Returns the next message that has waited long enough for its contact, or null.</summary>
+    public Route? TakeDueNextTry(Instant now)
+    {
+        if (PeekNextTry() is not { } route || route.NextTryAt > now)
+            return null;
+
+        route.NextTryAt = Instant.Never;
+        return route;
     }
 
     /// <summary>Dequeues the next retry that is due, or returns null.</summary>
@@ -59,5 +80,18 @@ internal sealed class PendingRoutes(int maxRoutes)
         var open = _deadlines.Where(kept => !kept.HasEnded).ToList();
         _deadlines.Clear();
         open.ForEach(_deadlines.Enqueue);
+    }
+
+    private Route? PeekNextTry()
+    {
+        while (_nextTries.TryPeek(out var route, out var micros))
+        {
+            if (!route.HasEnded && route.NextTryAt.Micros == micros)
+                return route;
+
+            _nextTries.Dequeue();
+        }
+
+        return null;
     }
 }

@@ -6,6 +6,8 @@ namespace HyperToken.Overlay.Peer;
 /// <summary>A direct message in flight: its frame, the contact it came from (null for this peer) and the contacts tried so far.</summary>
 internal sealed class Route(RouteFrame frame, Contact? from, Instant deadline)
 {
+    private readonly List<Contact> _tried = [];
+
     public RouteFrame Frame { get; } = frame;
 
     public Contact? From { get; } = from;
@@ -14,9 +16,25 @@ internal sealed class Route(RouteFrame frame, Contact? from, Instant deadline)
 
     public bool HasEnded { get; set; }
 
-    public List<Contact> Tried { get; } = [];
+    public int TriedCount => _tried.Count;
 
-    public Contact? LastTried => Tried.Count == 0 ? null : Tried[^1];
+    /// <summary>The contacts that were tried and have reported nothing. Each of them may still deliver the message.</summary>
+    public List<PeerId> Unanswered { get; } = [];
+
+    /// <summary>The contact that the message was sent to last, until it answers or another one is tried.</summary>
+    public Contact? Awaited { get; private set; }
+
+    /// <summary>Whether the link to <see cref="Awaited"/> had to be opened first.</summary>
+    public bool IsDialling { get; set; }
+
+    /// <summary>The time at which another contact is tried instead of <see cref="Awaited"/>, if any.</summary>
+    public Instant NextTryAt { get; set; } = Instant.Never;
+
+    /// <summary>Whether a peer closer to the target has reported that it found no route.</summary>
+    public bool WasReturned { get; set; }
+
+    /// <summary>Whether nobody is left to try.</summary>
+    public bool IsExhausted { get; set; }
 
     /// <summary>The delivery through the supernodes of a target that is a leaf, or null while the message is still routed by id.</summary>
     public LeafDelivery? LeafDelivery { get; set; }
@@ -24,13 +42,27 @@ internal sealed class Route(RouteFrame frame, Contact? from, Instant deadline)
     /// <summary>The time of the second attempt, or <see cref="Instant.Never"/> if none is scheduled.</summary>
     public Instant RetryAt { get; private set; } = Instant.Never;
 
+    public void OnSent(Contact to)
+    {
+        _tried.Add(to);
+        Unanswered.Add(to.Id);
+        Awaited = to;
+    }
+
+    public void StopWaiting()
+    {
+        Awaited = null;
+        NextTryAt = Instant.Never;
+    }
+
     /// <summary>Schedules the second attempt and forgets the contacts tried, because they may know the target by then.</summary>
     public void ScheduleRetry(Instant at)
     {
         RetryAt = at;
         LeafDelivery = null;
-        Tried.Clear();
+        IsExhausted = false;
+        _tried.Clear();
     }
 
-    public bool HasTried(Contact contact) => Tried.Exists(tried => tried.Id == contact.Id);
+    public bool HasTried(Contact contact) => _tried.Exists(tried => tried.Id == contact.Id);
 }

@@ -52,6 +52,11 @@ public sealed class RoutingTableComponent
         set => _table.OwnAddress = value;
     }
 
+    /// <summary>
+    /// Whether opening a link takes time. The first exchange with a contact then says little about its round trip, so a ping follows.
+    /// </summary>
+    internal bool AreLinksCostly { get; init; }
+
     private Instant SnapshotDue => _snapshots.DueAt(_table);
 
     /// <summary>
@@ -164,7 +169,7 @@ public sealed class RoutingTableComponent
 
     /// <summary>
     /// Whether a failure concerns an old address. Other peers may still spread an address that the contact has left, so a
-    /// failure there says nothing about the contact.
+    /// failure there says nothing about the contact. A newer record without an address is that of a leaf, and does count.
     /// </summary>
     private bool IsAtAnotherAddress(PeerSignal signal)
     {
@@ -176,7 +181,8 @@ public sealed class RoutingTableComponent
         };
         return failed.Address != Contact.InProcessAddress
             && _snapshots.Latest.Find(failed.Id) is { } known
-            && known.Address != failed.Address;
+            && known.Address != failed.Address
+            && (failed.IsDialable || failed.Sequence < known.Sequence);
     }
 
     private void BecomeLeaf(Instant now, IPeerOutput output)
@@ -223,6 +229,8 @@ public sealed class RoutingTableComponent
             case SeenOutcome.Added:
                 _snapshots.MarkUrgent();
                 output.Signal(new ContactAdded(contact));
+                if (AreLinksCostly)
+                    _probes.Ping(contact, now, output);
                 break;
             case SeenOutcome.Waiting:
                 // Ping before evicting: a newcomer gets a place only if the least recently seen contact does not answer.

@@ -40,7 +40,7 @@ internal sealed class SeenContacts
     public void OnFrame(Contact from, Frame frame, bool hasRoutingTable, Turn turn)
     {
         // The sender is leaving the routing tables, so it must not be added to one because of this frame.
-        if (frame is GoodbyeFrame or AnnounceFrame { Role: not PeerRole.Supernode })
+        if (frame is GoodbyeFrame or AnnounceFrame { Role: not PeerRole.Supernode } or HelloFrame { Contact.IsDialable: false })
             Forget(from.Id);
         else if (hasRoutingTable)
             Record(from, turn);
@@ -83,7 +83,11 @@ internal sealed class SeenContacts
     }
 
     /// <summary>Forgets a contact that has left, so that its return is reported immediately.</summary>
-    public void Forget(in PeerId contact) => _reportedImmediately?.Remove(contact);
+    public void Forget(in PeerId contact)
+    {
+        _reportedImmediately?.Remove(contact);
+        _waiting.Remove(contact);
+    }
 
     public void Advance(Turn turn)
     {
@@ -147,6 +151,20 @@ internal struct ContactSample
 
         _contacts[Count++] = contact;
         return true;
+    }
+
+    /// <summary>Removes every record of a peer.</summary>
+    public void Remove(in PeerId id)
+    {
+        var kept = 0;
+        foreach (var contact in _contacts.AsSpan(0, Count))
+        {
+            if (contact.Id != id)
+                _contacts![kept++] = contact;
+        }
+
+        _contacts.AsSpan(kept, Count - kept).Clear();
+        Count = kept;
     }
 
     /// <summary>Returns the contacts in a new array and empties the list.</summary>

@@ -26,6 +26,9 @@ internal sealed class OwnRole(Contact self)
     /// <summary>Whether the peer's measured upload capacity is below the minimum bandwidth of a supernode.</summary>
     public bool HasSlowUplink { get; set; }
 
+    /// <summary>Whether the peer has to be a leaf under any strategy, because others have failed to dial it.</summary>
+    public bool IsUndialable { get; set; } = self.WithheldAddress is not null;
+
     /// <summary>Whether the peer's role, supernodes or leaves have changed since they were last published.</summary>
     public bool HasChanged { get; set; }
 
@@ -52,6 +55,16 @@ internal sealed class OwnRole(Contact self)
     public void SetMode(ContactMode mode, IPeerOutput output)
     {
         Self = Self.With(mode);
+        output.Signal(new SelfChanged(Self));
+    }
+
+    /// <summary>Leaves the address out of a leaf's record, or puts it back. No peer of any release promotes a leaf without one.</summary>
+    public void SetAddress(bool isWithheld, IPeerOutput output)
+    {
+        if (isWithheld == (Self.WithheldAddress is not null))
+            return;
+
+        Self = Self.WithAddress(isWithheld);
         output.Signal(new SelfChanged(Self));
     }
 }

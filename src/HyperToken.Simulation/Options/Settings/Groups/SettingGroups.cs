@@ -18,7 +18,7 @@ internal static class NetworkSettings
         make.Choice(
             "topology",
             "Structure of the network: naive is a full mesh of up to 5000 peers, kademlia uses routing tables, supernode attaches "
-                + "leaves to supernodes, hybrid is like supernode but can also locate leaves by id, and auto chooses by size",
+                + "leaves to supernodes, hybrid is the same but its lookups locate leaves, and auto chooses by size",
             o => o.Topology,
             (o, topology) => o with { Topology = topology }),
         make.ChoiceOrDefault(

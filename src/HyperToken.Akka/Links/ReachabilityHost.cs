@@ -1,0 +1,57 @@
+using Akka.Actor;
+using Akka.Event;
+using HyperToken.Links.Sockets;
+using HyperToken.Overlay.Peer;
+using HyperToken.Overlay.Wire;
+using HyperToken.Peers;
+
+namespace HyperToken.Links;
+
+/// <summary>Dials back the neighbours that ask for it, and tells the operator whether this peer can be dialled.</summary>
+internal sealed class ReachabilityHost(PeerBlueprint blueprint, IActorRef peer, ILoggingAdapter log)
+{
+    private OwnReachability _logged = OwnReachability.Dialable;
+    private bool _hasWarned;
+
+    public void DialBack(DialBackWanted wanted, ILink? link)
+    {
+        var outcome = link is StreamLink { IsInProcess: false } stream && blueprint.Memory.Authentication is { } authentication
+            ? new DialBacks(authentication, blueprint.Settings.Link, blueprint.Self.Address)
+                .TryAsync(wanted.Asker.Id, stream.RemoteName, wanted.Request.Address)
+            : Task.FromResult(DialBackOutcome.Declined);
+        _ = outcome.PipeTo(peer, success: Ended, failure: cause =>
+        {
+            log.Debug("{Peer} could not be dialled back: {Cause}", wanted.Asker, cause.Message);
+            return Ended(DialBackOutcome.Declined);
+        });
+
+        object Ended(DialBackOutcome result) => new SignalMessage(new DialBackEnded(wanted, result));
+    }
+
+    /// <summary>Warns once. A laptop may change its network many times, so later changes are only information.</summary>
+    public void OnMeasured(ReachabilityMeasured measured)
+    {
+        if (measured.Reachability == _logged)
+            return;
+
+        _logged = measured.Reachability;
+        var id = blueprint.Self.Id.ShortId;
+        var address = blueprint.Self.Address;
+        if (_logged == OwnReachability.Dialable)
+        {
+            log.Info("Peer {Peer} can be dialled at {Address} again", id, address);
+            return;
+        }
+
+        var consequence = _logged == OwnReachability.Leaf
+            ? "It works as a leaf until they can"
+            : "It keeps state for others, so it stays a server, and they reach it over the links that it opens";
+        log.Log(
+            _hasWarned ? LogLevel.InfoLevel : LogLevel.WarningLevel,
+            cause: null,
+            "Other peers cannot dial peer {Peer} at {Address}: it is behind NAT or a firewall. {Consequence}. "
+            + "To change that, forward the port and advertise the public address",
+            id, address, consequence);
+        _hasWarned = true;
+    }
+}

@@ -1,0 +1,55 @@
+using HyperToken.Simulation.Options;
+using HyperToken.Simulation.Reports;
+using HyperToken.Simulation.Results;
+using HyperToken.Simulation.Runs;
+
+namespace HyperToken.Simulation.Tests.Runs;
+
+public sealed class InternetTests
+{
+    private static readonly SimulationOptions Live = new() { Peers = 150, MaxLinks = 128, DialCost = true, Threads = 1 };
+
+    [Fact]
+    public void Peers_behind_NAT_should_become_leaves_that_spread_and_are_reached()
+    {
+        var result = Run(Live with { Nat = 0.8, Sends = 200, Claims = 5 });
+
+        Assert.InRange(result.Roles!.Supernodes, 20, 45);
+        Assert.InRange(result.Roles.MaxLeavesOverMean!.Value, 1, 2);
+        Assert.Equal((200, 0), (result.Sends!.Count, result.Sends.Failed));
+        Assert.InRange(result.Claims!.KeepersAvg, 20, 45);
+        Assert.Equal(1, result.DeliveryRate);
+        Assert.InRange(result.CopiesPerPeer!.Value, 1, 1.05);
+    }
+
+    [Fact]
+    public void Sends_should_arrive_although_a_tenth_of_the_pairs_cannot_connect()
+    {
+        var result = Run(Live with { Peers = 60, BlockedPairs = 0.1, Sends = 300 });
+
+        Assert.Equal((300, 0), (result.Sends!.Count, result.Sends.Failed));
+        Assert.Equal(1, result.DeliveryRate);
+    }
+
+    [Fact]
+    public void Broadcasts_should_not_wait_for_links_to_open()
+    {
+        var warm = Live with { Peers = 1_000, Build = NetworkBuild.Warm };
+
+        var withLimits = Run(warm).LatencyMs!.P99;
+        var free = Run(warm with { MaxLinks = null, DialCost = false }).LatencyMs!.P99;
+
+        Assert.InRange(withLimits / free, 0.5, 1.3);
+    }
+
+    [Fact]
+    public void A_report_should_say_if_links_were_free()
+    {
+        const string Notice = "add --max-links 128 --dial-cost";
+
+        Assert.Contains(Notice, SimulationReport.Format([new SimulationOptions()], [Support.Sample.Result()]));
+        Assert.DoesNotContain(Notice, SimulationReport.Format([Live], [Support.Sample.Result()]));
+    }
+
+    private static SimulationResult Run(SimulationOptions options) => new SimulationRun(options, progress: null, default).Run();
+}
