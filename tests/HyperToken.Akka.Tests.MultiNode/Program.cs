@@ -2,6 +2,7 @@ using Akka.Configuration;
 using HyperToken.MultiNode.Deployments;
 using HyperToken.MultiNode.Kit;
 using HyperToken.MultiNode.Orders;
+using HyperToken.MultiNode.PeerGroups;
 using HyperToken.MultiNode.Service;
 
 namespace HyperToken.MultiNode;
@@ -15,6 +16,8 @@ internal static class Program
             return await ConductorClient.RunNodeAsync(type, index);
         if (arguments is [ServiceProgram.Flag, var nodeName, var life, var settings])
             return await RunServiceAsync(nodeName, int.Parse(life), settings);
+        if (arguments is [PeerGroupProgram.Flag, var host, var peers, var bootstrap, var hocon])
+            return await PeerGroupProgram.RunAsync(host, int.Parse(peers), bootstrap, hocon);
         if (arguments is [ShopChecker.Flag, var logs, var until])
             return ShopChecker.Run(logs, until);
 

@@ -96,7 +96,7 @@ internal sealed class NodeProcess : IDisposable
         HasExited = true;
     }
 
-    private static NodeProcess Launch(string[] machine, string folder, string[] arguments)
+    public static NodeProcess Launch(string[] machine, string folder, string[] arguments)
     {
         string[] command = [.. machine, "dotnet", Path.Combine(folder, "hypertoken.dll"), .. arguments, "--json"];
         var start = new ProcessStartInfo(command[0], command[1..])
