@@ -37,6 +37,8 @@ public sealed class FrameMessageTests
     public void A_digest_should_name_at_most_1024_streams()
     {
         Assert.Equal(FrameError.None, Decode(FrameKind.Digest, new Digest()));
+        Assert.Equal(FrameError.None, Decode(FrameKind.Digest, new Digest { Expired = new() }));
+        Assert.Equal(FrameError.Malformed, Decode(FrameKind.Digest, new Digest { Expired = new() { Sequence = 1 } }));
         Assert.Equal(FrameError.None, Decode(FrameKind.Digest, Streams(FrameCodec.MaxStreams, 1)));
         Assert.Equal(FrameError.Malformed, Decode(FrameKind.Digest, Streams(FrameCodec.MaxStreams + 1, 1)));
     }

@@ -54,6 +54,15 @@ public sealed record DigestFrame(IReadOnlyList<StreamRanges> Streams, bool Wants
 
     /// <summary>The salt of a summary whose list the sender requests, or 0.</summary>
     internal uint DiffersFrom { get; init; }
+
+    /// <summary>Set only between contacts that reconnect, and never by earlier releases.</summary>
+    internal ExpiredMessage? Expired { get; init; }
+}
+
+/// <summary>The newest message that has expired at a peer.</summary>
+internal sealed record ExpiredMessage(StreamId Stream, ulong Sequence, uint AgeMillis)
+{
+    public static readonly ExpiredMessage None = new(default, Sequence: 0, AgeMillis: 0);
 }
 
 /// <summary>The short form of a digest. It shows whether two peers have the same messages, but does not name them.</summary>
@@ -118,6 +127,9 @@ internal static class RepairFrameCodec
         }
 
         writer.WriteField(Digest.DiffersFromFieldNumber, digest.DiffersFrom);
+        if (digest.Expired is { } expired)
+            Write(ref writer, expired);
+
         return bytes;
     }
 
@@ -132,12 +144,16 @@ internal static class RepairFrameCodec
     public static DigestFrame? FromMessage(Digest message)
     {
         var summary = message.Salt == 0 ? null : new DigestSummary(message.Salt, message.Fingerprints.Memory);
+        if (message.Expired is { Sequence: > 0, Stream.Length: not StreamId.Size })
+            return null;
+
         return summary is not { IsWellFormed: false } && TryRead(message.Streams) is { } streams
             ? new DigestFrame(streams, message.WantsReply, message.HasMore, message.SpanMillis)
             {
                 Queue = new QueueReport(TimeSpan.FromMilliseconds(message.QueueMillis), TimeSpan.FromMilliseconds(message.PeakQueueMillis)),
                 Summary = summary,
                 DiffersFrom = message.DiffersFrom,
+                Expired = Read(message.Expired),
             }
             : null;
     }
@@ -149,7 +165,32 @@ internal static class RepairFrameCodec
         FrameLayout.PrefixBytes + LengthOf(digest.Streams) + (digest.WantsReply ? TrueFieldBytes : 0)
         + (digest.HasMore ? TrueFieldBytes : 0) + ProtobufWriter.LengthOfField(digest.SpanMillis)
         + ProtobufWriter.LengthOfField(Millis(digest.Queue.Delay)) + ProtobufWriter.LengthOfField(Millis(digest.Queue.Peak))
-        + LengthOf(digest.Summary) + ProtobufWriter.LengthOfField(digest.DiffersFrom);
+        + LengthOf(digest.Summary) + ProtobufWriter.LengthOfField(digest.DiffersFrom)
+        + (digest.Expired is { } expired ? ProtobufWriter.LengthOfDelimitedField(LengthOf(expired)) : 0);
+
+    private static int LengthOf(ExpiredMessage expired) => expired.Sequence == 0
+        ? 0
+        : ProtobufWriter.LengthOfDelimitedField(StreamId.Size) + ProtobufWriter.LengthOfField(expired.Sequence)
+            + ProtobufWriter.LengthOfField(expired.AgeMillis);
+
+    private static void Write(ref ProtobufWriter writer, ExpiredMessage expired)
+    {
+        writer.BeginField(Digest.ExpiredFieldNumber, LengthOf(expired));
+        if (expired.Sequence == 0)
+            return;
+
+        writer.BeginField(Expired.StreamFieldNumber, StreamId.Size);
+        expired.Stream.Write(writer.Reserve(StreamId.Size));
+        writer.WriteField(Expired.SequenceFieldNumber, expired.Sequence);
+        writer.WriteField(Expired.AgeMillisFieldNumber, expired.AgeMillis);
+    }
+
+    private static ExpiredMessage? Read(Expired? message) => message switch
+    {
+        null => null,
+        { Sequence: 0 } => ExpiredMessage.None,
+        _ => new ExpiredMessage(StreamId.Read(message.Stream.Span), message.Sequence, message.AgeMillis),
+    };
 
     private static int LengthOf(DigestSummary? summary) => summary is null
         ? 0
