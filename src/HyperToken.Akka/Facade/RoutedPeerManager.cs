@@ -61,6 +61,15 @@ public sealed class RoutedPeerManager : IAsyncDisposable
     /// <summary>Raised once for every message to this peer or to all peers.</summary>
     public event EventHandler<MessageReceived>? MessageReceived;
 
+    /// <summary>Raised when broadcasts that are known to exist have expired at other peers before this one could fetch them.</summary>
+    public event EventHandler<MessagesMissed>? MessagesMissed;
+
+    /// <summary>
+    /// Raised when the peer is back after it was asleep or cut off for longer than other peers keep broadcasts. The time between
+    /// <see cref="DisconnectAsync"/> and <see cref="ConnectAsync"/> does not count.
+    /// </summary>
+    public event EventHandler<MessagesPossiblyMissed>? MessagesPossiblyMissed;
+
     /// <summary>
     /// Raised when a link to another peer opens. After a crash the local peer reopens its links, which raises the event for each link.
     /// </summary>
@@ -215,6 +224,12 @@ public sealed class RoutedPeerManager : IAsyncDisposable
         {
             case MessageReceived message:
                 Raise(MessageReceived, message);
+                break;
+            case MessagesMissed missed:
+                Raise(MessagesMissed, missed);
+                break;
+            case MessagesPossiblyMissed possiblyMissed:
+                Raise(MessagesPossiblyMissed, possiblyMissed);
                 break;
             case MembershipChanged { Change: MembershipChange.LinkOpened } opened:
                 Raise(PeerConnected, opened.Contact);

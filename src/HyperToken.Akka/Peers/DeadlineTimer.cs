@@ -13,6 +13,7 @@ internal sealed class DeadlineTimer
     private readonly ITimerScheduler _timers;
     private readonly PeerClock _clock;
     private Instant _armed = Instant.Never;
+    private TimeSpan _sleptWhenArmed;
 
     public DeadlineTimer(ITimerScheduler timers, PeerClock clock)
     {
@@ -24,11 +25,12 @@ internal sealed class DeadlineTimer
 
     public void Arm(Instant deadline)
     {
-        if (deadline >= _armed)
+        // Akka's timers stand still while the machine sleeps, so one that was started before would fire late.
+        if (deadline == Instant.Never || (deadline >= _armed && _clock.Slept == _sleptWhenArmed))
             return;
 
         _armed = deadline;
-        var delay = deadline - _clock.Now;
+        var delay = deadline - _clock.Read(out _sleptWhenArmed);
         _timers.StartSingleTimer(Key, Tick.Instance, delay > TimeSpan.Zero ? delay : TimeSpan.Zero);
     }
 }

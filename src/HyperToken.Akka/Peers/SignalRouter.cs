@@ -18,6 +18,10 @@ internal sealed class SignalRouter(
     ILoggingAdapter log)
 {
     private readonly Queue<PeerSignal> _signals = [];
+    private TimeSpan _slept = blueprint.Clock.Slept;
+
+    // A date, because the peer's clock misses the pause of a virtual machine.
+    private DateTimeOffset _absencesReportedUntil = blueprint.Memory.FirstStartedAt.ToDate(blueprint.Clock.TimeOrigin);
 
     public LatestLoss? LatestLoss { get; private set; }
 
@@ -28,6 +32,20 @@ internal sealed class SignalRouter(
             requestHandler.Handle(part);
         else
             _signals.Enqueue(signal);
+    }
+
+    /// <summary>Tells the core if the machine has slept since the last call. Call it before any other input.</summary>
+    /// <param name="slept">How long the machine has slept in all.</param>
+    /// <param name="now">The current time, which includes that.</param>
+    public void NoticeSleep(TimeSpan slept, Instant now)
+    {
+        if (slept <= _slept)
+            return;
+
+        log.Info("Peer {0} was suspended for {1:0} s", peer.Self.Id.ShortId, (slept - _slept).TotalSeconds);
+        var woke = new PeerWoke(slept - _slept);
+        _slept = slept;
+        peer.Handle(woke, now, output);
     }
 
     public void Dispatch(Instant now)
@@ -102,9 +120,13 @@ internal sealed class SignalRouter(
         switch (signal)
         {
             case BroadcastsLost lost:
-                LatestLoss = new LatestLoss(lost, peer.Counters.Missed, now);
+                LatestLoss = LatestLoss.Of(lost, peer.Counters.Missed, now);
                 limitLog.WarnOf(nameof(LatestLoss), LatestLoss.Description);
                 requestHandler.NotifySubscribers(new MessagesMissed(lost.Origin, lost.First, lost.Last, lost.Count));
+                break;
+            // A peer without a signed contact knows only the peers of its process, which have slept with it.
+            case AbsenceNoticed absence when absence.IsWitnessed || peer.Self.IsSigned:
+                Report(absence);
                 break;
             case RoleChanged changed:
                 log.Info("Peer {0} is a {1} now", peer.Self.Id.ShortId, changed.Role);
@@ -115,5 +137,19 @@ internal sealed class SignalRouter(
         }
 
         requestHandler.Handle(signal);
+    }
+
+    private void Report(AbsenceNoticed absence)
+    {
+        var origin = blueprint.Clock.TimeOrigin;
+        var to = absence.Until.ToDate(origin);
+        var from = absence.Since?.ToDate(origin) ?? _absencesReportedUntil;
+
+        // The wall clock may have been set back since.
+        var missed = new MessagesPossiblyMissed(from < to ? from : blueprint.Memory.FirstStartedAt.ToDate(origin), to);
+        _absencesReportedUntil = to;
+        LatestLoss = LatestLoss.Of(missed, absence.Until);
+        limitLog.WarnOf(nameof(MessagesPossiblyMissed), LatestLoss.Description);
+        requestHandler.NotifySubscribers(missed);
     }
 }

@@ -20,15 +20,13 @@ public sealed class SeenCacheTests
     }
 
     [Fact]
-    public void An_id_should_be_forgotten_after_two_windows_however_seldom_the_cache_is_asked()
+    public void An_id_that_makes_room_after_its_window_should_not_count_as_forgotten_early()
     {
-        _cache.Add(Id(1), At(1));
-        Assert.True(_cache.Contains(Id(1), At(19)));
-        Assert.False(_cache.Contains(Id(1), At(21)));
+        for (var i = 0; i <= 200; i++)
+            _cache.Add(Id(i), At(i));
 
-        _cache.Add(Id(2), At(21));
-        Assert.False(_cache.Contains(Id(2), At(1000)));
-        Assert.Equal(0, _cache.Count);
+        Assert.False(_cache.Contains(Id(99), At(200)));
+        Assert.Equal(0, _cache.ForgottenEarly);
     }
 
     [Fact]
@@ -65,23 +63,14 @@ public sealed class SeenCacheTests
     }
 
     [Property(Replay = FixedSeed.Replay, MaxTest = 100, EndSize = 200)]
-    public void An_id_should_stay_one_window_and_at_most_two(byte[] pauses)
+    public void An_id_should_stay_for_any_time_while_there_is_room(byte[] pauses)
     {
         var cache = new SeenCache(Window, 100);
-        var addedAt = new Dictionary<int, Instant>();
         var now = At(0);
         for (var i = 0; i < pauses.Length; i++)
         {
             now += TimeSpan.FromMilliseconds(100 * pauses[i]);
-            foreach (var (id, added) in addedAt)
-            {
-                var isRemembered = cache.Contains(Id(id), now);
-                Assert.True(isRemembered || now - added >= Window, "Forgotten within its window.");
-                Assert.True(!isRemembered || now - added <= 2 * Window, "Remembered for more than two windows.");
-            }
-
-            if (cache.Add(Id(i % 40), now))
-                addedAt[i % 40] = now;
+            Assert.Equal(i < 40, cache.Add(Id(i % 40), now));
         }
 
         Assert.Equal(0, cache.ForgottenEarly);

@@ -209,6 +209,38 @@ public sealed class MessageMemoryTests
     }
 
     [Fact]
+    public void An_evicted_stream_should_keep_its_position()
+    {
+        var memory = Memory();
+        var stream = Message(1, 1).Stream;
+        for (var sequence = 1; sequence <= 3; sequence++)
+            Hold(memory, Message(1, sequence), 0, out _);
+        for (var origin = 2; origin <= 9; origin++)
+            Hold(memory, Message(origin, 1), 10_000, out _);
+
+        Assert.False(memory.Knows(stream));
+        Assert.True(memory.TryNextMissing(stream, 1, 9, onlyLater: true, out var missing));
+        Assert.Equal(new(4, 9), missing);
+        Assert.Equal(MemoryVerdict.Known, Hold(memory, Message(1, 3), 10_000, out _));
+        Assert.Equal(MemoryVerdict.New, Hold(memory, Message(1, 5), 10_000, out _));
+        Assert.Equal(MemoryVerdict.New, Hold(memory, Message(1, 4), 10_000, out _));
+        Assert.Equal(MemoryVerdict.Known, Hold(memory, Message(1, 1), 10_000, out _));
+    }
+
+    [Fact]
+    public void The_positions_of_evicted_streams_should_be_bounded_and_drop_the_oldest()
+    {
+        var memory = Memory(Small);
+        for (var origin = 1; origin <= 100; origin++)
+            Hold(memory, Message(origin, 1), 300 * origin, out _);
+
+        var known = Enumerable.Range(1, 100).Where(origin => memory.HasReceived(Message(origin, 1).Stream, 1)).ToArray();
+        Assert.InRange(known.Length, Small.MaxStreams + 1, 3 * Small.MaxStreams);
+        Assert.Equal(Enumerable.Range(101 - known.Length, known.Length), known);
+        Assert.Equal(100 - known.Length, memory.StreamTable.Positions!.Dropped);
+    }
+
+    [Fact]
     public void Gaps_beyond_the_limits_should_be_given_up_oldest_first_and_counted()
     {
         var memory = Memory(Small);

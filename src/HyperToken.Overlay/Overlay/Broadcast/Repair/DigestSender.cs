@@ -6,7 +6,7 @@ namespace HyperToken.Overlay.Broadcast.Repair;
 
 /// <summary>Sends this peer's digests, as lists or as summaries. <see cref="RepairExchange"/> decides when, and to whom.</summary>
 internal sealed class DigestSender(
-    RepairSettings settings, MessageMemory memory, RandomSource random, PeerCounters counters, PeerScratch scratch)
+    RepairSettings settings, MessageMemory memory, AbsenceDetector absence, RandomSource random, PeerCounters counters, PeerScratch scratch)
 {
     /// <summary>A list of fewer streams is so short that a summary is not worth the round trip that it adds to a repair.</summary>
     private const int MinStreamsToSummarize = 12;
@@ -73,7 +73,7 @@ internal sealed class DigestSender(
 
         // The contact may never ask for the next part.
         if (_cursors?.Find(to.Id) is not { IsDone: false } cursor || turn.Now - cursor.LastPartAt >= settings.WindowInterval)
-            BeginFull(to, wantsReply: false, turn);
+            BeginFull(to, wantsReply: false, expired: null, turn);
     }
 
     /// <summary>Lists the whole window out of turn. Returns false if the contact has had such a list too recently.</summary>
@@ -82,7 +82,7 @@ internal sealed class DigestSender(
         if (_cursors?.Find(to.Id) is { } cursor && turn.Now - cursor.StartedAt < settings.ReturnInterval)
             return false;
 
-        BeginFull(to, wantsReply, turn);
+        BeginFull(to, wantsReply, absence.NewestExpired(turn.Now), turn);
         return true;
     }
 
@@ -107,7 +107,7 @@ internal sealed class DigestSender(
     public void OnReplyWanted(Contact from, DigestFrame request, Turn turn)
     {
         if (_cursors?.Find(from.Id) is { IsDone: false } cursor)
-            SendNextPart(cursor, wantsReply: false, turn);
+            SendNextPart(cursor, wantsReply: false, request.IsNext ? null : absence.NewestExpired(turn.Now), turn);
         else if (request.IsNext || !TrySendExtraFull(from, wantsReply: false, turn))
             counters.DigestsRefused++;
     }
@@ -135,10 +135,10 @@ internal sealed class DigestSender(
         return true;
     }
 
-    private void BeginFull(Contact to, bool wantsReply, Turn turn) =>
-        SendNextPart((_cursors ??= new FullDigestCursors()).Begin(to, turn.Now), wantsReply, turn);
+    private void BeginFull(Contact to, bool wantsReply, ExpiredMessage? expired, Turn turn) =>
+        SendNextPart((_cursors ??= new FullDigestCursors()).Begin(to, turn.Now), wantsReply, expired, turn);
 
-    private void SendNextPart(FullDigestCursor cursor, bool wantsReply, Turn turn)
+    private void SendNextPart(FullDigestCursor cursor, bool wantsReply, ExpiredMessage? expired, Turn turn)
     {
         var first = (int)Math.Max(0, cursor.Listed - Window.RemovedCount);
         var settled = EndOfAll(turn.Now);
@@ -150,8 +150,8 @@ internal sealed class DigestSender(
         cursor.IsDone = end >= settled || (streams.Length == 0 && end >= EndOfSettled(turn.Now));
         var since = first > 0 && first < end ? Window[first].ReceivedAt : StartOfFullSpan(turn.Now);
         var span = cursor.IsDone ? SpanSince(since, turn.Now) : 0;
-        if (streams.Length > 0 || wantsReply || !cursor.IsDone)
-            Send(cursor.Contact, new DigestFrame(streams, wantsReply, !cursor.IsDone, span), turn);
+        if (streams.Length > 0 || wantsReply || !cursor.IsDone || expired?.Sequence > 0)
+            Send(cursor.Contact, new DigestFrame(streams, wantsReply, !cursor.IsDone, span) { Expired = expired }, turn);
     }
 
     private StreamRanges[] List(int first, int end, Contact to, Instant now) =>

@@ -1,6 +1,8 @@
 using HyperToken.Overlay.Broadcast.Chunks;
+using HyperToken.Overlay.Broadcast.Tree;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Peer;
+using HyperToken.Overlay.Supernode;
 using HyperToken.Overlay.Wire;
 
 namespace HyperToken.Overlay.Broadcast.Repair;
@@ -48,14 +50,16 @@ internal sealed class RepairExchange : IPeerFeature
         PartialMessages partialMessages,
         RandomSource random,
         PeerCounters counters,
-        PeerScratch scratch)
+        PeerScratch scratch,
+        SupernodeSettings? supernode = null)
     {
         _settings = settings.Repair;
         _catchesUp = settings.CatchUp;
         _memory = memory;
         _random = random;
         _counters = counters;
-        _sender = new DigestSender(_settings, memory, random, counters, scratch);
+        Absence = new AbsenceDetector(memory, supernode?.HeartbeatInterval ?? TimeSpan.Zero);
+        _sender = new DigestSender(_settings, memory, Absence, random, counters, scratch);
         _scratch = scratch;
         _fetcher = new MessageFetcher(settings, memory, partialMessages, scratch.DigestComparer, counters);
     }
@@ -64,6 +68,8 @@ internal sealed class RepairExchange : IPeerFeature
     public int PendingCount => _memory.PendingFetches.Count;
 
     public int KeptMessageCount => _memory.Count;
+
+    public AbsenceDetector Absence { get; }
 
     /// <summary>The time at which <see cref="Advance"/> has to be called next.</summary>
     public Instant NextDeadline =>
@@ -85,6 +91,30 @@ internal sealed class RepairExchange : IPeerFeature
             OnJoined(turn);
         else if (signal is ContactReturned returned)
             OnContactReconnected(returned.Contact, turn.Now);
+        else if (signal is ContactEvicted evicted)
+            Absence.OnEvicted(evicted.Contact, turn.Neighbours);
+    }
+
+    /// <summary>
+    /// Lets the kept messages expire that have become too old during a sleep, except for this peer's own that others may lack: those that
+    /// are unacknowledged, and those that it has published since it last heard anybody.
+    /// </summary>
+    /// <param name="slept">The length of the sleep.</param>
+    /// <param name="inUplink">The messages that no supernode has acknowledged.</param>
+    /// <param name="turn">The current turn.</param>
+    public void OnWoke(TimeSpan slept, IReadOnlySet<HeldMessage> inUplink, Turn turn)
+    {
+        for (var index = 0; index < _memory.Window.Count; index++)
+        {
+            var message = _memory.Window[index];
+            if (message.ForwardingState is TreeMessage { IsOwnUnacknowledged: true }
+                || inUplink.Contains(message)
+                || (message.Hops == 0 && message.Form != MessageForm.Reassembled && message.ReceivedAt >= Absence.LastHeardAt))
+                _memory.Reprieve(message, slept);
+        }
+
+        _memory.Expire(turn.Now);
+        Absence.OnWoke(slept, turn.Neighbours);
     }
 
     /// <summary>Asks two contacts for missed messages if the peer was started before, or is configured to catch up.</summary>
@@ -151,6 +181,7 @@ internal sealed class RepairExchange : IPeerFeature
         if (from.Mode == ContactMode.Leaf && !turn.Neighbours.IsLeaf)
             _sender.SendQueueReport(from, turn);
 
+        Absence.OnDigest(from, digest, turn);
         if (digest.Streams.Count > 0)
             _fetcher.OnDigest(from, digest, turn);
 

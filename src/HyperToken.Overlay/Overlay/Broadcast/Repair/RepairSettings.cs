@@ -26,13 +26,14 @@ public sealed record RepairSettings
 
     /// <summary>
     /// The minimum time for which received messages are remembered to detect duplicates: at least twice <see cref="Window"/>,
-    /// 240 s by default. Older messages are rejected.
+    /// 240 s by default. Afterwards only each stream's last number is remembered, and messages up to it are rejected.
     /// </summary>
     public TimeSpan Retention { get; init; } = TimeSpan.FromSeconds(240);
 
     /// <summary>
     /// The maximum number of streams (runs of publishers) to remember, at least 1. Beyond it, messages of new streams are rejected and
-    /// counted until a known stream has been silent for <see cref="Retention"/>.
+    /// counted until a known stream has been silent for <see cref="Retention"/>. The last numbers of at least as many silent streams are
+    /// remembered too.
     /// </summary>
     public int MaxStreams { get; init; } = 65_536;
 

@@ -1,8 +1,8 @@
 namespace HyperToken.Overlay.Broadcast;
 
 /// <summary>
-/// Remembers the ids of recent direct messages, so that each is delivered once. It keeps two generations: an id stays for at
-/// least one window and at most two. A full generation is closed early, so memory is bounded under any load.
+/// Remembers the ids of direct messages, so that each is delivered once. It keeps two generations, and drops the older one only when the
+/// younger one is full: a sender or forwarder that was suspended may repeat a message after any time.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class SeenCache
@@ -14,7 +14,7 @@ public sealed class SeenCache
     private Instant _youngSince;
 
     /// <summary>Creates an empty cache.</summary>
-    /// <param name="window">The minimum time to keep an id, above zero.</param>
+    /// <param name="window">The time for which an id should be kept at least, above zero.</param>
     /// <param name="capacity">The maximum number of ids per generation, at least 1.</param>
     public SeenCache(TimeSpan window, int capacity)
     {
@@ -27,15 +27,11 @@ public sealed class SeenCache
     /// <summary>The number of ids in the cache.</summary>
     public int Count => (_young?.Count ?? 0) + (_old?.Count ?? 0);
 
-    /// <summary>The number of ids dropped because a generation was full. Some of them may have been older than the window.</summary>
+    /// <summary>The number of ids dropped because a generation was full within the window. Some of them may have been older.</summary>
     public long ForgottenEarly { get; private set; }
 
-    /// <summary>Drops the expired ids, then returns whether the cache contains this one.</summary>
-    public bool Contains(MessageId id, Instant now)
-    {
-        Expire(now);
-        return (_young?.Contains(id) ?? false) || (_old?.Contains(id) ?? false);
-    }
+    /// <summary>Returns whether the cache contains an id. The time does not matter.</summary>
+    public bool Contains(MessageId id, Instant now) => (_young?.Contains(id) ?? false) || (_old?.Contains(id) ?? false);
 
     /// <summary>Adds an id.</summary>
     /// <returns>False if the cache already contained it.</returns>
@@ -45,35 +41,22 @@ public sealed class SeenCache
             return false;
 
         if (_young?.Count >= _capacity)
-        {
-            ForgottenEarly += _old?.Count ?? 0;
             Rotate(now);
-        }
 
         _young ??= [];
         _young.Add(id);
         return true;
     }
 
-    private void Expire(Instant now)
+    private void Rotate(Instant now)
     {
-        var age = now - _youngSince;
-        if (age < _window)
-            return;
+        if (now - _youngSince < _window)
+            ForgottenEarly += _old?.Count ?? 0;
 
-        // Start the next generation exactly where the last one ended. Otherwise ids would stay longer the less often the cache is
-        // used. After two idle windows, even the younger generation has expired.
-        var haveBothExpired = age >= 2 * _window;
-        if (haveBothExpired)
-            _young?.Clear();
-
-        Rotate(haveBothExpired ? now : _youngSince + _window);
-    }
-
-    private void Rotate(Instant since)
-    {
-        (_old, _young) = (_young, _old);
-        _young?.Clear();
-        _youngSince = since;
+        var dropped = _old;
+        dropped?.Clear();
+        _old = _young;
+        _young = dropped;
+        _youngSince = now;
     }
 }

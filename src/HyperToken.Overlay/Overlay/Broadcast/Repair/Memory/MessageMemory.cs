@@ -8,8 +8,8 @@ namespace HyperToken.Overlay.Broadcast.Repair;
 
 /// <summary>
 /// A peer's memory of broadcasts. It keeps the messages themselves for a limited time, so that they can be sent again. For at
-/// least twice as long it remembers exactly which sequence numbers of each stream were received, so that no message is
-/// delivered twice. Both parts are bounded under any load, and an empty memory takes only a few fields.
+/// least twice as long it remembers exactly which sequence numbers of each stream were received, and afterwards the last
+/// one, so that no message is delivered twice. All parts are bounded under any load, and an empty memory takes only a few fields.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class MessageMemory
@@ -123,6 +123,9 @@ public sealed class MessageMemory
 
     /// <summary>Null while no message is missing, as at most peers.</summary>
     internal LossDetector? Losses { get; set; }
+
+    /// <summary>Null until a message expires or is reprieved.</summary>
+    internal MessageExpiry? Expiry { get; private set; }
 
     /// <summary>The time at which the latest kept message arrived, or zero if none is kept.</summary>
     internal Instant LastArrivalAt => _window.Count == 0 ? Instant.Zero : _window.EntryAt(_window.Count - 1).ReceivedAt;
@@ -265,7 +268,13 @@ public sealed class MessageMemory
 
     /// <summary>Whether a message was received. Very old messages may have been forgotten.</summary>
     internal bool HasReceived(in StreamId stream, ulong sequence) =>
-        _streams.Find(stream) is var index && index >= 0 && _streams[index].Received.Contains(sequence);
+        _streams.Find(stream) is var index && index >= 0 ? _streams[index].Received.Contains(sequence) : sequence <= EvictedLastOf(stream);
+
+    /// <summary>Whether a message was certainly not received.</summary>
+    internal bool HasMissed(in StreamId stream, ulong sequence) => TryNextMissing(stream, sequence, sequence, onlyLater: false, out _);
+
+    /// <summary>Whether a message was certainly not received, although an earlier one of its stream was.</summary>
+    internal bool HasSkipped(in StreamId stream, ulong sequence) => TryNextMissing(stream, sequence, sequence, onlyLater: true, out _);
 
     /// <summary>Finds the next missing messages of a stream that would still be accepted.</summary>
     /// <param name="stream">The stream.</param>
@@ -279,8 +288,9 @@ public sealed class MessageMemory
         var index = _streams.Find(stream);
         if (index < 0)
         {
-            missing = new SequenceRange(from, to);
-            return !onlyLater && !_streams.IsFull && from <= to;
+            var last = EvictedLastOf(stream);
+            missing = new SequenceRange(Math.Max(from, last + 1), to);
+            return (!onlyLater || last > 0) && !_streams.IsFull && missing.First <= to;
         }
 
         ref readonly var received = ref _streams[index].Received;
@@ -299,11 +309,33 @@ public sealed class MessageMemory
     /// <inheritdoc cref="MessageArchive.Advance" path="/summary"/>
     internal void Archive() => _archive?.Advance(areShared: NewForLog is not null);
 
+    /// <inheritdoc cref="MessageExpiry.Reprieve"/>
+    internal void Reprieve(HeldMessage message, TimeSpan slept)
+    {
+        if (_window.Find(message.Id) == message)
+            (Expiry ??= new MessageExpiry()).Reprieve(message, slept);
+    }
+
     /// <summary>Removes messages that have reached their maximum age.</summary>
     internal void Expire(Instant now)
     {
         while (_window.Count > 0 && _window.EntryAt(0).AgeAt(now) >= _settings.Window)
-            RemoveOldest();
+        {
+            var oldest = _window[0];
+            var age = oldest.AgeAt(now) - (Expiry ??= new MessageExpiry()).TakeReprieve(oldest);
+            if (age < _settings.Window)
+            {
+                // The window is in order of arrival, so the message arrives anew. The log has it already.
+                var again = new HeldMessage(oldest.Envelope, now, age, oldest.Form);
+                RemoveOldest();
+                AddToWindow(again);
+            }
+            else
+            {
+                Expiry.OnExpired(oldest, now);
+                RemoveOldest();
+            }
+        }
     }
 
     private static MessageForm FormOf(EnvelopeBody body) => body.Chunk switch
@@ -333,6 +365,8 @@ public sealed class MessageMemory
     private MemoryVerdict Admit(in StreamId stream, EnvelopeBody body, Instant now)
     {
         var (index, time) = (_streams.Find(stream), CoarseTime.Of(now));
+        if (index < 0 && body.Sequence <= EvictedLastOf(stream))
+            return MemoryVerdict.Known;
         if (index < 0)
             index = _streams.Add(stream, time);
         if (index < 0)
@@ -340,7 +374,7 @@ public sealed class MessageMemory
 
         ref var record = ref _streams[index];
         var (gapsBefore, previous) = (record.Received.GapCount, record.Received.Last);
-        var verdict = record.Admit(body, time, _settings.Retention);
+        var verdict = record.Admit(body, time, MaxLateness(now));
         if (verdict != MemoryVerdict.New)
             return verdict;
 
@@ -365,14 +399,22 @@ public sealed class MessageMemory
         return verdict;
     }
 
+    /// <summary>Returns the last number of a stream that has left the table, or 0.</summary>
+    private ulong EvictedLastOf(in StreamId stream) => _streams.Positions?.LastOf(stream) ?? 0;
+
+    /// <summary>
+    /// Returns how much older than its publisher's newest a message may be: as far as this memory reaches back. A publisher that has
+    /// slept may send a new message before it can send those from before its sleep.
+    /// </summary>
+    private TimeSpan MaxLateness(Instant now) =>
+        _streams.Positions is not { Dropped: > 0 } && now - StartedAt is { } uptime && uptime > _settings.Retention
+            ? uptime
+            : _settings.Retention;
+
     private HeldMessage Keep(HeldMessage message)
     {
-        _window.Add(message);
+        AddToWindow(message);
         NewForLog?.Add(message);
-        Count += message.Count;
-        Bytes += message.Length;
-        _archive?.OnAdded(message);
-        message.Envelope.DropDecodedContent();
         var max = _window.Count > MaxInFlood && message.ReceivedAt - _window[^MaxInFlood].ReceivedAt < FloodSpan
             ? MaxInFlood
             : _settings.MaxMessages;
@@ -380,10 +422,20 @@ public sealed class MessageMemory
         {
             _evictedUntil = _window[0].ReceivedAt;
             Counters.ForgottenEarly += _window[0].Count;
+            Expiry?.TakeReprieve(_window[0]);
             RemoveOldest();
         }
 
         return message;
+    }
+
+    private void AddToWindow(HeldMessage message)
+    {
+        _window.Add(message);
+        Count += message.Count;
+        Bytes += message.Length;
+        _archive?.OnAdded(message);
+        message.Envelope.DropDecodedContent();
     }
 
     private void RemoveOldest()

@@ -22,6 +22,9 @@ internal struct SequenceSet
     /// <summary>The number of gaps between the lowest and the highest number.</summary>
     public readonly int GapCount => _earlier?.Numbers.Ranges.Count ?? 0;
 
+    /// <summary>Returns the set of the numbers from 1 to <paramref name="last"/>, which is empty for 0.</summary>
+    public static SequenceSet UpTo(ulong last) => new() { HighestRangeStart = Math.Min(1, last), Last = last };
+
     /// <summary>Whether a number was received. Numbers below the floor may be forgotten.</summary>
     public readonly bool Contains(ulong sequence) =>
         sequence >= HighestRangeStart ? sequence <= Last && Last != 0 : _earlier?.Numbers.Overlaps(sequence, sequence) == true;

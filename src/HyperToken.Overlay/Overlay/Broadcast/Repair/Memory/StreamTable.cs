@@ -3,7 +3,7 @@ namespace HyperToken.Overlay.Broadcast.Repair;
 /// <summary>
 /// The remembered streams, indexed by id. It combines an array of records with an open-addressed hash table of positions,
 /// because with a dictionary <c>simulate --peers 100000 --broadcasts 40</c> takes 24 % more memory. Streams that were silent
-/// for the retention time are evicted when the array is full.
+/// for the retention time are evicted when the array is full, and leave only their <see cref="Positions"/>.
 /// </summary>
 internal sealed class StreamTable(RepairSettings settings)
 {
@@ -31,6 +31,9 @@ internal sealed class StreamTable(RepairSettings settings)
     /// peer's own messages were published before it.
     /// </summary>
     public int OwnPosition { get; set; } = -1;
+
+    /// <summary>Null until a stream is evicted.</summary>
+    public StreamPositions? Positions { get; private set; }
 
     public ref StreamRecord this[int position] => ref _records[position];
 
@@ -68,7 +71,7 @@ internal sealed class StreamTable(RepairSettings settings)
 
     private int Append(in StreamId id)
     {
-        _records[Count] = new StreamRecord(id);
+        _records[Count] = new StreamRecord(id) { Received = SequenceSet.UpTo(Positions?.Take(id) ?? 0) };
         AddToIndex(Count);
         return Count++;
     }
@@ -89,7 +92,7 @@ internal sealed class StreamTable(RepairSettings settings)
             else if (now - _records[position].LastReceivedAt < settings.Retention)
                 _records[kept++] = _records[position];
             else
-                Gaps -= _records[position].Received.GapCount;
+                Evict(_records[position]);
         }
 
         var evicted = Count - kept;
@@ -101,6 +104,12 @@ internal sealed class StreamTable(RepairSettings settings)
             RebuildIndex();
 
         return !IsFull;
+    }
+
+    private void Evict(in StreamRecord record)
+    {
+        Gaps -= record.Received.GapCount;
+        (Positions ??= new StreamPositions(settings.MaxStreams)).Add(record.Id, record.Received.Last);
     }
 
     private void Grow()
@@ -163,17 +172,17 @@ internal struct StreamRecord
 
     /// <summary>
     /// Checks whether a message is new, and records it if it is. A message is too old if its number is at or below
-    /// <see cref="SequenceSet.Floor"/>. It is also too old if its origin created it more than the retention time before the newest message.
-    /// The origin's clock is used only for messages below the highest number received.
+    /// <see cref="SequenceSet.Floor"/>. It is also too old if its origin created it more than <paramref name="maxLateness"/> before the
+    /// newest message. The origin's clock is used only for messages below the highest number received.
     /// </summary>
-    public MemoryVerdict Admit(EnvelopeBody body, CoarseTime now, TimeSpan retention)
+    public MemoryVerdict Admit(EnvelopeBody body, CoarseTime now, TimeSpan maxLateness)
     {
         var (sequence, created) = (body.Sequence, (Coarse(body.CreatedMicros) << 1) | (body.Chunk is null ? 0 : 1));
         if (Received.Contains(sequence))
             return MemoryVerdict.Known;
         if (sequence <= Received.Floor)
             return MemoryVerdict.TooOld;
-        if (sequence < Received.Last && Micros(_newestCreated) - Micros(created) > retention.TotalMicroseconds)
+        if (sequence < Received.Last && Micros(_newestCreated) - Micros(created) > maxLateness.TotalMicroseconds)
             return MemoryVerdict.TooOld;
 
         _newestCreated = Received.Last == 0 ? created : Math.Max(_newestCreated, created);

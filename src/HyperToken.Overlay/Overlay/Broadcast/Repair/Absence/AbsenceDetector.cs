@@ -1,0 +1,185 @@
+using HyperToken.Overlay.Identity;
+using HyperToken.Overlay.Peer;
+using HyperToken.Overlay.Wire;
+
+namespace HyperToken.Overlay.Broadcast.Repair;
+
+/// <summary>
+/// Signals <see cref="AbsenceNoticed"/> if this peer was away for longer than others keep messages. The <see cref="LossDetector"/> cannot
+/// see that, because nobody lists an expired message.
+/// </summary>
+/// <remarks>
+/// A peer knows that it was away if it has slept, or if it is a leaf and has heard no supernode. Other silence proves nothing: the
+/// network may be quiet, or the others may have been away. And a peer in a partition hears no silence at all. So contacts that reconnect
+/// name the newest message that has expired at each, and whoever lacks it was away.
+/// </remarks>
+/// <param name="memory">The peer's memory.</param>
+/// <param name="heartbeatInterval">The interval at which a leaf hears from its supernodes.</param>
+internal sealed class AbsenceDetector(MessageMemory memory, TimeSpan heartbeatInterval)
+{
+    /// <summary>The error of a message's age, which is rounded and omits the time in flight.</summary>
+    private static readonly TimeSpan AgeTolerance = TimeSpan.FromSeconds(2);
+
+    /// <summary>The routing table learns of frames in batches, so its times are late: by default for up to half of this.</summary>
+    private static readonly TimeSpan LastSeenTolerance = TimeSpan.FromSeconds(10);
+
+    private Instant _firstHeardAt = Instant.Never;
+    private bool _wasLeaf;
+
+    // Allocated on first use: most peers never lose contact.
+    private Outages? _outages;
+
+    /// <summary>When the peer last heard from the network, or <see cref="Instant.Never"/> if it never has.</summary>
+    public Instant LastHeardAt { get; private set; } = Instant.Never;
+
+    /// <summary>What this peer tells a contact that reconnects. What it has published before it met anybody was meant for nobody.</summary>
+    public ExpiredMessage NewestExpired(Instant now)
+    {
+        memory.Expire(now);
+        return memory.Expiry?.NewestSince(_firstHeardAt, now) ?? ExpiredMessage.None;
+    }
+
+    /// <summary>Records a frame. After a sleep or a long silence, its sender counts as returned, so the two compare their messages.</summary>
+    public void OnHeard(Contact from, in Turn turn)
+    {
+        // Without a supernode, a leaf gets no broadcasts, whoever else it hears.
+        var isLeaf = turn.Neighbours.IsLeaf;
+        if (isLeaf && turn.Neighbours.Role!.Supernodes.Count == 0)
+            return;
+
+        if (LastHeardAt == Instant.Never)
+            _firstHeardAt = turn.Now;
+        else if (turn.Now - LastHeardAt > memory.Keeps || _outages?.Slept > TimeSpan.Zero)
+            EndSilence(from, isLeaf && _wasLeaf, turn);
+
+        LastHeardAt = turn.Now;
+        _wasLeaf = isLeaf;
+    }
+
+    /// <summary>Records a sleep, unless the peer had nobody to miss.</summary>
+    public void OnWoke(TimeSpan slept, PeerNeighbours neighbours)
+    {
+        if (LastHeardAt != Instant.Never && neighbours.Table.Count + neighbours.Linked.Count > 0)
+            (_outages ??= new Outages()).Slept += slept;
+    }
+
+    /// <summary>Call this while the contact is still in the snapshot of the table.</summary>
+    public void OnEvicted(Contact contact, PeerNeighbours neighbours)
+    {
+        if (neighbours.Table.EntryOf(contact.Id) is { } entry)
+            (_outages ??= new Outages()).Lost.Add(contact.Id, entry.LastSeen + -LastSeenTolerance);
+    }
+
+    public void OnDigest(Contact from, DigestFrame digest, Turn turn)
+    {
+        if (digest.Expired is { } expired)
+            OnExpired(from, expired, turn);
+        else if (digest is { WantsReply: true, IsNext: false })
+            OnEarlierReleaseReconnected(from, digest, turn);
+    }
+
+    private void EndSilence(Contact from, bool isLeaf, Turn turn)
+    {
+        var outages = _outages ??= new Outages();
+        var silence = turn.Now - LastHeardAt;
+        if (outages.Slept > memory.Keeps || (isLeaf && silence > memory.Keeps && silence > 2 * heartbeatInterval))
+            Report(LastHeardAt, isWitnessed: false, turn);
+
+        outages.Slept = TimeSpan.Zero;
+        outages.SilentSince = LastHeardAt;
+        outages.SilentUntil = turn.Now;
+        turn.Signal(new ContactReturned(from));
+    }
+
+    private void OnExpired(Contact witness, ExpiredMessage expired, Turn turn)
+    {
+        // A younger message has expired early, at a peer with a shorter window. Others may still have it.
+        var age = TimeSpan.FromMilliseconds(expired.AgeMillis);
+        if (expired.Sequence == 0 || age + AgeTolerance < memory.Keeps || !memory.HasMissed(expired.Stream, expired.Sequence))
+            return;
+
+        // The position needs no clock, so it also holds for a virtual machine that was paused.
+        var publishedAt = turn.Now + -age;
+        var wasOwed = publishedAt >= _firstHeardAt + AgeTolerance || memory.HasSkipped(expired.Stream, expired.Sequence);
+        if (!wasOwed || publishedAt <= _outages?.ReportedUntil)
+            return;
+
+        var outages = _outages ??= new Outages();
+        var since = outages.StartOf(publishedAt, witness.Id);
+        var hasNoSecondSource = turn.Neighbours.IsLeaf || turn.Neighbours.Table.Count <= 1;
+        if (since is null && !hasNoSecondSource && !outages.Corroborate(witness.Id))
+            return;
+
+        Report(since, isWitnessed: true, turn);
+        PassOn(expired, turn);
+    }
+
+    /// <summary>
+    /// Names the message to neighbours that may have been cut off together with this peer. One that has lost no contact reconnects with
+    /// nobody. A peer reports at most one absence in a window, which bounds these frames.
+    /// </summary>
+    private void PassOn(ExpiredMessage expired, Turn turn)
+    {
+        var table = turn.Neighbours.Table;
+        var digest = new DigestFrame([], WantsReply: false) { Expired = expired };
+        foreach (var neighbour in table.Closest(table.Self, table.K, skipSuspects: true).Concat(turn.Neighbours.Role?.PrimaryLeaves ?? []))
+        {
+            memory.Counters.DigestsSent++;
+            turn.Send(neighbour, digest);
+        }
+    }
+
+    /// <summary>
+    /// Such a peer names no expired message. It is enough that this peer has just heard nobody for the whole window, and that a contact
+    /// which it has lost meanwhile has been running all the time.
+    /// </summary>
+    private void OnEarlierReleaseReconnected(Contact from, DigestFrame digest, Turn turn)
+    {
+        if (_outages is not { } outages
+            || outages.SilentUntil - outages.SilentSince <= memory.Keeps
+            || outages.SilentUntil <= outages.ReportedUntil
+            || !(outages.Lost.LastSeen(from.Id) < outages.SilentUntil)
+            || turn.Now - outages.SilentUntil > memory.Keeps)
+            return;
+
+        if (digest.HasMore || TimeSpan.FromMilliseconds(digest.SpanMillis) > memory.Keeps * 3 / 4)
+            Report(outages.SilentSince, isWitnessed: false, turn);
+    }
+
+    private void Report(Instant? since, bool isWitnessed, Turn turn)
+    {
+        var outages = _outages!;
+        turn.Signal(new AbsenceNoticed(since < outages.ReportedUntil ? outages.ReportedUntil : since, turn.Now, isWitnessed));
+        outages.ReportedUntil = turn.Now;
+        outages.FirstWitness = null;
+    }
+
+    private sealed class Outages
+    {
+        public LostContacts Lost => field ??= new LostContacts();
+
+        /// <summary>How long the peer has slept since it last heard a frame.</summary>
+        public TimeSpan Slept { get; set; }
+
+        /// <summary>The start of the latest long silence.</summary>
+        public Instant SilentSince { get; set; }
+
+        public Instant SilentUntil { get; set; }
+
+        public Instant? ReportedUntil { get; set; }
+
+        public PeerId? FirstWitness { get; set; }
+
+        /// <summary>Returns the start of the outage in which a message was published, if this peer has noticed that outage.</summary>
+        public Instant? StartOf(Instant publishedAt, in PeerId witness)
+        {
+            if (SilentSince <= publishedAt && publishedAt < SilentUntil)
+                return SilentSince;
+
+            return Lost.LastSeen(witness) is { } lastSeen && lastSeen <= publishedAt ? lastSeen : null;
+        }
+
+        /// <summary>Whether another contact has named a missed message too. Digests are unsigned, so one may be a lie.</summary>
+        public bool Corroborate(in PeerId witness) => (FirstWitness ??= witness) != witness;
+    }
+}
