@@ -61,6 +61,9 @@ internal sealed class NodeProcess : IDisposable
     /// <summary>Starts the program in a folder, such as one of the <c>ReleasedPrograms</c>.</summary>
     public static NodeProcess StartFrom(string folder, params string[] arguments) => Launch([], folder, arguments);
 
+    /// <summary>Starts the program in a folder on one of several <see cref="Machines"/>.</summary>
+    public static NodeProcess StartFrom(string folder, string[] machine, string[] arguments) => Launch(machine, folder, arguments);
+
     /// <summary>Waits until it accepts connections.</summary>
     /// <returns>Its ready event.</returns>
     public Task<JsonElement> ReadyAsync() => SaidAsync(_ready, "start");

@@ -184,7 +184,8 @@ internal sealed class PeerActor : UntypedActor, IWithTimers, IPeerOutput
 
     protected override void OnReceive(object message)
     {
-        _now = _blueprint.Clock.Now;
+        _now = _blueprint.Clock.Read(out var slept);
+        _signals.NoticeSleep(slept, _now);
         _publisher.TakeAdmitted();
         switch (message)
         {

@@ -123,6 +123,9 @@ public sealed class BroadcastRouter : IPeerFeature
     /// <inheritdoc cref="OwnBroadcasts.PendingFromLeaves"/>
     internal int PendingFromLeaves => _tree.Own.PendingFromLeaves;
 
+    /// <inheritdoc cref="LeafUplink.Unacknowledged"/>
+    internal IReadOnlySet<HeldMessage> InUplink => _uplink.Unacknowledged;
+
     /// <summary>The large messages of other peers that still lack chunks.</summary>
     internal PartialMessages PartialMessages => _large.PartialMessages;
 

@@ -1,4 +1,5 @@
 using HyperToken.Overlay.Broadcast;
+using HyperToken.Overlay.Broadcast.Repair;
 using HyperToken.Overlay.Broadcast.Signatures;
 using HyperToken.Overlay.Broadcast.Tree;
 using HyperToken.Overlay.Identity;
@@ -30,6 +31,7 @@ internal sealed class PeerDispatcher(
     private readonly ActiveStrategy _strategy = features.Strategy;
     private readonly ResponseTimeouts _timeouts = features.Broadcasts.Timeouts;
     private readonly PayloadReceiver _payloads = features.Broadcasts.Receiver;
+    private readonly AbsenceDetector _absence = features.Repair.Absence;
 
     /// <summary>The peer's own contact record.</summary>
     public Contact Self { get; private set; } = self;
@@ -49,6 +51,7 @@ internal sealed class PeerDispatcher(
         if (verified is null)
             return FrameVerdict.Forged;
 
+        _absence.OnHeard(from, turn);
         var verdict = Dispatch(from, verified, trust, turn);
         if (verdict == FrameVerdict.Malformed)
             return verdict;

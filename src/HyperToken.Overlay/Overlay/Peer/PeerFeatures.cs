@@ -52,7 +52,7 @@ internal sealed class PeerFeatures
         var counters = lookups.Counters;
         Broadcasts = new BroadcastRouter(
             settings.Broadcast, memory, random, counters, scratch, settings.Supernode, _signer, settings.DelaysAcks, OnClaimConflict);
-        Repair = new RepairExchange(settings.Broadcast, memory, Broadcasts.PartialMessages, random, counters, scratch);
+        Repair = new RepairExchange(settings.Broadcast, memory, Broadcasts.PartialMessages, random, counters, scratch, settings.Supernode);
         Records = new RecordExchange(self.Id, settings, incarnation, keys, random, lookups, counters, OnLeafLocated)
         {
             Verifier = authentication.Verifier,
@@ -154,6 +154,8 @@ internal sealed class PeerFeatures
         _deadline = null;
         if (signal is SendFailed { Frame: { } frame } failed)
             FeatureOf(frame)?.OnSendFailed(failed.Contact, frame, turn);
+        if (signal is PeerWoke woke)
+            Repair.OnWoke(woke.Slept, Broadcasts.InUplink, turn);
 
         foreach (var feature in _features)
             feature.OnSignal(signal, turn);

@@ -61,6 +61,8 @@ public static class PeerWiring
         MaintenanceCompleted or SendCompleted or ReachKnown or BroadcastProgressed or PartReceived or PartsGivenUp or LocateCompleted =>
             PeerPart.Application,
         ClaimCompleted or ClaimConflict or Broadcast.Repair.BroadcastsLost => PeerPart.Application,
+        Broadcast.Repair.PeerWoke => PeerPart.Peer,
+        Broadcast.Repair.AbsenceNoticed => PeerPart.Application,
         KeptClaimsChanged => PeerPart.Storage,
         _ => throw new ArgumentOutOfRangeException(nameof(signal), signal, "This signal is not wired to any component."),
     };

@@ -63,6 +63,10 @@ internal sealed class LeafUplink
     /// </summary>
     public int InFlight => _waiting.Count(pending => pending is { To: not null, IsAcknowledged: false, Tries: <= 2, Held.IsChunk: false });
 
+    /// <summary>A copy of the messages that no supernode has acknowledged.</summary>
+    public IReadOnlySet<HeldMessage> Unacknowledged =>
+        _waiting.Where(pending => !pending.IsAcknowledged).Select(pending => pending.Held).ToHashSet();
+
     /// <summary>Sends a message to a supernode.</summary>
     /// <param name="held">The message.</param>
     /// <param name="reachLimit">
