@@ -156,8 +156,20 @@ public sealed class MessageMemoryTests
         var memory = Memory();
         Hold(memory, Message(1, 1), 0, out _);
         Hold(memory, Message(1, 3), 1, out _);
-        Hold(memory, Message(1, 4), 242, out _);
+        Hold(memory, Message(1, 4), 100, out _);
+        Hold(memory, Message(1, 5), 200, out _);
+        Hold(memory, Message(1, 6), 242, out _);
         Assert.Equal(MemoryVerdict.TooOld, Hold(memory, Message(1, 2), 243, out _));
+    }
+
+    [Fact]
+    public void A_publisher_that_returns_from_a_long_silence_should_still_fill_its_gaps()
+    {
+        var memory = Memory();
+        Hold(memory, Message(1, 2), 0, out _);
+        Hold(memory, Message(1, 5), 1, out _);
+        foreach (var sequence in (int[])[3, 4, 1])
+            Assert.Equal(MemoryVerdict.New, Hold(memory, Message(1, sequence), 1_000, out _));
     }
 
     [Fact]

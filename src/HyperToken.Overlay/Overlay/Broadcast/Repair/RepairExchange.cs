@@ -104,6 +104,7 @@ internal sealed class RepairExchange : IPeerFeature
     /// <param name="turn">The current turn.</param>
     public void OnWoke(TimeSpan slept, IReadOnlySet<HeldMessage> inUplink, Turn turn)
     {
+        Absence.OnWoke(slept, turn);
         for (var index = 0; index < _memory.Window.Count; index++)
         {
             var message = _memory.Window[index];
@@ -114,7 +115,6 @@ internal sealed class RepairExchange : IPeerFeature
         }
 
         _memory.Expire(turn.Now);
-        Absence.OnWoke(slept, turn.Neighbours);
     }
 
     /// <summary>Asks two contacts for missed messages if the peer was started before, or is configured to catch up.</summary>

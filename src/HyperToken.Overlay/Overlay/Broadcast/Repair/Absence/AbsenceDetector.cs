@@ -39,7 +39,7 @@ internal sealed class AbsenceDetector(MessageMemory memory, TimeSpan heartbeatIn
         return memory.Expiry?.NewestSince(_firstHeardAt, now) ?? ExpiredMessage.None;
     }
 
-    /// <summary>Records a frame. After a sleep or a long silence, its sender counts as returned, so the two compare their messages.</summary>
+    /// <summary>Records a frame. After a sleep or a long silence, its sender counts as returned, so the two compare digests.</summary>
     public void OnHeard(Contact from, in Turn turn)
     {
         // Without a supernode, a leaf gets no broadcasts, whoever else it hears.
@@ -57,10 +57,16 @@ internal sealed class AbsenceDetector(MessageMemory memory, TimeSpan heartbeatIn
     }
 
     /// <summary>Records a sleep, unless the peer had nobody to miss.</summary>
-    public void OnWoke(TimeSpan slept, PeerNeighbours neighbours)
+    public void OnWoke(TimeSpan slept, Turn turn)
     {
-        if (LastHeardAt != Instant.Never && neighbours.Table.Count + neighbours.Linked.Count > 0)
-            (_outages ??= new Outages()).Slept += slept;
+        if (turn.Neighbours.Table.Count + turn.Neighbours.Linked.Count == 0)
+            return;
+
+        // A peer may have started with contacts, and have heard none of them yet.
+        if (LastHeardAt == Instant.Never)
+            LastHeardAt = _firstHeardAt = memory.StartedAt ?? turn.Now + -slept;
+
+        (_outages ??= new Outages()).Slept += slept;
     }
 
     /// <summary>Call this while the contact is still in the snapshot of the table.</summary>

@@ -374,12 +374,17 @@ public sealed class MessageMemory
 
         ref var record = ref _streams[index];
         var (gapsBefore, previous) = (record.Received.GapCount, record.Received.Last);
+        var wasSilent = time - record.LastReceivedAt >= _settings.Window;
         var verdict = record.Admit(body, time, MaxLateness(now));
         if (verdict != MemoryVerdict.New)
             return verdict;
 
         if (previous > 0 && body.Sequence > previous + 1 && body.Chunk is null)
             WatchLosses().OnGap(body, previous, now);
+
+        // The publisher may have slept, and is about to send what it could not send before.
+        if (wasSilent)
+            record.Received.PostponeExpiry(time);
 
         Losses?.OnArrived(stream, body, now);
         if (Losses is not null && record.Received.ExpiredUpTo(time, _settings.Retention) is { } expired)

@@ -66,6 +66,9 @@ internal struct SequenceSet
         (_earlier.Mark, _earlier.MarkedAt) = (Last, now);
     }
 
+    /// <summary>Gives the gaps another retention time.</summary>
+    public readonly void PostponeExpiry(CoarseTime now) => _earlier?.MarkedAt = now;
+
     /// <summary>Returns the floor that <see cref="ExpireGaps"/> would set, or null if it is not due.</summary>
     public readonly ulong? ExpiredUpTo(CoarseTime now, TimeSpan retention) =>
         _earlier is { } earlier && (earlier.Mark == 0 || now - earlier.MarkedAt >= retention) ? earlier.Mark : null;
