@@ -24,7 +24,7 @@ internal sealed record DeliveryStatistics
 
     public required IReadOnlyDictionary<string, double> RateWithin { get; init; }
 
-    /// <summary>The number of expected deliveries that are missing although no partition separated the peer from the origin.</summary>
+    /// <summary>The number of expected deliveries that are missing although the peer was neither cut off nor asleep.</summary>
     public required long UnexplainedMisses { get; init; }
 
     /// <summary>The latencies of all but the large broadcasts.</summary>
@@ -57,8 +57,8 @@ internal sealed record DeliveryStatistics
     }
 
     /// <summary>
-    /// Counts the expected deliveries of some broadcasts, and the misses that no partition explains. Also returns the latencies of the
-    /// successful deliveries in ascending order.
+    /// Counts the expected deliveries of some broadcasts, and the misses that no partition or sleep explains. Also returns the latencies
+    /// of the successful deliveries in ascending order.
     /// </summary>
     private static (long Expected, long Unexplained, List<int> Latencies) Count(SimulationWorld world, SimulatedPeer[] alive, int[] numbers)
     {
@@ -76,7 +76,7 @@ internal sealed record DeliveryStatistics
                 expected++;
                 if (log.LatencyMicros(peer.Index, number) is > 0 and var micros)
                     latencies.Add(micros);
-                else if (world.Links.Partition?.Separates(log.OriginOf(number), peer.Index, log.PublishedAt(number), end) != true)
+                else if (!world.ExplainsMiss(peer.Index, number, end))
                     unexplained++;
             }
         }

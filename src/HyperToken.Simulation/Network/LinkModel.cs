@@ -38,6 +38,7 @@ internal sealed class LinkModel
         _slowLatencyPercent = (long)((options.SlowPeers?.Factor ?? 1) * 100);
         _isPerLink = options.LatencyScope == LatencyScope.Link;
         _partition = options.Partition is null ? null : new Partition(options.Partition, options.Seed);
+        Sleep = options.Sleep is null ? null : new SleepSchedule(options.Sleep, options.Seed);
         _slowLines = options.SlowLines;
         _slowLineBelow = StatelessRandom.Threshold(options.SlowLines?.Share ?? 0);
         Regions = options.Regions is { } count ? new RegionMap(count, options.Seed) : null;
@@ -61,6 +62,9 @@ internal sealed class LinkModel
     /// <summary>The partition, or null if there is none.</summary>
     public Partition? Partition => _partition;
 
+    /// <summary>The suspended peers, or null if there are none.</summary>
+    public SleepSchedule? Sleep { get; }
+
     /// <summary>Ends all losses and the partition. Call this only while the workers are paused.</summary>
     public void EndFaults()
     {
@@ -80,12 +84,16 @@ internal sealed class LinkModel
         var frameBits = StatelessRandom.Bits(_frameSeed, Pair(sender, receiver), sequence);
         if (_lossBelow != 0 && StatelessRandom.Mix(frameBits) < _lossBelow)
             return false;
-        if (_partition is { } partition && !partition.Passes(sender, receiver, at))
+        if (IsCutOff(sender, receiver, at))
             return false;
 
         micros = LatencyMicros(sender, receiver, frameBits);
         return true;
     }
+
+    /// <summary>Whether a partition or the receiver's sleep stops all frames.</summary>
+    public bool IsCutOff(int sender, int receiver, Instant at) =>
+        _partition?.Passes(sender, receiver, at) == false || Sleep?.IsAsleep(receiver, at) == true;
 
     /// <summary>Returns the latency of something that cannot be lost, such as the opening of a link.</summary>
     public long LatencyMicros(int sender, int receiver, uint sequence) =>

@@ -22,6 +22,16 @@ public sealed record PartitionOptions(double Share, TimeSpan Start, TimeSpan Len
     public bool IsOneWay { get; init; }
 }
 
+/// <summary>Random peers whose machines are suspended for some time. Their monotonic clocks stop, and their links break.</summary>
+/// <param name="Share">The share of peers that sleep, above 0 and below 1.</param>
+/// <param name="Start">The start, relative to the first broadcast, at least 0.</param>
+/// <param name="Length">The duration, above 0. The peers then publish the broadcasts that were due meanwhile.</param>
+public sealed record SleepOptions(double Share, TimeSpan Start, TimeSpan Length)
+{
+    /// <summary>Whether the boot-time clock stops too, as in a paused virtual machine, so that no peer notices its sleep.</summary>
+    public bool IsPausedVm { get; init; }
+}
+
 /// <summary>Random peers with slow links. Their frames travel longer in both directions.</summary>
 /// <param name="Share">The share of slow peers, 0 to 1.</param>
 /// <param name="Factor">The factor for the travel time, 1 to 1,000.</param>

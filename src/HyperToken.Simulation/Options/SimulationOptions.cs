@@ -120,6 +120,9 @@ public sealed record SimulationOptions
     /// <summary>A part of the network that is cut off for some time, or null.</summary>
     public PartitionOptions? Partition { get; init; }
 
+    /// <summary>Peers that are suspended for some time, or null.</summary>
+    public SleepOptions? Sleep { get; init; }
+
     /// <summary>Peers that leave and return, or null.</summary>
     public ChurnOptions? Churn { get; init; }
 

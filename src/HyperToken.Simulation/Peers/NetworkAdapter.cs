@@ -33,6 +33,9 @@ internal struct NetworkAdapter(SimulationWorld world, Worker worker, int index)
     /// <summary>The time at which <see cref="Depart"/> has to be called next.</summary>
     public readonly Instant NextDeparture => _line?.NextDeparture ?? Instant.Never;
 
+    /// <summary>How far the peer's clock is behind the simulation's: by a sleep that it has not noticed.</summary>
+    public TimeSpan ClockLag { get; set; }
+
     public readonly FanOutLoad Load => _line?.Load ?? default;
 
     private readonly SenderMode Mode => _peer?.Peer.Self switch
@@ -45,10 +48,14 @@ internal struct NetworkAdapter(SimulationWorld world, Worker worker, int index)
     /// <summary>Returns the number of open links as counted by the simulated machine, or null if it does not track them.</summary>
     public readonly int? OpenLinkCount(Instant now) => _links?.CountOpen(now);
 
+    /// <summary>Converts a time of the simulation to the peer's clock.</summary>
+    public readonly Instant OwnTime(Instant time) => time + -ClockLag;
+
     /// <summary>Connects a peer that has just started. It has no links yet.</summary>
     public void Attach(LocalPeer peer)
     {
         _peer = peer;
+        ClockLag = TimeSpan.Zero;
         _links = world.TracksLinks ? new PeerLinks() : null;
         _line ??= world.Links.BandwidthOf(index) is { } bandwidth ? new AccessLine(bandwidth) : null;
     }
@@ -70,6 +77,29 @@ internal struct NetworkAdapter(SimulationWorld world, Worker worker, int index)
         (_peer, _line, _unannounced) = (null, null, null);
         foreach (var id in _blockedDials?.Keys.ToArray() ?? [])
             TakeBlockedFrames(id);
+    }
+
+    /// <summary>Loses the frames that wait for the line, because the machine is suspended.</summary>
+    public void Suspend(bool outlastsKeepAlive, Instant now)
+    {
+        if (outlastsKeepAlive)
+            PostToSelf(now + LinkBreak.KeepAliveTimeout, index, new PeerCommand.EndLinks([.. _peer!.Peer.Neighbours.Linked]));
+
+        _line?.Abort();
+        TakeDropped();
+        _line = _line is null ? null : new AccessLine(world.Links.BandwidthOf(index)!.Value);
+        _unannounced = null;
+    }
+
+    /// <summary>Breaks all links, because the machine has woken.</summary>
+    public void Resume(bool haveOthersGivenUp, Instant now)
+    {
+        Contact[] links = [.. _peer!.Peer.Neighbours.Linked];
+        if (!haveOthersGivenUp)
+            ResetLinks(links, now);
+
+        foreach (var contact in links)
+            OnClosed(contact, isLost: true);
     }
 
     /// <summary>After a restart, resets the links from before the crash.</summary>
@@ -175,7 +205,7 @@ internal struct NetworkAdapter(SimulationWorld world, Worker worker, int index)
 
     /// <summary>Reports the send queues to the peer.</summary>
     public readonly void SampleQueues(bool forBroadcasts) =>
-        _peer!.Handle(_line!.Sample(worker.Now) with { ForBroadcasts = forBroadcasts }, worker.Now);
+        _peer!.Handle(_line!.Sample(OwnTime(worker.Now)) with { ForBroadcasts = forBroadcasts }, OwnTime(worker.Now));
 
     public void OpenWanted(Contact contact)
     {
@@ -217,7 +247,7 @@ internal struct NetworkAdapter(SimulationWorld world, Worker worker, int index)
 
     public void OnOpened(Contact contact, Instant now)
     {
-        _peer!.Handle(new LinkOpened(contact), now);
+        _peer!.Handle(new LinkOpened(contact), OwnTime(now));
         if (_links is not null)
             TrackLink(contact, now);
     }
@@ -244,7 +274,7 @@ internal struct NetworkAdapter(SimulationWorld world, Worker worker, int index)
     private readonly void OnDialTimedOut(Contact contact, Instant now)
     {
         foreach (var frame in TakeBlockedFrames(contact.Id))
-            _peer!.Handle(new SendFailed(contact, frame), now);
+            _peer!.Handle(new SendFailed(contact, frame), OwnTime(now));
     }
 
     private readonly List<Frame?> TakeBlockedFrames(in PeerId id)
@@ -314,7 +344,7 @@ internal struct NetworkAdapter(SimulationWorld world, Worker worker, int index)
         // The link may have been closed meanwhile, and another one to the same peer may still be opening.
         var contact = world.Contacts[dialled.Other];
         if (HasLink(contact) && _links!.OpenAt(contact.Id, now) == now && !_peer!.Peer.Neighbours.HasLink(contact.Id))
-            _peer.Handle(new LinkOpened(contact), now);
+            _peer.Handle(new LinkOpened(contact), OwnTime(now));
     }
 
     /// <summary>Tracks a new link, and closes others if there are too many.</summary>
@@ -335,7 +365,7 @@ internal struct NetworkAdapter(SimulationWorld world, Worker worker, int index)
     {
         var hadLink = _links?.Remove(contact.Id) ?? _peer!.Peer.Neighbours.HasLink(contact.Id);
         if (hadLink)
-            _peer!.Handle(new LinkClosed(contact, isLost), worker.Now);
+            _peer!.Handle(new LinkClosed(contact, isLost), OwnTime(worker.Now));
     }
 
     /// <summary>Notifies the other side if the link is new. Across a partition, any link times out on this side instead.</summary>
@@ -347,7 +377,7 @@ internal struct NetworkAdapter(SimulationWorld world, Worker worker, int index)
             Notify(contact, LinkNotice.Opened, now);
     }
 
-    private readonly bool IsPartitionedFrom(int other, Instant at) => world.Links.Partition?.Passes(index, other, at) == false;
+    private readonly bool IsPartitionedFrom(int other, Instant at) => world.Links.IsCutOff(index, other, at);
 
     private void BreakLater(int other, bool isNew, Instant departure) =>
         PostToSelf(departure + LinkBreak.Timeout, index, new LinkBreak(other, IsLost: !isNew));
@@ -358,7 +388,7 @@ internal struct NetworkAdapter(SimulationWorld world, Worker worker, int index)
 
         // The link never opened or has closed meanwhile, but the protocol may still be waiting for it.
         if (!HasLink(contact))
-            _peer!.Handle(new LinkClosed(contact, Lost: false), now);
+            _peer!.Handle(new LinkClosed(contact, Lost: false), OwnTime(now));
 
         // If the partition has healed meanwhile, retransmissions have succeeded and the link stays open.
         else if (IsPartitionedFrom(broken.Other, now))

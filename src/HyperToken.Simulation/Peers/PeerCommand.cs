@@ -51,6 +51,12 @@ internal abstract record PeerCommand
         public static readonly Crash Instance = new();
     }
 
-    /// <summary>Ends the links to a peer that has crashed for good.</summary>
+    /// <summary>Suspends the peer's machine.</summary>
+    internal sealed record Sleep : PeerCommand;
+
+    /// <summary>Resumes the peer's machine.</summary>
+    internal sealed record Wake : PeerCommand;
+
+    /// <summary>Ends the links to a peer that has crashed for good, or is asleep.</summary>
     internal sealed record EndLinks(IReadOnlyList<Contact> Links) : PeerCommand;
 }

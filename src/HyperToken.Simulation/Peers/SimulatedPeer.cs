@@ -1,5 +1,6 @@
 using HyperToken.Overlay;
 using HyperToken.Overlay.Broadcast;
+using HyperToken.Overlay.Broadcast.Repair;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Kademlia;
 using HyperToken.Overlay.Peer;
@@ -27,6 +28,7 @@ internal sealed class SimulatedPeer : IPeerOutput
     private NetworkAdapter _network;
     private long _processingUntil;
     private uint _starts;
+    private Suspension? _suspension;
 
     // Half of all frames are responses, which go to the last sender, so its index is cached.
     private (Contact? Contact, int Index) _lastSender;
@@ -74,8 +76,11 @@ internal sealed class SimulatedPeer : IPeerOutput
     /// <summary>The number of this peer's broadcasts that wait to be published, sent or acknowledged.</summary>
     public int PendingBroadcasts => (_gate?.Waiting ?? 0) + (_peer?.Peer.OwnUnacknowledged ?? 0);
 
-    public Instant NextDeadline =>
-        Instant.Min(Instant.Min(_peer?.NextDeadline ?? Instant.Never, _network.NextDeparture), _gate?.NextDeadline ?? Instant.Never);
+    public Instant NextDeadline => _suspension is null
+        ? Instant.Min(Instant.Min(PeerDeadline, _network.NextDeparture), _gate?.NextDeadline ?? Instant.Never)
+        : Instant.Never;
+
+    private Instant PeerDeadline => (_peer?.NextDeadline ?? Instant.Never) + _network.ClockLag;
 
     /// <inheritdoc cref="NetworkAdapter.OpenLinkCount"/>
     public int? OpenLinkCount(Instant now) => _network.OpenLinkCount(now);
@@ -90,13 +95,19 @@ internal sealed class SimulatedPeer : IPeerOutput
         ScheduleTimer(before: Instant.Zero);
     }
 
-    /// <summary>Processes an event. Returns false if the peer is down and the event is not a command.</summary>
+    /// <summary>Processes an event. Returns false if the peer is asleep, or is down and the event is not a command.</summary>
     public bool TryProcess(in SimulatedEvent item)
     {
         if (TryPostpone(item))
             return true;
         if (item.Content is Frame arrived)
             _worker.CountInFlight(arrived, -1);
+        if (_suspension?.TryHoldBack(item) == true)
+        {
+            NotifyObserver(item);
+            return false;
+        }
+
         if (item.Content is PeerCommand command)
         {
             AddToTrace(item);
@@ -114,7 +125,7 @@ internal sealed class SimulatedPeer : IPeerOutput
         if (item.Content is Frame frame)
             OnFrame(item, frame);
         else if (item.Content is DelayedBroadcast delayed)
-            _peer!.Receive(_world.Contacts[item.Sender], delayed.Frame, item.Time);
+            _peer!.Receive(_world.Contacts[item.Sender], delayed.Frame, _network.OwnTime(item.Time));
         else
             _network.OnLinkEvent(item);
 
@@ -128,8 +139,8 @@ internal sealed class SimulatedPeer : IPeerOutput
         _traceHash = StatelessRandom.Mix(_traceHash ^ (ulong)now.Micros);
         if (_network.NextDeparture <= now)
             _network.Depart();
-        else if (_peer!.NextDeadline <= now)
-            _peer.Advance(now);
+        else if (PeerDeadline <= now)
+            _peer!.Advance(_network.OwnTime(now));
 
         PublishWaiting(now);
     }
@@ -210,6 +221,9 @@ internal sealed class SimulatedPeer : IPeerOutput
             case ClaimConflict conflict:
                 _world.Claims?.OnContradictionNotified(conflict.First.Key, Index, _worker.Now);
                 break;
+            case AbsenceNoticed or BroadcastsLost:
+                _world.Observer?.Told(Index, signal);
+                break;
             case JoinCompleted or MaintenanceCompleted:
                 PendingOperations--;
                 break;
@@ -244,6 +258,7 @@ internal sealed class SimulatedPeer : IPeerOutput
 
     private void Execute(PeerCommand command, Instant now)
     {
+        var ownNow = _network.OwnTime(now);
         switch (command)
         {
             case PeerCommand.Join join:
@@ -267,39 +282,73 @@ internal sealed class SimulatedPeer : IPeerOutput
                 _gate = null;
                 PendingOperations = 0;
                 break;
+            case PeerCommand.Sleep:
+                _suspension = new Suspension(_world.Options.Sleep!);
+                if (IsUp)
+                    _network.Suspend(_suspension.OutlastsKeepAlive, now);
+
+                break;
+            case PeerCommand.Wake:
+                Wake(_suspension!, now);
+                break;
             case PeerCommand.EndLinks end:
                 _network.ResetLinks(end.Links, now);
                 break;
             case PeerCommand.Maintain when IsUp:
                 PendingOperations++;
-                _peer!.Maintain(now);
+                _peer!.Maintain(ownNow);
                 break;
             case PeerCommand.FindNode find when IsUp:
                 PendingOperations++;
                 _world.Lookups?.Began(this, find.Target, now);
-                _peer!.FindNode(find.Target, now);
+                _peer!.FindNode(find.Target, ownNow);
                 break;
             case PeerCommand.Locate locate when IsUp:
                 PendingOperations++;
                 _world.Lookups?.Began(this, locate.Leaf, now);
-                _peer!.Locate(locate.Leaf, now);
+                _peer!.Locate(locate.Leaf, ownNow);
                 break;
             case PeerCommand.Send send when IsUp:
-                _world.Probes!.OnSent(_peer!.Send(send.Target, Probes.MessageType, payload: default, now), now);
+                _world.Probes!.OnSent(_peer!.Send(send.Target, Probes.MessageType, payload: default, ownNow), now);
                 break;
             case PeerCommand.Count when IsUp:
-                _peer!.BroadcastAcknowledged(Probes.MessageType, payload: default, Probes.CountLimit, now);
+                _peer!.BroadcastAcknowledged(Probes.MessageType, payload: default, Probes.CountLimit, ownNow);
                 break;
             case PeerCommand.MakeClaim make when IsUp:
-                _peer!.MakeClaim(_world.Claims!.BeginClaim(make.Number, make.IsContradiction, now), now);
+                _peer!.MakeClaim(_world.Claims!.BeginClaim(make.Number, make.IsContradiction, now), ownNow);
                 break;
             case PeerCommand.FindClaim find when IsUp:
-                _peer!.FindClaims(_world.Claims!.BeginSearch(find.Number, now), now);
+                _peer!.FindClaims(_world.Claims!.BeginSearch(find.Number, now), ownNow);
                 break;
             case PeerCommand.Publish publish when IsUp:
                 Call(publish.Number, now);
                 break;
         }
+    }
+
+    private void Wake(Suspension suspension, Instant now)
+    {
+        _suspension = null;
+        if (_peer is not null)
+        {
+            var noticed = suspension.NoticedSleep(now);
+            _network.ClockLag = _world.Options.Sleep!.Length - noticed;
+
+            // The wall clock is right again.
+            _peer.Peer.TimeOrigin += _network.ClockLag;
+            if (noticed > TimeSpan.Zero)
+                _peer.Handle(new PeerWoke(noticed), _network.OwnTime(now));
+
+            foreach (var item in suspension.TimeOuts)
+                _network.OnLinkEvent(item with { Time = now });
+
+            _network.Resume(suspension.OutlastsKeepAlive, now);
+            while (NextDeadline < now)
+                Advance(now);
+        }
+
+        foreach (var item in suspension.Commands)
+            Execute((PeerCommand)item.Content!, now);
     }
 
     private void OnFrame(in SimulatedEvent item, Frame frame)
@@ -314,7 +363,7 @@ internal sealed class SimulatedPeer : IPeerOutput
         if (_world.HostileKeepers?.ForgeResponse(Index, frame) is { } lie)
             ((IPeerOutput)this).Send(from, lie);
         else
-            _peer!.Receive(from, _hostile?.FilterIncoming(frame) ?? frame, item.Time);
+            _peer!.Receive(from, _hostile?.FilterIncoming(frame) ?? frame, _network.OwnTime(item.Time));
 
         PublishWaiting(item.Time);
     }
@@ -325,7 +374,7 @@ internal sealed class SimulatedPeer : IPeerOutput
     /// </summary>
     private bool TryPostpone(in SimulatedEvent item)
     {
-        if (item.HasWaited || item.Content is not Frame frame || _peer is null)
+        if (item.HasWaited || item.Content is not Frame frame || _peer is null || _suspension is not null)
             return false;
 
         var start = _network.Receive(item.Time, frame).Micros;
@@ -367,13 +416,13 @@ internal sealed class SimulatedPeer : IPeerOutput
     private void Publish(int number, Instant now)
     {
         _world.Deliveries!.RecordPublished(number, Index, now);
-        _peer!.BroadcastPacked(DeliveryLog.MessageTypeOf(number), _world.PayloadOf(number), now);
+        _peer!.BroadcastPacked(DeliveryLog.MessageTypeOf(number), _world.PayloadOf(number), _network.OwnTime(now));
     }
 
     private void NotifyObserver(in SimulatedEvent item)
     {
         if (_world.Observer is { } observer && item.Content is BroadcastFrame frame)
-            observer.Arrived(Index, frame, IsUp, item.Time);
+            observer.Arrived(Index, frame, IsUp && _suspension is null, item.Time);
     }
 
     private void AddToTrace(in SimulatedEvent item) =>

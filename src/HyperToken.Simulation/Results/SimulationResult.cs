@@ -48,7 +48,7 @@ public sealed record SimulationResult
     public required IReadOnlyDictionary<string, double>? DeliveredWithin { get; init; }
 
     /// <summary>
-    /// The number of missed deliveries to peers that were up from publishing to the end, unless a partition cut them off all that time.
+    /// The number of missed deliveries to peers that were up from publishing to the end, unless they were cut off or asleep meanwhile.
     /// </summary>
     public required long UnexplainedMisses { get; init; }
 

@@ -10,7 +10,7 @@ internal sealed class BroadcastTimes(SimulationOptions options)
 
     /// <summary>
     /// The time after which the simulation may end: after the last broadcast and the last crash, plus the time for leaves to replace
-    /// crashed supernodes.
+    /// crashed supernodes, and for sleepers to return.
     /// </summary>
     public TimeSpan EarliestEnd
     {
@@ -20,7 +20,8 @@ internal sealed class BroadcastTimes(SimulationOptions options)
             var crash = options is { EffectiveCrashShare: > 0, CrashBefore: false } ? options.CrashWindow.To : TimeSpan.Zero;
             if (!options.CrashBefore && (options.CrashSupernodes > 0 || options.CrashRegion))
                 crash += TimeToReattach;
-            return broadcast > crash ? broadcast : crash;
+            var returned = options.Sleep is { } sleep ? sleep.Start + sleep.Length + TimeToReattach : TimeSpan.Zero;
+            return new[] { broadcast, crash, returned }.Max();
         }
     }
 

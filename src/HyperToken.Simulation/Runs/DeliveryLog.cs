@@ -2,6 +2,7 @@ using System.Globalization;
 using HyperToken.Overlay;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Identity;
+using HyperToken.Overlay.Peer;
 using HyperToken.Overlay.Wire;
 using HyperToken.Simulation.Engine;
 using HyperToken.Simulation.Peers;
@@ -87,6 +88,9 @@ internal interface IPayloadObserver
 
     /// <summary>A peer has handed a broadcast to its application.</summary>
     void Delivered(EnvelopeBody message);
+
+    /// <summary>A peer has told its application that it has missed broadcasts, or may have.</summary>
+    void Told(int peer, PeerSignal notice);
 
     void PeerStarted(int peer, IReadOnlyList<Contact> seeds);
 }

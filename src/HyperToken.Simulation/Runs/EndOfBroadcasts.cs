@@ -83,7 +83,7 @@ internal sealed class ExpectedDeliveries
         var (peer, publishedAt) = (_world.Peers[_peer], log.PublishedAt(_number));
         return peer is { IsUp: true, IsHostile: false }
             && peer.UpSince <= publishedAt
-            && _world.Links.Partition?.Separates(log.OriginOf(_number), _peer, publishedAt, _latestEnd) != true;
+            && !_world.ExplainsMiss(_peer, _number, _latestEnd);
     }
 }
 

@@ -4,6 +4,7 @@ using HyperToken.Overlay.Supernode;
 using HyperToken.Simulation.Claims;
 using HyperToken.Simulation.Engine;
 using HyperToken.Simulation.Measures;
+using HyperToken.Simulation.Network;
 using HyperToken.Simulation.Options;
 using HyperToken.Simulation.Peers;
 using HyperToken.Simulation.Results;
@@ -217,6 +218,8 @@ internal sealed class SimulationRun
         (FirstBroadcastAt, LatestEnd) = (start, latestEnd);
         _world.Deliveries = new DeliveryLog(_options.Peers, _options.Broadcasts);
         _world.Links.Partition?.ScheduleRelativeTo(start);
+        if (_world.Links.Sleep is { } sleep)
+            ScheduleSleep(sleep, start);
         if (_options is { EffectiveCrashShare: > 0, CrashBefore: false })
             ScheduleCrashes(start);
 
@@ -274,6 +277,16 @@ internal sealed class SimulationRun
         }
 
         return null;
+    }
+
+    private void ScheduleSleep(SleepSchedule sleep, Instant start)
+    {
+        sleep.ScheduleRelativeTo(start);
+        foreach (var peer in _world.Alive.Where(peer => sleep.Includes(peer.Index)))
+        {
+            _world.Commands.Add(peer.Index, sleep.StartsAt, new PeerCommand.Sleep());
+            _world.Commands.Add(peer.Index, sleep.EndsAt, new PeerCommand.Wake());
+        }
     }
 
     private bool SurvivesCrashes(int peer) => _crashTimes is null || _crashTimes[peer] == Instant.Never;

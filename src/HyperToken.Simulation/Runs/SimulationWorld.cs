@@ -151,6 +151,14 @@ internal sealed class SimulationWorld
 
     public bool HasCrashedPermanently(int peer, Instant now) => _crashTimes[peer] <= now;
 
+    /// <summary>Whether a peer is cut off from a broadcast until the end, or sleeps until then or until it expires.</summary>
+    public bool ExplainsMiss(int peer, int number, Instant end)
+    {
+        var publishedAt = Deliveries!.PublishedAt(number);
+        return Links.Partition?.Separates(Deliveries.OriginOf(number), peer, publishedAt, end) == true
+            || Links.Sleep?.SleepsThrough(peer, publishedAt, Instant.Min(end, publishedAt + Settings.Broadcast.Repair.Window)) == true;
+    }
+
     /// <summary>Returns the broadcast traffic of all peers.</summary>
     public Traffic TotalTraffic()
     {

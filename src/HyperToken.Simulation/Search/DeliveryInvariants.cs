@@ -89,14 +89,15 @@ internal static class DeliveryInvariants
     /// peers depend on a single table entry.
     /// </summary>
     private static bool IsFaultFree(SimulationOptions scenario) =>
-        scenario is { Loss: 0, Crash: 0, Stale: 0, Partition: null, Churn: null }
+        scenario is { Loss: 0, Crash: 0, Stale: 0, Partition: null, Churn: null, Sleep: null }
         && (scenario.EffectivePlan != BroadcastPlan.Naive || scenario.MaxLinks is null)
         && (scenario.EffectivePlan != BroadcastPlan.Tree || scenario.Holes == 0);
 }
 
 /// <summary>
-/// Checks broadcasts after repair has had time to work. Every peer that was up since a broadcast was published must have it. There are two
-/// exceptions: no live peer has the message any more, or a partition healed too late to repair the message before it expired.
+/// Checks broadcasts after repair has had time to work. Every peer that was up since a broadcast was published must have it. The
+/// exceptions are that no live peer has the message any more, that a partition healed too late to repair it before it expired, or that
+/// the peer or the origin woke too late. <see cref="AbsenceInvariants"/> checks that the peer is told of the last.
 /// </summary>
 internal static class RepairInvariants
 {
@@ -125,6 +126,7 @@ internal static class RepairInvariants
             {
                 var (origin, publishedAt) = (log.OriginOf(number), log.PublishedAt(number));
                 if (origin == peer.Index || peer.UpSince > publishedAt
+                    || AbsenceInvariants.MayMiss(world, peer.Index, number)
                     || WasCutOffTooLong(world, origin, peer.Index, publishedAt, healedAt)
                     || holders.All(holder => WasCutOffTooLong(world, holder.Index, peer.Index, publishedAt, healedAt)))
                     continue;

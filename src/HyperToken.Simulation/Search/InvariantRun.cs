@@ -64,11 +64,14 @@ internal sealed class InvariantRun
         _run.FindClaims();
         WaitUntilIdle(findings);
         RunUntil(() => _scenario.Partition is null || world.Loop.Now >= HealedAt() + RepairInvariants.TimeToReconcile);
+        if (_scenario.Sleep is not null)
+            WaitUntilTold();
         if (_stop.IsCancellationRequested)
             return [];
 
         DeliveryInvariants.CheckDelivered(world, Ledger, findings);
         RepairInvariants.Check(world, HealedAt(), findings);
+        AbsenceInvariants.Check(world, Ledger, findings);
         TableInvariants.Check(world, Ledger, findings);
         CapacityInvariants.Check(world, Ledger, findings);
         ClaimInvariants.Check(world, findings);
@@ -83,7 +86,23 @@ internal sealed class InvariantRun
         if (_scenario.Churn is not null && end < _run.LatestEnd)
             end = _run.LatestEnd;
 
-        return end < HealedAt() ? HealedAt() : end;
+        return Instant.Max(end, Instant.Max(HealedAt(), WokeAt()));
+    }
+
+    private Instant WokeAt() => _run.World.Links.Sleep?.EndsAt ?? Instant.Zero;
+
+    /// <summary>A peer keeps the parts of a large message for one window, and then waits for the whole for another.</summary>
+    private void WaitUntilTold()
+    {
+        var world = _run.World;
+        var latest = WokeAt() + RepairInvariants.TimeToReconcile + (3 * world.Settings.Broadcast.Repair.Window);
+        var next = WokeAt() + RepairInvariants.TimeToReconcile;
+        do
+        {
+            RunUntil(() => world.Loop.Now >= next);
+            next += RecoveryTime;
+        }
+        while (next <= latest && AbsenceInvariants.Untold(world, Ledger).Any());
     }
 
     private Instant HealedAt() =>

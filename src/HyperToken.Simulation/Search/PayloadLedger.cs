@@ -19,6 +19,7 @@ internal sealed class PayloadLedger : IPayloadObserver
     private readonly int[] _arrived;
     private readonly IReadOnlyList<Contact>?[] _seeds;
     private readonly HashSet<int>?[] _chunksArrived;
+    private readonly List<PeerSignal>?[] _notices;
     private readonly ConcurrentDictionary<(MessageId Id, int Count), Content> _contents = new();
     private int _undelivered;
     private int _corruptDeliveries;
@@ -30,6 +31,7 @@ internal sealed class PayloadLedger : IPayloadObserver
         var cells = world.Options.Peers * _broadcasts;
         (_sent, _lost, _arrived) = (new int[cells], new int[cells], new int[cells]);
         _chunksArrived = new HashSet<int>?[cells];
+        _notices = new List<PeerSignal>?[world.Options.Peers];
         _seeds = new IReadOnlyList<Contact>?[world.Options.Peers];
     }
 
@@ -60,6 +62,11 @@ internal sealed class PayloadLedger : IPayloadObserver
     /// <summary>Returns the bootstrap peers that a peer had at its last start.</summary>
     public IReadOnlyList<Contact> BootstrapPeersOf(int peer) => _seeds[peer] ?? [];
 
+    /// <summary>Returns what a peer has said about missed broadcasts since its last start.</summary>
+    public IReadOnlyList<PeerSignal> NoticesOf(int peer) => _notices[peer] ?? [];
+
+    void IPayloadObserver.Told(int peer, PeerSignal notice) => (_notices[peer] ??= []).Add(notice);
+
     void IPayloadObserver.Sent(int receiver, BroadcastFrame frame) => AddCopy(_sent, receiver, frame);
 
     void IPayloadObserver.Lost(int receiver, BroadcastFrame frame) => AddCopy(_lost, receiver, frame);
@@ -72,9 +79,13 @@ internal sealed class PayloadLedger : IPayloadObserver
         if (!mustBeDelivered)
             return;
 
-        // A latency of 0 means that the broadcast has not been delivered.
-        if (Array.Exists(content.Numbers, number => log.LatencyMicros(receiver, number) == 0 && log.OriginOf(number) != receiver))
+        if (Array.Exists(content.Numbers, IsUndelivered))
             Interlocked.Increment(ref _undelivered);
+
+        // A latency of 0 means that the broadcast has not been delivered. After a sleep, a copy may come when its message is given up.
+        bool IsUndelivered(int number) =>
+            log.LatencyMicros(receiver, number) == 0 && log.OriginOf(number) != receiver
+            && !(now >= _world.Links.Sleep?.EndsAt && now - log.PublishedAt(number) > _world.Settings.Broadcast.Repair.Window);
     }
 
     void IPayloadObserver.Delivered(EnvelopeBody message)
@@ -86,6 +97,7 @@ internal sealed class PayloadLedger : IPayloadObserver
     void IPayloadObserver.PeerStarted(int peer, IReadOnlyList<Contact> seeds)
     {
         _seeds[peer] = seeds;
+        _notices[peer] = null;
         Array.Clear(_chunksArrived, Cell(peer, 0), _broadcasts);
     }
 

@@ -20,7 +20,7 @@ internal static class RandomScenario
     private const int LargestMesh = 120;
 
     /// <summary>Returns the scenario for a random seed.</summary>
-    public static SimulationOptions Of(ulong seed) => new RandomLoad(seed).AddTo(WithLightLoad(seed));
+    public static SimulationOptions Of(ulong seed) => RandomSleep.AddTo(new RandomLoad(seed).AddTo(WithLightLoad(seed)));
 
     /// <summary>Returns the network and the faults for a random seed, with a few small broadcasts.</summary>
     public static SimulationOptions WithLightLoad(ulong seed)
@@ -129,6 +129,8 @@ internal static class RandomScenario
             parts.Add(Text($"{kind} {partition.Share} at {partition.Start.TotalSeconds} s for {partition.Length.TotalSeconds} s"));
         }
 
+        if (scenario.Sleep is { } sleep)
+            parts.Add($"sleep {SleepText.Write(sleep)}");
         if (scenario.Churn is { } churn)
             parts.Add(Text($"churn {churn.MeanSession.TotalSeconds} s up, {churn.MeanDowntime.TotalSeconds} s down, shape {churn.Shape}"));
         Add(scenario.MaxLinks is not null, Text($"at most {scenario.MaxLinks} links"));

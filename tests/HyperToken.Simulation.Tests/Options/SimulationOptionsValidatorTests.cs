@@ -75,6 +75,7 @@ public sealed class SimulationOptionsValidatorTests
                 Duration = TimeSpan.FromSeconds(4),
             }
         },
+        { "sleep", Defaults with { Sleep = new SleepOptions(0.5, TimeSpan.Zero, TimeSpan.Zero) } },
         { "partition", Defaults with { Partition = Partition(0, 0, 1) } },
         { "partition", Defaults with { Partition = Partition(1, 0, 1) } },
         { "partition", Defaults with { Partition = Partition(0.5, -1, 1) } },

@@ -43,6 +43,10 @@ public sealed class SimulationSettingTests
             "partition",
             "0.5@1000+60000", new() { Partition = new PartitionOptions(0.5, TimeSpan.FromSeconds(1), TimeSpan.FromMinutes(1)) }
         },
+        { "sleep", "0.25@0+1,vm", new()
+        {
+            Sleep = new SleepOptions(0.25, TimeSpan.Zero, TimeSpan.FromMilliseconds(1)) { IsPausedVm = true },
+        } },
         { "partition", "0.25@0+1,oneway", new()
         {
             Partition = new PartitionOptions(0.25, TimeSpan.Zero, TimeSpan.FromMilliseconds(1)) { IsOneWay = true },
@@ -130,6 +134,7 @@ public sealed class SimulationSettingTests
     [InlineData("dialCost", "yes")]
     [InlineData("crashWindow", "5")]
     [InlineData("crashWindow", "0..1e300")]
+    [InlineData("sleep", "0.5@1000+1,oneway")]
     [InlineData("partition", "0.5")]
     [InlineData("partition", "0.5@1000")]
     [InlineData("partition", "0.5@1000+1,twoway")]

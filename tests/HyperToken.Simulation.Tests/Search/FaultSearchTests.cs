@@ -28,7 +28,7 @@ public sealed class FaultSearchTests
     [Fact]
     [Trait("Category", "Slow")]
     public void A_lost_frame_to_a_busy_delegate_does_not_keep_its_subtree_open_for_minutes() =>
-        Assert.Empty(new InvariantRun(FaultSearch.ScenarioOf(425), default).Run());
+        Assert.Empty(new InvariantRun(FaultSearch.ScenarioOf(425) with { Sleep = null }, default).Run());
 
     /// <summary>Few of the peers that have a message survive here, so the last repair takes almost a minute.</summary>
     [Fact]
@@ -90,6 +90,8 @@ public sealed class FaultSearchTests
             scenario => scenario is { Crash: > 0, CrashBefore: true },
             scenario => scenario is { Crash: > 0, CrashBefore: false } && scenario.CrashWindow.To > scenario.CrashWindow.From,
             scenario => scenario.Churn is not null,
+            scenario => scenario.Sleep is { IsPausedVm: true },
+            scenario => scenario is { Sleep.IsPausedVm: false, Churn: not null },
             scenario => scenario.Partition is { IsOneWay: true },
             scenario => scenario.Partition is { IsOneWay: false },
             scenario => scenario.MaxLinks is not null,

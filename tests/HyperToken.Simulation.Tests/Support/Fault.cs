@@ -20,6 +20,7 @@ internal static class Fault
         ["partition"] = Quiet with { Partition = new PartitionOptions(0.4, TimeSpan.Zero, TimeSpan.FromSeconds(2)), Rate = 2 },
         ["one-way partition"] =
             Quiet with { Partition = new PartitionOptions(0.4, TimeSpan.Zero, TimeSpan.FromSeconds(2)) { IsOneWay = true }, Rate = 2 },
+        ["sleep"] = Quiet with { Sleep = new SleepOptions(0.4, TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(2)), Rate = 2 },
         ["crash"] = Quiet with { Crash = 0.3, CrashWindow = new TimeWindow(TimeSpan.Zero, TimeSpan.FromSeconds(2)), Rate = 3 },
         ["crash before"] = Quiet with { Crash = 0.3, CrashBefore = true, Settle = 1 },
         ["slow peers"] = Quiet with { SlowPeers = new SlowPeerOptions(0.2, 4) },

@@ -321,6 +321,17 @@ internal static class FaultSettings
             PartitionText.Write,
             PartitionText.IsAllowed),
         make.CustomOrNone(
+            "sleep",
+            "P@START+LENGTH[,vm]",
+            "Suspends a share P of the peers for LENGTH ms, beginning START ms after the first broadcast: they freeze, their monotonic "
+                + "clocks stand still, and their links break; with vm, they cannot notice it, like paused virtual machines",
+            SleepText.Allowed,
+            o => o.Sleep,
+            (o, sleep) => o with { Sleep = sleep },
+            SleepText.Read,
+            SleepText.Write,
+            SleepText.IsAllowed),
+        make.CustomOrNone(
             "churn",
             "SESSION[,DOWNTIME[,SHAPE]]",
             "Peers leave without notice and return with empty routing tables. SESSION is the mean uptime in s, DOWNTIME the mean "
