@@ -35,14 +35,14 @@ internal sealed class SimulateHelp(IReadOnlyList<Option> inputOutputOptions, Opt
         Several values:
           Give options comma-separated values to run every combination: --crash 0,0.1,0.3 --seeds 5.
           Tables, CSV and JSON list the values. Plots show them on the horizontal axis, averaged over the random seeds.
-          --latency, --partition, --churn and flags accept lists only in scenario files.
+          --latency, --partition, --sleep, --churn and flags accept lists only in scenario files.
           Runs execute in parallel. Runs that differ only after the join phase share one network.
 
         Fault search:
         {{Rows([Row(search)])}}
 
           Each random seed, starting at --seed, generates a scenario of 20 to 400 peers.
-          Scenarios vary in topology, latency, loss, crashes, churn, partitions, link caps and load.
+          Scenarios vary in topology, latency, loss, crashes, churn, partitions, sleep, link caps and load.
           After the faults have ended and the network has settled, these must hold:
             - every message that reached a peer was delivered exactly once
             - lookups find the nearest peer
