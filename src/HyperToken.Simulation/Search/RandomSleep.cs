@@ -30,8 +30,8 @@ internal static class RandomSleep
         {
             Sleep = new SleepOptions(Between(5, 50) / 100.0, start, TimeSpan.FromSeconds(seconds)) { IsPausedVm = random.Next(100) < 30 },
 
-            // The churn ends when it would without the sleep.
-            Duration = times.LatestEnd,
+            // The churn ends when it would without the sleep. Whole seconds survive the command line that replays the scenario.
+            Duration = TimeSpan.FromSeconds(Math.Ceiling(times.LatestEnd.TotalSeconds)),
         };
     }
 }

@@ -414,7 +414,8 @@ internal static class RunSettings
             "Maximum virtual time to simulate after the first broadcast, in s; the run ends earlier once everything is delivered "
                 + "and no broadcast frame is in flight",
             new(0.001, NumberRange.Seconds.Max),
-            "10 s after the last broadcast and the last crash, or 40 s after the crashes of --crash-supernodes and --crash-region",
+            "10 s after the last broadcast and the last crash, or 40 s after the crashes of --crash-supernodes and --crash-region, "
+                + "or after the end of --sleep",
             o => o.Duration,
             (o, duration) => o with { Duration = duration }),
     ];
