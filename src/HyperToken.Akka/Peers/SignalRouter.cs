@@ -5,6 +5,8 @@ using HyperToken.Links;
 using HyperToken.Overlay;
 using HyperToken.Overlay.Broadcast.Repair;
 using HyperToken.Overlay.Peer;
+using HyperToken.Overlay.Strategy;
+using HyperToken.Overlay.Supernode;
 using HyperToken.Overlay.Wire;
 using HyperToken.Publishing;
 using HyperToken.Storage;
@@ -127,6 +129,9 @@ internal sealed class SignalRouter(
             // A peer without a signed contact knows only the peers of its process, which have slept with it.
             case AbsenceNoticed absence when absence.IsWitnessed || peer.Self.IsSigned:
                 Report(absence);
+                break;
+            // Without roles, every peer forwards already. It only takes the role to accept a leaf, or on its way to become one.
+            case RoleChanged { Role: PeerRole.Supernode } when peer.Strategy == RoutingStrategy.Kademlia:
                 break;
             case RoleChanged changed:
                 log.Info("Peer {0} is a {1} now", peer.Self.Id.ShortId, changed.Role);

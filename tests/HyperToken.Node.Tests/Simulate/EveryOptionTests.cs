@@ -16,6 +16,7 @@ public sealed class EveryOptionTests
         "--peers 20 --size 1000 --large 50000@2 --max-whole 16384 --bandwidth 1000000 --max-bandwidth 2000000 --broadcasts 2",
         "--peers 40 --latency lognormal:40,0.5 --latency-model frame --processing 1000 --lookups 20",
         "--peers 40 --latency regions --dial-cost --max-links 16 --slow 0.2@5 --lookups 20 --broadcasts 3",
+        "--peers 40 --nat 0.5 --blocked-pairs 0.05 --sends 20 --lookups 20 --broadcasts 3",
         "--peers 40 --regions 3 --crash-region --topology kademlia,supernode --slow-lines 0.2@50KB --broadcasts 3",
         "--peers 40 --regions 3 --ignore-regions --latency file:azure-regions.csv --broadcasts 3",
         "--peers 40 --crash 0.3 --crash-window 0..500 --holes 0.3 --duration 5",
