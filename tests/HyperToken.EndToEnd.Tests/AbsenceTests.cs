@@ -26,13 +26,11 @@ public sealed partial class AbsenceTests : IDisposable
     }
 
     [LaptopFact(needsRelease: true)]
-    public async Task A_laptop_should_not_offer_released_peers_what_it_had_before_its_sleep()
+    public async Task A_laptop_should_repeat_nothing_to_released_peers()
     {
         var (left, returned) = await SleepAsync(laptopRelease: Today, othersRelease: ReleasedPrograms.Latest);
 
-        // TCP may bring the laptop a line of its sleep late, and the laptop forwards it. Only positions protect against that.
-        var duplicates = _peers.SelectMany(peer => peer.Duplicates());
-        Assert.DoesNotContain(duplicates, line => !line.StartsWith("meanwhile", StringComparison.Ordinal));
+        Assert.Empty(_peers.SelectMany(peer => peer.Duplicates()));
         await AssertOnlyTheAbsentWarnsAsync(left, returned);
     }
 

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Akka.Actor;
 using Akka.Event;
 using HyperToken.Configuration;
@@ -37,6 +38,9 @@ internal sealed class PeerLinks(
     ILoggingAdapter log)
 {
     private readonly ReachabilityHost _reachability = new(blueprint, self.Peer, log);
+
+    /// <summary>The links that were open during a long sleep. Their last frames may come after they have closed.</summary>
+    private ConditionalWeakTable<ILink, object?>? _sleptThrough;
 
     /// <summary>Whether the peer has left: it opens no more links.</summary>
     public bool HasLeft { get; set; }
@@ -104,6 +108,19 @@ internal sealed class PeerLinks(
         blueprint.Memory.Parts.OnLinkChanged(link.Remote.Id);
         output.Signal(new LinkClosed(link.Remote, Lost: reason is LinkCloseReason.Gone or LinkCloseReason.Overflow));
     }
+
+    /// <summary>Closes all network links after a long sleep. A frame may have waited in their sockets all that time.</summary>
+    public void CloseAfterSleep()
+    {
+        foreach (var link in book.Select(contact => book.Find(contact.Id)).OfType<StreamLink>().Where(link => !link.IsInProcess).ToArray())
+        {
+            (_sleptThrough ??= []).AddOrUpdate(link, null);
+            Close(link, LinkCloseReason.Normal);
+        }
+    }
+
+    /// <summary>Whether the broadcasts from a link may be far older than their headers say.</summary>
+    public bool HasSleptThrough(ILink link) => _sleptThrough?.TryGetValue(link, out _) == true;
 
     /// <summary>Closes a link and forgets it at once.</summary>
     public void Close(ILink link, LinkCloseReason reason)

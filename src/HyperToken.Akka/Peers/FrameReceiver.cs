@@ -32,6 +32,13 @@ internal sealed class FrameReceiver(PeerBlueprint blueprint, PeerComponent peer,
                 error = contact.Id == link.Remote.Id ? FrameError.Forged : FrameError.Malformed;
         }
 
+        // Peers of earlier releases would deliver it again if this one forwarded it. Repair fetches it if it is still retained.
+        if (frame is BroadcastFrame late && links.HasSleptThrough(link))
+        {
+            peer.Counters.TooOld += late.Envelope.Count;
+            return;
+        }
+
         if (error == FrameError.None)
         {
             var verdict = peer.Receive(link.Remote, frame!, link.Trust, now, output);

@@ -48,6 +48,8 @@ internal sealed class SignalRouter(
         var woke = new PeerWoke(slept - _slept);
         _slept = slept;
         peer.Handle(woke, now, output);
+        if (woke.Slept >= blueprint.Settings.Peer.Broadcast.Repair.Window)
+            links.CloseAfterSleep();
     }
 
     public void Dispatch(Instant now)
