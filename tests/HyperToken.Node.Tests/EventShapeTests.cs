@@ -46,8 +46,8 @@ public sealed class EventShapeTests
             + "recordsRefused recordsExpired "
             + "recordsDisplaced recordsPublished recordsRejected storesFailed claimsKept claimsRefused claimsEnded claimsDisplaced "
             + "claimsRejected "
-            + "claimQueriesRefused claimDigestsSent claimDigestsDropped claimConflicts claimConflictsUntold} links:{framesIn framesOut "
-            + "bytesIn bytesOut dropped queued waitingBroadcasts} frameErrors memoryMiB gcPauseSeconds"
+            + "claimQueriesRefused claimDigestsSent claimDigestsDropped claimConflicts claimConflictsUntold dialBacksDeclined} "
+            + "links:{framesIn framesOut bytesIn bytesOut dropped queued waitingBroadcasts} frameErrors memoryMiB gcPauseSeconds"
         },
         { "help", "commands:[{usage does}]" },
         { "quit", "" },

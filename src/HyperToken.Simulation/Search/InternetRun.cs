@@ -20,8 +20,8 @@ internal sealed class InternetRun(ulong seed, CancellationToken stop)
     /// <summary>Long enough for the keep-alives to find crashed peers, and for repair to end.</summary>
     private static readonly TimeSpan RecoveryTime = TimeSpan.FromSeconds(90);
 
-    /// <summary>Long enough for a leaf to change its primary supernode.</summary>
-    private static readonly TimeSpan MoveTime = TimeSpan.FromSeconds(1);
+    /// <summary>Long enough for a leaf to change its primary supernode, and for its next heartbeat to tell the old one.</summary>
+    private static readonly TimeSpan MoveTime = TimeSpan.FromSeconds(3);
 
     public SimulationOptions Scenario { get; } = Draw(seed);
 
