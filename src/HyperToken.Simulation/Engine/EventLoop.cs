@@ -34,7 +34,14 @@ internal sealed class EventLoop
     private int Threads => Math.Max(1, _workers.Length / ConcurrentRuns());
 
     /// <summary>Sets a later start time. Call this before scheduling anything.</summary>
-    public void StartAt(Instant time) => _window = (time.Micros + _windowMicros - 1) / _windowMicros;
+    public void StartAt(Instant time)
+    {
+        _window = (time.Micros + _windowMicros - 1) / _windowMicros;
+
+        // A peer may send as it starts, before any event has told its worker the time.
+        foreach (var worker in _workers)
+            worker.Now = Now;
+    }
 
     /// <summary>Processes windows until the condition holds. It is checked between windows.</summary>
     public void RunUntil(Func<bool> isOver)

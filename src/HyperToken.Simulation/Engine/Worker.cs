@@ -29,7 +29,7 @@ internal sealed class Worker
     }
 
     /// <summary>The time of the current event.</summary>
-    public Instant Now { get; private set; }
+    public Instant Now { get; set; }
 
     /// <summary>The number of events and timers processed.</summary>
     public long Events { get; private set; }

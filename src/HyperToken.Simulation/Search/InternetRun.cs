@@ -85,10 +85,11 @@ internal sealed class InternetRun(ulong seed, CancellationToken stop)
         var primaries = world.Alive.ToDictionary(peer => peer, PrimaryOf);
         RunFor(world, MoveTime);
         run.Probe(sends: 0, Counts);
-        RunFor(world, MoveTime);
 
-        // Both supernodes may count a leaf that moves meanwhile, or neither.
-        var moved = primaries.Count(before => before.Value != PrimaryOf(before.Key));
+        // Both supernodes may count a leaf that moves meanwhile, or neither. It may also move back soon.
+        var movedEarly = Moved();
+        RunFor(world, MoveTime);
+        var moved = movedEarly.Union(Moved()).Count();
         var others = primaries.Count - 1;
 
         // A peer that its close neighbour cannot connect to may get a broadcast only by repair, which no count includes.
@@ -97,6 +98,8 @@ internal sealed class InternetRun(ulong seed, CancellationToken stop)
         var isTrue = counts.All(count => count.IsComplete && count.Reached >= least && count.Reached <= others + moved);
         var figures = string.Join(", ", counts.Select(count => $"{count.Reached}{(count.IsComplete ? "" : " (incomplete)")}"));
         findings.Require(isTrue, "a count is complete and true", $"{figures} instead of {others}, while {moved} leaves moved");
+
+        SimulatedPeer[] Moved() => [.. primaries.Keys.Where(peer => primaries[peer] != PrimaryOf(peer))];
     }
 
     private void RunFor(SimulationWorld world, TimeSpan time)

@@ -30,6 +30,13 @@ public sealed class FaultSearchTests
     public void A_lost_frame_to_a_busy_delegate_does_not_keep_its_subtree_open_for_minutes() =>
         Assert.Empty(new InvariantRun(FaultSearch.ScenarioOf(425) with { Sleep = null }, default).Run());
 
+    /// <summary>Peers with generated tables open their links as they start, which the simulator once dated at time zero.</summary>
+    [Fact]
+    [Trait("Category", "Slow")]
+    [Trait("Run", "Nightly")]
+    public void Frames_of_a_warm_start_have_the_time_of_the_start() =>
+        Assert.Empty(new InvariantRun(FaultSearch.ScenarioOf(34), default).Run());
+
     /// <summary>Few of the peers that have a message survive here, so the last repair takes almost a minute.</summary>
     [Fact]
     public void Repair_gets_a_full_minute_after_a_partition() =>
