@@ -1,4 +1,3 @@
-using Akka.Actor;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Peer;
 
@@ -12,7 +11,7 @@ internal sealed class ArrivingMessages
     private readonly Dictionary<MessageId, ArrivingContent> _contents = [];
 
     /// <summary>Adds a part. The first part of a message announces the message to the subscribers.</summary>
-    public void Add(PartReceived part, IReadOnlyCollection<IActorRef> subscribers)
+    public void Add(PartReceived part, IReadOnlyCollection<IRecipient> subscribers)
     {
         if (!_contents.TryGetValue(part.Id, out var content))
         {
