@@ -235,12 +235,18 @@ public sealed class HyperTokenPeer : IAsyncDisposable
         Sender.SendToClientAsync(clientId, type, payload);
 
     /// <summary>Sends every <see cref="IPeerEvent"/> to an actor, until the actor stops or unsubscribes.</summary>
+    /// <remarks>
+    /// While its mailbox holds more than <c>hypertoken.subscriber-backlog</c>, it gets no messages, and then <see cref="MessagesMissed"/>.
+    /// </remarks>
     public Task SubscribeAsync(IActorRef subscriber) => _subscriptions.SubscribeAsync(subscriber);
 
     /// <summary>Ends a subscription.</summary>
     public Task UnsubscribeAsync(IActorRef subscriber) => _subscriptions.UnsubscribeAsync(subscriber);
 
     /// <summary>Calls a method for every <see cref="IPeerEvent"/>, one at a time. It may be slow; its exceptions are logged.</summary>
+    /// <remarks>
+    /// If more than <c>hypertoken.subscriber-backlog</c> waits for it, it gets <see cref="MessagesMissed"/> for the oldest messages.
+    /// </remarks>
     /// <returns>The subscription; dispose it to end it.</returns>
     public Task<IAsyncDisposable> SubscribeAsync(Action<IPeerEvent> handler) => _subscriptions.SubscribeAsync(handler);
 

@@ -82,6 +82,9 @@ public sealed record HyperTokenSettings
     /// </summary>
     public required TimeSpan AskTimeout { get; init; }
 
+    /// <summary>The bound on the events that wait for one subscriber (<c>hypertoken.subscriber-backlog</c>).</summary>
+    internal int SubscriberBacklogBytes { get; init; } = 256 << 20;
+
     /// <summary>The log file and named subscriptions (<c>hypertoken.log</c>).</summary>
     internal LogSettings Log { get; init; } = new();
 
@@ -128,6 +131,7 @@ public sealed record HyperTokenSettings
             "max-frame", Math.Max(64 << 10, Math.Min(broadcast.MaxPayloadBytes, broadcast.MaxWholeBytes) + FrameOverhead), 64 << 20);
         var (preset, supernode) = SupernodeSection.Read(reader.Section("supernode"));
         var peer = ReadPeer(reader, broadcast with { MaxFramePayloadBytes = maxFrameBytes - OldFrameOverhead });
+        var budgets = new MemoryBudgets(config, DefaultConfig, memory);
         return new HyperTokenSettings
         {
             MaxLinks = reader.Int("max-links", 8, 10_000),
@@ -135,6 +139,7 @@ public sealed record HyperTokenSettings
             Link = LinkSettings.Read(reader),
             Publish = ReadPublish(reader.Section("publish")),
             AskTimeout = reader.Duration("ask-timeout", TimeSpan.FromSeconds(1), TimeSpan.FromHours(1)),
+            SubscriberBacklogBytes = budgets.Fit($"{Root}.subscriber-backlog", reader.Size("subscriber-backlog", 64 << 10, int.MaxValue)),
             NetworkSecret = reader.Secrets("network-secret", NetworkSecret.MinLength) is [_, ..] secrets
                 ? new NetworkSecret(secrets)
                 : null,
@@ -147,7 +152,7 @@ public sealed record HyperTokenSettings
             SupernodePreset = preset,
             RegionName = peer.Region.IsSet ? reader.Text("region")?.Trim() : null,
             Warnings = new([.. Durations.FindIn(config)]),
-            Peer = FitToMemory(peer, new MemoryBudgets(config, DefaultConfig, memory)) with { Supernode = supernode },
+            Peer = FitToMemory(peer, budgets) with { Supernode = supernode },
         };
     }
 

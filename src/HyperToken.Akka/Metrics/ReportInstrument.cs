@@ -27,6 +27,11 @@ internal sealed record ReportInstrument(
             "{frame}",
             "Broadcast frames dropped because a link's send queue was full, or the link closed.",
             report => [report.Traffic.Dropped]),
+        new(InstrumentKind.UpDownCounter, "hypertoken.subscriber.backlog", "By",
+            "The longest backlog among the handlers and actors that subscribe to the peer's events.",
+            report => [report.SubscriberBacklogBytes]),
+        new(InstrumentKind.Counter, "hypertoken.subscriber.dropped", "{message}",
+            "Messages dropped for subscribers of the peer's events whose backlog was full.", report => [report.DroppedForSubscribers]),
         new(InstrumentKind.Counter, "hypertoken.frame.errors", "{frame}", "Invalid frames received, by type of error.",
             report => Enum.GetValues<FrameError>().Where(error => error != FrameError.None)
                 .Select(error => new Reading(report.FrameErrors.GetValueOrDefault(error), "error.type", ViewFormat.Of(error)))),

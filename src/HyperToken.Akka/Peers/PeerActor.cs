@@ -160,6 +160,7 @@ internal sealed class PeerActor : UntypedActor, IWithTimers, IPeerOutput
             _claims.FollowDrain(_now);
 
         _signals.Dispatch(_now);
+        memory.Subscribers.Flush();
         _timer.Arm(_peer.NextDeadline);
     }
 
@@ -177,6 +178,7 @@ internal sealed class PeerActor : UntypedActor, IWithTimers, IPeerOutput
 
         Parts.Log?.FailAll(new PeerUnavailableException($"The message may or may not arrive. {reason}"));
         _requestHandler.Stop();
+        _blueprint.Memory.Subscribers.End();
         _claims.End();
         _blueprint.Network.Release(_blueprint.Self.Id);
         _blueprint.Memory.Stop();
@@ -262,12 +264,12 @@ internal sealed class PeerActor : UntypedActor, IWithTimers, IPeerOutput
                 break;
             case PeerRequests.Subscribe subscribe:
                 Context.Watch(subscribe.Subscriber);
-                _blueprint.Memory.Subscribers.Add(subscribe.Subscriber, subscribe.Interest);
+                _blueprint.Memory.Subscribers.Add(subscribe.Subscriber, subscribe.Interest, subscribe.Recipient);
                 Sender.Tell(PeerRequests.Done.Instance);
                 break;
             case PeerRequests.Unsubscribe unsubscribe:
                 Context.Unwatch(unsubscribe.Subscriber);
-                _blueprint.Memory.Subscribers.Remove(unsubscribe.Subscriber);
+                _blueprint.Memory.Subscribers.Unsubscribe(unsubscribe.Subscriber);
                 Sender.Tell(PeerRequests.Done.Instance);
                 break;
             default:
@@ -314,6 +316,7 @@ internal sealed class PeerActor : UntypedActor, IWithTimers, IPeerOutput
         Parts.SendSignals();
         _publisher.Pump(_now);
         _signals.Dispatch(_now);
+        _blueprint.Memory.Subscribers.Flush();
         if (_departure.TryFinish(_now, out var leaver))
             Leave(leaver);
 
@@ -364,6 +367,8 @@ internal sealed class PeerActor : UntypedActor, IWithTimers, IPeerOutput
         Time = _now,
         LineDelay = LineDelay,
         LatestLoss = _signals.LatestLoss,
+        SubscriberBacklogBytes = _blueprint.Memory.Subscribers.LongestBacklogBytes,
+        DroppedForSubscribers = _blueprint.Memory.Subscribers.Dropped,
         Region = _blueprint.Settings.RegionName,
         Log = Parts.Log?.Report ?? LogReport.Idle,
         Topics = Parts.TopicReport,

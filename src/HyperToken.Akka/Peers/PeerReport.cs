@@ -53,6 +53,12 @@ public sealed record PeerReport(
 
     internal LatestLoss? LatestLoss { get; init; }
 
+    /// <summary>The longest backlog among the subscribers of the peer's events.</summary>
+    internal long SubscriberBacklogBytes { get; init; }
+
+    /// <inheritdoc cref="Subscribers.Dropped"/>
+    internal long DroppedForSubscribers { get; init; }
+
     /// <summary>The name of the peer's region, or null.</summary>
     internal string? Region { get; init; }
 

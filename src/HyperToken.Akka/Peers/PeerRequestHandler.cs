@@ -95,8 +95,6 @@ internal sealed class PeerRequestHandler
                 _publisher.ReportReach(reach);
                 break;
             case PartReceived part:
-                // Subscribers must receive the messages batched so far before a large message is announced.
-                _memory.Subscribers.Flush();
                 _arriving.Add(part, _memory.Subscribers.ReceiversOf(part.Type));
                 break;
             case PartsGivenUp givenUp:

@@ -61,7 +61,7 @@ internal static class PeerRequests
     }
 
     /// <summary>Answered with <see cref="Done"/>.</summary>
-    internal sealed record Subscribe(IActorRef Subscriber, Interest Interest = default) : IInternalMessage;
+    internal sealed record Subscribe(IActorRef Subscriber, Interest Interest, IRecipient Recipient) : IInternalMessage;
 
     /// <summary>Answered with <see cref="Done"/>.</summary>
     internal sealed record Unsubscribe(IActorRef Subscriber) : IInternalMessage;

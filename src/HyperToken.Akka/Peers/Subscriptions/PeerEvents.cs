@@ -32,13 +32,21 @@ public sealed record MessageArriving(MessageId Id, PeerId Origin, string Type, i
 
 /// <summary>
 /// Broadcasts have expired at other peers before this one could fetch them, because it was too slow or cut off. They may be of any type,
-/// including the overlay's own. A named subscription may still get them from a log file.
+/// including the overlay's own. A named subscription may still get them from a log file. The event also reports messages that were
+/// dropped for one slow subscriber: see <see cref="IsSubscriberTooSlow"/>.
 /// </summary>
 /// <param name="Origin">Their publisher. It is null if none of its recent messages arrived; the numbers may then count chunks.</param>
 /// <param name="First">The <see cref="EnvelopeBody.Sequence"/> of the first missed message.</param>
 /// <param name="Last">That of the last.</param>
 /// <param name="Count">How many messages from the first to the last were missed.</param>
-public sealed record MessagesMissed(PeerId? Origin, ulong First, ulong Last, long Count) : IPeerEvent;
+public sealed record MessagesMissed(PeerId? Origin, ulong First, ulong Last, long Count) : IPeerEvent
+{
+    /// <summary>
+    /// Whether the messages did arrive, and were dropped for this subscriber alone, because its backlog had reached
+    /// <c>hypertoken.subscriber-backlog</c>. They may then be direct messages too. <see cref="Origin"/> is null for those of many senders.
+    /// </summary>
+    public bool IsSubscriberTooSlow { get; init; }
+}
 
 /// <summary>
 /// An author has claimed two values for the same key, or two authors have claimed it. Every peer raises this event once for each pair of

@@ -15,7 +15,7 @@ internal sealed class PeerSubscriptions(HyperTokenPeer peer, PeerRequester reque
     public Task SubscribeAsync(IActorRef subscriber)
     {
         ArgumentNullException.ThrowIfNull(subscriber);
-        return AddAsync(subscriber);
+        return AddAsync(subscriber, new ActorRecipient(subscriber, LimitFor($"The subscriber {subscriber.Path}")));
     }
 
     public Task UnsubscribeAsync(IActorRef subscriber)
@@ -29,19 +29,20 @@ internal sealed class PeerSubscriptions(HyperTokenPeer peer, PeerRequester reque
         ArgumentNullException.ThrowIfNull(handler);
         var subscriber = await peer.Extension.Guardian
             .Ask<IActorRef>(new HyperTokenGuardian.StartEventSubscriber(peer.Actor, handler), _askTimeout).ConfigureAwait(false);
-        await AddAsync(subscriber, new Interest(WantsBatches: true)).ConfigureAwait(false);
-        return new Subscription(subscriber, _askTimeout);
+        var backlog = new HandlerBacklog(subscriber, LimitFor($"A handler of peer {peer.Id.ShortId}"));
+        await AddAsync(subscriber, backlog).ConfigureAwait(false);
+        return new Subscription(subscriber, backlog, _askTimeout);
     }
 
     /// <summary>Starts a companion: an actor, such as a relay, that belongs to the peer and also receives internal messages.</summary>
     /// <param name="companion">The actor.</param>
     /// <param name="name">The prefix of the actor's name. The peer's id follows it.</param>
-    /// <param name="interest">Which messages the actor receives, and whether in batches.</param>
+    /// <param name="interest">Which messages the actor receives.</param>
     public async Task<IActorRef> StartCompanionAsync(Props companion, string name, Interest interest = default)
     {
         var start = new HyperTokenGuardian.StartCompanion(companion, $"{name}-{peer.Id.ShortId}");
         var actor = await peer.Extension.Guardian.Ask<IActorRef>(start, _askTimeout).ConfigureAwait(false);
-        await AddAsync(actor, interest with { IsCompanion = true }).ConfigureAwait(false);
+        await AddAsync(actor, new CompanionRecipient(actor), interest with { IsCompanion = true }).ConfigureAwait(false);
         return actor;
     }
 
@@ -68,11 +69,19 @@ internal sealed class PeerSubscriptions(HyperTokenPeer peer, PeerRequester reque
     public Task StopAsync(StopSubscriptions which) =>
         requester.AskUnlessStoppedAsync(peer.Actor, new LogRequest(which), peer.Log.Settings.StopTimeout);
 
-    private Task AddAsync(IActorRef subscriber, Interest interest = default) =>
-        requester.AskAsync<PeerRequests.Done>(new PeerRequests.Subscribe(subscriber, interest));
+    private BacklogLimit LimitFor(string subscriber) =>
+        new(peer.Settings.SubscriberBacklogBytes, subscriber, peer.Extension.LimitLog, peer.Memory.Subscribers.CountDropped);
 
-    private sealed class Subscription(IActorRef subscriber, TimeSpan timeout) : IAsyncDisposable
+    private Task AddAsync(IActorRef subscriber, IRecipient recipient, Interest interest = default) =>
+        requester.AskAsync<PeerRequests.Done>(new PeerRequests.Subscribe(subscriber, interest, recipient));
+
+    private sealed class Subscription(IActorRef subscriber, HandlerBacklog backlog, TimeSpan timeout) : IAsyncDisposable
     {
-        public async ValueTask DisposeAsync() => await subscriber.GracefulStop(timeout).ConfigureAwait(false);
+        /// <summary>Waits until the handler has had the events so far.</summary>
+        public async ValueTask DisposeAsync()
+        {
+            backlog.End();
+            await subscriber.GracefulStop(timeout, new SubscriberActor.Work(backlog)).ConfigureAwait(false);
+        }
     }
 }

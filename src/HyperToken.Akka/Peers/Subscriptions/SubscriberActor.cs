@@ -3,12 +3,16 @@ using Akka.Event;
 
 namespace HyperToken.Peers;
 
-/// <summary>Calls the application's handler for every event, outside the peer's actor. Stops with its peer.</summary>
+/// <summary>Calls the application's handler for every event, outside the peer's actor. Stops after its peer's last event.</summary>
 internal sealed class SubscriberActor : UntypedActor
 {
+    /// <summary>The actor returns to its mailbox this often, so that a long backlog does not keep the actor system from stopping.</summary>
+    private const int MaxMillisecondsPerTurn = 10;
+
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly IActorRef _peer;
     private readonly Action<IPeerEvent> _handler;
+    private HandlerBacklog? _backlog;
 
     public SubscriberActor(IActorRef peer, Action<IPeerEvent> handler)
     {
@@ -22,13 +26,12 @@ internal sealed class SubscriberActor : UntypedActor
     {
         switch (message)
         {
-            case MessagesReceived batch:
-                foreach (var (body, hops) in batch.Messages)
-                    Call(new MessageReceived(body.Id, body, hops));
-
+            case Work work:
+                _backlog = work.Backlog;
+                CallForWaiting(work);
                 break;
-            case IPeerEvent peerEvent:
-                Call(peerEvent);
+            case Terminated when _backlog is not null:
+                _backlog.End();
                 break;
             case Terminated:
                 Context.Stop(Self);
@@ -37,6 +40,23 @@ internal sealed class SubscriberActor : UntypedActor
                 Unhandled(message);
                 break;
         }
+    }
+
+    private void CallForWaiting(Work work)
+    {
+        var until = Environment.TickCount64 + MaxMillisecondsPerTurn;
+        while (work.Backlog.TryTake(out var peerEvent))
+        {
+            Call(peerEvent);
+            if (Environment.TickCount64 >= until)
+            {
+                Self.Tell(work);
+                return;
+            }
+        }
+
+        if (work.Backlog.IsFinished)
+            Context.Stop(Self);
     }
 
     private void Call(IPeerEvent peerEvent)
@@ -56,6 +76,9 @@ internal sealed class SubscriberActor : UntypedActor
             SynchronizationContext.SetSynchronizationContext(context);
         }
     }
+
+    /// <summary>The backlog has events, or has ended.</summary>
+    internal sealed record Work(HandlerBacklog Backlog) : IInternalMessage;
 
     /// <summary>
     /// Keeps the application's continuations off this actor's thread. A handler often completes a task, whose continuation may terminate

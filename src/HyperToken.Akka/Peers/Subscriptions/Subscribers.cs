@@ -14,56 +14,60 @@ namespace HyperToken.Peers;
 internal sealed class Subscribers
 {
     private readonly Dictionary<IActorRef, Subscriber> _all = [];
-    private bool _hasBatches;
 
     public IEnumerable<IActorRef> Actors => _all.Keys;
 
-    public void Add(IActorRef actor, Interest interest) => _all.TryAdd(actor, new Subscriber(interest));
+    /// <summary>The number of events that were dropped for subscribers that were too slow.</summary>
+    public long Dropped { get; private set; }
+
+    public long LongestBacklogBytes => _all.Values.Select(each => each.Recipient.BacklogBytes).DefaultIfEmpty().Max();
+
+    public void Add(IActorRef actor, Interest interest, IRecipient recipient) => _all.TryAdd(actor, new Subscriber(interest, recipient));
 
     public void Remove(IActorRef actor) => _all.Remove(actor);
 
-    /// <summary>Returns the actors that get messages of a type.</summary>
-    public IReadOnlyCollection<IActorRef> ReceiversOf(string type) =>
-        [.. _all.Where(each => each.Value.Interest.Covers(type, clientId: null)).Select(each => each.Key)];
+    /// <summary>Ends the subscription of an actor that still runs.</summary>
+    public void Unsubscribe(IActorRef actor)
+    {
+        if (_all.Remove(actor, out var subscriber))
+            subscriber.Recipient.End();
+    }
 
-    /// <summary>Hands a message to the actors that it is for. Those that want batches get it with the next <see cref="Flush"/>.</summary>
+    public void CountDropped(int events) => Dropped += events;
+
+    /// <summary>Returns the subscribers that get messages of a type.</summary>
+    public IReadOnlyCollection<IRecipient> ReceiversOf(string type) =>
+        [.. _all.Values.Where(each => each.Interest.Covers(type, clientId: null)).Select(each => each.Recipient)];
+
+    /// <summary>Hands a message to the subscribers that it is for. Handlers get it with the next <see cref="Flush"/>.</summary>
     public void Deliver(EnvelopeBody body, int hops)
     {
-        MessageReceived? single = null;
-        foreach (var (actor, subscriber) in _all)
+        foreach (var subscriber in _all.Values)
         {
-            if (!subscriber.Interest.Covers(body.Type, body.ClientId))
-                continue;
-
-            _hasBatches |= subscriber.Interest.WantsBatches;
-            if (subscriber.Interest.WantsBatches)
-                (subscriber.Batch ??= []).Add((body, hops));
-            else
-                actor.Tell(subscriber.Wrap(single ??= new MessageReceived(body.Id, body, hops)));
+            if (subscriber.Interest.Covers(body.Type, body.ClientId))
+                subscriber.Recipient.Deliver(body, hops);
         }
     }
 
     public void Flush()
     {
-        if (!_hasBatches)
-            return;
-
-        _hasBatches = false;
-        foreach (var (actor, subscriber) in _all)
-        {
-            if (subscriber.Batch is { } batch)
-                actor.Tell(new MessagesReceived(batch));
-
-            subscriber.Batch = null;
-        }
+        foreach (var subscriber in _all.Values)
+            subscriber.Recipient.Flush();
     }
 
     /// <summary>Sends an event to all subscribers, after the messages that preceded it.</summary>
     public void Tell(IPeerEvent peerEvent)
     {
+        foreach (var subscriber in _all.Values)
+            subscriber.Recipient.Tell(peerEvent);
+    }
+
+    /// <summary>Tells the subscribers what is left to tell, because the peer has stopped.</summary>
+    public void End()
+    {
         Flush();
-        foreach (var (actor, subscriber) in _all)
-            actor.Tell(subscriber.Wrap(peerEvent));
+        foreach (var subscriber in _all.Values)
+            subscriber.Recipient.End();
     }
 
     /// <summary>Sends an internal event to the peer's companions: its helper actors, such as a relay.</summary>
@@ -89,21 +93,13 @@ internal sealed class Subscribers
         }
     }
 
-    private sealed class Subscriber(Interest interest)
-    {
-        public Interest Interest => interest;
-
-        public List<(EnvelopeBody Body, int Hops)>? Batch { get; set; }
-
-        public object Wrap(IPeerEvent peerEvent) => interest.IsCompanion ? new CompanionEvent(peerEvent) : peerEvent;
-    }
+    private sealed record Subscriber(Interest Interest, IRecipient Recipient);
 }
 
-/// <summary>Which messages a subscriber gets, and how. By default: those for the application, one by one.</summary>
+/// <summary>Which messages a subscriber gets. By default: those for the application.</summary>
 /// <param name="IsCompanion">Whether the subscriber belongs to the peer, like a relay, and also receives internal messages.</param>
-/// <param name="WantsBatches">Whether it gets a <see cref="MessagesReceived"/> in place of each <see cref="MessageReceived"/>.</param>
 /// <param name="OnlyType">The only type of message that it gets, or null.</param>
-internal readonly record struct Interest(bool IsCompanion = false, bool WantsBatches = false, string? OnlyType = null)
+internal readonly record struct Interest(bool IsCompanion = false, string? OnlyType = null)
 {
     public bool Covers(string type, string? clientId) => OnlyType is null ? IsCompanion || !IsInternal(type, clientId) : OnlyType == type;
 
@@ -117,6 +113,3 @@ internal sealed record CompanionEvent(IPeerEvent Event) : IInternalMessage
     /// <summary>Returns the event in a message, or the message if it is something else.</summary>
     public static object Unwrap(object message) => message is CompanionEvent wrapped ? wrapped.Event : message;
 }
-
-/// <summary>The messages that the peer has delivered since the last <c>Flush</c>, typically those of one read of a link.</summary>
-internal sealed record MessagesReceived(List<(EnvelopeBody Body, int Hops)> Messages) : IInternalMessage;
