@@ -72,10 +72,8 @@ internal sealed class PeerLinks(
                 // Skip in-process links: their queues indicate a busy receiver, not low bandwidth.
                 var queues = book.Report()
                     .Where(report => report.Carrier is not null)
-                    .Select(report => new SendQueue(report.Contact.Id, report.Traffic.BytesOut, report.QueuedBytes)
-                    {
-                        ProbeTime = request.ForBroadcasts ? ProbeBuffersTo(report.Contact) : null,
-                    });
+                    .Select(report => (request.ForBroadcasts ? SampleLeafQueue(report.Contact) : null)
+                        ?? new SendQueue(report.Contact.Id, report.Traffic.BytesOut, report.QueuedBytes));
                 output.Signal(new SendQueuesSampled([.. queues], now) { ForBroadcasts = request.ForBroadcasts });
                 break;
         }
@@ -129,9 +127,9 @@ internal sealed class PeerLinks(
         OnLinkDown(link, reason);
     }
 
-    /// <summary>Only leaves need a probe, because other peers acknowledge payloads.</summary>
-    private TimeSpan? ProbeBuffersTo(Contact contact) =>
-        contact.Mode == ContactMode.Leaf && book.Find(contact.Id) is StreamLink link ? link.ProbeBuffers() : null;
+    /// <summary>Counts what waits in buffers too. Only leaves need that, because other peers acknowledge payloads.</summary>
+    private SendQueue? SampleLeafQueue(Contact contact) =>
+        contact.Mode == ContactMode.Leaf && book.Find(contact.Id) is StreamLink link ? link.SampleQueue() : null;
 
     private void Open(Contact to, Frame? frame, Instant now)
     {

@@ -17,6 +17,8 @@ internal sealed class FrameQueue(SendQueueLimits limits, Action<EncodedFrame> on
 
     public int Count => _control.Count + Payloads;
 
+    public bool HasControlFrames => _control.Count > 0;
+
     public long Bytes => _controlBytes + _payloadBytes;
 
     public bool IsAtHighWatermark => SendQueuePolicy.IsAtHighWatermark(Payloads, _payloadBytes, limits);
@@ -48,7 +50,10 @@ internal sealed class FrameQueue(SendQueueLimits limits, Action<EncodedFrame> on
     }
 
     /// <summary>Dequeues the frames for one write. The list is valid until the next call.</summary>
-    public List<EncodedFrame> TakeBatch()
+    public List<EncodedFrame> TakeBatch() => TakeBatch(payloadRoom: long.MaxValue);
+
+    /// <summary>Like <see cref="TakeBatch()"/>, but takes no more payloads once it has this many bytes of them.</summary>
+    public List<EncodedFrame> TakeBatch(long payloadRoom)
     {
         _batch.Clear();
         var bytes = 0L;
@@ -59,14 +64,17 @@ internal sealed class FrameQueue(SendQueueLimits limits, Action<EncodedFrame> on
             _batch.Add(frame);
         }
 
-        while (bytes < limits.BatchBytes && _small.TryDequeue(out var frame))
+        var payloadBytesBefore = _payloadBytes;
+        while (HasRoom() && _small.TryDequeue(out var frame))
             bytes += TakePayload(frame);
 
         // Every batch includes a large frame if one is queued, so that small frames cannot starve large ones.
-        for (var isFirst = true; (isFirst || bytes < limits.BatchBytes) && _large.TryDequeue(out var frame); isFirst = false)
+        for (var isFirst = payloadRoom > 0; (isFirst || HasRoom()) && _large.TryDequeue(out var frame); isFirst = false)
             bytes += TakePayload(frame);
 
         return _batch;
+
+        bool HasRoom() => bytes < limits.BatchBytes && payloadBytesBefore - _payloadBytes < payloadRoom;
     }
 
     public void DropAll()

@@ -80,5 +80,5 @@ internal sealed class BandwidthMeter
 /// <param name="To">The peer at the other end.</param>
 /// <param name="SentBytes">The bytes sent since the link was opened.</param>
 /// <param name="QueuedBytes">The bytes that wait to be sent.</param>
-/// <param name="ProbeTime">The round trip of a ping behind the sent bytes, or null if there is nothing to measure.</param>
+/// <param name="ProbeTime">How long the oldest ping behind the sent bytes has been unanswered, or null if none is.</param>
 internal readonly record struct SendQueue(PeerId To, long SentBytes, long QueuedBytes, TimeSpan? ProbeTime = null);
