@@ -56,6 +56,8 @@ internal sealed class VirtualNode : IPeerOutput
 
     public PeerCounters Counters => Peer.Peer.Counters;
 
+    public MessageMemory Memory => _memory;
+
     /// <summary>Stops the peer. Peers that have a link to it notice the end of the link.</summary>
     public void Crash()
     {

@@ -69,7 +69,7 @@ public sealed class BroadcastRouter : IPeerFeature
         memory.Congestion = new Congestion(memory, random) { Arriving = _large.PartialMessages };
 
         var window = new PublishWindow();
-        var own = new OwnBroadcasts(window, _large.OwnChunks);
+        var own = new OwnBroadcasts(window, _large.OwnChunks, memory.Congestion.Unconfirmed);
         var meshFanOut = supernode?.MeshFanOut ?? settings.Tree.FanOut;
         _tree = new TreeBroadcasts(settings.Tree, meshFanOut, memory, random, counters, scratch.Subtrees, own, delaysAcks);
         _subtrees = _tree.Subtrees;

@@ -8,11 +8,13 @@ internal sealed class OwnBroadcasts
 {
     private readonly PublishWindow _window;
     private readonly OwnChunks _chunks;
+    private readonly UnconfirmedMessages _unconfirmed;
 
-    public OwnBroadcasts(PublishWindow window, OwnChunks chunks)
+    public OwnBroadcasts(PublishWindow window, OwnChunks chunks, UnconfirmedMessages unconfirmed)
     {
         _window = window;
         _chunks = chunks;
+        _unconfirmed = unconfirmed;
     }
 
     /// <summary>
@@ -42,13 +44,14 @@ internal sealed class OwnBroadcasts
     /// <summary>Records that this peer has published a message. Chunks of large messages do not occupy the publish window.</summary>
     public void OnPublished(TreeMessage message)
     {
-        message.IsOwnUnacknowledged = true;
+        message.IsOwnUnacknowledged = message.IsOwnUnconfirmed = true;
         message.IsOwnInFlight = message.IsInReceiverBacklog = !message.Held.IsChunk;
         Unacknowledged += message.Held.Count;
         if (message.Held.IsChunk)
             return;
 
         InFlight++;
+        _unconfirmed.Add(message.Held.Count, message.Held.Length);
         ReceiverBacklog = (ReceiverBacklog.Envelopes + 1, ReceiverBacklog.Bytes + message.Held.Length);
     }
 
@@ -58,6 +61,8 @@ internal sealed class OwnBroadcasts
     /// <param name="now">The current time.</param>
     public void OnProgress(TreeMessage message, bool hasAnswered, Instant now)
     {
+        if (hasAnswered)
+            Settle(message, isConfirmed: true);
         if (!message.IsInReceiverBacklog)
             return;
 
@@ -86,6 +91,16 @@ internal sealed class OwnBroadcasts
 
         message.IsOwnUnacknowledged = false;
         Unacknowledged -= message.Held.Count;
-        _chunks.OnHandedOver(message.Held, now);
+        _chunks.OnHandedOver(message.Held, isGivenUp: message.IsOwnUnconfirmed, now);
+        Settle(message, isConfirmed: false);
+    }
+
+    /// <summary>One acknowledgement is enough: repair can spread the message from there.</summary>
+    private void Settle(TreeMessage message, bool isConfirmed)
+    {
+        if (message.IsOwnUnconfirmed && !message.Held.IsChunk)
+            _unconfirmed.Settle(message.Held.Count, message.Held.Length, isConfirmed);
+
+        message.IsOwnUnconfirmed = false;
     }
 }

@@ -32,6 +32,9 @@ internal sealed class TreeMessage
     /// <summary>Whether this peer published the message and some subtrees are still unserved.</summary>
     public bool IsOwnUnacknowledged { get; set; }
 
+    /// <summary>Whether this peer published the message, and no subtree has acknowledged it.</summary>
+    public bool IsOwnUnconfirmed { get; set; }
+
     /// <summary>Whether this peer published the message, and the message occupies the publish window.</summary>
     public bool IsOwnInFlight { get; set; }
 
