@@ -5,6 +5,7 @@ using HyperToken.Overlay;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Broadcast.Packs;
 using HyperToken.Overlay.Identity;
+using HyperToken.Overlay.Supernode;
 using HyperToken.Overlay.Wire;
 using HyperToken.Peers;
 
@@ -37,7 +38,6 @@ internal sealed class StreamLink : ILink, IThreadPoolWorkItem
     private volatile bool _isEnded;
     private volatile bool _isFaulty;
     private volatile List<Frame?>? _sentBeforeHello = [];
-    private volatile BufferProbe? _bufferProbe;
     private Action? _onCapacity;
 
     /// <param name="channel">The stream. The link owns it from now on.</param>
@@ -54,6 +54,7 @@ internal sealed class StreamLink : ILink, IThreadPoolWorkItem
         _queue = new LinkQueue(settings, dropped => self.Observer.ReportLost(dropped))
         {
             OnOverrun = () => _actor.Tell(new LinkActor.Overrun(), ActorRefs.NoSender),
+            Window = channel.Carrier is null || channel.Trust == LinkTrust.Cluster ? null : new SendWindow(TimeProvider.System),
         };
         _writer = new FrameWriter(channel.Output, settings.BatchBytes);
         _reader = new LinkReader(this, self, new FrameReader(channel.Input, maxFrameBytes), settings);
@@ -121,6 +122,9 @@ internal sealed class StreamLink : ILink, IThreadPoolWorkItem
     /// <summary>How many frames of this link wait in the mailbox of its peer.</summary>
     public int InFlight => _reader.InFlight;
 
+    /// <inheritdoc cref="LinkQueue.OwnPayloads"/>
+    public (long PendingBytes, long ConfirmedBytes) OwnPayloads => _queue.OwnPayloads;
+
     public bool TrySend(in EncodedFrame frame, Instant now)
     {
         if (!IsOpen)
@@ -157,14 +161,14 @@ internal sealed class StreamLink : ILink, IThreadPoolWorkItem
         return verdict != KeepAlive.Verdict.Gone;
     }
 
-    /// <summary>Returns the round trip of the <see cref="BufferProbe"/>, and keeps it measuring. For the peer's actor alone.</summary>
-    public TimeSpan? ProbeBuffers()
-    {
-        var (roundTrip, mustPing) = (_bufferProbe ??= new BufferProbe(TimeProvider.System)).Sample(_writer.Bytes);
-        if (mustPing)
-            TryQueue(BufferProbe.Ping, LastUsed);
+    /// <inheritdoc cref="LinkQueue.Sample"/>
+    public SendQueue? SampleQueue() => _queue.Sample(Remote.Id);
 
-        return roundTrip;
+    /// <summary>Writes queued payloads as fast as the connection takes them, because the peer is about to stop.</summary>
+    public void EndPacing()
+    {
+        if (_queue.EndPacing())
+            WakeWriter();
     }
 
     /// <summary>Pings the other side, and closes the link unless a frame arrives in time.</summary>
@@ -176,12 +180,16 @@ internal sealed class StreamLink : ILink, IThreadPoolWorkItem
         var contact = _self.Contact;
         if (!ReferenceEquals(Interlocked.Exchange(ref _announcedContact, contact), contact))
             TrySend(FrameCodec.Encode(new HelloFrame(contact)), LastUsed);
+
+        UpdateEnds();
     }
 
     public void OnRemoteContactChanged(Contact contact)
     {
         if (contact.Sequence >= Remote.Sequence)
             Volatile.Write(ref _remote, contact);
+
+        UpdateEnds();
     }
 
     public bool CheckCapacityOrRegister(Action onCapacity)
@@ -255,7 +263,7 @@ internal sealed class StreamLink : ILink, IThreadPoolWorkItem
     {
         _actor = actor;
         WakeWriter();
-        var reading = _reader.ReadAsync(OnHello, frame => HandleKeepAlive(frame) || _bufferProbe?.TryAccept(frame) == true);
+        var reading = _reader.ReadAsync(OnHello, frame => HandleKeepAlive(frame) || HandleMarkAnswer(frame));
         Stopped = Task.WhenAll(reading, _writer.Ended);
         return reading;
     }
@@ -366,6 +374,23 @@ internal sealed class StreamLink : ILink, IThreadPoolWorkItem
         return true;
     }
 
+    /// <summary>Returns whether the frame was the answer to a mark of a <see cref="SendWindow"/>.</summary>
+    private bool HandleMarkAnswer(EncodedFrame frame)
+    {
+        if (SendWindow.RequestOf(frame) is not { } request)
+            return false;
+        if (_queue.OnAnswered(request))
+            WakeWriter();
+
+        return true;
+    }
+
+    private void UpdateEnds()
+    {
+        if (KnownRemote is { } remote && _queue.SetEnds(_self.Contact, remote))
+            WakeWriter();
+    }
+
     /// <summary>Accepts the other side's hello and returns null, or returns the fault that ends the stream.</summary>
     private StreamEnd? OnHello(EncodedFrame first)
     {
@@ -382,6 +407,7 @@ internal sealed class StreamLink : ILink, IThreadPoolWorkItem
 
         Abilities = hello.Abilities;
         Volatile.Write(ref _remote, hello.Contact);
+        UpdateEnds();
         _sentBeforeHello = null;
         _self.Peer.Tell(new PeerActor.LinkUp(this), ActorRefs.NoSender);
         _channel.OnHelloReceived();

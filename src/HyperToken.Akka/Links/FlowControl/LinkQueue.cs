@@ -1,18 +1,29 @@
 using HyperToken.Configuration;
+using HyperToken.Overlay.Broadcast;
+using HyperToken.Overlay.Identity;
+using HyperToken.Overlay.Strategy;
+using HyperToken.Overlay.Supernode;
 using HyperToken.Overlay.Wire;
 
 namespace HyperToken.Links;
 
 /// <summary>
 /// A link's <see cref="FrameQueue"/>, made safe for any number of senders and one writer. It tracks whether the writer is awake, so only
-/// the first frame of a burst wakes it.
+/// the first frame of a burst wakes it. On a link of a leaf, payloads wait here while the <see cref="SendWindow"/> is full, so that
+/// heartbeats overtake them. Otherwise a leaf would give up a supernode that is only slow, and fetch the same messages again from another.
 /// </summary>
 internal sealed class LinkQueue
 {
     private readonly Lock _lock = new();
     private readonly FrameQueue _frames;
     private readonly Action<EncodedFrame> _onDropped;
+    private readonly List<EncodedFrame> _marked = [];
     private long _dropped;
+
+    /// <summary>The queued bytes of this peer's own messages that their receiver will not acknowledge.</summary>
+    private long _ownBytes;
+    private bool _hasLeaf;
+    private bool _hasPacingEnded;
 
     /// <summary>Starts as true, so that no sender wakes the writer before the link has started it.</summary>
     private bool _isAwake = true;
@@ -48,6 +59,19 @@ internal sealed class LinkQueue
     /// <summary>Called when the queue first evicts a frame since it was last empty. It must not call the queue.</summary>
     public Action? OnOverrun { get; init; }
 
+    /// <summary>Null on links within a process or a cluster.</summary>
+    public SendWindow? Window { private get; init; }
+
+    /// <summary>How far this peer's own messages have come that their receiver will not acknowledge.</summary>
+    public (long PendingBytes, long ConfirmedBytes) OwnPayloads
+    {
+        get
+        {
+            lock (_lock)
+                return Window is null ? default : (_ownBytes + Window.UnconfirmedOwnBytes, Window.ConfirmedOwnBytes);
+        }
+    }
+
     /// <summary>The number of queued frames.</summary>
     public int Frames
     {
@@ -71,6 +95,14 @@ internal sealed class LinkQueue
     /// <summary>The number of messages in the dropped payload frames. A pack holds several.</summary>
     public long Dropped => Volatile.Read(ref _dropped);
 
+    /// <summary>The payload bytes that may be written now. A queue that fills up spills into the socket before it drops any.</summary>
+    private long PayloadRoom =>
+        Window is null || !_hasLeaf || _hasPacingEnded || _closeReason is not null || _frames.IsAtHighWatermark
+            ? long.MaxValue
+            : Window.Room;
+
+    private bool HasFramesToWrite => _frames.HasControlFrames || (_frames.Count > 0 && PayloadRoom > 0);
+
     /// <summary>Queues a frame. A payload frame evicts older payload frames if the queue is full.</summary>
     public AddResult Add(in EncodedFrame frame)
     {
@@ -83,14 +115,52 @@ internal sealed class LinkQueue
             if (!_frames.TryAdd(frame))
                 return AddResult.Overflow;
 
+            _ownBytes += IsOwnWithoutAck(frame) ? frame.Length : 0;
             if (_dropped > droppedBefore && !_isOverrun)
             {
                 _isOverrun = true;
                 OnOverrun?.Invoke();
             }
 
-            return TryMarkAwake() ? AddResult.Wake : AddResult.Queued;
+            return HasFramesToWrite && TryMarkAwake() ? AddResult.Wake : AddResult.Queued;
         }
+    }
+
+    /// <summary>Records the roles of the two peers. Returns whether the writer has to be woken.</summary>
+    public bool SetEnds(Contact self, Contact remote)
+    {
+        lock (_lock)
+        {
+            _hasLeaf = self.Mode == ContactMode.Leaf || remote.Mode == ContactMode.Leaf;
+            return HasFramesToWrite && TryMarkAwake();
+        }
+    }
+
+    /// <summary>Holds no payloads back from now on. Returns whether the writer has to be woken.</summary>
+    public bool EndPacing()
+    {
+        lock (_lock)
+        {
+            _hasPacingEnded = true;
+            return HasFramesToWrite && TryMarkAwake();
+        }
+    }
+
+    /// <summary>Records the answer to a mark of the window. Returns whether the writer has to be woken.</summary>
+    public bool OnAnswered(ulong request)
+    {
+        lock (_lock)
+        {
+            Window?.OnAnswered(request);
+            return HasFramesToWrite && TryMarkAwake();
+        }
+    }
+
+    /// <summary>Returns the state of the payloads as the other side sees it: sent is what has arrived. Null without a window.</summary>
+    public SendQueue? Sample(PeerId to)
+    {
+        lock (_lock)
+            return Window is null ? null : new SendQueue(to, Window.ConfirmedBytes, _frames.Bytes + Window.LateBytes, Window.OldestWait);
     }
 
     /// <summary>Stops accepting frames. The queued frames are still written, followed by the close frame.</summary>
@@ -113,7 +183,11 @@ internal sealed class LinkQueue
         lock (_lock)
         {
             _isClosed = true;
+
+            // A peer that stops ends its links first, and then says what it has not sent.
+            var ownBytes = _ownBytes;
             _frames.DropAll();
+            _ownBytes = ownBytes;
         }
     }
 
@@ -135,7 +209,7 @@ internal sealed class LinkQueue
     {
         lock (_lock)
         {
-            var batch = _frames.TakeBatch();
+            var batch = WithMarks(_frames.TakeBatch(PayloadRoom));
             var freesCapacity = _isPublisherWaiting && _frames.IsAtLowWatermark;
             _isPublisherWaiting &= !freesCapacity;
             var isLast = _frames.Count == 0;
@@ -148,7 +222,7 @@ internal sealed class LinkQueue
     public bool TryStayAwake()
     {
         lock (_lock)
-            return _isAwake = !_isClosed && (_closeReason is not null || _frames.Count > 0);
+            return _isAwake = !_isClosed && (_closeReason is not null || HasFramesToWrite);
     }
 
     /// <summary>Counts the payload frames of a batch as dropped, starting at the first frame that could not be written.</summary>
@@ -159,9 +233,37 @@ internal sealed class LinkQueue
             for (var i = from; i < batch.Count; i++)
             {
                 if (SendQueuePolicy.IsPayload(batch[i]))
-                    RecordDrop(batch[i]);
+                    CountDrop(batch[i]);
             }
         }
+    }
+
+    /// <summary>Whether a frame carries a message of this peer that is not acknowledged: to a leaf, or by a plan without a tree.</summary>
+    private bool IsOwnWithoutAck(in EncodedFrame frame) =>
+        Window is not null
+        && frame.Decoded is BroadcastFrame { Header: { Hops: 1, Plan: not BroadcastPlan.Repair } header }
+        && (!Forwarder.UsesTree(header.Plan) || header.TimeToLive == 0);
+
+    private List<EncodedFrame> WithMarks(List<EncodedFrame> batch)
+    {
+        if (Window is null)
+            return batch;
+
+        _marked.Clear();
+        foreach (var frame in batch)
+        {
+            _marked.Add(frame);
+            var isOwn = IsOwnWithoutAck(frame);
+            _ownBytes -= isOwn ? frame.Length : 0;
+            if ((isOwn || (_hasLeaf && SendQueuePolicy.IsPayload(frame))) && Window.OnSent(frame.Length, isOwn) is { } mark)
+                _marked.Add(mark);
+        }
+
+        // Heartbeats bring the writer here regularly.
+        if (_hasLeaf && Window.MarkIfStuck() is { } again)
+            _marked.Add(again);
+
+        return _marked;
     }
 
     /// <summary>Marks the writer as awake. Returns true if it was asleep, so that the caller must wake it.</summary>
@@ -173,6 +275,12 @@ internal sealed class LinkQueue
     }
 
     private void RecordDrop(EncodedFrame dropped)
+    {
+        _ownBytes -= IsOwnWithoutAck(dropped) ? dropped.Length : 0;
+        CountDrop(dropped);
+    }
+
+    private void CountDrop(EncodedFrame dropped)
     {
         _dropped += dropped.Envelope?.Count ?? 1;
         _onDropped(dropped);

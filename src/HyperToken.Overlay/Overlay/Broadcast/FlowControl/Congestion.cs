@@ -23,6 +23,9 @@ internal sealed class Congestion(MessageMemory memory, RandomSource random)
     /// <summary>The number of latest messages that show how fast the network delivers.</summary>
     private const int RateSamples = 64;
 
+    /// <summary>The number of supernodes to which a leaf attaches by default.</summary>
+    private const int SupernodesOfLeaf = 3;
+
     /// <summary>The share of the peak that is left after a tick: half after seven seconds.</summary>
     private const double PeakDecay = 0.975;
 
@@ -43,8 +46,11 @@ internal sealed class Congestion(MessageMemory memory, RandomSource random)
     private PublishThrottle? _throttle;
 
     private QueueReport _network;
+    private bool _isMeshSmall;
 
     public UplinkBacklog Uplink { get; } = new();
+
+    public UnconfirmedMessages Unconfirmed { get; } = new();
 
     public PartialMessages? Arriving { private get; init; }
 
@@ -73,6 +79,9 @@ internal sealed class Congestion(MessageMemory memory, RandomSource random)
     /// little about the others.
     /// </summary>
     public TimeSpan Patience => Capped(QueuesPerPath * Longer(_network.Peak, OwnPeak - Noticeable));
+
+    /// <summary>How long a payload that is queued now may wait, on this peer's line or on those of its receivers.</summary>
+    public TimeSpan LongestWait => Longer(Uplink.LongestWaitOf(default), Patience / 4);
 
     /// <summary>Whether this peer's next message has to wait, because the lines of most peers are full.</summary>
     public bool HoldsPublisher => _throttle?.HoldsMessages == true;
@@ -115,12 +124,17 @@ internal sealed class Congestion(MessageMemory memory, RandomSource random)
     public ushort Weigh(ushort load) =>
         IsOwnLineBusy ? ushort.CreateSaturating(load * Math.Clamp((OwnDelay + TargetDelay) / (_network.Delay + TargetDelay), 1, 2)) : load;
 
-    /// <summary>A leaf hears only from its supernodes, so they speak for the network too.</summary>
+    /// <summary>
+    /// A leaf hears only from its supernodes, so they speak for the network too. If they are all that there are, the leaf can take the vote
+    /// itself. It then need not wait for reports that have to cross two full lines.
+    /// </summary>
     public QueueReport ReportFor(Contact to)
     {
         // A queue that was long a moment ago has only moved on to the next hop. But that alone must not hold publishers.
         var own = OwnPeak == TimeSpan.Zero ? default : new QueueReport(Longer(OwnDelay, Shorter(OwnPeak / 2, TargetDelay / 2)), OwnPeak);
-        return to.Mode == ContactMode.Leaf ? new QueueReport(_network.Delay, Longer(own.Peak, _network.Peak)) : own;
+        return to.Mode == ContactMode.Leaf
+            ? new QueueReport(_isMeshSmall ? Longer(own.Delay, _network.Delay) : _network.Delay, Longer(own.Peak, _network.Peak))
+            : own;
     }
 
     public void OnReport(Contact from, QueueReport report, Turn turn)
@@ -188,6 +202,8 @@ internal sealed class Congestion(MessageMemory memory, RandomSource random)
     private void Tally(Turn turn)
     {
         var contacts = turn.Neighbours.IsLeaf ? turn.Neighbours.Role?.Supernodes.Count ?? 0 : turn.Neighbours.Table.Count;
+
+        _isMeshSmall = contacts is > 0 and < SupernodesOfLeaf;
 
         // The line of the only supernode is the whole network's.
         var isAlone = contacts == 0 && _leaves is not null;

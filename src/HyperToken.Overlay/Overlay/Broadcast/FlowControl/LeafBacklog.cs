@@ -14,11 +14,8 @@ internal sealed class LeafBacklog
     /// <summary>The weight that earlier samples keep. Links write in batches, so one sample may show no progress.</summary>
     private const double Decay = 0.75;
 
-    /// <summary>A queue forms only once the buffers behind it hold at least this much.</summary>
-    private const int MinBufferBytes = 192 << 10;
-
     /// <summary>Distance alone may explain a round trip of this length.</summary>
-    private static readonly TimeSpan IdleRoundTrip = TimeSpan.FromMilliseconds(500);
+    public static readonly TimeSpan IdleRoundTrip = TimeSpan.FromMilliseconds(500);
 
     private Dictionary<PeerId, SendQueue> _previous = [];
     private Instant _previousAt;
@@ -49,9 +46,9 @@ internal sealed class LeafBacklog
         _probeTime = queues.Select(queue => queue.ProbeTime).Order().ElementAtOrDefault((queues.Count - 1) / 2);
         var delay = TimeSpan.FromSeconds(_sent.Bytes >= 1 ? queued / _sent.Bytes * _sent.Seconds : 0);
 
-        // A full socket takes bytes only every few seconds, so the rate may seem far too low. The probe gives it a lower bound.
+        // A line that stands still has no rate.
         if (_probeTime is { } probeTime)
-            delay = Shorter(delay, probeTime * queued / MinBufferBytes) + Longer(probeTime - IdleRoundTrip, TimeSpan.Zero);
+            delay = Longer(delay, probeTime - IdleRoundTrip);
 
         Delay = Congestion.Capped(delay);
         (_previous, _previousAt) = (queued == 0 ? [] : queues.ToDictionary(queue => queue.To), sample.At);

@@ -1,0 +1,119 @@
+using HyperToken.Overlay.Broadcast;
+using HyperToken.Overlay.Wire;
+using static HyperToken.Overlay.Durations;
+
+namespace HyperToken.Links;
+
+/// <summary>
+/// Tracks the payloads that have left a link's queue and not reached the other side. Pipes, sockets and proxies hold hundreds of kilobytes,
+/// which take a slow line many seconds, and which nothing overtakes. So pings follow the payloads as marks, and their answers show what has
+/// arrived. The window is what the link delivers in a round trip and a short delay. Its <see cref="LinkQueue"/> guards it with a lock.
+/// </summary>
+internal sealed class SendWindow(TimeProvider time)
+{
+    public const int InitialBytes = 32 << 10;
+
+    /// <summary>Less than a chunk. Links that share a slow line must not overflow its router together, or TCP starves some.</summary>
+    private const int MinBytes = 8 << 10;
+
+    private const int MaxBytes = 64 << 20;
+    private const int MaxGrowth = 4;
+
+    /// <summary>Fast links have few marks, so that they cost next to nothing.</summary>
+    private const int MarksPerWindow = 4;
+    private const int MaxMarkDistance = 256 << 10;
+
+    /// <summary>A receiver that answers none gets no more. Its answers fit into its queue for control frames.</summary>
+    private const int MaxMarks = 256;
+
+    /// <summary>The request numbers of other pings count from zero.</summary>
+    private const ulong FirstRequest = 1UL << 62;
+
+    private static readonly TimeSpan TargetDelay = TimeSpan.FromMilliseconds(400);
+    private static readonly TimeSpan MarkTimeout = TimeSpan.FromSeconds(2);
+    private static readonly EncodedFrame AnyPong = FrameCodec.Encode(new PongFrame(0));
+
+    private readonly Queue<Mark> _marks = [];
+    private long _size = InitialBytes;
+    private TimeSpan _minRoundTrip = LeafBacklog.IdleRoundTrip;
+    private Position _sent;
+    private Position _confirmed;
+    private Mark _latest;
+
+    /// <summary>A link's marks have numbers of their own, because an answer may return over the link that replaces it.</summary>
+    private ulong _nextRequest = FirstRequest + (ulong)Random.Shared.NextInt64(long.MaxValue);
+
+    /// <summary>The payload bytes that may be sent now.</summary>
+    public long Room => _size - (_sent.Bytes - _confirmed.Bytes);
+
+    public long ConfirmedBytes => _confirmed.Bytes;
+
+    /// <summary>The bytes of this peer's own messages that the other side has confirmed.</summary>
+    public long ConfirmedOwnBytes => _confirmed.OwnBytes;
+
+    /// <summary>The bytes of this peer's own messages that a mark will confirm. The few behind the last mark count as sent.</summary>
+    public long UnconfirmedOwnBytes => _latest.Position.OwnBytes - _confirmed.OwnBytes;
+
+    /// <summary>How long the oldest mark has been unanswered, or null if none is.</summary>
+    public TimeSpan? OldestWait => _marks.TryPeek(out var oldest) ? time.GetElapsedTime(oldest.SentAt) : null;
+
+    /// <summary>The unconfirmed bytes that have been on their way for longer than distance explains.</summary>
+    public long LateBytes =>
+        _marks.Where(mark => time.GetElapsedTime(mark.SentAt) > LeafBacklog.IdleRoundTrip).Select(mark => mark.Position.Bytes)
+            .LastOrDefault(_confirmed.Bytes) - _confirmed.Bytes;
+
+    /// <summary>Returns the request number of an answer that may belong to a mark, or null for any other frame.</summary>
+    public static ulong? RequestOf(in EncodedFrame frame) =>
+        frame.Length == AnyPong.Length && FrameCodec.TryDecode(frame, AnyPong.Length, out var decoded) == FrameError.None
+            && decoded is PongFrame { Request: >= FirstRequest } pong
+            ? pong.Request
+            : null;
+
+    /// <summary>Records a payload, and returns the mark that has to follow it, if one does.</summary>
+    public EncodedFrame? OnSent(int length, bool isOwn)
+    {
+        _sent = new Position(_sent.Bytes + length, _sent.OwnBytes + (isOwn ? length : 0));
+        return _sent.Bytes - _latest.Position.Bytes >= Math.Min(_size / MarksPerWindow, MaxMarkDistance) ? AddMark() : null;
+    }
+
+    /// <summary>
+    /// Returns a mark for a full window whose latest one is overdue, or null. An answer is lost if the other side sends it over a link
+    /// that has been replaced.
+    /// </summary>
+    public EncodedFrame? MarkIfStuck() =>
+        Room <= 0 && (_marks.Count == 0 || time.GetElapsedTime(_latest.SentAt) >= MarkTimeout) ? AddMark() : null;
+
+    /// <summary>Records the answer to a mark, which confirms the earlier ones too.</summary>
+    public void OnAnswered(ulong request)
+    {
+        if (!_marks.TryPeek(out var mark) || request < mark.Request || request > _latest.Request)
+            return;
+
+        do
+            mark = _marks.Dequeue();
+        while (mark.Request != request);
+
+        _confirmed = mark.Position;
+        var roundTrip = time.GetElapsedTime(mark.SentAt);
+        _minRoundTrip = Shorter(_minRoundTrip, roundTrip);
+
+        // A quick answer behind few bytes says only that the link carries at least as much.
+        var share = (_minRoundTrip + TargetDelay) / Longer(roundTrip, TimeSpan.FromTicks(1));
+        var carried = (long)Math.Clamp(mark.BytesAhead * share, MinBytes, MaxBytes);
+        _size = share < 1 ? carried : Math.Clamp(carried, _size, MaxGrowth * _size);
+    }
+
+    private EncodedFrame? AddMark()
+    {
+        if (_marks.Count == MaxMarks)
+            return null;
+
+        _latest = new Mark(_nextRequest++, _sent, _sent.Bytes - _confirmed.Bytes, time.GetTimestamp());
+        _marks.Enqueue(_latest);
+        return FrameCodec.Encode(new PingFrame(_latest.Request));
+    }
+
+    private readonly record struct Position(long Bytes, long OwnBytes);
+
+    private readonly record struct Mark(ulong Request, Position Position, long BytesAhead, long SentAt);
+}
