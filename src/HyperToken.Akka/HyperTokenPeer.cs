@@ -342,12 +342,15 @@ public sealed class HyperTokenPeer : IAsyncDisposable
 
     /// <summary>
     /// Leaves the network and stops. The peer first hands over what it keeps for others, while that makes progress and its host allows.
-    /// It then waits until others have acknowledged its last messages, for <c>hypertoken.publish.leave-wait</c> at most, and says goodbye
-    /// to its neighbours. If you set that time, it limits both steps together.
+    /// It then waits until others have its last messages, while they make progress and for five minutes at most. It warns of what it could
+    /// not send, and says goodbye to its neighbours. If you set <c>hypertoken.publish.leave-wait</c>, that limits both steps together.
     /// </summary>
     public Task LeaveAsync() => _shutdown.LeaveAsync(Settings.Publish.LeaveWait, DrainPhase.HandOverLimitOf(this));
 
-    /// <summary>Hands buffered messages to the links and stops the peer, without awaiting acknowledgements or saying goodbye.</summary>
+    /// <summary>
+    /// Hands buffered messages to the links and stops the peer, without awaiting acknowledgements or saying goodbye. It warns of messages
+    /// that a slow line has not carried yet.
+    /// </summary>
     public Task KillAsync() => _shutdown.KillAsync();
 
     /// <summary>Calls <see cref="KillAsync"/>. Prefer <see cref="LeaveAsync()"/>, which notifies the neighbours.</summary>
@@ -387,6 +390,9 @@ public sealed class HyperTokenPeer : IAsyncDisposable
 
     /// <inheritdoc cref="PeerDrain.HandOverBeforeStopAsync"/>
     internal Task HandOverBeforeStopAsync() => Drain.HandOverBeforeStopAsync(DrainPhase.HandOverLimitOf(this));
+
+    /// <inheritdoc cref="PeerShutdown.SendBacklogAsync"/>
+    internal Task SendBacklogAsync(TimeSpan limit) => _shutdown.SendBacklogAsync(limit);
 
     internal Task LeaveAtShutdownAsync(LeavePhase phase) => _shutdown.LeaveAtShutdownAsync(phase);
 

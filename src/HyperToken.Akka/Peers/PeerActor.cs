@@ -41,6 +41,7 @@ internal sealed class PeerActor : UntypedActor, IWithTimers, IPeerOutput
     private readonly LinkBook _book = new();
     private readonly PeerRequestHandler _requestHandler;
     private readonly Publisher _publisher;
+    private readonly UnsentMessages _unsent;
     private readonly Departure _departure;
     private readonly ClaimReporter _claims;
     private DeadlineTimer _timer = null!;
@@ -73,7 +74,8 @@ internal sealed class PeerActor : UntypedActor, IWithTimers, IPeerOutput
         _peer.RestoreClaims(memory.InitialClaims, blueprint.Clock.Now);
         memory.InitialClaims = [];
         _publisher = new Publisher(blueprint, _peer, _book, Self, this, _log);
-        _departure = new Departure(_publisher, memory.Parts);
+        _unsent = new UnsentMessages(memory, _book);
+        _departure = new Departure(memory.Self.Id.ShortId, _publisher, memory.Parts, _unsent, _log);
         _claims = new ClaimReporter(blueprint, _peer, this);
         _requestHandler = new PeerRequestHandler(_peer, _publisher, memory, Report);
     }
@@ -173,8 +175,8 @@ internal sealed class PeerActor : UntypedActor, IWithTimers, IPeerOutput
         var reason = $"Peer {_blueprint.Self.Id.ShortId} has stopped.";
         _blueprint.Memory.Publications.Close(reason);
         _publisher.Stop(new PeerUnavailableException(reason));
-        if (_blueprint.Memory.Publications.Count + _peer.UnsentCount is > 0 and var unsent)
-            _log.Warning("Peer {0} has stopped without leaving, and {1} of its messages were not sent", _peer.Self.Id.ShortId, unsent);
+        if (!_links.HasLeft && _unsent.DescribeAtStop() is { } unsent)
+            _log.Warning("Peer {0} has stopped without leaving, and {1}", _peer.Self.Id.ShortId, unsent);
 
         Parts.Log?.FailAll(new PeerUnavailableException($"The message may or may not arrive. {reason}"));
         _requestHandler.Stop();
@@ -260,7 +262,15 @@ internal sealed class PeerActor : UntypedActor, IWithTimers, IPeerOutput
                 FollowDrain();
                 break;
             case PeerRequests.Leave leave:
-                _departure.Request(Sender, _now + leave.Wait);
+                _departure.Request(Sender, leave, _now);
+                break;
+            case PeerRequests.GetSendProgress:
+                Sender.Tell(_unsent.Measure());
+                break;
+            case PeerRequests.SendLastMessages:
+                _unsent.ReleaseToSockets();
+                _publisher.SendAtOnce(_now);
+                _peer.SendOfferedMessages(_now, this);
                 break;
             case PeerRequests.Subscribe subscribe:
                 Context.Watch(subscribe.Subscriber);

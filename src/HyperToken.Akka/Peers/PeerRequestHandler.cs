@@ -169,10 +169,6 @@ internal sealed class PeerRequestHandler
     {
         switch (request)
         {
-            case PeerRequests.SendLastMessages:
-                _publisher.SendAtOnce(now);
-                _peer.SendOfferedMessages(now, output);
-                return true;
             case PeerRequests.Send send:
                 // The receiver should get the caller's earlier broadcasts first.
                 _publisher.SendAtOnce(now);

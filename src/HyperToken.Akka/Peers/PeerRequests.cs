@@ -70,8 +70,15 @@ internal static class PeerRequests
     /// Sends a goodbye over every link once the peer's last messages are acknowledged, and is then answered with <see cref="Done"/>. The
     /// caller must stop the actor.
     /// </summary>
-    /// <param name="Wait">The longest wait for the acknowledgements.</param>
-    internal sealed record Leave(TimeSpan Wait) : IInternalMessage;
+    /// <param name="Wait">The wait for the acknowledgements.</param>
+    /// <param name="Limit">The longest wait, while the messages make progress.</param>
+    internal sealed record Leave(TimeSpan Wait, TimeSpan Limit) : IInternalMessage;
+
+    /// <summary>Answered with <see cref="Overlay.Broadcast.SendProgress"/>.</summary>
+    internal sealed record GetSendProgress : IInternalMessage
+    {
+        public static readonly GetSendProgress Instance = new();
+    }
 
     /// <summary>The peer's life cycle has begun or undone a drain. Answered with <see cref="Done"/>.</summary>
     internal sealed record FollowDrain : IInternalMessage

@@ -1,9 +1,11 @@
 using Akka.Actor;
 using HyperToken.Links;
+using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Topics;
 using HyperToken.Overlay.Wiring;
 using HyperToken.Topics;
+using static HyperToken.Overlay.Durations;
 
 namespace HyperToken.Peers;
 
@@ -13,6 +15,9 @@ namespace HyperToken.Peers;
 /// </summary>
 internal sealed class PeerShutdown(HyperTokenPeer peer, PeerRequester requester)
 {
+    /// <summary>The longest wait for messages that make progress. The largest message takes half of it at 1 Mbit/s.</summary>
+    private static readonly TimeSpan MaxSendTime = TimeSpan.FromMinutes(5);
+
     private readonly PeerMemory _memory = peer.Memory;
     private readonly Lock _lock = new();
     private Task _leaving = Task.CompletedTask;
@@ -35,7 +40,9 @@ internal sealed class PeerShutdown(HyperTokenPeer peer, PeerRequester requester)
     private bool IsLeafWithoutLinks => peer.Keys is not null && _memory.Self.Mode == ContactMode.Leaf && !peer.HasLinks;
 
     /// <param name="wait">About how long the peer waits for the acknowledgements of its last messages.</param>
-    /// <param name="handOverLimit">How long it may hand over before that, unless it has done so already.</param>
+    /// <param name="handOverLimit">
+    /// How long it may hand over before that, unless it has done so already. It may use the rest for messages that make progress.
+    /// </param>
     public Task LeaveAsync(TimeSpan wait, TimeSpan handOverLimit)
     {
         IsRequested = true;
@@ -46,6 +53,28 @@ internal sealed class PeerShutdown(HyperTokenPeer peer, PeerRequester requester)
     }
 
     public Task LeaveAtShutdownAsync(LeavePhase phase) => LeavesAtShutdown ? phase.LeaveAsync(peer) : Task.CompletedTask;
+
+    /// <summary>
+    /// Waits while a long backlog of the peer's own messages makes progress, because the phase in which it leaves is short. The peer may go
+    /// on publishing, so it waits only for as many bytes as are pending now.
+    /// </summary>
+    public async Task SendBacklogAsync(TimeSpan limit)
+    {
+        // The phase in which the peer leaves has room for a time that the user has set.
+        if (peer.Settings.Publish.ConfiguredLeaveWait is not null || peer.ExpulsionReason is not null)
+            return;
+
+        var clock = peer.Extension.Clock;
+        var progress = await MeasureAsync().ConfigureAwait(false);
+        var wait = new SendWait(progress, clock.Now, minPatience: TimeSpan.Zero, Shorter(limit, MaxSendTime));
+        while (wait.Update(progress, clock.Now) == SendOutlook.Progressing && wait.BytesLeft > UplinkBacklog.BurstBytes)
+        {
+            await Task.Delay(Departure.PollInterval).ConfigureAwait(false);
+            progress = await MeasureAsync().ConfigureAwait(false);
+        }
+
+        Task<SendProgress> MeasureAsync() => requester.AskAsync<SendProgress>(PeerRequests.GetSendProgress.Instance);
+    }
 
     public async Task KillAsync()
     {
@@ -60,6 +89,7 @@ internal sealed class PeerShutdown(HyperTokenPeer peer, PeerRequester requester)
 
     private async Task LeaveOnceAsync(TimeSpan wait, TimeSpan handOverLimit)
     {
+        var began = peer.Extension.Clock.Now;
         var handingOver = peer.Drain.HandOverBeforeStopAsync(handOverLimit);
         try
         {
@@ -75,8 +105,10 @@ internal sealed class PeerShutdown(HyperTokenPeer peer, PeerRequester requester)
             wait = await LeaveTopicsAsync(wait).ConfigureAwait(false);
             await (peer.Status?.SayGoodbyeAsync() ?? Task.CompletedTask).ConfigureAwait(false);
             _memory.Publications.SetLeaving(true);
-            await requester.AskAsync<PeerRequests.Done>(new PeerRequests.Leave(wait), wait + peer.Settings.Link.CloseTimeout)
-                .ConfigureAwait(false);
+            var timeLeft = handOverLimit - Longer(handOverTime, peer.Extension.Clock.Now - began);
+            var sendLimit = peer.Settings.Publish.ConfiguredLeaveWait is null ? Longer(wait, Shorter(timeLeft, MaxSendTime)) : wait;
+            var leave = new PeerRequests.Leave(wait, sendLimit);
+            await requester.AskAsync<PeerRequests.Done>(leave, sendLimit + peer.Settings.Link.CloseTimeout).ConfigureAwait(false);
         }
         catch (PeerUnavailableException) when (!peer.Stopped.IsCancellationRequested)
         {

@@ -1,28 +1,41 @@
 using System.Diagnostics.CodeAnalysis;
 using Akka.Actor;
+using Akka.Event;
 using HyperToken.Components;
 using HyperToken.Overlay;
+using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Wiring;
 using HyperToken.Publishing;
 
 namespace HyperToken.Peers;
 
-/// <summary>Drives a <see cref="PeerDeparture"/> in the peer's actor, and remembers the caller that waits for it.</summary>
-internal sealed class Departure(Publisher publisher, NodeParts parts)
+/// <summary>
+/// Drives a <see cref="PeerDeparture"/> in the peer's actor, and remembers the caller that waits for it. The peer stays beyond its deadline
+/// while its own messages make progress.
+/// </summary>
+internal sealed class Departure(string peerName, Publisher publisher, NodeParts parts, UnsentMessages unsent, ILoggingAdapter log)
 {
+    /// <summary>Links do not wake the peer when they make progress.</summary>
+    public static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(50);
+
     private readonly PeerDeparture _steps = new();
     private IActorRef? _caller;
+    private SendWait? _sending;
+    private TimeSpan _limit;
+    private Instant _pollAt = Instant.Never;
+    private int _givenUp;
+    private bool _hasExplainedWait;
 
-    /// <inheritdoc cref="PeerDeparture.NextDeadline"/>
-    public Instant NextDeadline => _steps.NextDeadline;
+    /// <summary>The time at which <see cref="TryFinish"/> has to be called next.</summary>
+    public Instant NextDeadline => _pollAt == Instant.Never ? _steps.NextDeadline : _pollAt;
 
     /// <summary>Starts the departure.</summary>
-    /// <param name="caller">The actor that waits for the peer to leave.</param>
-    /// <param name="deadline">The time at which the peer leaves even if messages are unacknowledged.</param>
-    public void Request(IActorRef caller, Instant deadline)
+    public void Request(IActorRef caller, PeerRequests.Leave leave, Instant now)
     {
         _caller = caller;
-        _steps.Begin(deadline);
+        _limit = leave.Limit;
+        _sending = new SendWait(unsent.Measure(), now, leave.Wait, leave.Limit);
+        _steps.Begin(now + leave.Wait);
     }
 
     /// <summary>Records that the hand-over of the log to other peers has ended.</summary>
@@ -41,9 +54,45 @@ internal sealed class Departure(Publisher publisher, NodeParts parts)
             return false;
         if (_steps.TryBeginHandOver(hasLog: parts.Log is not null, publisher.IsAllSent, now))
             parts.HandOverLog();
-        if (_steps.TryFinish(publisher.IsAllAcknowledged, now))
-            (caller, _caller) = (_caller, null);
 
-        return caller is not null;
+        var progress = unsent.Measure();
+        var outlook = _sending!.Update(progress, now);
+        _givenUp = Math.Max(_givenUp, unsent.GivenUp);
+        if (outlook == SendOutlook.Progressing)
+        {
+            KeepWaiting(progress, now);
+            return false;
+        }
+
+        _pollAt = Instant.Never;
+        if (!_steps.TryFinish(publisher.IsAllAcknowledged, now))
+            return false;
+
+        WarnOfUnsent(outlook);
+        caller = _caller;
+        _caller = null;
+        return true;
+    }
+
+    private void KeepWaiting(SendProgress progress, Instant now)
+    {
+        if (_pollAt == Instant.Never || _pollAt <= now)
+            _pollAt = now + PollInterval;
+        if (_hasExplainedWait || now < _steps.NextDeadline)
+            return;
+
+        _hasExplainedWait = true;
+        log.Info("Peer {0} sends its last messages before it leaves: {1} KiB are left", peerName, progress.PendingBytes >> 10);
+    }
+
+    private void WarnOfUnsent(SendOutlook outlook)
+    {
+        if (unsent.Describe(_givenUp) is not { } what)
+            return;
+
+        var cause = outlook == SendOutlook.OutOfTime
+            ? $"Its time of {_limit.TotalSeconds:0} s is over: see hypertoken.publish.leave-wait, and the time-outs of the shutdown"
+            : "Sending has made no more progress";
+        log.Warning("Peer {0} leaves although {1}. They may be lost. {2}", peerName, what, cause);
     }
 }

@@ -8,9 +8,9 @@ using HyperToken.Overlay.Log;
 namespace HyperToken;
 
 /// <summary>
-/// The phase of <see cref="CoordinatedShutdown"/> that waits for running handlers, and for the hand-over of what the node keeps for others.
-/// A host adds one for this alone: the phases are fixed before the host's time-out can be read, and a longer phase of Akka.NET would also
-/// lift the limit on the application's own tasks.
+/// The phase of <see cref="CoordinatedShutdown"/> that waits for running handlers, for a backlog of broadcasts, and for the hand-over of
+/// what the node keeps for others. A host adds one for this alone: the phases are fixed before the host's time-out can be read, and a
+/// longer phase of Akka.NET would also lift the limit on the application's own tasks.
 /// </summary>
 internal static class DrainPhase
 {
@@ -66,8 +66,9 @@ internal static class DrainPhase
         return wanted < allowed ? wanted : allowed;
     }
 
-    public static Task DrainAsync(HyperTokenPeer peer) =>
-        Task.WhenAll(peer.LeavesAtShutdown ? peer.HandOverBeforeStopAsync() : Task.CompletedTask, StopSubscriptionsAsync(peer));
+    public static Task DrainAsync(HyperTokenPeer peer) => peer.LeavesAtShutdown
+        ? Task.WhenAll(peer.HandOverBeforeStopAsync(), peer.SendBacklogAsync(HandOverLimitOf(peer)), StopSubscriptionsAsync(peer))
+        : StopSubscriptionsAsync(peer);
 
     /// <summary>A node that its cluster has expelled waits briefly, because others redo its work.</summary>
     private static async Task StopSubscriptionsAsync(HyperTokenPeer peer)

@@ -71,11 +71,12 @@ internal sealed class PeerRun
             var subscribing =
                 _subscription?.StartAsync(peer, _output, message => HandleSubscriptionMessage(message, peer)) ?? Task.CompletedTask;
             using var end = CancellationTokenSource.CreateLinkedTokenSource(stop, peer.Stopped);
-            await WorkAsync(system, peer, end.Token);
+            var sending = await WorkAsync(system, peer, end.Token);
             if (peer.Stopped.IsCancellationRequested)
                 failure = PeerSetup.FailureOf(system, peer);
 
             await PeerSetup.LeaveAsync(peer);
+            await sending;
             await subscribing;
         }
 
@@ -83,7 +84,8 @@ internal sealed class PeerRun
         return PeerSetup.ReportExit(failure, _output);
     }
 
-    private async Task WorkAsync(ActorSystem system, HyperTokenPeer peer, CancellationToken stop)
+    /// <returns>The sending of files, which ends when the peer has left.</returns>
+    private async Task<Task> WorkAsync(ActorSystem system, HyperTokenPeer peer, CancellationToken stop)
     {
         await using var seeds = await PeerSetup.JoinAsync(_settings, system, peer, _output);
         var sending = _sender.RunAsync(peer, seeds.Tried, stop);
@@ -91,10 +93,10 @@ internal sealed class PeerRun
 
         // The peer keeps running after its input has ended.
         await Task.Delay(Timeout.Infinite, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        await sending;
 
         // The hand-over may have to dial a bootstrap peer, so the keeper still runs.
         await peer.HandOverBeforeStopAsync();
+        return sending;
     }
 
     private void OnPeerEvent(IPeerEvent peerEvent)

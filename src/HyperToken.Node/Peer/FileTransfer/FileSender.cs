@@ -12,7 +12,7 @@ internal sealed class FileSender(IReadOnlyList<FileToSend> files, EventWriter ou
     /// <summary>Sends all files, and reports those that cannot be sent.</summary>
     /// <param name="peer">The peer.</param>
     /// <param name="joined">Completes when the peer has joined its network, or has tried to.</param>
-    /// <param name="stop">Cancels sending.</param>
+    /// <param name="stop">Cancels the files that have not begun. A leaving peer still sends one that has.</param>
     public async Task RunAsync(HyperTokenPeer peer, Task joined, CancellationToken stop)
     {
         foreach (var file in files)
@@ -21,8 +21,8 @@ internal sealed class FileSender(IReadOnlyList<FileToSend> files, EventWriter ou
             {
                 await joined.WaitAsync(stop);
                 await WaitForPeersAsync(peer, file, stop);
-                await peer.BroadcastAsync(
-                    file.Type, await File.ReadAllBytesAsync(file.Path, stop), new FileProgress(file.Name, output), stop);
+                var content = await File.ReadAllBytesAsync(file.Path, stop);
+                await peer.BroadcastAsync(file.Type, content, new FileProgress(file.Name, output), CancellationToken.None);
             }
             catch (LogFileException unsaved)
             {

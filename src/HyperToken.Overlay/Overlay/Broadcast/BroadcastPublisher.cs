@@ -193,9 +193,9 @@ internal sealed class BroadcastPublisher(
             sentTo += forwarder.Gossip(
                 held, new HopHeader(held.Id, plan, (byte)(settings.TimeToLive - 1), Hops: 1), origin, from: null, turn);
 
-        // No acknowledgement will arrive for this message.
+        // No acknowledgement will arrive for this message. An older one comes from a leaf that was cut off, and has elected itself.
         if (held.ForwardingState is not TreeMessage { IsOwnUnacknowledged: true })
-            large.OwnChunks.OnHandedOver(held, turn.Now);
+            large.OwnChunks.OnHandedOver(held, isGivenUp: sentTo == 0 && held.ReceivedAt < turn.Now, turn.Now);
 
         return sentTo;
     }

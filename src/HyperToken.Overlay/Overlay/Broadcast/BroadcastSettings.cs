@@ -109,8 +109,8 @@ public sealed record PublishSettings
     internal PublishCapacity? MaxReceiverBacklog { get; private init; }
 
     /// <summary>
-    /// The time that a leaving peer waits until its own last messages are acknowledged, not negative. If it is set, it also limits the
-    /// hand-over of what the peer keeps for others.
+    /// The time that a leaving peer waits until its own last messages are acknowledged, not negative. Unless it is set, the peer waits
+    /// longer while they make progress. If it is set, it also limits the hand-over of what the peer keeps for others.
     /// </summary>
     public TimeSpan LeaveWait
     {

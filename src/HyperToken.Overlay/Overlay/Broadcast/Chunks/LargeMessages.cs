@@ -22,6 +22,7 @@ internal sealed class LargeMessages
         _settings = settings;
         _memory = memory;
         _counters = counters;
+        OwnChunks = new OwnChunks(memory);
         PartialMessages = new PartialMessages(settings.Repair, memory, random, counters);
     }
 
@@ -32,7 +33,7 @@ internal sealed class LargeMessages
     public PartialMessages PartialMessages { get; }
 
     /// <summary>The chunks that this peer is sending.</summary>
-    public OwnChunks OwnChunks { get; } = new();
+    public OwnChunks OwnChunks { get; }
 
     /// <summary>The length up to which a payload is never split.</summary>
     public static int SplitThreshold(BroadcastSettings settings) => Math.Max(settings.MaxWholeBytes, Chunk.MaxBytes);

@@ -9,7 +9,7 @@ namespace HyperToken.Overlay.Broadcast.Chunks;
 /// Queues the chunks of this peer's large messages, and limits how many are in flight. The limit adapts to how fast other peers acknowledge
 /// chunks.
 /// </summary>
-internal sealed class OwnChunks
+internal sealed class OwnChunks(MessageMemory memory)
 {
     /// <summary>The number of chunks to send at first. A message of 1 MB goes out at once.</summary>
     private const int InitialWindow = 64;
@@ -33,6 +33,8 @@ internal sealed class OwnChunks
     /// <summary>Whether the queue is so long that the next message should wait.</summary>
     public bool IsFull => _waitingBytes > MaxWaitingBytes;
 
+    private UnconfirmedMessages Unconfirmed => memory.Congestion.Unconfirmed;
+
     /// <summary>Whether a message has chunks that have not been handed over yet.</summary>
     public bool Contains(in MessageId id) => _sending?.Messages.ContainsKey(id) == true;
 
@@ -43,6 +45,7 @@ internal sealed class OwnChunks
         _sending.Messages.Add(message.Id, message);
         _sending.Waiting.Enqueue(message);
         _waitingBytes += message.Length;
+        Unconfirmed.Add(count: 1, message.ChunkBytes);
     }
 
     /// <summary>Whether the message being sent has fallen behind the pace at which it would take this long.</summary>
@@ -65,8 +68,8 @@ internal sealed class OwnChunks
         return true;
     }
 
-    /// <summary>Records that another peer has accepted a chunk for forwarding, or that no peer can.</summary>
-    public void OnHandedOver(HeldMessage held, Instant now)
+    /// <summary>Records that another peer has accepted a chunk for forwarding, or that it was given up.</summary>
+    public void OnHandedOver(HeldMessage held, bool isGivenUp, Instant now)
     {
         if (_sending is null
             || !held.IsChunk
@@ -77,8 +80,14 @@ internal sealed class OwnChunks
         _sending.Window.OnAcknowledged(held.ReceivedAt, now, _inFlight);
         _inFlight--;
         message.OnHandedOver(chunk);
+        message.LacksChunk |= isGivenUp;
+        Unconfirmed.Settle(count: 0, chunk.Payload.Length, isConfirmed: !isGivenUp);
         if (message.IsHandedOver)
+        {
             _sending.Messages.Remove(message.Id);
+            Unconfirmed.Settle(count: 1, bytes: 0, isConfirmed: !message.LacksChunk);
+        }
+
         if (!_sending.Progressed.Contains(message))
             _sending.Progressed.Add(message);
     }
@@ -135,6 +144,12 @@ internal sealed class OwnLargeMessage
     public int ChunkCount => _chunks.Length;
 
     public int Length => _chunks[0].Chunk!.MessageLength;
+
+    /// <summary>The length of all chunks, including parity chunks.</summary>
+    public long ChunkBytes => _chunks.Sum(chunk => (long)chunk.Payload.Length);
+
+    /// <summary>Whether a chunk was given up.</summary>
+    public bool LacksChunk { get; set; }
 
     public BroadcastPlan Plan { get; }
 

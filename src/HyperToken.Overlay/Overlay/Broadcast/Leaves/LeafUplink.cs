@@ -22,12 +22,18 @@ internal sealed class LeafUplink
     /// <summary>The number of attempts after which a message is left to repair.</summary>
     private const int MaxTries = 8;
 
+    /// <summary>A payload behind more than this may wait for seconds on a line that has seemed fast so far.</summary>
+    private const int LongBacklogBytes = 64 << 10;
+
+    /// <summary>A slow line that works may acknowledge nothing for this long, while TCP recovers from a loss.</summary>
+    private static readonly TimeSpan MaxAckGap = TimeSpan.FromSeconds(3);
+
     /// <summary>The interval at which a leaf without a supernode checks whether it has found one.</summary>
     private static readonly TimeSpan SupernodePollInterval = TimeSpan.FromMilliseconds(250);
 
     /// <summary>
     /// Stop retrying after this time: repair has delivered the message by then, and a late copy could no longer be recognised
-    /// as a duplicate.
+    /// as a duplicate. A copy that still waits for the line is awaited beyond it.
     /// </summary>
     private static readonly TimeSpan GiveUpAfter = TimeSpan.FromSeconds(30);
 
@@ -85,6 +91,9 @@ internal sealed class LeafUplink
         var pending = new PendingMessage(held, turn.Now + reachLimit);
         _waiting.Add(pending);
         Count += held.Count;
+        if (!held.IsChunk)
+            _congestion.Unconfirmed.Add(held.Count, held.Length);
+
         Send(pending, turn);
         if (reachLimit is null && turn.Neighbours.Role is { } role)
             ExtraCopies?.SendTo(role.Supernodes.Skip(1), held, turn);
@@ -110,7 +119,9 @@ internal sealed class LeafUplink
             _timeouts.RecordRoundTrip(from, turn.Now - sentAt, turn.Neighbours.Table, turn.Now);
         }
 
+        RecordProgress(from, pending.Payload, turn.Now);
         LeaveBacklog(pending);
+        Settle(pending, isConfirmed: true);
         if (pending.ReachDue is not { } due)
             Remove(pending, turn.Now);
         else if (ack.Reached is > 0 and var reached)
@@ -128,6 +139,7 @@ internal sealed class LeafUplink
         if (Find(done.Id) is not { ReachDue: not null } pending)
             return false;
 
+        Settle(pending, isConfirmed: true);
         Report(pending, done.Reached, isComplete: true, turn);
         return true;
     }
@@ -172,6 +184,9 @@ internal sealed class LeafUplink
 
         (HeldMessage, TimeSpan?)[] taken = [.. _waiting.Select(pending => (pending.Held, pending.ReachDue - now))];
         _waiting.ForEach(LeaveBacklog);
+        foreach (var pending in _waiting.Where(pending => pending is { IsUnconfirmed: true, Held.IsChunk: false }))
+            _congestion.Unconfirmed.Remove(pending.Held.Count, pending.Held.Length);
+
         _waiting.Clear();
         Count = 0;
         return taken;
@@ -183,7 +198,7 @@ internal sealed class LeafUplink
         if (NextDeadline > turn.Now)
             return;
 
-        foreach (var pending in _waiting.Where(pending => pending.ReachDue <= turn.Now || pending.ShouldGiveUp(turn.Now)).ToList())
+        foreach (var pending in _waiting.Where(pending => pending.ReachDue <= turn.Now || ShouldGiveUp(pending, turn)).ToList())
             GiveUpOrStopCounting(pending, turn);
 
         NextDeadline = Instant.Never;
@@ -220,7 +235,16 @@ internal sealed class LeafUplink
     {
         LeaveBacklog(pending);
         Count -= _waiting.Remove(pending) ? pending.Held.Count : 0;
-        _chunks.OnHandedOver(pending.Held, now);
+        _chunks.OnHandedOver(pending.Held, isGivenUp: pending.IsUnconfirmed, now);
+        Settle(pending, isConfirmed: false);
+    }
+
+    private void Settle(PendingMessage pending, bool isConfirmed)
+    {
+        if (pending is { IsUnconfirmed: true, Held.IsChunk: false })
+            _congestion.Unconfirmed.Settle(pending.Held.Count, pending.Held.Length, isConfirmed);
+
+        pending.IsUnconfirmed = false;
     }
 
     private void LeaveBacklog(PendingMessage pending)
@@ -229,9 +253,23 @@ internal sealed class LeafUplink
         pending.Payload = default;
     }
 
+    /// <summary>A link keeps its order, so the payloads behind an acknowledged one are late, and not lost (RFC 6298, 5.3).</summary>
+    private void RecordProgress(Contact supernode, QueuedPayload acknowledged, Instant now)
+    {
+        foreach (var pending in _waiting)
+        {
+            if (pending.To?.Id == supernode.Id && pending.Payload.Position > acknowledged.Position)
+                pending.AdvancedAt = now;
+        }
+    }
+
+    /// <summary>Returns when to look again for an overdue acknowledgement. A second copy of a long backlog would only double it.</summary>
     private Instant? Postpone(PendingMessage pending, Turn turn) => pending is { To: { } to, Payload.Length: > 0 }
         ? _congestion.Postpone(pending.Payload, pending.LastSentAt + _timeouts.Of(to, turn.Neighbours), turn.Now)
+            ?? (pending.Payload.Ahead > LongBacklogBytes ? Congestion.NextLook(pending.AdvancedAt + MaxAckGap, turn.Now) : null)
         : null;
+
+    private bool ShouldGiveUp(PendingMessage pending, Turn turn) => pending.IsExhausted(turn.Now) && Postpone(pending, turn) is null;
 
     private static Instant Earlier(Instant time, Instant? limit) => limit is { } known ? Instant.Min(time, known) : time;
 
@@ -241,7 +279,7 @@ internal sealed class LeafUplink
     /// </summary>
     private void GiveUpOrStopCounting(PendingMessage pending, Turn turn)
     {
-        if (pending.IsAcknowledged || pending.ShouldGiveUp(turn.Now))
+        if (pending.IsAcknowledged || ShouldGiveUp(pending, turn))
         {
             GiveUp(pending, turn);
             return;
@@ -306,9 +344,19 @@ internal sealed class LeafUplink
         /// <summary>Whether a supernode has the message, and only the number of reached peers is missing.</summary>
         public bool IsAcknowledged { get; private set; }
 
+        /// <summary>Whether the message has been neither acknowledged nor given up.</summary>
+        public bool IsUnconfirmed { get; set; } = true;
+
         public Instant LastSentAt => _attempts[^1].At;
 
-        public void RecordAttempt(Contact supernode, Instant now) => _attempts.Add((supernode.Id, now));
+        /// <summary>When the latest copy was sent, or its supernode last acknowledged a payload that was ahead of it.</summary>
+        public Instant AdvancedAt { get; set; }
+
+        public void RecordAttempt(Contact supernode, Instant now)
+        {
+            _attempts.Add((supernode.Id, now));
+            AdvancedAt = now;
+        }
 
         /// <summary>The time at which the message was sent to a supernode, or null unless it was sent there exactly once.</summary>
         public Instant? SentAt(Contact supernode)
@@ -321,7 +369,7 @@ internal sealed class LeafUplink
 
         public void AwaitReachCount(Instant due) => (IsAcknowledged, DueAt) = (true, due);
 
-        public bool ShouldGiveUp(Instant now) =>
+        public bool IsExhausted(Instant now) =>
             !IsAcknowledged && DueAt <= now && (Tries == MaxTries || now - Held.ReceivedAt >= GiveUpAfter);
     }
 }

@@ -1,0 +1,75 @@
+using HyperToken.Links;
+using HyperToken.Overlay.Broadcast;
+using static HyperToken.Overlay.Durations;
+
+namespace HyperToken.Peers;
+
+/// <summary>Tells which of a peer's own broadcasts would be lost if it stopped now. For the peer's actor alone.</summary>
+internal sealed class UnsentMessages(PeerMemory memory, LinkBook links)
+{
+    /// <summary>A full line may deliver nothing for seconds, while TCP recovers from a loss.</summary>
+    private static readonly TimeSpan StallTime = TimeSpan.FromSeconds(10);
+
+    /// <summary>Links share the line, so each may have to wait while all others send a first window at 500 kbit/s.</summary>
+    private static readonly TimeSpan TimePerLink = TimeSpan.FromSeconds(SendWindow.InitialBytes / 62_500.0);
+
+    /// <summary>The messages that the links have not been given.</summary>
+    public int Queued => memory.Publications.Count + (memory.Messages.SendBuffer?.Count ?? 0);
+
+    /// <inheritdoc cref="UnconfirmedMessages.GivenUp"/>
+    public int GivenUp => Unconfirmed.GivenUp;
+
+    /// <summary>The messages that are queued, or that no other peer has acknowledged.</summary>
+    public int Count => Queued + Unconfirmed.Count;
+
+    private UnconfirmedMessages Unconfirmed => memory.Messages.Congestion.Unconfirmed;
+
+    public SendProgress Measure()
+    {
+        var pending = Unconfirmed.Bytes + (memory.Messages.SendBuffer?.Bytes ?? 0);
+        var confirmed = Unconfirmed.ConfirmedBytes;
+        var patience = pending > UplinkBacklog.BurstBytes ? Longer(StallTime, memory.Messages.Congestion.LongestWait) : TimeSpan.Zero;
+        var timeOfLinks = TimeSpan.Zero;
+        foreach (var link in StreamLinks())
+        {
+            var own = link.OwnPayloads;
+            pending += own.PendingBytes;
+            confirmed += own.ConfirmedBytes;
+            timeOfLinks += own.PendingBytes > 0 ? TimePerLink : TimeSpan.Zero;
+        }
+
+        return new SendProgress(pending, confirmed, Longer(patience, Congestion.Capped(timeOfLinks)));
+    }
+
+    /// <summary>Describes what others lack, for a warning; null if they lack nothing.</summary>
+    /// <param name="givenUp">The messages that were given up.</param>
+    public string? Describe(int givenUp)
+    {
+        if (Count + givenUp > 0)
+            return $"{Count + givenUp} of its messages were not sent, or not acknowledged";
+
+        long[] lacking = [.. StreamLinks().Select(link => link.OwnPayloads.PendingBytes).Where(bytes => bytes > 0)];
+        return lacking.Length == 0
+            ? null
+            : $"up to {(lacking.Max() + 1023) >> 10} KiB of its messages have not reached {lacking.Length} of its neighbours";
+    }
+
+    /// <summary>
+    /// Describes what a peer loses that stops without leaving. A few bytes fit into a socket, and within a process a message arrives when
+    /// it is sent. Only their acknowledgements come too late, which is no reason for a warning.
+    /// </summary>
+    public string? DescribeAtStop() =>
+        GivenUp > 0 || (StreamLinks().Any() ? Measure().PendingBytes > UplinkBacklog.BurstBytes : links.Count == 0 && Unconfirmed.Count > 0)
+            ? Describe(GivenUp)
+        : Queued > 0 ? $"{Queued} of its messages were not sent"
+        : null;
+
+    /// <summary>Lets the links pass on all that their sockets take, which is sent even after the peer has stopped.</summary>
+    public void ReleaseToSockets()
+    {
+        foreach (var link in StreamLinks())
+            link.EndPacing();
+    }
+
+    private IEnumerable<StreamLink> StreamLinks() => links.Select(contact => links.Find(contact.Id)).OfType<StreamLink>();
+}

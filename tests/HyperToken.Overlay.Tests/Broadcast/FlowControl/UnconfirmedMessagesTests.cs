@@ -1,0 +1,58 @@
+using HyperToken.Overlay.Broadcast;
+using HyperToken.Overlay.Peer;
+using HyperToken.Overlay.Strategy;
+using HyperToken.Overlay.Supernode;
+using HyperToken.Overlay.Tests.Supernode;
+using HyperToken.Overlay.Tests.Support;
+
+namespace HyperToken.Overlay.Tests.Broadcast.FlowControl;
+
+/// <summary>A leaf and a forwarding peer know which of their messages nobody else has.</summary>
+public sealed class UnconfirmedMessagesTests
+{
+    private readonly VirtualNetwork _network =
+        new(new PeerSettings { Strategy = RoutingStrategy.Supernode, Supernode = SupernodePreset.Quick.Settings }, seed: 1);
+
+    public UnconfirmedMessagesTests()
+    {
+        _network.JoinAll(20, TimeSpan.FromMilliseconds(200));
+        _network.RunFor(TimeSpan.FromSeconds(60));
+    }
+
+    public static TheoryData<bool, int> Cases => new() { { true, 100 }, { true, 200_000 }, { false, 100 }, { false, 200_000 } };
+
+    [Theory]
+    [MemberData(nameof(Cases))]
+    public void A_message_should_count_until_it_is_acknowledged(bool isLeaf, int length)
+    {
+        var unconfirmed = Publish(Publisher(isLeaf), length);
+        var bytes = unconfirmed.Bytes;
+        Assert.Equal(1, unconfirmed.Count);
+        Assert.InRange(bytes, length, 2 * length + 200);
+
+        _network.RunFor(TimeSpan.FromSeconds(5));
+
+        Assert.Equal((0, 0, bytes, 0), (unconfirmed.Count, unconfirmed.Bytes, unconfirmed.ConfirmedBytes, unconfirmed.GivenUp));
+    }
+
+    [Theory]
+    [MemberData(nameof(Cases))]
+    public void A_message_that_is_given_up_should_be_no_progress_and_be_remembered(bool isLeaf, int length)
+    {
+        var publisher = Publisher(isLeaf);
+        _network.CanReach = (from, _) => from != publisher;
+        var unconfirmed = Publish(publisher, length);
+
+        _network.RunFor(TimeSpan.FromMinutes(3));
+
+        Assert.Equal((0, 0, 0, 1), (unconfirmed.Count, unconfirmed.Bytes, unconfirmed.ConfirmedBytes, unconfirmed.GivenUp));
+    }
+
+    private VirtualNode Publisher(bool isLeaf) => _network.Alive.First(node => RoleNetwork.IsSupernode(node) != isLeaf);
+
+    private UnconfirmedMessages Publish(VirtualNode node, int length)
+    {
+        node.Do(peer => peer.Peer.Broadcast("line", new byte[length], _network.Now, node));
+        return node.Memory.Congestion.Unconfirmed;
+    }
+}
