@@ -1,0 +1,26 @@
+using Akka.Actor;
+using HyperToken.Overlay.Identity;
+
+namespace HyperToken.EndToEnd.Tests.Applications;
+
+/// <summary>What the applications have in common.</summary>
+internal static class Embedded
+{
+    public static ActorSystem CreateSystem() =>
+        ActorSystem.Create("app", "akka.loglevel = WARNING, hypertoken.link.handshake-timeout = 30 s");
+
+    public static async Task<HyperTokenPeer> JoinAsLeafAsync(ActorSystem system, string seed)
+    {
+        var leaf = await system.HyperToken().StartPeerAsync(new PeerOptions { Keys = KeyPair.Generate() });
+        await leaf.JoinAsync(await leaf.IntroduceAsync($"ws://{seed}"));
+        return leaf;
+    }
+
+    /// <summary>Prints a line, and waits for <see cref="ApplicationProcess.Continue"/>. It ends the process if the test's is gone.</summary>
+    public static async Task PauseAsync(string line)
+    {
+        Console.WriteLine(line);
+        if (await Task.Factory.StartNew(Console.ReadLine, default, TaskCreationOptions.LongRunning, TaskScheduler.Default) is null)
+            Environment.Exit(1);
+    }
+}

@@ -1,0 +1,140 @@
+using HyperToken.EndToEnd.Tests.Applications;
+using Xunit.Abstractions;
+
+namespace HyperToken.EndToEnd.Tests;
+
+/// <summary>Peers send more than their uplinks carry. The buffers of real sockets and routers then hold it for many seconds.</summary>
+public sealed class SlowUplinkTests(ITestOutputHelper output) : IDisposable
+{
+    private const int Others = 3;
+    private const int Own = Others;
+
+    private readonly Machines _machines = new(Others + 1);
+    private readonly List<NodeProcess> _peers = [];
+
+    [MachinesFact]
+    [Trait("Run", "Nightly")]
+    public Task A_leaf_should_leave_only_after_its_last_megabyte() => LeaveAsync(listen: LastMessage.None);
+
+    [MachinesFact]
+    [Trait("Run", "Nightly")]
+    public Task A_peer_should_leave_only_after_its_last_megabyte() => LeaveAsync(listen: AddressOf(Own));
+
+    [MachinesFact]
+    [Trait("Run", "Nightly")]
+    public async Task A_peer_should_leave_only_after_its_leaves_have_its_last_megabyte()
+    {
+        using var application = await StartApplicationAsync(seed: LastMessage.None, AddressOf(Own), Ending.Leave);
+        for (var machine = 0; machine < Others; machine++)
+            await StartAsync(machine, "--leaf", "--join", AddressOf(Own));
+
+        await AllReceiveAsync(application);
+    }
+
+    [MachinesFact]
+    public async Task A_peer_that_is_disposed_should_say_what_it_has_not_sent()
+    {
+        await StartAsync(machine: 0, "--listen", AddressOf(0));
+        using var application = await StartApplicationAsync(AddressOf(0), LastMessage.None, Ending.Dispose);
+
+        LimitUplink(Own, bytesPerSecond: 10_000);
+        application.Continue();
+
+        Assert.Equal(0, await application.ExitCodeAsync());
+        Assert.Contains("has stopped without leaving, and 1 of its messages were not sent", application.Output, StringComparison.Ordinal);
+    }
+
+    [MachinesFact]
+    [Trait("Run", "Nightly")]
+    public async Task A_shutdown_should_end_in_its_time_and_say_what_was_not_sent()
+    {
+        await StartAsync(machine: 0, "--listen", AddressOf(0));
+        using var application = await StartApplicationAsync(AddressOf(0), LastMessage.None, Ending.Terminate);
+
+        LimitUplink(Own, bytesPerSecond: 10_000);
+        application.Continue();
+
+        Assert.Equal(0, await application.ExitCodeAsync());
+        Assert.Contains("1 of its messages", application.Output, StringComparison.Ordinal);
+    }
+
+    [MachinesFact]
+    [Trait("Run", "Nightly")]
+    public async Task Leaves_that_overload_their_supernodes_should_be_refused_and_lose_nothing()
+    {
+        var config = Path.GetTempFileName();
+        await File.WriteAllTextAsync(config, "hypertoken { strategy = hybrid, supernode.permanent = on }");
+        await StartNetworkAsync("--config", config);
+        File.Delete(config);
+        using var leaves = new ApplicationProcess(
+            _machines.On(Own), [nameof(BusyLeaves), .. Enumerable.Range(0, Others).Select(AddressOf)]);
+        await leaves.LineAsync("attached");
+
+        for (var machine = 0; machine < Others; machine++)
+            LimitUplink(machine, bytesPerSecond: 200_000);
+
+        leaves.Continue();
+
+        var calls = await leaves.LineAsync("accepted:");
+        var deliveries = await leaves.LineAsync("missing:");
+        output.WriteLine(leaves.Output);
+        Assert.StartsWith("missing: 0 of", deliveries, StringComparison.Ordinal);
+        Assert.Matches("accepted: [1-9][0-9]+, refused: [1-9][0-9]+", calls);
+    }
+
+    public void Dispose()
+    {
+        _peers.ForEach(peer => peer.Dispose());
+        _machines.Dispose();
+    }
+
+    private static string AddressOf(int machine) => $"{Machines.AddressOf(machine)}:4100";
+
+    private async Task LeaveAsync(string listen)
+    {
+        await StartNetworkAsync();
+        using var application = await StartApplicationAsync(AddressOf(0), listen, Ending.Leave);
+        await AllReceiveAsync(application);
+    }
+
+    private async Task AllReceiveAsync(ApplicationProcess application)
+    {
+        // At twice this speed, the time-outs of closing links are sometimes enough.
+        LimitUplink(Own, bytesPerSecond: 62_500);
+        application.Continue();
+
+        Assert.Equal(0, await application.ExitCodeAsync());
+        await Poll.UntilAsync(() => _peers.TrueForAll(peer => peer.TimesReceived(LastMessage.Text) == 1), () => application.Output);
+        Assert.DoesNotContain("of its messages", application.Output, StringComparison.Ordinal);
+    }
+
+    private async Task<ApplicationProcess> StartApplicationAsync(string seed, string listen, Ending ending)
+    {
+        var application = new ApplicationProcess(_machines.On(Own), nameof(LastMessage), seed, listen, $"{ending}");
+        await application.LineAsync("joined");
+        return application;
+    }
+
+    private async Task StartNetworkAsync(params string[] options)
+    {
+        for (var machine = 0; machine < Others; machine++)
+        {
+            string[] join = machine == 0 ? [] : ["--join", AddressOf(0)];
+            await StartAsync(machine, ["--listen", AddressOf(machine), .. join, .. options]);
+        }
+    }
+
+    private Task StartAsync(int machine, params string[] options)
+    {
+        var peer = NodeProcess.StartOn(_machines.On(machine), ["peer", .. options]);
+        _peers.Add(peer);
+        return options.Contains("--join") ? peer.JoinedAsync() : peer.ReadyAsync();
+    }
+
+    private void LimitUplink(int machine, int bytesPerSecond)
+    {
+        var prefix = _machines.On(machine);
+        var command = $"tc qdisc replace dev eth0 root tbf rate {bytesPerSecond}bps burst 16kb latency 500ms";
+        Machines.Run(prefix[0], $"{string.Join(' ', prefix[1..])} {command}");
+    }
+}
