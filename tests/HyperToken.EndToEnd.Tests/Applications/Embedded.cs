@@ -16,7 +16,7 @@ internal static class Embedded
         return leaf;
     }
 
-    /// <summary>Prints a line, and waits for <see cref="ApplicationProcess.Continue"/>. It ends the process if the test's is gone.</summary>
+    /// <summary>Prints a line, and waits for <see cref="ApplicationProcess.Continue"/>. It exits if the test is gone.</summary>
     public static async Task PauseAsync(string line)
     {
         Console.WriteLine(line);
