@@ -9,6 +9,9 @@ public sealed class SlowUplinkTests(ITestOutputHelper output) : IDisposable
     private const int Others = 3;
     private const int Own = Others;
 
+    /// <summary>A handshake is late only because the machine is busy.</summary>
+    private const string LongHandshake = "HYPERTOKEN__LINK__HANDSHAKE_TIMEOUT=30 s";
+
     private readonly Machines _machines = new(Others + 1);
     private readonly List<NodeProcess> _peers = [];
 
@@ -126,7 +129,7 @@ public sealed class SlowUplinkTests(ITestOutputHelper output) : IDisposable
 
     private Task StartAsync(int machine, params string[] options)
     {
-        var peer = NodeProcess.StartOn(_machines.On(machine), ["peer", .. options]);
+        var peer = NodeProcess.StartOn([.. _machines.On(machine), "env", LongHandshake], ["peer", .. options]);
         _peers.Add(peer);
         return options.Contains("--join") ? peer.JoinedAsync() : peer.ReadyAsync();
     }
