@@ -44,15 +44,17 @@ internal sealed class OwnBroadcasts
     /// <summary>Records that this peer has published a message. Chunks of large messages do not occupy the publish window.</summary>
     public void OnPublished(TreeMessage message)
     {
-        message.IsOwnUnacknowledged = message.IsOwnUnconfirmed = true;
+        message.IsOwnUnacknowledged = true;
+        message.IsOwnUnconfirmed = !message.Held.IsOwnHousekeeping;
         message.IsOwnInFlight = message.IsInReceiverBacklog = !message.Held.IsChunk;
         Unacknowledged += message.Held.Count;
         if (message.Held.IsChunk)
             return;
 
         InFlight++;
-        _unconfirmed.Add(message.Held.Count, message.Held.Length);
         ReceiverBacklog = (ReceiverBacklog.Envelopes + 1, ReceiverBacklog.Bytes + message.Held.Length);
+        if (message.IsOwnUnconfirmed)
+            _unconfirmed.Add(message.Held.Count, message.Held.Length);
     }
 
     /// <summary>Releases a message's slot in the publish window once enough subtrees have acknowledged it or are unresponsive.</summary>

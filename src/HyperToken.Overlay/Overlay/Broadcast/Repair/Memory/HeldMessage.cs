@@ -41,6 +41,9 @@ public sealed class HeldMessage
     /// </remarks>
     internal MessageForm Form { get; private set; }
 
+    /// <summary>Whether this peer has published it, and it matters only to the overlay, such as a relay's heartbeat.</summary>
+    internal bool IsOwnHousekeeping { get; set; }
+
     /// <summary>The age on arrival in tenths of a second.</summary>
     internal ushort ArrivalAgeTenths { get; }
 
