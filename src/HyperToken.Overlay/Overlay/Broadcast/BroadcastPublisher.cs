@@ -211,6 +211,11 @@ internal sealed class BroadcastPublisher(
         if (staysUnsigned)
             held.PostponeSignature();
 
+        held.IsOwnHousekeeping = Array.TrueForAll(messages, IsHousekeeping);
         return held;
     }
+
+    /// <summary>Nobody misses such a message if it is lost with its peer, as when all relays stop together.</summary>
+    private static bool IsHousekeeping(EnvelopeBody message) =>
+        message is { Type: InternalMessageTypes.Relay or InternalMessageTypes.Status, ClientId: null, Chunk: null };
 }

@@ -4,6 +4,7 @@ using HyperToken.Overlay.Strategy;
 using HyperToken.Overlay.Supernode;
 using HyperToken.Overlay.Tests.Supernode;
 using HyperToken.Overlay.Tests.Support;
+using HyperToken.Overlay.Wire;
 
 namespace HyperToken.Overlay.Tests.Broadcast.FlowControl;
 
@@ -48,11 +49,26 @@ public sealed class UnconfirmedMessagesTests
         Assert.Equal((0, 0, 0, 1), (unconfirmed.Count, unconfirmed.Bytes, unconfirmed.ConfirmedBytes, unconfirmed.GivenUp));
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void The_heartbeat_of_a_relay_should_not_count(bool isLeaf)
+    {
+        var publisher = Publisher(isLeaf);
+        _network.CanReach = (from, _) => from != publisher;
+        var unconfirmed = Publish(publisher, length: 100, InternalMessageTypes.Relay);
+        Assert.Equal(0, unconfirmed.Count);
+
+        _network.RunFor(TimeSpan.FromMinutes(3));
+
+        Assert.Equal((0, 0), (unconfirmed.Count, unconfirmed.GivenUp));
+    }
+
     private VirtualNode Publisher(bool isLeaf) => _network.Alive.First(node => RoleNetwork.IsSupernode(node) != isLeaf);
 
-    private UnconfirmedMessages Publish(VirtualNode node, int length)
+    private UnconfirmedMessages Publish(VirtualNode node, int length, string type = "line")
     {
-        node.Do(peer => peer.Peer.Broadcast("line", new byte[length], _network.Now, node));
+        node.Do(peer => peer.Peer.Broadcast(type, new byte[length], _network.Now, node));
         return node.Memory.Congestion.Unconfirmed;
     }
 }

@@ -91,7 +91,7 @@ internal sealed class LeafUplink
         var pending = new PendingMessage(held, turn.Now + reachLimit);
         _waiting.Add(pending);
         Count += held.Count;
-        if (!held.IsChunk)
+        if (pending.IsUnconfirmed && !held.IsChunk)
             _congestion.Unconfirmed.Add(held.Count, held.Length);
 
         Send(pending, turn);
@@ -344,8 +344,8 @@ internal sealed class LeafUplink
         /// <summary>Whether a supernode has the message, and only the number of reached peers is missing.</summary>
         public bool IsAcknowledged { get; private set; }
 
-        /// <summary>Whether the message has been neither acknowledged nor given up.</summary>
-        public bool IsUnconfirmed { get; set; } = true;
+        /// <summary>Whether the message is the application's, and has been neither acknowledged nor given up.</summary>
+        public bool IsUnconfirmed { get; set; } = !held.IsOwnHousekeeping;
 
         public Instant LastSentAt => _attempts[^1].At;
 
