@@ -23,9 +23,6 @@ internal sealed class Congestion(MessageMemory memory, RandomSource random)
     /// <summary>The number of latest messages that show how fast the network delivers.</summary>
     private const int RateSamples = 64;
 
-    /// <summary>The number of supernodes to which a leaf attaches by default.</summary>
-    private const int SupernodesOfLeaf = 3;
-
     /// <summary>The share of the peak that is left after a tick: half after seven seconds.</summary>
     private const double PeakDecay = 0.975;
 
@@ -46,7 +43,9 @@ internal sealed class Congestion(MessageMemory memory, RandomSource random)
     private PublishThrottle? _throttle;
 
     private QueueReport _network;
-    private bool _isMeshSmall;
+
+    /// <summary>How much this supernode's own delay counts in what it tells its leaves about the network.</summary>
+    private double _ownWeight;
 
     public UplinkBacklog Uplink { get; } = new();
 
@@ -125,15 +124,15 @@ internal sealed class Congestion(MessageMemory memory, RandomSource random)
         IsOwnLineBusy ? ushort.CreateSaturating(load * Math.Clamp((OwnDelay + TargetDelay) / (_network.Delay + TargetDelay), 1, 2)) : load;
 
     /// <summary>
-    /// A leaf hears only from its supernodes, so they speak for the network too. If they are all that there are, the leaf can take the vote
-    /// itself. It then need not wait for reports that have to cross two full lines.
+    /// A leaf hears only from its supernodes, so they speak for the network too. In a small mesh they are a good part of it, so
+    /// each also speaks for itself. The leaf then need not wait for reports that have to cross two full lines, and may be lost there.
     /// </summary>
     public QueueReport ReportFor(Contact to)
     {
         // A queue that was long a moment ago has only moved on to the next hop. But that alone must not hold publishers.
         var own = OwnPeak == TimeSpan.Zero ? default : new QueueReport(Longer(OwnDelay, Shorter(OwnPeak / 2, TargetDelay / 2)), OwnPeak);
         return to.Mode == ContactMode.Leaf
-            ? new QueueReport(_isMeshSmall ? Longer(own.Delay, _network.Delay) : _network.Delay, Longer(own.Peak, _network.Peak))
+            ? new QueueReport(Longer(_ownWeight * own.Delay, _network.Delay), Longer(own.Peak, _network.Peak))
             : own;
     }
 
@@ -203,7 +202,8 @@ internal sealed class Congestion(MessageMemory memory, RandomSource random)
     {
         var contacts = turn.Neighbours.IsLeaf ? turn.Neighbours.Role?.Supernodes.Count ?? 0 : turn.Neighbours.Table.Count;
 
-        _isMeshSmall = contacts is > 0 and < SupernodesOfLeaf;
+        // Up to three supernodes, a leaf hears them all. Among more, the swings of its own three would leave lines idle.
+        _ownWeight = contacts switch { 0 or >= QueueReports.Voters => 0, < 3 => 1, _ => 0.5 };
 
         // The line of the only supernode is the whole network's.
         var isAlone = contacts == 0 && _leaves is not null;

@@ -6,7 +6,7 @@ namespace HyperToken.Overlay.Broadcast;
 /// <summary>The latest reports of other peers. Each peer has one vote, so a few slow or lying ones decide nothing.</summary>
 internal sealed class QueueReports
 {
-    private const int Voters = 11;
+    public const int Voters = 11;
 
     private static readonly TimeSpan Lifetime = TimeSpan.FromSeconds(10);
 
