@@ -152,23 +152,36 @@ public sealed class ChosenSupernodesTests
         foreach (var contact in _attachments.ToContacts())
             Answer(contact, contact == old ? RegisterOutcome.Primary : RegisterOutcome.Standby, leaves: contact == old ? 90 : 10);
 
-        (Contact To, RegisterFrame Frame)? moved = null;
-        for (var i = 0; moved is null && i < 200; i++)
-        {
-            _attachments.Balance(_directory, Turns.Of(_now, _output));
-            moved = Asked().Select(sent => ((Contact, RegisterFrame)?)sent).FirstOrDefault(sent => sent!.Value.Item2.IsPrimary);
-        }
+        var next = BalanceUntilMove();
 
-        Assert.NotNull(moved);
         Assert.Equal(old.Id, _attachments.ToContacts()[0].Id);
-        Answer(moved.Value.To, RegisterOutcome.Primary, leaves: 11);
-        Assert.Equal(moved.Value.To.Id, _attachments.ToContacts()[0].Id);
+        Answer(next, RegisterOutcome.Primary, leaves: 11);
+        Assert.Equal(next.Id, _attachments.ToContacts()[0].Id);
         var (told, register) = Assert.Single(Asked());
         Assert.Equal((old.Id, false), (told.Id, register.IsPrimary));
 
         // A late response to an earlier request does not reattach the supernode.
         Answer(old, RegisterOutcome.Primary, leaves: 90);
-        Assert.Equal(moved.Value.To.Id, _attachments.ToContacts()[0].Id);
+        Assert.Equal(next.Id, _attachments.ToContacts()[0].Id);
+    }
+
+    [Theory]
+    [InlineData(RegisterOutcome.Primary)]
+    [InlineData(RegisterOutcome.Standby)]
+    public void The_answer_to_an_earlier_heartbeat_should_not_count_as_the_refusal_of_a_move(RegisterOutcome answerToMove)
+    {
+        Attach(3);
+        var old = _attachments.ToContacts()[0];
+        Answer(old, RegisterOutcome.Primary, leaves: 90);
+        _now += 2 * Settings.HeartbeatInterval;
+        _attachments.Advance(Turns.Of(_now, _output));
+        Assert.Equal(3, Asked().Count);
+        var asked = BalanceUntilMove();
+
+        Answer(asked, RegisterOutcome.Standby);
+        Answer(asked, answerToMove);
+
+        Assert.Equal(answerToMove == RegisterOutcome.Primary ? asked.Id : old.Id, _attachments.ToContacts()[0].Id);
     }
 
     [Fact]
@@ -255,6 +268,19 @@ public sealed class ChosenSupernodesTests
             Answer(to, register.IsPrimary ? RegisterOutcome.Primary : RegisterOutcome.Standby);
 
         Assert.Empty(Asked());
+    }
+
+    /// <summary>Returns the standby that the leaf asks to become its primary.</summary>
+    private Contact BalanceUntilMove()
+    {
+        for (var heartbeat = 0; heartbeat < 200; heartbeat++)
+        {
+            _attachments.Balance(_directory, Turns.Of(_now, _output));
+            if (Asked().Where(sent => sent.Frame.IsPrimary).ToArray() is [var request])
+                return request.To;
+        }
+
+        throw new InvalidOperationException("The leaf did not move.");
     }
 
     private void Answer(Contact from, RegisterOutcome outcome, int leaves = 10, int size = 0) =>

@@ -127,13 +127,17 @@ internal sealed class ChosenSupernodes
         }
 
         var isNew = !attachment.IsAttached;
+
+        // With several requests open, this may answer a heartbeat from before the leaf asked to be a primary leaf. If that counted as a
+        // refusal, two supernodes would serve the leaf until its next heartbeat.
+        var answersLatestRequest = attachment.UnansweredRequests <= 1;
         attachment.SampleRoundTrip(turn.Now);
         attachment.OnResponse(
             new SupernodeLoad(from, response.PrimaryLeaves, response.StandbyLeaves), response.NetworkSize, turn.Now + HeartbeatDelay());
         var before = _primary;
         if (response.Outcome == RegisterOutcome.Primary)
             MakePrimary(attachment, turn);
-        else if (attachment.WantsPrimary || _primary == attachment)
+        else if ((attachment.WantsPrimary && answersLatestRequest) || _primary == attachment)
             OnPrimaryRefused(attachment, directory, turn);
 
         return DropSurplus(turn) || isNew || before != _primary;
