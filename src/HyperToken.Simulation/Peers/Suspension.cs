@@ -12,7 +12,7 @@ internal sealed class Suspension(SleepOptions options)
     /// <summary>The machine's own time-outs that have become due.</summary>
     public IEnumerable<SimulatedEvent> TimeOuts => _waiting.Where(item => item.Content is not PeerCommand);
 
-    /// <summary>What its user has wanted to do meanwhile.</summary>
+    /// <summary>The commands that wait until the peer wakes.</summary>
     public IEnumerable<SimulatedEvent> Commands => _waiting.Where(item => item.Content is PeerCommand);
 
     /// <summary>Whether the neighbours' keep-alives give up their links before the machine wakes.</summary>

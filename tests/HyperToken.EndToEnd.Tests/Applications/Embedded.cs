@@ -3,7 +3,7 @@ using HyperToken.Overlay.Identity;
 
 namespace HyperToken.EndToEnd.Tests.Applications;
 
-/// <summary>What the applications have in common.</summary>
+/// <summary>The test applications start their peers, and wait for the test, through this class.</summary>
 internal static class Embedded
 {
     public static ActorSystem CreateSystem() =>

@@ -6,7 +6,7 @@ using HyperToken.Relay.Tests.Overlay;
 
 namespace HyperToken.Relay.Tests.Facade;
 
-/// <summary>What a manager behind a relay learns of the messages that it has missed.</summary>
+/// <summary>A manager behind a relay raises events for the messages that it has missed.</summary>
 public sealed class AbsentManagerTests : IAsyncLifetime
 {
     private static readonly TimeSpan Night = TimeSpan.FromHours(8);

@@ -20,7 +20,7 @@ internal sealed class HandlerBacklog(IActorRef actor, BacklogLimit limit) : IRec
     private readonly Queue<Entry> _entries = [];
     private readonly DroppedMessages _dropped = new();
 
-    /// <summary>What the peer has delivered in this turn. It is added in one step, so that the two threads rarely meet.</summary>
+    /// <summary>The peer collects a turn's events here and adds them in one step, so that the two threads rarely meet.</summary>
     private readonly List<Entry> _turn = [];
 
     /// <summary>Events that came between dropped messages. They are small, and a handler may keep a state from them.</summary>

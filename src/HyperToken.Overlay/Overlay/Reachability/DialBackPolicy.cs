@@ -31,7 +31,7 @@ internal static class DialBackPolicy
         IPAddress.IsLoopback(address) || address.IsIPv6LinkLocal || address.GetAddressBytes() is [169, 254, _, _] or [0, _, _, _];
 }
 
-/// <summary>What a witness does, in ascending order of preference if a name has several addresses.</summary>
+/// <summary>A witness's reaction to a request, in ascending order of preference if a name has several addresses.</summary>
 internal enum DialBackAction
 {
     ReportUnreachable,

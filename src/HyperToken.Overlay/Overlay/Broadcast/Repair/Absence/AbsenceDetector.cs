@@ -32,7 +32,10 @@ internal sealed class AbsenceDetector(MessageMemory memory, TimeSpan heartbeatIn
     /// <summary>When the peer last heard from the network, or <see cref="Instant.Never"/> if it never has.</summary>
     public Instant LastHeardAt { get; private set; } = Instant.Never;
 
-    /// <summary>What this peer tells a contact that reconnects. What it has published before it met anybody was meant for nobody.</summary>
+    /// <summary>
+    /// Returns the newest expired message, which this peer reports to a contact that reconnects. Messages that it published before it met
+    /// any peer do not count, because nobody could miss them.
+    /// </summary>
     public ExpiredMessage NewestExpired(Instant now)
     {
         memory.Expire(now);
