@@ -81,6 +81,53 @@ public sealed class LeafRouterTests
     }
 
     [Fact]
+    public void The_supernode_where_a_message_begins_should_look_for_the_leaf_itself_if_the_path_stays_silent()
+    {
+        _neighbours = Knows(10, 20);
+        _neighbours.OnLinkOpened(At(10));
+        var frame = Receive(At(2000, ContactMode.Leaf));
+        Assert.Equal(10, Handed());
+
+        Advance(2);
+        Located(5001);
+        Assert.Equal(5001, Handed());
+        Result(5001, frame.Id, RouteOutcome.Delivered);
+        AssertAnswer(2000, frame.Id, RouteOutcome.Delivered);
+    }
+
+    [Fact]
+    public void A_supernode_in_the_middle_should_wait_for_a_silent_path()
+    {
+        Keep(5001);
+        _neighbours = Knows(10, 2000);
+        _neighbours.OnLinkOpened(At(10));
+        Receive(from: 2000);
+        Assert.Equal(10, Handed());
+
+        Advance(4.9);
+        Assert.Empty(_output.Sent);
+    }
+
+    [Fact]
+    public void A_long_message_should_get_no_second_copy_while_those_ahead_of_it_arrive()
+    {
+        Keep(5001);
+        _neighbours = Knows(10);
+        _neighbours.OnLinkOpened(At(10));
+        var first = Send(length: 16_000);
+        Send(length: 16_000);
+        _output.Sent.Clear();
+
+        Advance(1.5);
+        Result(10, first, RouteOutcome.Delivered);
+        Advance(3.4);
+        Assert.Empty(_output.Sent);
+
+        Advance(3.5);
+        Assert.Equal(5001, Handed());
+    }
+
+    [Fact]
     public void Where_nobody_closer_is_known_the_leaf_should_be_looked_for()
     {
         var id = Send();
@@ -256,7 +303,7 @@ public sealed class LeafRouterTests
 
     private static Contact At(int distance, ContactMode mode = ContactMode.Server) => new(Ids.At(distance), mode: mode);
 
-    private EnvelopeBody Body() => new(Self, 1, ++_sequence, 0, "note", new byte[3], Target);
+    private EnvelopeBody Body(int length = 3) => new(Self, 1, ++_sequence, 0, "note", new byte[length], Target);
 
     private void Keep(params int[] supernodes) => Assert.Equal(
         StoreOutcome.Stored,
@@ -264,9 +311,9 @@ public sealed class LeafRouterTests
             LocateRecord.Create(Target, [.. supernodes.Select(distance => At(distance))], 1, SignedRecord.MaxTimeToLive, keys: null),
             _now));
 
-    private MessageId Send()
+    private MessageId Send(int length = 3)
     {
-        var body = Body();
+        var body = Body(length);
         _router.Send(body, _neighbours, _now, _output);
         return body.Id;
     }

@@ -2,6 +2,7 @@ using HyperToken.Simulation.Options;
 using HyperToken.Simulation.Reports;
 using HyperToken.Simulation.Results;
 using HyperToken.Simulation.Runs;
+using HyperToken.Simulation.Search;
 
 namespace HyperToken.Simulation.Tests.Runs;
 
@@ -30,6 +31,10 @@ public sealed class InternetTests
         Assert.Equal((300, 0), (result.Sends!.Count, result.Sends.Failed));
         Assert.Equal(1, result.DeliveryRate);
     }
+
+    /// <summary>The peer closest to a leaf cannot dial any of the leaf's supernodes.</summary>
+    [Fact]
+    public void A_random_seed_that_once_failed_should_keep_every_invariant() => Assert.Empty(new InternetRun(seed: 45, default).Run());
 
     [Fact]
     public void Broadcasts_should_not_wait_for_links_to_open()

@@ -10,8 +10,8 @@ namespace HyperToken.Overlay.Peer;
 /// Delivers a message to one peer. The message goes straight to the target if it is known, otherwise to the closest known contact, which
 /// does the same. Each hop is strictly closer to the target than the one before, so a message never loops. The outcome travels back along
 /// the same path. If a hop cannot be reached, the next closest contact takes its place. If the target is a leaf or behind a firewall, the
-/// <see cref="Peer.LeafRouter"/> of the closest peer finds the last hop. If nobody knows the target, the sender tries once more later,
-/// because the target may just be joining.
+/// <see cref="Peer.LeafRouter"/> of the closest peer finds the last hop. If that fails or takes long, the first server on the path tries
+/// too. If nobody knows the target, the sender tries once more later, because the target may just be joining.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class DirectRouter : IPeerFeature
@@ -22,6 +22,7 @@ public sealed class DirectRouter : IPeerFeature
     private readonly PeerSettings _settings;
     private readonly SeenCache _seen;
     private readonly PeerCounters _counters;
+    private Instant _longMessageConfirmedAt;
 
     // Allocated on first use: most simulated peers never route a message.
     private PendingRoutes? _routes;
@@ -79,6 +80,9 @@ public sealed class DirectRouter : IPeerFeature
 
     /// <summary>A peer to which a message is handed over has only one hop left, so it answers soon or never.</summary>
     private TimeSpan HandOverWait => _settings.RouteTimeout / 5;
+
+    /// <summary>A peer further along may wait for dials that a firewall drops. The rest of the time is enough for another way.</summary>
+    private TimeSpan PathWait => _settings.RouteTimeout * 2 / 5;
 
     /// <summary>Sends a message from this peer. A <see cref="SendCompleted"/> signal reports the outcome.</summary>
     public void Send(EnvelopeBody body, PeerNeighbours neighbours, Instant now, IPeerOutput output)
@@ -166,6 +170,9 @@ public sealed class DirectRouter : IPeerFeature
         }
         else if (frame.Outcome == RouteOutcome.Delivered)
         {
+            if (route.IsLong)
+                _longMessageConfirmedAt = turn.Now;
+
             Close(route, SendOutcome.Delivered, turn);
         }
         else if (from.Id == route.Frame.Target && route.Unanswered.Count == 0)
@@ -242,18 +249,38 @@ public sealed class DirectRouter : IPeerFeature
     {
         if (route.IsDialling && turn.Neighbours.HasLink(route.Awaited!.Id))
             LimitWait(route, turn);
-        else
+        else if (route.IsDialling || route.LeafDelivery is not null)
             TryNext(route, turn);
+        else
+            OnPathSilent(route, turn);
+    }
+
+    /// <summary>Hands a message over from here, because every path by id would end at the same peer.</summary>
+    private void OnPathSilent(Route route, Turn turn)
+    {
+        // Long messages wait behind each other on a slow line, and second copies would fill it further.
+        if (route.IsLong && _longMessageConfirmedAt + PathWait > turn.Now)
+        {
+            _routes!.ScheduleNextTry(route, _longMessageConfirmedAt + PathWait);
+            return;
+        }
+
+        route.StopWaiting();
+        HandOver(route, turn);
     }
 
     private void TryNext(Route route, Turn turn)
     {
         route.StopWaiting();
         if (route.LeafDelivery is null && route.TriedCount < MaxAttempts && NextHop(route, turn.Neighbours) is { } next)
-        {
             Forward(route, next, turn);
-        }
-        else if (LeafRouter?.NextSupernode(route, turn) is { } supernode)
+        else
+            HandOver(route, turn);
+    }
+
+    private void HandOver(Route route, Turn turn)
+    {
+        if (LeafRouter?.NextSupernode(route, turn) is { } supernode)
         {
             _counters.RoutesHandedOver++;
             Forward(route, supernode, turn);
@@ -278,8 +305,12 @@ public sealed class DirectRouter : IPeerFeature
     private void LimitWait(Route route, Turn turn)
     {
         route.IsDialling = !turn.Neighbours.HasLink(route.Awaited!.Id);
-        if (route.IsDialling || route.LeafDelivery is not null)
-            _routes!.ScheduleNextTry(route, turn.Now + (route.IsDialling ? DialWait : HandOverWait));
+        if (route.IsDialling)
+            _routes!.ScheduleNextTry(route, turn.Now + DialWait);
+        else if (route.LeafDelivery is not null)
+            _routes!.ScheduleNextTry(route, turn.Now + HandOverWait);
+        else if (route.Awaited.Id != route.Frame.Target && LeafRouter is not null && LeafRouter.IsFirstServer(route, turn.Neighbours))
+            _routes!.ScheduleNextTry(route, turn.Now + PathWait);
     }
 
     /// <summary>

@@ -22,6 +22,10 @@ internal sealed class LeafRouter(PeerId self, LeafLocator locator)
     public bool IsHandedOver(Route route, PeerNeighbours neighbours) =>
         route.From is { } from && !IsLeaf(from, neighbours) && route.Frame.Target.CompareDistance(from.Id, self) < 0;
 
+    /// <summary>Whether this peer is a server, and the message is its own or comes straight from a leaf.</summary>
+    public static bool IsFirstServer(Route route, PeerNeighbours neighbours) =>
+        !neighbours.IsLeaf && (route.From is not { } from || IsLeaf(from, neighbours));
+
     /// <summary>Returns the next peer to hand a message over to, or null if none is known.</summary>
     public Contact? NextSupernode(Route route, Turn turn) =>
         route.LeafDelivery is not null || TryBegin(route, turn) ? route.LeafDelivery!.Next(route, self, turn.Neighbours) : null;
@@ -63,14 +67,14 @@ internal sealed class LeafRouter(PeerId self, LeafLocator locator)
 
     /// <summary>
     /// Starts a delivery by locate record. Only two peers on the path search for the record: the one closest to the target, and
-    /// the first supernode on the path, once its next hops have failed. Otherwise a message to a nonexistent id would cause a
-    /// search at every hop.
+    /// the first server on the path, once its next hops have failed or stay silent. Otherwise a message to a nonexistent id would
+    /// cause a search at every hop.
     /// </summary>
     private bool TryBegin(Route route, Turn turn)
     {
         if (turn.Neighbours.IsLeaf || IsHandedOver(route, turn.Neighbours))
             return false;
-        if (route.WasReturned && route.From is { } from && !IsLeaf(from, turn.Neighbours))
+        if (route.WasReturned && !IsFirstServer(route, turn.Neighbours))
             return false;
 
         route.LeafDelivery = new LeafDelivery();

@@ -1,3 +1,4 @@
+using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Wire;
 
@@ -15,6 +16,9 @@ internal sealed class Route(RouteFrame frame, Contact? from, Instant deadline)
     public Instant Deadline { get; } = deadline;
 
     public bool HasEnded { get; set; }
+
+    /// <summary>Whether the message is long enough to delay others on a slow line, as a chunk is.</summary>
+    public bool IsLong => Frame.Envelope.Length > UplinkBacklog.BurstBytes;
 
     public int TriedCount => _tried.Count;
 
