@@ -240,6 +240,26 @@ public sealed class ChosenSupernodesTests
     }
 
     [Fact]
+    public void A_queue_should_not_make_a_leaf_leave_its_primary_for_one_with_more_leaves()
+    {
+        Attach(3);
+        var primary = _attachments.ToContacts()[0];
+        for (var heartbeat = 0; heartbeat < 50; heartbeat++)
+        {
+            _now += 2 * Settings.HeartbeatInterval;
+            _attachments.Advance(Turns.Of(_now, _output));
+            foreach (var (standby, _) in Asked().Where(sent => sent.To != primary))
+                Answer(standby, RegisterOutcome.Standby, leaves: 14);
+
+            _now += TimeSpan.FromMilliseconds(400);
+            Answer(primary, RegisterOutcome.Primary, leaves: 10);
+            _attachments.Balance(_directory, Turns.Of(_now, _output));
+
+            Assert.Empty(Asked());
+        }
+    }
+
+    [Fact]
     public void A_leaf_without_standbys_should_have_none_to_exchange()
     {
         var single = new ChosenSupernodes(Settings with { SupernodesPerLeaf = 1 }, new RandomSource(5));

@@ -1,3 +1,4 @@
+using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Wire;
 
@@ -11,7 +12,11 @@ internal sealed class Attachment(SupernodeLoad load, bool wantsPrimary)
     /// <summary>Added to two round trips before taking their ratio, so that differences within a local network hardly count.</summary>
     private static readonly TimeSpan RoundTripOffset = TimeSpan.FromMilliseconds(20);
 
-    private TimeSpan? _roundTrip;
+    /// <summary>A response that takes this much longer than the quickest one has waited in a queue.</summary>
+    private static readonly TimeSpan MaxJitter = TimeSpan.FromMilliseconds(150);
+
+    private TimeSpan? _shortestRoundTrip;
+    private bool _isBehindQueue;
     private long _responses;
 
     public SupernodeLoad Load { get; private set; } = load;
@@ -46,14 +51,17 @@ internal sealed class Attachment(SupernodeLoad load, bool wantsPrimary)
     /// </summary>
     public double CostRelativeTo(Attachment other) => Load.PrimaryLeaves * Math.Sqrt(DistanceRelativeTo(other));
 
-    /// <summary>
-    /// A lower round-trip sample applies at once. A higher one is smoothed, because it may include opening a link or a busy machine.
-    /// </summary>
+    /// <summary>Only the shortest round trip shows the distance. Others may include opening a link, a queue or a busy machine.</summary>
     public void SampleRoundTrip(Instant now)
     {
         _responses++;
-        if (UnansweredRequests == 1 && now - RequestedAt is { } time)
-            _roundTrip = _roundTrip is { } known && known < time ? known + ((time - known) / 8) : time;
+        if (now - RequestedAt is not { } time)
+            return;
+
+        if (UnansweredRequests == 1)
+            _shortestRoundTrip = Durations.Shorter(time, _shortestRoundTrip ?? time);
+
+        _isBehindQueue = time > _shortestRoundTrip + MaxJitter || time > LeafBacklog.IdleRoundTrip;
     }
 
     public void OnRequestSent(bool isPrimary, Instant now, Instant dueAt)
@@ -69,5 +77,8 @@ internal sealed class Attachment(SupernodeLoad load, bool wantsPrimary)
         (Load, NetworkSize, IsAttached, UnansweredRequests, DueAt, RequestedAt) = (answer, networkSize, true, 0, dueAt, null);
     }
 
-    private double DistanceRelativeTo(Attachment other) => (_roundTrip + RoundTripOffset) / (other._roundTrip + RoundTripOffset) ?? 1;
+    /// <summary>On full lines, distance does not count. Leaves would crowd at a supernode that was idle when they measured it.</summary>
+    private double DistanceRelativeTo(Attachment other) => _isBehindQueue || other._isBehindQueue
+        ? 1
+        : (_shortestRoundTrip + RoundTripOffset) / (other._shortestRoundTrip + RoundTripOffset) ?? 1;
 }

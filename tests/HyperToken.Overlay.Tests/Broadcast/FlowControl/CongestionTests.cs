@@ -1,5 +1,7 @@
 using HyperToken.Overlay.Peer;
+using HyperToken.Overlay.Supernode;
 using HyperToken.Overlay.Tests.Broadcast.Tree;
+using HyperToken.Overlay.Tests.Support;
 using HyperToken.Overlay.Wire;
 
 namespace HyperToken.Overlay.Tests.Broadcast.FlowControl;
@@ -56,6 +58,27 @@ public sealed class CongestionTests
 
         uplink.OnAcknowledged(receiver, later, now);
         Assert.Equal(sentAt, uplink.StartOfTimeout(receiver, payload, sentAt));
+    }
+
+    [Fact]
+    public void A_supernode_should_repair_as_fast_as_it_has_served_its_leaves_although_acknowledgements_were_late()
+    {
+        var congestion = _rig.Memory.Congestion;
+        var leaf = Ids.Peer(1);
+        _rig.Neighbours.Role = new RoleSnapshot(PeerRole.Supernode, [], [leaf], []);
+        congestion.OnSentToLeaves(bytes: 400_000, _rig.Now);
+        var payload = congestion.OnSent(16_000, _rig.Now);
+        congestion.OnAcknowledged(payload, lateness: TimeSpan.FromSeconds(6), _rig.Now);
+        congestion.Uplink.Remove(payload);
+
+        foreach (var sent in (int[])[0, 200_000, 400_000])
+        {
+            _rig.Now += TimeSpan.FromSeconds(1);
+            var sample = new SendQueuesSampled([new SendQueue(leaf.Id, sent, QueuedBytes: 400_000 - sent)], _rig.Now);
+            congestion.OnQueuesSampled(sample, new Turn(_rig.Neighbours, _rig.Now, _rig.Output));
+        }
+
+        Assert.Equal(200_000, congestion.RepairRateFor(age: TimeSpan.FromSeconds(10)));
     }
 
     private void ReportFrom(int liars)

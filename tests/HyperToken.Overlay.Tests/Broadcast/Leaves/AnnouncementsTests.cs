@@ -2,6 +2,7 @@ using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Broadcast.Leaves;
 using HyperToken.Overlay.Broadcast.Repair;
 using HyperToken.Overlay.Peer;
+using HyperToken.Overlay.Supernode;
 using HyperToken.Overlay.Tests.Support;
 using HyperToken.Overlay.Wire;
 
@@ -11,9 +12,20 @@ public sealed class AnnouncementsTests
 {
     private const int Messages = 30;
     private static readonly TimeSpan Wait = TimeSpan.FromMilliseconds(200);
+    private static readonly TimeSpan Peak = TimeSpan.FromSeconds(4);
     private readonly RecordingOutput _output = new();
-    private readonly Announcements _announcements = new(Wait, new MessageMemory(new RepairSettings()), new PeerCounters());
+    private readonly MessageMemory _memory = new(new RepairSettings());
+    private readonly Announcements _announcements;
+    private readonly PeerNeighbours _neighbours = new(Tables.Snapshot(Ids.Of(9), []))
+    {
+        Role = new RoleSnapshot(PeerRole.Leaf, [Ids.Peer(2), Ids.Peer(1), Ids.Peer(0)], [], []),
+    };
+
     private Instant _now;
+
+    public AnnouncementsTests() => _announcements = new Announcements(Wait, _memory, new PeerCounters());
+
+    private Turn Turn => new(_neighbours, _now, _output);
 
     [Fact]
     public void Where_everybody_is_slow_a_message_should_not_be_asked_for_again_and_again()
@@ -51,6 +63,32 @@ public sealed class AnnouncementsTests
         Assert.Equal(0, _announcements.Count);
     }
 
+    [Fact]
+    public void On_full_lines_a_leaf_should_wait_long_for_its_primary_and_briefly_for_a_requested_message()
+    {
+        ReportFullLines();
+        _announcements.OnHave(Ids.Peer(1), Message(1).Id, _now);
+
+        Pass(7 * Peak);
+        Assert.Empty(_output.TakeSent<WantFrame>());
+        Pass(2 * Peak);
+        Assert.Single(_output.TakeSent<WantFrame>());
+        Pass(2 * Peak);
+        Assert.Single(_output.TakeSent<WantFrame>());
+    }
+
+    [Fact]
+    public void On_full_lines_a_leaf_should_not_wait_long_for_a_message_that_its_new_primary_has_announced()
+    {
+        ReportFullLines();
+        _announcements.OnHave(Ids.Peer(2), Message(1).Id, _now);
+
+        Pass(Peak);
+        Assert.Empty(_output.TakeSent<WantFrame>());
+        Pass(2 * Peak);
+        Assert.Single(_output.TakeSent<WantFrame>());
+    }
+
     private static EnvelopeBody Message(int sequence) => new(Ids.Of(9), 1, (ulong)sequence, 0, "line", new byte[1]);
 
     /// <summary>A standby announces a message, and the primary sends it some time later.</summary>
@@ -63,13 +101,19 @@ public sealed class AnnouncementsTests
         Pass(TimeSpan.FromSeconds(5));
     }
 
+    private void ReportFullLines()
+    {
+        foreach (var supernode in _neighbours.Role!.Supernodes)
+            _memory.Congestion.OnReport(supernode, new QueueReport(Peak, Peak), Turn);
+    }
+
     private void Pass(TimeSpan span)
     {
         var end = _now + span;
         while (_announcements.NextDeadline <= end)
         {
             _now = _announcements.NextDeadline;
-            _announcements.Advance(Turns.Of(_now, _output));
+            _announcements.Advance(Turn);
         }
 
         _now = end;

@@ -89,10 +89,16 @@ internal sealed class Congestion(MessageMemory memory, RandomSource random)
     public bool HoldsChunks => _throttle?.HoldsChunks == true;
 
     /// <summary>
+    /// A few acknowledgements that a stalled link or a paused peer has delayed make the line seem far slower than it is. So they do not
+    /// outweigh what a supernode's leaves have really received.
+    /// </summary>
+    private double? LineRate => _leaves?.Rate ?? (Uplink.Rate < _leaves?.HighestRate ? _leaves.HighestRate : Uplink.Rate);
+
+    /// <summary>
     /// Returns the bytes per second that repair may send: what the line has left, but at least a fifth of it. Messages that expire soon
     /// may take it all, and the longer queue then holds new ones back.
     /// </summary>
-    public long RepairRateFor(TimeSpan age) => IsCongested && (_leaves?.Rate ?? Uplink.Rate) is { } rate
+    public long RepairRateFor(TimeSpan age) => IsCongested && LineRate is { } rate
         ? (long)(rate * Math.Max(age < memory.Keeps / 2 ? 0.2 : 1, 1 - (OwnDelay / TargetDelay)))
         : long.MaxValue;
 
@@ -194,6 +200,8 @@ internal sealed class Congestion(MessageMemory memory, RandomSource random)
             (_reports, _throttle, _network) = (null, null, default);
 
         NextDeadline = _reports is null && OwnPeak == TimeSpan.Zero ? Instant.Never : turn.Now + Tick;
+        if (NextDeadline == Instant.Never)
+            _leaves?.OnLinesIdle();
         if (_leaves?.WantsSample == true)
             turn.Signal(new SendQueuesWanted(ForBroadcasts: true));
     }

@@ -29,9 +29,14 @@ internal sealed class LeafBacklog
     /// <inheritdoc cref="UplinkBacklog.Rate"/>
     public double? Rate => _sent.Bytes >= 1 ? _previous.Count * _sent.Bytes / _sent.Seconds : null;
 
+    /// <summary>The highest <see cref="Rate"/> since the lines were last idle, or 0. The line can carry at least that.</summary>
+    public double HighestRate { get; private set; }
+
     public bool WantsSample => _unsampledBytes >= SampleBytes || Delay > TimeSpan.Zero || _probeTime is not null;
 
     public void Add(long bytes) => _unsampledBytes += bytes;
+
+    public void OnLinesIdle() => HighestRate = 0;
 
     public void Measure(SendQueuesSampled sample, IEnumerable<Contact> leaves)
     {
@@ -53,6 +58,7 @@ internal sealed class LeafBacklog
         Delay = Congestion.Capped(delay);
         (_previous, _previousAt) = (queued == 0 ? [] : queues.ToDictionary(queue => queue.To), sample.At);
         _unsampledBytes = queued * queues.Count;
+        HighestRate = Math.Max(HighestRate, Rate ?? 0);
     }
 
     private long SentSincePrevious(SendQueue queue) =>

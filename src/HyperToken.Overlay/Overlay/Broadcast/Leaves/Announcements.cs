@@ -76,7 +76,7 @@ internal sealed class Announcements
             _due.Dequeue();
             if (!_waiting.TryGetValue(id, out var announced))
                 continue;
-            if (_memory.Postpone(announced.WaitingSince, turn.Now) is { } later)
+            if (Congestion.NextLook(announced.WaitingSince + PatienceFor(announced, turn), turn.Now) is { } later)
             {
                 _due.Enqueue(id, later.Micros);
                 continue;
@@ -95,6 +95,15 @@ internal sealed class Announcements
         }
     }
 
+    /// <summary>
+    /// On full lines, a message may cross many queues before the primary has it. That wait is over once the leaf has requested it, or if
+    /// the primary has announced it while it was a standby. Only a supernode's queue for this leaf can still hold the message then.
+    /// </summary>
+    private TimeSpan PatienceFor(AnnouncedMessage announced, Turn turn) =>
+        announced.Requests > 0 || (turn.Neighbours.Role?.Primary is { } primary && announced.IsAnnouncedBy(primary))
+            ? Durations.Shorter(_memory.Congestion.LongestWait, _memory.Patience)
+            : _memory.Patience;
+
     private sealed class AnnouncedMessage(Contact first, Instant announcedAt)
     {
         private const int MaxContacts = 4;
@@ -112,9 +121,11 @@ internal sealed class Announcements
 
         public void Add(Contact contact)
         {
-            if (_contacts.Count < MaxContacts && !_contacts.Exists(known => known.Id == contact.Id))
+            if (_contacts.Count < MaxContacts && !IsAnnouncedBy(contact))
                 _contacts.Add(contact);
         }
+
+        public bool IsAnnouncedBy(Contact contact) => _contacts.Exists(known => known.Id == contact.Id);
 
         /// <summary>Counts a request and returns the supernode to send it to.</summary>
         public Contact StartNextRequest(Instant now)
