@@ -70,6 +70,17 @@ names_machines() {
     grep -aq 'ws://machine[1-3]:3000' "$work/welcomes" && ! grep -aq 'ws://hypertoken_relay' "$work/welcomes"
 }
 
+# Every task can be dialled, so none may take itself for a peer behind NAT.
+check_all_dialable() {
+    local n container
+    for n in "${machines[@]}"; do
+        for container in $(on "$n" ps --all --quiet); do on "$n" logs "$container" || true; done
+    done > "$work/logs/containers" 2>&1
+    grep -qi "joined" "$work/logs/containers" || fail "$1: the containers' logs cannot be read"
+    ! grep "Other peers cannot dial" "$work/logs/containers" || fail "$1: a peer is not dialable"
+    say "$1: all peers can be dialled"
+}
+
 run_broadcasts() {
     for n in "${machines[@]}"; do start_speaker "$n"; done
     until_ok "$start_wait" "five peers and three speakers" are_peers 8
@@ -85,6 +96,7 @@ run_broadcasts() {
     reconnect 3
     speak 5
     check "cut and heal"
+    check_all_dialable "cut and heal"
 
     say "update the relays and the peers with a second network secret, under traffic"
     since=$EPOCHSECONDS
@@ -105,6 +117,7 @@ run_broadcasts() {
     until_ok "$start_wait" "three peers and three speakers" are_peers 6
     speak 3
     check "scale up and down"
+    check_all_dialable "scale up and down"
 }
 
 replace_relays() { replace_volumes hypertoken_relay; }

@@ -15,11 +15,11 @@ internal sealed partial class LoadBalancer : IDisposable
     /// <param name="program">Which of the two.</param>
     /// <param name="port">Its port. The relays have the next ones.</param>
     public LoadBalancer(string program, int port)
-        : this(program, port, ExampleOf(program))
+        : this(machine: [], program, port, ExampleOf(program))
     {
     }
 
-    private LoadBalancer(string program, int port, string example)
+    private LoadBalancer(string[] machine, string program, int port, string example)
     {
         _port = port;
         var settings = ExamplePort().Replace(
@@ -29,14 +29,23 @@ internal sealed partial class LoadBalancer : IDisposable
         File.WriteAllText(file, program == "nginx"
             ? $"daemon off; error_log stderr; pid {_folder}/pid; events {{}} http {{ access_log off; {settings} }}"
             : settings);
-        _process = Process.Start(program, program == "nginx" ? ["-c", file] : ["-db", "-f", file]);
+        string[] command = [.. machine, program, .. program == "nginx" ? (string[])["-c", file] : ["-db", "-f", file]];
+        _process = Process.Start(command[0], command[1..]);
     }
 
     /// <summary>Starts nginx in front of one peer, which listens at the next port.</summary>
-    public static LoadBalancer BeforePeer(int port) => new("nginx", port, """
+    public static LoadBalancer BeforePeer(int port) => BeforePeer(machine: [], host: "127.0.0.1", peerHost: "127.0.0.1", port);
+
+    /// <summary>Starts nginx on a machine, in front of one peer, which listens at the next port of its own host.</summary>
+    public static LoadBalancer BeforePeer(string[] machine, string host, string peerHost, int port) => new(machine, "nginx", port, $$"""
         server {
-            listen 127.0.0.1:3000;
-            location / { proxy_pass http://127.0.0.1:3001; proxy_http_version 1.1; proxy_set_header Upgrade $http_upgrade; proxy_set_header Connection upgrade; }
+            listen {{host}}:3000;
+            location / {
+                proxy_pass http://{{peerHost}}:3001;
+                proxy_http_version 1.1;
+                proxy_set_header Upgrade $http_upgrade;
+                proxy_set_header Connection upgrade;
+            }
         }
         """);
 

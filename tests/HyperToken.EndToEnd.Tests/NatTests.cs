@@ -74,6 +74,42 @@ public sealed class NatTests(ITestOutputHelper output) : IDisposable
         await AssertAllSendsArriveAsync();
     }
 
+    [LoadBalancerFact("nginx")]
+    public async Task A_peer_behind_a_proxy_should_stay_a_server_if_the_proxy_works()
+    {
+        Assert.Null(Machines.SkipReason);
+        const int Port = 4100;
+        var servers = await StartPublicAsync(0, count: 3);
+        Office[] offices = [NewOffice(2), NewOffice(3), NewOffice(4)];
+        Keep(LoadBalancer.BeforePeer(_machines.Value.On(2), Machines.AddressOf(2), offices[0].Address, Port));
+        var onRouter = await StartBehindProxyAsync(offices[0], proxyMachine: 2);
+
+        // Its links come from another address than the one that it advertises.
+        offices[1].OpenFirewall();
+        Keep(LoadBalancer.BeforePeer(_machines.Value.On(1), Machines.AddressOf(1), offices[1].Address, Port));
+        var elsewhere = await StartBehindProxyAsync(offices[1], proxyMachine: 1);
+
+        // It starts last, so the others' checks have ended when it warns.
+        var withoutProxy = await StartBehindProxyAsync(offices[2], proxyMachine: 4);
+        await Poll.UntilAsync(() => withoutProxy.Error.Contains(Warning), () => withoutProxy.Error);
+
+        Assert.DoesNotContain(Warning, onRouter.Error + elsewhere.Error, StringComparison.Ordinal);
+        Assert.DoesNotContain(servers.Log, line => line.Contains(Warning));
+        await AssertCountAsync(servers, others: 5);
+
+        async Task<NodeProcess> StartBehindProxyAsync(Office office, int proxyMachine)
+        {
+            var peer = Keep(NodeProcess.StartOn(
+                office.On,
+                [
+                    "peer", "--listen", $"{office.Address}:{Port + 1}", "--join", _network.Bootstrap!,
+                    "--advertise", $"ws://{Machines.AddressOf(proxyMachine)}:{Port}/overlay",
+                ]));
+            await peer.JoinedAsync();
+            return peer;
+        }
+    }
+
     [ReleasedFact]
     public async Task Released_peers_should_share_such_a_network()
     {
