@@ -182,6 +182,18 @@ public sealed class LookupTimingTests
     }
 
     [Fact]
+    public void A_query_should_not_be_repeated_while_its_link_opens()
+    {
+        var roundTrip = TimeSpan.FromMilliseconds(150);
+        var table = Tables.Of(Self, new KademliaSettings(), Ids.Peers(3));
+        table.Measured(Ids.Of(0), roundTrip);
+
+        var timing = LookupTiming.Of(table.Snapshot(), new KademliaSettings(), width: 20, dialRoundTrips: 1.5);
+
+        Assert.InRange(timing.RetryAfter, 2.5 * roundTrip, new KademliaSettings().QueryTimeout);
+    }
+
+    [Fact]
     public void A_longer_configured_time_out_should_delay_the_failure_of_a_query()
     {
         var table = Tables.Of(Self, new KademliaSettings(), Ids.Peers(3));

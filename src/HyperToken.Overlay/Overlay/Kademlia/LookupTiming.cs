@@ -51,7 +51,8 @@ internal sealed record LookupTiming(TimeSpan RetryAfter, TimeSpan FailAfter, ulo
     /// <param name="table">The peer's routing table, which may be empty.</param>
     /// <param name="settings">The maximum time-outs. They apply unchanged while no round trip is known.</param>
     /// <param name="width">The number of closest contacts that must answer.</param>
-    public static LookupTiming Of(NeighbourSnapshot table, KademliaSettings settings, int width)
+    /// <param name="dialRoundTrips">The round trips that it takes to open a link.</param>
+    public static LookupTiming Of(NeighbourSnapshot table, KademliaSettings settings, int width, double dialRoundTrips = 0)
     {
         if (table.Count == 0)
             return new LookupTiming(settings.QueryTimeout, settings.QueryGiveUp, Radius: 0);
@@ -60,11 +61,13 @@ internal sealed record LookupTiming(TimeSpan RetryAfter, TimeSpan FailAfter, ulo
         if (LongestRoundTrip(table) is not { } longest)
             return new LookupTiming(settings.QueryTimeout, settings.QueryGiveUp, radius);
 
-        // Unknown peers are about as far away as known contacts, so the longest known round trip predicts the response time.
-        var retryAfter = Clamp(settings.QueryTimeout / 2, Margin * longest, settings.QueryTimeout);
+        // Unknown peers are about as far away as known contacts, so the longest known round trip predicts the response time. Most
+        // queries wait for a new link first, which must not look like a lost frame or a full line.
+        var responseTime = (1 + dialRoundTrips) * longest;
+        var retryAfter = Clamp(settings.QueryTimeout / 2, Margin * responseTime, settings.QueryTimeout);
         var quarterOfGiveUp = settings.QueryGiveUp / 4;
         var minFailAfter = 2 * retryAfter > quarterOfGiveUp ? 2 * retryAfter : quarterOfGiveUp;
-        var failAfter = Clamp(minFailAfter, 2 * Margin * longest, settings.QueryGiveUp);
+        var failAfter = Clamp(minFailAfter, 2 * Margin * responseTime, settings.QueryGiveUp);
         return new LookupTiming(retryAfter, failAfter, radius);
     }
 

@@ -12,12 +12,14 @@ internal sealed class LookupStarter
 {
     private readonly KademliaSettings _settings;
     private readonly int _meshReplySize;
+    private readonly double _dialRoundTrips;
     private HashSet<uint>? _tableFills;
     private uint _lastNumber;
 
     public LookupStarter(PeerSettings settings, PeerCounters counters)
     {
         _settings = settings.Kademlia;
+        _dialRoundTrips = settings.MaxCostlyLinks > 0 ? settings.Broadcast.Tree.DialRoundTrips : 0;
 
         // A peer in a full mesh needs to know every other peer, so its maintenance asks for as many contacts as a frame can hold.
         _meshReplySize = settings.Strategy == RoutingStrategy.Naive ? Math.Min(settings.MaxNaiveLinks, FrameCodec.MaxContacts) : 0;
@@ -52,7 +54,7 @@ internal sealed class LookupStarter
         // contacts, so it does not replace unresponsive ones.
         var timing = purpose == LookupPurpose.Maintenance
             ? null
-            : LookupTiming.Of(neighbours.Table, _settings, width) with
+            : LookupTiming.Of(neighbours.Table, _settings, width, _dialRoundTrips) with
             {
                 ReplacesSilent = range is null,
                 WaitsForAll = range?.WaitsForAll ?? true,
