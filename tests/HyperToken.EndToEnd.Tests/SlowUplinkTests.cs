@@ -107,6 +107,7 @@ public sealed class SlowUplinkTests(ITestOutputHelper output) : IDisposable
         application.Continue();
 
         Assert.Equal(0, await application.ExitCodeAsync());
+        output.WriteLine(application.Output);
         await Poll.UntilAsync(() => _peers.TrueForAll(peer => peer.TimesReceived(LastMessage.Text) == 1), () => application.Output);
         Assert.DoesNotContain("of its messages", application.Output, StringComparison.Ordinal);
     }

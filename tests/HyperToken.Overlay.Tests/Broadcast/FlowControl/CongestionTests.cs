@@ -60,6 +60,27 @@ public sealed class CongestionTests
         Assert.Equal(sentAt, uplink.StartOfTimeout(receiver, payload, sentAt));
     }
 
+    /// <summary>A router lets a short burst pass at full speed, so the first acknowledgement makes a slow line seem fast.</summary>
+    [Fact]
+    public void An_own_message_should_not_be_given_up_while_it_waits_for_the_line()
+    {
+        var rig = new TreeRig(TreeTables.InBucket(255, 3));
+        rig.Publish(payloadBytes: 1_000_000);
+
+        foreach (var (receiver, chunk) in rig.TakePayloads())
+        {
+            rig.Acknowledge(receiver, chunk);
+            var nextArrival = rig.Now + TimeSpan.FromMilliseconds(250);
+            while (rig.Router.NextDeadline <= nextArrival)
+                rig.WaitUntilDue();
+
+            rig.Now = nextArrival;
+        }
+
+        Assert.Equal(0, rig.Counters.RegionsGivenUp);
+        Assert.InRange(rig.Memory.Congestion.Unconfirmed.ConfirmedBytes, 1_000_000, 1_100_000);
+    }
+
     [Fact]
     public void A_supernode_should_repair_as_fast_as_it_has_served_its_leaves_although_acknowledgements_were_late()
     {

@@ -380,6 +380,8 @@ internal sealed class SubtreeFailover
             WaitForRound(task, turn);
         else if (Substitutes.FindSiblingDelegate(task) is { } anySibling)
             AskSibling(task, anySibling, turn);
+        else if (LatePayload.PostponeGivingUp(task, _congestion, turn) is { } later)
+            _timers.Set(task, later);
         else
             GiveUp(task);
     }
