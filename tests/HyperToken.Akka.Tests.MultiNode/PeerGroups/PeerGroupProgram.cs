@@ -22,6 +22,7 @@ internal sealed class PeerGroupProgram
     public const string None = "-";
 
     private readonly List<HyperTokenPeer> _peers = [];
+    private readonly List<Task> _joins = [];
     private readonly HashSet<PeerId> _receivers = [];
 
     /// <param name="host">The IP address to listen on, or <see cref="None"/> for leaves.</param>
@@ -52,7 +53,8 @@ internal sealed class PeerGroupProgram
         listener?.Serve(peer);
         _peers.Add(peer);
         await peer.SubscribeAsync(received => OnEvent(peer, received));
-        await SeedKeeper.StartAsync(peer, new SeedOptions { Sources = bootstrap == None ? [] : [SeedSource.Parse(bootstrap)] });
+        var seeds = await SeedKeeper.StartAsync(peer, new SeedOptions { Sources = bootstrap == None ? [] : [SeedSource.Parse(bootstrap)] });
+        _joins.Add(seeds.Tried);
         return peer;
     }
 
@@ -76,6 +78,8 @@ internal sealed class PeerGroupProgram
             case ["roles"]:
                 return string.Join(' ', (await Task.WhenAll(_peers.Select(peer => peer.InspectAsync()))).Select(RoleOf));
             case ["send", .. var targets]:
+                // A peer that has not joined yet knows no route.
+                await Task.WhenAll(_joins);
                 return string.Join(' ', await Task.WhenAll(targets.Select(SendFromEveryPeerAsync)));
             case ["broadcast"]:
                 await _peers[^1].BroadcastAsync("broadcast", new byte[1]);
