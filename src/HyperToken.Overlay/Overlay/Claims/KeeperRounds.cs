@@ -31,10 +31,14 @@ internal sealed class KeeperRounds(PeerId self, PeerCounters counters)
 
     private const int KeepersForNewcomers = 2;
 
+    /// <summary>The rounds would take many minutes to replace this many keepers.</summary>
+    private const int ManyLost = ClaimResult.MaxKeepers / 2;
+
     /// <summary>When each neighbour was last compared with, and its contact's sequence number then, which a restart raises.</summary>
     private readonly Dictionary<PeerId, (Instant At, ulong Sequence)> _compared = [];
     private TokenBucket _requestedDigests = new(burst: ClaimResult.MaxKeepers, NewcomerInterval);
     private Instant _roundAt = Instant.Never;
+    private int _lostSinceRound;
     private NeighbourSnapshot? _table;
     private Contact[] _nearby = [];
     private KeeperRange _range = KeeperRange.None;
@@ -90,8 +94,7 @@ internal sealed class KeeperRounds(PeerId self, PeerCounters counters)
 
         var nearby = NearbyKeepers(turn.Neighbours);
         var range = RangeIn(turn.Neighbours);
-        foreach (var gone in _compared.Keys.Except(nearby.Select(contact => contact.Id)).ToArray())
-            _compared.Remove(gone);
+        ForgetLostNeighbours(nearby);
 
         NextDeadline = _roundAt;
         foreach (var newcomer in nearby.Where(contact => !_compared.ContainsKey(contact.Id)))
@@ -108,6 +111,7 @@ internal sealed class KeeperRounds(PeerId self, PeerCounters counters)
             return;
 
         NextDeadline = _roundAt = turn.Now + Interval;
+        _lostSinceRound = 0;
         if (nearby.MinBy(contact => _compared[contact.Id].At.Micros) is { } next)
         {
             _compared[next.Id] = (turn.Now, next.Sequence);
@@ -136,6 +140,24 @@ internal sealed class KeeperRounds(PeerId self, PeerCounters counters)
     {
         Refresh(neighbours.Table);
         return _nearby;
+    }
+
+    /// <summary>
+    /// When many keepers crash or become leaves, known neighbours take their places. All neighbours then count as newcomers again.
+    /// </summary>
+    private void ForgetLostNeighbours(Contact[] nearby)
+    {
+        foreach (var lost in _compared.Keys.Except(nearby.Select(contact => contact.Id)).ToArray())
+        {
+            _compared.Remove(lost);
+            _lostSinceRound++;
+        }
+
+        if (_lostSinceRound < ManyLost)
+            return;
+
+        _compared.Clear();
+        _lostSinceRound = 0;
     }
 
     private void Refresh(NeighbourSnapshot table)
