@@ -24,7 +24,7 @@ internal struct NetworkAdapter(SimulationWorld world, Worker worker, int index)
     /// <summary>The new links whose first frame is still on the line.</summary>
     private HashSet<int>? _unannounced;
 
-    /// <summary>The frames that wait for a dial which a firewall swallows. A null frame only wants the link.</summary>
+    /// <summary>The frames that wait for a dial which nobody answers. A null frame only wants the link.</summary>
     private Dictionary<PeerId, List<Frame?>>? _blockedDials;
 
     // Numbers the events that this peer causes.
@@ -255,10 +255,15 @@ internal struct NetworkAdapter(SimulationWorld world, Worker worker, int index)
     private readonly Contact LinkedContactOf(in SimulatedEvent item) =>
         item.SenderMode == SenderMode.LeafWithoutAddress ? world.SenderOf(item) : world.Contacts[item.Sender];
 
-    private readonly bool CanDial(Contact contact, int receiver) =>
-        world.Firewalls is not { } firewalls || (contact.IsDialable && firewalls.CanDial(index, receiver));
+    private readonly bool CanDial(Contact contact, int receiver)
+    {
+        if (world.Options.DialCost && world.HasCrashedPermanently(receiver, worker.Now))
+            return false;
 
-    /// <summary>A firewall drops the dial silently, so the machine waits for its time-out. Without an address it fails at once.</summary>
+        return world.Firewalls is not { } firewalls || (contact.IsDialable && firewalls.CanDial(index, receiver));
+    }
+
+    /// <summary>A firewall or a dead machine does not answer, so the dial times out. Without an address it fails at once.</summary>
     private void DialInVain(Contact contact, Frame? frame)
     {
         if (!(_blockedDials ??= []).TryGetValue(contact.Id, out var frames))

@@ -71,7 +71,7 @@ internal sealed class LinkNotice
 /// <param name="Other">The index of the peer at the other end.</param>
 internal sealed record LinkDialled(int Other);
 
-/// <summary>Reports that a firewall has swallowed an attempt to open a link, and the machine has given up.</summary>
+/// <summary>Reports that nobody has answered an attempt to open a link, and the machine has given up.</summary>
 internal sealed record DialTimedOut(Contact Contact);
 
 /// <summary>Reports that a link, or the attempt to open it, has timed out.</summary>
