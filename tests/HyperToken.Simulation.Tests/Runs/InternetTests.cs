@@ -1,4 +1,6 @@
+using HyperToken.Overlay.Identity;
 using HyperToken.Simulation.Options;
+using HyperToken.Simulation.Peers;
 using HyperToken.Simulation.Reports;
 using HyperToken.Simulation.Results;
 using HyperToken.Simulation.Runs;
@@ -32,9 +34,11 @@ public sealed class InternetTests
         Assert.Equal(1, result.DeliveryRate);
     }
 
-    /// <summary>The peer closest to a leaf cannot dial any of the leaf's supernodes.</summary>
-    [Fact]
-    public void A_random_seed_that_once_failed_should_keep_every_invariant() => Assert.Empty(new InternetRun(seed: 45, default).Run());
+    [Theory]
+    [InlineData(45)] // The peer closest to a leaf cannot dial any of the leaf's supernodes.
+    [InlineData(245)] // Most keepers of a claim become leaves.
+    public void A_random_seed_that_once_failed_should_keep_every_invariant(ulong seed) =>
+        Assert.Empty(new InternetRun(seed, default).Run());
 
     [Fact]
     public void Broadcasts_should_not_wait_for_links_to_open()
@@ -45,6 +49,34 @@ public sealed class InternetTests
         var free = Run(warm with { MaxLinks = null, DialCost = false }).LatencyMs!.P99;
 
         Assert.InRange(withLimits / free, 0.5, 1.3);
+    }
+
+    [Fact]
+    public void Chunks_should_not_wait_for_links_to_open()
+    {
+        var large = Live with { Peers = 500, Build = NetworkBuild.Warm, Size = 100_000, Broadcasts = 4 };
+
+        var withLimits = Run(large).LatencyMs!.P99;
+        var free = Run(large with { MaxLinks = null, DialCost = false }).LatencyMs!.P99;
+
+        Assert.InRange(withLimits / free, 0.5, 1.3);
+    }
+
+    [Fact]
+    public void No_link_should_open_to_a_crashed_peer()
+    {
+        var options = Live with { Build = NetworkBuild.Warm, Crash = 0.5, CrashBefore = true, Settle = 1 };
+        var run = new SimulationRun(options, progress: null, default);
+        run.Build();
+        var before = run.World.Peers.ToDictionary(peer => peer, LinksOf);
+
+        run.Measure();
+
+        var opened = run.World.Alive.SelectMany(peer => LinksOf(peer).Except(before[peer])).ToHashSet();
+        Assert.NotEmpty(opened);
+        Assert.Subset(run.World.Alive.Select(peer => peer.Contact.Id).ToHashSet(), opened);
+
+        static PeerId[] LinksOf(SimulatedPeer peer) => [.. peer.Local!.Peer.Neighbours.Linked.Select(contact => contact.Id)];
     }
 
     [Fact]

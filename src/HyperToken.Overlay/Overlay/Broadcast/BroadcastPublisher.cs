@@ -136,7 +136,7 @@ internal sealed class BroadcastPublisher(
             var reachLimit = isLastChunk ? message.ReachLimit : null;
             var firstHop = reachLimit is null && Forwarder.UsesTree(message.Plan)
                 ? (message.FirstHops ??= new FirstHopSelector(
-                    turn.Neighbours.Table, tree.Timeouts, held.RequiredPlans, message.ChunkCount, random)).Next()
+                    turn.Neighbours, tree.Timeouts, held.RequiredPlans, message.ChunkCount, random)).Next()
                 : null;
             sentTo += Publish(held, chunk.Origin, message.Plan, reachLimit, firstHop, turn);
         }
@@ -179,7 +179,7 @@ internal sealed class BroadcastPublisher(
 
         var sentTo = forwarder.SendToLeaves(held, origin, from: origin, turn);
         if (firstHop is null && reachLimit is null && Forwarder.UsesTree(plan) && IsOwnLineTheLimit)
-            firstHop = new FirstHopSelector(turn.Neighbours.Table, tree.Timeouts, held.RequiredPlans, int.MaxValue, random).Next();
+            firstHop = new FirstHopSelector(turn.Neighbours, tree.Timeouts, held.RequiredPlans, int.MaxValue, random).Next();
 
         if (firstHop is not null)
         {

@@ -80,7 +80,7 @@ internal sealed class Forwarder(
     private void Serve(HeldMessage held, EnvelopeBody body, Contact from, in HopHeader header, Turn turn)
     {
         if (body.Chunk is { } chunk && from.Mode == ContactMode.Leaf && !header.WantsReach
-            && new FirstHopSelector(turn.Neighbours.Table, tree.Timeouts, held.RequiredPlans, chunk.Count, random).Next() is { } first)
+            && new FirstHopSelector(turn.Neighbours, tree.Timeouts, held.RequiredPlans, chunk.Count, random).Next() is { } first)
             tree.OnChunkOfLeaf(held, from, header, first, turn);
         else
             tree.OnNewPayload(held, body.Origin, from, header, turn);

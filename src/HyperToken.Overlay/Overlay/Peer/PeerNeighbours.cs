@@ -26,6 +26,9 @@ public sealed class PeerNeighbours
     /// <summary>The links that broadcast trees need. Null if links open without delay.</summary>
     internal Broadcast.Tree.TreeLinks? TreeLinks { get; set; }
 
+    /// <summary>Whether the first frame to a contact has to wait for a handshake.</summary>
+    internal bool AreLinksCostly => TreeLinks is not null;
+
     /// <summary>Whether the peer is a leaf, which relies on supernodes.</summary>
     internal bool IsLeaf => Role is { IsLeaf: true };
 

@@ -28,6 +28,12 @@ internal static class DelegateSelector
     /// </summary>
     private const double UnlinkedFactor = 100;
 
+    /// <summary>
+    /// In a quiet network, forwarding a few messages raises a contact's load this high. That is no reason for a handshake. If the load
+    /// lasts, <see cref="TreeLinks"/> opens a link to another contact.
+    /// </summary>
+    private const float MaxBurstLoad = 4;
+
     /// <summary>Returns the delegate, or null if no candidate is trusted.</summary>
     /// <param name="candidates">The contacts in the subtree.</param>
     /// <param name="settings">The number of contacts to compare, and the cost of opening a link.</param>
@@ -38,7 +44,10 @@ internal static class DelegateSelector
     public static Contact? Choose(
         ReadOnlySpan<Candidate> candidates, TreeSettings settings, Turn turn, RandomSource random, NeighbourScores scores, bool isCongested)
     {
-        var unlinkedFactor = turn.Neighbours.TreeLinks is null ? 1 + settings.DialRoundTrips : UnlinkedFactor;
+        var unlinkedFactor = turn.Neighbours.AreLinksCostly ? UnlinkedFactor : 1 + settings.DialRoundTrips;
+        if (turn.Neighbours.AreLinksCostly && !isCongested)
+            unlinkedFactor *= LoadFactor(BurstLoadOfLinked(candidates, turn.Neighbours));
+
         return Choose(candidates, settings.DelegateSample, unlinkedFactor, turn, random, scores, isCongested);
     }
 
@@ -90,6 +99,19 @@ internal static class DelegateSelector
         }
 
         return best;
+    }
+
+    /// <summary>Returns the lowest load among the trusted contacts with an open link, but at most <see cref="MaxBurstLoad"/>.</summary>
+    private static float BurstLoadOfLinked(ReadOnlySpan<Candidate> candidates, PeerNeighbours neighbours)
+    {
+        var lowest = MaxBurstLoad;
+        foreach (ref readonly var candidate in candidates)
+        {
+            if (candidate.Load < lowest && candidate.Trust == Trust.Trusted && neighbours.HasLink(candidate.Contact.Id))
+                lowest = candidate.Load;
+        }
+
+        return lowest;
     }
 
     /// <summary>The sixth power of the load: a contact that forwards a quarter more than others counts as four times as far away.</summary>
