@@ -105,7 +105,7 @@ internal sealed record DesignEstimate(int Peers, Topology Topology, string Conne
     /// </summary>
     public static bool Covers(SimulationOptions options) =>
         options.Latency == LatencyOptions.Default
-        && options is { Loss: <= 0.01, Bandwidth: null, DialCost: false, K: 20, EffectiveFanOut: 20, TimeToLive: >= 10 }
+        && options is { Loss: <= 0.01, Bandwidth: null, K: 20, EffectiveFanOut: 20, TimeToLive: >= 10 }
         && options is { HasFirewalls: false, Sleep: null }
         && options
             is { EffectiveCrashShare: 0, Holes: 0, Partition: null, Churn: null, ChurnTrace: null, SlowPeers: null, SlowLines: null };

@@ -1,5 +1,6 @@
 using HyperToken.Simulation.Options;
 using HyperToken.Simulation.Options.Settings;
+using HyperToken.Simulation.Reports;
 using HyperToken.Simulation.Scenarios;
 
 namespace HyperToken.Simulation.Tests.Scenarios;
@@ -178,6 +179,8 @@ public sealed class ScenarioTests
             Assert.Equal((256, 10.0, 50, 0.01), (one.Size, one.Rate, one.Broadcasts, one.Loss));
             Assert.Equal(LatencyOptions.Default, one.Latency);
             Assert.Null(one.Plan);
+            Assert.Equal((SimulationOptions.LiveMaxLinks, true), (one.MaxLinks, one.DialCost));
+            Assert.True(DesignEstimate.Covers(one), "The report would leave out the design's estimates.");
         });
     }
 
