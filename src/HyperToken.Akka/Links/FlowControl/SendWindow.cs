@@ -1,4 +1,3 @@
-using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Wire;
 using static HyperToken.Overlay.Durations;
 
@@ -35,7 +34,7 @@ internal sealed class SendWindow(TimeProvider time)
 
     private readonly Queue<Mark> _marks = [];
     private long _size = InitialBytes;
-    private TimeSpan _minRoundTrip = LeafBacklog.IdleRoundTrip;
+    private TimeSpan _minRoundTrip = IdleRoundTrip;
     private Position _sent;
     private Position _confirmed;
     private Mark _latest;
@@ -59,7 +58,7 @@ internal sealed class SendWindow(TimeProvider time)
 
     /// <summary>The unconfirmed bytes that have been on their way for longer than distance explains.</summary>
     public long LateBytes =>
-        _marks.Where(mark => time.GetElapsedTime(mark.SentAt) > LeafBacklog.IdleRoundTrip).Select(mark => mark.Position.Bytes)
+        _marks.Where(mark => time.GetElapsedTime(mark.SentAt) > IdleRoundTrip).Select(mark => mark.Position.Bytes)
             .LastOrDefault(_confirmed.Bytes) - _confirmed.Bytes;
 
     /// <summary>Returns the request number of an answer that may belong to a mark, or null for any other frame.</summary>

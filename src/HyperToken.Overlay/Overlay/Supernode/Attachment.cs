@@ -1,4 +1,3 @@
-using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Wire;
 
@@ -61,7 +60,7 @@ internal sealed class Attachment(SupernodeLoad load, bool wantsPrimary)
         if (UnansweredRequests == 1)
             _shortestRoundTrip = Durations.Shorter(time, _shortestRoundTrip ?? time);
 
-        _isBehindQueue = time > _shortestRoundTrip + MaxJitter || time > LeafBacklog.IdleRoundTrip;
+        _isBehindQueue = time > _shortestRoundTrip + MaxJitter || time > Durations.IdleRoundTrip;
     }
 
     public void OnRequestSent(bool isPrimary, Instant now, Instant dueAt)

@@ -14,9 +14,6 @@ internal sealed class LeafBacklog
     /// <summary>The weight that earlier samples keep. Links write in batches, so one sample may show no progress.</summary>
     private const double Decay = 0.75;
 
-    /// <summary>Distance alone may explain a round trip of this length.</summary>
-    public static readonly TimeSpan IdleRoundTrip = TimeSpan.FromMilliseconds(500);
-
     private Dictionary<PeerId, SendQueue> _previous = [];
     private Instant _previousAt;
     private TimeSpan? _probeTime;
