@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { WebSocket } from 'ws';
 import { releasedProgram, startRelay, startRelayWith } from '../compat/relay.mjs';
-import { download, numbers, Page, until } from './page.mjs';
+import { download, numbers, Page, until, untilReady } from './page.mjs';
 
 const folder = mkdtempSync(join(tmpdir(), 'hypertoken-'));
 let relay;
@@ -177,6 +177,7 @@ for (const commit of ['5c140d6a', 'f8387604']) {
 
     test(`pages of release ${commit} and new ones share state and one host, over both kinds of relay`, { skip: !program }, async () => {
         const old = await startRelayWith({ program }, '--join', relay.ready.clients);
+        await untilReady(old);
         const { HyperToken: Released } = await import(await download(old, 'hypertoken.js'));
         const pages = [];
         for (const [at, Client] of [[relay, Released], [relay], [old], [old, Released], [relay]]) {

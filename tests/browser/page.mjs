@@ -42,6 +42,15 @@ export async function until(condition) {
     }
 }
 
+/** Waits until a relay has joined its network. Until then, an earlier release refuses the pages that want a room. */
+export async function untilReady(relay) {
+    const isReady = async () => (await fetch(`${relay.ready.clients.replace('ws:', 'http:')}/ready`)).ok;
+    for (const end = performance.now() + timeout; !await isReady(); await new Promise(resolve => setTimeout(resolve, 10))) {
+        if (performance.now() > end)
+            throw new Error(`${relay.ready.clients} never became ready`);
+    }
+}
+
 /** Returns a function that sets the clock of all pages forward, for the length of a test. */
 export function mockClock(test) {
     const { now } = Date;
