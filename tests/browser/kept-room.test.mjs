@@ -97,6 +97,7 @@ test('state outlives the last page only if that has asked for it', async () => {
         const witness = await enter(relay, {});
         await witness.client.joinRoom(`KEEP ${keepState}`, { create: true });
         assert.equal(witness.client.state.score, expected);
+        closeAll([writer, witness]);
     }
 
     await assert.rejects(enter(relay, { room: 'KEEP', keepState: 1e10 }), /for at most 86400000 ms/);
@@ -176,11 +177,13 @@ for (const commit of ['5c140d6a', 'f8387604']) {
     const program = releasedProgram(commit);
 
     test(`pages of release ${commit} and new ones share state and one host, over both kinds of relay`, { skip: !program }, async () => {
-        const old = await startRelayWith({ program }, '--join', relay.ready.clients);
+        // Relays of its own, because a released page that waits for its room announces the pages that other tests have in the lobby.
+        const current = await startRelay();
+        const old = await startRelayWith({ program }, '--join', current.ready.clients);
         await untilReady(old);
         const { HyperToken: Released } = await import(await download(old, 'hypertoken.js'));
         const pages = [];
-        for (const [at, Client] of [[relay, Released], [relay], [old], [old, Released], [relay]]) {
+        for (const [at, Client] of [[current, Released], [current], [old], [old, Released], [current]]) {
             pages.push(await enter(at, { room: `MIXED-${commit}`, me: pages.length }, Client));
             pages.at(-1).client.state[pages.length] = true;
             await until(() => pages.every(({ client }) => client.peers.size === pages.length - 1 && client.state[pages.length]));
@@ -195,6 +198,6 @@ for (const commit of ['5c140d6a', 'f8387604']) {
         }
 
         closeAll(pages);
-        await old.stop();
+        await Promise.all([old.stop(), current.stop()]);
     });
 }

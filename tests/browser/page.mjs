@@ -36,20 +36,14 @@ export const numbers = count => Array.from({ length: count }, (_, i) => i);
 
 /** Waits for something that no event tells of. */
 export async function until(condition) {
-    for (const end = performance.now() + timeout; !condition(); await new Promise(resolve => setTimeout(resolve, 10))) {
+    for (const end = performance.now() + timeout; !await condition(); await new Promise(resolve => setTimeout(resolve, 10))) {
         if (performance.now() > end)
             throw new Error(`never came true: ${condition}`);
     }
 }
 
 /** Waits until a relay has joined its network. Until then, an earlier release refuses the pages that want a room. */
-export async function untilReady(relay) {
-    const isReady = async () => (await fetch(`${relay.ready.clients.replace('ws:', 'http:')}/ready`)).ok;
-    for (const end = performance.now() + timeout; !await isReady(); await new Promise(resolve => setTimeout(resolve, 10))) {
-        if (performance.now() > end)
-            throw new Error(`${relay.ready.clients} never became ready`);
-    }
-}
+export const untilReady = relay => until(async () => (await fetch(`${relay.ready.clients.replace('ws:', 'http:')}/ready`)).ok);
 
 /** Returns a function that sets the clock of all pages forward, for the length of a test. */
 export function mockClock(test) {

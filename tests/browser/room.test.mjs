@@ -62,6 +62,21 @@ test('a page on its way into a room does not hear those who are in none', async 
     assert.deepEqual(page.details('message'), []);
 });
 
+test('a page on its way into a room does not take a page that greets it from the lobby for a member', async () => {
+    const lobbyist = await enter({});
+
+    /** Holds the page's requests back until the greeting has arrived, as if the relay had to fetch the room first. */
+    class Late extends WebSocket {
+        #greeted = new Promise(resolve => this.on('message', text => String(text).includes('"start"') && resolve()));
+
+        send(text) { this.#greeted.then(() => super.send(text)); }
+    }
+
+    const [page] = await fillRoom({ WebSocket: Late });
+    lobbyist.client.close();
+    assert.deepEqual([page.details('joined'), page.details('left')], [[], []]);
+});
+
 test('what members send on joined comes after the promise for the room', async () => {
     const [member] = await fillRoom({});
     member.client.addEventListener('joined', ({ detail }) => member.client.send(detail.id, 'board'));

@@ -299,7 +299,7 @@ export class Peer {
 
   #handle(item) {
     const { hello, start, profile, want, bye } = item;
-    const { requiresAuth, kept, peers, presence, room, sendLog, state } = this.#client;
+    const { requiresAuth, kept, peers, presence, room, rooms, sendLog, state } = this.#client;
     if (this.isMember && (hello || start))
       this.member.receiveGreeting();
     else if (profile && !this.isMember)
@@ -324,7 +324,9 @@ export class Peer {
       this.#upgrade(Date.now());
     } else if (start) {
       this.reorderBuffer.start(start, item.room);
-      if (item.room === room && !this.isMember)
+
+      // The lobby greets every new client, also one that has no room yet because it waits for one.
+      if (item.room === room && !this.isMember && (room || !rooms.isOutside))
         peers.addToRoom(this);
     } else if (item.broadcast) {
       if (this.reorderBuffer.room === room)
