@@ -1,8 +1,6 @@
 using HyperToken.Overlay;
-using HyperToken.Overlay.Identity;
 using HyperToken.Simulation.Engine;
 using HyperToken.Simulation.Options;
-using HyperToken.Simulation.Peers;
 using HyperToken.Simulation.Results;
 using HyperToken.Simulation.Runs;
 
@@ -19,9 +17,6 @@ internal sealed class InternetRun(ulong seed, CancellationToken stop)
 
     /// <summary>Long enough for the keep-alives to find crashed peers, and for repair to end.</summary>
     private static readonly TimeSpan RecoveryTime = TimeSpan.FromSeconds(90);
-
-    /// <summary>Long enough for a leaf to change its primary supernode, and for its next heartbeat to tell the old one.</summary>
-    private static readonly TimeSpan MoveTime = TimeSpan.FromSeconds(3);
 
     public SimulationOptions Scenario { get; } = Draw(seed);
 
@@ -77,29 +72,14 @@ internal sealed class InternetRun(ulong seed, CancellationToken stop)
         findings.Require(sends is { Failed: 0 }, "every send to a live peer arrives", $"{sends?.Failed} of {Sends} did not");
     }
 
-    private static PeerId? PrimaryOf(SimulatedPeer peer) => peer.Local!.Peer.Neighbours.Role?.Primary?.Id;
-
-    private void CheckCounts(SimulationRun run, Findings findings)
+    private static void CheckCounts(SimulationRun run, Findings findings)
     {
-        var world = run.World;
-        var primaries = world.Alive.ToDictionary(peer => peer, PrimaryOf);
-        RunFor(world, MoveTime);
         run.Probe(sends: 0, Counts);
-
-        // Both supernodes may count a leaf that moves meanwhile, or neither. It may also move back soon.
-        var movedEarly = Moved();
-        RunFor(world, MoveTime);
-        var moved = movedEarly.Union(Moved()).Count();
-        var others = primaries.Count - 1;
-
-        // A peer that its close neighbour cannot connect to may get a broadcast only by repair, which no count includes.
-        var least = Scenario.BlockedPairs > 0 ? 0 : others - moved;
-        var counts = world.Probes!.Counts;
-        var isTrue = counts.All(count => count.IsComplete && count.Reached >= least && count.Reached <= others + moved);
+        var others = run.World.Alive.Count() - 1;
+        var counts = run.World.Probes!.Counts;
+        var isTrue = counts.All(count => count.IsComplete && count.Reached == others);
         var figures = string.Join(", ", counts.Select(count => $"{count.Reached}{(count.IsComplete ? "" : " (incomplete)")}"));
-        findings.Require(isTrue, "a count is complete and true", $"{figures} instead of {others}, while {moved} leaves moved");
-
-        SimulatedPeer[] Moved() => [.. primaries.Keys.Where(peer => primaries[peer] != PrimaryOf(peer))];
+        findings.Require(isTrue, "a count is complete and true", $"{figures} instead of {others}");
     }
 
     private void RunFor(SimulationWorld world, TimeSpan time)

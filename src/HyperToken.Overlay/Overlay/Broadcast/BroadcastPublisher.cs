@@ -32,7 +32,8 @@ internal sealed class BroadcastPublisher(
     public ClusterOverloadDetector? OverloadDetector { get; init; }
 
     /// <inheritdoc cref="BroadcastRouter.OwnUnacknowledged"/>
-    public int OwnUnacknowledged => tree.Own.Unacknowledged + uplink.Count + large.OwnChunks.PendingMessageCount + UnsentCount;
+    public int OwnUnacknowledged =>
+        tree.Own.Unacknowledged + tree.Counts.OwnAwaited + uplink.Count + large.OwnChunks.PendingMessageCount + UnsentCount;
 
     /// <inheritdoc cref="BroadcastRouter.IsWindowFull"/>
     public bool IsWindowFull => InFlight >= WindowSize || MustWait;
@@ -148,8 +149,8 @@ internal sealed class BroadcastPublisher(
     /// <summary>Publishes the messages that this peer still had to send to a supernode when it became one itself.</summary>
     public void PublishUplinkBacklog(Turn turn)
     {
-        foreach (var (held, reachLimit) in uplink.TakeAll(turn.Now))
-            Publish(held, turn.Neighbours.Table.Self, BroadcastPlan.Supernode, reachLimit, firstHop: null, turn);
+        foreach (var held in uplink.TakeAll())
+            Publish(held, turn.Neighbours.Table.Self, BroadcastPlan.Supernode, reachLimit: null, firstHop: null, turn);
     }
 
     /// <summary>
@@ -168,17 +169,20 @@ internal sealed class BroadcastPublisher(
     /// <param name="held">The message, or a chunk of a large one.</param>
     /// <param name="origin">This peer.</param>
     /// <param name="plan">The plan to use.</param>
-    /// <param name="reachLimit">The time after which the number of reached peers is reported, or null if it is not wanted.</param>
+    /// <param name="reachLimit">The time limit of a count of reached peers, or null to begin none.</param>
     /// <param name="firstHop">The peer that spreads a chunk, or null if this peer does.</param>
     /// <param name="turn">The current turn.</param>
     private int Publish(HeldMessage held, in PeerId origin, BroadcastPlan plan, TimeSpan? reachLimit, Contact? firstHop, Turn turn)
     {
         memory.Congestion.OnPublished(held, turn.Now);
+        if (reachLimit is { } limit && (turn.Neighbours.IsLeaf || Forwarder.UsesTree(plan)))
+            tree.Counts.BeginOwn(held, limit, turn.Now);
+
         if (turn.Neighbours.IsLeaf)
-            return uplink.Publish(held, reachLimit, turn);
+            return uplink.Publish(held, turn);
 
         var sentTo = forwarder.SendToLeaves(held, origin, from: origin, turn);
-        if (firstHop is null && reachLimit is null && Forwarder.UsesTree(plan) && IsOwnLineTheLimit)
+        if (firstHop is null && held.Reach is null && Forwarder.UsesTree(plan) && IsOwnLineTheLimit)
             firstHop = new FirstHopSelector(turn.Neighbours, tree.Timeouts, held.RequiredPlans, int.MaxValue, random).Next();
 
         if (firstHop is not null)
@@ -188,7 +192,7 @@ internal sealed class BroadcastPublisher(
         }
 
         if (Forwarder.UsesTree(plan))
-            sentTo += tree.Publish(held, plan, reachLimit, turn);
+            sentTo += tree.Publish(held, plan, turn);
         else
             sentTo += forwarder.Gossip(
                 held, new HopHeader(held.Id, plan, (byte)(settings.TimeToLive - 1), Hops: 1), origin, from: null, turn);

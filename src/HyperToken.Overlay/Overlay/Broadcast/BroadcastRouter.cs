@@ -95,7 +95,7 @@ public sealed class BroadcastRouter : IPeerFeature
 
     /// <summary>The time at which <see cref="Advance"/> has to be called next.</summary>
     public Instant NextDeadline => Instant.Min(
-        Instant.Min(_memory.Congestion.NextDeadline, _memory.Losses?.NextDeadline ?? Instant.Never),
+        Instant.EarliestOf(_memory.Congestion.NextDeadline, _memory.Losses?.NextDeadline ?? Instant.Never, _tree.Counts.NextDeadline),
         Instant.EarliestOf(_subtrees.NextDeadline, _uplink.NextDeadline, Receiver.NextDeadline, _large.NextDeadline));
 
     /// <summary>
@@ -186,7 +186,8 @@ public sealed class BroadcastRouter : IPeerFeature
     {
         switch (frame)
         {
-            // The TryMatch methods also process the frame, if it answers a message that this peer sent to its supernode.
+            // The TryMatch methods also process the frame, if it answers a request for a count, or a message of this leaf.
+            case not null when _tree.Counts.TryMatch(from, frame, turn):
             case AckFrame ack when _uplink.TryMatchAck(from, ack, turn):
             case DoneFrame served when _uplink.TryMatchDone(served, turn):
                 break;
@@ -239,6 +240,7 @@ public sealed class BroadcastRouter : IPeerFeature
         }
 
         _subtrees.OnSendFailed(contact, frame, turn);
+        _tree.Counts.OnSendFailed(contact, frame, turn);
         Publisher.PublishChunks(turn);
     }
 
@@ -248,6 +250,8 @@ public sealed class BroadcastRouter : IPeerFeature
             Timeouts.RecordRoundTrip(answered.Supernode, answered.RoundTrip, turn.Neighbours.Table, turn.Now);
         else if (signal is SendQueuesSampled sample)
             _memory.Congestion.OnQueuesSampled(sample, turn);
+        else if (signal is ContactAdded added)
+            _tree.Counts.RollCall.OnContactAdded(added.Contact, turn);
     }
 
     void IPeerFeature.Advance(Turn turn)
@@ -259,6 +263,7 @@ public sealed class BroadcastRouter : IPeerFeature
         else
             Publisher.PublishUplinkBacklog(turn);
 
+        _tree.Counts.Advance(turn);
         Receiver.Advance(turn);
         _large.Advance(turn);
         _memory.Losses?.Advance(turn);

@@ -29,13 +29,15 @@ internal sealed class Forwarder(
 
     /// <summary>
     /// Returns whether this peer has to acknowledge a broadcast and forward it to a subtree. A payload sent to a leaf goes no further, and
-    /// its sender takes care of retries. If <see cref="CannotServeSubtrees"/> holds, this method also sends a refusal, so that the
+    /// is acknowledged only in a count. If <see cref="CannotServeSubtrees"/> holds, this method also sends a refusal, so that the
     /// sender can choose another peer at once.
     /// </summary>
     public static bool TryAcceptSubtree(Contact from, in HopHeader header, Turn turn)
     {
-        if (!UsesTree(header.Plan) || (turn.Neighbours.IsLeaf && header.Height == 0))
+        if (!UsesTree(header.Plan))
             return false;
+        if (turn.Neighbours.IsLeaf && header.Height == 0)
+            return header.WantsReach;
         if (!CannotServeSubtrees(turn.Neighbours))
             return true;
 
@@ -54,7 +56,6 @@ internal sealed class Forwarder(
         var sentTo = LeafService.SendToPrimaryLeaves(held, role, origin, from, turn);
         var extra = LeafService.SendToStandbyLeaves(held, role, origin, from, ExtraCopies?.AreWanted(held, turn.Now) == true, turn);
         memory.Congestion.OnSentToLeaves((long)(sentTo + extra) * held.Length, turn.Now);
-        held.LeavesReached = (ushort)Math.Min(ushort.MaxValue, sentTo);
         counters.PayloadsSent += (sentTo + extra) * held.Count;
         return sentTo;
     }
@@ -88,7 +89,7 @@ internal sealed class Forwarder(
         if (from.Mode == ContactMode.Leaf)
             tree.Own.TakeOverFromLeaf(held);
 
-        // The count of reached peers omits those that had the message before the tree brought it.
+        // Earlier releases do not count a peer that had the message before the tree brought it.
         if (!header.WantsReach)
             ExtraCopies?.SendToRandomContacts(held, body.Origin, from, turn);
     }

@@ -212,12 +212,11 @@ internal sealed class PeerFeatures
 
     /// <summary>
     /// Filters out the signals that joining raises by the hundred, so that the cached deadline stays valid. Only some features need the
-    /// signals about new contacts and links.
+    /// signals about new links.
     /// </summary>
     private bool IsRelevant(PeerSignal signal) => signal switch
     {
         SnapshotPublished or TableSettled or LookupCompleted { Purpose: LookupPurpose.Maintenance } => false,
-        ContactAdded => _claims is not null || _neighbours.TreeLinks is not null,
         LinkOpened => _claims is not null || Reachability is not null,
         _ => true,
     };

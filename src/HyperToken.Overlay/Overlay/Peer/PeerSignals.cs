@@ -329,7 +329,8 @@ public sealed record MaintenanceCompleted(int Pinged, int Failed, int Lookups, i
 /// <param name="Id">The message's id.</param>
 /// <param name="Reached">The number of peers that are known to have the message, not counting the origin.</param>
 /// <param name="IsComplete">
-/// Whether the count covers the whole network. Otherwise the time limit came first, and more peers may have the message.
+/// Whether the count covers the whole network. Otherwise the time limit came first or a peer failed meanwhile, and more peers may
+/// have the message.
 /// </param>
 public sealed record ReachKnown(Broadcast.MessageId Id, long Reached, bool IsComplete) : PeerSignal;
 

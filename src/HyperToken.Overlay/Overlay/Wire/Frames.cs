@@ -66,7 +66,13 @@ internal enum LinkAbilities : ulong
     /// <summary><see cref="DialBackFrame"/>. Peers without this flag are no witnesses.</summary>
     DialBack = 512,
 
-    All = Packs | Log | Sessions | HandOver | Steering | LateAcks | Summaries | DurableTopics | DialBack,
+    /// <summary>
+    /// <see cref="Broadcast.Counting.RollCall"/> and <see cref="DoneFrame.IsPartial"/>. If a leaf or its supernode lacks this flag, the
+    /// leaf counts as soon as the message is sent to it.
+    /// </summary>
+    RollCall = 1024,
+
+    All = Packs | Log | Sessions | HandOver | Steering | LateAcks | Summaries | DurableTopics | DialBack | RollCall,
 
     /// <summary>
     /// Broadcasts without a signature, from other members of a <see cref="Broadcast.Signatures.ClosedCluster"/>. It depends on settings, so

@@ -73,8 +73,16 @@ public sealed record ServeFrame(MessageId Id, PeerId Point, ushort Length) : Fra
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record DoneFrame(MessageId Id, ushort Height, uint Reached) : Frame
 {
+    /// <summary>The highest bit of <see cref="Reached"/>, which no count needs. It requires <see cref="LinkAbilities.RollCall"/>.</summary>
+    internal const uint PartialFlag = 1u << 31;
+
     /// <inheritdoc />
     public override FrameKind Kind => FrameKind.Done;
+
+    /// <summary>Whether the count is known to leave out live peers.</summary>
+    internal bool IsPartial => (Reached & PartialFlag) != 0;
+
+    internal uint Count => Reached & ~PartialFlag;
 }
 
 /// <summary>

@@ -114,7 +114,7 @@ public sealed class LeafBroadcastTests
     }
 
     [Fact]
-    public void A_supernode_should_count_the_leaves_it_has_sent_a_message_to()
+    public void A_supernode_should_count_the_leaves_that_answer_to_it_first()
     {
         BecomeSupernode();
         var body = new EnvelopeBody(Leaves[0].Id, 1, 1, _now.Micros, "t", new byte[1]);
@@ -123,7 +123,13 @@ public sealed class LeafBroadcastTests
             new BroadcastFrame(
                 new HopHeader(body.Id, BroadcastPlan.Supernode, 60, 1, 256, WantsReach: true),
                 Envelope.FromWire(Envelope.Seal(body).Bytes)));
-        Assert.Equal(1u + 2u, Assert.Single(_output.TakeSent<AckFrame>()).Frame.Reached);
+        Assert.Equal(Leaves[1..], _output.TakeSent<OfferFrame>().Select(sent => sent.To));
+
+        Receive(Leaves[^1], new AckFrame(body.Id, 0, 0, Reached: 1));
+        foreach (var leaf in Leaves[1..^1])
+            Receive(leaf, new HaveFrame(body.Id, 0));
+
+        Assert.Equal(1u + 1u, Assert.Single(_output.TakeSent<DoneFrame>()).Frame.Reached);
     }
 
     [Fact]

@@ -143,7 +143,7 @@ public sealed class ReceivedPackTests : IDisposable
             _bob.Peer.Receive(_carol.Contact, single, Now);
 
         _bob.Host.Sent.Clear();
-        _bob.Peer.Receive(_alice.Contact, new OfferFrame(_pack.Header.Id, Height: 0), Now);
+        _bob.Peer.Receive(_alice.Contact, new OfferFrame(_pack.Header.Id, Height: 250), Now);
 
         Assert.IsType(answer, _bob.Host.Sent[0].Frame);
     }

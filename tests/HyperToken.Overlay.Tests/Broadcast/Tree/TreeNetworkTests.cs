@@ -63,15 +63,14 @@ public sealed class TreeNetworkTests
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]
-    public void An_acknowledged_broadcast_should_come_to_an_end_though_frames_get_lost(int seed)
+    public void An_acknowledged_broadcast_should_count_every_peer_though_frames_get_lost(int seed)
     {
         var network = Network(60, (ulong)seed);
         network.LossPercent = 10;
         foreach (var publisher in network.Nodes.Take(10))
         {
             var known = Acknowledged(network, publisher, TimeSpan.FromSeconds(30));
-            Assert.True(known.IsComplete);
-            Assert.InRange(known.Reached, 30, 59);
+            Assert.Equal((59, true), (known.Reached, known.IsComplete));
         }
 
         network.RunFor(TimeSpan.FromSeconds(10));

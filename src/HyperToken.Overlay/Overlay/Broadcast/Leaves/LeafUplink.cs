@@ -14,8 +14,6 @@ namespace HyperToken.Overlay.Broadcast.Leaves;
 /// </summary>
 internal sealed class LeafUplink
 {
-    private const byte MaxHops = 64;
-
     /// <summary>The maximum number of waiting messages. Beyond it, the oldest is left to repair.</summary>
     private const int MaxWaiting = 1024;
 
@@ -60,56 +58,49 @@ internal sealed class LeafUplink
     /// <summary>The time at which <see cref="Advance"/> has to be called next.</summary>
     public Instant NextDeadline { get; private set; } = Instant.Never;
 
-    /// <summary>The number of messages that await a supernode's acknowledgement or its count of reached peers.</summary>
+    /// <summary>The number of messages that await a supernode's acknowledgement.</summary>
     public int Count { get; private set; }
 
     /// <summary>
     /// The number of messages that a supernode is expected to acknowledge. A message stops counting after two time-outs: the leaf is then
     /// probably disconnected, so its next message need not wait. Chunks of large messages do not count either.
     /// </summary>
-    public int InFlight => _waiting.Count(pending => pending is { To: not null, IsAcknowledged: false, Tries: <= 2, Held.IsChunk: false });
+    public int InFlight => _waiting.Count(pending => pending is { To: not null, Tries: <= 2, Held.IsChunk: false });
 
     /// <summary>A copy of the messages that no supernode has acknowledged.</summary>
-    public IReadOnlySet<HeldMessage> Unacknowledged =>
-        _waiting.Where(pending => !pending.IsAcknowledged).Select(pending => pending.Held).ToHashSet();
+    public IReadOnlySet<HeldMessage> Unacknowledged => _waiting.Select(pending => pending.Held).ToHashSet();
 
     /// <summary>Sends a message to a supernode.</summary>
-    /// <param name="held">The message.</param>
-    /// <param name="reachLimit">
-    /// The time after which <see cref="ReachKnown"/> reports how many peers were reached, even if the count is incomplete. Null
-    /// if the count is not wanted.
-    /// </param>
-    /// <param name="turn">The current turn.</param>
     /// <returns>The number of supernodes that the message was sent to: 1, or 0 if the leaf has none.</returns>
-    public int Publish(HeldMessage held, TimeSpan? reachLimit, Turn turn)
+    public int Publish(HeldMessage held, Turn turn)
     {
         if (_waiting.Count == MaxWaiting)
         {
             GiveUp(_waiting[0], turn);
         }
 
-        var pending = new PendingMessage(held, turn.Now + reachLimit);
+        var pending = new PendingMessage(held);
         _waiting.Add(pending);
         Count += held.Count;
         if (pending.IsUnconfirmed && !held.IsChunk)
             _congestion.Unconfirmed.Add(held.Count, held.Length);
 
         Send(pending, turn);
-        if (reachLimit is null && turn.Neighbours.Role is { } role)
+        if (held.Reach is null && turn.Neighbours.Role is { } role)
             ExtraCopies?.SendTo(role.Supernodes.Skip(1), held, turn);
 
         NextDeadline = Instant.Min(NextDeadline, pending.DueAt);
         return pending.To is null ? 0 : 1;
     }
 
-    /// <summary>Processes an acknowledgement from a supernode. If the count of reached peers is wanted, it may follow later.</summary>
+    /// <summary>Processes an acknowledgement from a supernode.</summary>
     /// <returns>Whether it belongs to a waiting message.</returns>
     public bool TryMatchAck(Contact from, AckFrame ack, Turn turn)
     {
         if (Find(ack.Id) is not { } pending)
             return false;
 
-        if (!pending.IsAcknowledged && !pending.Held.IsChunk)
+        if (!pending.Held.IsChunk)
             _window.OnAcknowledged(pending.Held.ReceivedAt, turn.Now, InFlight);
 
         // Measure the round trip only if this supernode got one copy. Otherwise it is unclear which copy it acknowledges.
@@ -120,27 +111,20 @@ internal sealed class LeafUplink
         }
 
         RecordProgress(from, pending.Payload, turn.Now);
-        LeaveBacklog(pending);
         Settle(pending, isConfirmed: true);
-        if (pending.ReachDue is not { } due)
-            Remove(pending, turn.Now);
-        else if (ack.Reached is > 0 and var reached)
-            Report(pending, reached, isComplete: true, turn);
-        else
-            pending.AwaitReachCount(due);
-
+        Remove(pending, turn.Now);
         return true;
     }
 
-    /// <summary>Processes a supernode's report of how many peers were reached.</summary>
+    /// <summary>Takes a supernode's count of reached peers in place of an acknowledgement that was lost.</summary>
     /// <returns>Whether it belongs to a waiting message.</returns>
     public bool TryMatchDone(DoneFrame done, Turn turn)
     {
-        if (Find(done.Id) is not { ReachDue: not null } pending)
+        if (Find(done.Id) is not { } pending)
             return false;
 
         Settle(pending, isConfirmed: true);
-        Report(pending, done.Reached, isComplete: true, turn);
+        Remove(pending, turn.Now);
         return true;
     }
 
@@ -149,7 +133,7 @@ internal sealed class LeafUplink
     {
         foreach (var pending in _waiting)
         {
-            if (pending.Held.Id == id && pending.To?.Id == contact.Id && !pending.IsAcknowledged)
+            if (pending.Held.Id == id && pending.To?.Id == contact.Id)
             {
                 LeaveBacklog(pending);
                 NextDeadline = pending.DueAt = now;
@@ -162,7 +146,7 @@ internal sealed class LeafUplink
     {
         foreach (var pending in _waiting)
         {
-            if (pending.To?.Id != supernode.Id || pending.IsAcknowledged || pending.Tries == MaxTries)
+            if (pending.To?.Id != supernode.Id || pending.Tries == MaxTries)
                 continue;
 
             Send(pending, turn);
@@ -170,19 +154,15 @@ internal sealed class LeafUplink
         }
     }
 
-    /// <summary>
-    /// Removes and returns all waiting messages, even those that only await a count. The peer is no longer a leaf and publishes them
-    /// itself.
-    /// </summary>
-    /// <returns>The messages, each with the time left for reporting how many peers it reached.</returns>
-    public IReadOnlyList<(HeldMessage Held, TimeSpan? ReachLimit)> TakeAll(Instant now)
+    /// <summary>Removes and returns all waiting messages. The peer is no longer a leaf and publishes them itself.</summary>
+    public IReadOnlyList<HeldMessage> TakeAll()
     {
         // Reset the deadline even if no message is pending. The deadline of an acknowledged message would otherwise stay due forever.
         NextDeadline = Instant.Never;
         if (_waiting.Count == 0)
             return [];
 
-        (HeldMessage, TimeSpan?)[] taken = [.. _waiting.Select(pending => (pending.Held, pending.ReachDue - now))];
+        HeldMessage[] taken = [.. _waiting.Select(pending => pending.Held)];
         _waiting.ForEach(LeaveBacklog);
         foreach (var pending in _waiting.Where(pending => pending is { IsUnconfirmed: true, Held.IsChunk: false }))
             _congestion.Unconfirmed.Remove(pending.Held.Count, pending.Held.Length);
@@ -198,15 +178,15 @@ internal sealed class LeafUplink
         if (NextDeadline > turn.Now)
             return;
 
-        foreach (var pending in _waiting.Where(pending => pending.ReachDue <= turn.Now || ShouldGiveUp(pending, turn)).ToList())
-            GiveUpOrStopCounting(pending, turn);
+        foreach (var pending in _waiting.Where(pending => ShouldGiveUp(pending, turn)).ToList())
+            GiveUp(pending, turn);
 
         NextDeadline = Instant.Never;
         foreach (var pending in _waiting)
         {
             if (pending.DueAt <= turn.Now && Postpone(pending, turn) is { } later)
             {
-                pending.DueAt = Earlier(later, pending.ReachDue);
+                pending.DueAt = later;
             }
             else if (pending.DueAt <= turn.Now)
             {
@@ -224,12 +204,6 @@ internal sealed class LeafUplink
     }
 
     private PendingMessage? Find(MessageId id) => _waiting.Find(pending => pending.Held.Id == id);
-
-    private void Report(PendingMessage pending, long reached, bool isComplete, Turn turn)
-    {
-        Remove(pending, turn.Now);
-        turn.Signal(new ReachKnown(pending.Held.WholeId, reached, isComplete));
-    }
 
     private void Remove(PendingMessage pending, Instant now)
     {
@@ -271,30 +245,9 @@ internal sealed class LeafUplink
 
     private bool ShouldGiveUp(PendingMessage pending, Turn turn) => pending.IsExhausted(turn.Now) && Postpone(pending, turn) is null;
 
-    private static Instant Earlier(Instant time, Instant? limit) => limit is { } known ? Instant.Min(time, known) : time;
-
-    /// <summary>
-    /// Gives up on a message whose attempts or time have run out, or that only awaits an overdue count of reached peers. For any other
-    /// message it reports an incomplete count, and delivery continues.
-    /// </summary>
-    private void GiveUpOrStopCounting(PendingMessage pending, Turn turn)
-    {
-        if (pending.IsAcknowledged || ShouldGiveUp(pending, turn))
-        {
-            GiveUp(pending, turn);
-            return;
-        }
-
-        turn.Signal(new ReachKnown(pending.Held.WholeId, Reached: 0, IsComplete: false));
-        pending.ReachDue = null;
-    }
-
     private void GiveUp(PendingMessage pending, Turn turn)
     {
-        _counters.HandInsGivenUp += pending.IsAcknowledged ? 0 : pending.Held.Count;
-        if (pending.ReachDue is not null)
-            turn.Signal(new ReachKnown(pending.Held.WholeId, Reached: pending.IsAcknowledged ? 1 : 0, IsComplete: false));
-
+        _counters.HandInsGivenUp += pending.Held.Count;
         Remove(pending, turn.Now);
     }
 
@@ -305,33 +258,30 @@ internal sealed class LeafUplink
         pending.To = supernodes.Count == 0 ? null : supernodes[pending.Tries % supernodes.Count];
         if (pending.To is not { } to)
         {
-            pending.DueAt = Earlier(turn.Now + SupernodePollInterval, pending.ReachDue);
+            pending.DueAt = turn.Now + SupernodePollInterval;
             return;
         }
 
         pending.RecordAttempt(to, turn.Now);
         pending.Payload = _congestion.OnSent(pending.Held.Length, turn.Now);
-        pending.DueAt = Earlier(turn.Now + _timeouts.Of(to, turn.Neighbours), pending.ReachDue);
+        pending.DueAt = turn.Now + _timeouts.Of(to, turn.Neighbours);
         _counters.PayloadsSent += pending.Held.Count;
         var header = new HopHeader(
             pending.Held.Id,
             BroadcastPlan.Supernode,
-            TimeToLive: MaxHops - 1,
+            TimeToLive: TreeBroadcasts.MaxHops - 1,
             Hops: 1,
             Height: PeerId.Bits,
-            WantsReach: pending.ReachDue is not null,
+            WantsReach: pending.Held.Reach?.TryExpect(to, PeerId.Bits, turn.Now) == true,
             pending.Held.AgeForHeader(turn.Now));
         turn.Send(to, new BroadcastFrame(header, pending.Held.Envelope));
     }
 
-    private sealed class PendingMessage(HeldMessage held, Instant? reachDue)
+    private sealed class PendingMessage(HeldMessage held)
     {
         private readonly List<(PeerId Supernode, Instant At)> _attempts = new(1);
 
         public HeldMessage Held { get; } = held;
-
-        /// <summary>The deadline for reporting how many peers were reached, or null if no report is owed.</summary>
-        public Instant? ReachDue { get; set; } = reachDue;
 
         public Contact? To { get; set; }
 
@@ -340,9 +290,6 @@ internal sealed class LeafUplink
         public int Tries => _attempts.Count;
 
         public Instant DueAt { get; set; }
-
-        /// <summary>Whether a supernode has the message, and only the number of reached peers is missing.</summary>
-        public bool IsAcknowledged { get; private set; }
 
         /// <summary>Whether the message is the application's, and has been neither acknowledged nor given up.</summary>
         public bool IsUnconfirmed { get; set; } = !held.IsOwnHousekeeping;
@@ -367,9 +314,6 @@ internal sealed class LeafUplink
                 : null;
         }
 
-        public void AwaitReachCount(Instant due) => (IsAcknowledged, DueAt) = (true, due);
-
-        public bool IsExhausted(Instant now) =>
-            !IsAcknowledged && DueAt <= now && (Tries == MaxTries || now - Held.ReceivedAt >= GiveUpAfter);
+        public bool IsExhausted(Instant now) => DueAt <= now && (Tries == MaxTries || now - Held.ReceivedAt >= GiveUpAfter);
     }
 }

@@ -17,9 +17,7 @@ internal sealed class OwnBroadcasts
         _unconfirmed = unconfirmed;
     }
 
-    /// <summary>
-    /// The number of messages with unserved subtrees: subtrees that still await a delegate's acknowledgement or its count of reached peers.
-    /// </summary>
+    /// <summary>The number of messages with subtrees that still await a delegate's acknowledgement.</summary>
     public int Unacknowledged { get; private set; }
 
     /// <summary>The number of envelopes that occupy the <see cref="PublishWindow"/>.</summary>

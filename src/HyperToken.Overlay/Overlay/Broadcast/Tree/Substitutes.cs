@@ -55,7 +55,7 @@ internal sealed class Substitutes
         var point = task.Subtree.Point;
         foreach (var other in task.Message.Subtrees)
         {
-            if (other is { Phase: SubtreePhase.Served or SubtreePhase.AwaitingCount, Delegate: { } sibling, NeedsOutOfScopeDelegate: false }
+            if (other is { Phase: SubtreePhase.Served, Delegate: { } sibling, NeedsOutOfScopeDelegate: false }
                 && other.Scope == task.Scope
                 && (nearest is null || point.CompareDistance(sibling.Id, nearest.Id) < 0))
                 nearest = sibling;

@@ -19,9 +19,6 @@ internal sealed class SubtreeFailover
     private const int Tries = 3;
     private const int TriesIfAllPeersKnown = 7;
 
-    /// <summary>The interval of liveness checks of a delegate that has yet to report how many peers it has reached.</summary>
-    private static readonly TimeSpan ProbeInterval = TimeSpan.FromSeconds(1);
-
     private readonly TreeSettings _settings;
     private readonly ResponseTimeouts _timeouts;
     private readonly Congestion _congestion;
@@ -92,14 +89,6 @@ internal sealed class SubtreeFailover
             Send(task, asked.Contact, turn);
             return;
         }
-    }
-
-    /// <summary>Waits until a delegate that has acknowledged reports how many peers it has reached.</summary>
-    public void AwaitReachCount(SubtreeTask task, Turn turn)
-    {
-        Enter(task, SubtreePhase.AwaitingCount);
-        task.Offers = null;
-        _timers.Set(task, turn.Now + ProbeInterval);
     }
 
     /// <summary>Marks a subtree as served. A subtree that is given up ends in the same phase.</summary>
@@ -185,11 +174,6 @@ internal sealed class SubtreeFailover
                 TryOfferToOthers(task, _settings.Offers, maxTries: 1, turn);
                 WaitForRound(task, turn);
                 break;
-            case SubtreePhase.AwaitingCount:
-                BeginRound(task, turn);
-                SendOffer(task, task.Delegate!, turn);
-                WaitForRound(task, turn);
-                break;
             case SubtreePhase.Offered:
                 EndRound(task, turn);
                 break;
@@ -246,7 +230,13 @@ internal sealed class SubtreeFailover
 
         // A peer without a region may run a version that cannot parse a scope.
         var scope = to.Region.IsSet ? task.Scope : null;
-        var header = task.Message.Header with { Height = task.Height, Age = held.AgeForHeader(turn.Now), Scope = scope };
+        var header = task.Message.Header with
+        {
+            Height = task.Height,
+            Age = held.AgeForHeader(turn.Now),
+            Scope = scope,
+            WantsReach = held.Reach?.TryExpect(to, task.Height, turn.Now) == true,
+        };
         turn.Send(to, new BroadcastFrame(header, held.Envelope));
     }
 

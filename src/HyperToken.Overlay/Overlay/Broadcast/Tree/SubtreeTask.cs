@@ -6,7 +6,7 @@ namespace HyperToken.Overlay.Broadcast.Tree;
 
 /// <summary>
 /// The delivery of one message to one subtree, from the first frame until the subtree is given up or served. It is served once a peer has
-/// acknowledged that it forwards the message there and, if the origin wants it, has reported how many peers it reached.
+/// acknowledged that it forwards the message there.
 /// </summary>
 internal sealed class SubtreeTask
 {
@@ -86,9 +86,6 @@ internal sealed class SubtreeTask
     /// <summary>The offers (of the message's id) made before the payload or after the delegate was silent, or null.</summary>
     public OfferRound? Offers { get; set; }
 
-    /// <summary>The number of peers reached in the subtree so far, if the origin wants that count (an "acknowledged broadcast").</summary>
-    public uint Reached { get; set; }
-
     public bool IsOpen => Phase != SubtreePhase.Served;
 
     public bool CanExtendDeadline(Instant now) => DeadlineExtensions < MaxDeadlineExtensions && now < SentAt + MaxExtendedWait;
@@ -121,9 +118,6 @@ internal enum SubtreePhase : byte
 
     /// <summary>A peer that has the message was asked to serve the subtree and has not acknowledged yet.</summary>
     AskedToServe,
-
-    /// <summary>The delegate has acknowledged, but has yet to report the count of reached peers that the origin wants.</summary>
-    AwaitingCount,
 
     /// <summary>The subtree is served or given up.</summary>
     Served,

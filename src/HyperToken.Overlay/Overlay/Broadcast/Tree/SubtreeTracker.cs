@@ -1,3 +1,4 @@
+using HyperToken.Overlay.Broadcast.Counting;
 using HyperToken.Overlay.Broadcast.Repair;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Peer;
@@ -17,19 +18,15 @@ internal sealed class SubtreeTracker(
     Delegator delegator,
     SubtreeChecks checks,
     OwnBroadcasts own,
+    ReachCounts counts,
     PeerCounters counters,
     bool delaysAcks)
 {
-    private readonly ReachReports _reach = new();
-
     /// <summary>The time at which <see cref="Advance"/> has to be called next.</summary>
-    public Instant NextDeadline => Instant.EarliestOf(timers.NextDeadline, _reach.NextDeadline, checks.NextDeadline);
+    public Instant NextDeadline => Instant.Min(timers.NextDeadline, checks.NextDeadline);
 
     /// <summary>The number of unserved subtrees over all messages.</summary>
     public int OpenSubtrees => failover.OpenSubtreeCount;
-
-    /// <inheritdoc cref="ReachReports.Begin"/>
-    public void CountReach(TreeMessage message, Instant deadline, IPeerOutput output) => _reach.Begin(message, deadline, output);
 
     /// <summary>Processes the acknowledgement of a payload or of a request to serve a subtree.</summary>
     public void OnAck(Contact from, AckFrame ack, Turn turn)
@@ -55,20 +52,11 @@ internal sealed class SubtreeTracker(
                 failover.RecordRoundTrip(from, roundTrip, turn, mayHaveWaited: delaysAcks);
         }
 
-        if (task.Message.Header.WantsReach && ack.Reached is null)
-        {
-            task.Delegate = from;
-            failover.AwaitReachCount(task, turn);
-            own.OnProgress(task.Message, hasAnswered: true, turn.Now);
-        }
-        else
-        {
-            task.Reached = ack.Reached ?? 0;
-            if (task.Delegate?.Id == from.Id && task.Message.Reach is null)
-                checks.Schedule(task, turn);
+        // The roll call of a counted message finds the peers that a delegate has left out.
+        if (task.Delegate?.Id == from.Id && task.Message.Held.Reach is null)
+            checks.Schedule(task, turn);
 
-            CloseSubtree(task, turn);
-        }
+        CloseSubtree(task, turn);
     }
 
     /// <summary>Handles a contact that already has a message that was offered to it by id.</summary>
@@ -127,7 +115,7 @@ internal sealed class SubtreeTracker(
         ReportIfClosed(task, turn);
     }
 
-    /// <summary>Processes a delegate's report of how many peers it has reached, and closes its subtree.</summary>
+    /// <summary>Closes the subtree of a delegate whose acknowledgement was lost, and which now reports its count.</summary>
     public void OnDone(Contact from, DoneFrame done, Turn turn)
     {
         if (MessageOf(done.Id)?.OpenSubtreeOf(from, done.Height, isServe: false) is not { } task)
@@ -136,7 +124,6 @@ internal sealed class SubtreeTracker(
             return;
         }
 
-        task.Reached = done.Reached;
         CloseSubtree(task, turn);
     }
 
@@ -186,7 +173,6 @@ internal sealed class SubtreeTracker(
             ReportIfClosed(task, turn);
         }
 
-        _reach.Advance(turn);
         checks.Advance(turn);
     }
 
@@ -205,9 +191,6 @@ internal sealed class SubtreeTracker(
         ReportProgress(task.Message, hasAnswered: true, turn);
     }
 
-    /// <summary>
-    /// Once all subtrees of a message are served, reports the number of reached peers if that is wanted, and frees the state.
-    /// </summary>
     private void ReportProgress(TreeMessage message, bool hasAnswered, Turn turn)
     {
         own.OnProgress(message, hasAnswered, turn.Now);
@@ -215,9 +198,7 @@ internal sealed class SubtreeTracker(
             return;
 
         own.OnAllServed(message, turn.Now);
-        if (message.Reach is null)
-            message.Held.ForwardingState = null;
-        else
-            _reach.OnAllServed(message, turn.Output);
+        message.Held.ForwardingState = null;
+        counts.Continue(message.Held, turn);
     }
 }

@@ -1,3 +1,4 @@
+using HyperToken.Overlay.Broadcast.Counting;
 using HyperToken.Overlay.Broadcast.Repair;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Peer;
@@ -13,7 +14,7 @@ namespace HyperToken.Overlay.Broadcast.Tree;
 /// </summary>
 internal sealed class TreeBroadcasts
 {
-    private const byte MaxHops = 64;
+    public const byte MaxHops = 64;
 
     private readonly MessageMemory _memory;
     private readonly PeerCounters _counters;
@@ -44,7 +45,8 @@ internal sealed class TreeBroadcasts
         var checks = new SubtreeChecks(settings, Timeouts, memory, random, counters);
         _load = failover.Load;
         _delegator = new Delegator(settings, meshFanOut, memory, split, Timeouts, failover, random, counters);
-        Subtrees = new SubtreeTracker(memory, Timeouts, timers, failover, _delegator, checks, own, counters, delaysAcks);
+        Counts = new ReachCounts(memory, new RollCall(Timeouts, isInCluster: delaysAcks), new CountRequester(memory, Timeouts, counters));
+        Subtrees = new SubtreeTracker(memory, Timeouts, timers, failover, _delegator, checks, own, Counts, counters, delaysAcks);
     }
 
     /// <summary>The round-trip estimates for this peer's contacts.</summary>
@@ -53,21 +55,16 @@ internal sealed class TreeBroadcasts
     /// <summary>The subtrees that this peer has delegated.</summary>
     public SubtreeTracker Subtrees { get; }
 
+    /// <summary>The counts of reached peers that this peer takes part in.</summary>
+    public ReachCounts Counts { get; }
+
     /// <summary>The messages of this peer that others have yet to acknowledge.</summary>
     public OwnBroadcasts Own { get; }
 
-    /// <summary>Publishes a message of this peer.</summary>
-    /// <param name="held">The message.</param>
-    /// <param name="plan">The tree plan or the supernode plan.</param>
-    /// <param name="reachLimit">
-    /// The time after which <see cref="ReachKnown"/> reports how many peers were reached, even if the count is incomplete. Null
-    /// if the count is not wanted.
-    /// </param>
-    /// <param name="turn">The current turn.</param>
-    /// <returns>The number of contacts that the message was sent to.</returns>
-    public int Publish(HeldMessage held, BroadcastPlan plan, TimeSpan? reachLimit, Turn turn)
+    /// <summary>Publishes a message of this peer, and returns the number of contacts that it was sent to.</summary>
+    public int Publish(HeldMessage held, BroadcastPlan plan, Turn turn)
     {
-        var header = new HopHeader(held.Id, plan, MaxHops - 1, Hops: 1, WantsReach: reachLimit is not null);
+        var header = new HopHeader(held.Id, plan, MaxHops - 1, Hops: 1, WantsReach: held.Reach is not null);
         var subtrees = _delegator.ServeNew(held, header, PeerId.Bits, origin: null, turn);
         if (held.ForwardingState is TreeMessage { OpenSubtreeCount: > 0 } message)
         {
@@ -75,9 +72,7 @@ internal sealed class TreeBroadcasts
             Own.OnProgress(message, hasAnswered: false, turn.Now);
         }
 
-        if (reachLimit is { } limit)
-            Subtrees.CountReach(TreeMessage.GetOrCreate(held, header), turn.Now + limit, turn.Output);
-
+        Counts.Continue(held, turn);
         return subtrees;
     }
 
@@ -98,8 +93,10 @@ internal sealed class TreeBroadcasts
     /// <summary>Acknowledges and forwards a message that was received for the first time.</summary>
     public void OnNewPayload(HeldMessage held, in PeerId origin, Contact from, in HopHeader header, Turn turn)
     {
-        // Acknowledge before forwarding, because the sender measures the round trip.
-        if (!header.WantsReach)
+        // Acknowledge before forwarding, because the sender measures the round trip. Only a count depends on the forwarding.
+        if (header.WantsReach)
+            Counts.OnAsked(held, from, header.Height, turn);
+        else
             Acknowledge(from, header.Id, header.Height, reached: 1, turn, _delaysAcks && !held.IsChunk && from.Mode != ContactMode.Leaf);
 
         if (header.TimeToLive == 0)
@@ -107,13 +104,8 @@ internal sealed class TreeBroadcasts
         else
             _delegator.ServeNew(held, header.Next(), header.Height, origin, turn);
 
-        if (!header.WantsReach)
-            return;
-
-        // Keep the forwarding state even if nothing is left to serve, because the acknowledgement may get lost.
-        var message = TreeMessage.GetOrCreate(held, header.Next());
-        message.Reach = new ReachTally(from, header.Height) { IsReported = message.OpenSubtreeCount == 0 };
-        Acknowledge(from, header.Id, header.Height, message.OpenSubtreeCount == 0 ? 1u + held.LeavesReached : null, turn);
+        if (header.WantsReach)
+            AcknowledgeWithCount(held, from, header.Height, turn);
     }
 
     /// <summary>
@@ -122,14 +114,19 @@ internal sealed class TreeBroadcasts
     /// </summary>
     public void OnDuplicatePayload(HeldMessage held, Contact from, in HopHeader header, Turn turn)
     {
-        // Only the parent gets the count, or null while it is unknown. Other senders get 0, so that no peer is counted twice.
-        var reached = ReachTally.Find(held, from, header.Height) is { } message ? ReachTally.ReportedCount(message) : 0;
-        Acknowledge(from, header.Id, header.Height, reached, turn);
+        if (header.WantsReach)
+            Counts.OnAsked(held, from, header.Height, turn);
+        else
+            AcknowledgeOnly(from, header, turn);
+
         if (header.TimeToLive > 0)
             _delegator.ServeRemainder(held, header.Next(), header.Height, turn);
+
+        if (header.WantsReach)
+            AcknowledgeWithCount(held, from, header.Height, turn);
     }
 
-    /// <summary>Acknowledges a message that this peer does not keep, so that the sender does not send it again.</summary>
+    /// <summary>Acknowledges a message without counting this peer, so that the sender does not send it again.</summary>
     public void AcknowledgeOnly(Contact from, in HopHeader header, Turn turn) =>
         Acknowledge(from, header.Id, header.Height, reached: 0, turn);
 
@@ -154,14 +151,16 @@ internal sealed class TreeBroadcasts
             return;
         }
 
-        // A parent that waits for the count of reached peers sends offers as liveness checks. It gets the count if that is known, and
-        // otherwise an acknowledgement that keeps it waiting.
-        if (ReachTally.Find(held, from, offer.Height) is not { } message)
+        // An offer without a subtree is a roll call.
+        if (offer.Height == 0)
+            Counts.OnAsked(held, from, offer.Height, turn);
+
+        if (held.Reach is not { } tally || !tally.IsOwedTo(from, offer.Height))
             turn.Send(from, new HaveFrame(offer.Id, held.ServedHeight));
-        else if (ReachTally.ReportedCount(message) is { } sum)
-            turn.Send(from, new DoneFrame(offer.Id, offer.Height, sum));
+        else if (tally.IsReported)
+            ReachCounts.SendDone(held, turn);
         else
-            Acknowledge(from, offer.Id, offer.Height, reached: null, turn);
+            AcknowledgeWithCount(held, from, offer.Height, turn);
     }
 
     /// <summary>
@@ -186,6 +185,9 @@ internal sealed class TreeBroadcasts
         else if (_delegator.ServeForeignSubtree(held, header, subtree, turn) is { } task)
             Subtrees.ReportIfClosed(task, turn);
     }
+
+    private void AcknowledgeWithCount(HeldMessage held, Contact to, ushort height, Turn turn) =>
+        Acknowledge(to, held.Id, height, Counts.AnswerFor(held, to, height, turn), turn);
 
     private void Acknowledge(Contact to, MessageId id, ushort height, uint? reached, Turn turn, bool mayWait = false) =>
         turn.Send(to, new AckFrame(id, height, _memory.Congestion.Weigh(_load.Read(turn.Now)), reached) { MayWait = mayWait });

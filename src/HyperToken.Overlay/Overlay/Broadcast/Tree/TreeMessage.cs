@@ -6,7 +6,7 @@ namespace HyperToken.Overlay.Broadcast.Tree;
 
 /// <summary>
 /// A message that this peer is forwarding, with its subtrees. A subtree is "open" or "unserved" until a delegate acknowledges it or this
-/// peer gives it up. If the origin wants the count of reached peers, an acknowledged subtree stays open until its count arrives.
+/// peer gives it up.
 /// </summary>
 internal sealed class TreeMessage
 {
@@ -51,14 +51,11 @@ internal sealed class TreeMessage
         {
             var expected = 0;
             foreach (var subtree in Subtrees)
-                expected += subtree is { IsSilent: false, Phase: not (SubtreePhase.Served or SubtreePhase.AwaitingCount) } ? 1 : 0;
+                expected += subtree is { IsSilent: false, IsOpen: true } ? 1 : 0;
 
             return expected;
         }
     }
-
-    /// <summary>The count of reached peers, or null if the origin has not asked for it.</summary>
-    public ReachTally? Reach { get; set; }
 
     /// <summary>Returns a message's forwarding state. If there is none, it is created with this header.</summary>
     public static TreeMessage GetOrCreate(HeldMessage held, in HopHeader header)

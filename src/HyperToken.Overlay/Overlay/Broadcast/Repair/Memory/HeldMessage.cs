@@ -1,3 +1,4 @@
+using HyperToken.Overlay.Broadcast.Counting;
 using HyperToken.Overlay.Broadcast.Signatures;
 using HyperToken.Overlay.Strategy;
 using HyperToken.Overlay.Wire;
@@ -78,8 +79,8 @@ public sealed class HeldMessage
     /// <summary>The number of hops to this peer, or 0 at the origin.</summary>
     internal byte Hops { get; set; }
 
-    /// <summary>The number of this peer's leaves that the message was sent to.</summary>
-    internal ushort LeavesReached { get; set; }
+    /// <summary>The count of reached peers, or null unless this peer takes part in one.</summary>
+    internal ReachTally? Reach { get; set; }
 
     /// <summary>Tree plan: this peer forwards or has forwarded the message to its routing table's buckets below this index.</summary>
     internal ushort ServedHeight { get; set; }
@@ -115,12 +116,13 @@ public sealed class HeldMessage
         (_envelope, Form) = (_envelope.WithBuffer(signer.SignLate(Envelope).Bytes, isArchived: false), MessageForm.Whole);
 
     /// <summary>
-    /// Releases the message's space in the archive. The bytes are copied out only if the message is still being forwarded.
+    /// Releases the message's space in the archive. The bytes are copied out only if the message is still being forwarded or counted.
     /// </summary>
     internal void LeaveArchive()
     {
+        var isInUse = ForwardingState is not null || Reach is { IsReported: false };
         if (_envelope.IsArchived)
-            _envelope = ForwardingState is null ? _envelope.WithBuffer(default, isArchived: false) : RestoreFromArchive();
+            _envelope = isInUse ? RestoreFromArchive() : _envelope.WithBuffer(default, isArchived: false);
     }
 
     /// <summary>Whether a contact may get the message in this form. A contact gets a large message either in chunks or whole.</summary>

@@ -1,12 +1,13 @@
 using HyperToken.Overlay.Broadcast.Tree;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Peer;
+using HyperToken.Overlay.Tests.Broadcast.Tree;
 using HyperToken.Overlay.Tests.Support;
 using HyperToken.Overlay.Wire;
 
-namespace HyperToken.Overlay.Tests.Broadcast.Tree;
+namespace HyperToken.Overlay.Tests.Broadcast.Counting;
 
-public sealed class ReachReportsTests
+public sealed class ReachCountsTests
 {
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(5);
     private static readonly Contact Parent = Ids.Peer(77);
@@ -42,7 +43,7 @@ public sealed class ReachReportsTests
                 _rig.Receive(to, new AckFrame(id, frame.Height, 0, null));
         }
 
-        Assert.Equal(new ReachKnown(id, 14, IsComplete: false), Assert.Single(_rig.Output.Take<ReachKnown>()));
+        Assert.Equal(new ReachKnown(id, 7 + 7 + 1, IsComplete: false), Assert.Single(_rig.Output.Take<ReachKnown>()));
         _rig.Receive(payloads[2].To, new DoneFrame(id, payloads[2].Frame.Header.Height, 9));
         Assert.Empty(_rig.Output.Take<ReachKnown>());
         _rig.AssertDone();
@@ -108,14 +109,15 @@ public sealed class ReachReportsTests
     [Fact]
     public void A_peer_with_nothing_to_serve_should_say_so_again_when_its_acknowledgement_was_lost()
     {
-        var body = _rig.Body(Ids.Of(50));
-        _rig.Receive(Parent, body, height: 0, wantsReach: true);
-        _rig.Receive(Parent, body, height: 0, wantsReach: true);
+        var rig = new TreeRig([]);
+        var body = rig.Body(Ids.Of(50));
+        rig.Receive(Parent, body, height: 0, wantsReach: true);
+        rig.Receive(Parent, body, height: 0, wantsReach: true);
         var acknowledgement = (Parent, new AckFrame(body.Id, 0, 0, 1));
-        Assert.Equal([acknowledgement, acknowledgement], _rig.Output.TakeSent<AckFrame>());
+        Assert.Equal([acknowledgement, acknowledgement], rig.Output.TakeSent<AckFrame>());
 
-        _rig.Receive(Parent, new OfferFrame(body.Id, 0));
-        Assert.Equal((Parent, new DoneFrame(body.Id, 0, 1)), Assert.Single(_rig.Output.Sent));
+        rig.Receive(Parent, new OfferFrame(body.Id, 0));
+        Assert.Equal((Parent, new DoneFrame(body.Id, 0, 1)), Assert.Single(rig.Output.Sent));
     }
 
     [Fact]
@@ -129,40 +131,68 @@ public sealed class ReachReportsTests
     }
 
     [Fact]
-    public void A_delegate_that_is_served_by_somebody_else_should_not_be_waited_for()
+    public void A_delegate_that_is_served_by_somebody_else_should_count_for_nothing()
     {
         var id = _rig.Publish(reachLimit: Limit);
         var payloads = _rig.TakePayloads();
         foreach (var (to, frame) in payloads[1..])
             _rig.Acknowledge(to, frame);
 
-        _rig.WaitUntilDue();
-        _rig.Receive(payloads[0].To, new HaveFrame(id, 256));
+        while (_rig.Router.NextDeadline != Instant.Never)
+        {
+            _rig.WaitUntilDue();
+            _rig.Receive(Assert.Single(_rig.TakeOffers()).To, new HaveFrame(id, 256));
+        }
+
         Assert.Equal(new ReachKnown(id, 2, IsComplete: true), Assert.Single(_rig.Output.Take<ReachKnown>()));
         _rig.AssertDone();
     }
 
     [Fact]
-    public void A_delegate_that_dies_while_it_serves_should_be_replaced()
+    public void A_delegate_that_dies_while_it_counts_should_make_the_count_incomplete()
     {
-        var rig = new TreeRig(TreeTables.InBucket(250, 6), new TreeSettings { FanOut = 1 });
-        var id = rig.Publish(reachLimit: Limit);
-        var (dead, payload) = rig.TakePayload();
-        rig.Acknowledge(dead, payload, reached: null);
-        rig.WaitUntilDue();
-        var probe = Assert.Single(rig.TakeOffers());
-        Assert.Equal(dead, probe.To);
-        rig.WaitUntilDue();
-        var offers = rig.TakeOffers();
-        Assert.DoesNotContain(offers, sent => sent.To == dead);
-        rig.Receive(offers[0].To, new HaveFrame(id, 3));
-        foreach (var (to, _) in offers[1..])
-            rig.Receive(to, new HaveFrame(id, 2));
+        var id = _rig.Publish(reachLimit: 10 * Limit);
+        var end = _rig.Now + Limit;
+        var payloads = _rig.TakePayloads();
+        _rig.Acknowledge(payloads[0].To, payloads[0].Frame, reached: null);
+        foreach (var (to, frame) in payloads[1..])
+            _rig.Acknowledge(to, frame, reached: 5);
 
-        var serve = Assert.Single(rig.TakeServes());
-        rig.Receive(serve.To, new AckFrame(id, payload.Header.Height, 0, 0));
+        while (_rig.Router.NextDeadline <= end)
+            _rig.WaitUntilDue();
+
+        Assert.Equal(new ReachKnown(id, 11, IsComplete: false), Assert.Single(_rig.Output.Take<ReachKnown>()));
+        _rig.AssertDone();
+    }
+
+    [Fact]
+    public void A_partial_count_should_stay_partial_up_to_the_origin()
+    {
+        var id = _rig.Publish(reachLimit: Limit);
+        var payloads = _rig.TakePayloads();
+        _rig.Receive(payloads[0].To, new DoneFrame(id, payloads[0].Frame.Header.Height, 40 | DoneFrame.PartialFlag));
+        foreach (var (to, frame) in payloads[1..])
+            _rig.Acknowledge(to, frame);
+
+        Assert.Equal(new ReachKnown(id, 42, IsComplete: false), Assert.Single(_rig.Output.Take<ReachKnown>()));
+    }
+
+    [Fact]
+    public void A_slow_delegate_and_its_substitute_should_both_be_heard()
+    {
+        var rig = new TreeRig(TreeTables.InBucket(250, 2), new TreeSettings { FanOut = 1 });
+        var id = rig.Publish(reachLimit: Limit);
+        var (slow, payload) = rig.TakePayload();
+        rig.WaitUntilDue();
+        var substitute = rig.TakeOffers().Single(sent => sent.To != slow).To;
+        rig.Receive(substitute, new WantFrame(id));
+        rig.WaitUntilDue();
+
+        rig.Acknowledge(substitute, rig.TakePayload().Frame, reached: 4);
+        rig.Acknowledge(slow, payload, reached: 6);
+
+        Assert.Equal(new ReachKnown(id, 10, IsComplete: true), Assert.Single(rig.Output.Take<ReachKnown>()));
         rig.AssertDone();
-        Assert.True(Assert.Single(rig.Output.Take<ReachKnown>()).IsComplete);
     }
 
     [Fact]

@@ -1,0 +1,71 @@
+using HyperToken.Overlay.Broadcast.Repair;
+using HyperToken.Overlay.Broadcast.Tree;
+using HyperToken.Overlay.Peer;
+using HyperToken.Overlay.Strategy;
+using HyperToken.Overlay.Wire;
+
+namespace HyperToken.Overlay.Broadcast.Counting;
+
+/// <summary>Asks a contact for its count until it answers or seems dead. On the wire, such a request is an offer of the message.</summary>
+internal sealed class CountRequester(MessageMemory memory, ResponseTimeouts timeouts, PeerCounters counters)
+{
+    /// <summary>A contact seems dead once it has ignored this many offers, and sent nothing for <see cref="SilenceLimit"/>.</summary>
+    private const int MinOffers = 4;
+
+    private const int MaxPayloads = 2;
+
+    private static readonly TimeSpan SilenceLimit = TimeSpan.FromSeconds(3);
+
+    /// <summary>A contact that lacks the message usually gets it by its own branch of the tree within this time.</summary>
+    private static readonly TimeSpan TreeWait = TimeSpan.FromSeconds(1);
+
+    public void Ask(HeldMessage held, CountRequest request, Turn turn)
+    {
+        var pause = timeouts.WithoutBackOff(request.Contact, turn.Neighbours) + ((turn.Now - request.AskedAt) / 4);
+        request.RepeatsAt = turn.Now + (pause < CountRequest.MaxPause ? pause : CountRequest.MaxPause);
+        request.UnansweredOffers++;
+        request.FrameCountAtOffer = timeouts.FrameCountFrom(request.Contact);
+        counters.OffersSent++;
+        turn.Send(request.Contact, new OfferFrame(held.Id, request.Height));
+    }
+
+    public void RepeatOrGiveUp(HeldMessage held, CountRequest request, Turn turn)
+    {
+        // On a full line, the answer waits behind other frames.
+        if (request.UnansweredOffers > 0 && timeouts.FrameCountFrom(request.Contact) != request.FrameCountAtOffer)
+            request.OnHeard(turn.Now);
+
+        if (request.UnansweredOffers >= MinOffers && turn.Now - request.HeardAt >= SilenceLimit)
+            held.Reach!.GiveUp(request);
+        else
+            Ask(held, request, turn);
+    }
+
+    /// <summary>Handles a contact that lacks the message.</summary>
+    public void OnWant(HeldMessage held, CountRequest request, Turn turn)
+    {
+        // A delegate that lacks it was replaced, and is now in the subtree of its substitute.
+        if (request is not { Height: 0, State: CountState.Asked })
+        {
+            held.Reach!.GiveUp(request);
+            return;
+        }
+
+        if (turn.Now - request.AskedAt < (1 << request.Payloads) * TreeWait)
+            return;
+
+        if (request.Payloads < MaxPayloads && memory.TryPrepareForward(held))
+            SendPayload(held, request, turn);
+        else
+            held.Reach!.Record(request, CountState.Partial, reached: 0);
+    }
+
+    private void SendPayload(HeldMessage held, CountRequest request, Turn turn)
+    {
+        request.Payloads++;
+        counters.PayloadsSent += held.Count;
+        var header = new HopHeader(
+            held.Id, BroadcastPlan.Tree, TreeBroadcasts.MaxHops / 2, held.Hops, Height: 0, WantsReach: true, held.AgeForHeader(turn.Now));
+        turn.Send(request.Contact, new BroadcastFrame(header.Next(), held.Envelope));
+    }
+}

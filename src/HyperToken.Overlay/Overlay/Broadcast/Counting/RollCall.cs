@@ -1,0 +1,91 @@
+using HyperToken.Overlay.Broadcast.Repair;
+using HyperToken.Overlay.Broadcast.Tree;
+using HyperToken.Overlay.Identity;
+using HyperToken.Overlay.Peer;
+using HyperToken.Overlay.Strategy;
+using HyperToken.Overlay.Wire;
+
+namespace HyperToken.Overlay.Broadcast.Counting;
+
+/// <summary>
+/// Chooses whom a peer asks for a count besides its delegates: its leaves, and its neighbours in the order of ids. A tree has one way to
+/// each peer, and never learns of a peer that a firewall hides on that way. The roll call adds several ways.
+/// </summary>
+/// <param name="timeouts">Tells which contacts are dead.</param>
+/// <param name="isInCluster">Whether this peer is a member of a cluster. Those all know each other, so their trees skip nobody.</param>
+internal sealed class RollCall(ResponseTimeouts timeouts, bool isInCluster)
+{
+    private const int NeighboursPerSide = 3;
+
+    /// <summary>The time in which a new peer finds out that it cannot be dialled, and becomes a leaf.</summary>
+    private static readonly TimeSpan NewcomerTime = TimeSpan.FromSeconds(30);
+
+    private Instant _hasNewcomersUntil;
+
+    /// <summary>Whether this peer is a leaf that its supernode counts without asking, as earlier releases do.</summary>
+    public static bool IsCountedUnasked(PeerNeighbours neighbours) =>
+        neighbours.Role?.Primary is { } primary && IsEarlierRelease(primary, neighbours);
+
+    /// <summary>Returns the number of leaves that were sent the message, and cannot answer a roll call.</summary>
+    public static int CountEarlierLeaves(HeldMessage held, PeerNeighbours neighbours)
+    {
+        Contact[] leaves = [.. neighbours.Role?.PrimaryLeaves.Where(leaf => IsEarlierRelease(leaf, neighbours)) ?? []];
+        return leaves is not [] && held.Envelope.TryOpen(out var message)
+            ? leaves.Count(leaf => leaf.Id != message.Origin && held.MaySendTo(leaf.Plans))
+            : 0;
+    }
+
+    public void OnContactAdded(Contact contact, Turn turn)
+    {
+        var table = turn.Neighbours.Table;
+        var bucket = PeerId.Bits - 1 - table.Self.DistanceTo(contact.Id).LeadingZeros;
+        if (bucket <= table.NearHeight)
+            _hasNewcomersUntil = turn.Now + NewcomerTime;
+    }
+
+    /// <summary>New neighbours may all be behind NAT. They then do not know each other, and cannot pass the roll call on.</summary>
+    public RollCallStage FirstStageAt(Instant now) => now < _hasNewcomersUntil ? RollCallStage.Wide : RollCallStage.Narrow;
+
+    public IEnumerable<Contact> Choose(HeldMessage held, RollCallStage stage, PeerNeighbours neighbours) =>
+        LeavesOf(neighbours).Concat(NeighboursOf(neighbours, stage)).Where(contact => held.MaySendTo(contact.Plans));
+
+    private static bool IsEarlierRelease(Contact contact, PeerNeighbours neighbours) =>
+        neighbours.HasLink(contact.Id) && !neighbours.AbilitiesOf(contact.Id).HasFlag(LinkAbilities.RollCall);
+
+    /// <summary>Standby leaves are asked too: their primary supernode may have crashed, or they may be moving here.</summary>
+    private static IEnumerable<Contact> LeavesOf(PeerNeighbours neighbours) => neighbours.Role is { } role
+        ? role.PrimaryLeaves.Concat(role.StandbyLeaves).Where(leaf => !IsEarlierRelease(leaf, neighbours))
+        : [];
+
+    /// <summary>
+    /// The order of ids is a ring, in which every peer is the neighbour of several others. By XOR distance, a peer that is alone in its
+    /// subtree is nobody's nearest, and that is the kind of peer that trees skip.
+    /// </summary>
+    private IEnumerable<Contact> NeighboursOf(PeerNeighbours neighbours, RollCallStage stage)
+    {
+        if (isInCluster || neighbours.IsLeaf)
+            return [];
+
+        var table = neighbours.Table;
+        Contact[] ring =
+        [
+            .. table.Entries
+                .Where(entry => timeouts.TrustIn(entry) != Trust.Dead && entry.Contact.Plans.HasFlag(PlanSet.Tree))
+                .Select(entry => entry.Contact)
+                .OrderBy(contact => contact.Id.CompareTo(table.Self) < 0)
+                .ThenBy(contact => contact.Id),
+        ];
+        var perSide = stage == RollCallStage.Wide ? table.K : NeighboursPerSide;
+        return ring.Take(perSide).Union(ring.TakeLast(perSide));
+    }
+}
+
+/// <summary>How many neighbours a peer has asked for one message.</summary>
+internal enum RollCallStage : byte
+{
+    NotBegun,
+    Narrow,
+
+    /// <summary>A bucket's worth on each side, because the tree may skip many peers here.</summary>
+    Wide,
+}

@@ -1,0 +1,143 @@
+using HyperToken.Overlay.Broadcast;
+using HyperToken.Overlay.Identity;
+using HyperToken.Overlay.Peer;
+using HyperToken.Overlay.Strategy;
+using HyperToken.Overlay.Supernode;
+using HyperToken.Overlay.Tests.Broadcast.Tree;
+using HyperToken.Overlay.Tests.Support;
+using HyperToken.Overlay.Wire;
+
+namespace HyperToken.Overlay.Tests.Broadcast.Counting;
+
+public sealed class RollCallTests
+{
+    private static readonly Contact Parent = Ids.Peer(77);
+    private static readonly Contact Other = Ids.Peer(78);
+
+    [Fact]
+    public void A_peer_should_ask_three_neighbours_on_each_side_and_more_if_one_was_skipped()
+    {
+        Contact[] ring = [.. TreeTables.InBucket(250, 12).OrderBy(contact => contact.Id)];
+        var rig = new TreeRig(ring);
+        var id = ReceiveCounted(rig);
+        Assert.Equal([.. ring[..3], .. ring[^3..]], rig.TakeOffers().Select(sent => sent.To));
+
+        rig.Receive(ring[0], new HaveFrame(id, 0));
+        Assert.Empty(rig.TakeOffers());
+
+        rig.Receive(ring[1], new AckFrame(id, 0, 0, Reached: 1));
+        Assert.Equal(ring[3..^3], rig.TakeOffers().Select(sent => sent.To));
+    }
+
+    [Fact]
+    public void A_neighbour_that_lacks_the_message_should_get_it_only_after_the_tree_has_had_its_time()
+    {
+        var rig = new TreeRig([Other]);
+        var start = rig.Now;
+        var id = ReceiveCounted(rig);
+
+        WantUntil<BroadcastFrame>(rig, id);
+        rig.Acknowledge(Other, rig.TakePayload().Frame);
+
+        Assert.InRange((rig.Now - start).TotalSeconds, 1, 2);
+        Assert.Equal((2u, false), ResultOf(rig));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_neighbour_that_never_takes_the_message_should_make_the_count_partial_for_a_parent_that_knows_the_flag(bool isEarlier)
+    {
+        var rig = new TreeRig([Other]);
+        rig.Neighbours.ReadLinksFrom(new Links(earlierRelease: isEarlier ? Parent : null) { Parent, Other });
+
+        WantUntil<DoneFrame>(rig, ReceiveCounted(rig));
+
+        Assert.Equal(2, rig.TakePayloads().Count);
+        Assert.Equal((1u, !isEarlier), ResultOf(rig));
+    }
+
+    [Fact]
+    public void A_dead_neighbour_should_count_for_nothing()
+    {
+        var rig = new TreeRig([Other]);
+        ReceiveCounted(rig);
+
+        while (rig.Router.NextDeadline != Instant.Never)
+            rig.WaitUntilDue();
+
+        Assert.Equal((1u, false), ResultOf(rig));
+    }
+
+    [Fact]
+    public void A_repaired_peer_should_count_for_the_first_that_asks()
+    {
+        var rig = new TreeRig([]);
+        var body = rig.Body(Ids.Of(50));
+        rig.Receive(Other, body, height: 0, BroadcastPlan.Repair);
+
+        rig.Receive(Parent, new OfferFrame(body.Id, 0));
+        rig.Receive(Other, new OfferFrame(body.Id, 0));
+
+        Assert.Equal((Parent, new AckFrame(body.Id, 0, 0, Reached: 1)), Assert.Single(rig.Output.TakeSent<AckFrame>()));
+        Assert.Equal(Other, Assert.Single(rig.Output.TakeSent<HaveFrame>()).To);
+    }
+
+    [Fact]
+    public void A_supernode_should_count_a_leaf_of_an_earlier_release_without_asking()
+    {
+        var rig = new TreeRig([]);
+        rig.Neighbours.Role = new RoleSnapshot(PeerRole.Supernode, [], [Other], []);
+        rig.Neighbours.ReadLinksFrom(new Links(earlierRelease: Other) { Other });
+
+        ReceiveCounted(rig);
+
+        Assert.Empty(rig.TakeOffers());
+        Assert.Equal(2u, Assert.Single(rig.Output.TakeSent<AckFrame>()).Frame.Reached);
+    }
+
+    [Fact]
+    public void A_leaf_that_an_earlier_release_has_counted_should_not_count_for_its_standby_too()
+    {
+        var rig = new TreeRig([]);
+        rig.Neighbours.Role = new RoleSnapshot(PeerRole.Leaf, [Parent, Other], [], []);
+        rig.Neighbours.ReadLinksFrom(new Links(earlierRelease: Parent) { Parent, Other });
+        var body = rig.Body(Ids.Of(50));
+        rig.Receive(Parent, body, height: 0);
+
+        rig.Receive(Other, new OfferFrame(body.Id, 0));
+
+        Assert.Equal((Other, new HaveFrame(body.Id, 0)), Assert.Single(rig.Output.Sent));
+    }
+
+    private static MessageId ReceiveCounted(TreeRig rig)
+    {
+        var body = rig.Body(Ids.Of(50));
+        rig.Receive(Parent, body, height: 1, wantsReach: true);
+        return body.Id;
+    }
+
+    /// <summary>Answers every offer with a request for the message, until the peer sends a frame of this kind.</summary>
+    private static void WantUntil<TFrame>(TreeRig rig, MessageId id)
+    {
+        while (!rig.Output.Sent.Any(sent => sent.Frame is TFrame))
+        {
+            rig.WaitUntilDue();
+            rig.Receive(rig.TakeOffers()[^1].To, new WantFrame(id));
+        }
+    }
+
+    private static (uint Count, bool IsPartial) ResultOf(TreeRig rig)
+    {
+        rig.AssertDone();
+        var done = Assert.Single(rig.Output.TakeSent<DoneFrame>()).Frame;
+        return (done.Count, done.IsPartial);
+    }
+
+    private sealed class Links(Contact? earlierRelease) : List<Contact>, ILinkedContacts
+    {
+        public Contact? Find(in PeerId id) => this.ToDictionary(contact => contact.Id).GetValueOrDefault(id);
+
+        public LinkAbilities AbilitiesOf(in PeerId id) => id == earlierRelease?.Id ? LinkAbilities.None : LinkAbilities.All;
+    }
+}
