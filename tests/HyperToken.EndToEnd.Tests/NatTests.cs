@@ -72,6 +72,7 @@ public sealed class NatTests(ITestOutputHelper output) : IDisposable
         await Poll.UntilAsync(async () => await separated[1].AskAsync("count") is [not "0", _], () => "the last peer has not joined");
 
         await AssertAllSendsArriveAsync();
+        await AssertCountAsync(separated[1], others: 4);
     }
 
     [LoadBalancerFact("nginx")]
@@ -138,13 +139,8 @@ public sealed class NatTests(ITestOutputHelper output) : IDisposable
             _machines.Value.Dispose();
     }
 
-    /// <summary>A leaf that changes its primary supernode meanwhile may be counted twice, or not at all.</summary>
-    private static async Task AssertCountAsync(PeerGroup origin, int others)
-    {
-        string[] count = [];
-        await Poll.UntilAsync(
-            async () => (count = await origin.AskAsync("count")).SequenceEqual([$"{others}", "complete"]), () => string.Join(' ', count));
-    }
+    private static async Task AssertCountAsync(PeerGroup origin, int others) =>
+        Assert.Equal([$"{others}", "complete"], await origin.AskAsync("count"));
 
     private async Task AssertAllSendsArriveAsync() =>
         Assert.All(await _network.SendToAsync(await _network.IdsAsync()), outcome => Assert.Equal("Delivered", outcome));

@@ -99,6 +99,7 @@ internal sealed class InternetRun(ulong seed, CancellationToken stop)
 
         // Keepers that the author could not reach, or that take the place of others, get the claim in rounds of a minute each.
         var isStable = world.Options is { Crash: 0, BlockedPairs: 0, Topology: Topology.Kademlia or Topology.Naive };
-        findings.Require(kept >= (isStable ? wanted : wanted / 2), "claims have all their keepers", $"{kept} copies instead of {wanted}");
+        var least = isStable ? wanted : wanted * 3 / 4;
+        findings.Require(kept >= least, "claims have all their keepers", $"{kept} copies instead of {wanted}");
     }
 }

@@ -26,6 +26,34 @@ public sealed class InternetTests
     }
 
     [Fact]
+    public void A_count_should_be_true_before_and_while_peers_behind_NAT_become_leaves()
+    {
+        var run = new SimulationRun(Live with { Peers = 30, Nat = 0.8 }, progress: null, default);
+        var world = run.World;
+        ProtocolBuild.Schedule(world);
+        world.Loop.RunUntil(() => world.Peers.All(peer => peer.IsUp && peer.Local!.Peer.Neighbours.Table.Count > 0));
+        Assert.DoesNotContain(world.Peers, peer => peer.IsLeaf);
+
+        var end = world.Loop.Now + TimeSpan.FromSeconds(30);
+        while (world.Loop.Now < end)
+            AssertTrueCounts(run);
+
+        Assert.Contains(world.Peers, peer => peer.IsLeaf);
+    }
+
+    [Theory]
+    [InlineData(0.1, 0)]
+    [InlineData(0.05, 0.2)]
+    public void A_count_should_be_true_although_pairs_cannot_connect_and_peers_have_just_crashed(double blocked, double crash)
+    {
+        var options = Live with { BlockedPairs = blocked, Crash = crash, CrashBefore = crash > 0, Broadcasts = 0 };
+        var run = new SimulationRun(options, progress: null, default);
+        run.Run();
+
+        AssertTrueCounts(run);
+    }
+
+    [Fact]
     public void Sends_should_arrive_although_a_tenth_of_the_pairs_cannot_connect()
     {
         var result = Run(Live with { Peers = 60, BlockedPairs = 0.1, Sends = 300 });
@@ -86,6 +114,13 @@ public sealed class InternetTests
 
         Assert.Contains(Notice, SimulationReport.Format([new SimulationOptions()], [Support.Sample.Result()]));
         Assert.DoesNotContain(Notice, SimulationReport.Format([Live], [Support.Sample.Result()]));
+    }
+
+    private static void AssertTrueCounts(SimulationRun run)
+    {
+        run.Probe(sends: 0, counts: 3);
+        var expected = (run.World.Alive.LongCount() - 1, true);
+        Assert.Equal([expected, expected, expected], run.World.Probes!.Counts.Select(count => (count.Reached, count.IsComplete)));
     }
 
     private static SimulationResult Run(SimulationOptions options) => new SimulationRun(options, progress: null, default).Run();
