@@ -120,8 +120,8 @@ public sealed class BroadcastRouter : IPeerFeature
     /// <inheritdoc cref="TreeBroadcasts.Timeouts"/>
     internal ResponseTimeouts Timeouts => _tree.Timeouts;
 
-    /// <inheritdoc cref="OwnBroadcasts.PendingFromLeaves"/>
-    internal int PendingFromLeaves => _tree.Own.PendingFromLeaves;
+    /// <summary>The messages of leaves that this peer has yet to forward, plus those that it has yet to count.</summary>
+    internal int PendingFromLeaves => _tree.Own.PendingFromLeaves + _tree.Counts.OwedToLeaves;
 
     /// <inheritdoc cref="LeafUplink.Unacknowledged"/>
     internal IReadOnlySet<HeldMessage> InUplink => _uplink.Unacknowledged;

@@ -69,7 +69,7 @@ public sealed record ServeFrame(MessageId Id, PeerId Point, ushort Length) : Fra
 /// <summary>Acknowledged broadcast: the sender has served the subtree that the receiver gave it.</summary>
 /// <param name="Id">The message's id.</param>
 /// <param name="Height">The height that the sender was given, 0 to 256.</param>
-/// <param name="Reached">The number of peers that have the message, the sender included.</param>
+/// <param name="Reached">The number of peers that have the message, the sender included. The highest bit marks it as too low.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record DoneFrame(MessageId Id, ushort Height, uint Reached) : Frame
 {

@@ -138,12 +138,7 @@ public sealed class ReachCountsTests
         foreach (var (to, frame) in payloads[1..])
             _rig.Acknowledge(to, frame);
 
-        while (_rig.Router.NextDeadline != Instant.Never)
-        {
-            _rig.WaitUntilDue();
-            _rig.Receive(Assert.Single(_rig.TakeOffers()).To, new HaveFrame(id, 256));
-        }
-
+        AnswerOffers(_rig, (_, _) => new HaveFrame(id, 256));
         Assert.Equal(new ReachKnown(id, 2, IsComplete: true), Assert.Single(_rig.Output.Take<ReachKnown>()));
         _rig.AssertDone();
     }
@@ -163,6 +158,29 @@ public sealed class ReachCountsTests
 
         Assert.Equal(new ReachKnown(id, 11, IsComplete: false), Assert.Single(_rig.Output.Take<ReachKnown>()));
         _rig.AssertDone();
+    }
+
+    [Fact]
+    public void A_delegate_that_has_the_message_only_by_repair_should_be_asked_in_a_roll_call()
+    {
+        var rig = new TreeRig(TreeTables.InBucket(250, 1));
+        var id = rig.Publish(reachLimit: Limit);
+
+        AnswerOffers(rig, (_, offer) => offer.Height > 0 ? new HaveFrame(id, 256) : new AckFrame(id, 0, 0, Reached: 1));
+
+        Assert.Equal(new ReachKnown(id, 1, IsComplete: true), Assert.Single(rig.Output.Take<ReachKnown>()));
+    }
+
+    [Fact]
+    public void A_delegate_that_dies_between_forwarding_and_acknowledging_should_make_the_count_incomplete()
+    {
+        var rig = new TreeRig(TreeTables.InBucket(250, 3), new TreeSettings { FanOut = 1 });
+        var id = rig.Publish(reachLimit: 10 * Limit);
+        var dead = rig.TakePayload().To;
+
+        AnswerOffers(rig, (to, _) => to == dead ? null : new HaveFrame(id, 256));
+
+        Assert.Equal(new ReachKnown(id, 0, IsComplete: false), Assert.Single(rig.Output.Take<ReachKnown>()));
     }
 
     [Fact]
@@ -211,5 +229,19 @@ public sealed class ReachCountsTests
         Assert.Equal(new[] { late, early }.ToHashSet(), told.Select(known => known.Id).ToHashSet());
         Assert.Equal(2, told.Count);
         _rig.AssertDone();
+    }
+
+    /// <summary>Lets time pass until nothing is due any more. A contact whose answer is null stays silent.</summary>
+    private static void AnswerOffers(TreeRig rig, Func<Contact, OfferFrame, Frame?> answerOf)
+    {
+        while (rig.Router.NextDeadline != Instant.Never)
+        {
+            rig.WaitUntilDue();
+            foreach (var (to, offer) in rig.TakeOffers())
+            {
+                if (answerOf(to, offer) is { } answer)
+                    rig.Receive(to, answer);
+            }
+        }
     }
 }

@@ -58,6 +58,30 @@ public sealed class RollCallTests
     }
 
     [Fact]
+    public void A_neighbour_of_an_earlier_release_should_be_left_to_the_tree_and_make_the_count_partial()
+    {
+        var rig = new TreeRig([Other]);
+        rig.Neighbours.ReadLinksFrom(new Links(earlierRelease: Other) { Other });
+
+        WantUntil<DoneFrame>(rig, ReceiveCounted(rig));
+
+        Assert.Empty(rig.TakePayloads());
+        Assert.Equal((1u, true), ResultOf(rig));
+    }
+
+    [Fact]
+    public void The_late_acknowledgement_of_an_uncounted_payload_should_be_no_count()
+    {
+        var rig = new TreeRig([Other]);
+        var id = ReceiveCounted(rig);
+
+        rig.Receive(Other, new AckFrame(id, 250, 0, Reached: 1));
+        rig.Receive(Other, new HaveFrame(id, 250));
+
+        Assert.Equal((1u, false), ResultOf(rig));
+    }
+
+    [Fact]
     public void A_dead_neighbour_should_count_for_nothing()
     {
         var rig = new TreeRig([Other]);

@@ -13,7 +13,14 @@ internal sealed class CountRequest(Contact contact, ushort height, Instant asked
 
     public Contact Contact => contact;
 
-    public ushort Height => height;
+    /// <summary>The height in the offers that repeat the request.</summary>
+    public ushort Height { get; set; } = height;
+
+    /// <summary>Whether the contact was given a subtree to count.</summary>
+    public bool IsDelegate { get; set; }
+
+    /// <summary>Whether other peers seem to have the message from the contact, and so report to it.</summary>
+    public bool HasChildren { get; set; }
 
     public Instant AskedAt { get; } = askedAt;
 
@@ -30,6 +37,8 @@ internal sealed class CountRequest(Contact contact, ushort height, Instant asked
 
     /// <summary>The number of payloads that the roll call has sent to the contact.</summary>
     public int Payloads { get; set; }
+
+    public Instant LastPayloadAt { get; set; } = askedAt;
 
     public CountState State { get; set; }
 

@@ -17,7 +17,7 @@ internal sealed class CountRequester(MessageMemory memory, ResponseTimeouts time
     private static readonly TimeSpan SilenceLimit = TimeSpan.FromSeconds(3);
 
     /// <summary>A contact that lacks the message usually gets it by its own branch of the tree within this time.</summary>
-    private static readonly TimeSpan TreeWait = TimeSpan.FromSeconds(1);
+    public static readonly TimeSpan TreeWait = TimeSpan.FromSeconds(1);
 
     public void Ask(HeldMessage held, CountRequest request, Turn turn)
     {
@@ -41,20 +41,33 @@ internal sealed class CountRequester(MessageMemory memory, ResponseTimeouts time
             Ask(held, request, turn);
     }
 
-    /// <summary>Handles a contact that lacks the message.</summary>
-    public void OnWant(HeldMessage held, CountRequest request, Turn turn)
+    /// <summary>Handles a contact that owes this peer no count: it has answered with Have, or with Want if it lacks the message.</summary>
+    public void OnNothingOwed(HeldMessage held, CountRequest request, bool hasMessage, Turn turn)
     {
-        // A delegate that lacks it was replaced, and is now in the subtree of its substitute.
-        if (request is not { Height: 0, State: CountState.Asked })
+        request.HasChildren = false;
+        if (request.State == CountState.Counting || turn.Neighbours.IsLeaf || (hasMessage && request.Height == 0))
         {
             held.Reach!.GiveUp(request);
-            return;
         }
+        else if (request.Height > 0)
+        {
+            // The payload has not reached this delegate, which may still be uncounted.
+            request.Height = 0;
+            Ask(held, request, turn);
+        }
+        else
+        {
+            OnWant(held, request, turn);
+        }
+    }
 
-        if (turn.Now - request.AskedAt < (1 << request.Payloads) * TreeWait)
+    private void OnWant(HeldMessage held, CountRequest request, Turn turn)
+    {
+        if (turn.Now - request.LastPayloadAt < ((1 << request.Payloads) * TreeWait) + memory.Patience)
             return;
 
-        if (request.Payloads < MaxPayloads && memory.TryPrepareForward(held))
+        // A legacy peer would report at once, and never for the subtree that a late branch of the tree may still give it.
+        if (request.Payloads < MaxPayloads && !RollCall.IsLegacy(request.Contact, turn.Neighbours) && memory.TryPrepareForward(held))
             SendPayload(held, request, turn);
         else
             held.Reach!.Record(request, CountState.Partial, reached: 0);
@@ -63,6 +76,7 @@ internal sealed class CountRequester(MessageMemory memory, ResponseTimeouts time
     private void SendPayload(HeldMessage held, CountRequest request, Turn turn)
     {
         request.Payloads++;
+        request.LastPayloadAt = turn.Now;
         counters.PayloadsSent += held.Count;
         var header = new HopHeader(
             held.Id, BroadcastPlan.Tree, TreeBroadcasts.MaxHops / 2, held.Hops, Height: 0, WantsReach: true, held.AgeForHeader(turn.Now));

@@ -37,6 +37,9 @@ internal sealed class ReachCounts(MessageMemory memory, RollCall rollCall, Count
     /// <summary>The number of this peer's messages that were acknowledged, and only wait for their count.</summary>
     public int OwnAwaited { get; private set; }
 
+    /// <summary>The number of counts that leaves of this peer wait for.</summary>
+    public int OwedToLeaves { get; private set; }
+
     public RollCall RollCall => rollCall;
 
     /// <summary>Begins to count a message that this peer is about to send. <see cref="ReachKnown"/> follows within the limit.</summary>
@@ -46,8 +49,12 @@ internal sealed class ReachCounts(MessageMemory memory, RollCall rollCall, Count
     /// <summary>Makes a contact that asks for the count this peer's parent, unless this peer is counted already.</summary>
     public void OnAsked(HeldMessage held, Contact from, ushort height, Turn turn)
     {
-        if (held.Reach is null && !RollCall.IsCountedUnasked(turn.Neighbours))
-            Begin(held, new ReachTally(from, height, turn.Now + memory.Keeps), turn.Now);
+        if (held.Reach is not null || RollCall.IsCountedUnasked(turn.Neighbours))
+            return;
+
+        var tally = new ReachTally(from, height, turn.Now + memory.Keeps) { IsParentLegacy = RollCall.IsLegacy(from, turn.Neighbours) };
+        OwedToLeaves += from.Mode == ContactMode.Leaf ? 1 : 0;
+        Begin(held, tally, turn.Now);
     }
 
     /// <summary>Returns the count for the acknowledgement of a request, or null if it is sent in a <see cref="DoneFrame"/>.</summary>
@@ -61,54 +68,32 @@ internal sealed class ReachCounts(MessageMemory memory, RollCall rollCall, Count
         return tally is { IsReported: true, IsPartial: false } ? tally.Total : null;
     }
 
-    /// <summary>Sends a finished count to the parent. An earlier release would misread the flag, so it gets only the number.</summary>
+    /// <summary>Sends a finished count to the parent.</summary>
     public static void SendDone(HeldMessage held, Turn turn)
     {
         var tally = held.Reach!;
-        var knowsFlag = turn.Neighbours.AbilitiesOf(tally.Parent!.Id).HasFlag(LinkAbilities.RollCall);
-        var flag = tally.IsPartial && knowsFlag ? DoneFrame.PartialFlag : 0;
-        turn.Send(tally.Parent, new DoneFrame(held.Id, tally.Height, tally.Total | flag));
+        var flag = tally is { IsPartial: true, IsParentLegacy: false } ? DoneFrame.PartialFlag : 0;
+        turn.Send(tally.Parent!, new DoneFrame(held.Id, tally.Height, tally.Total | flag));
     }
 
-    /// <summary>Processes a frame that may answer a request for a count. Returns true if it can answer nothing else.</summary>
+    /// <summary>Processes a frame that may answer a request for a count. Returns true if no other handler needs the frame.</summary>
     public bool TryMatch(Contact from, Frame frame, Turn turn)
     {
-        if (OpenMessageOf(frame) is not { Reach: { } tally } held || tally.RequestTo(from) is not { } request)
+        if (OpenMessageOf(frame) is not { Reach: { } tally } held)
+            return false;
+        if (frame is HaveFrame && IsForwarding(held))
+            tally.OnSubstituteHasMessage(from, turn.Now);
+        if (tally.RequestTo(from) is not { } request)
             return false;
 
-        var isForwarding = IsForwarding(held);
-        var awaitsSupernode = AwaitsSupernode(tally, turn);
+        var isNeededElsewhere = IsForwarding(held) || AwaitsSupernode(tally, turn);
         request.OnHeard(turn.Now);
-        switch (frame)
-        {
-            case DoneFrame done:
-                tally.Record(request, done.IsPartial ? CountState.Partial : CountState.Answered, done.Count);
-                break;
-            case AckFrame { Reached: null }:
-                tally.Record(request, CountState.Counting, reached: Math.Max(1, request.Reached));
-                request.RepeatsAt = turn.Now + CountRequest.MaxPause;
-                break;
+        if (!TryRecordAnswer(held, request, frame, turn))
+            return false;
 
-            // Any other zero acknowledges a request to serve a subtree.
-            case AckFrame { Reached: { } reached } ack when reached > 0 || (request.Reached == 0 && ack.Height == request.Height):
-                tally.Record(request, CountState.Answered, reached);
-                break;
-            case HaveFrame when request.IsOpen && !isForwarding:
-                tally.GiveUp(request);
-                break;
-            case WantFrame when request.IsOpen && !isForwarding:
-                requester.OnWant(held, request, turn);
-                break;
-            default:
-                return false;
-        }
-
-        // The tree has skipped this neighbour, and so perhaps others.
-        if (request is { Height: 0, Reached: > 0 } && from.Mode != ContactMode.Leaf && tally.RollCall == RollCallStage.Narrow)
-            HoldRollCall(held, RollCallStage.Wide, turn);
-
+        tally.IsTreeInDoubt |= request is { Height: 0, Reached: > 0 } && from.Mode != ContactMode.Leaf;
         Continue(held, turn);
-        return !isForwarding && !awaitsSupernode;
+        return !isNeededElsewhere;
     }
 
     public void OnSendFailed(Contact contact, Frame frame, Turn turn)
@@ -129,9 +114,11 @@ internal sealed class ReachCounts(MessageMemory memory, RollCall rollCall, Count
         if (tally.RollCall == RollCallStage.NotBegun)
         {
             OwnAwaited += tally.Parent is null ? 1 : 0;
-            tally.Add(RollCall.CountEarlierLeaves(held, turn.Neighbours));
-            HoldRollCall(held, rollCall.FirstStageAt(turn.Now), turn);
+            tally.Add(RollCall.CountLegacyLeaves(held, turn.Neighbours));
         }
+
+        if (rollCall.StageFor(tally, turn.Now) is var stage && stage > tally.RollCall)
+            HoldRollCall(held, stage, turn);
 
         if (tally.OpenRequests == 0)
             Report(held, isCutShort: false, turn);
@@ -157,6 +144,11 @@ internal sealed class ReachCounts(MessageMemory memory, RollCall rollCall, Count
     /// <summary>Whether this peer is a leaf, and no supernode has begun to count its message.</summary>
     private static bool AwaitsSupernode(ReachTally tally, Turn turn) => turn.Neighbours.IsLeaf && tally is { Parent: null, Sum: 0 };
 
+    /// <summary>A payload that asks for no count is acknowledged with 1, and a request to serve a subtree with 0.</summary>
+    private static bool IsCount(AckFrame ack, CountRequest request) => ack.Reached > 0
+        ? request.IsDelegate || ack.Height == 0
+        : request.Reached == 0 && ack.Height == request.Height;
+
     private static MessageId? IdIn(Frame frame) => frame switch
     {
         BroadcastFrame payload => payload.Header.Id,
@@ -175,6 +167,31 @@ internal sealed class ReachCounts(MessageMemory memory, RollCall rollCall, Count
     {
         held.Reach = tally;
         Schedule(held, now);
+    }
+
+    /// <summary>Returns false if the frame answers something else.</summary>
+    private bool TryRecordAnswer(HeldMessage held, CountRequest request, Frame frame, Turn turn)
+    {
+        var tally = held.Reach!;
+        switch (frame)
+        {
+            case DoneFrame done:
+                tally.Record(request, done.IsPartial ? CountState.Partial : CountState.Answered, done.Count);
+                return true;
+            case AckFrame { Reached: null } ack:
+                tally.Record(request, CountState.Counting, reached: Math.Max(1, request.Reached));
+                request.Height = ack.Height;
+                request.RepeatsAt = turn.Now + CountRequest.MaxPause;
+                return true;
+            case AckFrame { Reached: { } reached } ack when IsCount(ack, request):
+                tally.Record(request, CountState.Answered, reached);
+                return true;
+            case HaveFrame or WantFrame when request.IsOpen && !IsForwarding(held):
+                requester.OnNothingOwed(held, request, hasMessage: frame is HaveFrame, turn);
+                return true;
+            default:
+                return false;
+        }
     }
 
     private void HoldRollCall(HeldMessage held, RollCallStage stage, Turn turn)
@@ -219,6 +236,7 @@ internal sealed class ReachCounts(MessageMemory memory, RollCall rollCall, Count
     {
         var tally = held.Reach!;
         tally.Close(isCutShort);
+        OwedToLeaves -= tally.Parent?.Mode == ContactMode.Leaf ? 1 : 0;
         if (tally.Parent is null)
         {
             OwnAwaited -= tally.RollCall == RollCallStage.NotBegun ? 0 : 1;

@@ -1,3 +1,4 @@
+using HyperToken.Overlay.Broadcast.Tree;
 using HyperToken.Overlay.Identity;
 
 namespace HyperToken.Overlay.Broadcast.Counting;
@@ -31,6 +32,12 @@ internal sealed class ReachTally(Contact? parent, ushort height, Instant deadlin
 
     public RollCallStage RollCall { get; set; }
 
+    /// <summary>Whether there are signs that the tree has left peers near this one uncounted.</summary>
+    public bool IsTreeInDoubt { get; set; } = height == 0;
+
+    /// <summary>Whether the parent runs a release that would misread <see cref="Wire.DoneFrame.PartialFlag"/>.</summary>
+    public bool IsParentLegacy { get; init; }
+
     /// <summary>Whether the parent was told that the count will follow.</summary>
     public bool IsParentWaiting { get; set; }
 
@@ -56,7 +63,19 @@ internal sealed class ReachTally(Contact? parent, ushort height, Instant deadlin
             OpenRequests++;
         }
 
+        _requests[contact.Id].IsDelegate |= requestedHeight > 0;
         return true;
+    }
+
+    /// <summary>
+    /// Handles a contact that has answered an offer of the failover with Have. Unless enough time has passed for other ways, it has the
+    /// message from the delegate that has not acknowledged.
+    /// </summary>
+    public void OnSubstituteHasMessage(Contact substitute, Instant now)
+    {
+        IsTreeInDoubt = true;
+        foreach (var request in Requests.Where(each => now - each.AskedAt < CountRequester.TreeWait))
+            request.HasChildren |= new Subtree(request.Contact.Id, PeerId.Bits - request.Height).Contains(substitute.Id);
     }
 
     /// <summary>Counts peers that cannot be asked.</summary>
@@ -77,8 +96,12 @@ internal sealed class ReachTally(Contact? parent, ushort height, Instant deadlin
     }
 
     /// <summary>Stops waiting for a contact. If it had begun to count, the peers that answered to it are lost with it.</summary>
-    public void GiveUp(CountRequest request) =>
-        Record(request, request.State == CountState.Counting ? CountState.Partial : CountState.Answered, request.Reached);
+    public void GiveUp(CountRequest request)
+    {
+        var hasBegun = request.State == CountState.Counting || request.HasChildren;
+        IsTreeInDoubt |= hasBegun;
+        Record(request, hasBegun ? CountState.Partial : CountState.Answered, request.Reached);
+    }
 
     public void Close(bool isCutShort)
     {

@@ -12,7 +12,7 @@ namespace HyperToken.Overlay.Broadcast.Counting;
 /// each peer, and never learns of a peer that a firewall hides on that way. The roll call adds several ways.
 /// </summary>
 /// <param name="timeouts">Tells which contacts are dead.</param>
-/// <param name="isInCluster">Whether this peer is a member of a cluster. Those all know each other, so their trees skip nobody.</param>
+/// <param name="isInCluster">Whether this peer is a member of a cluster. Members all know each other, so none is hidden.</param>
 internal sealed class RollCall(ResponseTimeouts timeouts, bool isInCluster)
 {
     private const int NeighboursPerSide = 3;
@@ -24,12 +24,12 @@ internal sealed class RollCall(ResponseTimeouts timeouts, bool isInCluster)
 
     /// <summary>Whether this peer is a leaf that its supernode counts without asking, as earlier releases do.</summary>
     public static bool IsCountedUnasked(PeerNeighbours neighbours) =>
-        neighbours.Role?.Primary is { } primary && IsEarlierRelease(primary, neighbours);
+        neighbours.Role?.Primary is { } primary && IsLegacy(primary, neighbours);
 
-    /// <summary>Returns the number of leaves that were sent the message, and cannot answer a roll call.</summary>
-    public static int CountEarlierLeaves(HeldMessage held, PeerNeighbours neighbours)
+    /// <summary>Returns the number of leaves that cannot answer a roll call, and so count unasked.</summary>
+    public static int CountLegacyLeaves(HeldMessage held, PeerNeighbours neighbours)
     {
-        Contact[] leaves = [.. neighbours.Role?.PrimaryLeaves.Where(leaf => IsEarlierRelease(leaf, neighbours)) ?? []];
+        Contact[] leaves = [.. neighbours.Role?.PrimaryLeaves.Where(leaf => IsLegacy(leaf, neighbours)) ?? []];
         return leaves is not [] && held.Envelope.TryOpen(out var message)
             ? leaves.Count(leaf => leaf.Id != message.Origin && held.MaySendTo(leaf.Plans))
             : 0;
@@ -44,17 +44,19 @@ internal sealed class RollCall(ResponseTimeouts timeouts, bool isInCluster)
     }
 
     /// <summary>New neighbours may all be behind NAT. They then do not know each other, and cannot pass the roll call on.</summary>
-    public RollCallStage FirstStageAt(Instant now) => now < _hasNewcomersUntil ? RollCallStage.Wide : RollCallStage.Narrow;
+    public RollCallStage StageFor(ReachTally tally, Instant now) =>
+        tally.IsTreeInDoubt || (!isInCluster && now < _hasNewcomersUntil) ? RollCallStage.Wide : RollCallStage.Narrow;
 
     public IEnumerable<Contact> Choose(HeldMessage held, RollCallStage stage, PeerNeighbours neighbours) =>
         LeavesOf(neighbours).Concat(NeighboursOf(neighbours, stage)).Where(contact => held.MaySendTo(contact.Plans));
 
-    private static bool IsEarlierRelease(Contact contact, PeerNeighbours neighbours) =>
+    /// <summary>Whether a neighbour runs a release without roll calls.</summary>
+    public static bool IsLegacy(Contact contact, PeerNeighbours neighbours) =>
         neighbours.HasLink(contact.Id) && !neighbours.AbilitiesOf(contact.Id).HasFlag(LinkAbilities.RollCall);
 
     /// <summary>Standby leaves are asked too: their primary supernode may have crashed, or they may be moving here.</summary>
     private static IEnumerable<Contact> LeavesOf(PeerNeighbours neighbours) => neighbours.Role is { } role
-        ? role.PrimaryLeaves.Concat(role.StandbyLeaves).Where(leaf => !IsEarlierRelease(leaf, neighbours))
+        ? role.PrimaryLeaves.Concat(role.StandbyLeaves).Where(leaf => !IsLegacy(leaf, neighbours))
         : [];
 
     /// <summary>
@@ -63,7 +65,7 @@ internal sealed class RollCall(ResponseTimeouts timeouts, bool isInCluster)
     /// </summary>
     private IEnumerable<Contact> NeighboursOf(PeerNeighbours neighbours, RollCallStage stage)
     {
-        if (isInCluster || neighbours.IsLeaf)
+        if (neighbours.IsLeaf || (isInCluster && stage != RollCallStage.Wide))
             return [];
 
         var table = neighbours.Table;

@@ -93,7 +93,7 @@ internal sealed class TreeBroadcasts
     /// <summary>Acknowledges and forwards a message that was received for the first time.</summary>
     public void OnNewPayload(HeldMessage held, in PeerId origin, Contact from, in HopHeader header, Turn turn)
     {
-        // Acknowledge before forwarding, because the sender measures the round trip. Only a count depends on the forwarding.
+        // The sender measures the round trip, so the acknowledgement goes first, unless it has to carry a count.
         if (header.WantsReach)
             Counts.OnAsked(held, from, header.Height, turn);
         else
