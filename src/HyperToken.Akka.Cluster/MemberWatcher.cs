@@ -4,7 +4,7 @@ using Akka.Cluster;
 using Akka.Event;
 using HyperToken.Clustering.Links;
 using HyperToken.Components;
-using HyperToken.Overlay.Wiring;
+using HyperToken.Messaging.Wiring;
 
 namespace HyperToken.Clustering;
 

@@ -1,5 +1,6 @@
 using HyperToken.Clustering.Hosting;
-using HyperToken.Overlay.Log;
+using HyperToken.Messaging.Log;
+using HyperToken.Overlay.Status;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace HyperToken.Clustering.Tests;

@@ -5,7 +5,6 @@ using HyperToken.Overlay.Records;
 using HyperToken.Overlay.Strategy;
 using HyperToken.Overlay.Supernode;
 using HyperToken.Overlay.Tests.Support;
-using HyperToken.Overlay.Topics;
 
 namespace HyperToken.Overlay.Tests;
 
@@ -21,8 +20,8 @@ public sealed class DependencyTests
         Core, "LifeCycle", "Strategy", "Identity", "Ordering", "Wire", "Kademlia", "Handshake", "Keepers",
         "Supernode", "Records", "Broadcast", "Claims", "Reachability", "Joining", "Peer",
 
-        // Messaging.
-        "Wiring", "Payloads", "Handlers", "Log", "Topics", "Parts", "Status",
+        // The formats that relays share with HyperToken.Messaging.
+        "Topics", "Status",
 
         // Relays.
         "Clients", "Relaying",
@@ -77,9 +76,7 @@ public sealed class DependencyTests
     private static bool Allows(string downTo, Type type, TypeUse use) =>
         type.IsAssignableFrom(use.Used) && LayerOf(use.User) >= LayerOf(downTo);
 
-    /// <summary><see cref="TopicMessage"/> is public, so it keeps the namespace in which it was released.</summary>
-    private static int LayerOf(Type type) => LayerOf(
-        type == typeof(TopicMessage) ? "Payloads" : type.Namespace == Core ? Core : type.Namespace![(Core.Length + 1)..].Split('.')[0]);
+    private static int LayerOf(Type type) => LayerOf(type.Namespace == Core ? Core : type.Namespace![(Core.Length + 1)..].Split('.')[0]);
 
     private static int LayerOf(string name)
     {

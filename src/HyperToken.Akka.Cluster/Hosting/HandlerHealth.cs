@@ -1,7 +1,8 @@
 using Akka.Actor;
 using HyperToken.Inspection;
-using HyperToken.Overlay.Log;
-using HyperToken.Overlay.Payloads;
+using HyperToken.Messaging.Log;
+using HyperToken.Overlay.Status;
+using HyperToken.Overlay.Topics;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace HyperToken.Clustering.Hosting;

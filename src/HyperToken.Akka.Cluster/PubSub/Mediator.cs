@@ -8,7 +8,7 @@ using Akka.Event;
 using Akka.Routing;
 using HyperToken.Components;
 using HyperToken.Configuration;
-using HyperToken.Overlay.Topics;
+using HyperToken.Messaging.Topics;
 using HyperToken.Topics;
 
 namespace HyperToken.Clustering;

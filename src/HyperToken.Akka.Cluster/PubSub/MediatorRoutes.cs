@@ -2,7 +2,7 @@ using Akka.Actor;
 using Akka.Cluster;
 using Akka.Cluster.Tools.PublishSubscribe;
 using Akka.Event;
-using HyperToken.Overlay.Topics;
+using HyperToken.Messaging.Topics;
 using HyperToken.Storage;
 using HyperToken.Topics;
 

@@ -1,6 +1,6 @@
 using System.Text;
+using HyperToken.Messaging.Log;
 using HyperToken.Overlay;
-using HyperToken.Overlay.Log;
 
 namespace HyperToken.Sqlite;
 

@@ -1,7 +1,7 @@
+using HyperToken.Messaging.Log;
+using HyperToken.Messaging.Payloads;
 using HyperToken.Overlay;
 using HyperToken.Overlay.Broadcast;
-using HyperToken.Overlay.Log;
-using HyperToken.Overlay.Payloads;
 using HyperToken.Storage;
 using Microsoft.Data.Sqlite;
 using static SQLitePCL.raw;

@@ -1,6 +1,6 @@
+using HyperToken.Messaging.Log;
 using HyperToken.Overlay;
 using HyperToken.Overlay.Broadcast;
-using HyperToken.Overlay.Log;
 using Microsoft.Data.Sqlite;
 using static SQLitePCL.raw;
 

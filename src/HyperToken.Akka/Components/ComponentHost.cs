@@ -1,9 +1,9 @@
 using Akka.Actor;
 using HyperToken.Links;
+using HyperToken.Messaging.Parts;
+using HyperToken.Messaging.Wiring;
 using HyperToken.Overlay;
-using HyperToken.Overlay.Parts;
 using HyperToken.Overlay.Wire;
-using HyperToken.Overlay.Wiring;
 using HyperToken.Peers;
 
 namespace HyperToken.Components;

@@ -1,17 +1,18 @@
 using Akka.Actor;
 using HyperToken.Links;
 using HyperToken.Log;
+using HyperToken.Messaging.Log;
+using HyperToken.Messaging.Parts;
+using HyperToken.Messaging.Topics;
+using HyperToken.Messaging.Wiring;
 using HyperToken.Overlay;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Broadcast.Signatures;
 using HyperToken.Overlay.Identity;
-using HyperToken.Overlay.Log;
-using HyperToken.Overlay.Parts;
 using HyperToken.Overlay.Peer;
 using HyperToken.Overlay.Topics;
 using HyperToken.Overlay.Wire;
 using HyperToken.Overlay.Wire.Messages;
-using HyperToken.Overlay.Wiring;
 using HyperToken.Peers;
 using HyperToken.Topics;
 

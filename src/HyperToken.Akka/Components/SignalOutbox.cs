@@ -1,7 +1,7 @@
 using Akka.Actor;
 using Akka.Event;
-using HyperToken.Overlay.Parts;
-using HyperToken.Overlay.Wiring;
+using HyperToken.Messaging.Parts;
+using HyperToken.Messaging.Wiring;
 
 namespace HyperToken.Components;
 

@@ -1,8 +1,8 @@
 using System.Globalization;
 using Akka.Configuration;
 using Akka.Configuration.Hocon;
-using HyperToken.Overlay.Log;
-using HyperToken.Overlay.Payloads;
+using HyperToken.Messaging.Log;
+using HyperToken.Messaging.Payloads;
 using HyperToken.Overlay.Wire;
 
 namespace HyperToken.Configuration;

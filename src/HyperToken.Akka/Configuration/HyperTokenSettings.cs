@@ -1,4 +1,6 @@
 using Akka.Configuration;
+using HyperToken.Messaging.Log;
+using HyperToken.Messaging.Payloads;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Broadcast.Repair;
 using HyperToken.Overlay.Broadcast.Signatures;
@@ -7,8 +9,6 @@ using HyperToken.Overlay.Claims;
 using HyperToken.Overlay.Handshake;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Kademlia;
-using HyperToken.Overlay.Log;
-using HyperToken.Overlay.Payloads;
 using HyperToken.Overlay.Peer;
 using HyperToken.Overlay.Records;
 using HyperToken.Overlay.Strategy;

@@ -1,5 +1,5 @@
 using Akka.Actor;
-using HyperToken.Overlay.Log;
+using HyperToken.Messaging.Log;
 
 namespace HyperToken.Handlers;
 

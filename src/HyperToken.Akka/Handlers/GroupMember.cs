@@ -1,8 +1,9 @@
 using HyperToken.Components;
-using HyperToken.Overlay.Handlers;
-using HyperToken.Overlay.Log;
+using HyperToken.Messaging.Handlers;
+using HyperToken.Messaging.Log;
+using HyperToken.Messaging.Topics;
+using HyperToken.Messaging.Wiring;
 using HyperToken.Overlay.Topics;
-using HyperToken.Overlay.Wiring;
 using HyperToken.Peers;
 using HyperToken.Topics;
 

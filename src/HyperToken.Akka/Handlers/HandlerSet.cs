@@ -1,5 +1,5 @@
 using Akka.Event;
-using HyperToken.Overlay.Log;
+using HyperToken.Messaging.Log;
 
 namespace HyperToken.Handlers;
 

@@ -1,5 +1,4 @@
 using Akka.Actor;
-using HyperToken.Overlay.Payloads;
 using HyperToken.Overlay.Topics;
 using HyperToken.Topics;
 

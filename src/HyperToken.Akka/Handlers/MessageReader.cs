@@ -1,5 +1,5 @@
 using Akka.Event;
-using HyperToken.Overlay.Handlers;
+using HyperToken.Messaging.Handlers;
 
 namespace HyperToken.Handlers;
 

@@ -1,9 +1,9 @@
 using Akka;
 using Akka.Streams.Dsl;
 using HyperToken.Handlers;
+using HyperToken.Messaging.Handlers;
+using HyperToken.Messaging.Log;
 using HyperToken.Overlay.Broadcast;
-using HyperToken.Overlay.Handlers;
-using HyperToken.Overlay.Log;
 using HyperToken.Topics;
 
 namespace HyperToken;

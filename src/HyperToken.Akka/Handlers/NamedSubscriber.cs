@@ -1,12 +1,12 @@
 using Akka.Actor;
 using Akka.Event;
 using HyperToken.Components;
-using HyperToken.Overlay.Handlers;
-using HyperToken.Overlay.Log;
-using HyperToken.Overlay.Payloads;
+using HyperToken.Messaging.Handlers;
+using HyperToken.Messaging.Log;
+using HyperToken.Messaging.Topics;
+using HyperToken.Messaging.Wiring;
 using HyperToken.Overlay.Topics;
 using HyperToken.Overlay.Wire;
-using HyperToken.Overlay.Wiring;
 using HyperToken.Topics;
 
 namespace HyperToken.Handlers;

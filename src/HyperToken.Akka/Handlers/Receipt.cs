@@ -1,4 +1,4 @@
-using HyperToken.Overlay.Handlers;
+using HyperToken.Messaging.Handlers;
 
 namespace HyperToken.Handlers;
 

@@ -1,9 +1,9 @@
 using Akka.Actor;
 using HyperToken.Components;
+using HyperToken.Messaging.Handlers;
+using HyperToken.Messaging.Log;
+using HyperToken.Messaging.Wiring;
 using HyperToken.Overlay;
-using HyperToken.Overlay.Handlers;
-using HyperToken.Overlay.Log;
-using HyperToken.Overlay.Wiring;
 
 namespace HyperToken.Handlers;
 

@@ -1,7 +1,8 @@
-using HyperToken.Overlay.Handlers;
-using HyperToken.Overlay.Log;
-using HyperToken.Overlay.Payloads;
-using HyperToken.Overlay.Topics;
+using HyperToken.Messaging.Handlers;
+using HyperToken.Messaging.Log;
+using HyperToken.Messaging.Payloads;
+using HyperToken.Messaging.Topics;
+using HyperToken.Overlay.Status;
 using HyperToken.Topics;
 
 namespace HyperToken.Handlers;
@@ -37,8 +38,8 @@ internal sealed class SubscriberFactory<T>
         CheckRange(options.Concurrency, 1, MaxConcurrency, nameof(options.Concurrency));
         CheckRange(options.MaxAttempts ?? 1, 1, int.MaxValue, nameof(options.MaxAttempts));
         CheckRange(options.BufferSize, 1, int.MaxValue, nameof(options.BufferSize));
-        CheckRange(options.Backoff, TimeSpan.FromMilliseconds(1), Outcome.MaxRetryDelay, nameof(options.Backoff));
-        CheckRange(options.MaxBackoff, TimeSpan.FromMilliseconds(1), Outcome.MaxRetryDelay, nameof(options.MaxBackoff));
+        CheckRange(options.Backoff, TimeSpan.FromMilliseconds(1), Failure.MaxRetryDelay, nameof(options.Backoff));
+        CheckRange(options.MaxBackoff, TimeSpan.FromMilliseconds(1), Failure.MaxRetryDelay, nameof(options.MaxBackoff));
         if (options.Timeout is { } timeout && timeout != Timeout.InfiniteTimeSpan)
             CheckRange(timeout, TimeSpan.FromMilliseconds(1), TimeSpan.FromDays(365), nameof(options.Timeout));
     }

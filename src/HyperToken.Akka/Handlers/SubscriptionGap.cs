@@ -1,7 +1,6 @@
 using Akka.Actor;
+using HyperToken.Messaging.Log;
 using HyperToken.Overlay.Identity;
-using HyperToken.Overlay.Log;
-using HyperToken.Overlay.Payloads;
 using HyperToken.Overlay.Topics;
 using HyperToken.Topics;
 

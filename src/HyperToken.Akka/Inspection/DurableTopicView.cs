@@ -1,4 +1,4 @@
-using HyperToken.Overlay.Log;
+using HyperToken.Overlay.Status;
 
 namespace HyperToken.Inspection;
 

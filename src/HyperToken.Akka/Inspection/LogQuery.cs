@@ -1,6 +1,7 @@
 using System.Text.Json.Serialization;
-using HyperToken.Overlay.Log;
-using HyperToken.Overlay.Payloads;
+using HyperToken.Messaging.Log;
+using HyperToken.Overlay.Status;
+using HyperToken.Overlay.Topics;
 using HyperToken.Peers;
 
 namespace HyperToken.Inspection;

@@ -4,10 +4,10 @@ using System.Reflection;
 using Akka.Actor;
 using HyperToken.Components;
 using HyperToken.Log;
+using HyperToken.Messaging.Payloads;
+using HyperToken.Messaging.Topics;
 using HyperToken.Overlay.Identity;
-using HyperToken.Overlay.Payloads;
 using HyperToken.Overlay.Status;
-using HyperToken.Overlay.Topics;
 using HyperToken.Peers;
 
 namespace HyperToken.Inspection;

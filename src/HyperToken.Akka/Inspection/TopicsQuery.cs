@@ -1,6 +1,6 @@
 using System.Text.Json.Serialization;
-using HyperToken.Overlay.Payloads;
-using HyperToken.Overlay.Topics;
+using HyperToken.Messaging.Payloads;
+using HyperToken.Messaging.Topics;
 using HyperToken.Topics;
 
 namespace HyperToken.Inspection;

@@ -1,6 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
+using HyperToken.Messaging.Log;
 using HyperToken.Overlay.Broadcast;
-using HyperToken.Overlay.Log;
 using HyperToken.Publishing;
 
 namespace HyperToken.Log;

@@ -1,7 +1,7 @@
+using HyperToken.Messaging.Log;
+using HyperToken.Messaging.Wiring;
 using HyperToken.Overlay.Broadcast;
-using HyperToken.Overlay.Log;
 using HyperToken.Overlay.Topics;
-using HyperToken.Overlay.Wiring;
 using HyperToken.Publishing;
 using HyperToken.Storage;
 using HyperToken.Topics;

@@ -4,11 +4,11 @@ using HyperToken.Components;
 using HyperToken.Handlers;
 using HyperToken.LifeCycle;
 using HyperToken.Links;
+using HyperToken.Messaging.Log;
+using HyperToken.Messaging.Wiring;
 using HyperToken.Overlay;
 using HyperToken.Overlay.Identity;
-using HyperToken.Overlay.Log;
 using HyperToken.Overlay.Peer;
-using HyperToken.Overlay.Wiring;
 using HyperToken.Peers;
 using HyperToken.Publishing;
 

@@ -1,10 +1,11 @@
 using HyperToken.Inspection;
+using HyperToken.Messaging.Log;
 using HyperToken.Overlay.Kademlia;
 using HyperToken.Overlay.LifeCycle;
-using HyperToken.Overlay.Log;
-using HyperToken.Overlay.Payloads;
+using HyperToken.Overlay.Status;
 using HyperToken.Overlay.Strategy;
 using HyperToken.Overlay.Supernode;
+using HyperToken.Overlay.Topics;
 using HyperToken.Overlay.Wire;
 using HyperToken.Peers;
 

@@ -1,7 +1,7 @@
 using Akka.Actor;
 using HyperToken.Components;
+using HyperToken.Messaging.Wiring;
 using HyperToken.Overlay.Identity;
-using HyperToken.Overlay.Wiring;
 
 namespace HyperToken.Peers;
 

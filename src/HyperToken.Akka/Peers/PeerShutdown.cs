@@ -1,9 +1,9 @@
 using Akka.Actor;
 using HyperToken.Links;
+using HyperToken.Messaging.Topics;
+using HyperToken.Messaging.Wiring;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Identity;
-using HyperToken.Overlay.Topics;
-using HyperToken.Overlay.Wiring;
 using HyperToken.Topics;
 using static HyperToken.Overlay.Durations;
 

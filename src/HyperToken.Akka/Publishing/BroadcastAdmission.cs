@@ -1,5 +1,5 @@
+using HyperToken.Messaging.Topics;
 using HyperToken.Overlay.Peer;
-using HyperToken.Overlay.Topics;
 using HyperToken.Peers;
 
 namespace HyperToken.Publishing;

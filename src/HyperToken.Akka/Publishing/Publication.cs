@@ -1,6 +1,6 @@
+using HyperToken.Messaging.Wiring;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Peer;
-using HyperToken.Overlay.Wiring;
 using HyperToken.Peers;
 
 namespace HyperToken.Publishing;

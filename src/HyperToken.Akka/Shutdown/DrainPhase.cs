@@ -3,7 +3,7 @@ using Akka.Actor;
 using Akka.Actor.Setup;
 using Akka.Configuration;
 using HyperToken.Configuration;
-using HyperToken.Overlay.Log;
+using HyperToken.Messaging.Log;
 
 namespace HyperToken;
 

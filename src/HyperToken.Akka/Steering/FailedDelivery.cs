@@ -1,5 +1,4 @@
 using HyperToken.Overlay;
-using HyperToken.Overlay.Payloads;
 using HyperToken.Overlay.Topics;
 using HyperToken.Overlay.Wire.Messages;
 

@@ -1,6 +1,7 @@
 using HyperToken.Components;
-using HyperToken.Overlay.Log;
-using HyperToken.Overlay.Payloads;
+using HyperToken.Messaging.Log;
+using HyperToken.Messaging.Payloads;
+using HyperToken.Overlay.Topics;
 using HyperToken.Overlay.Wire.Messages;
 
 namespace HyperToken.Topics;

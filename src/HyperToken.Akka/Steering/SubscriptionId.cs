@@ -1,4 +1,4 @@
-using HyperToken.Overlay.Payloads;
+using HyperToken.Messaging.Payloads;
 
 namespace HyperToken.Topics;
 

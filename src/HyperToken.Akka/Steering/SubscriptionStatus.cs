@@ -1,5 +1,6 @@
-using HyperToken.Overlay.Log;
-using HyperToken.Overlay.Payloads;
+using HyperToken.Messaging.Log;
+using HyperToken.Messaging.Payloads;
+using HyperToken.Overlay.Status;
 
 namespace HyperToken.Topics;
 

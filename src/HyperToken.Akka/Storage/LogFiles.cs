@@ -1,5 +1,5 @@
 using System.Reflection;
-using HyperToken.Overlay.Log;
+using HyperToken.Messaging.Log;
 
 namespace HyperToken.Storage;
 

@@ -1,7 +1,7 @@
 using Akka.Actor;
 using HyperToken.Handlers;
-using HyperToken.Overlay.Log;
-using HyperToken.Overlay.Payloads;
+using HyperToken.Messaging.Log;
+using HyperToken.Messaging.Payloads;
 
 namespace HyperToken.Topics;
 

@@ -1,10 +1,10 @@
 using Akka.Actor;
 using HyperToken.Components;
 using HyperToken.Handlers;
-using HyperToken.Overlay.Payloads;
+using HyperToken.Messaging.Payloads;
+using HyperToken.Messaging.Topics;
+using HyperToken.Messaging.Wiring;
 using HyperToken.Overlay.Peer;
-using HyperToken.Overlay.Topics;
-using HyperToken.Overlay.Wiring;
 using HyperToken.Peers;
 
 namespace HyperToken.Topics;

@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using Akka.Actor;
+using HyperToken.Messaging.Wiring;
 using HyperToken.Overlay;
-using HyperToken.Overlay.Wiring;
 
 namespace HyperToken.Topics;
 

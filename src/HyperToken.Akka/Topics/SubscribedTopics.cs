@@ -1,5 +1,5 @@
 using System.Collections.Concurrent;
-using HyperToken.Overlay.Topics;
+using HyperToken.Messaging.Topics;
 
 namespace HyperToken.Topics;
 

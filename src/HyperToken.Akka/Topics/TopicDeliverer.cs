@@ -1,10 +1,11 @@
 using Akka.Actor;
 using HyperToken.Handlers;
+using HyperToken.Messaging.Log;
+using HyperToken.Messaging.Topics;
+using HyperToken.Messaging.Wiring;
 using HyperToken.Metrics;
 using HyperToken.Overlay.Identity;
-using HyperToken.Overlay.Log;
 using HyperToken.Overlay.Topics;
-using HyperToken.Overlay.Wiring;
 
 namespace HyperToken.Topics;
 

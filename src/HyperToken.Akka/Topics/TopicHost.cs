@@ -6,12 +6,13 @@ using HyperToken.Configuration;
 using HyperToken.Handlers;
 using HyperToken.Links;
 using HyperToken.Log;
+using HyperToken.Messaging.Parts;
+using HyperToken.Messaging.Topics;
+using HyperToken.Messaging.Wiring;
 using HyperToken.Overlay;
 using HyperToken.Overlay.Identity;
-using HyperToken.Overlay.Parts;
 using HyperToken.Overlay.Topics;
 using HyperToken.Overlay.Wire;
-using HyperToken.Overlay.Wiring;
 using HyperToken.Peers;
 using HyperToken.Publishing;
 

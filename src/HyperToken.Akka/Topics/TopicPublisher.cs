@@ -1,12 +1,13 @@
 using Akka.Actor;
 using Akka.Event;
 using HyperToken.Log;
+using HyperToken.Messaging.Log;
+using HyperToken.Messaging.Payloads;
+using HyperToken.Messaging.Topics;
+using HyperToken.Messaging.Wiring;
 using HyperToken.Metrics;
-using HyperToken.Overlay.Log;
-using HyperToken.Overlay.Payloads;
 using HyperToken.Overlay.Peer;
 using HyperToken.Overlay.Topics;
-using HyperToken.Overlay.Wiring;
 using HyperToken.Peers;
 using HyperToken.Publishing;
 

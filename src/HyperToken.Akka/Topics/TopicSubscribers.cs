@@ -1,5 +1,5 @@
+using HyperToken.Messaging.Topics;
 using HyperToken.Overlay.Identity;
-using HyperToken.Overlay.Topics;
 
 namespace HyperToken.Topics;
 

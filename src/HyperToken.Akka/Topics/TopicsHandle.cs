@@ -3,9 +3,9 @@ using HyperToken.Components;
 using HyperToken.Configuration;
 using HyperToken.Handlers;
 using HyperToken.Links.Sockets;
+using HyperToken.Messaging.Topics;
+using HyperToken.Messaging.Wiring;
 using HyperToken.Overlay.Identity;
-using HyperToken.Overlay.Topics;
-using HyperToken.Overlay.Wiring;
 using HyperToken.Publishing;
 
 namespace HyperToken.Topics;

@@ -1,10 +1,10 @@
 using Akka.Streams.Dsl;
 using HyperToken.Inspection;
+using HyperToken.Messaging.Log;
 using HyperToken.Node.Peer;
 using HyperToken.Node.Reporting;
 using HyperToken.Node.Streams;
 using HyperToken.Overlay.Broadcast;
-using HyperToken.Overlay.Log;
 using HyperToken.UserInput;
 
 namespace HyperToken.Node.MessageLog;

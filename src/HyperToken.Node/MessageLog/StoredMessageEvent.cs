@@ -4,7 +4,6 @@ using System.Text.Unicode;
 using HyperToken.Node.Peer;
 using HyperToken.Node.Reporting;
 using HyperToken.Overlay.Broadcast;
-using HyperToken.Overlay.Payloads;
 using HyperToken.Overlay.Topics;
 using HyperToken.Topics;
 

@@ -23,7 +23,7 @@ internal sealed record LogFrame(LogMessage Message) : Frame
     /// <summary>The maximum number of gaps in one cursor.</summary>
     public const int MaxGaps = 64;
 
-    /// <summary>The maximum number of merged lineages in <c>Cursor.Absorbed</c>; see <see cref="Overlay.Log.CursorLineage"/>.</summary>
+    /// <summary>The maximum number of merged lineages in <c>Cursor.Absorbed</c>; see <c>CursorLineage</c>.</summary>
     public const int MaxMergedLineages = 16;
 
     /// <summary>The maximum length of the name of a node, a topic or a subscription.</summary>

@@ -1,5 +1,5 @@
+using HyperToken.Messaging.Log;
 using HyperToken.Overlay;
-using HyperToken.Overlay.Log;
 
 namespace HyperToken.Simulation.Checking;
 

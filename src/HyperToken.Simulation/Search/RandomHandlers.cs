@@ -1,6 +1,6 @@
+using HyperToken.Messaging.Handlers;
+using HyperToken.Messaging.Log;
 using HyperToken.Overlay;
-using HyperToken.Overlay.Handlers;
-using HyperToken.Overlay.Log;
 using HyperToken.Overlay.Wire.Messages;
 using HyperToken.Simulation.Checking;
 using HyperToken.Simulation.Services;

@@ -1,5 +1,5 @@
+using HyperToken.Messaging.Log;
 using HyperToken.Overlay;
-using HyperToken.Overlay.Log;
 using HyperToken.Simulation.Checking;
 using HyperToken.Simulation.Engine;
 using HyperToken.Simulation.Services;

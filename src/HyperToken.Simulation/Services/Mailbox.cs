@@ -1,5 +1,5 @@
+using HyperToken.Messaging.Wiring;
 using HyperToken.Overlay;
-using HyperToken.Overlay.Wiring;
 
 namespace HyperToken.Simulation.Services;
 

@@ -1,9 +1,10 @@
 using System.Buffers.Binary;
+using HyperToken.Messaging.Log;
+using HyperToken.Messaging.Topics;
+using HyperToken.Messaging.Wiring;
 using HyperToken.Overlay;
 using HyperToken.Overlay.Broadcast;
-using HyperToken.Overlay.Log;
 using HyperToken.Overlay.Topics;
-using HyperToken.Overlay.Wiring;
 using HyperToken.Simulation.Checking;
 
 namespace HyperToken.Simulation.Services;

@@ -1,13 +1,13 @@
+using HyperToken.Messaging.Log;
+using HyperToken.Messaging.Parts;
+using HyperToken.Messaging.Topics;
+using HyperToken.Messaging.Wiring;
 using HyperToken.Overlay;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Broadcast.Repair;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.LifeCycle;
-using HyperToken.Overlay.Log;
-using HyperToken.Overlay.Parts;
-using HyperToken.Overlay.Topics;
 using HyperToken.Overlay.Wire;
-using HyperToken.Overlay.Wiring;
 
 namespace HyperToken.Simulation.Services;
 

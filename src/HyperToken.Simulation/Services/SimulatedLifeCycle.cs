@@ -1,6 +1,6 @@
+using HyperToken.Messaging.Log;
 using HyperToken.Overlay;
 using HyperToken.Overlay.LifeCycle;
-using HyperToken.Overlay.Log;
 
 namespace HyperToken.Simulation.Services;
 

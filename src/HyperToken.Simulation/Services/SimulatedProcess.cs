@@ -1,11 +1,11 @@
+using HyperToken.Messaging.Log;
+using HyperToken.Messaging.Wiring;
 using HyperToken.Overlay;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Broadcast.Repair;
 using HyperToken.Overlay.Identity;
-using HyperToken.Overlay.Log;
 using HyperToken.Overlay.Peer;
 using HyperToken.Overlay.Wire;
-using HyperToken.Overlay.Wiring;
 using HyperToken.Simulation.Checking;
 
 namespace HyperToken.Simulation.Services;

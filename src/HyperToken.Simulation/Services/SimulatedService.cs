@@ -1,6 +1,6 @@
+using HyperToken.Messaging.Log;
 using HyperToken.Overlay;
 using HyperToken.Overlay.Identity;
-using HyperToken.Overlay.Log;
 using HyperToken.Overlay.Peer;
 using HyperToken.Overlay.Wire;
 using HyperToken.Simulation.Checking;

@@ -1,5 +1,5 @@
-using HyperToken.Overlay.Handlers;
-using HyperToken.Overlay.Log;
+using HyperToken.Messaging.Handlers;
+using HyperToken.Messaging.Log;
 using HyperToken.Simulation.Checking;
 
 namespace HyperToken.Simulation.Services;

@@ -1,8 +1,8 @@
+using HyperToken.Messaging.Handlers;
+using HyperToken.Messaging.Log;
+using HyperToken.Messaging.Topics;
+using HyperToken.Messaging.Wiring;
 using HyperToken.Overlay;
-using HyperToken.Overlay.Handlers;
-using HyperToken.Overlay.Log;
-using HyperToken.Overlay.Topics;
-using HyperToken.Overlay.Wiring;
 using HyperToken.Simulation.Checking;
 
 namespace HyperToken.Simulation.Services;

@@ -3,7 +3,7 @@ using Akka.Actor;
 using Akka.Configuration;
 using HyperToken.Clustering.Hosting;
 using HyperToken.Configuration;
-using HyperToken.Overlay.Log;
+using HyperToken.Messaging.Log;
 using Microsoft.Extensions.Configuration;
 
 namespace HyperToken.Clustering.Tests.Hosts;

@@ -1,4 +1,4 @@
-using HyperToken.Overlay.Log;
+using HyperToken.Messaging.Log;
 
 namespace HyperToken.Sqlite.Tests;
 

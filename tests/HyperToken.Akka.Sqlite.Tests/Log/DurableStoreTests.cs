@@ -1,9 +1,9 @@
 using System.Text;
 using System.Threading.Channels;
+using HyperToken.Messaging.Log;
 using HyperToken.Overlay;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Identity;
-using HyperToken.Overlay.Log;
 
 namespace HyperToken.Sqlite.Tests;
 

@@ -2,7 +2,7 @@ using System.Runtime.CompilerServices;
 using System.Threading.Channels;
 using Akka.Actor;
 using HyperToken.Log;
-using HyperToken.Overlay.Log;
+using HyperToken.Messaging.Log;
 using HyperToken.Peers;
 using HyperToken.Storage;
 using HyperToken.Topics;

@@ -1,5 +1,5 @@
+using HyperToken.Messaging.Log;
 using HyperToken.Overlay;
-using HyperToken.Overlay.Log;
 using HyperToken.Storage;
 using Microsoft.Data.Sqlite;
 

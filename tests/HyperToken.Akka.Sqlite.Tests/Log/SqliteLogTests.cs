@@ -1,7 +1,7 @@
+using HyperToken.Messaging.Log;
 using HyperToken.Overlay;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Identity;
-using HyperToken.Overlay.Log;
 
 namespace HyperToken.Sqlite.Tests;
 

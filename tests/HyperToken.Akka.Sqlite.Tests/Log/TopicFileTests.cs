@@ -1,6 +1,6 @@
 using System.Threading.Channels;
 using Akka.Actor;
-using HyperToken.Overlay.Topics;
+using HyperToken.Messaging.Topics;
 using HyperToken.Topics;
 
 namespace HyperToken.Sqlite.Tests;

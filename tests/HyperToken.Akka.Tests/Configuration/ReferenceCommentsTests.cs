@@ -1,7 +1,7 @@
 using System.Text.RegularExpressions;
 using Akka.Configuration;
 using HyperToken.Configuration;
-using HyperToken.Overlay.Log;
+using HyperToken.Messaging.Log;
 using HyperToken.Overlay.Strategy;
 using HyperToken.Overlay.Supernode;
 

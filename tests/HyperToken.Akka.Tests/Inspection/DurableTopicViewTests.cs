@@ -1,7 +1,7 @@
 using HyperToken.Inspection;
+using HyperToken.Messaging.Log;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Identity;
-using HyperToken.Overlay.Log;
 using HyperToken.Overlay.Status;
 
 namespace HyperToken.Tests.Inspection;

@@ -1,5 +1,5 @@
 using HyperToken.Inspection;
-using HyperToken.Overlay.Log;
+using HyperToken.Overlay.Status;
 
 namespace HyperToken.Tests.Inspection;
 

@@ -1,5 +1,6 @@
+using HyperToken.Messaging.Log;
 using HyperToken.Metrics;
-using HyperToken.Overlay.Log;
+using HyperToken.Overlay.Status;
 using HyperToken.Topics;
 
 namespace HyperToken.Tests.Metrics;

@@ -1,6 +1,7 @@
 using Akka.Actor;
 using Akka.TestKit;
 using HyperToken.Components;
+using HyperToken.Messaging.Topics;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Topics;

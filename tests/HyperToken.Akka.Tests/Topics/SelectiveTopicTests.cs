@@ -2,7 +2,7 @@ using Akka.Actor;
 using HyperToken.Components;
 using HyperToken.Configuration;
 using HyperToken.Inspection;
-using HyperToken.Overlay.Wiring;
+using HyperToken.Messaging.Wiring;
 using HyperToken.Topics;
 
 namespace HyperToken.Tests.Topics;

@@ -1,7 +1,6 @@
 using FsCheck.Xunit;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Identity;
-using HyperToken.Overlay.Log;
 using HyperToken.Overlay.Status;
 using HyperToken.Overlay.Tests.Support;
 

@@ -1,7 +1,7 @@
 using FsCheck.Xunit;
 using Google.Protobuf;
-using HyperToken.Overlay.Payloads;
 using HyperToken.Overlay.Tests.Support;
+using HyperToken.Overlay.Topics;
 using HyperToken.Overlay.Wire;
 using HyperToken.Overlay.Wire.Messages;
 

@@ -1,7 +1,7 @@
 using System.Collections.ObjectModel;
+using HyperToken.Messaging.Log;
 using HyperToken.Overlay;
 using HyperToken.Overlay.Broadcast;
-using HyperToken.Overlay.Log;
 using Microsoft.Data.Sqlite;
 
 namespace HyperToken.Sqlite;

@@ -1,6 +1,6 @@
 using System.Text.RegularExpressions;
-using HyperToken.Overlay.Log;
-using HyperToken.Overlay.Payloads;
+using HyperToken.Overlay.Status;
+using HyperToken.Overlay.Topics;
 
 namespace HyperToken.Inspection;
 

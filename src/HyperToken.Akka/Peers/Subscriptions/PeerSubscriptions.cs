@@ -1,9 +1,9 @@
 using Akka.Actor;
 using HyperToken.Handlers;
+using HyperToken.Messaging.Handlers;
+using HyperToken.Messaging.Log;
+using HyperToken.Messaging.Topics;
 using HyperToken.Overlay.Broadcast;
-using HyperToken.Overlay.Handlers;
-using HyperToken.Overlay.Log;
-using HyperToken.Overlay.Topics;
 
 namespace HyperToken.Peers;
 

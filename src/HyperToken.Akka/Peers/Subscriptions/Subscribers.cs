@@ -1,6 +1,6 @@
 using Akka.Actor;
+using HyperToken.Messaging.Log;
 using HyperToken.Overlay.Broadcast;
-using HyperToken.Overlay.Log;
 using HyperToken.Overlay.Peer;
 using HyperToken.Overlay.Relaying;
 using HyperToken.Overlay.Status;

@@ -2,7 +2,6 @@ using System.Diagnostics;
 using Akka.Actor;
 using Akka.Serialization;
 using HyperToken.Metrics;
-using HyperToken.Overlay.Payloads;
 using HyperToken.Overlay.Topics;
 using HyperToken.Peers;
 using Serialization = Akka.Serialization.Serialization;

@@ -2,7 +2,6 @@ using FsCheck.Xunit;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Broadcast.Repair;
 using HyperToken.Overlay.Identity;
-using HyperToken.Overlay.Log;
 using HyperToken.Overlay.Tests.Support;
 
 namespace HyperToken.Overlay.Tests.Broadcast.Repair;

@@ -1,0 +1,166 @@
+using System.Buffers;
+using HyperToken.Overlay.Wire.Messages;
+
+namespace HyperToken.Messaging.Log;
+
+/// <summary>
+/// Carries new messages from their publisher to the replicas, and to other nodes that read the topic. Each receiver has one page in flight,
+/// so pages grow with the load. A receiver that falls behind or misses a page fetches the messages later.
+/// </summary>
+internal sealed class AppendExchange(
+    LogContext context, StreamCatalog catalog, LocalLog local, DurableMembers members, DurableStorage storage, LogRequests requests)
+{
+    private static readonly TimeSpan RetryAfter = TimeSpan.FromMilliseconds(100);
+
+    /// <summary>Sends the next pages of this node's stream. Returns false if no receiver waits for anything.</summary>
+    /// <param name="stream">This node's stream.</param>
+    /// <param name="numbered">Its last message. Readers get only accepted messages, because the others may be lost.</param>
+    public bool Send(DurableStream stream, ulong numbered)
+    {
+        var isBusy = false;
+        foreach (var member in members.Listed)
+        {
+            var (copy, isReplica) = (member.CopyOf(stream.Topic), stream.Topic.OtherReplicas.Contains(member));
+            var (progress, last) = (copy.Appends, isReplica ? numbered : stream.Last);
+            if (progress.Next == 0 || !member.IsResponsive || !(isReplica || copy.Role.IsReading))
+                progress.SkipTo(stream.Last + 1);
+            if (progress.Next > last || !member.IsResponsive)
+                continue;
+            isBusy = true;
+            if (!progress.IsInFlight && members.MaySendTo(member) && context.IsDueElseSchedule(progress.RetryAt))
+                Send(member, stream, last, isReplica);
+        }
+
+        return isBusy;
+    }
+
+    public void OnAppend(DurableMember from, DurableTopic topic, LogMessage request)
+    {
+        var append = request.Append;
+
+        // An expelled node must not find anybody who makes its messages count as accepted.
+        if (!from.IsListed || (append.IsToKeep && !topic.TakesCopies) || Read(append, from.CopyOf(topic)) is not { } entries)
+        {
+            Answer(isTaken: false);
+            return;
+        }
+
+        var stream = catalog.GetDurable(append.Stream.ToStreamId(), topic.Name);
+        stream.Publisher = from.Peer.Contact.Id;
+        foreach (var entry in entries)
+        {
+            stream.Arrivals.Add(entry.Last - entry.First + 1, context.Now);
+            stream.FirstAt = Instant.Min(stream.FirstAt, entry.At);
+            local.AddDurable(stream, entry, isToKeep: append.IsToKeep);
+        }
+
+        storage.AfterCommit(failure =>
+        {
+            if (failure is null && entries is [.., var last])
+                catalog.Extend(stream, new TimestampedSequence(last.Last, last.At), context.Now + context.Settings.RememberStreamsFor);
+            Answer(isTaken: failure is null);
+        });
+
+        void Answer(bool isTaken) => requests.Answer(from.Peer, request, new LogMessage { Appended = isTaken });
+    }
+
+    private void Send(DurableMember to, DurableStream stream, ulong last, bool isToKeep)
+    {
+        var progress = to.CopyOf(stream.Topic).Appends;
+        var pageBytes = context.MaxPageBytes / 2 >> to.Peer.PageHalvings;
+        var entries = progress.Partial is var (partial, _)
+            ? [partial]
+            : local.Read(stream, progress.Next, pageBytes).FindAll(entry => entry.Last <= last);
+        if (entries.Count == 0)
+        {
+            OnFailed(progress, stream);
+            return;
+        }
+
+        var (offset, sentAt) = (progress.Partial?.Offset ?? 0, context.Now);
+        var page = PageSender.Fill(entries, offset, pageBytes, context);
+        var append =
+            new Append { Topic = stream.Topic.Name, Stream = stream.Id.ToBytes(), IsToKeep = isToKeep, Page = page, Offset = offset };
+        progress.IsInFlight = true;
+        members.Ask(to, new LogMessage { Append = append }, answer =>
+        {
+            progress.IsInFlight = false;
+            to.Peer.AdaptPageSize(context.Now - sentAt);
+            if (answer?.Appended != true)
+                OnFailed(progress, stream);
+            else if (page.Rest > 0)
+                progress.Partial = (entries[0], offset + (uint)page.Entries[0].Content.Length);
+            else
+                progress.OnTaken(entries[0].First, entries[page.Entries.Count - 1].Last, isToKeep);
+        });
+    }
+
+    private void OnFailed(AppendProgress progress, DurableStream stream)
+    {
+        progress.SkipTo(stream.Last + 1);
+        context.WakeAt(progress.RetryAt = context.Now + RetryAfter);
+    }
+
+    /// <summary>Returns the entries that a page completes, or null if it does not follow the last one or is malformed.</summary>
+    private List<LogEntry>? Read(Append append, RemoteCopy copy)
+    {
+        var (page, partial) = (append.Page, append.Offset > 0 ? copy.PartialEntry : null);
+        copy.PartialEntry = null;
+        if (append.Offset != (partial?.WrittenCount ?? 0) || (long)append.Offset + page.Rest > context.MaxEntryBytes)
+            return null;
+        if (page.Rest > 0 || partial is not null)
+            (partial ??= new ArrayBufferWriter<byte>()).Write(page.Entries[0].Content.Span);
+        if (page.Rest > 0)
+        {
+            copy.PartialEntry = partial;
+            return [];
+        }
+
+        var entries = new List<LogEntry>();
+        foreach (var received in page.Entries)
+        {
+            var bytes = partial?.WrittenSpan.ToArray() ?? received.Content.Memory;
+            var entry = new LogEntry(append.Stream.ToStreamId(), First: 0, Last: 0, context.TimeOf(received.Age), bytes, IsChunked: false);
+            if (entry.DecodeMessages() is not { } messages
+                || messages.Any(message => message.Payload.Length > context.PeerSettings.Broadcast.MaxPayloadBytes))
+            {
+                context.Counters.Refused++;
+                context.Warn(
+                    nameof(AppendExchange), $"A message of '{append.Topic}' is damaged, or exceeds hypertoken.broadcast.max-payload.");
+                return null;
+            }
+
+            entries.Add(entry with { First = messages[0].Sequence, Last = messages[^1].Sequence });
+        }
+
+        return entries;
+    }
+}
+
+/// <summary>How far one member has this node's stream.</summary>
+internal sealed class AppendProgress
+{
+    /// <summary>The next message to send, or 0 before the first.</summary>
+    public ulong Next { get; private set; }
+
+    /// <summary>The latest run of messages that the member has committed.</summary>
+    public (ulong First, ulong Last) Kept { get; private set; }
+
+    /// <summary>An entry that is longer than a page, and how much of it the member has.</summary>
+    public (LogEntry Entry, uint Offset)? Partial { get; set; }
+
+    public bool IsInFlight { get; set; }
+
+    public Instant RetryAt { get; set; }
+
+    public bool HasKept(ulong number) => Kept.First <= number && number <= Kept.Last;
+
+    public void SkipTo(ulong number) => (Next, Partial) = (Math.Max(Next, number), null);
+
+    public void OnTaken(ulong first, ulong last, bool isKept)
+    {
+        SkipTo(last + 1);
+        if (isKept)
+            Kept = (first == Kept.Last + 1 ? Kept.First : first, last);
+    }
+}

@@ -1,0 +1,146 @@
+using HyperToken.Overlay.Broadcast;
+using HyperToken.Overlay.Status;
+
+namespace HyperToken.Messaging.Log;
+
+/// <summary>A durable topic, as one node knows it. The topics of one declared pattern count as one.</summary>
+internal sealed class DurableTopic(DurableDeclaration declaration)
+{
+    private ulong _version;
+
+    public DurableDeclaration Declaration { get; set; } = declaration;
+
+    public string Name => Declaration.Name;
+
+    /// <summary>
+    /// False if this node only knows the topic from other members, or from its file. It then broadcasts what it publishes.
+    /// </summary>
+    public bool IsDeclared { get; init; }
+
+    /// <summary>Whether all members have declared the topic at some time. Until then it is broadcast.</summary>
+    public bool IsActive { get; set; }
+
+    public HashSet<DurableStream> Streams { get; } = [];
+
+    /// <summary>The cursors of its subscriptions, on whatever nodes those run.</summary>
+    public CursorCopy[] Cursors { get; set; } = [];
+
+    public bool IsReplica { get; set; }
+
+    /// <summary>Whether this node would be a replica if all members responded, and all files worked.</summary>
+    public bool IsRegularReplica { get; set; }
+
+    /// <summary>Whether this node drains, and enough others stay that publishers do not need its copy.</summary>
+    public bool HasResigned { get; set; }
+
+    /// <summary>The other replicas. The next member in rank stands in for one that does not respond.</summary>
+    public DurableMember[] OtherReplicas { get; set; } = [];
+
+    public bool HasOtherReplicaWithFile => Array.Exists(OtherReplicas, static member => member.Profile?.HasFile == true);
+
+    /// <summary>The time at which the set of replicas last changed.</summary>
+    public Instant ReplicasSince { get; set; }
+
+    /// <summary>Whether this node runs a named subscription to the topic, or dispatches one of its groups.</summary>
+    public bool IsRead { get; set; }
+
+    /// <summary>The size of this node's copy.</summary>
+    public long Bytes { get; set; }
+
+    public long UncommittedBytes { get; set; }
+
+    /// <summary>Own messages that wait for their copies. If they counted, two replicas could wait for each other for good.</summary>
+    public long UnacceptedBytes { get; set; }
+
+    /// <summary>The budget that is in effect on this node.</summary>
+    public long KeepBytes { get; set; }
+
+    /// <summary>Whether confirmed messages have to make room.</summary>
+    public bool IsNearlyFull => Bytes > KeepBytes - (KeepBytes / 8);
+
+    /// <summary>
+    /// Whether this node takes further copies. It exceeds its budget for messages that were numbered before it became full.
+    /// </summary>
+    public bool TakesCopies => Overflow + UncommittedBytes - UnacceptedBytes < 0;
+
+    /// <summary>The bytes beyond the limit of <see cref="TakesCopies"/>. They come from this node's own publisher.</summary>
+    public long Overflow => Bytes - KeepBytes - (KeepBytes / 2);
+
+    /// <summary>Whether this node is a replica that has yet to fetch unconfirmed messages, and has to keep room for them.</summary>
+    public bool LacksBacklog { get; set; }
+
+    /// <inheritdoc cref="DurableTopicReport.FullBecause"/>
+    public string FullBecause { get; set; } = "";
+
+    /// <summary>Whether this node has no file, and another member has one.</summary>
+    public bool IsBesideFiles { get; set; }
+
+    /// <summary>Whether some subscription reads all its topics. If not, a confirmed message may only have been passed over.</summary>
+    public bool IsWhollyRead { get; set; }
+
+    /// <summary>Whether this node leaves confirmed messages to the files.</summary>
+    public bool KeepsOnlyBacklog => IsBesideFiles && IsWhollyRead;
+
+    /// <summary>Whether something has happened that should not wait for the log's next tick.</summary>
+    public bool NeedsReview { get; set; }
+
+    /// <summary>
+    /// Returns the replicas that must have a message before this node may give it up. One that is full does not count while enough others
+    /// have room, as when it has no file.
+    /// </summary>
+    public DurableMember[] Needed(IEnumerable<DurableMember> replicas)
+    {
+        DurableMember[] all = [.. replicas];
+        var withRoom = Array.FindAll(all, member => !member.CopyOf(this).IsFull);
+        return withRoom.Length >= Declaration.Copies ? withRoom : all;
+    }
+
+    /// <summary>Puts a stream into the next inventories.</summary>
+    public void Announce(DurableStream stream) => stream.InventoryVersion = ++_version;
+}
+
+/// <summary>
+/// The messages that one process has published to a durable topic. A publisher's <c>Last</c> is its last accepted message.
+/// </summary>
+internal sealed class DurableStream(StreamId id, DurableTopic topic) : LogStream(id)
+{
+    public DurableTopic Topic => topic;
+
+    /// <summary>The messages in this node's store.</summary>
+    public RangeSet Held { get; set; } = new();
+
+    public long Bytes { get; set; }
+
+    /// <summary>The messages that all subscriptions have finished with; none while there is no subscription.</summary>
+    public RangeSet Confirmed { get; set; } = new();
+
+    /// <summary>Confirmed messages that some replica has deleted. Nobody copies them again, and new subscriptions skip them.</summary>
+    public RangeSet Released { get; set; } = new();
+
+    /// <summary>Messages of a pattern that all subscriptions have passed over. They wait for a subscription to their own topic.</summary>
+    public RangeSet Unclaimed { get; set; } = new();
+
+    /// <summary>The messages of which this node, as a replica, needs no further copy.</summary>
+    public RangeSet Settled => Held.Union(topic.KeepsOnlyBacklog ? Released.Union(Confirmed) : Released);
+
+    /// <summary>The values of <c>Last</c> at the latest three ticks, newest first. Later messages may simply be on their way.</summary>
+    public (ulong One, ulong Two, ulong Three) LastAtTicks { get; set; }
+
+    /// <summary>The last message that existed when this node became a replica. No publisher sends it these.</summary>
+    public ulong LastBeforeReplica { get; set; }
+
+    /// <summary>The last message that a replica should have by now.</summary>
+    public ulong Due => Math.Max(LastBeforeReplica, LastAtTicks.Three);
+
+    /// <summary>The value of <c>Last</c> when this node began to drain.</summary>
+    public ulong LastAtDrain { get; set; }
+
+    /// <summary>Caches the time of the oldest unconfirmed message, which costs a read.</summary>
+    public TimestampedSequence OldestUnconfirmed { get; set; }
+
+    /// <summary>Orders the changes of the topic's streams; 0 if this node has nothing to say about this one.</summary>
+    public ulong InventoryVersion { get; set; }
+
+    /// <summary>Returns those of some messages that a subscription may still need.</summary>
+    public RangeSet Unconfirmed(RangeSet messages) => messages.Except(topic.IsWhollyRead ? Confirmed.Union(Released) : Released);
+}

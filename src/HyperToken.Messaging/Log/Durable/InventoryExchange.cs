@@ -1,0 +1,147 @@
+using HyperToken.Overlay.Identity;
+using HyperToken.Overlay.Wire;
+using HyperToken.Overlay.Wire.Messages;
+
+namespace HyperToken.Messaging.Log;
+
+/// <summary>
+/// Tells replicas and readers which messages of a durable topic this node holds, and all members which role it has. Only changes are sent,
+/// so an idle topic costs nothing.
+/// </summary>
+internal sealed class InventoryExchange(
+    LogContext context, StreamCatalog catalog, DurableMembers members, DurableStorage storage, DurableHolding holding, LogRequests requests)
+{
+    private readonly Dictionary<DurableTopic, uint> _lacking = [];
+
+    public static StreamCopy Describe(DurableStream stream, RangeSet held, LogContext context) =>
+        new() { Head = HeadExchange.HeadOf(stream, context), Held = { held.Bounds }, Released = { stream.Released.Bounds } };
+
+    /// <summary>Sends the inventories that are due. Changes of streams wait for a tick, because they never stop under load.</summary>
+    public void Send(DurableTopic topic, bool isTick)
+    {
+        // A node keeps asking for receipts, until it may delete its copies.
+        var needsReceipts = !topic.IsReplica || topic is { IsBesideFiles: true, TakesCopies: false };
+        foreach (var stream in isTick && needsReceipts ? topic.Streams.Where(each => !each.Held.IsEmpty) : [])
+            topic.Announce(stream);
+
+        var role = new TopicRole
+        {
+            IsReplica = topic.IsReplica,
+            IsReading = topic.IsRead,
+            FullBecause = topic.FullBecause,
+            IsCounting = holding.AwaitsInventories(topic) || topic is { LacksBacklog: true, Bytes: 0 },
+            Lacking = LackingOf(topic, isTick),
+        };
+        foreach (var member in members.Listed.Where(each => each.IsResponsive))
+        {
+            var copy = member.CopyOf(topic);
+            var wantsStreams = copy.Role.IsReplica || copy.Role.IsReading || topic.OtherReplicas.Contains(member);
+            var isDue = !role.Equals(copy.Sent.Role)
+                || (wantsStreams && (!copy.Sent.IsComplete || (isTick && ChangedFor(copy, topic).Any())));
+            if (isDue && !copy.AwaitsReceipt && members.MaySendTo(member))
+                Send(member, topic, role, wantsStreams);
+            else if (isDue && !copy.AwaitsReceipt)
+                (copy.Sent, topic.NeedsReview) = (copy.Sent with { IsComplete = false }, true);
+        }
+    }
+
+    public void OnInventory(DurableMember from, DurableTopic topic, LogMessage request)
+    {
+        var (inventory, copy, receipt) = (request.Inventory, from.CopyOf(topic), new InventoryReceipt());
+        if ((inventory.Role.IsReading && !copy.Role.IsReading) || (inventory.Role.IsReplica && !copy.Role.IsReplica))
+            (copy.Sent, topic.NeedsReview) = (copy.Sent with { Version = 0, IsComplete = false }, true);
+        (copy.Role, copy.HasListedAll) = (inventory.Role, copy.HasListedAll || inventory.IsComplete);
+
+        // A node with a file never relies on one without while both are replicas, so it may vouch for that one's overflow too.
+        var givesReceipts = topic.IsReplica && (!copy.Role.IsReplica || (copy.IsFull && storage.IsFile && !from.Profile!.HasFile));
+        foreach (var theirs in inventory.Streams)
+        {
+            if (Merge(topic, theirs, copy) is { } stream && givesReceipts)
+            {
+                var settled = copy.Held[stream].Intersect(stream.Settled).Bounds.Take(theirs.Held.Count + LogFrame.MaxGaps);
+                receipt.Settled.Add(new NumberList { Stream = theirs.Head.Stream, Numbers = { settled } });
+            }
+        }
+
+        topic.NeedsReview |= inventory.IsComplete && !copy.HasListedToReplica;
+        copy.HasListedToReplica |= inventory.IsComplete;
+        requests.Answer(from.Peer, request, new LogMessage { Receipt = receipt });
+    }
+
+    private static IEnumerable<DurableStream> ChangedFor(RemoteCopy copy, DurableTopic topic) =>
+        topic.Streams.Where(stream => stream.InventoryVersion > copy.Sent.Version && stream.Last > 0);
+
+    /// <summary>Every change of the role costs a request to each member, so a count that is falling waits for a tick.</summary>
+    private uint LackingOf(DurableTopic topic, bool isTick)
+    {
+        if (isTick || _lacking.GetValueOrDefault(topic) == 0)
+            _lacking[topic] = uint.CreateSaturating(holding.LackingOf(topic));
+        return _lacking[topic];
+    }
+
+    private void Send(DurableMember to, DurableTopic topic, TopicRole role, bool withStreams)
+    {
+        var (copy, replicas) = (to.CopyOf(topic), topic.OtherReplicas);
+        var inventory = new Inventory { Topic = topic.Name, Role = role, IsComplete = withStreams };
+        var (before, version, bytes) = (copy.Sent, copy.Sent.Version, 0);
+        foreach (var stream in ChangedFor(copy, topic).Where(_ => withStreams).OrderBy(each => each.InventoryVersion))
+        {
+            if (bytes > context.MaxPageBytes / 8)
+            {
+                inventory.IsComplete = false;
+                break;
+            }
+
+            inventory.Streams.Add(Describe(stream, stream.Held.Between(1, stream.Last), context));
+            (version, bytes) = (stream.InventoryVersion, bytes + inventory.Streams[^1].CalculateSize());
+        }
+
+        (copy.Sent, copy.AwaitsReceipt) = ((role, version, inventory.IsComplete), true);
+        members.Ask(to, new LogMessage { Inventory = inventory }, answer =>
+        {
+            copy.AwaitsReceipt = false;
+            if (answer?.Receipt is not { } receipt)
+            {
+                // It is unknown which role the member has heard last.
+                copy.Sent = (null, Math.Min(copy.Sent.Version, before.Version), IsComplete: false);
+                return;
+            }
+
+            // Two nodes must not both delete a copy because the other one has it. So a receipt counts only if its sender is a replica in
+            // its own view, and this node has been none from before its request until it deletes.
+            topic.NeedsReview = true;
+            foreach (var settled in replicas == topic.OtherReplicas && replicas.Contains(to) ? receipt.Settled : [])
+            {
+                if (catalog.Find(settled.Stream.ToStreamId()) is DurableStream stream)
+                    copy.Settled[stream] = RangeSet.Of(settled.Numbers);
+            }
+        });
+    }
+
+    private DurableStream? Merge(DurableTopic topic, StreamCopy theirs, RemoteCopy copy)
+    {
+        var (head, released) = (theirs.Head, RangeSet.Of(theirs.Released));
+        var rememberFor = TimeSpan.FromMicroseconds(Math.Min(head.RememberFor, context.Settings.RememberStreamsFor.TotalMicroseconds));
+
+        // This node may have just forgotten the stream, and its subscriptions would take it for one that they have missed.
+        if (catalog.Find(head.Stream.ToStreamId()) is null && theirs.Held.Count == 0
+            && (rememberFor < DurablePublisher.MaxIdleTime || (DurableRetention.IsCrowded(topic) && released.Contains(1, head.Last))))
+            return null;
+
+        var stream = catalog.GetDurable(head.Stream.ToStreamId(), topic.Name);
+        if (topic.IsReplica && !released.Except(stream.Released).IsEmpty)
+            storage.Save(stream);
+        (copy.Held[stream], stream.Released) = (RangeSet.Of(theirs.Held), stream.Released.Union(released));
+        if (!copy.HasListedToReplica)
+            stream.LastBeforeReplica = Math.Max(stream.LastBeforeReplica, head.Last);
+
+        stream.Publisher ??= head.Publisher.IsEmpty ? null : new PeerId(head.Publisher.Span);
+        stream.FirstAt = Instant.Min(stream.FirstAt, context.TimeOf(head.FirstAge));
+
+        // Only acknowledgements move the end of this node's own stream.
+        if (!stream.IsOwn)
+            catalog.Extend(stream, new TimestampedSequence(head.Last, context.TimeOf(head.LastAge)), context.Now + rememberFor);
+        catalog.Changed?.Invoke(stream);
+        return stream;
+    }
+}

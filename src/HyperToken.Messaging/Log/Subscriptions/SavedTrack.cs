@@ -1,0 +1,145 @@
+using HyperToken.Overlay.Status;
+using HyperToken.Overlay.Wire.Messages;
+
+namespace HyperToken.Messaging.Log;
+
+/// <summary>Writes a <see cref="Track"/>, a reader's progress in one stream, into a cursor, and reads it back.</summary>
+/// <remarks>
+/// The position lies before the oldest message that is unconfirmed or parked, and ranges say which later ones are confirmed or unreadable.
+/// An earlier release ignores these ranges, so it redelivers those messages, and skips none.
+/// </remarks>
+internal static class SavedTrack
+{
+    /// <summary>The ranges of a cursor that its keepers consider when they decide what to retain.</summary>
+    private const int MaxPlainRanges = DeliveryWindow.MaxOpen + DeliveryWindow.MaxParked;
+
+    /// <param name="track">The track.</param>
+    /// <param name="unconfirmed">Its messages that are unconfirmed or parked.</param>
+    public static CursorStream Of(Track track, IReadOnlyList<Delivery> unconfirmed)
+    {
+        var confirmed = track.ConfirmedAhead.Union(track.Unreadable);
+        confirmed.Add(1, track.Position.LastRead);
+        confirmed.Remove(track.Deferred);
+        foreach (var delivery in unconfirmed)
+            confirmed.Remove(delivery.Message.Sequence, delivery.Message.Sequence);
+
+        var position = unconfirmed.Select(delivery => delivery.PositionBefore).Append(track.Position).MinBy(each => each.Next);
+        if (track.Deferred.First < position.Next)
+            position = new Position(track.Deferred.First - 1, LastSkipped: 0);
+
+        confirmed.Remove(1, position.Next - 1);
+        if (confirmed.First == position.Next)
+        {
+            position = new Position(confirmed.Ranges[0].Last, LastSkipped: 0);
+            confirmed.Remove(1, position.LastRead);
+        }
+
+        var failures = unconfirmed.Where(each => (each.FailureIfCrashed ?? each.Failure) is not null)
+            .Select(each => Write(each.Message.Sequence, each.FailureIfCrashed ?? each.Failure!))
+            .Concat(track.RestoredFailures.Where(each => each.Key >= track.Next || track.Deferred.Contains(each.Key, each.Key))
+                .Select(each => Write(each.Key, each.Value)));
+        return new CursorStream
+        {
+            Stream = track.Stream.Id.ToBytes(),
+            Read = position.LastRead,
+            Skipped = position.LastSkipped,
+            Lease = track.Lease.RequestedUpTo,
+            IsSigned = track.Stream.IsSigned == true,
+            Start = track.StartsAfter,
+            AwaitsEnd = track.AwaitsEnd,
+            DurableTopic = (track.Stream as DurableStream)?.Topic.Name ?? "",
+            Done = { confirmed.Bounds },
+            Unreadable = { track.Unreadable.Bounds },
+            Failures = { failures },
+            LastSuspect = unconfirmed.Where(each => each.WasInFlightAtCrash).Select(each => each.Message.Sequence)
+                .Append(track.LeaseAtCrash >= track.Next ? track.LeaseAtCrash : 0).Max(),
+        };
+    }
+
+    /// <summary>
+    /// Packs the ranges beyond <see cref="MaxPlainRanges"/>, which only deferred messages cause, into two or three bytes each. A cursor
+    /// names those messages and not their keys, because the release that fixes the handler may compute other keys.
+    /// </summary>
+    public static void Pack(Cursor cursor, int maxPackedRanges)
+    {
+        var total = cursor.Streams.Sum(saved => (long)saved.Done.Count / 2);
+        foreach (var saved in total > MaxPlainRanges ? cursor.Streams : [])
+        {
+            var bounds = saved.Done.ToArray();
+            var plain = ShareOf(MaxPlainRanges);
+            saved.Done.Clear();
+            saved.Done.Add(bounds[..plain]);
+            for (var (i, end) = (plain, ShareOf(MaxPlainRanges + maxPackedRanges)); i < end; i++)
+                saved.DoneSteps.Add(bounds[i] - bounds[i - 1]);
+
+            int ShareOf(long ranges) => (int)Math.Min(bounds.Length, 2 * (1 + (bounds.Length / 2 * ranges / total)));
+        }
+    }
+
+    /// <summary>Returns the first and the last number of each range that <see cref="Pack"/> has packed.</summary>
+    public static IEnumerable<ulong> PackedBoundsOf(CursorStream saved)
+    {
+        var bound = saved.Done.LastOrDefault();
+        foreach (var step in saved.DoneSteps)
+            yield return bound += step;
+    }
+
+    /// <param name="track">A track that has not read anything yet.</param>
+    /// <param name="saved">Its part of a cursor.</param>
+    /// <param name="cursor">That cursor.</param>
+    public static void Restore(Track track, CursorStream saved, Cursor cursor)
+    {
+        track.Seek(new Position(saved.Read, saved.Skipped));
+
+        // An earlier release does not record where the subscription began, so it may have skipped everything up to its position.
+        (track.StartsAfter, track.AwaitsEnd) = (cursor.HasStarts ? saved.Start : track.Position.Next - 1, saved.AwaitsEnd);
+        track.ConfirmedAhead = ConfirmedAheadOf(saved).Union(RangeSet.Of(PackedBoundsOf(saved)));
+        (track.Unreadable, track.LeaseAtCrash) = (RangeSet.Of(saved.Unreadable), cursor.IsRunning ? saved.Lease : saved.LastSuspect);
+        track.Lease.Use(saved.Lease);
+        foreach (var failure in saved.Failures)
+            track.RestoredFailures[failure.Number] = Read(failure);
+
+        track.ReadAgain(track.Unreadable);
+    }
+
+    /// <summary>Returns the messages that a subscription needs no more: none if its cursor does not know the stream.</summary>
+    public static RangeSet FinishedOf(CursorStream? saved)
+    {
+        if (saved is null)
+            return new RangeSet();
+        var finished = ConfirmedAheadOf(saved);
+        finished.Add(1, new Position(saved.Read, saved.Skipped).Next - 1);
+        return saved.Unreadable.Count == 0 ? finished : finished.Except(RangeSet.Of(saved.Unreadable));
+    }
+
+    /// <summary>Returns the messages beyond the position that the subscription has finished with.</summary>
+    private static RangeSet ConfirmedAheadOf(CursorStream saved)
+    {
+        var confirmed = RangeSet.Of(saved.Done);
+
+        // An earlier release saves a single range in these two fields. They are 0 otherwise, which adds nothing.
+        confirmed.Add(saved.ResumeAfter + 1, saved.ResumeTo);
+        return confirmed;
+    }
+
+    private static CursorFailure Write(ulong number, Failure failure) => new()
+    {
+        Number = number,
+        Id = failure.Id,
+        Attempts = failure.Attempts,
+        Cause = failure.Cause,
+        At = failure.At.Micros,
+        PauseMillis = (uint)failure.RetryDelay.TotalMilliseconds,
+        IsParked = failure.IsParked,
+        Crashes = (uint)failure.Crashes,
+        MayBeOutage = failure.MayBeOutage,
+    };
+
+    private static Failure Read(CursorFailure saved) =>
+        new(saved.Id, saved.Attempts, saved.Cause, new Instant(saved.At), TimeSpan.FromMilliseconds((long)saved.PauseMillis),
+            saved.IsParked)
+        {
+            Crashes = (int)Math.Min(saved.Crashes, (uint)saved.Attempts + 1),
+            MayBeOutage = saved.MayBeOutage,
+        };
+}

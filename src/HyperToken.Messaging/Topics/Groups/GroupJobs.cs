@@ -1,0 +1,295 @@
+using System.Runtime.CompilerServices;
+using HyperToken.Messaging.Handlers;
+using HyperToken.Messaging.Log;
+
+namespace HyperToken.Messaging.Topics;
+
+/// <summary>
+/// The messages of a group that this node dispatches. Each waits here until its retry delay is over, the earlier messages with its ordering
+/// key are done, and a member that can read it has capacity.
+/// </summary>
+internal sealed class GroupJobs(TopicContext context, GroupTaskAssigner assigner, GroupDispatcher group)
+{
+    private readonly JobQueue<GroupJob> _queue = new() { ProbesNewest = true };
+    private readonly Dictionary<long, GroupJob> _byDelivery = [];
+
+    /// <summary>
+    /// The ready jobs that no member with capacity can take. They are kept separately, so that they do not block other jobs.
+    /// </summary>
+    private readonly List<GroupJob> _unplaced = [];
+    private readonly ConditionalWeakTable<Listener, MemberLoad> _loads = [];
+
+    /// <summary>The members that have left recently. One may return with the only handler for a type.</summary>
+    private readonly List<(Listener Member, Instant AwaitedUntil)> _departed = [];
+    private Listener[] _knownMembers = [];
+
+    public GroupDispatcher Group => group;
+
+    public bool IsStopping { get; private set; }
+
+    /// <summary>Whether the messages have ordering keys.</summary>
+    public bool IsOrdered { get; init; }
+
+    /// <summary>
+    /// Whether any message is still assigned. A member may then hold it without knowing that it may be repeated, or confirm it late.
+    /// </summary>
+    public bool HasAssignments => _byDelivery.Values.Any(job => job.Assignments.Count > 0);
+
+    public bool HasAssignedSuspect => _byDelivery.Values.Any(job => job is { IsAssigned: true, Suspicion: not Suspicion.None });
+
+    public MemberLoad LoadOf(Listener member) => _loads.GetOrCreateValue(member);
+
+    public void Add(MessageDelivered delivered, object? key)
+    {
+        var job = new GroupJob(this, delivered, context.Now)
+        {
+            OrderingKey = key,
+            DeliveryNumber = delivered.DeliveryNumber,
+            IsProbe = delivered.IsProbe,
+            IsPossibleDuplicate = delivered.MayBeRepeated,
+            Failures = delivered.Failures,
+            Suspicion = delivered.Suspicion,
+            NotBefore = delivered.RetryDelay > TimeSpan.Zero ? context.Now + delivered.RetryDelay : Instant.Zero,
+        };
+
+        // If the delivery is known, a parked message is being retried.
+        Withdraw(delivered.DeliveryNumber);
+        _queue.Add(_byDelivery[delivered.DeliveryNumber] = job);
+        if (IsStopping)
+            Settle(job, Outcome.Returned);
+    }
+
+    public void Withdraw(long delivery)
+    {
+        if (_byDelivery.TryGetValue(delivery, out var job))
+            End(job);
+    }
+
+    /// <inheritdoc cref="Worker.Recall"/>
+    public void Recall(long delivery)
+    {
+        if (_byDelivery.GetValueOrDefault(delivery) is { State: JobState.BehindSameKey } job)
+            Settle(job, Outcome.Deferred);
+    }
+
+    public void OnSingleRunRecorded(long delivery)
+    {
+        if (_byDelivery.GetValueOrDefault(delivery)?.Assignments is [.., { State: AssignmentState.Open } assignment]
+            && assignment.Member.Node == context.Self)
+            assigner.BeginSingleRun(assignment);
+    }
+
+    public void RetryNow(long delivery)
+    {
+        if (_byDelivery.TryGetValue(delivery, out var job))
+            _queue.RetryNow(job);
+    }
+
+    /// <inheritdoc cref="JobQueue{TJob}.OnRetriesOffered"/>
+    public void OnRetriesOffered() => _queue.OnRetriesOffered(context.Now);
+
+    /// <summary>Hands back all unassigned messages, so that the subscription can end soon.</summary>
+    public void Stop()
+    {
+        IsStopping = true;
+        foreach (var job in _byDelivery.Values.Where(each => each.State != JobState.Finished && !each.IsAssigned).ToArray())
+            HandBack(job);
+    }
+
+    /// <summary>Revokes all messages, because the subscription has ended.</summary>
+    public void Close()
+    {
+        foreach (var job in _byDelivery.Values.Where(each => !each.HasEnded).ToArray())
+            End(job);
+    }
+
+    /// <summary>Records the outcome of a job that a member has stopped working on.</summary>
+    public void OnOutcome(GroupJob job, Listener member, Outcome outcome)
+    {
+        if (job.HasEnded)
+            return;
+
+        outcome = _queue.Judge(job, outcome, context.Now);
+        job.IsPossibleDuplicate |= outcome.Kind is not (OutcomeKind.Returned or OutcomeKind.Unreadable or OutcomeKind.Unwanted);
+        if (outcome.Kind is OutcomeKind.Confirmed or OutcomeKind.Parked or OutcomeKind.Failed)
+            Settle(job, outcome);
+        else if (job.Suspicion != Suspicion.None)
+            Report(job, new Outcome(OutcomeKind.SingleRunEnded));
+
+        if (outcome.Kind == OutcomeKind.Failed)
+        {
+            (job.Failures, job.LastFailedMember) = (job.Failures + 1, member);
+            (job.Crashes, job.Suspicion) = outcome.IsCrash ? (job.Crashes + 1, Suspicion.Strong) : (0, Suspicion.None);
+            job.FailedAt = [.. job.FailedAt?.Where(HasNoSlot) ?? [], member];
+        }
+
+        if (outcome.Kind == OutcomeKind.Unwanted)
+        {
+            LoadOf(member).TypesId = outcome.TypesId;
+            (job.UnwantedBy ??= []).Add(outcome.TypesId);
+        }
+
+        if (outcome.Kind == OutcomeKind.Unreadable)
+            (job.UnreadableOn ??= []).Add(member.Node);
+
+        if (IsStopping && job.State != JobState.Finished)
+            HandBack(job);
+        else
+            _queue.PutBack(job, outcome.Kind == OutcomeKind.Failed ? context.Now + outcome.RetryDelay : Instant.Zero);
+    }
+
+    /// <summary>
+    /// A single run in this process is recorded in the cursor. One on another node is recorded only here, because a crash of the dispatcher
+    /// must not count against it.
+    /// </summary>
+    public void OnInterimOutcome(Assignment assignment, Outcome outcome)
+    {
+        assignment.OutcomeIfCrashed = null;
+        if (outcome.Kind == OutcomeKind.Hangs || assignment.Member.Node == context.Self)
+        {
+            Report(assignment.Job, outcome);
+        }
+        else if (outcome.Kind == OutcomeKind.SingleRunBegins)
+        {
+            assignment.OutcomeIfCrashed = Outcome.OfCrash(outcome.IsLastAttempt, assignment.Job.Crashes);
+            assigner.BeginSingleRun(assignment);
+        }
+    }
+
+    /// <summary>Takes a job back from a member whose node may have crashed.</summary>
+    public void OnMemberLost(Assignment assignment)
+    {
+        _queue.OnCrash();
+        if (assignment.Job.Suspicion == Suspicion.None)
+            assignment.Job.Suspicion = Suspicion.WasInFlight;
+
+        OnOutcome(assignment.Job, assignment.Member, assignment.OutcomeIfCrashed ?? Outcome.Abandoned);
+    }
+
+    /// <summary>Removes an ended job once no member holds it.</summary>
+    public void Release(GroupJob job)
+    {
+        if (job is { HasEnded: true, Assignments.Count: 0 } && _byDelivery.GetValueOrDefault(job.Delivered.DeliveryNumber) == job)
+            _byDelivery.Remove(job.Delivered.DeliveryNumber);
+    }
+
+    public void Dispatch()
+    {
+        if (_knownMembers != group.Members)
+        {
+            _departed.RemoveAll(each => each.AwaitedUntil <= context.Now);
+            _departed.AddRange(_knownMembers.Except(group.Members).Select(each => (each, context.Now + context.LogSettings.GapTimeout)));
+            _knownMembers = group.Members;
+        }
+
+        _queue.Advance(context.Now);
+        context.WakeAt(_queue.NextDeadline);
+        if (!_queue.HasReady && _unplaced.Count == 0)
+            return;
+
+        Listener[] members = [.. group.Members.Where(member => !member.Node.IsSilent)];
+        _unplaced.RemoveAll(job => job.State == JobState.Finished || TryDispatch(job, members));
+        while (Array.Exists(members, HasCapacity) && _queue.Take(context.Now) is { } job)
+        {
+            if (!TryDispatch(job, members))
+                _unplaced.Add(job);
+        }
+
+        context.WakeAt(_queue.NextDeadline);
+    }
+
+    private bool HasCapacity(Listener member) =>
+        LoadOf(member) is var load
+        && load.OpenTaskCount < (member.Node.SupportsWorkers ? load.Capacity ?? 1 : context.LogSettings.SubscriberWindow);
+
+    private bool IsUnwantedByAll(GroupJob job) => group.Members.All(job.IsUnwantedBy)
+        && _departed.TrueForAll(each => job.IsUnwantedBy(each.Member) || context.IsDueElseSchedule(each.AwaitedUntil));
+
+    private bool HasNoSlot(Listener member) => !member.Node.IsGone && LoadOf(member).Capacity == 0;
+
+    /// <summary>An actor or a loop is lost while it hangs. So one job may take two members, but never the last.</summary>
+    private bool HasTakenEnoughMembers(GroupJob job, Listener[] members) =>
+        job.FailedAt?.Count(each => HasNoSlot(each) && members.Contains(each)) is > 0 and var hanging
+        && (hanging >= 2 || members.Count(each => !HasNoSlot(each)) <= 1);
+
+    /// <summary>
+    /// Assigns a job, or returns false if it has to wait. A job that no member can read is settled as unreadable only after a time-out,
+    /// because during a rolling update a member that can read it may yet join.
+    /// </summary>
+    private bool TryDispatch(GroupJob job, Listener[] members)
+    {
+        if (HasTakenEnoughMembers(job, members))
+            return false;
+
+        if (Choose(job, members) is { } member)
+            assigner.Assign(job, member);
+        else if (job.UnwantedBy is not null && IsUnwantedByAll(job))
+            Settle(job, new Outcome(OutcomeKind.Unwanted));
+        else if (job.UnreadableOn is not null && context.IsDueElseSchedule(job.AddedAt + context.LogSettings.GapTimeout)
+            && group.Members.All(job.WasRefusedBy))
+            Settle(job, Outcome.Unreadable);
+        else
+            return false;
+
+        return true;
+    }
+
+    /// <summary>
+    /// Chooses the least loaded member that can take a job, or null. A member that has just failed at a job may have trouble of its own, so
+    /// other members are preferred.
+    /// </summary>
+    private Listener? Choose(GroupJob job, Listener[] members)
+    {
+        var isSuspect = _queue.NeedsSingleRun(job, context.Now);
+        var spared = isSuspect ? NodeToSpare(job, members) : null;
+        (Listener? Member, (bool, int, long) Rank) best = default;
+        foreach (var member in members)
+        {
+            // A crash of the dispatcher would pause the whole group.
+            var isLastChoice = isSuspect ? member.Node == context.Self : member == job.LastFailedMember;
+            var rank = (isLastChoice, IsFreeHere(member) ? -1 : LoadOf(member).OpenTaskCount, member.LastChosenRound);
+            if (HasCapacity(member) && !job.WasRefusedBy(member) && member.Node != spared
+                && (best.Member is null || rank.CompareTo(best.Rank) < 0))
+                best = (member, rank);
+        }
+
+        return best.Member;
+    }
+
+    /// <summary>Whether a member on this node would begin a job sooner than the network could take it to another one.</summary>
+    private bool IsFreeHere(Listener member) =>
+        member.Node == context.Self && LoadOf(member) is var load && load.OpenTaskCount <= Prefetch.HeadStartOf(load.Capacity ?? 1);
+
+    private TopicNode? NodeToSpare(GroupJob job, Listener[] members) =>
+        assigner.Majority.Indispensable is { } node && members.Any(each => each.Node != node && !job.WasRefusedBy(each)) ? node : null;
+
+    /// <summary>
+    /// Reports a job's outcome to the subscription. A failed job stays for its retry, and a parked job because a late confirmation counts.
+    /// </summary>
+    private void Settle(GroupJob job, Outcome outcome)
+    {
+        Report(job, outcome);
+        if (outcome.Kind == OutcomeKind.Parked)
+            _queue.Finish(job);
+        else if (outcome.Kind != OutcomeKind.Failed)
+            End(job);
+    }
+
+    private void HandBack(GroupJob job) => Settle(
+        job,
+        new Outcome(job.IsPossibleDuplicate ? OutcomeKind.Abandoned : OutcomeKind.Returned)
+        {
+            WasInFlightAtCrash = job.Suspicion == Suspicion.WasInFlight,
+        });
+
+    private void Report(GroupJob job, Outcome outcome) =>
+        context.Signal(new DeliverySettled(group.Key, job.Delivered.DeliveryNumber, outcome));
+
+    private void End(GroupJob job)
+    {
+        job.HasEnded = true;
+        _queue.Finish(job);
+        assigner.RevokeAll(job);
+        Release(job);
+    }
+}

@@ -1,0 +1,273 @@
+using Google.Protobuf;
+using HyperToken.Messaging.Handlers;
+using HyperToken.Messaging.Log;
+using HyperToken.Overlay.Broadcast;
+using HyperToken.Overlay.Topics;
+using HyperToken.Overlay.Wire.Messages;
+
+namespace HyperToken.Messaging.Topics;
+
+/// <summary>
+/// Sends the messages of the groups that this node dispatches to the chosen members, and revokes a message if the member's node falls
+/// silent. The next member receives the message marked as a possible duplicate, unless the first member never saw it.
+/// </summary>
+/// <remarks>
+/// An unmarked message comes with a lease, a time limit after which the member's node marks it by itself. The dispatcher renews the lease
+/// while that node responds. It gives the message to another member only when the first member has acknowledged the revocation, or the
+/// lease has expired.
+/// </remarks>
+internal sealed class GroupTaskAssigner(TopicContext context, SessionTable sessions)
+{
+    public static readonly TimeSpan LeaseTime = TimeSpan.FromSeconds(5);
+
+    /// <summary>The maximum number of attempts at one message whose late confirmation still counts.</summary>
+    private const int MaxAssignments = 16;
+
+    /// <summary>A shorter payload costs less on the wire than the member's detour through its log.</summary>
+    private const int MinOmittedBytes = 1 << 10;
+
+    private static readonly TimeSpan PayloadsAfterMiss = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan RenewInterval = TimeSpan.FromSeconds(1);
+
+    /// <summary>By default, a cluster removes a crashed node within this time.</summary>
+    private static readonly TimeSpan RemovalTime = TimeSpan.FromSeconds(30);
+
+    private readonly Dictionary<ulong, Assignment> _assignments = [];
+    private ulong _lastNumber;
+    private Instant _checkAt = Instant.Never;
+
+    public Instant NextDeadline => _checkAt;
+
+    public ClusterMajority Majority { get; } = new(context, sessions);
+
+    public void Assign(GroupJob job, Listener member)
+    {
+        var (until, load) = (LeaseEndOf(job.Owner.Group), job.Owner.LoadOf(member));
+        job.IsPossibleDuplicate |= until <= context.Now;
+        if (job.Assignments.Count == MaxAssignments)
+            Remove(job.Assignments[0]);
+
+        var assignment =
+            new Assignment(++_lastNumber, job, member) { Since = context.Now, LeaseUntil = job.IsPossibleDuplicate ? Instant.Zero : until };
+        _assignments.Add(assignment.Number, assignment);
+        job.Assignments.Add(assignment);
+        ScheduleCheck(UpdateDueAt(assignment));
+        (load.OpenTaskCount, member.LastChosenRound) = (load.OpenTaskCount + 1, (long)assignment.Number);
+        context.Counters.Repeated += job.IsPossibleDuplicate ? 1 : 0;
+        var message = job.Delivered.Message;
+
+        var omitsPayload = message.Payload.Length >= MinOmittedBytes && member.Node != context.Self
+            && load.ReadsLog && context.Now >= load.NeedsPayloadsUntil && !job.NeedsPayload;
+
+        // A payload has the stamp, unless its publisher runs an earlier version.
+        var stamp = omitsPayload || ObjectStamp.FromPayload(message.Payload).Id == 0 ? ObjectStamp.Of(message, job.Delivered.At) : default;
+        var task = new GroupTask
+        {
+            Number = assignment.Number,
+            To = member.Registration.ToMessage(),
+            MayBeRepeated = job.IsPossibleDuplicate,
+            UnmarkedUntil = job.IsPossibleDuplicate ? 0 : member.Node.RemoteTimeOf(until),
+            Failures = job.Failures,
+            IsOrdered = job.Owner.IsOrdered,
+            NeedsSingleRun = job.Suspicion != Suspicion.None,
+            AsksRoom = load.Capacity is null,
+            Id = stamp.Id,
+            PublishedAt = stamp.PublishedAt.Micros,
+        };
+        if (omitsPayload)
+            (task.Stream, task.Sequence) = (StreamId.Of(message.Origin, message.Incarnation).ToBytes(), message.Sequence);
+        else
+            task.Message = UnsafeByteOperations.UnsafeWrap(message.Payload);
+
+        sessions.Send(member.Node, new SessionItem { Task = task });
+    }
+
+    /// <summary>Revokes all assignments of a job that has ended.</summary>
+    public void RevokeAll(GroupJob job)
+    {
+        for (var i = job.Assignments.Count - 1; i >= 0; i--)
+            Advance(job.Assignments[i]);
+    }
+
+    public void BeginSingleRun(Assignment assignment) =>
+        sessions.Send(assignment.Member.Node, new SessionItem { SingleRunRecorded = assignment.Number });
+
+    public void OnResult(TopicNode from, GroupTaskResult result)
+    {
+        if (_assignments.GetValueOrDefault(result.Number) is not { Job: var job } assignment || assignment.Member.Node != from)
+            return;
+
+        var (outcome, wasAssigned) = (TaskResultCodec.OutcomeOf(result), assignment.State != AssignmentState.Revoked);
+        if (outcome.IsInterim)
+        {
+            if (assignment.State == AssignmentState.Open)
+                job.Owner.OnInterimOutcome(assignment, outcome);
+
+            return;
+        }
+
+        if (result.IsRevoked)
+        {
+            assignment.LeaseUntil = Instant.Zero;
+            Advance(assignment);
+            return;
+        }
+
+        if (outcome.Kind is OutcomeKind.Failed or OutcomeKind.Parked && !job.HasEnded)
+            SetRevoked(assignment);
+        else
+            Remove(assignment);
+
+        if (result.LacksMessage)
+            (job.NeedsPayload, job.Owner.LoadOf(assignment.Member).NeedsPayloadsUntil) = (true, context.Now + PayloadsAfterMiss);
+        if (result.IsConfirmed)
+            job.Owner.LoadOf(assignment.Member).LastConfirmed = (result.Number, context.Now);
+
+        // After a revocation another member may have the job, so only a confirmation still counts.
+        if (outcome.Kind == OutcomeKind.Confirmed || wasAssigned)
+            job.Owner.OnOutcome(job, assignment.Member, outcome);
+    }
+
+    /// <param name="hasChanged">Whether a member has joined or left since the last call.</param>
+    public void CheckAssignments(bool hasChanged)
+    {
+        if (!hasChanged && context.Now < _checkAt)
+            return;
+
+        _checkAt = Instant.Never;
+        foreach (var assignment in _assignments.Values)
+            Advance(assignment);
+
+        var leased = _assignments.Values.Where(each => each is { State: AssignmentState.Open, LeaseUntil.Micros: > 0 });
+        foreach (var ofNode in leased.GroupBy(each => (each.Member.Node, each.Job.Owner.Group)))
+            Renew(ofNode.Key.Node, ofNode.Key.Group, ofNode);
+    }
+
+    /// <summary>
+    /// Returns the time at which an assignment times out. A member with a <see cref="Handlers.Worker"/> reports its own time-outs. A member
+    /// of an earlier version only has a mailbox, so the dispatcher applies the time-out.
+    /// </summary>
+    private Instant UpdateDueAt(Assignment assignment)
+    {
+        if (assignment.Member.Node.SupportsWorkers)
+            return Instant.Never;
+
+        // Time spent in the mailbox, while the member handles earlier messages, does not count.
+        if (assignment.Job.Owner.LoadOf(assignment.Member).LastConfirmed is var (earlier, at) && earlier < assignment.Number)
+            assignment.Since = Instant.Max(assignment.Since, at);
+
+        return assignment.Since + context.LogSettings.ConfirmTimeout;
+    }
+
+    /// <summary>Takes the steps that are due: begins the revocation, completes it once the lease is over, removes the assignment.</summary>
+    private void Advance(Assignment assignment)
+    {
+        var (job, node, dueAt) = (assignment.Job, assignment.Member.Node, UpdateDueAt(assignment));
+        if (assignment.State == AssignmentState.Open && (job.HasEnded || node.IsGone || node.IsSilent || context.Now >= dueAt))
+        {
+            (assignment.State, assignment.RevokingSince) = (AssignmentState.Revoking, context.Now);
+            if (!node.IsGone)
+                sessions.Send(node, new SessionItem { Revoke = assignment.Number });
+        }
+
+        if (assignment.State == AssignmentState.Revoking && context.Now >= RevocationEndOf(assignment))
+        {
+            SetRevoked(assignment);
+            var late = new Outcome(OutcomeKind.Failed) { Cause = $"A member on {node.Name} has not confirmed it in time." };
+            if ((node.IsGone || node.IsSilent) && !HasReturned(node))
+                job.Owner.OnMemberLost(assignment);
+            else
+                job.Owner.OnOutcome(job, assignment.Member, context.Now >= dueAt ? late : Outcome.Abandoned);
+        }
+
+        if (assignment.State == AssignmentState.Revoked && (job.HasEnded || node.IsGone))
+            Remove(assignment);
+        else if (assignment.State != AssignmentState.Revoked)
+            ScheduleCheck(assignment.State == AssignmentState.Open ? dueAt : RevocationEndOf(assignment));
+    }
+
+    /// <summary>
+    /// A silent node may have crashed because of the message. If another crash would be fatal, or if this one counts as an attempt, the
+    /// message waits until the node answers or is gone. A dispatcher that stops decides at once, so that its successor learns of the crash.
+    /// </summary>
+    private Instant RevocationEndOf(Assignment assignment) =>
+        assignment.Job is { HasEnded: false, Owner.IsStopping: false } && IsInDoubt(assignment.Member.Node)
+        && (assignment.OutcomeIfCrashed is not null || Majority.IsAtRisk)
+            ? Instant.Max(assignment.LeaseUntil, assignment.RevokingSince + RemovalTime)
+            : assignment.LeaseUntil;
+
+    private bool IsInDoubt(TopicNode node) => node.IsGone ? node.MayReturn && !HasReturned(node) : node.IsSilent;
+
+    private bool HasReturned(TopicNode node) =>
+        node.MayReturn && sessions.Nodes.Any(each => each.Id == node.Id && each.Incarnation == node.Incarnation);
+
+    /// <summary>
+    /// Renews a node's leases in one group. The leases of an unresponsive node are not renewed, so that other members can soon take over
+    /// its messages.
+    /// </summary>
+    private void Renew(TopicNode node, GroupDispatcher group, IEnumerable<Assignment> assignments)
+    {
+        var until = LeaseEndOf(group);
+        var areLeasesFresh = assignments.All(each => each.LeaseUntil + (RenewInterval / 2) > until);
+        if (areLeasesFresh || node.Session?.LastReceivedAt + (2 * RenewInterval) < context.Now)
+            return;
+
+        foreach (var assignment in assignments)
+            assignment.LeaseUntil = Instant.Max(assignment.LeaseUntil, until);
+
+        var renewal = new LeaseRenewal { Topic = group.Key.Topic, Group = group.Key.Name, Until = node.RemoteTimeOf(until) };
+        sessions.Send(node, new SessionItem { Renewal = renewal });
+    }
+
+    private Instant LeaseEndOf(GroupDispatcher group) => Instant.Min(context.Now + LeaseTime, group.ExclusiveUntil);
+
+    private void ScheduleCheck(Instant time) => _checkAt = Instant.EarliestOf(_checkAt, time, context.Now + RenewInterval);
+
+    private static void SetRevoked(Assignment assignment)
+    {
+        assignment.Job.Owner.LoadOf(assignment.Member).OpenTaskCount -= assignment.State == AssignmentState.Revoked ? 0 : 1;
+        assignment.State = AssignmentState.Revoked;
+    }
+
+    private void Remove(Assignment assignment)
+    {
+        SetRevoked(assignment);
+        _assignments.Remove(assignment.Number);
+        assignment.Job.Assignments.Remove(assignment);
+        assignment.Job.Owner.Release(assignment.Job);
+    }
+}
+
+/// <summary>A job that was sent to a member.</summary>
+internal sealed class Assignment(ulong number, GroupJob job, Listener member)
+{
+    public ulong Number => number;
+
+    public GroupJob Job => job;
+
+    public Listener Member => member;
+
+    public AssignmentState State { get; set; }
+
+    /// <summary>The start of the confirmation time-out. It moves forward when the member confirms an earlier message.</summary>
+    public Instant Since { get; set; }
+
+    public Instant RevokingSince { get; set; }
+
+    /// <summary>The record of a <see cref="SingleRun"/> on another node, or null.</summary>
+    public Outcome? OutcomeIfCrashed { get; set; }
+
+    /// <summary>The end of the lease, or zero if the member already sees the message as a possible duplicate.</summary>
+    public Instant LeaseUntil { get; set; }
+}
+
+internal enum AssignmentState
+{
+    Open,
+
+    /// <summary>The member may not have marked the message as a possible duplicate yet.</summary>
+    Revoking,
+
+    /// <summary>The message may go to another member. The assignment stays, because a late confirmation counts too.</summary>
+    Revoked,
+}

@@ -1,0 +1,225 @@
+using System.Text;
+using HyperToken.Messaging.Handlers;
+using HyperToken.Messaging.Log;
+using HyperToken.Messaging.Topics;
+using HyperToken.Messaging.Wiring;
+using HyperToken.Overlay.Broadcast;
+using HyperToken.Overlay.Identity;
+using HyperToken.Overlay.Peer;
+using HyperToken.Overlay.Topics;
+using HyperToken.Overlay.Wire;
+using HyperToken.Overlay.Wire.Messages;
+
+namespace HyperToken.Messaging.Tests.Topics;
+
+/// <summary>Routers in virtual time. Their packets take 1 to 20 ms, so they overtake each other, and may get lost.</summary>
+internal sealed class RouterNetwork(ulong seed = 1)
+{
+    private static readonly TimeSpan Step = TimeSpan.FromMilliseconds(5);
+
+    private readonly Random _random = new((int)seed);
+    private readonly PriorityQueue<(RouterNode From, PeerId To, SessionPacket Packet), Instant> _packets = new();
+    private ulong _lives;
+
+    public List<RouterNode> Nodes { get; } = [];
+
+    public Instant Now { get; private set; }
+
+    public double Loss { get; set; }
+
+    public int MaxLatencyMs { get; init; } = 20;
+
+    /// <summary>The delay of every packet on top of its latency.</summary>
+    public TimeSpan Queueing { get; set; }
+
+    public PeerSettings Settings { get; init; } = new();
+
+    /// <summary>Starts a node that is linked to the last one only, so the others have to be introduced.</summary>
+    public RouterNode Add(PeerId? id = null, string member = "", bool hasWorkers = true)
+    {
+        var self = new TopicNode(id ?? PeerId.Derive(seed, ++_lives), session: null)
+        {
+            Incarnation = ++_lives << 20,
+            ClusterAddress = member,
+            SupportsWorkers = hasWorkers,
+        };
+
+        // No two clocks agree.
+        var node = new RouterNode(this, self, TimeSpan.FromSeconds(_random.Next(1000)));
+        var neighbour = Nodes.LastOrDefault();
+        Nodes.Add(node);
+        node.Do(router =>
+        {
+            router.Start();
+            router.OnJoined(expectsOthers: neighbour is not null);
+            router.OnNeighbour(neighbour?.Id ?? node.Id, isNewLink: true);
+        });
+        return node;
+    }
+
+    public RouterNode[] Start(int count, bool haveWorkers = true)
+    {
+        RouterNode[] nodes = [.. Enumerable.Range(0, count).Select(_ => Add(hasWorkers: haveWorkers))];
+        RunUntil(() => nodes.All(node => node.Router.IsReady && node.Router.Nodes.Count() == count - 1));
+        return nodes;
+    }
+
+    public void Send(RouterNode from, PeerId to, SessionPacket packet)
+    {
+        if (_random.NextDouble() >= Loss && !from.IsCutOff)
+            _packets.Enqueue((from, to, packet), Now + Queueing + TimeSpan.FromMilliseconds(_random.Next(1, MaxLatencyMs)));
+    }
+
+    public void Run(double seconds)
+    {
+        for (var end = Now + TimeSpan.FromSeconds(seconds); Now < end; Now += Step)
+        {
+            while (_packets.TryPeek(out _, out var at) && at <= Now)
+            {
+                var (from, to, packet) = _packets.Dequeue();
+                FrameCodec.TryDecode(FrameCodec.Encode(new SessionFrame(packet)), FrameCodec.DefaultMaxFrameBytes, out var frame);
+                Nodes.Find(node => node.Id == to && !node.IsCutOff)?.Do(router => router.OnPacket(from.Id, ((SessionFrame)frame!).Packet));
+            }
+
+            Nodes.ForEach(node => node.Tick());
+        }
+    }
+
+    public void RunUntil(Func<bool> isReached)
+    {
+        for (var end = Now + TimeSpan.FromMinutes(5); !isReached(); Run(0.05))
+            Assert.True(Now < end, "Not within five minutes.");
+    }
+}
+
+/// <summary>Hosts one router, and records what it delivers.</summary>
+internal sealed class RouterNode : IRouterOutput, INodeOutput
+{
+    private readonly RouterNetwork _network;
+    private readonly TimeSpan _clockLead;
+    private readonly Queue<Action> _later = [];
+    private Instant _due;
+    private long _deliveries;
+
+    public RouterNode(RouterNetwork network, TopicNode self, TimeSpan clockLead)
+    {
+        (_network, _clockLead) = (network, clockLead);
+        Context = new TopicContext(new Contact(self.Id), self, network.Settings, new LogSettings(), this);
+        Router = new TopicRouter(Context, this);
+    }
+
+    public PeerId Id => Context.Self.Id;
+
+    public TopicContext Context { get; }
+
+    public TopicRouter Router { get; }
+
+    public bool IsCutOff { get; set; }
+
+    /// <summary>How many segments it has sent.</summary>
+    public int Segments { get; private set; }
+
+    public List<string> Received { get; } = [];
+
+    public List<string> Broadcasts { get; } = [];
+
+    public List<NodeSignal> OtherSignals { get; } = [];
+
+    public List<(string Text, bool IsMarked, OpenTask Task)> Tasks { get; } = [];
+
+    public List<OpenTask> Withdrawn { get; } = [];
+
+    /// <summary>The group whose subscription runs here.</summary>
+    public GroupDispatcher? Dispatches { get; private set; }
+
+    /// <summary>The deliveries that the dispatcher has confirmed to the log.</summary>
+    public HashSet<long> Confirmed { get; } = [];
+
+    public static byte[] PayloadOf(string topic, string text) =>
+        new TopicMessage(topic, 0, "", Encoding.UTF8.GetBytes(text), "").ToPayload();
+
+    public void Do(Action<TopicRouter> input)
+    {
+        Context.Now = _network.Now + _clockLead;
+        input(Router);
+        Router.Advance();
+        _due = Instant.Min(Context.TakeDeadline(), Router.NextDeadline);
+    }
+
+    public void Tick()
+    {
+        if (_later.TryDequeue(out var news))
+            Do(_ => news());
+        else if (_due <= _network.Now + _clockLead)
+            Do(static _ => { });
+    }
+
+    public void Register(RegistrationKind kind, string name, int count = 1) =>
+        Do(router => router.Register(new Registration(kind, name), count));
+
+    public void Publish(string topic, string text) => Do(router =>
+    {
+        if (router.Publish(topic, PayloadOf(topic, text), isBroadcastAnyway: false).NeedsBroadcast)
+            Broadcasts.Add(text);
+    });
+
+    /// <summary>Simulates the log delivering a message to the group's subscription.</summary>
+    public long Dispatch(string text)
+    {
+        var message = new EnvelopeBody(Id, 1, 1, 0, TopicMessage.MessageType, PayloadOf(Dispatches!.Key.Topic, text));
+        Do(_ => Dispatches.Handle(new MessageDelivered(++_deliveries, message, MayBeRepeated: false)));
+        return _deliveries;
+    }
+
+    void IRouterOutput.Send(PeerId to, SessionPacket packet)
+    {
+        Segments += packet.Segment.IsEmpty ? 0 : 1;
+        _network.Send(this, to, packet);
+    }
+
+    void IRouterOutput.Connect(Contact to)
+    {
+    }
+
+    void IRouterOutput.Broadcast(ReadOnlyMemory<byte> payload) => Broadcasts.Add(TextOf(TopicMessage.TryRead(payload.Span)!));
+
+    void IRouterOutput.Deliver(TopicMessage message) => Received.Add(TextOf(message));
+
+    void IRouterOutput.Deliver(TopicMessage message, Registration to, bool isForAll) => Received.Add(TextOf(message));
+
+    void IRouterOutput.Deliver(TopicMessage message, OpenTask task) =>
+        Tasks.Add((TextOf(message), task.MayBeRepeatedAt(Context.Now), task));
+
+    void IRouterOutput.Withdraw(OpenTask task) => Withdrawn.Add(task);
+
+    void IRouterOutput.BeginSingleRun(OpenTask task) => throw new NotSupportedException("These members ask for none.");
+
+    object? IRouterOutput.KeyOf(EnvelopeBody broadcast, HostHandle member) => null;
+
+    void INodeOutput.Signal(NodeSignal signal)
+    {
+        switch (signal)
+        {
+            case LogRequest { Request: StartSubscription { Key: var key } }:
+                Assert.DoesNotContain(_network.Nodes, node => node.Dispatches is not null);
+                Dispatches = Router.Groups.Find(key.Topic, key.Name)!;
+                _later.Enqueue(() => Dispatches.Handle(new SubscriptionBegun()));
+                break;
+            case LogRequest { Request: StopSubscriptions }:
+                _later.Enqueue(() =>
+                {
+                    Dispatches!.Handle(new SubscriptionEnded());
+                    Dispatches = null;
+                });
+                break;
+            case DeliverySettled { Outcome.Kind: OutcomeKind.Confirmed } settled:
+                Confirmed.Add(settled.DeliveryNumber);
+                break;
+            default:
+                OtherSignals.Add(signal);
+                break;
+        }
+    }
+
+    private static string TextOf(TopicMessage message) => Encoding.UTF8.GetString(message.Content.Span);
+}
