@@ -4,7 +4,7 @@ using Akka.Cluster;
 using Akka.Event;
 using HyperToken.Clustering.Links;
 using HyperToken.Components;
-using HyperToken.Messaging.Wiring;
+using HyperToken.Messaging;
 
 namespace HyperToken.Clustering;
 
@@ -101,7 +101,10 @@ internal sealed class MemberWatcher(IActorRef peer, Func<IEnumerable<string>> li
         string[] others =
             [.. _members.Keys.Where(member => member.Address != _cluster.SelfAddress).Select(member => member.Address.ToString()).Order()];
         if (_lastReported?.SequenceEqual(others) != true)
-            peer.Tell(new ExternalSignal(new ClusterMembersChanged(_lastReported = others)), ActorRefs.NoSender);
+        {
+            _lastReported = others;
+            new ActorMailbox<PeerSide>(peer).Post(side => side.OnClusterMembers(others));
+        }
     }
 
     private sealed record Exited(UniqueAddress Member, long At) : IDeadLetterSuppression, INoSerializationVerificationNeeded;

@@ -154,7 +154,7 @@ public sealed class HyperTokenExtension : IExtension
         settings = SettingsOf(contact, settings, options);
         var lifeCycle = new PeerLifeCycle(Clock, _lifeCycleLog);
         var log = new LogHandle(this, contact, keys, settings, options.Cluster, lifeCycle);
-        var memory = new PeerMemory(contact, settings, new NodeParts(this, log))
+        var memory = new PeerMemory(contact, settings, new PeerHost(this, log))
         {
             Authentication = keys is null ? null : new PeerAuthentication(keys, settings),
             LifeCycle = lifeCycle,
@@ -182,6 +182,7 @@ public sealed class HyperTokenExtension : IExtension
             ClaimFile = await OpenClaimFileAndLoadAsync(options, settings, memory).ConfigureAwait(false),
         };
         var actor = await StartActorAsync(blueprint, log).ConfigureAwait(false);
+        memory.Host.Attach(actor);
         options.Cluster?.ReportMembersTo(actor, () => LinkedAddressesOf(contact.Id), LeavePhase.MaxLeaveDuration(settings));
         await actor.Ask<PeerRequests.Done>(PeerRequests.AwaitStart.Instance, settings.AskTimeout).ConfigureAwait(false);
         var peer = new HyperTokenPeer(contact, keys, actor, this, settings, memory, log);
@@ -203,7 +204,7 @@ public sealed class HyperTokenExtension : IExtension
         try
         {
             if (log.HasFile)
-                await Task.Run(log.OpenFile).ConfigureAwait(false);
+                await Task.Run(() => log.OpenFile(blueprint.Memory.Host.Node)).ConfigureAwait(false);
 
             return await Guardian.Ask<IActorRef>(new HyperTokenGuardian.StartPeer(blueprint), blueprint.Settings.AskTimeout)
                 .ConfigureAwait(false);

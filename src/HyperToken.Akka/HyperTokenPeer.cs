@@ -6,9 +6,9 @@ using HyperToken.Links;
 using HyperToken.Links.Channels;
 using HyperToken.Links.Tls;
 using HyperToken.Log;
+using HyperToken.Messaging;
 using HyperToken.Messaging.Log;
 using HyperToken.Messaging.Topics;
-using HyperToken.Messaging.Wiring;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Claims;
 using HyperToken.Overlay.Identity;
@@ -39,7 +39,13 @@ public sealed class HyperTokenPeer : IAsyncDisposable
         Contact contact, KeyPair? keys, IActorRef actor, HyperTokenExtension extension, HyperTokenSettings settings,
         PeerMemory memory, LogHandle log)
     {
-        (Contact, Keys, Actor, Extension, Settings, Memory, Log) = (contact, keys, actor, extension, settings, memory, log);
+        Contact = contact;
+        Keys = keys;
+        Actor = actor;
+        Extension = extension;
+        Settings = settings;
+        Memory = memory;
+        Log = log;
         _requester = new PeerRequester(contact.Id, actor, settings.AskTimeout, memory.Stopped);
         _subscriptions = new PeerSubscriptions(this, _requester);
         _connections = new PeerConnections(this);
@@ -69,6 +75,10 @@ public sealed class HyperTokenPeer : IAsyncDisposable
     internal HyperTokenExtension Extension { get; }
 
     internal LogHandle Log { get; }
+
+    internal MessagingNode Node => Memory.Host.Node;
+
+    internal PeerRequester Requester => _requester;
 
     internal PeerSender Sender { get; }
 
@@ -370,7 +380,7 @@ public sealed class HyperTokenPeer : IAsyncDisposable
 
     internal Task StopSubscriptionsAsync() => _subscriptions.StopAllAsync();
 
-    internal Task StopSubscriptionsAsync(StopSubscriptions request) => _subscriptions.StopAsync(request);
+    internal Task StopSubscriptionAsync(SubscriptionKey key) => _subscriptions.StopAsync(key);
 
     internal Task<TlsChannel?> AcceptTlsAsync(Stream connection, string remoteName, CancellationToken cancellation) =>
         _connections.AcceptTlsAsync(connection, remoteName, cancellation);
@@ -399,9 +409,10 @@ public sealed class HyperTokenPeer : IAsyncDisposable
     internal Task<TResponse> AskAsync<TResponse>(IActorRef actor, object request, TimeSpan extraWait = default) =>
         _requester.AskAsync<TResponse>(actor, request, extraWait);
 
-    /// <summary>Sends a request to the topics. The removal of a group's member takes as long as its handlers drain.</summary>
-    internal Task AskUnlessStoppedAsync(IActorRef actor, NodeSignal request) =>
-        _requester.AskUnlessStoppedAsync(actor, request, request is RemoveSubscriber ? Log.Settings.DrainTimeout : TimeSpan.Zero);
+    /// <summary>Lists the subscribers of this node, without starting its topics.</summary>
+    internal Task<ListenerInfo[]> ListOwnListenersAsync() => Node.HasTopics
+        ? _requester.CallAsync<ListenerInfo[]>(answer => Node.TellTopics(topics => answer(topics.ListOwnListeners())))
+        : Task.FromResult<ListenerInfo[]>([]);
 
     /// <summary>Makes a claim that its author has signed elsewhere. The caller has verified the signature.</summary>
     internal async Task<ClaimResult> ClaimAsync(Claim claim) =>

@@ -1,5 +1,6 @@
 using Akka.Actor;
-using HyperToken.Handlers;
+using HyperToken.Messaging.Handlers;
+using HyperToken.Messaging.Topics;
 using HyperToken.Overlay;
 using HyperToken.Peers;
 using HyperToken.Tests.Shared;
@@ -14,12 +15,13 @@ public sealed class PeerClockTests : LiveTestKit
     [LinuxFact]
     public async Task A_lease_should_end_during_a_sleep()
     {
-        var lease = new MemberLease(_clock.Now + Hour, _clock);
-        Assert.False(lease.HasEnded);
+        var lease = new MemberLease(new TopicNode(default, session: null), 1, member: default, _clock.Now) { Until = _clock.Now + Hour };
+        var attempt = new Attempt(new Job { Lease = lease }, _clock.Now);
+        Assert.False(attempt.MayBeRepeatedAt(_clock.Now));
 
         await SleepAsync(2 * Hour);
 
-        Assert.True(lease.HasEnded);
+        Assert.True(attempt.MayBeRepeatedAt(_clock.Now));
     }
 
     [LinuxFact]

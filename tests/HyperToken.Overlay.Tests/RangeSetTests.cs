@@ -1,11 +1,11 @@
-using HyperToken.Overlay.Tests.Handlers;
-
 namespace HyperToken.Overlay.Tests;
 
 public sealed class RangeSetTests
 {
+    public static TheoryData<int> Seeds => [.. Enumerable.Range(1, 20)];
+
     [Theory]
-    [MemberData(nameof(JobQueueTests.Seeds), MemberType = typeof(JobQueueTests))]
+    [MemberData(nameof(Seeds))]
     public void It_should_hold_the_same_numbers_as_a_plain_set_in_as_few_ranges_as_possible(int seed)
     {
         var (random, set, model) = (new Random(seed), new RangeSet(), new SortedSet<int>());

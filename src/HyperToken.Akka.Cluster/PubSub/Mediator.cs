@@ -6,7 +6,6 @@ using Akka.Cluster.Tools.PublishSubscribe.Internal;
 using Akka.Dispatch;
 using Akka.Event;
 using Akka.Routing;
-using HyperToken.Components;
 using HyperToken.Configuration;
 using HyperToken.Messaging.Topics;
 using HyperToken.Topics;
@@ -101,7 +100,7 @@ internal sealed partial class Mediator(Task<ClusterPeer> starting, DistributedPu
         _routes = new MediatorRoutes(topics, settings, Self);
         _ackPublisher = new AckPublisher(settings.MaxBufferedMessagePerTopic, _routes);
         topics.Handle.Mediator = Self;
-        topics.Actor.Tell(new ExternalSignal(new StartRouter()), ActorRefs.Nobody);
+        topics.Peer.Node.TellTopics(static running => running.StartRouter());
         Context.Watch(topics.Peer.Actor);
     }
 
@@ -164,8 +163,7 @@ internal sealed partial class Mediator(Task<ClusterPeer> starting, DistributedPu
         switch (message)
         {
             case Subscribe subscribe:
-                var request = _topics.Handle.PrepareSubscribeRequest(RegistrationOf(subscribe.Topic, subscribe.Group), subscribe.Ref);
-                _topics.Actor.Tell(new TopicHost.AddSubscriberWithAck(request, new SubscribeAck(subscribe), sender, Self));
+                AddSubscriber(subscribe, sender);
                 _akkaMediator.Tell(subscribe, ActorRefs.Nobody);
                 break;
             case Unsubscribe unsubscribe:
@@ -206,6 +204,17 @@ internal sealed partial class Mediator(Task<ClusterPeer> starting, DistributedPu
         }
     }
 
+    private void AddSubscriber(Subscribe subscribe, IActorRef sender)
+    {
+        var self = Self;
+        _topics.Handle.Subscribe(RegistrationOf(subscribe.Topic, subscribe.Group), subscribe.Ref, (topics, request) =>
+        {
+            // Sent from the topics' actor, so that it precedes the subscriber's first object.
+            topics.Subscribe(request, onSubscribed: null);
+            sender.Tell(new SubscribeAck(subscribe), self);
+        });
+    }
+
     private void Register(string path, IActorRef actor)
     {
         if (!actor.Equals(_registered.GetValueOrDefault(path)))
@@ -222,15 +231,15 @@ internal sealed partial class Mediator(Task<ClusterPeer> starting, DistributedPu
 
     private async Task<CurrentTopics> ListTopicsAsync()
     {
-        var query = new ListListeners(Topic: null, IsLocalOnly: _routes.IsOutsideCluster);
-        var registrations = (await _topics.ListenersAsync(query).ConfigureAwait(false)).Select(each => each.Registration);
+        var listing = _routes.IsOutsideCluster ? _topics.Peer.ListOwnListenersAsync() : _topics.ListenersAsync(topic: null);
+        var registrations = (await listing.ConfigureAwait(false)).Select(each => each.Registration);
         return new(registrations.Where(each => each.Kind is RegistrationKind.Topic or RegistrationKind.Queue)
             .Select(each => each.Name).ToImmutableHashSet());
     }
 
     /// <summary>Counts a topic's subscribers as Akka.NET does: only those of this node, and none in groups.</summary>
     private async Task<int> CountAsync(string topic) =>
-        (await _topics.ListenersAsync(new ListListeners(Topic: null, IsLocalOnly: true)).ConfigureAwait(false))
+        (await _topics.Peer.ListOwnListenersAsync().ConfigureAwait(false))
         .Where(each => each.Registration == RegistrationOf(topic, group: null)).Sum(each => each.Count);
 
     private sealed record Start : INoSerializationVerificationNeeded;

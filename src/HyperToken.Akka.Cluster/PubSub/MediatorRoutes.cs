@@ -2,6 +2,7 @@ using Akka.Actor;
 using Akka.Cluster;
 using Akka.Cluster.Tools.PublishSubscribe;
 using Akka.Event;
+using HyperToken.Messaging.Payloads;
 using HyperToken.Messaging.Topics;
 using HyperToken.Storage;
 using HyperToken.Topics;
@@ -140,7 +141,8 @@ internal sealed class MediatorRoutes(HyperTokenTopics topics, DistributedPubSubS
     private RoutedPublication ForThisNode(MediatorCommand command, RouteScope scope)
     {
         var payload = topics.Handle.Writer.Write(command.Name, Array.Empty<byte>(), sender: null, isSelective: true);
-        return new RoutedPublication(command.Route, command.Name, command.Original.Message, SenderOf(command), payload) { Scope = scope };
+        var own = new OwnObject(command.Name, new ReadObject(command.Original.Message, SenderOf(command)), payload);
+        return new RoutedPublication(command.Route, own) { Scope = scope };
     }
 
     private void Warn(MediatorCommand command, Exception failure) =>

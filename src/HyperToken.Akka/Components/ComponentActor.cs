@@ -22,8 +22,9 @@ internal sealed class ComponentActor(ComponentHost host) : UntypedActor, IWithTi
     public ITimerScheduler Timers { get; set; } = null!;
 
     /// <summary>Starts a system actor: those stop after the peer when the actor system ends, so a log writes its last batch.</summary>
-    public static IActorRef Start(ComponentHost host, ActorSystem system, string name, string dispatcher)
+    public static IActorRef Start(ComponentHost host, IActorRef peer, ActorSystem system, string name, string dispatcher)
     {
+        host.Peer = peer;
         var props = Props.Create<ComponentActor>(host).WithDeploy(Deploy.Local).WithDispatcher(dispatcher);
         return ((ExtendedActorSystem)system).SystemActorOf(props, $"hypertoken-{name}-{Interlocked.Increment(ref _nameSuffix)}");
     }
@@ -37,7 +38,7 @@ internal sealed class ComponentActor(ComponentHost host) : UntypedActor, IWithTi
     }
 
     /// <summary>Skips the base method, which would call <see cref="PostStop"/> and so close the host.</summary>
-    protected override void PreRestart(Exception reason, object message) => host.Outbox.Flush();
+    protected override void PreRestart(Exception reason, object message) => host.Flush();
 
     protected override void PostRestart(Exception reason)
     {
@@ -52,12 +53,6 @@ internal sealed class ComponentActor(ComponentHost host) : UntypedActor, IWithTi
         var now = host.Clock.Now;
         switch (message)
         {
-            case SignalBatch batch:
-                batch.HandleAll(signal => host.Handle(signal, now));
-                break;
-            case ExternalSignal external:
-                host.Handle(external.SignalWithSender(Sender), now);
-                break;
             case Turn:
                 _isTurnQueued = false;
                 host.Advance(now);
@@ -78,7 +73,7 @@ internal sealed class ComponentActor(ComponentHost host) : UntypedActor, IWithTi
 
     private void FlushAndScheduleTurn()
     {
-        host.Outbox.Flush();
+        host.Flush();
         if (_isTurnQueued)
             return;
 

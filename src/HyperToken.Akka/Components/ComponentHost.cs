@@ -1,9 +1,6 @@
 using Akka.Actor;
-using HyperToken.Links;
-using HyperToken.Messaging.Parts;
-using HyperToken.Messaging.Wiring;
+using HyperToken.Messaging.Hosting;
 using HyperToken.Overlay;
-using HyperToken.Overlay.Wire;
 using HyperToken.Peers;
 
 namespace HyperToken.Components;
@@ -11,7 +8,7 @@ namespace HyperToken.Components;
 /// <summary>Owns a protocol component and performs its I/O. Only its <see cref="ComponentActor"/> calls it.</summary>
 /// <param name="extension">The extension that started the peer.</param>
 /// <param name="name">The component's name. Its warnings are rate-limited separately from those of other components.</param>
-internal abstract class ComponentHost(HyperTokenExtension extension, string name) : INodeOutput
+internal abstract class ComponentHost(HyperTokenExtension extension, string name) : IComponentHost
 {
     /// <summary>The minimum interval between two reports to the peer.</summary>
     private static readonly TimeSpan ReportInterval = TimeSpan.FromMilliseconds(100);
@@ -21,9 +18,7 @@ internal abstract class ComponentHost(HyperTokenExtension extension, string name
 
     public PeerClock Clock => extension.Clock;
 
-    public SignalOutbox Outbox { get; } = new();
-
-    public IActorRef Peer => Outbox.ActorOf(NodePart.Peer);
+    public IActorRef Peer { get; set; } = ActorRefs.Nobody;
 
     /// <summary>The time of the next turn, that is, the next call of <see cref="Advance"/>. It is in the past if work is pending.</summary>
     public virtual Instant NextDeadline => Instant.Min(Component.NextDeadline, _reportAt);
@@ -43,15 +38,10 @@ internal abstract class ComponentHost(HyperTokenExtension extension, string name
     {
     }
 
-    public virtual void Handle(NodeSignal signal, Instant now)
-    {
-        if (signal is PartStarted started)
-            Outbox.AddPart(started.Part, started.Actor);
-        else
-            Component.Handle(signal, now);
-    }
+    /// <inheritdoc cref="INodeComponent.Flush"/>
+    public void Flush() => Component.Flush();
 
-    /// <summary>Handles a message that is not a signal. Returns false if the message is unknown.</summary>
+    /// <summary>Handles a message of the actor. Returns false if it is unknown.</summary>
     public abstract bool TryReceive(object message, IActorRef sender, Instant now);
 
     public virtual void Advance(Instant now)
@@ -61,35 +51,18 @@ internal abstract class ComponentHost(HyperTokenExtension extension, string name
         if (now < _reportAt)
             return;
 
-        (_reportedAt, _reportAt) = (now, Instant.Never);
-        Outbox.Signal(Report());
+        _reportedAt = now;
+        _reportAt = Instant.Never;
+        Report();
     }
 
     /// <summary>Called when the actor has stopped permanently.</summary>
     public abstract void Close();
 
-    public virtual void Signal(NodeSignal signal)
-    {
-        switch (signal)
-        {
-            case Answer { Caller.Target: IActorRef caller } answer:
-                caller.Tell(answer.Result ?? PeerRequests.Done.Instance, ActorRefs.NoSender);
-                break;
-            case Warning warning:
-                extension.LimitLog.WarnOf($"{name} {warning.Subject}", warning.Message);
-                break;
-            default:
-                Outbox.Signal(signal);
-                break;
-        }
-    }
+    public void Warn(string subject, string message) => extension.LimitLog.WarnOf($"{name} {subject}", message);
 
     /// <summary>
-    /// Creates a status report for the peer. The peer caches it, so that queries need not wait for this actor, which may be blocked.
+    /// Sends the peer a status report. The peer caches it, so that queries need not wait for this actor, which may be blocked.
     /// </summary>
-    protected abstract NodeSignal Report();
-
-    /// <summary>Writes a frame straight to its link, which saves the peer's mailbox. Returns false without an open link.</summary>
-    protected bool TrySend(ILink? link, Frame frame) =>
-        link is { IsOpen: true } && link.TrySendInline(FrameCodec.Encode(frame) with { Decoded = frame }, Clock.Now);
+    protected abstract void Report();
 }

@@ -1,4 +1,5 @@
 using Akka.Actor;
+using HyperToken.Messaging.Handlers;
 
 namespace HyperToken.Handlers;
 
@@ -11,7 +12,7 @@ namespace HyperToken.Handlers;
 /// Routers, stashes, forwarders and some priority mailboxes answer early. They are limited only by the maximum number of unconfirmed
 /// messages.
 /// </remarks>
-internal sealed class ActorFeeder(Subscriber subscriber, IActorRef actor)
+internal sealed class ActorFeeder(SubscriberHost subscriber, IActorRef actor)
 {
     private static readonly Identify ProbeRequest = new(messageId: null);
 
@@ -19,10 +20,10 @@ internal sealed class ActorFeeder(Subscriber subscriber, IActorRef actor)
     /// Whether the actor can be probed. A reference without a mailbox may never answer, or may show the probe to the application.
     /// </summary>
     private readonly bool _hasMailbox = actor is ActorRefWithCell;
-    private volatile Receipt? _inProgress;
+    private volatile Attempt? _inProgress;
     private int _pendingFeedCalls;
 
-    public Subscriber Subscriber => subscriber;
+    public SubscriberHost Subscriber => subscriber;
 
     public IActorRef Actor => actor;
 
@@ -37,8 +38,8 @@ internal sealed class ActorFeeder(Subscriber subscriber, IActorRef actor)
         // Each pass serves the calls counted before it began. Calls that arrive during a pass cause another one.
         for (var calls = 1; calls > 0; calls = Interlocked.Add(ref _pendingFeedCalls, -calls))
         {
-            while (subscriber.TryTake(previous: null) is { } receipt)
-                Tell(receipt);
+            while (subscriber.TryTake() is { } attempt)
+                Tell(attempt);
         }
     }
 
@@ -49,47 +50,53 @@ internal sealed class ActorFeeder(Subscriber subscriber, IActorRef actor)
     public void OnSubscribedAgain()
     {
         const string Cause = "The actor has restarted, or has subscribed again, before it confirmed the message.";
-        subscriber.UpdateWorker(static (worker, _, now) => worker.FailHeld(Cause, now), state: 0);
+        subscriber.Core.FailHeld(Cause);
 
         // The message in progress fails only if the actor itself subscribes. Another caller may find the actor still working on it.
         if (actor.Equals(ActorCell.GetCurrentSelfOrNoSender()))
-            _inProgress?.Fail(Cause, pause: null);
+            FailInProgress(Cause);
     }
 
     public void OnActorStopped()
     {
-        _inProgress?.Fail("The actor has stopped while it handled the message.", pause: null);
-        subscriber.Abandon();
+        FailInProgress("The actor has stopped while it handled the message.");
+        subscriber.Core.Abandon();
     }
 
     /// <summary>Sends the second probe of an overdue message again, because a bounded mailbox may have dropped it.</summary>
-    public void ProbeAgain(Receipt receipt)
+    public void ProbeAgain(Attempt attempt)
     {
-        if (receipt.Attempt.IsRunning && _hasMailbox)
-            actor.Tell(ProbeRequest, new Probe(this, receipt, isAfterMessage: true));
+        if (attempt.IsRunning && _hasMailbox)
+            actor.Tell(ProbeRequest, new Probe(this, attempt, isAfterMessage: true));
     }
 
-    private void Tell(Receipt receipt)
+    private void FailInProgress(string cause)
     {
-        if (!receipt.TryRead())
+        if (_inProgress is { } attempt)
+            subscriber.Core.Fail(attempt, cause, pause: null);
+    }
+
+    private void Tell(Attempt attempt)
+    {
+        if (!subscriber.Core.TryRead(attempt))
             return;
-        if (receipt.Gap is { } gap)
+        if (attempt.Job.Gap is { } gap)
         {
-            actor.Tell(gap, ActorRefs.NoSender);
+            actor.Tell(SubscriptionGap.Of(subscriber.Key, gap), ActorRefs.NoSender);
             return;
         }
 
         if (_hasMailbox)
-            actor.Tell(ProbeRequest, new Probe(this, receipt, isAfterMessage: false));
+            actor.Tell(ProbeRequest, new Probe(this, attempt, isAfterMessage: false));
 
-        actor.Tell(Confirmable.Of(receipt), receipt.Incoming.Sender);
+        actor.Tell(Confirmable.Of(subscriber, attempt), attempt.Job.Object.Sender as IActorRef);
         if (_hasMailbox)
-            actor.Tell(ProbeRequest, new Probe(this, receipt, isAfterMessage: true));
+            actor.Tell(ProbeRequest, new Probe(this, attempt, isAfterMessage: true));
         else
-            receipt.OnSubscriberMovedOn();
+            subscriber.Core.OnSubscriberMovedOn(attempt);
     }
 
-    private void OnProbeReply(Receipt receipt, bool isAfterMessage, bool isAlive)
+    private void OnProbeReply(Attempt attempt, bool isAfterMessage, bool isAlive)
     {
         if (!isAlive)
         {
@@ -97,19 +104,20 @@ internal sealed class ActorFeeder(Subscriber subscriber, IActorRef actor)
         }
         else if (isAfterMessage)
         {
-            Interlocked.CompareExchange(ref _inProgress, null, receipt);
-            receipt.OnSubscriberMovedOn();
+            Interlocked.CompareExchange(ref _inProgress, null, attempt);
+            subscriber.Core.OnSubscriberMovedOn(attempt);
         }
         else
         {
-            (_inProgress = receipt).RestartTimeout();
+            _inProgress = attempt;
+            subscriber.Core.RestartTimeout(attempt);
         }
     }
 
     /// <summary>
     /// The sender of a probe. It receives the reply on the actor's own thread, so the next message follows without a pause.
     /// </summary>
-    private sealed class Probe(ActorFeeder feeder, Receipt receipt, bool isAfterMessage) : MinimalActorRef
+    private sealed class Probe(ActorFeeder feeder, Attempt attempt, bool isAfterMessage) : MinimalActorRef
     {
         public override ActorPath Path => feeder.Subscriber.Peer.Extension.System.DeadLetters.Path;
 
@@ -118,7 +126,7 @@ internal sealed class ActorFeeder(Subscriber subscriber, IActorRef actor)
         protected override void TellInternal(object message, IActorRef sender)
         {
             if (message is ActorIdentity answer)
-                feeder.OnProbeReply(receipt, isAfterMessage, isAlive: answer.Subject is not null);
+                feeder.OnProbeReply(attempt, isAfterMessage, isAlive: answer.Subject is not null);
         }
     }
 }

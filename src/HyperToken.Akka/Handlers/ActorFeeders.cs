@@ -1,5 +1,6 @@
 using Akka.Actor;
 using HyperToken.Messaging.Log;
+using HyperToken.Messaging.Subscribers;
 
 namespace HyperToken.Handlers;
 
@@ -18,7 +19,7 @@ internal sealed class ActorFeeders
     /// Returns the subscriber that feeds an actor, and starts a new one if there is none. If there is one, the actor counts as restarted,
     /// which fails the messages that it has taken but not confirmed.
     /// </summary>
-    public Subscriber Subscribe(SubscriptionKey key, IActorRef actor, Func<Subscriber> create)
+    public SubscriberHost Subscribe(SubscriptionKey key, IActorRef actor, Func<SubscriberHost> create)
     {
         ActorFeeder? known;
         lock (_lock)

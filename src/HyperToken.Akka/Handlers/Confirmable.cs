@@ -4,6 +4,7 @@ using System.Diagnostics;
 using System.Reflection;
 using Akka.Actor;
 using HyperToken.Handlers;
+using HyperToken.Messaging.Handlers;
 using HyperToken.Overlay.Wire.Messages;
 using HyperToken.Topics;
 
@@ -15,25 +16,37 @@ namespace HyperToken;
 /// </summary>
 public abstract class Confirmable : INoSerializationVerificationNeeded
 {
-    private static readonly ConcurrentDictionary<Type, Func<Receipt, Confirmable>> Factories = new();
+    private static readonly ConcurrentDictionary<Type, Func<SubscriberHost, Attempt, Confirmable>> Factories = new();
+    // These two are null if an application's test created the message.
+    private readonly SubscriberHost? _subscriber;
+    private readonly Attempt? _attempt;
     private readonly Action? _confirm;
     private volatile bool _isMarked;
 
-    private protected Confirmable(object message, bool mayBeRepeated, Action confirm) =>
-        (Message, _isMarked, _confirm, Topic, Attempt) = (message, mayBeRepeated, confirm, "", 1);
-
-    private protected Confirmable(Receipt receipt)
+    private protected Confirmable(object message, bool mayBeRepeated, Action confirm)
     {
-        var (incoming, attempt) = (receipt.Incoming, receipt.Attempt);
-        (Receipt, Message, _isMarked) = (receipt, incoming.Content, attempt.MayBeRepeated);
-        (Topic, PublishedAt, Attempt) = (incoming.Topic, incoming.Stamp.Time, attempt.Number);
+        Message = message;
+        _isMarked = mayBeRepeated;
+        _confirm = confirm;
+        Topic = "";
+        Attempt = 1;
+    }
+
+    private protected Confirmable(SubscriberHost subscriber, Attempt attempt)
+    {
+        _subscriber = subscriber;
+        _attempt = attempt;
+        Message = attempt.Job.Object.Content;
+        Topic = attempt.Job.Topic;
+        PublishedAt = attempt.Job.Stamp.Time;
+        Attempt = attempt.Number;
     }
 
     /// <summary>The message.</summary>
     public object Message { get; }
 
     /// <summary>16 hexadecimal digits that identify the message on all nodes, and in all attempts.</summary>
-    public string Id { get => field ??= Receipt?.Incoming.Stamp.ToString() ?? ""; init; }
+    public string Id { get => field ??= _attempt?.Job.Stamp.ToString() ?? ""; init; }
 
     /// <summary>The <see cref="PublishOptions.CallerId"/>, or null. Unlike <see cref="Id"/>, it survives a second publish call.</summary>
     public string? CallerId { get => field ?? (Metadata is { CallerId: { Length: > 0 } id } ? id : null); init; }
@@ -65,10 +78,10 @@ public abstract class Confirmable : INoSerializationVerificationNeeded
     /// </remarks>
     public bool MayBeRepeated =>
         // The assignment keeps the result true even if the lease is renewed later.
-        _isMarked || (Receipt?.Incoming.Lease is { HasEnded: true } && (_isMarked = true));
+        _isMarked || (_attempt?.MayBeRepeatedAt(_subscriber!.Now) == true && (_isMarked = true));
 
     /// <summary>The context of the publishing span, or the default. Loops and handlers already run in a child of that span.</summary>
-    public ActivityContext TraceContext => ObjectMetadata.TraceContextOf(Receipt?.Incoming.TraceParent, Metadata);
+    public ActivityContext TraceContext => ObjectMetadata.TraceContextOf(_attempt?.Job.TraceParent, Metadata);
 
     /// <summary>Null unless <see cref="Retry"/> was called.</summary>
     public TimeSpan? RetryDelay { get; private set; }
@@ -76,17 +89,17 @@ public abstract class Confirmable : INoSerializationVerificationNeeded
     /// <summary>Null unless <see cref="Park"/> was called.</summary>
     public string? ParkReason { get; private set; }
 
-    /// <summary>Null if an application's test created the message.</summary>
-    internal Receipt? Receipt { get; }
+    /// <summary>Whether the attempt has already ended without a confirmation.</summary>
+    internal bool HasEndedUnconfirmed => _attempt is { AwaitsOutcome: false, Job.HasEnded: false };
 
-    internal TopicMetadata? Metadata => field ??= ObjectMetadata.Read(Receipt?.Incoming.Metadata);
+    internal TopicMetadata? Metadata => field ??= ObjectMetadata.Read(_attempt?.Job.Metadata);
 
     /// <summary>
     /// Confirms that this message was handled. Messages may be confirmed in any order, more than once, and after a time-out.
     /// </summary>
     public void Confirm()
     {
-        Receipt?.Confirm();
+        _subscriber?.Core.Confirm(_attempt!);
         _confirm?.Invoke();
     }
 
@@ -95,7 +108,7 @@ public abstract class Confirmable : INoSerializationVerificationNeeded
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(delay, TimeSpan.Zero);
         RetryDelay = delay;
-        Receipt?.Fail("The handler has asked for another attempt.", delay);
+        Fail("The handler has asked for another attempt.", delay);
     }
 
     /// <summary>
@@ -106,23 +119,28 @@ public abstract class Confirmable : INoSerializationVerificationNeeded
     {
         ArgumentNullException.ThrowIfNull(reason);
         ParkReason = reason;
-        Receipt?.Park(reason);
+        _subscriber?.Core.Park(_attempt!, reason);
     }
 
     /// <summary>Restarts the time-out, because the handler is still working on the message.</summary>
-    public void InProgress() => Receipt?.RestartTimeout();
+    public void InProgress() => _subscriber?.Core.RestartTimeout(_attempt!);
 
     /// <inheritdoc />
     public override string ToString() => $"Confirmable({Message}{(MayBeRepeated ? ", may be repeated" : "")})";
 
+    internal void Fail(string cause, TimeSpan? pause) => _subscriber?.Core.Fail(_attempt!, cause, pause);
+
+    internal void OnSubscriberMovedOn() => _subscriber?.Core.OnSubscriberMovedOn(_attempt!);
+
     /// <summary>Creates the <see cref="Confirmable{T}"/> for the object's run-time type.</summary>
-    internal static Confirmable Of(Receipt receipt) => Factories.GetOrAdd(receipt.Incoming.Content.GetType(), FactoryOf)(receipt);
+    internal static Confirmable Of(SubscriberHost subscriber, Attempt attempt) =>
+        Factories.GetOrAdd(attempt.Job.Object.Content.GetType(), FactoryOf)(subscriber, attempt);
 
-    private static Func<Receipt, Confirmable> FactoryOf(Type type) => typeof(Confirmable)
+    private static Func<SubscriberHost, Attempt, Confirmable> FactoryOf(Type type) => typeof(Confirmable)
         .GetMethod(nameof(Create), BindingFlags.NonPublic | BindingFlags.Static)!.MakeGenericMethod(type)
-            .CreateDelegate<Func<Receipt, Confirmable>>();
+            .CreateDelegate<Func<SubscriberHost, Attempt, Confirmable>>();
 
-    private static Confirmable<T> Create<T>(Receipt receipt) => new(receipt);
+    private static Confirmable<T> Create<T>(SubscriberHost subscriber, Attempt attempt) => new(subscriber, attempt);
 }
 
 /// <summary>A message of a subscription, with its type.</summary>
@@ -138,8 +156,8 @@ public sealed class Confirmable<T> : Confirmable
     {
     }
 
-    internal Confirmable(Receipt receipt)
-        : base(receipt)
+    internal Confirmable(SubscriberHost subscriber, Attempt attempt)
+        : base(subscriber, attempt)
     {
     }
 

@@ -9,7 +9,7 @@ namespace HyperToken.Handlers;
 internal sealed class GroupMessageTypes
 {
     private readonly Lock _lock = new();
-    private readonly HashSet<GroupMember> _members = [];
+    private readonly HashSet<SubscriberHost> _members = [];
 
     /// <summary>The groups in which this node has a handler or a loop.</summary>
     public SubscriptionKey[] ListGroups()
@@ -33,7 +33,7 @@ internal sealed class GroupMessageTypes
         }
     }
 
-    public GroupMember Add(GroupMember member)
+    public SubscriberHost Add(SubscriberHost member)
     {
         lock (_lock)
             _members.Add(member);
@@ -41,7 +41,7 @@ internal sealed class GroupMessageTypes
         return member;
     }
 
-    public void Remove(GroupMember member)
+    public void Remove(SubscriberHost member)
     {
         lock (_lock)
             _members.Remove(member);

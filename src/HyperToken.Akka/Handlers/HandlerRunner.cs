@@ -1,4 +1,6 @@
 using Akka.Event;
+using HyperToken.Messaging.Handlers;
+using HyperToken.Messaging.Subscribers;
 using HyperToken.Metrics;
 
 namespace HyperToken.Handlers;
@@ -6,7 +8,7 @@ namespace HyperToken.Handlers;
 /// <summary>Calls a method of the application for each message. Returning confirms the message, and throwing fails the attempt.</summary>
 /// <param name="subscriber">Supplies the messages.</param>
 /// <param name="handlers">One for each of the subscriber's <see cref="SubscriberSetup.Types"/>, in their order.</param>
-internal sealed class HandlerRunner(Subscriber subscriber, params TypedHandler[] handlers) : IAsyncDisposable
+internal sealed class HandlerRunner(SubscriberHost subscriber, params TypedHandler[] handlers) : IAsyncDisposable
 {
     private readonly ILoggingAdapter _log = Logging.GetLogger(subscriber.Peer.Extension.System, typeof(Subscriber));
 
@@ -32,34 +34,34 @@ internal sealed class HandlerRunner(Subscriber subscriber, params TypedHandler[]
     private async Task RunAsync()
     {
         var reader = new MessageReader<object>(subscriber, Report);
-        while (await reader.NextAsync(static receipt => receipt).ConfigureAwait(false) is { } receipt)
+        while (await reader.NextAsync(static (_, attempt) => attempt).ConfigureAwait(false) is { } attempt)
         {
-            await HandleAsync(receipt).ConfigureAwait(false);
-            if (receipt.Attempt.HasLostSlot)
+            await HandleAsync(attempt).ConfigureAwait(false);
+            if (attempt.HasLostSlot)
             {
-                receipt.OnSubscriberMovedOn();
+                subscriber.Core.OnSubscriberMovedOn(attempt);
                 return;
             }
         }
     }
 
-    private async ValueTask HandleAsync(Receipt receipt)
+    private async ValueTask HandleAsync(Attempt attempt)
     {
-        var index = subscriber.Setup.Types.IndexOf(receipt.Incoming.Content);
-        var message = handlers[index].Wrap(receipt);
+        var index = subscriber.Setup.Types.IndexOf(attempt.Job.Object.Content);
+        var message = handlers[index].Wrap(subscriber, attempt);
         var span = MessageTraces.StartProcess(message, subscriber.Key, subscriber.Peer.Id);
         try
         {
-            await handlers[index].HandleAsync(message, receipt.Cancellation).ConfigureAwait(false);
+            await handlers[index].HandleAsync(message, attempt.Cancellation.Token).ConfigureAwait(false);
             if (message is { RetryDelay: null, ParkReason: null })
             {
                 Volatile.Write(ref _latestCauses[index], null);
-                Confirm(message, receipt);
+                Confirm(message, attempt);
             }
 
             MessageTraces.EndProcess(span, message, failure: null);
         }
-        catch (OperationCanceledException cancelled) when (receipt.IsCancelled)
+        catch (OperationCanceledException cancelled) when (attempt.IsCancelled)
         {
             // Do not fail the attempt here: the subscription has cancelled it, and records the cause itself.
             _log.Warning(
@@ -70,7 +72,7 @@ internal sealed class HandlerRunner(Subscriber subscriber, params TypedHandler[]
         catch (Exception failure)
         {
             LogFailure(message, failure, ref _latestCauses[index]);
-            receipt.Fail($"{failure.GetType().Name}: {failure.Message}", pause: null);
+            subscriber.Core.Fail(attempt, $"{failure.GetType().Name}: {failure.Message}", pause: null);
             MessageTraces.EndProcess(span, message, failure);
         }
     }
@@ -89,10 +91,10 @@ internal sealed class HandlerRunner(Subscriber subscriber, params TypedHandler[]
             _log.Debug(Failed + ", as before: {Cause}", subscriber.Key, message.Id, message.Attempt, cause);
     }
 
-    private void Confirm(Confirmable message, Receipt receipt)
+    private void Confirm(Confirmable message, Attempt attempt)
     {
         message.Confirm();
-        if (receipt.Cancellation.IsCancellationRequested)
+        if (attempt.Cancellation.IsCancellationRequested)
         {
             subscriber.Peer.Extension.LimitLog.WarnOf(
                 $"late {subscriber.Key}",

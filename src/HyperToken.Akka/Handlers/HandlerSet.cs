@@ -1,5 +1,6 @@
 using Akka.Event;
 using HyperToken.Messaging.Log;
+using HyperToken.Messaging.Subscribers;
 
 namespace HyperToken.Handlers;
 
@@ -14,7 +15,7 @@ internal sealed class HandlerSet(HandlerRequest first)
     private HandlerRequest[] _running = [];
 
     /// <summary>Null before the start, and while one subscriber makes way for the next.</summary>
-    private Subscriber? _subscriber;
+    private SubscriberHost? _subscriber;
 
     /// <summary>Completes when the latest subscriber has begun.</summary>
     private Task _begun = Task.CompletedTask;
@@ -79,9 +80,10 @@ internal sealed class HandlerSet(HandlerRequest first)
         };
     }
 
-    private static void WarnOfDifferences(Subscriber subscriber, HandlerRequest[] requests)
+    private static void WarnOfDifferences(SubscriberHost subscriber, HandlerRequest[] requests)
     {
-        var (setup, rules) = (subscriber.Setup, subscriber.Setup.Rules);
+        var setup = subscriber.Setup;
+        var rules = subscriber.Setup.Rules;
         if (requests.All(each => each.Setup.Start == setup.Start && each.Setup.Rules with { NeedsOrder = rules.NeedsOrder } == rules))
             return;
 
@@ -116,14 +118,15 @@ internal sealed class HandlerSet(HandlerRequest first)
     private async Task StopOutdatedAsync(Task earlier)
     {
         await earlier.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        Subscriber outdated;
+        SubscriberHost outdated;
         lock (_lock)
         {
             if (_subscriber is null || _running == _wanted)
                 return;
 
             // A subscriber that something else has ended gets no successor.
-            (outdated, _subscriber) = (_subscriber, _subscriber.IsStopping ? _subscriber : null);
+            outdated = _subscriber;
+            _subscriber = _subscriber.IsStopping ? _subscriber : null;
         }
 
         await outdated.StopAsync().ConfigureAwait(false);

@@ -4,7 +4,7 @@ using HyperToken.Metrics;
 namespace HyperToken.Handlers;
 
 /// <summary>The messages of an <c>await foreach</c>. Each loop subscribes when it begins, and unsubscribes when it ends.</summary>
-internal sealed class MessageLoop<T>(Func<Subscriber> create, SubscriptionOptions<T> options, CancellationToken stop)
+internal sealed class MessageLoop<T>(Func<SubscriberHost> create, SubscriptionOptions<T> options, CancellationToken stop)
     : IAsyncEnumerable<Confirmable<T>>
 {
     public IAsyncEnumerator<Confirmable<T>> GetAsyncEnumerator(CancellationToken cancellationToken = default) =>
@@ -16,16 +16,18 @@ internal sealed class MessageLoop<T>(Func<Subscriber> create, SubscriptionOption
     /// </summary>
     private sealed class Enumerator : IAsyncEnumerator<Confirmable<T>>
     {
-        private readonly Subscriber _subscriber;
+        private readonly SubscriberHost _subscriber;
         private readonly MessageReader<T> _reader;
         private readonly CancellationTokenSource _stop;
         private readonly Lazy<Task> _unsubscribeOnce;
         private Confirmable<T>? _current;
         private Activity? _span;
 
-        public Enumerator(Subscriber subscriber, SubscriptionOptions<T> options, CancellationTokenSource stop)
+        public Enumerator(SubscriberHost subscriber, SubscriptionOptions<T> options, CancellationTokenSource stop)
         {
-            (_subscriber, _stop, _unsubscribeOnce) = (subscriber, stop, new Lazy<Task>(subscriber.StopAsync));
+            _subscriber = subscriber;
+            _stop = stop;
+            _unsubscribeOnce = new Lazy<Task>(subscriber.StopAsync);
             _reader = new MessageReader<T>(subscriber, options.OnGap) { AutoConfirms = !options.IsDurable };
             subscriber.Start();
 
@@ -56,9 +58,9 @@ internal sealed class MessageLoop<T>(Func<Subscriber> create, SubscriptionOption
             if (_reader.AutoConfirms)
                 _current?.Confirm();
             else if (!_stop.IsCancellationRequested && _subscriber.Setup.Rules.MaxUnconfirmed == 1)
-                _current?.Receipt!.Fail("The loop has ended without confirming the message.", pause: null);
+                _current?.Fail("The loop has ended without confirming the message.", pause: null);
 
-            _current?.Receipt!.OnSubscriberMovedOn();
+            _current?.OnSubscriberMovedOn();
             EndSpan();
             _stop.Dispose();
             return new ValueTask(UnsubscribeAsync());
@@ -70,7 +72,7 @@ internal sealed class MessageLoop<T>(Func<Subscriber> create, SubscriptionOption
             if (_subscriber.Setup.Rules.MaxUnconfirmed == 1)
             {
                 await _unsubscribeOnce.Value.WaitAsync(TimeSpan.FromSeconds(3)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-                _subscriber.Close();
+                _subscriber.Core.Close();
             }
 
             await _unsubscribeOnce.Value.ConfigureAwait(false);

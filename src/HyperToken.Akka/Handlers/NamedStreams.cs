@@ -3,6 +3,7 @@ using Akka.Streams.Dsl;
 using HyperToken.Handlers;
 using HyperToken.Messaging.Handlers;
 using HyperToken.Messaging.Log;
+using HyperToken.Messaging.Subscribers;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Topics;
 
@@ -57,7 +58,7 @@ public static class NamedStreams
     /// <summary>A sink that confirms each element.</summary>
     public static Sink<Confirmable<T>, Task<Done>> ConfirmingSink<T>() => Sink.ForEach<Confirmable<T>>(static element => element.Confirm());
 
-    internal static Source<Confirmable<T>, NamedSubscriber> SourceOf<T>(
+    internal static Source<Confirmable<T>, SubscriberHost> SourceOf<T>(
         HyperTokenPeer peer, TopicsHandle? topics, SubscriptionKey key, SubscriptionStart start, Action<SubscriptionGap> onGap)
     {
         NamedSubscriber.CheckName(key.Name, "name");
@@ -66,6 +67,6 @@ public static class NamedStreams
         // These rules set no time-out: a stream that crashes ends its subscriber, which releases its messages for redelivery.
         var window = peer.Log.Settings.SubscriberWindow;
         var setup = new SubscriberSetup(new HandlerRules { MaxUnconfirmed = window }, window) { Start = start };
-        return Source.FromGraph(new SubscriberSource<T>(() => new NamedSubscriber(peer, topics, key, setup), onGap));
+        return Source.FromGraph(new SubscriberSource<T>(() => new SubscriberHost(peer, topics, key, setup), onGap));
     }
 }

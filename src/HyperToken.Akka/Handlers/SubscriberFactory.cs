@@ -1,6 +1,7 @@
 using HyperToken.Messaging.Handlers;
 using HyperToken.Messaging.Log;
 using HyperToken.Messaging.Payloads;
+using HyperToken.Messaging.Subscribers;
 using HyperToken.Messaging.Topics;
 using HyperToken.Overlay.Status;
 using HyperToken.Topics;
@@ -24,7 +25,9 @@ internal sealed class SubscriberFactory<T>
     {
         ArgumentException.ThrowIfNullOrEmpty(topic);
         ArgumentNullException.ThrowIfNull(options);
-        (_topics, _topic, _options) = (topics, topic, options);
+        _topics = topics;
+        _topic = topic;
+        _options = options;
         if (options is { Name: not null, Group: not null })
             throw new ArgumentException("A subscription has a name or a group, and not both.", nameof(options));
         if (!TopicPattern.IsValid(topic) && topic.Split('.').Any(word => word is "*" or ">"))
@@ -52,21 +55,22 @@ internal sealed class SubscriberFactory<T>
     private SubscriptionKey? Key =>
         (_options.Name ?? _options.Group) is { } name ? new(EncodedTopic, name) { IsGroup = _options.Group is not null } : null;
 
-    public Subscriber CreateForLoop() => Create(SetupOf(isHandler: false));
+    public SubscriberHost CreateForLoop() => Create(SetupOf(isHandler: false));
 
     public HandlerRequest RequestFor(Func<Confirmable<T>, CancellationToken, Task> handler) =>
         new(TypedHandler.Of(handler, _options.OnGap), Key, SetupOf(isHandler: true), Create);
 
-    private Subscriber Create(SubscriberSetup setup)
+    private SubscriberHost Create(SubscriberSetup setup)
     {
-        var (peer, handle) = (_topics.Peer, _topics.Handle);
+        var peer = _topics.Peer;
+        var handle = _topics.Handle;
         var plain = new Registration(TopicOrPattern.HasWildcard(_topic) ? RegistrationKind.Pattern : RegistrationKind.Topic, _topic);
         return Key switch
         {
-            { IsGroup: true } group => handle.GroupTypes.Add(new GroupMember(peer, handle, group, setup)),
-            { } named => new NamedSubscriber(peer, handle, named, setup),
-            _ when IsPlain => new PlainSubscriber(peer, handle, plain, setup with { Window = _options.BufferSize }),
-            _ => new NamedSubscriber(
+            { IsGroup: true } group => handle.GroupTypes.Add(new SubscriberHost(peer, handle, group, setup)),
+            { } named => new SubscriberHost(peer, handle, named, setup),
+            _ when IsPlain => new SubscriberHost(peer, handle, plain, setup with { Window = _options.BufferSize }),
+            _ => new SubscriberHost(
                 peer, handle, new SubscriptionKey(EncodedTopic, $"unnamed-{Guid.NewGuid():N}") { IsTransient = true }, setup),
         };
     }
@@ -125,7 +129,7 @@ internal sealed class SubscriberFactory<T>
         {
             _topics.Peer.Extension.LimitLog.WarnOf(
                 $"key {_topic}", $"OrderBy has failed on a message of '{_topic}', which therefore waits for all earlier ones: {failure}");
-            return QueuedJob.UnknownKey;
+            return KeyQueue.UnknownKey;
         }
     }
 }

@@ -4,30 +4,32 @@ using Akka.Streams.Stage;
 namespace HyperToken.Handlers;
 
 /// <summary>Takes a message from a named subscriber whenever the stream asks for one.</summary>
-internal sealed class SubscriberSource<T>(Func<NamedSubscriber> create, Action<SubscriptionGap> onGap)
-    : GraphStageWithMaterializedValue<SourceShape<Confirmable<T>>, NamedSubscriber>
+internal sealed class SubscriberSource<T>(Func<SubscriberHost> create, Action<SubscriptionGap> onGap)
+    : GraphStageWithMaterializedValue<SourceShape<Confirmable<T>>, SubscriberHost>
 {
     public override SourceShape<Confirmable<T>> Shape { get; } = new(new Outlet<Confirmable<T>>("messages"));
 
-    public override ILogicAndMaterializedValue<NamedSubscriber> CreateLogicAndMaterializedValue(Attributes inheritedAttributes)
+    public override ILogicAndMaterializedValue<SubscriberHost> CreateLogicAndMaterializedValue(Attributes inheritedAttributes)
     {
         var subscriber = create();
         subscriber.Start();
-        return new LogicAndMaterializedValue<NamedSubscriber>(
+        return new LogicAndMaterializedValue<SubscriberHost>(
             new Logic(Shape, subscriber, new MessageReader<T>(subscriber, onGap)), subscriber);
     }
 
     private sealed class Logic : OutGraphStageLogic
     {
         private readonly Outlet<Confirmable<T>> _out;
-        private readonly Subscriber _subscriber;
+        private readonly SubscriberHost _subscriber;
         private readonly MessageReader<T> _reader;
         private readonly Action<Task<Confirmable<T>?>> _onRead;
 
-        public Logic(SourceShape<Confirmable<T>> shape, Subscriber subscriber, MessageReader<T> reader)
+        public Logic(SourceShape<Confirmable<T>> shape, SubscriberHost subscriber, MessageReader<T> reader)
             : base(shape)
         {
-            (_out, _subscriber, _reader) = (shape.Outlet, subscriber, reader);
+            _out = shape.Outlet;
+            _subscriber = subscriber;
+            _reader = reader;
             _onRead = GetAsyncCallback<Task<Confirmable<T>?>>(read => OnRead(read.GetAwaiter().GetResult()));
             SetHandler(_out, this);
         }
@@ -42,7 +44,7 @@ internal sealed class SubscriberSource<T>(Func<NamedSubscriber> create, Action<S
                     _onRead, CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
         }
 
-        public override void PostStop() => _subscriber.Abandon();
+        public override void PostStop() => _subscriber.Core.Abandon();
 
         private void OnRead(Confirmable<T>? message)
         {

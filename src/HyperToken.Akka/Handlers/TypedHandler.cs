@@ -1,3 +1,4 @@
+using HyperToken.Messaging.Handlers;
 using HyperToken.Messaging.Log;
 
 namespace HyperToken.Handlers;
@@ -8,10 +9,13 @@ namespace HyperToken.Handlers;
 /// <param name="HandleAsync">The method.</param>
 /// <param name="OnGap">The application's callback for gaps, if any.</param>
 internal sealed record TypedHandler(
-    Type Type, Func<Receipt, Confirmable> Wrap, Func<Confirmable, CancellationToken, Task> HandleAsync, Action<SubscriptionGap>? OnGap)
+    Type Type,
+    Func<SubscriberHost, Attempt, Confirmable> Wrap,
+    Func<Confirmable, CancellationToken, Task> HandleAsync,
+    Action<SubscriptionGap>? OnGap)
 {
     public static TypedHandler Of<T>(Func<Confirmable<T>, CancellationToken, Task> handler, Action<SubscriptionGap>? onGap) =>
-        new(typeof(T), static receipt => new Confirmable<T>(receipt), (message, stop) => handler((Confirmable<T>)message, stop), onGap);
+        new(typeof(T), static (host, attempt) => new Confirmable<T>(host, attempt), (message, stop) => handler((Confirmable<T>)message, stop), onGap);
 }
 
 /// <summary>A handler, and the subscription that it asks for.</summary>
@@ -20,4 +24,4 @@ internal sealed record TypedHandler(
 /// <param name="Setup">What the handler's own options amount to.</param>
 /// <param name="CreateSubscriber">Creates a subscriber for that subscription.</param>
 internal sealed record HandlerRequest(
-    TypedHandler Handler, SubscriptionKey? Key, SubscriberSetup Setup, Func<SubscriberSetup, Subscriber> CreateSubscriber);
+    TypedHandler Handler, SubscriptionKey? Key, SubscriberSetup Setup, Func<SubscriberSetup, SubscriberHost> CreateSubscriber);

@@ -2,7 +2,6 @@ using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Reflection;
 using Akka.Actor;
-using HyperToken.Components;
 using HyperToken.Log;
 using HyperToken.Messaging.Payloads;
 using HyperToken.Messaging.Topics;
@@ -45,7 +44,11 @@ public sealed class NetworkStatus
     private IActorRef _actor = ActorRefs.Nobody;
     private (NetworkView View, long At)? _latest;
 
-    private NetworkStatus(HyperTokenPeer peer, string name) => (_peer, Name) = (peer, name);
+    private NetworkStatus(HyperTokenPeer peer, string name)
+    {
+        _peer = peer;
+        Name = name;
+    }
 
     /// <summary>The name of this process.</summary>
     internal string Name { get; }
@@ -218,10 +221,7 @@ public sealed class NetworkStatus
     private async Task<NodeStatus> DescribeAsync()
     {
         var report = await _peer.InspectAsync().ConfigureAwait(false);
-        var listeners = _peer.Memory.Topics is { Actor: var actor }
-            ? await _peer.AskAsync<ListenerInfo[]>(actor, new ExternalSignal(new ListListeners(Topic: null, IsLocalOnly: true)))
-                .ConfigureAwait(false)
-            : [];
+        var listeners = await _peer.ListOwnListenersAsync().ConfigureAwait(false);
         var topics = listeners.Where(each => each.Registration.Kind != RegistrationKind.Actor)
             .AggregateBy(each => TopicOrPattern.ToDisplayName(each.Registration.Name), 0, (sum, each) => sum + each.Count)
             .OrderByDescending(topic => topic.Value).ToArray();

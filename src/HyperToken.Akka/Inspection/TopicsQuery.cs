@@ -30,7 +30,7 @@ internal sealed class TopicsQuery(HyperTokenPeer peer) : IInspectionQuery
                 + "'hypertoken status' shows a sample.");
 
         var topics = await HyperTokenTopics.StartAsync(peer).ConfigureAwait(false);
-        var listeners = await topics.ListenersAsync(new ListListeners(argument.Length > 0 ? argument : null)).ConfigureAwait(false);
+        var listeners = await topics.ListenersAsync(argument.Length > 0 ? argument : null).ConfigureAwait(false);
         return new TopicsView(
             peer.Id.ToString(), [.. listeners.Take(MaxRows).Select(ListenerView.Of)], Math.Max(0, listeners.Length - MaxRows))
         {

@@ -91,7 +91,7 @@ internal sealed class PeerLinks(
         else if (link.IsOpen)
             KeepOneOf(current, link);
 
-        blueprint.Memory.Parts.OnLinkChanged(link.Remote.Id);
+        blueprint.Memory.Host.Side.OnLinkChanged(link.Remote.Id);
     }
 
     /// <summary>Removes a closed link and signals <see cref="LinkClosed"/>, unless the link was replaced or never in use.</summary>
@@ -103,7 +103,7 @@ internal sealed class PeerLinks(
         if (link is StreamLink)
             log.Debug("The link to {Peer} has closed: {Reason}", link.Remote, reason);
 
-        blueprint.Memory.Parts.OnLinkChanged(link.Remote.Id);
+        blueprint.Memory.Host.Side.OnLinkChanged(link.Remote.Id);
         output.Signal(new LinkClosed(link.Remote, Lost: reason is LinkCloseReason.Gone or LinkCloseReason.Overflow));
     }
 

@@ -11,8 +11,8 @@ namespace HyperToken.Log;
 /// </summary>
 internal sealed class DurableCalls(PublishSettings settings)
 {
-    private readonly HashSet<DurablePublication> _open = [];
-    private readonly Queue<DurablePublishEnded> _ended = [];
+    private readonly HashSet<IDurableCall> _open = [];
+    private readonly Queue<(IDurableCall Call, DurableOutcome Outcome, string Reason)> _ended = [];
     private EndMarker? _end;
 
     /// <summary>Holds calls only until the log's next turn. They then wait in the log by topic, so a full topic blocks no other.</summary>
@@ -27,24 +27,23 @@ internal sealed class DurableCalls(PublishSettings settings)
         return end.Task;
     }
 
-    public bool TryTake([NotNullWhen(true)] out PublishDurably? request)
+    public bool TryTake([NotNullWhen(true)] out IDurableCall? call)
     {
         Queue.TryTake(out var next);
         _end = next as EndMarker ?? _end;
-        request = next is DurablePublication call && _open.Add(call) ? call.ToRequest() : null;
-        return request is not null;
+        call = next as DurablePublication;
+        return call is not null && _open.Add(call);
     }
 
-    public void OnEnded(DurablePublishEnded ended) => _ended.Enqueue(ended);
+    public void OnEnded(IDurableCall call, DurableOutcome outcome, string reason) => _ended.Enqueue((call, outcome, reason));
 
     /// <summary>Tells the callers the outcomes since the last time.</summary>
     public void Complete()
     {
         while (_ended.TryDequeue(out var ended))
         {
-            var call = (DurablePublication)ended.Request.Caller.Target!;
-            _open.Remove(call);
-            call.End(ended.Outcome, ended.Reason);
+            _open.Remove(ended.Call);
+            ended.Call.End(ended.Outcome, ended.Reason);
         }
 
         if (_open.Count == 0)

@@ -1,5 +1,5 @@
 using HyperToken.Messaging.Log;
-using HyperToken.Messaging.Wiring;
+using HyperToken.Messaging.Payloads;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Topics;
 using HyperToken.Publishing;
@@ -13,13 +13,17 @@ namespace HyperToken.Log;
 /// <param name="own">The object.</param>
 /// <param name="publishOrdinarily">Queues the object as for any other topic, without blocking.</param>
 internal sealed class DurablePublication(DurableDeclaration declaration, OwnObject own, Func<Task> publishOrdinarily)
-    : Publication<int>(TopicMessage.MessageType, own.Payload)
+    : Publication<int>(TopicMessage.MessageType, own.Payload), IDurableCall
 {
-    public PublishDurably ToRequest() => new(declaration, own.Topic, Payload, new HostHandle(this))
-    {
-        Object = new HostHandle(own),
-        InFiles = RequiredDiskCopies,
-    };
+    public DurableDeclaration Declaration => declaration;
+
+    public OwnObject Object => own;
+
+    public (int Copies, TimeSpan Limit)? InFiles => RequiredDiskCopies;
+
+    public bool IsCancelled => Cancellation.IsCancellationRequested;
+
+    public bool HasResult => Task.IsCompleted;
 
     public override void Succeed(EnvelopeBody message, int sentTo) => Result.TrySetResult(sentTo);
 

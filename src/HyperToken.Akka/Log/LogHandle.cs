@@ -1,14 +1,11 @@
 using Akka.Actor;
 using HyperToken.Components;
 using HyperToken.Configuration;
-using HyperToken.Handlers;
 using HyperToken.LifeCycle;
+using HyperToken.Messaging;
 using HyperToken.Messaging.Log;
-using HyperToken.Messaging.Parts;
-using HyperToken.Messaging.Topics;
 using HyperToken.Overlay.Broadcast.Signatures;
 using HyperToken.Overlay.Identity;
-using HyperToken.Overlay.Topics;
 using HyperToken.Storage;
 using HyperToken.Topics;
 
@@ -23,10 +20,8 @@ internal sealed class LogHandle(
     /// <summary>A commit blocks until the data is on disk, so a log with a file gets a thread of its own.</summary>
     private const string FileDispatcher = "akka.io.pinned-dispatcher";
 
-    private readonly Overlay.Instant _startedAt = extension.Clock.Now;
     private readonly TaskCompletionSource _closed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private LogHost? _unstartedHost;
-    private IReadOnlyCollection<LogEntry> _ownRecent = [];
     private volatile bool _isStarted;
 
     public ICluster? Cluster => cluster;
@@ -41,23 +36,32 @@ internal sealed class LogHandle(
 
     public DurableCalls DurableCalls { get; } = new(settings.Publish);
 
-    /// <inheritdoc cref="LogContext.ClockOffset"/>
-    public TimeSpan ClockOffset { get; } = extension.Clock.TimeOrigin - DateTimeOffset.UnixEpoch;
-
     public bool IsStarted => _isStarted;
 
     /// <summary>Completes when the log has stopped and has released its file.</summary>
     public Task Closed => IsStarted ? _closed.Task : Task.CompletedTask;
 
+    /// <summary>Describes the node of a peer that starts now.</summary>
+    public NodeSetup CreateSetup() => new(self, settings.Peer, Settings)
+    {
+        ClusterAddress = cluster?.Self ?? "",
+        Publish = settings.Publish,
+        SelectiveTopics = settings.SelectiveTopics,
+        MaxLinks = settings.MaxLinks,
+        IsPrivateNetwork = TopicsHandle.IsPrivateNetwork(self, settings),
+        StartedAt = extension.Clock.Now,
+        ClockOffset = extension.Clock.TimeOrigin - DateTimeOffset.UnixEpoch,
+        Signer = keys is null ? null : new MessageSigner(keys),
+    };
+
     /// <summary>Opens and reads the file, before the peer starts. This blocks.</summary>
     /// <exception cref="LogFileException">The file cannot be used.</exception>
-    public void OpenFile()
+    public void OpenFile(MessagingNode node)
     {
         var store = LogFiles.Open(Settings, (kind, text) => extension.LimitLog.WarnOf($"log file {kind}", text));
         try
         {
-            _unstartedHost = NewHost(store);
-            _ownRecent = _unstartedHost.ReadOwnRecent();
+            _unstartedHost = NewHost(node, store);
         }
         catch
         {
@@ -69,41 +73,16 @@ internal sealed class LogHandle(
     /// <summary>Releases the file of a peer that could not start.</summary>
     public void CloseFile() => Interlocked.Exchange(ref _unstartedHost, null)?.ReleaseFile();
 
-    /// <inheritdoc cref="LogComponent.ReadOwnRecent"/>
-    public IReadOnlyCollection<LogEntry> TakeOwnRecent() => Interlocked.Exchange(ref _ownRecent, []);
-
     /// <summary>Starts the actor. The peer's actor calls this once.</summary>
-    /// <param name="peer">The peer's actor.</param>
-    /// <param name="topics">The topics' actor, if it runs. The log may have a signal for it in its very first turn.</param>
-    public IActorRef Start(IActorRef peer, IActorRef? topics)
+    public IActorRef Start(MessagingNode node, IActorRef peer)
     {
-        var host = Interlocked.Exchange(ref _unstartedHost, null) ?? NewHost(store: null);
-        host.Outbox.AddPart(NodePart.Peer, peer);
-        if (topics is not null)
-            host.Outbox.AddPart(NodePart.Topics, topics);
-
+        var host = Interlocked.Exchange(ref _unstartedHost, null) ?? NewHost(node, store: null);
         var actor = ComponentActor.Start(
-            host, extension.System, $"log-{self.Id.ShortId}", HasFile ? FileDispatcher : HyperTokenSettings.Dispatcher);
+            host, peer, extension.System, $"log-{self.Id.ShortId}", HasFile ? FileDispatcher : HyperTokenSettings.Dispatcher);
         _isStarted = true;
         return actor;
     }
 
-    private LogHost NewHost(ILogStore? store) => new(extension, settings.AskTimeout, store, DurableCalls, lifeCycle, _closed, output =>
-        new LogContext(self, ClusterAddress: cluster?.Self ?? "", Settings, settings.Peer, output)
-        {
-            ClockOffset = ClockOffset,
-            Now = extension.Clock.Now + ClockOffset,
-            StartedAt = _startedAt + ClockOffset,
-            IsPrivateNetwork = TopicsHandle.IsPrivateNetwork(self, settings),
-            Publish = settings.Publish,
-            IsCancelled = static caller => caller.Target is DurablePublication { Cancellation.IsCancellationRequested: true },
-            HasResult = static caller => caller.Target is DurablePublication { Task.IsCompleted: true },
-            KeyOf = static (subscriber, broadcast) => (subscriber.Target, TopicMessage.TryRead(broadcast)) switch
-            {
-                (GroupMember member, { } message) => member.KeyOf(message),
-                (NamedSubscriber named, { } message) => named.KeyOf(message),
-                _ => null,
-            },
-            Signer = keys is null ? null : new MessageSigner(keys),
-        });
+    private LogHost NewHost(MessagingNode node, ILogStore? store) =>
+        new(extension, node, settings.AskTimeout, store, DurableCalls, lifeCycle, _closed);
 }

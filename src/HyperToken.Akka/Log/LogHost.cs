@@ -1,67 +1,62 @@
 using Akka.Actor;
 using Akka.Event;
 using HyperToken.Components;
-using HyperToken.Handlers;
 using HyperToken.LifeCycle;
 using HyperToken.Links;
+using HyperToken.Messaging;
+using HyperToken.Messaging.Hosting;
 using HyperToken.Messaging.Log;
-using HyperToken.Messaging.Wiring;
 using HyperToken.Overlay;
 using HyperToken.Overlay.Identity;
+using HyperToken.Overlay.LifeCycle;
 using HyperToken.Overlay.Peer;
 using HyperToken.Peers;
 using HyperToken.Publishing;
 
 namespace HyperToken.Log;
 
-/// <summary>
-/// Owns a peer's <see cref="LogComponent"/> and its file, and passes the messages of named subscriptions to their subscribers.
-/// </summary>
-internal sealed class LogHost : ComponentHost
+/// <summary>Runs a node's <see cref="LogComponent"/>, owns its file, and feeds it the publish calls for durable topics.</summary>
+internal sealed class LogHost : ComponentHost, ILogHost
 {
+    private readonly MessagingNode _node;
     private readonly TimeSpan _askTimeout;
     private readonly ILogStore? _store;
     private readonly TaskCompletionSource _closed;
     private readonly LogComponent _log;
     private readonly DurableCalls _calls;
     private readonly PeerLifeCycle _lifeCycle;
-    private readonly IReadOnlyList<DurableDeclaration> _durableTopics;
 
-    /// <summary>Whether a named subscription's cursor can outlast the process. If not, its subscriber has been warned already.</summary>
-    private readonly bool _keepsCursors;
     private readonly HashSet<string> _dialling = [];
-    private readonly Dictionary<PeerId, ILink?> _links = [];
     private bool _hasCallsToTake;
 
     /// <param name="extension">The actor system's HyperToken extension.</param>
+    /// <param name="node">The node whose log it runs.</param>
     /// <param name="askTimeout">The time-out for requests to the peer.</param>
     /// <param name="store">The file, or null.</param>
     /// <param name="calls">The publish calls for durable topics.</param>
     /// <param name="lifeCycle">Gets what the log holds.</param>
     /// <param name="closed">Completed when the file is released.</param>
-    /// <param name="contextOf">Creates the log's context for a given output.</param>
     public LogHost(
-        HyperTokenExtension extension, TimeSpan askTimeout, ILogStore? store, DurableCalls calls, PeerLifeCycle lifeCycle,
-        TaskCompletionSource closed, Func<INodeOutput, LogContext> contextOf)
+        HyperTokenExtension extension, MessagingNode node, TimeSpan askTimeout, ILogStore? store, DurableCalls calls,
+        PeerLifeCycle lifeCycle, TaskCompletionSource closed)
         : base(extension, "log")
     {
-        (_askTimeout, _store, _closed) = (askTimeout, store, closed);
-        var context = contextOf(this);
-        (_calls, _durableTopics) = (calls, context.Settings.DurableTopics);
-        (_log, _keepsCursors) = (new LogComponent(context, store), store is not null || context.IsClusterMember);
+        _node = node;
+        _askTimeout = askTimeout;
+        _store = store;
+        _calls = calls;
         _lifeCycle = lifeCycle;
+        _closed = closed;
+        _log = node.CreateLog(this, store, store?.Durable ?? new DurableMemory(), Clock.Now);
         lifeCycle.Update(_log.Measure());
 
         // A log with a file has a thread of its own, so it would commit each message alone. With fsync, messages gather during the flush.
-        YieldsToThreadPool = store is not null && !context.Settings.Sync;
+        YieldsToThreadPool = store is not null && !node.Setup.Log.Sync;
     }
 
     public override Instant NextDeadline => _hasCallsToTake ? Instant.Zero : base.NextDeadline;
 
     protected override INodeComponent Component => _log;
-
-    /// <inheritdoc cref="LogComponent.ReadOwnRecent"/>
-    public IReadOnlyCollection<LogEntry> ReadOwnRecent() => _log.ReadOwnRecent();
 
     public override void OnStarted(IActorContext actor)
     {
@@ -69,21 +64,13 @@ internal sealed class LogHost : ComponentHost
         _hasCallsToTake = !_calls.Queue.RegisterWakeUpIfEmpty(actor.Self);
     }
 
-    public override void Handle(NodeSignal signal, Instant now)
-    {
-        if (signal is NeighbourLinked linked)
-            _links[linked.Contact.Id] = linked.Link.Target as ILink;
-        else if (signal is NeighbourUnlinked unlinked)
-            _links.Remove(unlinked.Id);
-
-        base.Handle(signal, now);
-    }
-
     public override void Advance(Instant now)
     {
+        _log.BeginInput(now);
+
         // Counting first ends the loop even if callers outpace it.
-        for (var left = _calls.Queue.Count; left > 0 && _calls.TryTake(out var request); left--)
-            _log.Handle(request, now);
+        for (var left = _calls.Queue.Count; left > 0 && _calls.TryTake(out var call); left--)
+            _log.Publish(call);
 
         try
         {
@@ -92,7 +79,7 @@ internal sealed class LogHost : ComponentHost
         finally
         {
             // The topics get the accepted objects first, so that a caller's next request cannot overtake them.
-            Outbox.Flush();
+            Flush();
             _calls.Complete();
             _hasCallsToTake = !_calls.Queue.RegisterWakeUpIfEmpty(Actor.Self);
         }
@@ -100,45 +87,69 @@ internal sealed class LogHost : ComponentHost
 
     public override bool TryReceive(object message, IActorRef sender, Instant now)
     {
-        if (message is Dialled dialled)
-            OnDialled(dialled, now);
-
-        _hasCallsToTake |= message is PublishQueue.ItemsAvailable;
-        return message is Dialled or PublishQueue.ItemsAvailable;
+        switch (message)
+        {
+            case Calls<LogComponent> calls:
+                calls.RunOn(_log, now);
+                return true;
+            case PublishQueue.ItemsAvailable:
+                _hasCallsToTake = true;
+                return true;
+            case Dialled dialled:
+                OnDialled(dialled);
+                return true;
+            default:
+                return false;
+        }
     }
 
-    public override void Signal(NodeSignal signal)
+    public void OnPublishEnded(IDurableCall call, DurableOutcome outcome, string reason) => _calls.OnEnded(call, outcome, reason);
+
+    public void OnHoldingsChanged(IReadOnlyList<Holding> holdings) => _lifeCycle.Update(holdings);
+
+    /// <summary>The request fails only if the peer has crashed or stopped, and the log retries.</summary>
+    public void FindDirectory(PeerId target) => _ = Peer.Ask<LookupCompleted>(new PeerRequests.FindNode(target), _askTimeout).PipeTo(
+        Actor.Self,
+        success: found => new Calls<LogComponent>([log => log.OnDirectoryFound(found.Result.Closest)]),
+        failure: _ => new Calls<LogComponent>([log => log.OnDirectoryFound([])]));
+
+    public void ConnectToMember(string node)
     {
-        switch (signal)
+        if (!_dialling.Add(node))
+            return;
+
+        _ = Peer.Ask<Contact>(new TransportActor.Introduce(node), _askTimeout).PipeTo(
+            Actor.Self,
+            success: contact => new Dialled(node, contact, Failure: null),
+            failure: cause => new Dialled(node, Contact: null, cause));
+    }
+
+    public void OnCursorResolved(SubscriptionKey key, SubscriptionOrigin origin)
+    {
+        var log = Logging.GetLogger(Extension.System, this);
+        var subject = key.IsGroup ? $"This node dispatches {key}, which" : $"Subscription {key}";
+
+        // A durable topic keeps its cursors with its messages, and a new subscription starts at its beginning.
+        var isDurable = _node.Setup.Log.DurableTopics.Any(topic => topic.Covers(key.DisplayTopic));
+
+        // Where a named subscription's cursor cannot outlast the process, its subscriber has been warned already.
+        var keepsCursors = _store is not null || _node.Setup.ClusterAddress.Length > 0;
+        if (origin == SubscriptionOrigin.NewOrLost && (keepsCursors || key.IsGroup) && !isDurable)
         {
-            case SubscriberSignal { Subscriber.Target: NamedSubscriber subscriber } forSubscriber:
-                subscriber.Handle(forSubscriber, Actor.Self);
-                break;
-            case SendLogFrame send when TrySend(_links.GetValueOrDefault(send.To), send.Frame):
-                break;
-            case DurablePublishEnded ended:
-                _calls.OnEnded(ended);
-                break;
-            case HoldingsChanged changed:
-                _lifeCycle.Update(changed.Holdings);
-                break;
-            case CursorResolved resolved:
-                LogStartingPoint(resolved);
-                break;
-            case ConnectToMember connect:
-                Dial(connect.Node);
-                break;
-            case FindDirectory find:
-                // Finds the peers that keep the list of log files. Ask fails only if the peer has crashed or stopped, and the log retries.
-                _ = Peer.Ask<LookupCompleted>(new PeerRequests.FindNode(find.Target), _askTimeout).PipeTo(
-                    Actor.Self,
-                    success: found => new ExternalSignal(new DirectoryFound(found.Result.Closest)),
-                    failure: _ => new ExternalSignal(new DirectoryFound([])));
-                break;
-            default:
-                base.Signal(signal);
-                break;
+            log.Warning(
+                "{Subject} has no earlier cursor, and begins anew. That is normal at its first start. Otherwise its cursor is lost, " +
+                "as when all nodes without a file stop at once, and it misses the messages since then unless a node with a copy returns",
+                subject);
+            return;
         }
+
+        log.Info("{Subject} {Outcome}", subject, origin switch
+        {
+            SubscriptionOrigin.Cursor => "resumes from its cursor",
+            SubscriptionOrigin.Rewound => "resumes from the time to which an operator has rewound it",
+            SubscriptionOrigin.LateCursor => "has found its earlier cursor, and replays the messages that it has skipped",
+            _ => "has no earlier cursor, and begins anew",
+        });
     }
 
     public override void Close()
@@ -160,51 +171,19 @@ internal sealed class LogHost : ComponentHost
         _closed.TrySetResult();
     }
 
-    protected override NodeSignal Report() => new LogReported(_log.Report());
-
-    private void LogStartingPoint(CursorResolved resolved)
+    protected override void Report()
     {
-        var (log, key) = (Logging.GetLogger(Extension.System, this), resolved.Key);
-        var subject = key.IsGroup ? $"This node dispatches {key}, which" : $"Subscription {key}";
-
-        // A durable topic keeps its cursors with its messages, and a new subscription starts at its beginning.
-        var isDurable = _durableTopics.Any(topic => topic.Covers(key.DisplayTopic));
-        if (resolved.Origin == SubscriptionOrigin.NewOrLost && (_keepsCursors || key.IsGroup) && !isDurable)
-        {
-            log.Warning(
-                "{Subject} has no earlier cursor, and begins anew. That is normal at its first start. Otherwise its cursor is lost, " +
-                "as when all nodes without a file stop at once, and it misses the messages since then unless a node with a copy returns",
-                subject);
-            return;
-        }
-
-        log.Info("{Subject} {Outcome}", subject, resolved.Origin switch
-        {
-            SubscriptionOrigin.Cursor => "resumes from its cursor",
-            SubscriptionOrigin.Rewound => "resumes from the time to which an operator has rewound it",
-            SubscriptionOrigin.LateCursor => "has found its earlier cursor, and replays the messages that it has skipped",
-            _ => "has no earlier cursor, and begins anew",
-        });
+        var report = _log.Report();
+        _node.TellPeer(peer => peer.LogReport = report);
     }
 
-    private void Dial(string node)
-    {
-        if (!_dialling.Add(node))
-            return;
-
-        _ = Peer.Ask<Contact>(new TransportActor.Introduce(node), _askTimeout).PipeTo(
-            Actor.Self,
-            success: contact => new Dialled(node, contact, Failure: null),
-            failure: cause => new Dialled(node, Contact: null, cause));
-    }
-
-    private void OnDialled(Dialled dialled, Instant now)
+    private void OnDialled(Dialled dialled)
     {
         _dialling.Remove(dialled.Node);
         if (dialled.Contact is { } contact)
-            Signal(new Connect(contact));
+            _node.TellPeer(peer => peer.Host.Connect(contact));
         else if (dialled.Failure?.GetBaseException() is DialException { IsMemberWithoutPeer: true })
-            _log.Handle(new MemberHasNoPeer(dialled.Node), now);
+            _node.TellLog(log => log.OnMemberHasNoPeer(dialled.Node));
         else
             Logging.GetLogger(Extension.System, this).Debug(
                 "The log cannot reach the member {Node}: {Cause}", dialled.Node, dialled.Failure?.Message);

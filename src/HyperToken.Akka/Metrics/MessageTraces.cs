@@ -96,9 +96,7 @@ internal static class MessageTraces
             _ when failure is not null => failure.GetType().FullName,
             { ParkReason: not null } => "parked",
             { RetryDelay: not null } => "retry",
-
-            // The attempt has already ended without a confirmation.
-            { Receipt.Attempt: { AwaitsOutcome: false, Job.IsConfirmed: false } } => "unconfirmed",
+            { HasEndedUnconfirmed: true } => "unconfirmed",
             _ => null,
         };
         End(span, error, failure?.Message ?? message?.ParkReason);

@@ -47,7 +47,7 @@ internal sealed class FrameReceiver(PeerBlueprint blueprint, PeerComponent peer,
             else if (frame is BroadcastFrame broadcast)
                 blueprint.Observer?.ReportReceived(broadcast, verdict == FrameVerdict.DuplicatePayload);
             else if (frame is LogFrame or SessionFrame)
-                blueprint.Memory.Parts.OnFrame(link, frame, bytes.Length);
+                blueprint.Memory.Host.OnFrame(link, frame, bytes.Length);
         }
 
         if (error != FrameError.None)

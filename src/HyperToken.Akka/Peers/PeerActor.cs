@@ -3,9 +3,8 @@ using Akka.Event;
 using HyperToken.Components;
 using HyperToken.LifeCycle;
 using HyperToken.Links;
+using HyperToken.Messaging;
 using HyperToken.Messaging.Log;
-using HyperToken.Messaging.Topics;
-using HyperToken.Messaging.Wiring;
 using HyperToken.Metrics;
 using HyperToken.Overlay;
 using HyperToken.Overlay.Broadcast;
@@ -76,14 +75,14 @@ internal sealed class PeerActor : UntypedActor, IWithTimers, IPeerOutput
         memory.InitialClaims = [];
         _publisher = new Publisher(blueprint, _peer, _book, Self, this, _log);
         _unsent = new UnsentMessages(memory, _book);
-        _departure = new Departure(memory.Self.Id.ShortId, _publisher, memory.Parts, _unsent, _log);
+        _departure = new Departure(memory.Self.Id.ShortId, _publisher, memory.Host, _unsent, _log);
         _claims = new ClaimReporter(blueprint, _peer, this);
         _requestHandler = new PeerRequestHandler(_peer, _publisher, memory, Report);
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
 
-    private NodeParts Parts => _blueprint.Memory.Parts;
+    private PeerHost Host => _blueprint.Memory.Host;
 
     private TimeSpan LineDelay => _blueprint.Memory.Messages.Congestion.OwnPeak;
 
@@ -108,7 +107,7 @@ internal sealed class PeerActor : UntypedActor, IWithTimers, IPeerOutput
         if (MessageTraces.IsEnabled)
             MessageTraces.RecordReceive(body, hops, _peer.Self.Id.ShortId);
 
-        var isOnlyForTopics = Parts.OnMessage(body);
+        var isOnlyForTopics = Host.Side.OnMessage(body);
         if (!isOnlyForTopics)
             _requestHandler.Deliver(body, hops);
     }
@@ -130,7 +129,11 @@ internal sealed class PeerActor : UntypedActor, IWithTimers, IPeerOutput
         _frames = new FrameReceiver(_blueprint, _peer, _links, this);
         _signals = new SignalRouter(
             _blueprint, _peer, _children, _links, endpoint, _requestHandler, _publisher, _claims, this, limitLog, _log);
-        Parts.OnPeerStarted(_blueprint, Self, _book, onLogStarted: () => _peer.OnLogStarted(_blueprint.Clock.Now, this));
+        Host.OnPeerStarted(_blueprint, Self, _book, new PeerCallbacks(
+            Output: this,
+            OnLogStarted: () => _peer.OnLogStarted(_blueprint.Clock.Now, this),
+            OnLogHandedOver: _departure.OnHandedOver,
+            TakeAdmitted: _publisher.StopAdmittingAndDrain));
     }
 
     protected override void PreRestart(Exception reason, object message)
@@ -139,7 +142,7 @@ internal sealed class PeerActor : UntypedActor, IWithTimers, IPeerOutput
         _blueprint.Memory.InitialClaims = _peer.KeptClaims;
         _blueprint.Memory.Subscribers.Flush();
         _requestHandler.FailAll(reason);
-        Parts.OnPeerCrashed(PeerRequestHandler.CrashResponse(reason).Cause);
+        Host.Side.OnPeerCrashed(PeerRequestHandler.CrashResponse(reason).Cause);
         _departure.Fail(PeerRequestHandler.CrashResponse(reason));
         if (_blueprint.Network.TryFind(_blueprint.Self.Id, out var self))
             self.BeginRestart();
@@ -179,7 +182,7 @@ internal sealed class PeerActor : UntypedActor, IWithTimers, IPeerOutput
         if (!_links.HasLeft && _unsent.DescribeAtStop() is { } unsent)
             _log.Warning("Peer {0} has stopped without leaving, and {1}", _peer.Self.Id.ShortId, unsent);
 
-        Parts.Log?.FailAll(new PeerUnavailableException($"The message may or may not arrive. {reason}"));
+        Host.CommitWaits.FailAll(new PeerUnavailableException($"The message may or may not arrive. {reason}"));
         _requestHandler.Stop();
         _blueprint.Memory.Subscribers.End();
         _claims.End();
@@ -215,11 +218,8 @@ internal sealed class PeerActor : UntypedActor, IWithTimers, IPeerOutput
             case SendFrame send:
                 Send(send.To, send.Frame);
                 break;
-            case SignalBatch batch:
-                batch.HandleAll(OnPartSignal);
-                break;
-            case ExternalSignal single:
-                Parts.Handle(single.Signal, Sender, _now, this);
+            case Calls<PeerSide> calls:
+                calls.RunOn(Host.Side, _now);
                 break;
             case SignalMessage { Signal: var signal }:
                 if (!_children.IsStale(signal, Sender))
@@ -303,28 +303,12 @@ internal sealed class PeerActor : UntypedActor, IWithTimers, IPeerOutput
         }
     }
 
-    private void OnPartSignal(NodeSignal signal)
-    {
-        if (signal is LogHandedOver)
-        {
-            _departure.OnHandedOver();
-            return;
-        }
-
-        // A new subscriber must get each publication either live or among the retained broadcasts. One that the PublishQueue admits goes
-        // to the topics at once, before this actor has seen it, so stop admitting and take those first.
-        if (signal is GetRetainedBroadcasts)
-            _publisher.StopAdmittingAndDrain();
-
-        Parts.Handle(signal, ActorRefs.Nobody, _now, this);
-    }
-
     /// <summary>Runs after each actor message: flushes deliveries to the subscribers, and lets the publisher make its next pack.</summary>
     private void EndTurn()
     {
         _signals.Dispatch(_now);
         _blueprint.Memory.Subscribers.Flush();
-        Parts.SendSignals();
+        Host.Side.Flush();
         _publisher.Pump(_now);
         _signals.Dispatch(_now);
         _blueprint.Memory.Subscribers.Flush();
@@ -334,7 +318,7 @@ internal sealed class PeerActor : UntypedActor, IWithTimers, IPeerOutput
         if (LineDelay >= FullLine.WarningDelay)
             HyperTokenExtension.For(Context.System).LimitLog.WarnOf(nameof(FullLine), FullLine.Describe(_peer.Neighbours.Role));
 
-        Parts.Flush(_peer.LastRecipientCount);
+        Host.EndTurn(_peer.LastRecipientCount);
         if (_claims.NextDeadline <= _now)
             _claims.Report(_now);
 
@@ -344,7 +328,7 @@ internal sealed class PeerActor : UntypedActor, IWithTimers, IPeerOutput
     private void FollowDrain()
     {
         _claims.FollowDrain(_now);
-        Parts.FollowDrain();
+        Host.Side.SetDraining(_blueprint.Memory.LifeCycle.IsDraining);
         _blueprint.Memory.Subscribers.TellCompanions(new DrainChanged());
         if (!Sender.IsNobody())
             Sender.Tell(PeerRequests.Done.Instance);
@@ -354,7 +338,7 @@ internal sealed class PeerActor : UntypedActor, IWithTimers, IPeerOutput
     {
         _blueprint.Memory.Publications.Close(HasLeftMessage);
         _publisher.TakeAdmitted();
-        Parts.OnPeerLeft();
+        Host.Side.OnPeerLeft();
         _peer.Leave(_now, this);
         _links.HasLeft = true;
         _publisher.Stop(new PeerUnavailableException(HasLeftMessage));
@@ -381,8 +365,8 @@ internal sealed class PeerActor : UntypedActor, IWithTimers, IPeerOutput
         SubscriberBacklogBytes = _blueprint.Memory.Subscribers.LongestBacklogBytes,
         DroppedForSubscribers = _blueprint.Memory.Subscribers.Dropped,
         Region = _blueprint.Settings.RegionName,
-        Log = Parts.Log?.Report ?? LogReport.Idle,
-        Topics = Parts.TopicReport,
+        Log = Host.Side.LogReport,
+        Topics = Host.TopicReport,
         LifeCycle = ReportLifeCycle(),
         Uptime = _now - _blueprint.Memory.FirstStartedAt,
     };

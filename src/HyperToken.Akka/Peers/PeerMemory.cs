@@ -29,12 +29,11 @@ internal sealed class PeerMemory
     private volatile RoleMetrics? _roleMetrics;
     private volatile RoutingStrategy _strategy;
     private volatile bool _isStrategyAutomatic;
-    private volatile TopicsHandle? _topics;
     private volatile bool _mustStayServer;
     private ulong _roleIncarnation;
     private ulong _incarnation = ClockSequenceNumber;
 
-    public PeerMemory(Contact self, HyperTokenSettings settings, NodeParts parts)
+    public PeerMemory(Contact self, HyperTokenSettings settings, PeerHost host)
     {
         _self = self;
         _strategy = settings.Peer.Strategy;
@@ -48,7 +47,7 @@ internal sealed class PeerMemory
             Messages.UseArchive();
 
         Publications = new PublishQueue(settings.Publish);
-        Parts = parts;
+        Host = host;
     }
 
     /// <summary>
@@ -139,15 +138,11 @@ internal sealed class PeerMemory
     /// <summary>The messages that wait to be broadcast.</summary>
     public PublishQueue Publications { get; }
 
-    /// <summary>The connection to the peer's log and topics. For the peer's actor alone.</summary>
-    public NodeParts Parts { get; }
+    /// <summary>The connection to the peer's log and topics.</summary>
+    public PeerHost Host { get; }
 
-    /// <summary>Null until the topics have started.</summary>
-    public TopicsHandle? Topics
-    {
-        get => _topics;
-        set => _topics = value;
-    }
+    /// <inheritdoc cref="PeerHost.Topics"/>
+    public TopicsHandle? Topics => Host.Topics;
 
     /// <summary>Cancelled when the peer has stopped permanently, which ends all pending requests.</summary>
     public CancellationToken Stopped => _stopped.Token;

@@ -120,7 +120,7 @@ internal sealed class PeerRequestHandler
                 NotifySubscribers(new MembershipChanged(added.Contact, MembershipChange.ContactAdded));
                 break;
             case ContactEvicted evicted:
-                _memory.Parts.OnEvicted(evicted.Contact.Id);
+                _memory.Host.Side.OnEvicted(evicted.Contact.Id);
                 NotifySubscribers(new MembershipChanged(evicted.Contact, MembershipChange.ContactEvicted));
                 break;
             case LinkOpened opened:
@@ -203,7 +203,7 @@ internal sealed class PeerRequestHandler
                 caller.Tell(PeerRequests.Done.Instance);
                 return true;
             case PeerRequests.StartTopics:
-                caller.Tell(_memory.Parts.StartTopics());
+                caller.Tell(_memory.Host.StartTopics());
                 return true;
             case PeerRequests.AwaitStart:
                 caller.Tell(PeerRequests.Done.Instance);

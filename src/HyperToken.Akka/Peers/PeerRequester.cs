@@ -1,6 +1,4 @@
 using Akka.Actor;
-using HyperToken.Components;
-using HyperToken.Messaging.Wiring;
 using HyperToken.Overlay.Identity;
 
 namespace HyperToken.Peers;
@@ -18,8 +16,7 @@ internal sealed class PeerRequester(PeerId id, IActorRef peerActor, TimeSpan tim
     {
         try
         {
-            var limit = extraWait == Timeout.InfiniteTimeSpan ? extraWait : timeout + extraWait;
-            return await actor.Ask<TResponse>(request, limit, stopped).ConfigureAwait(false);
+            return await actor.Ask<TResponse>(request, LimitWith(extraWait), stopped).ConfigureAwait(false);
         }
         catch (OperationCanceledException) when (stopped.IsCancellationRequested)
         {
@@ -27,12 +24,25 @@ internal sealed class PeerRequester(PeerId id, IActorRef peerActor, TimeSpan tim
         }
     }
 
-    /// <summary>Sends a request to the log or the topics and awaits the response, unless they have stopped with their peer.</summary>
-    public async Task AskUnlessStoppedAsync(IActorRef actor, NodeSignal request, TimeSpan extraWait = default)
+    /// <summary>Makes a call to the log or the topics, and waits until they call back.</summary>
+    /// <inheritdoc cref="AskAsync{TResponse}(object, TimeSpan)" path="/param[@name='extraWait']"/>
+    public Task<TResponse> CallAsync<TResponse>(Action<Action<TResponse>> call, TimeSpan extraWait = default)
+    {
+        var answer = new TaskCompletionSource<TResponse>(TaskCreationOptions.RunContinuationsAsynchronously);
+        call(response => answer.TrySetResult(response));
+        return WaitAsync(answer.Task, LimitWith(extraWait));
+    }
+
+    /// <inheritdoc cref="CallAsync{TResponse}"/>
+    public Task CallAsync(Action<Action> call, TimeSpan extraWait = default) =>
+        CallAsync<bool>(answer => call(() => answer(true)), extraWait);
+
+    /// <summary>Like <see cref="CallAsync"/>, for a call that has nothing left to do once the peer has stopped.</summary>
+    public async Task CallUnlessStoppedAsync(Action<Action> call, TimeSpan extraWait = default)
     {
         try
         {
-            await AskAsync<PeerRequests.Done>(actor, new ExternalSignal(request), extraWait).ConfigureAwait(false);
+            await CallAsync(call, extraWait).ConfigureAwait(false);
         }
         catch (PeerUnavailableException)
         {
@@ -41,4 +51,22 @@ internal sealed class PeerRequester(PeerId id, IActorRef peerActor, TimeSpan tim
     }
 
     public PeerUnavailableException StoppedException() => new($"Peer {id.ShortId} has stopped.");
+
+    private TimeSpan LimitWith(TimeSpan extraWait) => extraWait == Timeout.InfiniteTimeSpan ? extraWait : timeout + extraWait;
+
+    private async Task<TResponse> WaitAsync<TResponse>(Task<TResponse> answer, TimeSpan limit)
+    {
+        try
+        {
+            return await answer.WaitAsync(limit, stopped).ConfigureAwait(false);
+        }
+        catch (TimeoutException)
+        {
+            throw new AskTimeoutException($"Peer {id.ShortId} has not answered within {limit.TotalSeconds} s.");
+        }
+        catch (OperationCanceledException)
+        {
+            throw StoppedException();
+        }
+    }
 }

@@ -1,23 +1,17 @@
 using Akka.Actor;
 using HyperToken.Links;
-using HyperToken.Messaging.Topics;
-using HyperToken.Messaging.Wiring;
+using HyperToken.Messaging;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Identity;
+using HyperToken.Shutdown;
 using HyperToken.Topics;
 using static HyperToken.Overlay.Durations;
 
 namespace HyperToken.Peers;
 
-/// <summary>
-/// Stops a peer, gracefully or at once. A graceful shutdown stops the subscriptions while it hands over, then the topics, and then starts
-/// the <see cref="Departure"/> in the peer's actor. Any thread may call it.
-/// </summary>
+/// <summary>Stops a peer, at once or with a <see cref="GracefulStop"/>. Any thread may call it.</summary>
 internal sealed class PeerShutdown(HyperTokenPeer peer, PeerRequester requester)
 {
-    /// <summary>The longest wait for messages that make progress. The largest message takes half of it at 1 Mbit/s.</summary>
-    private static readonly TimeSpan MaxSendTime = TimeSpan.FromMinutes(5);
-
     private readonly PeerMemory _memory = peer.Memory;
     private readonly Lock _lock = new();
     private Task _leaving = Task.CompletedTask;
@@ -66,7 +60,7 @@ internal sealed class PeerShutdown(HyperTokenPeer peer, PeerRequester requester)
 
         var clock = peer.Extension.Clock;
         var progress = await MeasureAsync().ConfigureAwait(false);
-        var wait = new SendWait(progress, clock.Now, minPatience: TimeSpan.Zero, Shorter(limit, MaxSendTime));
+        var wait = new SendWait(progress, clock.Now, minPatience: TimeSpan.Zero, Shorter(limit, GracefulStop.MaxSendTime));
         while (wait.Update(progress, clock.Now) == SendOutlook.Progressing && wait.BytesLeft > UplinkBacklog.BurstBytes)
         {
             await Task.Delay(Departure.PollInterval).ConfigureAwait(false);
@@ -80,7 +74,7 @@ internal sealed class PeerShutdown(HyperTokenPeer peer, PeerRequester requester)
     {
         // Send the buffered messages first, because their publish calls have already succeeded.
         if (_memory.Topics is { } topics && peer.Settings.SelectiveTopics.Count > 0)
-            await requester.AskUnlessStoppedAsync(topics.Actor, new TopicHost.SendAdmitted()).ConfigureAwait(false);
+            await requester.CallUnlessStoppedAsync(onSent => topics.Actor.Tell(new TopicHost.SendAdmitted(onSent))).ConfigureAwait(false);
 
         peer.Actor.Tell(PeerRequests.SendLastMessages.Instance, ActorRefs.NoSender);
         await peer.Actor.GracefulStop(peer.Settings.AskTimeout).ConfigureAwait(false);
@@ -89,26 +83,10 @@ internal sealed class PeerShutdown(HyperTokenPeer peer, PeerRequester requester)
 
     private async Task LeaveOnceAsync(TimeSpan wait, TimeSpan handOverLimit)
     {
-        var began = peer.Extension.Clock.Now;
-        var handingOver = peer.Drain.HandOverBeforeStopAsync(handOverLimit);
         try
         {
-            // First, because subscribers may publish while they handle their last messages.
-            await peer.StopSubscriptionsAsync().ConfigureAwait(false);
-
-            // Topics and relays still need broadcasts for their own last steps.
-            _memory.Publications.SetLeaving(_memory.Topics is null && peer.CountClients is null);
-            var handOverTime = await handingOver.ConfigureAwait(false);
-            if (peer.Settings.Publish.ConfiguredLeaveWait is { } limit && limit - handOverTime < wait)
-                wait = PeerDeparture.TimeLeft(wait, used: wait - (limit - handOverTime));
-
-            wait = await LeaveTopicsAsync(wait).ConfigureAwait(false);
-            await (peer.Status?.SayGoodbyeAsync() ?? Task.CompletedTask).ConfigureAwait(false);
-            _memory.Publications.SetLeaving(true);
-            var timeLeft = handOverLimit - Longer(handOverTime, peer.Extension.Clock.Now - began);
-            var sendLimit = peer.Settings.Publish.ConfiguredLeaveWait is null ? Longer(wait, Shorter(timeLeft, MaxSendTime)) : wait;
-            var leave = new PeerRequests.Leave(wait, sendLimit);
-            await requester.AskAsync<PeerRequests.Done>(leave, sendLimit + peer.Settings.Link.CloseTimeout).ConfigureAwait(false);
+            foreach (var step in peer.Node.Stop(new StopSteps(peer), wait, handOverLimit))
+                await step.ConfigureAwait(false);
         }
         catch (PeerUnavailableException) when (!peer.Stopped.IsCancellationRequested)
         {
@@ -122,32 +100,5 @@ internal sealed class PeerShutdown(HyperTokenPeer peer, PeerRequester requester)
         }
 
         await KillAsync().ConfigureAwait(false);
-    }
-
-    /// <summary>
-    /// Waits until other nodes have received the pending topic messages, and says goodbye. Returns the remaining time, raised to a minimum
-    /// that lets the last broadcasts be acknowledged.
-    /// </summary>
-    private async Task<TimeSpan> LeaveTopicsAsync(TimeSpan wait)
-    {
-        if (_memory.Topics is not { } topics)
-            return wait;
-
-        var began = peer.Extension.Clock.Now;
-        if (topics.Mediator is { } mediator && wait > TimeSpan.Zero)
-        {
-            Task drained = mediator.Ask(new TopicsHandle.DrainMediator(), wait, peer.Stopped);
-            await drained.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        }
-
-        // The topics still have to pass these objects to plain subscribers. A full topic must leave time for the hand-over.
-        if (peer.Log.HasDurableTopics)
-            await peer.Log.DurableCalls.FinishAsync().WaitAsync(wait / 2).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-
-        // Stop accepting broadcasts: the topics may use up the time that is needed to send them.
-        _memory.Publications.SetLeaving(true);
-        topics.Queue.SetLeaving(true);
-        await requester.AskUnlessStoppedAsync(topics.Actor, new LeaveTopics(began + wait), wait).ConfigureAwait(false);
-        return PeerDeparture.TimeLeft(wait, peer.Extension.Clock.Now - began);
     }
 }

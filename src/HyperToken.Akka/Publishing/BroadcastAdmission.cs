@@ -1,4 +1,3 @@
-using HyperToken.Messaging.Topics;
 using HyperToken.Overlay.Peer;
 using HyperToken.Peers;
 
@@ -19,7 +18,8 @@ internal sealed class BroadcastAdmission : IAdmission
 
     public BroadcastAdmission(MessageFactory messageFactory, PeerBlueprint blueprint)
     {
-        (_messageFactory, _blueprint) = (messageFactory, blueprint);
+        _messageFactory = messageFactory;
+        _blueprint = blueprint;
 
         // The peer's actor numbers broadcasts too.
         messageFactory.SharedCounter = () => Interlocked.Increment(ref _lastNumber);
@@ -44,7 +44,7 @@ internal sealed class BroadcastAdmission : IAdmission
 
         var message = _messageFactory.Compose(publication.Type, publication.PayloadToKeep(), target: null, _blueprint.Clock.Now);
         publication.NumberedMessage = message;
-        if (publication.SignalForTopics is OwnObjectBroadcast ownObject)
+        if (publication.ForLocalSubscribers is { } ownObject)
             _blueprint.Memory.Topics!.DeliverLocally(ownObject);
 
         publication.Succeed(message, fanOut);

@@ -1,4 +1,5 @@
-using HyperToken.Messaging.Wiring;
+using HyperToken.Messaging.Payloads;
+using HyperToken.Messaging.Topics;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Peer;
 using HyperToken.Peers;
@@ -21,10 +22,11 @@ internal abstract class Publication(string type, ReadOnlyMemory<byte> payload)
     /// </summary>
     public bool WaitsIndefinitely { get; set; }
 
-    /// <summary>
-    /// The signal that the topics get once the message is published, in order with the broadcasts that arrive from other peers.
-    /// </summary>
-    public NodeSignal? SignalForTopics { get; set; }
+    /// <summary>The object that this node's subscribers get once it is published, in order with other peers' broadcasts.</summary>
+    public OwnObject? ForLocalSubscribers { get; set; }
+
+    /// <inheritdoc cref="ObjectBroadcast.Receipt"/>
+    public long? ReceiptForTopics { get; set; }
 
     /// <summary>
     /// How many log files the caller waits for, and how long. If null, it waits only for this peer's own, if there is one.

@@ -1,8 +1,8 @@
 using Akka.Actor;
 using Akka.Event;
-using HyperToken.Components;
 using HyperToken.Links;
 using HyperToken.Log;
+using HyperToken.Messaging;
 using HyperToken.Metrics;
 using HyperToken.Overlay;
 using HyperToken.Overlay.Broadcast;
@@ -28,7 +28,7 @@ internal sealed class Publisher(
 
     private readonly BroadcastAdmission _admission = new(peer.MessageFactory, blueprint);
     private readonly PublishQueue _queue = blueprint.Memory.Publications;
-    private readonly NodeParts _parts = blueprint.Memory.Parts;
+    private readonly PeerSide _messaging = blueprint.Memory.Host.Side;
     private readonly Dictionary<MessageId, AcknowledgedPublication> _awaitingReach = [];
     private readonly Dictionary<MessageId, ProgressReporter> _progressReporters = [];
     private readonly List<(Publication Publication, EnvelopeBody Message)> _callers = [];
@@ -59,7 +59,7 @@ internal sealed class Publisher(
     private bool IsElementFull => _packs.Bytes >= Math.Min(ElementBytes, blueprint.Settings.Link.QueueBytes / 4)
         || _packs.Count >= Math.Max(1, blueprint.Settings.Link.QueueFrames / 4);
 
-    private PublishCapacity Capacity => _stream is null || _lastNotice is PackStream.LinksFull || _parts.Log?.Gateway.MayPublish == false
+    private PublishCapacity Capacity => _stream is null || _lastNotice is PackStream.LinksFull || _messaging.Gateway?.MayPublish == false
         ? PublishCapacity.None
         : peer.CapacityToPublish(blueprint.Settings.Publish);
 
@@ -73,7 +73,7 @@ internal sealed class Publisher(
         {
             peer.Buffer(publication.NumberedMessage!);
             Trace(publication.NumberedMessage!);
-            if (publication.SignalForTopics is null)
+            if (publication.ForLocalSubscribers is null)
                 blueprint.Memory.Subscribers.NotifyOwnBroadcast(publication.Type, publication.NumberedMessage!.Payload);
         }
     }
@@ -146,11 +146,13 @@ internal sealed class Publisher(
 
         if (_packs.Frames.Count > 0)
         {
-            (_lastNotice, _pushed, _packs) = (null, _packs, new OutgoingPacks());
+            _lastNotice = null;
+            _pushed = _packs;
+            _packs = new OutgoingPacks();
             demand.Push(_pushed);
         }
 
-        _parts.SendSignals();
+        _messaging.Flush();
         foreach (var (publication, message) in _callers)
             publication.Succeed(message, peer.LastRecipientCount);
 
@@ -178,8 +180,10 @@ internal sealed class Publisher(
             throw;
         }
 
-        if (publication.SignalForTopics is { } signalForTopics)
-            _parts.SendToTopics(signalForTopics);
+        if (publication.ForLocalSubscribers is { } own)
+            _messaging.OnOwnBroadcast(own);
+        else if (publication.ReceiptForTopics is { } receipt)
+            _messaging.OnBroadcastTaken(receipt);
         else if (publication.ClientId is null)
             blueprint.Memory.Subscribers.NotifyOwnBroadcast(publication.Type, publication.Payload);
     }
@@ -190,8 +194,8 @@ internal sealed class Publisher(
             ? publication.PayloadToKeep()
             : publication.Payload;
         var message = peer.BroadcastPacked(publication.Type, payload, publication.ClientId, now, this);
-        if (PeerLog.WaitsForCommit(publication, blueprint.Settings.Peer.HasLogFile))
-            _parts.StartLog().DeferReplyUntilCommit(publication, message);
+        if (_messaging.AwaitCommit(message, publication.RequiredDiskCopies, isBackground: publication.WaitsIndefinitely) is { } wait)
+            blueprint.Memory.Host.CommitWaits.Add(wait, publication, message);
         else
             _callers.Add((publication, message));
 
@@ -262,7 +266,8 @@ internal sealed class Publisher(
     public void Stop(Exception cause)
     {
         _stream?.Stop();
-        (_stream, _lastNotice) = (null, null);
+        _stream = null;
+        _lastNotice = null;
         _queue.StopAdmitting();
         foreach (var (publication, _) in _callers)
             publication.Fail(new PeerUnavailableException($"The message may or may not arrive. {cause.Message}", cause.InnerException));

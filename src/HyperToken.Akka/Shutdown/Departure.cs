@@ -2,7 +2,7 @@ using System.Diagnostics.CodeAnalysis;
 using Akka.Actor;
 using Akka.Event;
 using HyperToken.Components;
-using HyperToken.Messaging.Wiring;
+using HyperToken.Messaging;
 using HyperToken.Overlay;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Publishing;
@@ -13,7 +13,7 @@ namespace HyperToken.Peers;
 /// Drives a <see cref="PeerDeparture"/> in the peer's actor, and remembers the caller that waits for it. The peer stays beyond its deadline
 /// while its own messages make progress.
 /// </summary>
-internal sealed class Departure(string peerName, Publisher publisher, NodeParts parts, UnsentMessages unsent, ILoggingAdapter log)
+internal sealed class Departure(string peerName, Publisher publisher, PeerHost host, UnsentMessages unsent, ILoggingAdapter log)
 {
     /// <summary>Links do not wake the peer when they make progress.</summary>
     public static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(50);
@@ -52,8 +52,8 @@ internal sealed class Departure(string peerName, Publisher publisher, NodeParts 
         // Wait while packs flow through the stream, so that the goodbye does not overtake them.
         if (_caller is null || publisher.IsFlowing)
             return false;
-        if (_steps.TryBeginHandOver(hasLog: parts.Log is not null, publisher.IsAllSent, now))
-            parts.HandOverLog();
+        if (_steps.TryBeginHandOver(hasLog: host.Node.HasLog, publisher.IsAllSent, now))
+            host.Side.HandOverLog();
 
         var progress = unsent.Measure();
         var outlook = _sending!.Update(progress, now);

@@ -1,4 +1,3 @@
-using HyperToken.Components;
 using HyperToken.Messaging.Log;
 using HyperToken.Messaging.Payloads;
 using HyperToken.Overlay.Topics;
@@ -14,7 +13,11 @@ internal sealed class SubscriptionAdmin : ISubscriptionAdmin
 
     /// <param name="peer">The peer.</param>
     /// <param name="reader">Deserializes the objects of failed messages, or null to leave them as bytes.</param>
-    public SubscriptionAdmin(HyperTokenPeer peer, TopicReader? reader) => (_peer, _reader) = (peer, reader);
+    public SubscriptionAdmin(HyperTokenPeer peer, TopicReader? reader)
+    {
+        _peer = peer;
+        _reader = reader;
+    }
 
     public async Task<IReadOnlyList<SubscriptionStatus>> ListAsync() =>
         (await ListWithSilentNodesAsync().ConfigureAwait(false)).Subscriptions;
@@ -71,8 +74,9 @@ internal sealed class SubscriptionAdmin : ISubscriptionAdmin
     /// </summary>
     private async Task<T> AskAsync<T>(SteeringRequest request)
     {
-        var answer = await _peer.AskAsync<object>(_peer.Actor, new ExternalSignal(new LogRequest(request)), 5 * LogRequests.Timeout)
-            .ConfigureAwait(false);
-        return answer is SteeringRefused refused ? throw new InvalidOperationException(refused.Reason) : (T)answer;
+        var answer = await _peer.Requester.CallAsync<object?>(Steer, 5 * LogRequests.Timeout).ConfigureAwait(false);
+        return answer is SteeringRefused refused ? throw new InvalidOperationException(refused.Reason) : (T)answer!;
+
+        void Steer(Action<object?> onAnswer) => _peer.Node.TellLogThroughPeer(log => log.Steer(request with { Answer = onAnswer }));
     }
 }

@@ -2,6 +2,7 @@ using Akka.Actor;
 using HyperToken.Handlers;
 using HyperToken.Messaging.Log;
 using HyperToken.Messaging.Payloads;
+using HyperToken.Messaging.Subscribers;
 
 namespace HyperToken.Topics;
 
@@ -19,8 +20,8 @@ internal sealed class DurableActorSubscriptions(HyperTokenPeer peer, TopicsHandl
         ArgumentException.ThrowIfNullOrEmpty(topic);
         ArgumentException.ThrowIfNullOrEmpty(name);
         var key = new SubscriptionKey(topic, name);
-        handle.Feeders.Find(key, actor: null)?.Subscriber.Stop();
-        return peer.StopSubscriptionsAsync(new StopSubscriptions(key));
+        handle.Feeders.Find(key, actor: null)?.Subscriber.Core.Stop();
+        return peer.StopSubscriptionAsync(key);
     }
 
     public void SubscribeGroup(string topic, string group, IActorRef member) =>
@@ -47,7 +48,7 @@ internal sealed class DurableActorSubscriptions(HyperTokenPeer peer, TopicsHandl
     }
 
     /// <summary>Sends the actor a failure if its subscription is rejected. A call without a task cannot report that otherwise.</summary>
-    private static async Task ReportRejectionAsync(Subscriber subscription, IActorRef actor)
+    private static async Task ReportRejectionAsync(SubscriberHost subscription, IActorRef actor)
     {
         await subscription.WaitUntilStartedAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (subscription.StartFailure is { } cause)
@@ -71,7 +72,7 @@ internal sealed class DurableActorSubscriptions(HyperTokenPeer peer, TopicsHandl
         return new SubscriptionKey(topic, group) { IsGroup = true };
     }
 
-    private Subscriber StartFeeding(SubscriptionKey key, IActorRef actor, SubscriptionStart start)
+    private SubscriberHost StartFeeding(SubscriptionKey key, IActorRef actor, SubscriptionStart start)
     {
         var parameter = key.IsGroup ? "member" : "subscriber";
         ArgumentNullException.ThrowIfNull(actor, parameter);
@@ -81,7 +82,6 @@ internal sealed class DurableActorSubscriptions(HyperTokenPeer peer, TopicsHandl
 
         WarnIfPattern(key.Topic, key.IsGroup ? nameof(SubscribeGroup) : nameof(SubscribeNamed));
         var setup = SubscriberSetup.OfActor(peer.Log.Settings) with { Start = start };
-        return handle.Feeders.Subscribe(
-            key, actor, () => key.IsGroup ? new GroupMember(peer, handle, key, setup) : new NamedSubscriber(peer, handle, key, setup));
+        return handle.Feeders.Subscribe(key, actor, () => new SubscriberHost(peer, handle, key, setup));
     }
 }

@@ -1,9 +1,7 @@
 using Akka.Actor;
-using HyperToken.Components;
 using HyperToken.Handlers;
 using HyperToken.Messaging.Payloads;
 using HyperToken.Messaging.Topics;
-using HyperToken.Messaging.Wiring;
 using HyperToken.Overlay.Peer;
 using HyperToken.Peers;
 
@@ -31,7 +29,8 @@ public sealed class HyperTokenTopics : ITopics
 
     private HyperTokenTopics(HyperTokenPeer peer, TopicsHandle handle)
     {
-        (Peer, Handle) = (peer, handle);
+        Peer = peer;
+        Handle = handle;
         _publisher = new TopicPublisher(peer, handle);
         _durable = new DurableActorSubscriptions(peer, handle);
     }
@@ -76,8 +75,7 @@ public sealed class HyperTokenTopics : ITopics
     /// its own start, and none of selective topics, which travel only to their subscribers (<c>hypertoken.topics.selective</c>).
     /// </param>
     public void Subscribe(string topic, IActorRef subscriber, TopicDelivery delivery = TopicDelivery.InOrder, bool withRecent = false) =>
-        Tell(
-            PrepareSubscribe(Topic(topic), subscriber) with { IsUnordered = delivery == TopicDelivery.AtOnce, ReplaysRecent = withRecent });
+        Add(Topic(topic), subscriber, delivery, withRecent);
 
     /// <summary>Like <see cref="Subscribe"/>. The task completes when the subscription has begun.</summary>
     /// <param name="topic">The topic.</param>
@@ -92,14 +90,13 @@ public sealed class HyperTokenTopics : ITopics
 
     /// <summary>Like <see cref="Subscribe"/>. The task completes when the subscription has begun.</summary>
     public Task SubscribeAsync(string topic, IActorRef subscriber, TopicDelivery delivery, bool withRecent) =>
-        RequestAsync(
-            PrepareSubscribe(Topic(topic), subscriber) with { IsUnordered = delivery == TopicDelivery.AtOnce, ReplaysRecent = withRecent });
+        AddAsync(Topic(topic), subscriber, delivery, withRecent);
 
     /// <summary>Ends a subscription.</summary>
     public void Unsubscribe(string topic, IActorRef subscriber)
     {
         ArgumentNullException.ThrowIfNull(subscriber);
-        Tell(new RemoveSubscriber(Topic(topic), new HostHandle(subscriber)));
+        Remove(Topic(topic), subscriber, onRemoved: null);
     }
 
     /// <summary>Ends a subscription. The task completes after the last delivery.</summary>
@@ -113,10 +110,10 @@ public sealed class HyperTokenTopics : ITopics
     /// </param>
     /// <param name="subscriber">The actor. It receives the objects themselves.</param>
     /// <exception cref="ArgumentException">A word is empty, or <c>&gt;</c> is not the last.</exception>
-    public void SubscribePattern(string pattern, IActorRef subscriber) => Tell(PrepareSubscribe(Pattern(pattern), subscriber));
+    public void SubscribePattern(string pattern, IActorRef subscriber) => Add(Pattern(pattern), subscriber);
 
     /// <summary>Like <see cref="SubscribePattern"/>. The task completes when the subscription has begun.</summary>
-    public Task SubscribePatternAsync(string pattern, IActorRef subscriber) => RequestAsync(PrepareSubscribe(Pattern(pattern), subscriber));
+    public Task SubscribePatternAsync(string pattern, IActorRef subscriber) => AddAsync(Pattern(pattern), subscriber);
 
     /// <summary>Ends a subscription to a pattern. The task completes after the last delivery.</summary>
     public Task UnsubscribePatternAsync(string pattern, IActorRef subscriber) => RemoveAsync(Pattern(pattern), subscriber);
@@ -126,7 +123,7 @@ public sealed class HyperTokenTopics : ITopics
     /// then on.
     /// </summary>
     public async Task<IReadOnlyList<TopicSubscribers>> SubscribersAsync(string topic) =>
-        [.. (await ListenersAsync(new ListListeners(Topic(topic).Name)).ConfigureAwait(false)).Select(TopicSubscribers.Of)];
+        [.. (await ListenersAsync(Topic(topic).Name).ConfigureAwait(false)).Select(TopicSubscribers.Of)];
 
     /// <inheritdoc />
     public IAsyncEnumerable<Confirmable<T>> ReadAsync<T>(
@@ -265,10 +262,10 @@ public sealed class HyperTokenTopics : ITopics
     }
 
     /// <summary>Registers an actor under a name until it stops. Several actors, on any nodes, may share a name.</summary>
-    public void Register(string name, IActorRef actor) => Tell(PrepareSubscribe(ActorName(name), actor));
+    public void Register(string name, IActorRef actor) => Add(ActorName(name), actor);
 
     /// <summary>Like <see cref="Register(string, IActorRef)"/>. Completes when the other nodes know the name.</summary>
-    public Task RegisterAsync(string name, IActorRef actor) => RequestAsync(PrepareSubscribe(ActorName(name), actor));
+    public Task RegisterAsync(string name, IActorRef actor) => AddAsync(ActorName(name), actor);
 
     /// <summary>Ends a registration. Completes after the last delivery. Objects in flight go to other actors of that name.</summary>
     public Task UnregisterAsync(string name, IActorRef actor) => RemoveAsync(ActorName(name), actor);
@@ -298,24 +295,32 @@ public sealed class HyperTokenTopics : ITopics
     internal Task<int> RouteAsync(TopicRoute route, string name, object message, IActorRef? sender, RouteScope? scope = null) =>
         _publisher.RouteAsync(route, name, message, sender, scope: scope);
 
-    internal bool IsDurable(TopicRoute route, string name) => _publisher.FindDurable(route, name) is not null;
+    internal bool IsDurable(TopicRoute route, string name) => Peer.Node.Routes.Of(route, name, scope: null).Durable is not null;
 
     internal void WarnIfPattern(string topic, string call) => _durable.WarnIfPattern(topic, call);
 
-    internal Task<ListenerInfo[]> ListenersAsync(ListListeners which) => Peer.AskAsync<ListenerInfo[]>(Actor, new ExternalSignal(which));
+    /// <inheritdoc cref="TopicComponent.ListListeners"/>
+    internal Task<ListenerInfo[]> ListenersAsync(string? topic) =>
+        Peer.Requester.CallAsync<ListenerInfo[]>(answer => Peer.Node.TellTopics(topics => topics.ListListeners(topic, answer)));
 
     internal Task RemoveAsync(Registration registration, IActorRef subscriber)
     {
         ArgumentNullException.ThrowIfNull(subscriber);
-        return Peer.AskUnlessStoppedAsync(Actor, new RemoveSubscriber(registration, new HostHandle(subscriber)));
+        return Peer.Requester.CallUnlessStoppedAsync(onRemoved => Remove(registration, subscriber, onRemoved));
     }
 
-    private Task RequestAsync(TopicRequest request) => Peer.AskAsync<PeerRequests.Done>(Actor, new ExternalSignal(request));
+    private void Remove(Registration registration, IActorRef subscriber, Action? onRemoved) =>
+        Peer.Node.TellTopics(topics => topics.Unsubscribe(registration, new ActorReceiver(subscriber), onRemoved));
 
-    private AddSubscriber PrepareSubscribe(Registration registration, IActorRef subscriber)
+    private Task AddAsync(Registration registration, IActorRef subscriber, TopicDelivery delivery = default, bool withRecent = false) =>
+        Peer.Requester.CallAsync(onAdded => Add(registration, subscriber, delivery, withRecent, onAdded));
+
+    private void Add(
+        Registration registration, IActorRef subscriber, TopicDelivery delivery = default, bool withRecent = false, Action? onAdded = null)
     {
         ArgumentNullException.ThrowIfNull(subscriber);
-        return Handle.PrepareSubscribeRequest(registration, subscriber);
+        Handle.Subscribe(registration, subscriber, (topics, request) =>
+            topics.Subscribe(request with { IsUnordered = delivery == TopicDelivery.AtOnce, ReplaysRecent = withRecent }, onAdded));
     }
 
     private static Registration Topic(string topic)
@@ -338,6 +343,4 @@ public sealed class HyperTokenTopics : ITopics
         ArgumentException.ThrowIfNullOrEmpty(name);
         return new Registration(RegistrationKind.Actor, name);
     }
-
-    private void Tell(TopicRequest request) => Handle.Tell(request);
 }

@@ -1,6 +1,6 @@
 using Akka.Actor;
+using HyperToken.Messaging.Payloads;
 using HyperToken.Messaging.Topics;
-using HyperToken.Messaging.Wiring;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Topics;
 using HyperToken.Publishing;
@@ -9,12 +9,9 @@ namespace HyperToken.Topics;
 
 /// <summary>An object that goes only to the nodes with subscribers. Its task returns their number, this node included.</summary>
 /// <param name="route">Selects the receivers.</param>
-/// <param name="name">The topic, or the name of the actors.</param>
-/// <param name="message">The object, for the actors of this node.</param>
-/// <param name="sender">The sender that the receivers see.</param>
-/// <param name="payload">The object for other nodes.</param>
-internal sealed class RoutedPublication(TopicRoute route, string name, object message, IActorRef? sender, ReadOnlyMemory<byte> payload)
-    : Publication<int>(TopicMessage.MessageType, payload), INoSerializationVerificationNeeded
+/// <param name="own">The object. Its topic may be the name of actors.</param>
+internal sealed class RoutedPublication(TopicRoute route, OwnObject own)
+    : Publication<int>(TopicMessage.MessageType, own.Payload), INoSerializationVerificationNeeded
 {
     private bool _isDeliveredHere;
 
@@ -28,12 +25,10 @@ internal sealed class RoutedPublication(TopicRoute route, string name, object me
     public RouteScope? Scope { get; init; }
 
     public RoutedObject RoutedObject =>
-        new(route, name, Payload, _isDeliveredHere ? HostHandle.None : ForLocalReceivers, IsBroadcastAnyway: Broadcast is not null)
+        new(route, own.Topic, Payload, _isDeliveredHere ? null : own, IsBroadcastAnyway: Broadcast is not null)
         {
             Scope = Scope,
         };
-
-    private HostHandle ForLocalReceivers => new(new OwnObject(name, message, sender, Payload));
 
     /// <summary>The number of nodes that get it, once it is routed.</summary>
     public int ReceiverCount { get; set; }
@@ -45,7 +40,7 @@ internal sealed class RoutedPublication(TopicRoute route, string name, object me
     {
         _isDeliveredHere = route == TopicRoute.Topic;
         if (_isDeliveredHere)
-            topics.DeliverLocally(new OwnObjectBroadcast(name, ForLocalReceivers));
+            topics.DeliverLocally(own);
 
         Succeed();
     }

@@ -1,12 +1,13 @@
 using System.Collections.Concurrent;
 using Akka.Actor;
-using HyperToken.Messaging.Wiring;
+using HyperToken.Messaging.Subscribers;
+using HyperToken.Messaging.Topics;
 using HyperToken.Overlay;
 
 namespace HyperToken.Topics;
 
 /// <summary>Warns of plain subscribers that cannot keep up with their topic, and counts what they drop. Any thread may read it.</summary>
-internal sealed class SlowSubscribers(HyperTokenExtension extension)
+internal sealed class SlowSubscribers(HyperTokenExtension extension) : IDropCounter
 {
     /// <summary>
     /// Counting a mailbox takes a lock, so deliveries are sampled. The number is prime, so that alternating topics are all sampled.
@@ -35,14 +36,14 @@ internal sealed class SlowSubscribers(HyperTokenExtension extension)
     ];
 
     /// <summary>Samples the mailbox lengths of an object's receivers. Only the topics' actor calls it.</summary>
-    public void OnDelivered(string topic, ReadOnlySpan<HostHandle> receivers)
+    public void OnDelivered(string topic, ReadOnlySpan<IReceiver> receivers)
     {
         if (++_deliveries % SampleEvery != 0)
             return;
 
         foreach (var receiver in receivers)
         {
-            if (receiver.Target is ActorRefWithCell actor)
+            if (receiver is ActorReceiver { Actor: ActorRefWithCell actor })
                 Check(actor, topic, actor.Underlying.NumberOfMessages);
         }
     }

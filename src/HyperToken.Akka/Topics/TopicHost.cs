@@ -1,39 +1,37 @@
 using Akka.Actor;
 using Akka.Dispatch;
+using Akka.Event;
 using Google.Protobuf;
 using HyperToken.Components;
 using HyperToken.Configuration;
 using HyperToken.Handlers;
-using HyperToken.Links;
-using HyperToken.Log;
-using HyperToken.Messaging.Parts;
+using HyperToken.Messaging;
+using HyperToken.Messaging.Hosting;
+using HyperToken.Messaging.Payloads;
 using HyperToken.Messaging.Topics;
-using HyperToken.Messaging.Wiring;
+using HyperToken.Metrics;
 using HyperToken.Overlay;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Topics;
-using HyperToken.Overlay.Wire;
+using HyperToken.Overlay.Wire.Messages;
 using HyperToken.Peers;
 using HyperToken.Publishing;
 
 namespace HyperToken.Topics;
 
-/// <summary>Owns a peer's <see cref="TopicComponent"/>: feeds it the queued objects, and sends its packets and broadcasts.</summary>
-internal sealed class TopicHost : ComponentHost
+/// <summary>Runs a node's <see cref="TopicComponent"/>: feeds it the queued objects, and sends its packets and broadcasts.</summary>
+internal sealed class TopicHost : ComponentHost, ITopicHost
 {
     /// <summary>The most objects to route in one turn, that is, one call of <see cref="Advance"/>.</summary>
     private const int MaxBatch = 1024;
 
-    private readonly TopicContext _context;
+    private readonly MessagingNode _node;
     private readonly TopicComponent _topics;
-    private readonly TopicDeliverer _deliverer;
+    private readonly TopicReader _reader;
     private readonly ActorFeeders _feeders = new();
     private readonly SlowSubscribers _slowSubscribers;
     private readonly PublishQueue _queue;
     private readonly PublishQueue _broadcasts;
-    private readonly TaskCompletionSource _tooManyNodes = new();
-    private readonly bool _hasFile;
-    private readonly bool _hasSelectiveTopics;
     private readonly AdmittedObjects _admitted;
     private bool _hasMoreToRoute;
 
@@ -43,21 +41,14 @@ internal sealed class TopicHost : ComponentHost
     /// </summary>
     private int _objectsOfTurn;
 
-    private TopicHost(HyperTokenExtension extension, Contact self, HyperTokenSettings settings, LogHandle log, PublishQueue broadcasts)
+    private TopicHost(HyperTokenExtension extension, MessagingNode node, HyperTokenSettings settings, PublishQueue broadcasts)
         : base(extension, "topics")
     {
-        var node = new TopicNode(self.Id, session: null)
-        {
-            Incarnation = PeerMemory.ClockSequenceNumber,
-            Name = log.Settings.NodeName.Length > 0 ? log.Settings.NodeName : self.Id.ShortId,
-            ClusterAddress = log.Cluster?.Self ?? "",
-        };
-        (_broadcasts, _hasFile, _hasSelectiveTopics) = (broadcasts, log.HasFile, settings.SelectiveTopics.Count > 0);
-        _context = new TopicContext(self, node, settings.Peer, log.Settings, this) { Now = Clock.Now, MaxLinks = settings.MaxLinks };
+        _node = node;
+        _broadcasts = broadcasts;
         _slowSubscribers = new SlowSubscribers(extension);
-        var reader = new TopicReader((ExtendedActorSystem)extension.System, settings.UsesFastJson);
-        _deliverer = new TopicDeliverer(reader, _slowSubscribers, self.Id);
-        _topics = new TopicComponent(_context, _deliverer, log.HasFile);
+        _reader = new TopicReader((ExtendedActorSystem)extension.System, settings.UsesFastJson);
+        _topics = node.CreateTopics(this, PeerMemory.ClockSequenceNumber, Clock.Now);
         _queue = new PublishQueue(settings.Publish);
 
         // Advance ends the pause once the subscribers of the other nodes are known.
@@ -71,13 +62,12 @@ internal sealed class TopicHost : ComponentHost
 
     /// <summary>Starts the topics of a peer.</summary>
     public static TopicsHandle Start(
-        HyperTokenExtension extension, Contact self, HyperTokenSettings settings, LogHandle log, IActorRef peer, PublishQueue broadcasts)
+        HyperTokenExtension extension, MessagingNode node, HyperTokenSettings settings, IActorRef peer, PublishQueue broadcasts)
     {
-        var host = new TopicHost(extension, self, settings, log, broadcasts);
-        host.Outbox.AddPart(NodePart.Peer, peer);
-        var actor = ComponentActor.Start(host, extension.System, $"topics-{self.Id.ShortId}", Dispatchers.DefaultDispatcherId);
+        var host = new TopicHost(extension, node, settings, broadcasts);
+        var actor = ComponentActor.Start(host, peer, extension.System, $"topics-{node.Setup.Self.Id.ShortId}", Dispatchers.DefaultDispatcherId);
         var writer = new TopicWriter((ExtendedActorSystem)extension.System) { UsesFastJson = settings.UsesFastJson };
-        var handle = new TopicsHandle(actor, host._queue, host._deliverer.Reader, writer, host._tooManyNodes.Task)
+        var handle = new TopicsHandle(node, actor, host._queue, host._reader, writer)
         {
             Feeders = host._feeders,
             SlowSubscribers = host._slowSubscribers,
@@ -90,48 +80,42 @@ internal sealed class TopicHost : ComponentHost
     {
         base.OnStarted(actor);
         _queue.RegisterWakeUpIfEmpty(actor.Self);
-        if (_queue.Count > 0 || _hasSelectiveTopics)
-            _topics.Handle(new StartRouter(), Clock.Now);
-    }
-
-    public override void Handle(NodeSignal signal, Instant now)
-    {
-        if (signal is AddSubscriber { Subscriber.Target: var target }
-            && (target as IActorRef ?? (target as Subscriber)?.Feeder?.Actor) is { } subscriber)
-            Actor.Watch(subscriber);
-        if (signal is LeaveTopics or SendAdmitted)
-            RouteAdmitted(now);
-
-        if (signal is SendAdmitted request)
-        {
-            _context.IsStopping = true;
-            Advance(now);
-            Signal(new Answer(request.Caller, null));
-        }
-        else
-        {
-            base.Handle(signal, now);
-        }
+        if (_queue.Count > 0)
+            StartRouter(Clock.Now);
     }
 
     public override bool TryReceive(object message, IActorRef sender, Instant now)
     {
         switch (message)
         {
-            case PublishQueue.ItemsAvailable:
-                _topics.Handle(new StartRouter(), now);
+            case Calls<TopicComponent> calls:
+                calls.RunOn(_topics, now);
                 return true;
-            case Terminated { ActorRef: var stopped }:
-                _topics.Handle(new RemoveStoppedSubscriber(new HostHandle(stopped)), now);
-                _feeders.OnStopped(stopped);
-                _slowSubscribers.OnStopped(stopped);
+            case PublishQueue.ItemsAvailable:
+                StartRouter(now);
                 return true;
             case RoutedPublication { Scope.IsThisNode: true } forThisNode:
                 Route(forThisNode, now);
                 return true;
-            case AddSubscriberWithAck withAck:
-                Handle(withAck.Request, now);
-                withAck.Receiver.Tell(withAck.Acknowledgement, withAck.Sender);
+            case Watch watch:
+                Actor.Watch(watch.Subscriber);
+                return true;
+            case Terminated { ActorRef: var stopped }:
+                _topics.BeginInput(now);
+                _topics.RemoveStopped(new ActorReceiver(stopped));
+                _feeders.OnStopped(stopped);
+                _slowSubscribers.OnStopped(stopped);
+                return true;
+            case Leave leave:
+                RouteAdmitted(now);
+                _topics.BeginInput(now);
+                _topics.Leave(leave.Deadline, leave.OnLeft);
+                return true;
+            case SendAdmitted request:
+                RouteAdmitted(now);
+                _topics.StopBatching();
+                Advance(now);
+                request.OnSent();
                 return true;
             default:
                 return false;
@@ -147,8 +131,6 @@ internal sealed class TopicHost : ComponentHost
 
         _topics.HasPendingObjects = _admitted.Count + _queue.Count > 0;
         base.Advance(now);
-        if (_topics.HasOverflowed)
-            _tooManyNodes.TrySetResult();
         if (_topics.HasLeft)
             _queue.Close("The peer has left its network, so nobody would get the message.");
         else if (_queue.IsPaused && _topics.CanRoute)
@@ -160,33 +142,50 @@ internal sealed class TopicHost : ComponentHost
         _hasMoreToRoute = (!hasNothingToTake || _admitted.Count > 0) && _topics.HasCapacity;
     }
 
-    public override void Signal(NodeSignal signal)
+    public void SendThroughPeer(PeerId to, SessionPacket packet) =>
+        Peer.Tell(new PeerRequests.Send(to, TopicMessage.MessageType, packet.ToByteArray()), ActorRefs.Nobody);
+
+    public void Broadcast(ObjectBroadcast broadcast) => Broadcast(new SelectiveBroadcast(broadcast.Payload, caller: null), broadcast);
+
+    public void Deliver(TopicMessage message, ReadOnlySpan<IReceiver> receivers)
     {
-        switch (signal)
-        {
-            case SendPacket send when TrySend(send.Link.Target as ILink, new SessionFrame(send.Packet)):
-                break;
-            case SendPacket send:
-                Peer.Tell(new PeerRequests.Send(send.To, TopicMessage.MessageType, send.Packet.ToByteArray()), ActorRefs.Nobody);
-                break;
-            case BroadcastObject broadcast:
-                Broadcast(new SelectiveBroadcast(broadcast.Payload, caller: null), broadcast);
-                break;
-            default:
-                base.Signal(signal);
-                break;
-        }
+        if (_reader.Read(message) is not var (content, sender))
+            return;
+
+        using var span = MessageTraces.StartReceive(message, _node.Setup.Self.Id);
+        foreach (var receiver in receivers)
+            receiver.Receive(message, new ReadObject(content, sender));
+
+        _slowSubscribers.OnDelivered(message.Topic, receivers);
+    }
+
+    public void Deliver(OwnObject own, ReadOnlySpan<IReceiver> receivers)
+    {
+        foreach (var receiver in receivers)
+            receiver.Receive(own);
+
+        _slowSubscribers.OnDelivered(own.Topic, receivers);
     }
 
     public override void Close()
     {
-        var reason = $"Peer {_context.Self.Id.ShortId} has stopped.";
+        var reason = $"Peer {_node.Setup.Self.Id.ShortId} has stopped.";
         _queue.Close(reason);
         if (_admitted.Count + _queue.Count is > 0 and var unsent)
             Extension.LimitLog.WarnOf(nameof(AdmittedObjects), $"{reason} {unsent} objects for selective topics or names were not sent.");
     }
 
-    protected override NodeSignal Report() => new TopicsReported(_context.Counters with { });
+    protected override void Report()
+    {
+        var counters = _topics.Report();
+        _node.TellPeer(peer => peer.TopicCounters = counters);
+    }
+
+    private void StartRouter(Instant now)
+    {
+        _topics.BeginInput(now);
+        _topics.StartRouter();
+    }
 
     /// <summary>
     /// Routes all admitted objects, whose publish calls have already completed, regardless of back-pressure, because the node is about to
@@ -204,14 +203,14 @@ internal sealed class TopicHost : ComponentHost
     private void Route(RoutedPublication publication, Instant now)
     {
         (publication.ReceiverCount, var broadcast) = _topics.Route(publication.RoutedObject, now);
-        if (broadcast is not null)
+        if (broadcast is { } needed)
         {
             var toBroadcast = publication.Broadcast
-                ?? new SelectiveBroadcast(broadcast.Payload, publication)
+                ?? new SelectiveBroadcast(needed.Payload, publication)
                 {
-                    RequiredDiskCopies = _hasFile ? (Copies: 1, Limit: TimeSpan.FromHours(1)) : null,
+                    RequiredDiskCopies = _node.Setup.Peer.HasLogFile ? (Copies: 1, Limit: TimeSpan.FromHours(1)) : null,
                 };
-            Broadcast(toBroadcast, broadcast);
+            Broadcast(toBroadcast, needed);
         }
 
         // A SelectiveBroadcast completes the publication itself. A caller that has set publication.Broadcast awaits that separately.
@@ -219,16 +218,18 @@ internal sealed class TopicHost : ComponentHost
             publication.Succeed();
     }
 
-    private void Broadcast(Publication publication, BroadcastObject broadcast)
+    private void Broadcast(Publication publication, ObjectBroadcast broadcast)
     {
-        publication.SignalForTopics = broadcast.Receipt;
+        publication.ReceiptForTopics = broadcast.Receipt;
         _broadcasts.Add(publication, isAlreadyAccepted: true);
     }
 
-    /// <summary>The last request before the peer stops. Answered when all admitted objects have been sent.</summary>
-    internal sealed record SendAdmitted : TopicRequest;
+    /// <summary>Ends an actor's subscriptions when it stops.</summary>
+    internal sealed record Watch(IActorRef Subscriber) : IDeadLetterSuppression, INoSerializationVerificationNeeded;
 
-    /// <summary>Adds a subscriber, and sends an acknowledgement before the subscriber gets its first object.</summary>
-    internal sealed record AddSubscriberWithAck(AddSubscriber Request, object Acknowledgement, IActorRef Receiver, IActorRef Sender)
-        : INoSerializationVerificationNeeded;
+    /// <summary>Routes the admitted objects, and then calls <see cref="TopicComponent.Leave"/>.</summary>
+    internal sealed record Leave(Instant Deadline, Action OnLeft) : IDeadLetterSuppression, INoSerializationVerificationNeeded;
+
+    /// <summary>The last request before the peer stops.</summary>
+    internal sealed record SendAdmitted(Action OnSent) : IDeadLetterSuppression, INoSerializationVerificationNeeded;
 }

@@ -4,7 +4,6 @@ using HyperToken.Log;
 using HyperToken.Messaging.Log;
 using HyperToken.Messaging.Payloads;
 using HyperToken.Messaging.Topics;
-using HyperToken.Messaging.Wiring;
 using HyperToken.Metrics;
 using HyperToken.Overlay.Peer;
 using HyperToken.Overlay.Topics;
@@ -68,7 +67,7 @@ internal sealed class TopicPublisher(HyperTokenPeer peer, TopicsHandle handle)
     public Task<int> RouteAsync(
         TopicRoute route, string name, object message, IActorRef? sender, SendOptions options = default, RouteScope? scope = null)
     {
-        if (route is TopicRoute.Topic or TopicRoute.TopicIfSubscribed && scope is null && handle.TooManyNodes.IsCompleted)
+        if (!handle.Node.Routes.Of(route, name, scope).IsSelective)
             return PublishToAllAsync();
 
         return MessageTraces.TracePublish(
@@ -83,33 +82,24 @@ internal sealed class TopicPublisher(HyperTokenPeer peer, TopicsHandle handle)
         }
     }
 
-    /// <summary>Returns the declaration that makes a route durable, or null.</summary>
-    public DurableDeclaration? FindDurable(TopicRoute route, string name) =>
-        route is TopicRoute.Topic or TopicRoute.TopicIfSubscribed ? FindDurable(name) : null;
+    private Task WriteAndPublishAsync(string topic, object message, in PublishOptions options, CancellationToken stop) =>
+        QueueAsync(Write(topic, message, options, out var route), route, stop).WaitAsync(stop);
 
-    private DurableDeclaration? FindDurable(string topic)
+    private Task QueueAsync(OwnObject own, PublishRoute route, CancellationToken stop) => route.FirstStop switch
     {
-        var declarations = peer.Settings.Log.DurableTopics;
-        for (var i = 0; i < declarations.Count; i++)
+        FirstStop.Log => PublishDurablyAsync(own, route, stop),
+        FirstStop.Topics => QueueAsync(new RoutedPublication(TopicRoute.Topic, own)
         {
-            if (declarations[i].Covers(topic))
-                return declarations[i];
-        }
-
-        return null;
-    }
-
-    private Task WriteAndPublishAsync(string topic, object message, in PublishOptions options, CancellationToken stop)
-    {
-        var own = Write(topic, message, options, out var durable);
-        var publishing = durable is not null ? PublishDurablyAsync(durable, own, stop) : PublishOrdinarilyAsync(own, stop);
-        return publishing.WaitAsync(stop);
-    }
+            MayCompleteBeforeRouting = !peer.Settings.Peer.HasLogFile,
+            Cancellation = stop,
+        }),
+        _ => BroadcastAsync(own, route, new PlainPublication(TopicMessage.MessageType, own.Payload) { Cancellation = stop }),
+    };
 
     private Task<ReachKnown> WriteAndCountAsync(string topic, object message, TimeSpan limit, IActorRef? sender)
     {
-        var own = Write(topic, message, new PublishOptions { Sender = sender }, out var durable);
-        if (durable is not null && !Interlocked.Exchange(ref _hasWarnedOfAcknowledged, true))
+        var own = Write(topic, message, new PublishOptions { Sender = sender }, out var route);
+        if (route.Durable is not null && !Interlocked.Exchange(ref _hasWarnedOfAcknowledged, true))
         {
             Logging.GetLogger(peer.Extension.System, this).Warning(
                 "PublishAcknowledgedAsync broadcasts its message, so the durable topic '{Topic}' does not keep it until it is confirmed. "
@@ -118,7 +108,7 @@ internal sealed class TopicPublisher(HyperTokenPeer peer, TopicsHandle handle)
         }
 
         var reachTimeout = peer.Sender.CheckReachTimeout(limit);
-        return CountAsync(BroadcastAsync(own, new AcknowledgedPublication(TopicMessage.MessageType, own.Payload, reachTimeout)));
+        return CountAsync(BroadcastAsync(own, route, new AcknowledgedPublication(TopicMessage.MessageType, own.Payload, reachTimeout)));
 
         // A node that was expelled meanwhile has lost its neighbours, and would take itself for the whole network.
         async Task<ReachKnown> CountAsync(Task<ReachKnown> counting)
@@ -130,86 +120,65 @@ internal sealed class TopicPublisher(HyperTokenPeer peer, TopicsHandle handle)
 
     private Task WriteAndStoreAsync(string topic, object message, int copies, TimeSpan limit)
     {
-        var own = Write(topic, message, options: default, out var durable);
+        var own = Write(topic, message, options: default, out var route);
         var inFiles = PeerSender.CheckCopies(copies, limit);
-        return durable is not null
+        return route.Durable is { } durable
             ? QueueAsync(new DurablePublication(durable, own, StoreAsync) { RequiredDiskCopies = inFiles })
             : StoreAsync();
 
         Task StoreAsync() =>
-            BroadcastAsync(own, new PlainPublication(TopicMessage.MessageType, own.Payload) { RequiredDiskCopies = inFiles });
+            BroadcastAsync(own, route, new PlainPublication(TopicMessage.MessageType, own.Payload) { RequiredDiskCopies = inFiles });
     }
 
     private Task<int> WriteAndRouteAsync(
         TopicRoute route, string name, object message, IActorRef? sender, SendOptions options, RouteScope? scope)
     {
-        var durable = scope is null ? FindDurable(route, name) : null;
+        var durable = handle.Node.Routes.Of(route, name, scope).Durable;
         var payload = handle.Writer.Write(name, message, sender, isSelective: true, isDurable: durable is not null);
-        var routed = new RoutedPublication(route, name, message, sender, payload)
+        var own = new OwnObject(name, new ReadObject(message, sender), payload);
+        var routed = new RoutedPublication(route, own)
         {
             MayCompleteBeforeRouting = options.EndsWhenAccepted,
             WaitsIndefinitely = options.WaitsIndefinitely,
             Scope = scope,
         };
-        return durable is not null
-            ? RouteDurablyAsync(durable, new OwnObject(name, message, sender, payload), routed)
-            : QueueAsync(routed);
+        return durable is not null ? RouteDurablyAsync(durable, own, routed) : QueueAsync(routed);
     }
 
-    private OwnObject Write(string topic, object message, in PublishOptions options, out DurableDeclaration? durable)
+    private OwnObject Write(string topic, object message, in PublishOptions options, out PublishRoute route)
     {
         ArgumentException.ThrowIfNullOrEmpty(topic);
-        durable = FindDurable(topic);
-        var (sender, isSelective) = (options.Sender ?? ActorCell.GetCurrentSelfOrNoSender(), IsSelective(topic));
-        var payload = handle.Writer.Write(topic, message, sender, isSelective, options, isDurable: durable is not null);
-        return new(topic, message, sender, payload) { IsSelective = isSelective };
+        route = handle.Node.Routes.Of(topic);
+        var sender = options.Sender ?? ActorCell.GetCurrentSelfOrNoSender();
+        var payload = handle.Writer.Write(topic, message, sender, route.IsSelective, options, isDurable: route.Durable is not null);
+        return new OwnObject(topic, new ReadObject(message, sender), payload);
     }
 
     // These two are methods of their own, so that other topics do not pay for their closures.
-    private Task<int> PublishDurablyAsync(DurableDeclaration durable, OwnObject own, CancellationToken stop) =>
-        QueueAsync(new DurablePublication(durable, own, () => PublishOrdinarilyAsync(own, stop)) { Cancellation = stop });
+    private Task<int> PublishDurablyAsync(OwnObject own, PublishRoute route, CancellationToken stop) =>
+        QueueAsync(new DurablePublication(route.Durable!, own, () => QueueAsync(own, route.Fallback, stop)) { Cancellation = stop });
 
     private Task<int> RouteDurablyAsync(DurableDeclaration durable, OwnObject own, RoutedPublication ordinary) =>
         QueueAsync(new DurablePublication(durable, own, () => QueueAsync(ordinary)));
-
-    private Task PublishOrdinarilyAsync(OwnObject own, CancellationToken stop) => own.IsSelective
-        ? QueueAsync(new RoutedPublication(TopicRoute.Topic, own.Topic, own.Content, own.Sender, own.Payload)
-        {
-            MayCompleteBeforeRouting = !peer.Settings.Peer.HasLogFile,
-            Cancellation = stop,
-        })
-        : BroadcastAsync(own, new PlainPublication(TopicMessage.MessageType, own.Payload) { Cancellation = stop });
-
-    private bool IsSelective(string topic)
-    {
-        var patterns = peer.Settings.SelectiveTopics;
-        for (var i = 0; i < patterns.Count; i++)
-        {
-            if (TopicPattern.Matches(patterns[i], topic))
-                return !handle.TooManyNodes.IsCompleted;
-        }
-
-        return false;
-    }
 
     /// <summary>
     /// Broadcasts an object. If its topic is selective (sent only to nodes with subscribers), it is first routed to those nodes, so that it
     /// stays in order with the topic's other objects.
     /// </summary>
-    private Task<TResult> BroadcastAsync<TResult>(OwnObject own, Publication<TResult> broadcast)
+    private Task<TResult> BroadcastAsync<TResult>(OwnObject own, PublishRoute route, Publication<TResult> broadcast)
     {
         if (RefusalIfExpelled() is { } refusal)
             return Task.FromException<TResult>(refusal);
 
-        (broadcast.WaitsIndefinitely, broadcast.OwnsPayload) = (own.IsSelective, true);
-        broadcast.SignalForTopics = own.IsSelective ? null : new OwnObjectBroadcast(own.Topic, new HostHandle(own));
-        return own.IsSelective ? RouteFirstAsync(own, broadcast) : peer.Sender.PublishAsync(broadcast);
+        broadcast.WaitsIndefinitely = route.IsSelective;
+        broadcast.OwnsPayload = true;
+        broadcast.ForLocalSubscribers = route.IsSelective ? null : own;
+        return route.IsSelective ? RouteFirstAsync(own, broadcast) : peer.Sender.PublishAsync(broadcast);
     }
 
     private async Task<TResult> RouteFirstAsync<TResult>(OwnObject own, Publication<TResult> broadcast)
     {
-        await QueueAsync(new RoutedPublication(TopicRoute.Topic, own.Topic, own.Content, own.Sender, own.Payload) { Broadcast = broadcast })
-            .ConfigureAwait(false);
+        await QueueAsync(new RoutedPublication(TopicRoute.Topic, own) { Broadcast = broadcast }).ConfigureAwait(false);
         return await broadcast.Task.ConfigureAwait(false);
     }
 

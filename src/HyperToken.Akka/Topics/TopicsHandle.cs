@@ -1,22 +1,22 @@
 using Akka.Actor;
-using HyperToken.Components;
 using HyperToken.Configuration;
 using HyperToken.Handlers;
 using HyperToken.Links.Sockets;
+using HyperToken.Messaging;
+using HyperToken.Messaging.Payloads;
 using HyperToken.Messaging.Topics;
-using HyperToken.Messaging.Wiring;
 using HyperToken.Overlay.Identity;
 using HyperToken.Publishing;
 
 namespace HyperToken.Topics;
 
 /// <summary>A handle to a peer's running topics. Any thread may use it.</summary>
+/// <param name="Node">The node that they belong to.</param>
 /// <param name="Actor">The topics' actor.</param>
 /// <param name="Queue">Queues the objects that go only to the nodes with subscribers.</param>
 /// <param name="Reader">Deserializes objects.</param>
 /// <param name="Writer">Serializes objects.</param>
-/// <param name="TooManyNodes">Completes when the network has too many nodes to send objects only to those with subscribers.</param>
-internal sealed record TopicsHandle(IActorRef Actor, PublishQueue Queue, TopicReader Reader, TopicWriter Writer, Task TooManyNodes)
+internal sealed record TopicsHandle(MessagingNode Node, IActorRef Actor, PublishQueue Queue, TopicReader Reader, TopicWriter Writer)
     : IInternalMessage
 {
     private readonly SubscribedTopics _subscribed = new();
@@ -39,23 +39,31 @@ internal sealed record TopicsHandle(IActorRef Actor, PublishQueue Queue, TopicRe
     public static bool IsPrivateNetwork(Contact self, HyperTokenSettings settings) =>
         !self.IsSigned || settings.ChecksPeers || (self.IsDialable && !UrlDialler.CanDial(self.Address));
 
-    /// <summary>Records the registration for <see cref="DeliverLocally"/>, and returns the request that adds a plain subscriber.</summary>
-    public AddSubscriber PrepareSubscribeRequest(Registration registration, object subscriber)
+    /// <summary>Notes for <see cref="DeliverLocally"/> that a plain subscriber is about to subscribe.</summary>
+    public void Expect(Registration registration) => _subscribed.Add(registration);
+
+    /// <summary>Runs a call that subscribes an actor, which stays subscribed until it stops.</summary>
+    public void Subscribe(Registration registration, IActorRef actor, Action<TopicComponent, ReceiverRequest> subscribe)
     {
-        _subscribed.Add(registration);
-        return new AddSubscriber(registration, new HostHandle(subscriber));
+        Expect(registration);
+        Node.TellTopics(topics => subscribe(topics, new ReceiverRequest(registration, new ActorReceiver(actor))));
+        Watch(actor);
     }
+
+    /// <inheritdoc cref="TopicHost.Watch"/>
+    public void Watch(IActorRef subscriber) => Actor.Tell(new TopicHost.Watch(subscriber), ActorRefs.NoSender);
 
     /// <summary>
     /// Hands this node's subscribers an object before its publish call completes, so that the caller's next request cannot overtake it.
     /// </summary>
-    public void DeliverLocally(OwnObjectBroadcast ownObject)
+    public void DeliverLocally(OwnObject own)
     {
-        if (_subscribed.MayInclude(ownObject.Topic))
-            Actor.Tell(new ExternalSignal(ownObject), ActorRefs.NoSender);
+        if (_subscribed.MayInclude(own.Topic))
+            TellOwnBroadcast(own);
     }
 
-    public void Tell(TopicRequest request) => Actor.Tell(new ExternalSignal(request), ActorRefs.Nobody);
+    // A method of its own, so that objects without subscribers do not pay for its closure.
+    private void TellOwnBroadcast(OwnObject own) => Node.TellTopics(topics => topics.OnOwnBroadcast(own));
 
     /// <summary>Answered by the <see cref="Mediator"/> when it has passed all earlier objects to the topics.</summary>
     internal sealed record DrainMediator : IInternalMessage;

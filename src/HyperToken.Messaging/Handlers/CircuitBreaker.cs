@@ -31,7 +31,7 @@ internal sealed class CircuitBreaker
         _probeInterval = 2 * _probeInterval < MaxProbeInterval ? 2 * _probeInterval : MaxProbeInterval;
     }
 
-    public void OnOutcome(QueuedJob job, Outcome outcome)
+    public void OnOutcome(Job job, Outcome outcome)
     {
         if (outcome.Kind == OutcomeKind.Confirmed)
             _failuresInARow = 0;

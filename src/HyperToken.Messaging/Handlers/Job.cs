@@ -1,84 +1,111 @@
-using HyperToken.Messaging.Wiring;
+using HyperToken.Messaging.Log;
+using HyperToken.Messaging.Payloads;
+using HyperToken.Messaging.Topics;
+using HyperToken.Overlay.Broadcast;
+using HyperToken.Overlay.Status;
+using HyperToken.Overlay.Topics;
 
 namespace HyperToken.Messaging.Handlers;
 
-/// <summary>A message in a <see cref="Worker"/>, over all its attempts there.</summary>
-/// <param name="id">Identifies the message to its subscription or group.</param>
-/// <param name="content">What the subscriber receives: the deserialized message, or a notice such as a gap.</param>
-internal sealed class Job(HostHandle id, HostHandle content) : QueuedJob
+/// <summary>
+/// An open delivery: a message on its way to a handler, over all its attempts. A subscription creates the job and hands it to its
+/// subscriber or its group's dispatcher, which owns it from then on. A group's member makes a job of each task that it is sent.
+/// </summary>
+internal sealed class Job
 {
-    public HostHandle Id => id;
+    /// <summary>The number of its delivery in the log, which a retry keeps. A subscriber gives all other jobs negative numbers.</summary>
+    public long Number { get; set; }
 
-    public HostHandle Content => content;
+    /// <summary>The message as the log has it. Null if the job is not from this node's log.</summary>
+    public EnvelopeBody? Broadcast { get; init; }
 
-    /// <summary>Whether the job is only a notification, such as a gap. It counts as confirmed when it is taken.</summary>
-    public bool IsNotice { get; init; }
+    /// <summary>The time of its arrival in the log, since 1970.</summary>
+    public Instant ArrivedAt { get; init; }
 
-    /// <summary>
-    /// Whether the job belongs to a group. After a failure it goes back to the dispatcher, which may choose another member.
-    /// </summary>
-    public bool IsGroupJob { get; init; }
+    public ObjectStamp Stamp { get; set; }
 
-    /// <summary>Whether the job also goes back to the dispatcher if it waits here for too long.</summary>
-    public bool MayBeReassigned { get; init; }
+    /// <summary>The serialized object, until it has been read.</summary>
+    public TopicMessage? Unread { get; set; }
 
-    /// <summary>Whether its dispatcher keeps jobs with the same <see cref="QueuedJob.OrderingKey"/> in order.</summary>
-    public bool IsOrdered { get; init; }
+    /// <summary>What the application gets, once it has been read.</summary>
+    public ReadObject Object { get; set; }
 
-    /// <summary>Whether the message is marked as a possible duplicate: it may have been handled before it reached this worker.</summary>
-    public bool IsPossibleDuplicate { get; init; }
+    public string Topic { get; private set; } = "";
 
-    /// <summary>Identifies a group's message, which arrives as a new job for each attempt.</summary>
-    public ulong MessageId { get; init; }
+    public string TraceParent { get; private set; } = "";
+
+    /// <inheritdoc cref="TopicMessage.Metadata"/>
+    public byte[]? Metadata { get; private set; }
+
+    public bool IsUnreadable { get; set; }
+
+    /// <summary>The gap that the application gets in place of messages, or null.</summary>
+    public LogGap? Gap { get; set; }
+
+    /// <summary>Whether the job only reports a gap. It counts as confirmed when it is taken.</summary>
+    public bool IsNotice => Gap is not null;
+
+    /// <summary>Whether the message may have been handled before.</summary>
+    public bool IsPossibleDuplicate { get; set; }
+
+    /// <inheritdoc cref="Delivery.IsProbe"/>
+    public bool IsProbe { get; init; }
+
+    /// <summary>The number of attempts that have failed, here or elsewhere.</summary>
+    public int Failures { get; set; }
+
+    /// <inheritdoc cref="Failure.Crashes"/>
+    public int Crashes { get; set; }
+
+    /// <summary>The number of errors that its queue's <see cref="CircuitBreaker"/> has seen.</summary>
+    public int Errors { get; set; }
+
+    public Suspicion Suspicion { get; set; }
+
+    /// <summary>Jobs with equal keys run one after the other. Null means no ordering.</summary>
+    public object? OrderingKey { get; set; }
 
     public Instant AddedAt { get; set; }
 
-    /// <summary>Its latest attempt here, or null.</summary>
-    public Attempt? LatestAttempt { get; set; }
+    /// <summary>The end of the retry delay, or zero if there is none.</summary>
+    public Instant NotBefore { get; set; }
 
-    public bool IsConfirmed { get; set; }
-}
+    public JobState State { get; set; }
 
-/// <summary>One delivery of a job to the subscriber.</summary>
-internal sealed class Attempt(Job job, Instant at)
-{
-    /// <summary>The attempt's node in its worker's list.</summary>
-    public LinkedListNode<Attempt> ListNode => field ??= new(this);
-
-    public Job Job => job;
-
-    /// <summary>Counts from 1.</summary>
-    public int Number { get; } = job.Failures + 1;
-
-    public bool MayBeRepeated { get; } = job.IsPossibleDuplicate || job.LatestAttempt is not null;
-
-    public Instant TakenAt { get; } = at;
-
-    /// <summary>The time from which its time-out counts.</summary>
-    public Instant TimeoutStart { get; set; } = at;
+    /// <summary>Its place in its queue.</summary>
+    public long Order { get; set; }
 
     /// <summary>
-    /// The time at which the preceding attempt was confirmed. Until then, this attempt and all later ones may have waited in the
-    /// subscriber's router or stash, so their time-outs start no earlier.
+    /// Whether no further outcome matters. A parked job is <see cref="JobState.Finished"/> for its queue, but has not ended, because a late
+    /// confirmation counts.
     /// </summary>
-    public Instant PreviousConfirmedAt { get; set; }
+    public bool HasEnded { get; set; }
 
-    public bool AwaitsOutcome { get; set; } = true;
+    /// <summary>Null except at a group's member. After a failure there, the job goes back to the dispatcher.</summary>
+    public MemberLease? Lease { get; init; }
 
-    /// <summary>Whether the subscriber is still handling the message and has not moved on.</summary>
-    public bool IsRunning { get; set; } = true;
+    /// <summary>Its latest attempt at this subscriber, or null.</summary>
+    public Attempt? LatestAttempt { get; set; }
 
-    /// <summary>Whether the subscriber was asked to stop, because the attempt timed out or the message was withdrawn.</summary>
-    public bool IsCancelled { get; set; }
+    /// <summary>Keeps a deserialized object and its headers, and lets go of its bytes.</summary>
+    public void SetObject(TopicMessage message, ReadObject read)
+    {
+        Object = read;
+        Topic = message.Topic;
+        TraceParent = message.TraceParent;
+        Metadata = message.Metadata;
+        Unread = null;
+    }
+}
 
-    public int Timeouts { get; set; }
+internal enum JobState
+{
+    /// <summary>At or behind a barrier.</summary>
+    AtBarrier,
 
-    /// <summary>Whether the handler has ignored its cancellation for a whole time-out.</summary>
-    public bool Hangs => IsRunning && Timeouts >= 2;
-
-    /// <summary>Whether other messages have got its concurrency slot, because it hangs.</summary>
-    public bool HasLostSlot { get; set; }
-
-    /// <summary>The host's object for this attempt. The host needs it for cancellation.</summary>
-    public HostHandle HostObject { get; set; }
+    BehindSameKey,
+    AwaitingRetry,
+    Ready,
+    Taken,
+    Finished,
 }

@@ -66,8 +66,8 @@ internal sealed class OpenAttempts
     public bool HangsAt(Job job) => Cancelled + Hung > 0 && HasHangingAttemptAt(job);
 
     private bool HasHangingAttemptAt(Job job) => _attempts.Any(each => job.IsProbe
-        ? each.IsRunning && each.Job.Id == job.Id
-        : each.Hangs && job.MessageId != 0 && each.Job.MessageId == job.MessageId);
+        ? each.IsRunning && each.Job.Number == job.Number
+        : each.Hangs && job is { Lease: not null, Stamp.Id: not 0 } && each.Job.Stamp.Id == job.Stamp.Id);
 
     private void Tally(Attempt attempt, int step)
     {

@@ -1,4 +1,4 @@
-using HyperToken.Messaging.Wiring;
+using HyperToken.Messaging.Log;
 
 namespace HyperToken.Messaging.Handlers;
 
@@ -6,13 +6,13 @@ namespace HyperToken.Messaging.Handlers;
 /// Buffers messages between one subscriber and its named subscription, its group or its topic. Messages wait here and not in a mailbox, so
 /// they can still be withdrawn or go to another member, and their time-out begins only when the subscriber takes them.
 /// </summary>
-internal sealed class Worker(HandlerRules rules, IWorkerOutput output)
+internal sealed class Worker(HandlerRules rules, bool isInGroup, IWorkerOutput output)
 {
     /// <summary>A group's message that has waited here this long goes back to the dispatcher, because another member may be idle.</summary>
     public static readonly TimeSpan MaxWait = TimeSpan.FromMilliseconds(250);
 
-    private readonly JobQueue<Job> _queue = new();
-    private readonly Dictionary<HostHandle, Job> _jobs = [];
+    private readonly JobQueue _queue = new(keepsKeyOrder: !isInGroup);
+    private readonly Dictionary<long, Job> _jobs = [];
     private readonly OpenAttempts _attempts = new();
     private readonly Prefetch _prefetch = new();
     private SingleRun? _single;
@@ -48,7 +48,7 @@ internal sealed class Worker(HandlerRules rules, IWorkerOutput output)
 
     public void Add(Job job, Instant now)
     {
-        if (IsStopping || (rules.NeedsOrder && job is { IsGroupJob: true, IsOrdered: false }))
+        if (IsStopping || (rules.NeedsOrder && job.Lease is { IsOrdered: false }))
         {
             const string Refusal = "it asks for an order by key, which the group's dispatcher does not keep. " +
                 "That node runs an earlier version, or its own member has no OrderBy";
@@ -62,10 +62,11 @@ internal sealed class Worker(HandlerRules rules, IWorkerOutput output)
             return;
         }
 
-        (_jobs[job.Id], job.AddedAt) = (job, now);
+        _jobs[job.Number] = job;
+        job.AddedAt = now;
         _queue.Add(job);
         _queue.Advance(now);
-        if (job.MayBeReassigned)
+        if (job.Lease is { MayBeReturned: true })
             ScheduleCheck(now + MaxWait);
     }
 
@@ -78,7 +79,8 @@ internal sealed class Worker(HandlerRules rules, IWorkerOutput output)
         var attempt = MayBeginAttempt && NextJob(now) is { } job ? job.LatestAttempt = new Attempt(job, now) : null;
         if (attempt?.Job.IsNotice == true)
         {
-            (attempt.AwaitsOutcome, attempt.IsRunning) = (false, false);
+            attempt.AwaitsOutcome = false;
+            attempt.IsRunning = false;
             FinishJob(attempt.Job, Outcome.Confirmed);
         }
         else if (attempt is not null)
@@ -141,33 +143,33 @@ internal sealed class Worker(HandlerRules rules, IWorkerOutput output)
     }
 
     /// <summary>Drops a message that was confirmed elsewhere, reassigned or skipped.</summary>
-    public void Withdraw(HostHandle id)
+    public void Withdraw(long number)
     {
-        if (_jobs.TryGetValue(id, out var job))
+        if (_jobs.TryGetValue(number, out var job))
             FinishJob(job, outcome: null);
     }
 
     /// <summary>Hands a message back if it still waits behind another with its key.</summary>
-    public void Recall(HostHandle id)
+    public void Recall(long number)
     {
-        if (_jobs.GetValueOrDefault(id) is { State: JobState.BehindSameKey } job)
+        if (_jobs.GetValueOrDefault(number) is { State: JobState.BehindSameKey } job)
             FinishJob(job, Outcome.Deferred);
     }
 
-    public void OnSingleRunRecorded(HostHandle id)
+    public void OnSingleRunRecorded(long number)
     {
-        if (_single is { Step: SingleRunStep.AwaitsRecord } && _single.Job.Id == id)
+        if (_single is { Step: SingleRunStep.AwaitsRecord } && _single.Job.Number == number)
             _single.Step = SingleRunStep.Recorded;
     }
 
     /// <summary>Ends the retry delay of a failed message.</summary>
-    public void RetryNow(HostHandle id)
+    public void RetryNow(long number)
     {
-        if (_jobs.TryGetValue(id, out var job))
+        if (_jobs.TryGetValue(number, out var job))
             _queue.RetryNow(job);
     }
 
-    /// <inheritdoc cref="JobQueue{TJob}.OnRetriesOffered"/>
+    /// <inheritdoc cref="JobQueue.OnRetriesOffered"/>
     public void OnRetriesOffered(Instant now) => _queue.OnRetriesOffered(now);
 
     /// <summary>Hands back the queued messages. The subscriber may still finish the messages that it has taken.</summary>
@@ -188,7 +190,8 @@ internal sealed class Worker(HandlerRules rules, IWorkerOutput output)
     {
         if (_single?.GivesUpAt <= now)
         {
-            (_single.Job.Suspicion, _single.Job.AddedAt) = (Suspicion.None, now);
+            _single.Job.Suspicion = Suspicion.None;
+            _single.Job.AddedAt = now;
             _queue.PutBack(_single.Job, notBefore: Instant.Zero);
             _single = null;
         }
@@ -215,7 +218,7 @@ internal sealed class Worker(HandlerRules rules, IWorkerOutput output)
         GiveBack(IsMovable);
     }
 
-    private bool IsMovable(Job job) => job is { MayBeReassigned: true, LatestAttempt: null } && job != _single?.Job;
+    private bool IsMovable(Job job) => job is { Lease.MayBeReturned: true, LatestAttempt: null } && job != _single?.Job;
 
     private Instant DueAt(Attempt attempt) => rules.Timeout is { } timeout ? attempt.TimeoutStart + timeout : Instant.Never;
 
@@ -242,7 +245,8 @@ internal sealed class Worker(HandlerRules rules, IWorkerOutput output)
         if (_single.Step != SingleRunStep.Recorded)
             return null;
 
-        (_single.Step, _single.Job.Suspicion) = (SingleRunStep.Running, Suspicion.None);
+        _single.Step = SingleRunStep.Running;
+        _single.Job.Suspicion = Suspicion.None;
         return _single.Job;
     }
 
@@ -258,10 +262,10 @@ internal sealed class Worker(HandlerRules rules, IWorkerOutput output)
 
     private void Complete(Attempt attempt, Outcome outcome, Instant now)
     {
-        if (attempt.Job.IsConfirmed)
+        if (attempt.Job.HasEnded)
             return;
 
-        attempt.Job.IsConfirmed = true;
+        attempt.Job.HasEnded = true;
         if (attempt.AwaitsOutcome)
         {
             _prefetch.OnHandled(now - attempt.TakenAt);
@@ -272,7 +276,7 @@ internal sealed class Worker(HandlerRules rules, IWorkerOutput output)
     }
 
     /// <summary>The outcomes of a group are judged in one place, at its dispatcher.</summary>
-    private Outcome Judge(Job job, Outcome outcome, Instant now) => job.IsGroupJob ? outcome : _queue.Judge(job, outcome, now);
+    private Outcome Judge(Job job, Outcome outcome, Instant now) => isInGroup ? outcome : _queue.Judge(job, outcome, now);
 
     private void OnOverdue(Attempt attempt, Instant now)
     {
@@ -282,7 +286,8 @@ internal sealed class Worker(HandlerRules rules, IWorkerOutput output)
 
         // A running attempt whose failure would free its ordering key fails only once its handler returns. An earlier failure would let
         // another member, or the next message with its ordering key, run concurrently with it.
-        var wouldFreeKey = attempt.Job.IsOrdered || (attempt.Job.OrderingKey is not null && attempt.Number >= rules.MaxAttempts);
+        var wouldFreeKey = attempt.Job.Lease is { IsOrdered: true }
+            || (attempt.Job.OrderingKey is not null && attempt.Number >= rules.MaxAttempts);
         if (!attempt.IsRunning || !wouldFreeKey)
             FailOverdue(attempt, now);
         if (attempt is { Hangs: true, HasLostSlot: false })
@@ -322,7 +327,7 @@ internal sealed class Worker(HandlerRules rules, IWorkerOutput output)
         job.Failures++;
         outcome = Judge(job, outcome, now);
         _attempts.Change(attempt, static each => each.AwaitsOutcome = false);
-        if (job.IsGroupJob || outcome.Kind == OutcomeKind.Parked)
+        if (isInGroup || outcome.Kind == OutcomeKind.Parked)
         {
             FinishJob(job, outcome);
             return;
@@ -361,7 +366,7 @@ internal sealed class Worker(HandlerRules rules, IWorkerOutput output)
         if (_single?.Job == job && _single.Step != SingleRunStep.Running)
             _single = null;
         if (job.State != JobState.Finished)
-            _jobs.Remove(job.Id);
+            _jobs.Remove(job.Number);
 
         _queue.Finish(job);
 

@@ -1,5 +1,5 @@
 using Google.Protobuf;
-using HyperToken.Messaging.Wiring;
+using HyperToken.Messaging.Hosting;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Broadcast.Signatures;
 using HyperToken.Overlay.Identity;
@@ -11,16 +11,23 @@ using HyperToken.Overlay.Wire;
 namespace HyperToken.Messaging.Log;
 
 /// <summary>The settings and services that all parts of one log share.</summary>
-/// <param name="Self">The peer.</param>
-/// <param name="ClusterAddress">Its address in a cluster, or empty.</param>
-/// <param name="Settings">The settings of the log.</param>
-/// <param name="PeerSettings">The settings of the peer.</param>
-/// <param name="Output">The host.</param>
 /// <remarks>The log's times are stored in files, so they count from 1970 and not from the start of the peer.</remarks>
-internal sealed record LogContext(Contact Self, string ClusterAddress, LogSettings Settings, PeerSettings PeerSettings, INodeOutput Output)
-    : ComponentContext(Output)
+internal sealed class LogContext(NodeSetup setup, ILogOutput output, ILogHost host) : ComponentContext(host)
 {
     private long _lastDeliveryNumber;
+
+    public ILogOutput Output => output;
+
+    public ILogHost Host { get; } = host;
+
+    public Contact Self => setup.Self;
+
+    /// <inheritdoc cref="NodeSetup.ClusterAddress"/>
+    public string ClusterAddress => setup.ClusterAddress;
+
+    public LogSettings Settings => setup.Log;
+
+    public PeerSettings PeerSettings => setup.Peer;
 
     /// <summary>Whether the node belongs to a cluster. If so, the log trusts only other members.</summary>
     public bool IsClusterMember => ClusterAddress.Length > 0;
@@ -28,38 +35,26 @@ internal sealed record LogContext(Contact Self, string ClusterAddress, LogSettin
     /// <summary>The log file in messages to the operator, if there is one.</summary>
     public string FilePath => Settings.Path ?? "its log file";
 
-    /// <summary>How far the log's clock is ahead of the peer's. It is fixed, so that the log's time never jumps.</summary>
-    public required TimeSpan ClockOffset { get; init; }
+    /// <inheritdoc cref="NodeSetup.ClockOffset"/>
+    public TimeSpan ClockOffset => setup.ClockOffset;
 
     /// <summary>The time at which the peer started.</summary>
-    public required Instant StartedAt { get; init; }
+    public Instant StartedAt => setup.StartedAt + ClockOffset;
 
     /// <summary>
     /// Whether the network is closed to unknown peers. Only then does the log keep group cursors for peers outside a cluster.
     /// </summary>
-    public bool IsPrivateNetwork { get; init; }
+    public bool IsPrivateNetwork => setup.IsPrivateNetwork;
 
-    /// <summary>Signs the messages that the peer has published unsigned in a <see cref="Overlay.Broadcast.Signatures.ClosedCluster"/>.</summary>
-    public MessageSigner? Signer { get; init; }
+    /// <inheritdoc cref="NodeSetup.Signer"/>
+    public MessageSigner? Signer => setup.Signer;
 
     /// <summary>The limits for callers that wait to publish to a durable topic.</summary>
-    public PublishSettings Publish { get; init; } = new();
-
-    /// <summary>Asks the host whether such a caller has withdrawn its object, just before that gets its sequence number.</summary>
-    public Func<HostHandle, bool> IsCancelled { get; init; } = static _ => false;
-
-    /// <summary>Asks the host whether such a caller has its result, after its object was handed back to be broadcast.</summary>
-    public Func<HostHandle, bool> HasResult { get; init; } = static _ => true;
-
-    /// <summary>Asks the host for a message's ordering key. That deserializes the message, so it is done only behind a failure.</summary>
-    public Func<HostHandle, EnvelopeBody, object?> KeyOf { get; init; } = static (_, _) => null;
-
-    /// <summary>Holds the durable topics if there is no file.</summary>
-    public IDurableStore DurableMemory { get; init; } = new DurableMemory();
+    public PublishSettings Publish => setup.Publish;
 
     /// <summary>Identifies the set of durable topics that this node declares.</summary>
     public ulong DurableTopicsId { get; } =
-        Settings.DurableTopics.Aggregate(0UL, (id, topic) => id ^ Placement.RankOf(topic.Name, node: ""));
+        setup.Log.DurableTopics.Aggregate(0UL, (id, topic) => id ^ Placement.RankOf(topic.Name, node: ""));
 
     /// <summary>The subscriptions that want a single run. The first may have one.</summary>
     public List<CrashRecords> SingleRunTurns { get; } = [];
@@ -84,6 +79,8 @@ internal sealed record LogContext(Contact Self, string ClusterAddress, LogSettin
     }
 
     public long NextDeliveryNumber() => ++_lastDeliveryNumber;
+
+    public Instant ToPeerTime(Instant time) => time + -ClockOffset;
 
     public ulong AgeOf(Instant time) => (ulong)Math.Max(0, Now.Micros - time.Micros);
 

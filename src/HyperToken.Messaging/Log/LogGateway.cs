@@ -1,4 +1,4 @@
-using HyperToken.Messaging.Wiring;
+using HyperToken.Messaging.Hosting;
 using HyperToken.Overlay.Broadcast.Repair;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Wire;
@@ -12,12 +12,12 @@ namespace HyperToken.Messaging.Log;
 /// <param name="self">The peer.</param>
 /// <param name="feed">The peer's broadcasts.</param>
 /// <param name="peerMemory">The peer's memory if the log has a file, so that packs can be sized to share a commit. Otherwise null.</param>
-/// <param name="output">Receives the signals for the log.</param>
-internal sealed class LogGateway(PeerId self, LogFeed feed, MessageMemory? peerMemory, INodeOutput output)
+/// <param name="toLog">Takes the calls to the log.</param>
+internal sealed class LogGateway(PeerId self, LogFeed feed, MessageMemory? peerMemory, CallBuffer<LogComponent> toLog)
 {
     private const int DefaultMaxBytes = 64 << 20;
 
-    /// <summary>The memory overhead of a signal, in bytes.</summary>
+    /// <summary>The memory overhead of a call, in bytes.</summary>
     private const int Overhead = 512;
 
     /// <summary>The maximum number of this peer's messages whose callers wait for a commit.</summary>
@@ -51,7 +51,7 @@ internal sealed class LogGateway(PeerId self, LogFeed feed, MessageMemory? peerM
         if (IsFull)
             Dropped++;
         else
-            Send(new LogFrameArrived(from, frame, bytes + Overhead));
+            Send(bytes, log => log.OnFrame(from, frame));
     }
 
     /// <summary>
@@ -64,12 +64,10 @@ internal sealed class LogGateway(PeerId self, LogFeed feed, MessageMemory? peerM
         _pendingDiskWaits++;
     }
 
-    /// <summary>Handles a signal from the log. Ignores signals that do not affect capacity.</summary>
-    public void Handle(NodeSignal signal)
-    {
-        _mailboxBytes -= (signal as LogInputRead)?.Bytes ?? 0;
-        _pendingDiskWaits -= signal is DiskWaitEnded ? 1 : 0;
-    }
+    /// <summary>Releases the room of inputs that the log has taken from its mailbox.</summary>
+    public void OnInputRead(long bytes) => _mailboxBytes -= bytes;
+
+    public void OnDiskWaitEnded() => _pendingDiskWaits--;
 
     /// <summary>Passes the broadcasts and waits of this turn to the log.</summary>
     public void Flush()
@@ -81,11 +79,17 @@ internal sealed class LogGateway(PeerId self, LogFeed feed, MessageMemory? peerM
 
         // Once for each sent pack: make the next pack wait for as many messages as there are waiting callers, so that they share a commit.
         if (peerMemory?.SendBuffer is { } buffer && buffer.LastSentAt != _lastPackSentAt)
-            (buffer.GroupCommitSize, _lastPackSentAt) = (_pendingDiskWaits, buffer.LastSentAt);
+        {
+            buffer.GroupCommitSize = _pendingDiskWaits;
+            _lastPackSentAt = buffer.LastSentAt;
+        }
 
-        Send(new BroadcastsKept(update, _waits, update.Envelopes.Sum(static each => (long)each.Entry.Bytes.Length) + Overhead));
+        SendUpdate(update, _waits);
         _waits = [];
     }
+
+    private void SendUpdate(LogUpdate update, List<DiskWait> waits) =>
+        Send(update.Envelopes.Sum(static each => (long)each.Entry.Bytes.Length), log => log.OnBroadcasts(update, waits));
 
     /// <summary>Drops other peers' messages from an update. This peer's own messages stay, because no other copy may exist.</summary>
     private LogUpdate DropOthers(LogUpdate update)
@@ -95,9 +99,13 @@ internal sealed class LogGateway(PeerId self, LogFeed feed, MessageMemory? peerM
         return update with { Envelopes = own };
     }
 
-    private void Send(LogInput input)
+    private void Send(long bytes, Action<LogComponent> input)
     {
-        _mailboxBytes += input.Bytes;
-        output.Signal(input);
+        _mailboxBytes += bytes + Overhead;
+        toLog.Add(log =>
+        {
+            log.CountInput(bytes + Overhead);
+            input(log);
+        });
     }
 }

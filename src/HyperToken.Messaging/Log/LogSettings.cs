@@ -36,7 +36,7 @@ internal sealed record LogSettings
     public HandlerRules ActorRules => new() { MaxUnconfirmed = SubscriberWindow, Timeout = ConfirmTimeout };
 
     /// <summary>The number of messages that may wait in the log for failed ones with their keys. Each adds to the cursor.</summary>
-    public int MaxDeferred { get; init; } = BlockedKeys.MaxDeferred;
+    public int MaxDeferred { get; init; } = DeferredMessages.MaxDeferred;
 
     public TimeSpan GapTimeout { get; init; } = TimeSpan.FromSeconds(30);
 

@@ -1,5 +1,3 @@
-using HyperToken.Messaging.Wiring;
-using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Topics;
 using HyperToken.Overlay.Wire.Messages;
@@ -11,7 +9,7 @@ namespace HyperToken.Messaging.Topics;
 /// </summary>
 internal interface IRouterOutput
 {
-    /// <inheritdoc cref="SendPacket"/>
+    /// <summary>Sends a packet over a link, or through other peers if there is none. It may get lost.</summary>
     void Send(PeerId to, SessionPacket packet);
 
     /// <summary>Opens a link, unless there is one.</summary>
@@ -26,15 +24,6 @@ internal interface IRouterOutput
     /// <summary>Hands a message to one or all of the actors under a registration of this node.</summary>
     void Deliver(TopicMessage message, Registration to, bool isForAll);
 
-    /// <summary>Hands a message to a member of a group, and calls <see cref="GroupMembers.Settle"/> with the outcome.</summary>
-    void Deliver(TopicMessage message, OpenTask task);
-
-    /// <summary>Takes a message away from the member that has it.</summary>
-    void Withdraw(OpenTask task);
-
-    /// <inheritdoc cref="ITopicOutput.BeginSingleRun"/>
-    void BeginSingleRun(OpenTask task);
-
-    /// <inheritdoc cref="ITopicOutput.KeyOf"/>
-    object? KeyOf(EnvelopeBody broadcast, HostHandle member);
+    /// <summary>Returns the group member that this node has registered.</summary>
+    IGroupMember MemberOf(Registration member);
 }

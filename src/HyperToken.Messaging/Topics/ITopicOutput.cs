@@ -1,43 +1,30 @@
 using HyperToken.Messaging.Handlers;
+using HyperToken.Messaging.Hosting;
 using HyperToken.Messaging.Log;
-using HyperToken.Messaging.Wiring;
-using HyperToken.Overlay.Topics;
+using HyperToken.Overlay.Broadcast;
+using HyperToken.Overlay.Identity;
 
 namespace HyperToken.Messaging.Topics;
 
-/// <summary>
-/// Hands published objects to the subscribers of a node. These are calls and not signals, because they run once per object.
-/// </summary>
+/// <summary>The topics' calls to the peer and to the log. They run later, and so do their callbacks, on the topics' thread.</summary>
 internal interface ITopicOutput
 {
-    /// <summary>Hands over an object from another node.</summary>
-    void Deliver(TopicMessage message, ReadOnlySpan<HostHandle> receivers);
+    /// <summary>Opens a link, unless there is one.</summary>
+    void Connect(Contact to);
 
-    /// <summary>Hands over an object of this node, which needs no deserialization.</summary>
-    void DeliverOwn(HostHandle message, ReadOnlySpan<HostHandle> receivers);
+    /// <summary>Lists the broadcasts that the peer retains. The answer neither overtakes new broadcasts, nor is it overtaken.</summary>
+    void ListRetained(Action<IReadOnlyList<Envelope>> onListed);
 
-    /// <summary>Hands an object to the worker of a group's member. The response is a <see cref="SettleTask"/>.</summary>
-    void Deliver(TopicMessage message, OpenTask task);
+    /// <summary>Starts the subscription of a group that this node dispatches. Its consumer is called on the topics' thread.</summary>
+    void StartSubscription(ConsumerRequest request);
 
-    /// <inheritdoc cref="Worker.Withdraw"/>
-    void Withdraw(OpenTask task);
+    void StopSubscription(SubscriptionKey group);
 
-    /// <summary>Tells a member that its <see cref="SingleRun"/> is recorded.</summary>
-    void BeginSingleRun(OpenTask task);
+    void Settle(SubscriptionKey group, long number, Outcome outcome);
 
-    /// <summary>
-    /// Returns the key by which a member orders an object, or <see cref="QueuedJob.UnknownKey"/> if the member cannot read the object.
-    /// </summary>
-    object? KeyOf(TopicMessage message, HostHandle member);
+    /// <summary>Reads a message from this node's log. The payload is empty if the log lacks it.</summary>
+    void ReadPayload(StreamId stream, ulong sequence, Action<ReadOnlyMemory<byte>> onRead);
 
-    /// <summary>
-    /// Reports a gap to a member. The response is a <see cref="GapDelivered"/>, once the application has received the gap.
-    /// </summary>
-    void ReportGap(SubscriptionKey group, LogGap gap, HostHandle member);
-
-    /// <summary>A member is leaving its group, and should take no new messages.</summary>
-    void StopMember(HostHandle member);
-
-    /// <summary>A member has left its group, and receives no more messages.</summary>
-    void CloseMember(HostHandle member);
+    /// <inheritdoc cref="INodeComponent.Flush"/>
+    void Flush();
 }

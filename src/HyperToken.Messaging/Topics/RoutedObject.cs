@@ -1,4 +1,4 @@
-using HyperToken.Messaging.Wiring;
+using HyperToken.Messaging.Payloads;
 
 namespace HyperToken.Messaging.Topics;
 
@@ -6,10 +6,10 @@ namespace HyperToken.Messaging.Topics;
 /// <param name="Route">Chooses its receivers.</param>
 /// <param name="Name">The topic, or the name of the actors.</param>
 /// <param name="Payload">The object for other nodes.</param>
-/// <param name="Object">The object for this node's subscribers, or none if they have it already.</param>
+/// <param name="Object">The object for this node's subscribers, or null if they have it already.</param>
 /// <param name="IsBroadcastAnyway">Whether the caller needs a broadcast even if no log listens.</param>
 internal readonly record struct RoutedObject(
-    TopicRoute Route, string Name, ReadOnlyMemory<byte> Payload, HostHandle Object, bool IsBroadcastAnyway)
+    TopicRoute Route, string Name, ReadOnlyMemory<byte> Payload, OwnObject? Object, bool IsBroadcastAnyway)
 {
     /// <summary>Restricts the object to its local or its remote receivers. Null means all receivers.</summary>
     public RouteScope? Scope { get; init; }

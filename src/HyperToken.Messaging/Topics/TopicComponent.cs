@@ -1,8 +1,10 @@
+using HyperToken.Messaging.Hosting;
 using HyperToken.Messaging.Log;
-using HyperToken.Messaging.Wiring;
+using HyperToken.Messaging.Payloads;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Topics;
+using HyperToken.Overlay.Wire;
 using HyperToken.Overlay.Wire.Messages;
 
 namespace HyperToken.Messaging.Topics;
@@ -14,37 +16,41 @@ namespace HyperToken.Messaging.Topics;
 internal sealed class TopicComponent : INodeComponent, IRouterOutput
 {
     /// <summary>
-    /// The maximum number of <see cref="BroadcastObject"/> signals that may wait for the peer. At this limit, publishers wait.
+    /// The maximum number of broadcasts that may wait for the peer. At this limit, publishers wait.
     /// </summary>
     private const int MaxOpenBroadcasts = 1024;
 
     private readonly TopicContext _context;
-    private readonly ITopicOutput _output;
+    private readonly ITopicHost _host;
+    private readonly TopicRoutes _routes;
     private readonly TopicRouter _router;
     private readonly LocalSubscribers _subscribers;
     private readonly BroadcastReceiver _receiver;
-    private readonly TopicNeighbours _neighbours;
+    private readonly SessionOpener _opener;
     private readonly OpenRequests _requests;
     private readonly TopicDeparture _departure;
 
     /// <summary>The subscriptions that start once the peer has returned its retained messages.</summary>
-    private readonly List<AddSubscriber> _awaitingReplay = [];
+    private readonly List<(ReceiverRequest Request, Action? OnSubscribed)> _awaitingReplay = [];
     private (long Sent, long Taken) _broadcasts;
     private Instant _advanceAt = Instant.Never;
+    private Instant _advanceAtBeforeInput;
 
-    /// <param name="context">The shared context. Its current time is the start time.</param>
-    /// <param name="output">The host.</param>
-    /// <param name="hasFile">Whether the node has a log file, which wants all topics.</param>
-    public TopicComponent(TopicContext context, ITopicOutput output, bool hasFile)
+    public TopicComponent(TopicContext context, ITopicHost host, TopicRoutes routes)
     {
-        (_context, _output) = (context, output);
+        _context = context;
+        _host = host;
+        _routes = routes;
         _router = new TopicRouter(context, this);
-        _router.Register(new Registration(RegistrationKind.File, Registry.AllTopics), count: hasFile ? 1 : 0);
+
+        // A log file wants all topics.
+        _router.Register(new Registration(RegistrationKind.File, Registry.AllTopics), count: context.PeerSettings.HasLogFile ? 1 : 0);
         _subscribers = new LocalSubscribers(_router);
-        _receiver = new BroadcastReceiver(context, _subscribers, output);
-        _neighbours = new TopicNeighbours(context, _router);
-        _requests = new OpenRequests(context, _router, output);
+        _receiver = new BroadcastReceiver(context, _subscribers, host);
+        _opener = new SessionOpener(context, _router);
+        _requests = new OpenRequests(context, _router);
         _departure = new TopicDeparture(context, _router);
+        Consumers = new LocalConsumers(_router, _requests);
     }
 
     public Instant NextDeadline => Instant.Min(_advanceAt, _receiver.NextDeadline);
@@ -55,64 +61,151 @@ internal sealed class TopicComponent : INodeComponent, IRouterOutput
     /// <summary>Whether the sessions and the peer can take another object.</summary>
     public bool HasCapacity => _router.HasCapacity && _broadcasts.Sent - _broadcasts.Taken < MaxOpenBroadcasts;
 
-    /// <inheritdoc cref="SessionTable.HasOverflowed"/>
-    public bool HasOverflowed => _router.HasOverflowed;
-
     /// <summary>Whether the node has closed its sessions, so that no other node would receive further objects.</summary>
     public bool HasLeft => _departure.HasLeft;
 
     /// <summary>Whether the host has accepted objects that it has not routed yet. The node does not leave until they are routed.</summary>
     public bool HasPendingObjects { private get; set; }
 
-    public void Handle(NodeSignal signal, Instant now)
+    /// <summary>The group members and named subscribers of this node.</summary>
+    public LocalConsumers Consumers { get; }
+
+    /// <summary>The jobs that this node's group members hold.</summary>
+    public GroupMembers Members => _router.Members;
+
+    public TopicCounters Report() => _context.Counters with { };
+
+    public void BeginInput(Instant now)
     {
         _context.Now = now;
-        switch (signal)
-        {
-            // Broadcast objects are the most frequent inputs, and do not involve the router.
-            case BroadcastsReceived received:
-                OnBroadcasts(received);
-                return;
-            case OwnObjectBroadcast own:
-                _output.DeliverOwn(own.Object, _subscribers.Of(own.Topic, isUnordered: null));
-                return;
-            case DurableObjectsAccepted accepted:
-                foreach (var each in accepted.Objects)
-                {
-                    _router.PublishDurable(each.Topic, each.Payload);
-                    _output.DeliverOwn(each.Object, _subscribers.Of(each.Topic, isUnordered: null));
-                }
-
-                break;
-            case DurableRoleChanged role:
-                _router.Start();
-                _router.Register(DispatcherElection.RoleOf(role.Declaration, role.IsReplica), count: 1);
-                _router.Register(DispatcherElection.RoleOf(role.Declaration, !role.IsReplica), count: 0);
-                break;
-            case PayloadRead read:
-                _router.Members.OnPayloadRead(read);
-                break;
-            case PacketArrived arrived:
-                _router.OnPacket(arrived.From, arrived.Packet);
-                break;
-            case BroadcastsTaken taken:
-                _broadcasts.Taken = taken.Count;
-                break;
-            case RetainedBroadcastsListed retained:
-                ReplayAndSubscribe(retained);
-                break;
-            case SubscriberSignal fromLog:
-                OnGroupSignal(fromLog);
-                break;
-            case TopicRequest request:
-                OnRequest(request);
-                break;
-            case var _ when !_neighbours.TryHandle(signal):
-                throw new ArgumentOutOfRangeException(nameof(signal), signal, "This signal is not for the topics.");
-        }
-
+        _advanceAtBeforeInput = _advanceAt;
         _advanceAt = Instant.Zero;
     }
+
+    public void Flush() => _context.Output.Flush();
+
+    public void OnLinkChanged(MemberTable members, PeerId id)
+    {
+        var isNewLink = _context.Members.Find(id) is null;
+        _context.Members = members;
+        if (members.Find(id) is { } neighbour)
+            _opener.Introduce(neighbour, isNewLink);
+    }
+
+    public void OnClusterChanged(MemberTable members)
+    {
+        _context.Members = members;
+        _router.OnClusterMembers(members.Cluster!);
+    }
+
+    /// <summary>A peer is now neither linked nor in the routing table.</summary>
+    public void OnPeerGone(PeerId id) => _router.ForgetLegacyPeer(id);
+
+    /// <inheritdoc cref="SessionOpener.IsJoining"/>
+    public void SetJoining(bool isJoining) => _opener.IsJoining = isJoining;
+
+    public void OnPacket(PeerId from, SessionPacket packet) => _router.OnPacket(from, packet);
+
+    /// <summary>Takes the broadcasts of any type that the peer has received in one turn.</summary>
+    public void OnBroadcasts(List<EnvelopeBody> broadcasts)
+    {
+        SkipTurn();
+        foreach (var broadcast in broadcasts)
+        {
+            var message = TopicMessage.TryRead(broadcast);
+            if (message is { IsSelective: true })
+            {
+                // Its subscribers get it through a session.
+                _router.OnSelectiveBroadcast(broadcast.Origin);
+                _advanceAt = Instant.Zero;
+                message = null;
+            }
+
+            _receiver.Receive(broadcast, message);
+        }
+    }
+
+    /// <summary>An object of this node is on its way, so the node's own subscribers get it now.</summary>
+    public void OnOwnBroadcast(OwnObject own)
+    {
+        SkipTurn();
+        _host.Deliver(own, _subscribers.Of(own.Topic, isUnordered: null));
+    }
+
+    /// <inheritdoc cref="ObjectBroadcast.Receipt"/>
+    public void OnBroadcastTaken(long receipt) => _broadcasts.Taken = receipt;
+
+    /// <inheritdoc cref="ILogOutput.OnAccepted"/>
+    public void OnAccepted(IReadOnlyList<OwnObject> objects)
+    {
+        foreach (var own in objects)
+        {
+            _router.PublishDurable(own.Topic, own.Payload);
+            _host.Deliver(own, _subscribers.Of(own.Topic, isUnordered: null));
+        }
+    }
+
+    /// <inheritdoc cref="ILogOutput.OnDurableRoleChanged"/>
+    public void OnDurableRoleChanged(DurableDeclaration topic, bool isReplica)
+    {
+        _router.Start();
+        _router.Register(DispatcherElection.RoleOf(topic, isReplica), count: 1);
+        _router.Register(DispatcherElection.RoleOf(topic, !isReplica), count: 0);
+    }
+
+    /// <summary>Starts the router, because an object is waiting to be routed.</summary>
+    public void StartRouter() => _router.Start();
+
+    /// <summary>Adds a receiver, and calls back when the other nodes know of it.</summary>
+    public void Subscribe(ReceiverRequest request, Action? onSubscribed)
+    {
+        if (!request.ReplaysRecent)
+        {
+            Add(request, onSubscribed);
+            return;
+        }
+
+        CancelReplay(request.Receiver, request.Registration);
+        _awaitingReplay.Add((request, onSubscribed));
+        _context.Output.ListRetained(ReplayAndSubscribe);
+    }
+
+    public void Unsubscribe(Registration registration, IReceiver receiver, Action? onUnsubscribed)
+    {
+        CancelReplay(receiver, registration);
+        _subscribers.Remove(registration, receiver);
+        onUnsubscribed?.Invoke();
+    }
+
+    /// <inheritdoc cref="LocalSubscribers.RemoveStopped"/>
+    public void RemoveStopped(IReceiver receiver)
+    {
+        _subscribers.RemoveStopped(receiver);
+        CancelReplay(receiver, registration: null);
+    }
+
+    public ListenerInfo[] ListOwnListeners() => ListenerInfo.Summarize(_router.Registry.Of(_context.Self));
+
+    /// <summary>Lists the subscribers of one topic, or of all, on every node.</summary>
+    public void ListListeners(string? topic, Action<ListenerInfo[]> onListed)
+    {
+        _router.Start();
+        _requests.AfterNodesKnown(() =>
+            onListed(ListenerInfo.Summarize(topic is null ? _router.Registry.All : _router.Registry.SubscribersOf(topic))));
+    }
+
+    /// <summary>Calls back when this node's members have finished their messages, and other nodes can take over its groups.</summary>
+    public void LeaveGroups(Action onLeft)
+    {
+        Consumers.LeaveAllGroups();
+        _departure.AwaitGroups(onLeft);
+    }
+
+    /// <summary>Closes the sessions when the other nodes have acknowledged everything, or at the deadline.</summary>
+    public void Leave(Instant deadline, Action onLeft) => _departure.Begin(deadline, onLeft);
+
+    /// <inheritdoc cref="TopicContext.IsStopping"/>
+    public void StopBatching() => _context.IsStopping = true;
 
     /// <summary>
     /// Sends an object only to the nodes that listen. Unless it is only for this node, call it while <see cref="CanRoute"/>
@@ -122,9 +215,9 @@ internal sealed class TopicComponent : INodeComponent, IRouterOutput
     /// The number of nodes that get it, and its broadcast if the host has to pass one to the peer. This node counts if it delivers or
     /// broadcasts the object.
     /// </returns>
-    public (int Nodes, BroadcastObject? Broadcast) Route(RoutedObject routed, Instant now)
+    public (int Nodes, ObjectBroadcast? Broadcast) Route(RoutedObject routed, Instant now)
     {
-        (_context.Now, _advanceAt) = (now, Instant.Zero);
+        BeginInput(now);
         if (routed.Scope?.LocalOnlyReason is { } reason && _router.IsWantedElsewhere(routed.Route, routed.Name))
             _context.ReportDropped(1, nameof(RouteScope.LocalOnlyReason), reason);
 
@@ -143,47 +236,43 @@ internal sealed class TopicComponent : INodeComponent, IRouterOutput
     {
         _context.Now = now;
         _receiver.Advance();
-        _neighbours.Advance();
+        _opener.Advance();
         _router.Advance();
         _requests.Advance();
         _departure.Advance(HasPendingObjects);
+        if (_router.HasOverflowed)
+            _routes.OnTooManyNodes();
+
         _advanceAt = Instant.Min(_context.TakeDeadline(), _router.NextDeadline);
     }
 
-    void IRouterOutput.Send(PeerId to, SessionPacket packet) => _neighbours.Send(to, packet);
+    void IRouterOutput.Send(PeerId to, SessionPacket packet)
+    {
+        if (!_context.Members.TrySend(to, new SessionFrame(packet)))
+            _host.SendThroughPeer(to, packet);
+    }
 
-    void IRouterOutput.Connect(Contact to) => _neighbours.Connect(to);
+    void IRouterOutput.Connect(Contact to) => _opener.Connect(to);
 
-    void IRouterOutput.Broadcast(ReadOnlyMemory<byte> payload) => _context.Signal(NextBroadcast(payload));
+    void IRouterOutput.Broadcast(ReadOnlyMemory<byte> payload) => _host.Broadcast(NextBroadcast(payload));
 
     void IRouterOutput.Deliver(TopicMessage message) => Deliver(message, _subscribers.Of(message.Topic, isUnordered: null));
 
     void IRouterOutput.Deliver(TopicMessage message, Registration to, bool isForAll) =>
         Deliver(message, _subscribers.OfRegistration(to, isForAll));
 
-    void IRouterOutput.Deliver(TopicMessage message, OpenTask task)
-    {
-        task.Subscriber = _subscribers.OfRegistration(task.Member, isForAll: true)[0];
-        _output.Deliver(message, task);
-    }
+    IGroupMember IRouterOutput.MemberOf(Registration member) => Consumers.MemberOf(member);
 
-    void IRouterOutput.Withdraw(OpenTask task) => _output.Withdraw(task);
-
-    void IRouterOutput.BeginSingleRun(OpenTask task) => _output.BeginSingleRun(task);
-
-    object? IRouterOutput.KeyOf(EnvelopeBody broadcast, HostHandle member) =>
-        TopicMessage.TryRead(broadcast) is { } message ? _output.KeyOf(message, member) : null;
-
-    private void Deliver(TopicMessage message, ReadOnlySpan<HostHandle> receivers)
+    private void Deliver(TopicMessage message, ReadOnlySpan<IReceiver> receivers)
     {
         if (!receivers.IsEmpty)
-            _output.Deliver(message, receivers);
+            _host.Deliver(message, receivers);
     }
 
-    private (int Nodes, BroadcastObject? Broadcast) Publish(RoutedObject routed)
+    private (int Nodes, ObjectBroadcast? Broadcast) Publish(RoutedObject routed)
     {
         var (others, needsBroadcast) = _router.Publish(routed.Name, routed.Payload, routed.IsBroadcastAnyway);
-        var isDeliveredLocally = routed.Object != HostHandle.None && routed.Scope is null && PublishHere(routed);
+        var isDeliveredLocally = routed.Object is not null && routed.Scope is null && PublishHere(routed);
         return (others + (isDeliveredLocally || needsBroadcast ? 1 : 0), needsBroadcast ? NextBroadcast(routed.Payload) : null);
     }
 
@@ -195,131 +284,52 @@ internal sealed class TopicComponent : INodeComponent, IRouterOutput
         _router.Send(routed, (to, isForAll) => DeliverOwn(routed, _subscribers.OfRegistration(to, isForAll)));
 
     /// <returns>Whether there was a receiver.</returns>
-    private bool DeliverOwn(RoutedObject routed, ReadOnlySpan<HostHandle> receivers)
+    private bool DeliverOwn(RoutedObject routed, ReadOnlySpan<IReceiver> receivers)
     {
-        _output.DeliverOwn(routed.Object, receivers);
+        _host.Deliver(routed.Object!, receivers);
         return !receivers.IsEmpty;
     }
 
-    /// <summary>Counts a broadcast and creates its signal. Receipts are cumulative, so only a few signals ask for one.</summary>
-    private BroadcastObject NextBroadcast(ReadOnlyMemory<byte> payload) =>
-        new(payload, ++_broadcasts.Sent % (MaxOpenBroadcasts / 4) == 0 ? new BroadcastsTaken(_broadcasts.Sent) : null);
+    /// <summary>Receipts are cumulative, so only a few broadcasts ask for one.</summary>
+    private ObjectBroadcast NextBroadcast(ReadOnlyMemory<byte> payload) =>
+        new(payload, ++_broadcasts.Sent % (MaxOpenBroadcasts / 4) == 0 ? _broadcasts.Sent : null);
 
-    private void OnBroadcasts(BroadcastsReceived received)
+    private void Add(ReceiverRequest request, Action? onSubscribed)
     {
-        foreach (var broadcast in received.Messages)
-        {
-            var message = TopicMessage.TryRead(broadcast);
-            if (message is { IsSelective: true })
-            {
-                // Its subscribers get it through a session.
-                _router.OnSelectiveBroadcast(broadcast.Origin);
-                (_advanceAt, message) = (Instant.Zero, null);
-            }
-
-            _receiver.Receive(broadcast, message);
-        }
-    }
-
-    private void OnGroupSignal(SubscriberSignal signal)
-    {
-        if (signal is not GapFound found)
-            _router.Groups.Find(signal.Key.Topic, signal.Key.Name)?.Handle(signal);
-        else if (_subscribers.MemberOf(found.Key) is { Target: not null } member)
-            _output.ReportGap(found.Key, found.Gap, member);
-    }
-
-    private void OnRequest(TopicRequest request)
-    {
-        switch (request)
-        {
-            case SettleTask settled:
-                _router.Members.Settle(settled.Task, settled.Outcome);
-                break;
-            case SetCapacity capacity:
-                _router.Members.OnCapacityChanged(capacity.Member, capacity.Capacity);
-                break;
-            case AddSubscriber { ReplaysRecent: true } add:
-                CancelReplay(add.Registration, add.Subscriber);
-                _awaitingReplay.Add(add);
-                _context.Signal(new GetRetainedBroadcasts());
-                break;
-            case AddSubscriber add:
-                Add(add);
-                break;
-            case RemoveSubscriber remove:
-                CancelReplay(remove.Registration, remove.Subscriber);
-                Remove(remove);
-                break;
-            case RemoveStoppedSubscriber stopped:
-                _subscribers.RemoveStopped(stopped.Subscriber);
-                foreach (var pending in _awaitingReplay.FindAll(each => each.Subscriber == stopped.Subscriber))
-                    CancelReplay(pending.Registration, pending.Subscriber);
-
-                break;
-            case StartRouter:
-                _router.Start();
-                break;
-            case ListListeners { IsLocalOnly: true }:
-                _context.Answer(request.Caller, ListenerInfo.Summarize(_router.Registry.Of(_context.Self)));
-                break;
-            case ListListeners listing:
-                _router.Start();
-                _requests.OnListListeners(listing);
-                break;
-            case LeaveGroups leave:
-                foreach (var (member, subscriber) in _subscribers.Members.ToArray())
-                    Remove(new RemoveSubscriber(member, subscriber));
-
-                _departure.Begin(leave);
-                break;
-            case LeaveTopics leave:
-                _departure.Begin(leave);
-                break;
-        }
-    }
-
-    private void Add(AddSubscriber request)
-    {
-        if (request.StartsRouter)
+        // Subscribers of topics and patterns wait until a publisher opens a session with their node.
+        if (request.Registration.Kind is not (RegistrationKind.Topic or RegistrationKind.Pattern))
             _router.Start();
 
-        if (_subscribers.Add(request.Registration, request.Subscriber, request.IsUnordered) is { Kind: RegistrationKind.Member } member)
-            _router.Groups.Find(member.Name, member.Label)!.OnOwnMember(member, request);
-
-        _requests.OnSubscriberAdded(request);
+        _subscribers.Add(request.Registration, request.Receiver, request.IsUnordered);
+        if (onSubscribed is not null)
+            _requests.AfterSync(onSubscribed);
     }
 
-    private void Remove(RemoveSubscriber request)
+    private void ReplayAndSubscribe(IReadOnlyList<Overlay.Broadcast.Envelope> retained)
     {
-        if (_subscribers.Remove(request.Registration, request.Subscriber) is not { Kind: RegistrationKind.Member } member)
-        {
-            _context.Answer(request.Caller);
-            return;
-        }
-
-        _output.StopMember(request.Subscriber);
-        _requests.OnMemberRemoved(request, member);
-    }
-
-    private void ReplayAndSubscribe(RetainedBroadcastsListed retained)
-    {
-        var recent = _awaitingReplay.Count == 0 ? [] : retained.Envelopes.SelectMany(envelope => envelope.OpenAll()).ToArray();
-        foreach (var request in _awaitingReplay)
+        var recent = _awaitingReplay.Count == 0 ? [] : retained.SelectMany(envelope => envelope.OpenAll()).ToArray();
+        foreach (var (request, onSubscribed) in _awaitingReplay)
         {
             _receiver.Replay(recent, request);
-            Add(request);
+            Add(request, onSubscribed);
         }
 
         _awaitingReplay.Clear();
     }
 
-    private void CancelReplay(Registration to, HostHandle subscriber)
+    /// <param name="receiver">A receiver that may wait for the retained messages.</param>
+    /// <param name="registration">Its subscription, or null for all.</param>
+    private void CancelReplay(IReceiver receiver, Registration? registration)
     {
-        foreach (var request in _awaitingReplay.FindAll(each => each.Registration == to && each.Subscriber == subscriber))
+        var cancelled = _awaitingReplay.FindAll(each =>
+            each.Request.Receiver.Equals(receiver) && (registration is null || each.Request.Registration == registration));
+        foreach (var waiting in cancelled)
         {
-            _awaitingReplay.Remove(request);
-            _context.Answer(request.Caller);
+            _awaitingReplay.Remove(waiting);
+            waiting.OnSubscribed?.Invoke();
         }
     }
+
+    /// <summary>Broadcast objects are the most frequent inputs, and leave no work for a turn.</summary>
+    private void SkipTurn() => _advanceAt = _advanceAtBeforeInput;
 }

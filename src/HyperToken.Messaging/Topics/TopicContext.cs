@@ -1,5 +1,5 @@
+using HyperToken.Messaging.Hosting;
 using HyperToken.Messaging.Log;
-using HyperToken.Messaging.Wiring;
 using HyperToken.Overlay.Broadcast.Repair;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Peer;
@@ -7,16 +7,21 @@ using HyperToken.Overlay.Peer;
 namespace HyperToken.Messaging.Topics;
 
 /// <summary>The settings and services that all parts of one <see cref="TopicComponent"/> share.</summary>
-/// <param name="Contact">This peer's contact.</param>
-/// <param name="Self">This node, as other nodes know it.</param>
-/// <param name="PeerSettings">The settings of the peer.</param>
-/// <param name="LogSettings">The settings of its log.</param>
-/// <param name="Output">The host.</param>
-internal sealed record TopicContext(Contact Contact, TopicNode Self, PeerSettings PeerSettings, LogSettings LogSettings, INodeOutput Output)
-    : ComponentContext(Output)
+internal sealed class TopicContext(NodeSetup setup, TopicNode self, ITopicOutput output, IComponentHost host) : ComponentContext(host)
 {
-    /// <summary>The maximum number of links that the peer keeps.</summary>
-    public int MaxLinks { get; init; } = int.MaxValue;
+    public ITopicOutput Output => output;
+
+    public Contact Contact => setup.Self;
+
+    /// <summary>This node, as other nodes know it.</summary>
+    public TopicNode Self => self;
+
+    public PeerSettings PeerSettings => setup.Peer;
+
+    public LogSettings LogSettings => setup.Log;
+
+    /// <inheritdoc cref="NodeSetup.MaxLinks"/>
+    public int MaxLinks => setup.MaxLinks;
 
     public TopicCounters Counters { get; } = new();
 

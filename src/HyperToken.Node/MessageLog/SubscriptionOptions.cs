@@ -1,5 +1,5 @@
 using System.CommandLine;
-using HyperToken.Handlers;
+using HyperToken.Messaging.Subscribers;
 using HyperToken.Node.CommandLine;
 using HyperToken.Node.Reporting;
 

@@ -33,7 +33,8 @@ internal sealed class RandomHandlers(SimulatedService service, Dice dice)
     /// <summary>Generates the handler of one subscription. All members of a group run the same handler.</summary>
     public SimulatedHandler Generate()
     {
-        var (keys, concurrency) = (dice.OneOf(0, 0, 1, 5), dice.OneOf(1, 1, 4));
+        var keys = dice.OneOf(0, 0, 1, 5);
+        var concurrency = dice.OneOf(1, 1, 4);
         var rules = new HandlerRules
         {
             MaxConcurrency = concurrency,
@@ -79,7 +80,7 @@ internal sealed class RandomHandlers(SimulatedService service, Dice dice)
                 ? new RewindSubscription(name, Lookback: TimeSpan.FromDays(10))
                 : new RetryOrSkipMessages(name, Id: null, IsRetry: true);
             if (HaveStoppedFailing || (!AreCalm && (_failurePercent > 0 || service.LogSettings.DurableTopics.Count > 0)))
-                asked.Do(() => asked.Components.Signal(new LogRequest(request)));
+                asked.Do(() => asked.Components.Steer(request));
         }
 
         if (_failurePercent > 0 && dice.Chance(10))

@@ -1,4 +1,4 @@
-using HyperToken.Messaging.Wiring;
+using HyperToken.Messaging.Hosting;
 using HyperToken.Overlay;
 
 namespace HyperToken.Simulation.Services;
@@ -7,38 +7,50 @@ namespace HyperToken.Simulation.Services;
 /// Runs a node's log or topic component as its actor would. Inputs wait for a moment, so a crash can come between a broadcast and its
 /// commit to the log.
 /// </summary>
-internal sealed class Mailbox(INodeComponent component)
+internal sealed class Mailbox<TComponent>(TComponent component, SimulatedProcess process) : IMailbox<TComponent>
+    where TComponent : INodeComponent
 {
     private static readonly TimeSpan Delay = TimeSpan.FromMilliseconds(2);
 
-    private readonly Queue<NodeSignal> _signals = [];
+    private readonly Queue<Action<TComponent>> _calls = [];
     private Instant _readAt = Instant.Never;
+
+    public TComponent Component => component;
 
     public Instant NextDeadline => Instant.Min(_readAt, component.NextDeadline);
 
     public int TimerRuns { get; private set; }
 
-    public void Post(NodeSignal signal, Instant now)
+    public void Post(params IReadOnlyList<Action<TComponent>> calls)
     {
-        _signals.Enqueue(signal);
-        _readAt = Instant.Min(_readAt, now + Delay);
+        foreach (var call in calls)
+            _calls.Enqueue(call);
+
+        _readAt = Instant.Min(_readAt, process.LocalNow + Delay);
     }
 
-    public void Advance(Instant now)
+    public void Advance()
     {
-        if (_readAt <= now)
-        {
-            _readAt = Instant.Never;
+        if (_readAt <= process.LocalNow)
+            RunCalls();
 
-            // Signals that are posted during this loop wait for the next call.
-            for (var count = _signals.Count; count > 0; count--)
-                component.Handle(_signals.Dequeue(), now);
+        if (component.NextDeadline <= process.LocalNow)
+        {
+            component.Advance(process.LocalNow);
+            TimerRuns++;
         }
 
-        if (component.NextDeadline > now)
-            return;
+        component.Flush();
+    }
 
-        component.Advance(now);
-        TimerRuns++;
+    /// <summary>Runs the calls so far. Those that are posted meanwhile wait for the next time.</summary>
+    public void RunCalls()
+    {
+        _readAt = Instant.Never;
+        for (var count = _calls.Count; count > 0; count--)
+        {
+            component.BeginInput(process.LocalNow);
+            _calls.Dequeue()(component);
+        }
     }
 }

@@ -17,8 +17,7 @@ internal sealed class MemoryStore : ILogStore
 
     public DurableMemory DurableTopics { get; } = new();
 
-    /// <summary>The current process's view of <see cref="DurableTopics"/>.</summary>
-    public IDurableStore Durable { get => field ?? DurableTopics; set; }
+    IDurableStore ILogStore.Durable => DurableTopics;
 
     public IEvictionPolicy? EvictionPolicy { private get; set; }
 

@@ -45,7 +45,8 @@ internal sealed class ProcessLinks(SimulatedService service, SimulatedProcess pr
         if (!TryDial(to, frame))
             return;
 
-        var (other, encoded) = (service.Processes[to.Id], FrameCodec.Encode(frame));
+        var other = service.Processes[to.Id];
+        var encoded = FrameCodec.Encode(frame);
         service.FrameSent?.Invoke(encoded);
         if (!other.HasEnded && process.Node.Reaches(other.Node))
             other.DoAfter(process.Node.Latency, () => other.Links.OnFrame(process, encoded));
@@ -74,7 +75,7 @@ internal sealed class ProcessLinks(SimulatedService service, SimulatedProcess pr
 
         _open.Add(other);
         process.History.HasHadLink = true;
-        process.Components.OnLinked(other);
+        process.Components.Node.Peer.OnLinkChanged(other.Contact.Id);
         process.Peer.Handle(new LinkOpened(other.Contact), process.LocalNow);
     }
 
@@ -97,7 +98,7 @@ internal sealed class ProcessLinks(SimulatedService service, SimulatedProcess pr
         if (!_open.Remove(other))
             return;
 
-        process.Components.OnUnlinked(other);
+        process.Components.Node.Peer.OnLinkChanged(other.Contact.Id);
         process.Peer.Handle(new LinkClosed(other.Contact, Lost: true), process.LocalNow);
     }
 
@@ -105,8 +106,10 @@ internal sealed class ProcessLinks(SimulatedService service, SimulatedProcess pr
     {
         Add(from);
         var error = FrameCodec.TryDecode(encoded, FrameCodec.DefaultMaxFrameBytes, out var frame);
-        if (frame is LogFrame or SessionFrame)
-            process.Components.OnFrame(from.Contact.Id, frame, encoded.Length);
+        if (frame is LogFrame log)
+            process.Components.Node.Peer.OnLogFrame(from.Contact.Id, log, encoded.Length);
+        else if (frame is SessionFrame session)
+            process.Components.Node.Peer.OnPacket(from.Contact.Id, session.Packet);
         else if (frame is not null)
             process.Peer.Receive(from.Contact, frame, process.LocalNow);
         else if (from.Node.Tamper is null)

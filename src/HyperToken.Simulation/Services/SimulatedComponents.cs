@@ -1,161 +1,92 @@
+using HyperToken.Messaging;
+using HyperToken.Messaging.Hosting;
 using HyperToken.Messaging.Log;
-using HyperToken.Messaging.Parts;
+using HyperToken.Messaging.Payloads;
 using HyperToken.Messaging.Topics;
-using HyperToken.Messaging.Wiring;
 using HyperToken.Overlay;
-using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Broadcast.Repair;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.LifeCycle;
+using HyperToken.Overlay.Peer;
+using HyperToken.Overlay.Topics;
 using HyperToken.Overlay.Wire;
+using HyperToken.Overlay.Wire.Messages;
 
 namespace HyperToken.Simulation.Services;
 
-/// <summary>
-/// Runs the log and topic components next to a peer, and routes signals between them according to <see cref="NodeWiring"/>. Each component
-/// starts when it is first needed, as in a live node.
-/// </summary>
-internal sealed class SimulatedComponents(SimulatedService service, SimulatedProcess process, MessageMemory memory) : INodeOutput
+/// <summary>Runs the <see cref="MessagingNode"/> of one process, and gives it a clock, links and a store.</summary>
+internal sealed class SimulatedComponents : IPeerHost, ILogHost, ITopicHost, IMailbox<PeerSide>
 {
-    private readonly Queue<NodeSignal> _forPeer = [];
-    private readonly TimeSpan _logClockOffset = process.Node.ClockOffset + (service.Now - Instant.Zero);
-    private readonly MemoryStore? _store = process.Node.Store;
-    private (LogComponent Component, Mailbox Mailbox, LogGateway Gateway)? _log;
-    private (TopicComponent Component, Mailbox Mailbox)? _topics;
-    private ClusterMembersChanged? _members;
-    private DrainingChanged? _draining;
-    private List<EnvelopeBody>? _received;
+    private readonly SimulatedService _service;
+    private readonly SimulatedProcess _process;
+    private readonly MemoryStore? _store;
+    private readonly Queue<Action<PeerSide>> _forPeer = [];
+    private Mailbox<LogComponent>? _log;
+    private Mailbox<TopicComponent>? _topics;
+    private bool _hasLeft;
 
-    public Instant NextDeadline => Instant.Min(_log?.Mailbox.NextDeadline ?? Instant.Never, _topics?.Mailbox.NextDeadline ?? Instant.Never);
+    public SimulatedComponents(SimulatedService service, SimulatedProcess process, PeerSettings settings, MessageMemory memory)
+    {
+        _service = service;
+        _process = process;
+        _store = process.Node.Store;
+        Messages = memory;
+        var setup = new NodeSetup(process.Contact, settings, service.LogSettings with { NodeName = process.Node.Name })
+        {
+            ClusterAddress = process.Node.IsClusterMember ? process.Address : "",
+            SelectiveTopics = service.IsSelective ? [">"] : [],
+            IsPrivateNetwork = true,
+            ClockOffset = process.Node.ClockOffset + (service.Now - Instant.Zero),
+        };
+        Node = new MessagingNode(setup, this);
+    }
 
-    public WatchedStore DurableStore => field ??= new WatchedStore(service, process, _store ?? new MemoryStore());
+    public MessagingNode Node { get; }
+
+    public MessageMemory Messages { get; }
+
+    public Instant Now => _process.LocalNow;
+
+    public Instant NextDeadline => Instant.Min(_log?.NextDeadline ?? Instant.Never, _topics?.NextDeadline ?? Instant.Never);
+
+    public WatchedStore DurableStore => field ??= new WatchedStore(_service, _process, _store ?? new MemoryStore());
 
     public LogComponent? Log => _log?.Component;
 
     public TopicComponent? Topics => _topics?.Component;
 
     /// <summary>The time by the log's clock.</summary>
-    public Instant LogTime => process.LocalNow + _logClockOffset;
+    public Instant LogTime => Now + Node.Setup.ClockOffset;
 
-    public int LogTimerRuns => _log?.Mailbox.TimerRuns ?? 0;
+    public int LogTimerRuns => _log?.TimerRuns ?? 0;
 
-    private ServiceNode Node => process.Node;
+    IMailbox<PeerSide> IPeerHost.Mailbox => this;
 
-    public LogGateway StartLog()
-    {
-        if (_log is { } running)
-            return running.Gateway;
+    IEnumerable<PeerId> IPeerHost.Linked => _process.Links.Open.Select(other => other.Contact.Id);
 
-        var context = new LogContext(
-            process.Contact,
-            Node.IsClusterMember ? process.Address : "",
-            service.LogSettings with { NodeName = Node.Name, DurableTopics = process.DurableTopics },
-            service.PeerSettings,
-            this)
-        {
-            ClockOffset = _logClockOffset,
-            Now = LogTime,
-            StartedAt = Instant.Zero + _logClockOffset,
-            IsPrivateNetwork = true,
-            DurableMemory = DurableStore,
-            HasResult = static caller => caller.Target is Publication { IsAccepted: true } or Publication { Failure: not null },
-            KeyOf = (subscriber, body) =>
-                ((SubscriberInstance)subscriber.Target!).KeyOf(service.Processes[body.Origin].Application.PublicationOf(body)!),
-        };
-        _store?.Open();
-        _store?.Durable = DurableStore;
-        var (log, feed) = (new LogComponent(context, _store), new LogFeed(memory, process.LocalNow, _logClockOffset));
-        feed.Restore(log.ReadOwnRecent(), process.LocalNow);
-        _log = (log, CreateMailbox(log), new LogGateway(process.Contact.Id, feed, _store is null ? null : memory, this));
-        process.LifeCycle.Update(log.Measure());
-        if (_draining is not null)
-            Signal(_draining);
-        return _log.Value.Gateway;
-    }
+    private SimulatedApplication Application => _process.Application;
 
-    public TopicComponent StartTopics()
-    {
-        if (_topics is { } running)
-            return running.Component;
+    public void Steer(SteeringRequest request) => Node.TellLogThroughPeer(log => log.Steer(request));
 
-        var self = new TopicNode(process.Contact.Id, session: null)
-        {
-            Incarnation = (ulong)LogTime.Micros,
-            Name = $"{process.History}",
-            ClusterAddress = Node.IsClusterMember ? process.Address : "",
-        };
-        var context = new TopicContext(process.Contact, self, service.PeerSettings, service.LogSettings, this) { Now = process.LocalNow };
-        var topics = new TopicComponent(context, process.Application, hasFile: _store is not null);
-        _topics = (topics, CreateMailbox(topics));
-        return topics;
-    }
-
-    public void Signal(NodeSignal signal)
-    {
-        var to = NodeWiring.AddresseesOf(signal);
-        _members = signal as ClusterMembersChanged ?? _members;
-        _draining = signal as DrainingChanged ?? _draining;
-        if (to.HasFlag(NodePart.Peer))
-            _forPeer.Enqueue(signal);
-        if (to.HasFlag(NodePart.Log))
-            _log?.Mailbox.Post(signal, process.LocalNow);
-        if (to.HasFlag(NodePart.Topics))
-            _topics?.Mailbox.Post(signal, process.LocalNow);
-        if (to.HasFlag(NodePart.Application))
-            process.Application.Handle(signal);
-    }
-
-    public void OnLinked(SimulatedProcess other) => Signal(LinkedSignalFor(other));
-
-    public void OnUnlinked(SimulatedProcess other)
-    {
-        Signal(new NeighbourUnlinked(other.Contact.Id));
-        Signal(new NeighbourGone(other.Contact.Id));
-    }
-
-    public void OnFrame(PeerId from, Frame frame, int bytes)
-    {
-        if (frame is LogFrame log)
-        {
-            StartLog().OnFrame(from, log, bytes);
-            return;
-        }
-
-        StartTopics();
-        Signal(new PacketArrived(from, ((SessionFrame)frame).Packet));
-    }
-
-    public void OnBroadcast(EnvelopeBody message)
-    {
-        if (_topics is not null)
-            (_received ??= []).Add(message);
-    }
-
-    /// <summary>
-    /// Runs after each input of the process. Passes the received broadcasts to the components, and executes their requests to the peer.
-    /// </summary>
+    /// <summary>Runs after each input of the process.</summary>
     public void EndTurn()
     {
-        if (_received is not null)
-            Signal(new BroadcastsReceived(_received));
-
-        _received = null;
         do
         {
-            while (_forPeer.TryDequeue(out var signal))
-                Execute(signal);
+            while (_forPeer.TryDequeue(out var call))
+                call(Node.Peer);
 
-            process.Application.ResumePending();
+            Application.ResumePending();
         }
-        while (_forPeer.Count > 0 && !process.HasEnded);
+        while (_forPeer.Count > 0 && !_process.HasEnded);
 
-        _log?.Gateway.Flush();
+        Node.Peer.EndTurn();
     }
 
     public void Advance()
     {
-        _log?.Mailbox.Advance(process.LocalNow);
-        _topics?.Mailbox.Advance(process.LocalNow);
+        _log?.Advance();
+        _topics?.Advance();
     }
 
     /// <summary>Closes the log after the peer's goodbye. A live log sees the links close before it is closed itself.</summary>
@@ -164,53 +95,115 @@ internal sealed class SimulatedComponents(SimulatedService service, SimulatedPro
         if (Log is not { } log)
             return [];
 
-        log.Handle(new PeerLeft(), process.LocalNow);
-        foreach (var other in process.Links.Open)
-            log.Handle(new NeighbourUnlinked(other.Contact.Id), process.LocalNow);
+        _hasLeft = true;
+        Node.Peer.OnPeerLeft();
+        foreach (var other in _process.Links.Open)
+            Node.Peer.OnLinkChanged(other.Contact.Id);
 
-        log.Advance(process.LocalNow);
+        Node.Peer.Flush();
+        _log!.RunCalls();
+        log.Advance(Now);
         return log.Close();
     }
 
-    private void Execute(NodeSignal signal)
+    public void Post(params IReadOnlyList<Action<PeerSide>> calls)
     {
-        _log?.Gateway.Handle(signal);
-        switch (signal)
-        {
-            case SendLogFrame send
-                when service.Processes[send.To] is { Node.SupportsLog: true } other && process.Links.Open.Contains(other):
-                process.Links.Send(other.Contact, ApplyTampering(send.Frame));
-                break;
-            case SendPacket send when process.Links.TryLink(service.Processes[send.To]):
-                process.Links.Send(service.Processes[send.To].Contact, new SessionFrame(send.Packet));
-                break;
-            case Connect connect:
-                Dial(service.Processes[connect.To.Id]);
-                break;
-            case ConnectToMember member:
-                Dial(service.Processes.Values.Last(each => each.Address == member.Node));
-                break;
-            case FindDirectory find:
-                process.Peer.FindNode(find.Target, process.LocalNow);
-                break;
-            case LogRequest request:
-                StartLog().Flush();
-                Signal(request.Request);
-                break;
-            case GetRetainedBroadcasts:
-                Signal(new RetainedBroadcastsListed(memory.RecentEnvelopes()));
-                break;
-            case BroadcastObject or DiskWaitEnded or LogHandedOver:
-                process.Application.Handle(signal);
-                break;
-        }
+        foreach (var call in calls)
+            _forPeer.Enqueue(call);
     }
 
-    private void Dial(SimulatedProcess other) => process.DoAfter(Node.Latency, () => process.Links.TryLink(other));
+    public void Warn(string subject, string message)
+    {
+        if (Application.Warnings.Add(message))
+            _service.WriteTrace(_process.History, message);
+    }
+
+    Neighbour? IPeerHost.Describe(PeerId id)
+    {
+        var other = _service.Processes[id];
+        if (!IsLinkedTo(other))
+            return null;
+
+        var address = _process.Node.IsClusterMember && other.Node.IsClusterMember ? other.Address : null;
+        return new Neighbour(other.Contact, address, other.Node.SupportsLog ? LinkAbilities.All : LinkAbilities.Packs, new Link(this, other));
+    }
+
+    bool IPeerHost.IsInRoutingTable(PeerId id) => _process.Peer.Peer.Neighbours.Table.Contains(id);
+
+    IMailbox<LogComponent> IPeerHost.StartLog()
+    {
+        _store?.Open();
+        var log = Node.CreateLog(this, _store, DurableStore, Now);
+        _process.LifeCycle.Update(log.Measure());
+        return _log = new Mailbox<LogComponent>(log, _process);
+    }
+
+    IMailbox<TopicComponent> IPeerHost.StartTopics() =>
+        _topics = new Mailbox<TopicComponent>(Node.CreateTopics(this, incarnation: (ulong)LogTime.Micros, Now), _process);
+
+    void IPeerHost.Send(PeerId to, LogFrame frame) => TrySend(_service.Processes[to], frame);
+
+    void IPeerHost.Connect(Contact to) => Dial(_service.Processes[to.Id]);
+
+    /// <summary>A simulated publisher calls the peer itself, so nothing waits between them.</summary>
+    void IPeerHost.TakeAdmitted()
+    {
+    }
+
+    void IPeerHost.OnDiskWaitEnded(DiskWait wait, Exception? failure) => Application.OnDiskWaitEnded(wait, failure);
+
+    void IPeerHost.OnLogHandedOver() => _process.Stopping.OnLogHandedOver();
+
+    void ILogHost.ConnectToMember(string node) => Dial(_service.Processes.Values.Last(each => each.Address == node));
+
+    void ILogHost.FindDirectory(PeerId target) => Post(_ => _process.Peer.FindNode(target, Now));
+
+    void ILogHost.OnPublishEnded(IDurableCall call, DurableOutcome outcome, string reason) => call.End(outcome, reason);
+
+    void ILogHost.OnHoldingsChanged(IReadOnlyList<Holding> holdings) => _process.LifeCycle.Update(holdings);
+
+    void ILogHost.OnCursorResolved(SubscriptionKey key, SubscriptionOrigin origin)
+    {
+        _service.WriteTrace(_process.History, $"{key} begins: {origin}");
+        Application.Subscribers.GetValueOrDefault(key)?.OnCursorResolved(origin);
+    }
+
+    void ITopicHost.SendThroughPeer(PeerId to, SessionPacket packet) => Post(_ =>
+    {
+        if (_process.Links.TryLink(_service.Processes[to]))
+            _process.Links.Send(_service.Processes[to].Contact, new SessionFrame(packet));
+    });
+
+    void ITopicHost.Broadcast(ObjectBroadcast broadcast) => Post(_ => Application.Broadcast(broadcast));
+
+    void ITopicHost.Deliver(TopicMessage message, ReadOnlySpan<IReceiver> receivers)
+    {
+        foreach (var receiver in receivers)
+            receiver.Receive(message, new ReadObject(Application.Read(message)!, Sender: null));
+    }
+
+    void ITopicHost.Deliver(OwnObject own, ReadOnlySpan<IReceiver> receivers)
+    {
+        foreach (var receiver in receivers)
+            receiver.Receive(own);
+    }
+
+    private bool IsLinkedTo(SimulatedProcess other) => !_hasLeft && _process.Links.Open.Contains(other);
+
+    private void Dial(SimulatedProcess other) => _process.DoAfter(_process.Node.Latency, () => _process.Links.TryLink(other));
+
+    private bool TrySend(SimulatedProcess to, Frame frame)
+    {
+        if (!to.Node.SupportsLog || !IsLinkedTo(to))
+            return false;
+
+        _process.Links.Send(to.Contact, frame is LogFrame log ? ApplyTampering(log) : frame);
+        return true;
+    }
 
     private LogFrame ApplyTampering(LogFrame frame)
     {
-        if (Node.Tamper is not { } tamper)
+        if (_process.Node.Tamper is not { } tamper)
             return frame;
 
         var message = frame.Message.Clone();
@@ -218,19 +211,8 @@ internal sealed class SimulatedComponents(SimulatedService service, SimulatedPro
         return new LogFrame(message);
     }
 
-    private Mailbox CreateMailbox(INodeComponent component)
+    private sealed record Link(SimulatedComponents From, SimulatedProcess To) : IDirectLink
     {
-        var mailbox = new Mailbox(component);
-
-        // A component that starts late has missed the signals about the open links and the cluster members.
-        var missed = process.Links.Open.Select<SimulatedProcess, NodeSignal?>(LinkedSignalFor).Append(_members).OfType<NodeSignal>();
-        foreach (var signal in missed)
-            mailbox.Post(signal, process.LocalNow);
-
-        return mailbox;
+        public bool TrySend(Frame frame) => From.TrySend(To, frame);
     }
-
-    private NeighbourLinked LinkedSignalFor(SimulatedProcess other) =>
-        new(other.Contact, Node.IsClusterMember && other.Node.IsClusterMember ? other.Address : null,
-            other.Node.SupportsLog ? LinkAbilities.All : LinkAbilities.Packs);
 }

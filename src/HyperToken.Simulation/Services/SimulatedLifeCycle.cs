@@ -1,4 +1,3 @@
-using HyperToken.Messaging.Log;
 using HyperToken.Overlay;
 using HyperToken.Overlay.LifeCycle;
 
@@ -36,7 +35,7 @@ internal sealed class SimulatedLifeCycle(SimulatedService service, SimulatedProc
     public void SetDraining(bool isDraining) => process.Do(() =>
     {
         _core.SetDraining(isDraining, Now);
-        process.Components.Signal(new DrainingChanged(isDraining));
+        process.Components.Node.Peer.SetDraining(isDraining);
     });
 
     /// <summary>Drains the node because it stops, and calls back when that has ended or the time is up.</summary>

@@ -1,5 +1,4 @@
 using HyperToken.Messaging.Log;
-using HyperToken.Messaging.Wiring;
 using HyperToken.Overlay;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Broadcast.Repair;
@@ -27,7 +26,10 @@ internal sealed class SimulatedProcess : IPeerOutput
 
     public SimulatedProcess(SimulatedService service, ServiceNode node, ProcessHistory history)
     {
-        (_service, Node, History, Address) = (service, node, history, node.Address);
+        _service = service;
+        Node = node;
+        History = history;
+        Address = node.Address;
         DurableTopics = service.LogSettings.DurableTopics;
         var keys = service.UsesSignatures ? KeyPair.Generate() : null;
         Contact = keys is null ? new Contact(PeerId.Derive(service.Random.NextBits(), 0)) : Contact.Sign(keys, $"ws://{node}/overlay");
@@ -37,8 +39,9 @@ internal sealed class SimulatedProcess : IPeerOutput
         memory.Begin(LocalNow);
         Peer = new LocalPeer(Contact, settings, Incarnation, service.Random.Fork(), LocalNow, this, memory: memory, keys: keys);
         Links = new ProcessLinks(service, this);
-        Components = new SimulatedComponents(service, this, memory);
+        Components = new SimulatedComponents(service, this, settings, memory);
         Application = new SimulatedApplication(service, this);
+        Stopping = new SimulatedStop(this);
         LifeCycle = new SimulatedLifeCycle(service, this);
     }
 
@@ -65,6 +68,8 @@ internal sealed class SimulatedProcess : IPeerOutput
 
     public SimulatedApplication Application { get; }
 
+    public SimulatedStop Stopping { get; }
+
     public SimulatedLifeCycle LifeCycle { get; }
 
     /// <summary>The peer's clock. It begins with the process, as a live one does.</summary>
@@ -77,7 +82,7 @@ internal sealed class SimulatedProcess : IPeerOutput
     /// <summary>Whether the process's only current outage is that it has not joined its cluster yet.</summary>
     public bool IsOnlyJoining => _members is null && History.Outages.Count(outage => outage.To >= _service.Now) == 1;
 
-    public DurableDeclaration? DeclarationOf(string topic) => DurableTopics.FirstOrDefault(each => each.Covers(topic));
+    public DurableDeclaration? DeclarationOf(string topic) => Components.Node.Routes.Of(topic).Durable;
 
     public void Start()
     {
@@ -90,11 +95,7 @@ internal sealed class SimulatedProcess : IPeerOutput
         }
 
         _service.WriteTrace(History, "starts");
-        if (DurableTopics.Count > 0)
-            Do(() => Components.StartTopics());
-        if (Node.Store is not null || DurableTopics.Count > 0)
-            Do(() => Components.StartLog());
-
+        Do(Components.Node.Peer.OnPeerStarted);
         KeepJoined();
     }
 
@@ -107,7 +108,7 @@ internal sealed class SimulatedProcess : IPeerOutput
 
         History.StoppingAt = _service.Now;
         _service.WriteTrace(History, "stops");
-        Do(() => Application.Leave(limit));
+        Do(() => Stopping.Begin(limit));
     }
 
     public void End(bool isGraceful)
@@ -115,7 +116,8 @@ internal sealed class SimulatedProcess : IPeerOutput
         if (HasEnded)
             return;
 
-        (History.EndedAt, History.HasStoppedGracefully) = (_service.Now, isGraceful);
+        History.EndedAt = _service.Now;
+        History.HasStoppedGracefully = isGraceful;
         _service.WriteTrace(History, isGraceful ? "has stopped" : "is killed");
         Links.CloseAll(isGraceful);
         if (isGraceful && !History.HasOutage(_service.Now, _service.Now))
@@ -124,7 +126,8 @@ internal sealed class SimulatedProcess : IPeerOutput
 
     public void Pause(TimeSpan length)
     {
-        (_paused, _pausedUntil) = (_paused ?? [], Instant.Max(_pausedUntil, _service.Now + length));
+        _paused = _paused ?? [];
+        _pausedUntil = Instant.Max(_pausedUntil, _service.Now + length);
         History.Outages.Add((_service.Now, _pausedUntil));
         _service.After(length, () =>
         {
@@ -146,7 +149,7 @@ internal sealed class SimulatedProcess : IPeerOutput
         }
 
         if (_members?.SequenceEqual(others) != true)
-            Do(() => Components.Signal(new ClusterMembersChanged(others)));
+            Do(() => Components.Node.Peer.OnClusterMembers(others));
 
         _members = others;
     }
@@ -160,7 +163,7 @@ internal sealed class SimulatedProcess : IPeerOutput
 
         input();
         Components.EndTurn();
-        var due = Instant.Max(LocalNow, Instant.EarliestOf(Peer.NextDeadline, Components.NextDeadline, Application.NextDeadline));
+        var due = Instant.Max(LocalNow, Instant.EarliestOf(Peer.NextDeadline, Components.NextDeadline, Stopping.NextDeadline));
         if (due < _timerDueAt)
         {
             _timerDueAt = due;
@@ -177,13 +180,15 @@ internal sealed class SimulatedProcess : IPeerOutput
         if (signal is LinkWanted wanted)
             Links.TryDial(wanted.Contact, frame: null);
         else if (signal is LookupCompleted { Purpose: LookupPurpose.Application } found)
-            Components.Signal(new DirectoryFound(found.Result.Closest));
+            Components.Node.TellLog(log => log.OnDirectoryFound(found.Result.Closest));
+        else if (signal is ContactEvicted evicted)
+            Components.Node.Peer.OnEvicted(evicted.Contact.Id);
     }
 
     void IPeerOutput.Deliver(EnvelopeBody body, int hops)
     {
         _service.Processes[body.Origin].Application.PublicationOf(body)?.Holders.Add((History, _service.Now));
-        Components.OnBroadcast(body);
+        Components.Node.Peer.OnMessage(body);
     }
 
     /// <summary>

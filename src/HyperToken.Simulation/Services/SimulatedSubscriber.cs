@@ -59,6 +59,9 @@ internal sealed record SimulatedHandler
     /// <summary>Returns the key by which a message is ordered. Null if there are no keys.</summary>
     public Func<MessageHistory, int>? KeyOf { get; init; }
 
+    /// <summary>Whether there is a handler for a message's type. If this is set, handlers for further types could join.</summary>
+    public Func<Publication, bool>? Handles { get; init; }
+
     public Func<Publication, SimulatedProcess, bool> CanRead { get; init; } = static (_, _) => true;
 
     /// <summary>Decides the outcome of an attempt, given the message and the attempt number.</summary>

@@ -1,35 +1,43 @@
+using HyperToken.Messaging;
 using HyperToken.Messaging.Handlers;
 using HyperToken.Messaging.Log;
+using HyperToken.Messaging.Payloads;
+using HyperToken.Messaging.Subscribers;
 using HyperToken.Messaging.Topics;
-using HyperToken.Messaging.Wiring;
 using HyperToken.Overlay;
+using HyperToken.Overlay.Broadcast;
+using HyperToken.Overlay.Topics;
 using HyperToken.Simulation.Checking;
 
 namespace HyperToken.Simulation.Services;
 
-/// <summary>A subscriber in one process. Its handlers take their messages from a <see cref="Worker"/>, as live ones do.</summary>
-internal sealed class SubscriberInstance : IWorkerOutput
+/// <summary>
+/// A subscriber in one process. A plain one is an actor that gets the objects themselves. The others run the same <see cref="Subscriber"/>
+/// as a live node, with simulated handlers.
+/// </summary>
+internal sealed class SubscriberInstance : ISubscriberHost, IReceiver
 {
     private readonly SimulatedService _service;
     private readonly SimulatedProcess _process;
     private readonly SimulatedSubscriber _subscriber;
     private readonly SubscriptionChecker _checker;
-    private readonly Worker _worker;
-    private Registration _registration;
+    private readonly Subscriber _core;
     private Instant _subscribedAt;
     private Instant _timerDueAt = Instant.Never;
 
     public SubscriberInstance(
         SimulatedService service, SimulatedProcess process, SimulatedSubscriber subscriber, SubscriptionChecker checker)
     {
-        (_service, _process, _subscriber, _checker) = (service, process, subscriber, checker);
-        _worker = new Worker(service.LogSettings.Restrict(subscriber.Handler.Rules ?? service.LogSettings.ActorRules), this);
-        _registration = checker.Kind switch
+        _service = service;
+        _process = process;
+        _subscriber = subscriber;
+        _checker = checker;
+        var settings = new SubscriberSettings(Handler.Rules ?? service.LogSettings.ActorRules, service.LogSettings.SubscriberWindow)
         {
-            SubscriptionKind.Plain => new Registration(RegistrationKind.Topic, Key.Topic),
-            SubscriptionKind.Named => new Registration(RegistrationKind.Named, Key.Topic, Key.Name),
-            _ => new Registration(RegistrationKind.Member, Key.Topic, Key.Name),
+            IsShareable = Handler.Handles is not null,
+            OrderBy = Handler.KeyOf is null ? null : content => Handler.KeyOf?.Invoke(PublicationOf(content)),
         };
+        _core = Key.IsGroup ? new GroupMember(Node, Key, settings, this) : new NamedSubscriber(Node, Key, settings, this);
     }
 
     public bool HasBegun { get; private set; }
@@ -38,58 +46,22 @@ internal sealed class SubscriberInstance : IWorkerOutput
 
     private SimulatedHandler Handler => _subscriber.Handler;
 
+    private MessagingNode Node => _process.Components.Node;
+
     public void Subscribe(TimeSpan lookback)
     {
         _subscribedAt = _service.Now;
-        var self = new HostHandle(this);
-        var isForBroadcasts = Key.Topic.Length == 0;
-        if (!isForBroadcasts)
-        {
-            _process.Components.StartTopics();
+        if (Key.Topic.Length > 0)
+            Node.Peer.StartTopics();
 
-            // A named subscription needs no callback, because the log reports its start with SubscriptionBegun.
-            var begun = _checker.Kind == SubscriptionKind.Named
-                ? HostHandle.None
-                : SimulatedApplication.Callback(() => OnBegun(_service.Now));
-            _process.Components.Signal(
-                new AddSubscriber(_registration, self) { Caller = begun, HasOrderingKeys = Handler.KeyOf is not null });
+        if (_checker.Kind == SubscriptionKind.Plain)
+        {
+            Node.TellTopics(topics => topics.Subscribe(new(new Registration(RegistrationKind.Topic, Key.Topic), this), OnBegun));
+            return;
         }
 
-        if (_checker.Kind == SubscriptionKind.Named)
-            _process.Components.Signal(new LogRequest(new StartSubscription(Key, self, _process.LocalNow, lookback)
-            {
-                Window = _service.LogSettings.SubscriberWindow,
-                OrderedBy = Handler.KeyOf is null ? HostHandle.None : self,
-            }));
-        if (_checker.Kind != SubscriptionKind.Plain)
-            _process.Application.Subscribers[Key] = this;
-    }
-
-    public void Handle(SubscriberSignal signal)
-    {
-        switch (signal)
-        {
-            case SubscriptionBegun:
-                OnBegun(_subscribedAt);
-                break;
-            case MessageDelivered delivered:
-                _worker.Add(JobOf(delivered), _process.LocalNow);
-                break;
-            case GapFound found:
-                _worker.Add(new Job(SubscriptionJobs.IdOf(found.Gap), new HostHandle(found.Gap)) { IsNotice = true }, _process.LocalNow);
-                break;
-            case SubscriptionStopping:
-                _worker.Stop();
-                break;
-            case SubscriptionEnded:
-                _worker.Close();
-                break;
-            default:
-                SubscriptionJobs.Apply(signal, _worker, _process.LocalNow);
-                break;
-        }
-
-        RunPendingJobs();
+        _process.Application.Subscribers[Key] = this;
+        _core.Subscribe(_process.LocalNow, lookback, onKnown: static () => { });
     }
 
     public void OnCursorResolved(SubscriptionOrigin origin)
@@ -101,23 +73,75 @@ internal sealed class SubscriberInstance : IWorkerOutput
             _checker.OnRewound();
     }
 
-    /// <summary>Takes a message of a plain subscription.</summary>
-    public void Receive(Publication message) => OnReceived(message, isMarked: false);
-
-    public void Receive(Publication message, OpenTask task)
+    public void OnBegun()
     {
-        _registration = task.Member;
-        if (Handler.CanRead(message, _process))
-        {
-            WithWorker(worker => worker.Add(task.ToJob(new HostHandle(message)), _process.LocalNow));
-            return;
-        }
-
-        _checker.OnRefusedAsUnreadable(_process.History, message);
-        _process.Components.Signal(new SettleTask(task, Outcome.Unreadable));
+        HasBegun = true;
+        _service.WriteTrace(_process.History, $"{_checker.Kind} has begun");
+        _checker.OnBegun(_process.History, _checker.Kind == SubscriptionKind.Named ? _subscribedAt : _service.Now, _service.Now);
     }
 
-    public void Receive(LogGap gap)
+    void IReceiver.Receive(TopicMessage message, ReadObject read) => OnReceived(PublicationOf(read.Content), isMarked: false);
+
+    void IReceiver.Receive(OwnObject own) => OnReceived(PublicationOf(own.Original.Content), isMarked: false);
+
+    Instant ISubscriberHost.Enter() => _process.LocalNow;
+
+    void ISubscriberHost.Exit() => RunPendingJobs();
+
+    ReadObject? ISubscriberHost.Read(TopicMessage message)
+    {
+        var publication = _process.Application.Read(message)!;
+        CheckLength(publication, message.Content.Length);
+        return Handler.CanRead(publication, _process) ? new ReadObject(publication, Sender: null) : null;
+    }
+
+    public bool Handles(object content) => Handler.Handles?.Invoke(PublicationOf(content)) != false;
+
+    ObjectStamp ISubscriberHost.NewStamp() => new(_service.Random.NextBits(), _process.Components.LogTime);
+
+    IDisposable? ISubscriberHost.TraceArrival(TopicMessage message) => null;
+
+    void ISubscriberHost.OnRefused(string reason) => _service.WriteTrace(_process.History, reason);
+
+    void ISubscriberHost.OnClosed() => _service.WriteTrace(_process.History, $"{_checker.Kind} has ended");
+
+    void ISubscriberHost.OnSettled(Job job, Outcome outcome)
+    {
+        if (outcome.Kind == OutcomeKind.Parked)
+            _checker.OnParked(PublicationOf(job));
+        else if (outcome.Kind == OutcomeKind.Unreadable)
+            _checker.OnRefusedAsUnreadable(_process.History, PublicationOf(job));
+        else if (outcome.Kind == OutcomeKind.SingleRunBegins)
+            _checker.OnSingleRun(_process.History, PublicationOf(job), outcome.IsLastAttempt, _service.Now);
+    }
+
+    /// <summary>Ignores the cancellation, to simulate the worst case.</summary>
+    void ISubscriberHost.Cancel(Attempt attempt)
+    {
+    }
+
+    void ISubscriberHost.OnSlotFreed() => _service.WriteTrace(_process.History, $"{_checker.Kind} gives up a hung handler");
+
+    private Publication PublicationOf(Job job) =>
+        job.Unread is { } message ? _process.Application.Read(message)! : PublicationOf(job.Object.Content);
+
+    private Publication PublicationOf(object content)
+    {
+        if (content is not EnvelopeBody broadcast)
+            return (Publication)content;
+
+        var publication = _service.Processes[broadcast.Origin].Application.PublicationOf(broadcast)!;
+        CheckLength(publication, broadcast.Payload.Length);
+        return publication;
+    }
+
+    private void CheckLength(Publication message, int length)
+    {
+        if (length < message.Bytes)
+            _service.RecordViolation("a subscriber gets whole messages", $"{_process.History} gets {message}");
+    }
+
+    private void OnGap(LogGap gap)
     {
         _subscriber.Gaps.Add(gap);
         var publisher = gap.Publisher is { } id ? _service.Processes.GetValueOrDefault(id) : null;
@@ -134,59 +158,6 @@ internal sealed class SubscriberInstance : IWorkerOutput
             _checker.OnGap(_process.History, reported, _service.Now);
     }
 
-    /// <inheritdoc cref="ITopicOutput.KeyOf"/>
-    public object? KeyOf(Publication message) =>
-        Handler.CanRead(message, _process) ? Handler.KeyOf?.Invoke(message) : Key.IsGroup ? QueuedJob.UnknownKey : null;
-
-    public void WithWorker(Action<Worker> change)
-    {
-        change(_worker);
-        RunPendingJobs();
-    }
-
-    void IWorkerOutput.Settle(Job job, Outcome outcome)
-    {
-        if (job.Content.Target is Publication message && outcome.Kind == OutcomeKind.Parked)
-            _checker.OnParked(message);
-        else if (outcome.Kind == OutcomeKind.SingleRunBegins)
-            _checker.OnSingleRun(_process.History, (Publication)job.Content.Target!, outcome.IsLastAttempt, _service.Now);
-        if ((job.Id.Target is OpenTask task ? new SettleTask(task, outcome) : SubscriptionJobs.SignalOf(Key, job, outcome)) is { } signal)
-            _process.Components.Signal(signal);
-    }
-
-    /// <summary>Ignores the cancellation, to simulate the worst case.</summary>
-    void IWorkerOutput.Cancel(Attempt attempt)
-    {
-    }
-
-    void IWorkerOutput.OnSlotFreed() => _service.WriteTrace(_process.History, $"{_checker.Kind} gives up a hung handler");
-
-    void IWorkerOutput.OnCapacityChanged(int capacity)
-    {
-        if (Key.IsGroup)
-            _process.Components.Signal(new SetCapacity(_registration, capacity));
-    }
-
-    private Job JobOf(MessageDelivered delivered)
-    {
-        var body = delivered.Message;
-        var message = _service.Processes[body.Origin].Application.PublicationOf(body)!;
-        if (body.Payload.Length < message.Bytes)
-            _service.RecordViolation("a subscriber gets whole messages", $"{_process.History} gets {message}");
-
-        var gap = new LogGap(body.Origin, body.Sequence, body.Sequence, IsUnreadable: true);
-        return Handler.CanRead(message, _process)
-            ? SubscriptionJobs.Of(delivered, new HostHandle(message), KeyOf(message), _process.LocalNow)
-            : new Job(new HostHandle(delivered.DeliveryNumber), new HostHandle(gap)) { IsNotice = true };
-    }
-
-    private void OnBegun(Instant deliverFrom)
-    {
-        HasBegun = true;
-        _service.WriteTrace(_process.History, $"{_checker.Kind} has begun");
-        _checker.OnBegun(_process.History, deliverFrom, _service.Now);
-    }
-
     private void OnReceived(Publication message, bool isMarked)
     {
         _subscriber.Deliveries.Add((message, isMarked));
@@ -196,28 +167,35 @@ internal sealed class SubscriberInstance : IWorkerOutput
 
     private void RunPendingJobs()
     {
-        while (!_process.HasEnded && _worker.Take(_process.LocalNow) is { } attempt)
+        while (!_process.HasEnded && _core.HasWork && _core.Take(previous: null, _process.LocalNow) is { } attempt)
         {
-            if (attempt.Job.Content.Target is Publication message)
-                Begin(attempt, message);
-            else
-                Receive((LogGap)attempt.Job.Content.Target!);
+            if (attempt.Job.Gap is { } gap)
+                OnGap(gap);
+            else if (_core.TryRead(attempt))
+                Begin(attempt, PublicationOf(attempt.Job));
         }
 
-        if (_worker.NextDeadline >= _timerDueAt)
+        if (_core.NextDeadline >= _timerDueAt)
             return;
 
-        var due = _timerDueAt = _worker.NextDeadline;
-        _process.DoAfter(Instant.Max(due, _process.LocalNow) - _process.LocalNow, () => WithWorker(worker =>
+        var due = _timerDueAt = _core.NextDeadline;
+        _process.DoAfter(Instant.Max(due, _process.LocalNow) - _process.LocalNow, () =>
         {
             _timerDueAt = _timerDueAt == due ? Instant.Never : _timerDueAt;
-            worker.Advance(_process.LocalNow);
-        }));
+            _core.Advance();
+        });
     }
 
     private void Begin(Attempt attempt, Publication message)
     {
-        OnReceived(message, attempt.MayBeRepeated || (attempt.Job.Id.Target as OpenTask)?.MayBeRepeatedAt(_process.LocalNow) == true);
+        if (!Handles(message))
+        {
+            _core.Decline(attempt, new Outcome(OutcomeKind.Unwanted));
+            _core.OnSubscriberMovedOn(attempt);
+            return;
+        }
+
+        OnReceived(message, attempt.MayBeRepeatedAt(_process.LocalNow));
         var reaction = Handler.React(message, attempt.Number);
         if (reaction != default || Handler.Publishes is not null)
             _checker.OnFailedOrSlow(message);
@@ -236,7 +214,7 @@ internal sealed class SubscriberInstance : IWorkerOutput
 
     private void End(Attempt attempt, Publication message, Reaction reaction)
     {
-        _process.DoAfter(reaction.Duration ?? _subscriber.HandlingTime, () => WithWorker(worker =>
+        _process.DoAfter(reaction.Duration ?? _subscriber.HandlingTime, () =>
         {
             _service.WriteTrace(_process.History, $"{_checker.Kind} {reaction.Outcome} {message}");
             switch (reaction.Outcome)
@@ -244,7 +222,7 @@ internal sealed class SubscriberInstance : IWorkerOutput
                 case AttemptOutcome.Confirms:
                     _subscriber.Confirmed.Add(message);
                     _checker.OnConfirmed(_process.History, message, _service.Now);
-                    worker.Confirm(attempt, _process.LocalNow);
+                    _core.Confirm(attempt);
                     break;
                 case AttemptOutcome.EndsProcess:
                     _process.End(isGraceful: false);
@@ -254,14 +232,14 @@ internal sealed class SubscriberInstance : IWorkerOutput
                     End(attempt, message, reaction with { Duration = TimeSpan.FromSeconds(10) });
                     return;
                 case AttemptOutcome.Throws or AttemptOutcome.Hangs:
-                    worker.Fail(attempt, "The handler has thrown.", retryDelay: null, _process.LocalNow);
+                    _core.Fail(attempt, "The handler has thrown.", pause: null);
                     break;
                 case AttemptOutcome.Parks:
-                    worker.Park(attempt, "The handler has parked it.", _process.LocalNow);
+                    _core.Park(attempt, "The handler has parked it.");
                     break;
             }
 
-            worker.OnSubscriberMovedOn(attempt, _process.LocalNow);
-        }));
+            _core.OnSubscriberMovedOn(attempt);
+        });
     }
 }

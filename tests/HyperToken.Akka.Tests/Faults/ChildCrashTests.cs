@@ -73,7 +73,7 @@ public sealed class ChildCrashTests : FaultTestKit
         var self = new Contact(PeerId.Derive(1, 0));
         var lifeCycle = new HyperToken.LifeCycle.PeerLifeCycle(new PeerClock(), Sys.Log);
         var log = new HyperToken.Log.LogHandle(Extension, self, keys: null, settings, cluster: null, lifeCycle);
-        var memory = new PeerMemory(self, settings, new NodeParts(Extension, log)) { LifeCycle = lifeCycle };
+        var memory = new PeerMemory(self, settings, new PeerHost(Extension, log)) { LifeCycle = lifeCycle };
         var blueprint = new PeerBlueprint(
             self, null, [], settings, 1, null, Extension.InProcessNetwork, new PeerClock(), Sys.Materializer(), memory);
         var parent = Sys.ActorOf(Props.Create(() => new DeafParent(blueprint, TestActor)));

@@ -1,7 +1,5 @@
 using Akka.Actor;
 using Akka.TestKit;
-using HyperToken.Components;
-using HyperToken.Messaging.Topics;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Topics;
@@ -131,7 +129,7 @@ public sealed class HyperTokenTopicsTests : TopicsTestKit
             var payload = new Overlay.Topics.TopicMessage("topic", content.Identifier, "", content.ToBinary(text), Sender: "").ToPayload();
             var body = new EnvelopeBody(
                 PeerId.Derive(1, 9), Incarnation: 1, sequence, PublisherAge, Overlay.Topics.TopicMessage.MessageType, payload);
-            topics.Actor.Tell(new ExternalSignal(new BroadcastsReceived([body])));
+            topics.Peer.Node.TellTopics(running => running.OnBroadcasts([body]));
         }
     }
 

@@ -2,7 +2,7 @@ using Akka.Actor;
 using HyperToken.Components;
 using HyperToken.Configuration;
 using HyperToken.Inspection;
-using HyperToken.Messaging.Wiring;
+using HyperToken.Messaging.Topics;
 using HyperToken.Topics;
 
 namespace HyperToken.Tests.Topics;
@@ -93,11 +93,11 @@ public sealed class SelectiveTopicTests() : TopicsTestKit("""hypertoken.topics.s
     [Fact]
     public async Task Subscriptions_should_survive_a_crash_of_the_topics_actor()
     {
-        var misaddressed = new ExternalSignal(new Warning("no signal", "for the topics"));
+        var failing = new Calls<TopicComponent>([_ => throw new InvalidOperationException()]);
         var topics = await StartTopicsAsync(2);
         await topics[1].SubscribeAsync("orders", TestActor);
         foreach (var node in topics)
-            await EventFilter.Exception<ArgumentOutOfRangeException>().ExpectOneAsync(() => Task.Run(() => node.Actor.Tell(misaddressed)));
+            await EventFilter.Exception<InvalidOperationException>().ExpectOneAsync(() => Task.Run(() => node.Actor.Tell(failing)));
 
         await topics[0].PublishAsync("orders", "tea");
         ExpectMsg("tea");

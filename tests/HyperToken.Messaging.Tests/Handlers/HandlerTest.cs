@@ -1,6 +1,5 @@
 using HyperToken.Messaging.Log;
 using HyperToken.Messaging.Tests.Log;
-using HyperToken.Messaging.Wiring;
 using HyperToken.Overlay.Status;
 using HyperToken.Overlay.Wire.Messages;
 using HyperToken.Simulation.Checking;
@@ -61,7 +60,7 @@ public abstract class HandlerTest : ServiceTest
     {
         List<object?> answers = [];
         node.Process.Do(() =>
-            node.Process.Components.Signal(new LogRequest(request with { Caller = new HostHandle((Action<object?>)answers.Add) })));
+            node.Process.Components.Steer(request with { Answer = answers.Add }));
         Run(10);
         return Assert.Single(answers);
     }

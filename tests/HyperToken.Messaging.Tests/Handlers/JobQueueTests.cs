@@ -10,24 +10,24 @@ public sealed class JobQueueTests
     [MemberData(nameof(Seeds))]
     public void The_next_job_should_be_the_oldest_that_neither_pauses_nor_waits_for_an_earlier_one(int seed)
     {
-        var (random, queue, now) = (new Random(seed), new JobQueue<Item>(), new Instant(1));
-        object?[] keys = [null, null, "a", "a", "b", "b", "c", seed % 2 == 0 ? QueuedJob.UnknownKey : "d"];
-        List<Item> unfinished = [];
+        var (random, queue, now) = (new Random(seed), new JobQueue(keepsKeyOrder: true), new Instant(1));
+        object?[] keys = [null, null, "a", "a", "b", "b", "c", seed % 2 == 0 ? KeyQueue.UnknownKey : "d"];
+        List<Job> unfinished = [];
+        HashSet<Job?> taken = [];
         for (var step = 0; step < 2000; step++)
         {
             var some = unfinished.ElementAtOrDefault(random.Next(Math.Min(unfinished.Count, 5)));
             switch (random.Next(6))
             {
                 case 0:
-                    unfinished.Add(new Item { OrderingKey = keys[random.Next(keys.Length)], DeliveryNumber = step });
+                    unfinished.Add(new Job { OrderingKey = keys[random.Next(keys.Length)], Number = step });
                     queue.Add(unfinished[^1]);
                     break;
                 case 1 when some is not null:
                     unfinished.Remove(some);
                     queue.Finish(some);
                     break;
-                case 2 when some is { IsTaken: true }:
-                    some.IsTaken = false;
+                case 2 when some is not null && taken.Remove(some):
                     queue.PutBack(some, now + TimeSpan.FromSeconds(random.Next(4)));
                     break;
                 case 3 when step % 10 == 0:
@@ -35,21 +35,16 @@ public sealed class JobQueueTests
                     break;
                 default:
                     queue.Advance(now += TimeSpan.FromSeconds(1));
-                    var expected = unfinished.Find(
-                        job => !job.IsTaken && job.NotBefore <= now && !unfinished.TakeWhile(each => each != job).Any(job.WaitsFor));
+                    var expected = unfinished.Find(job => !taken.Contains(job) && job.NotBefore <= now
+                        && !unfinished.TakeWhile(each => each != job).Any(earlier => WaitsFor(job, earlier)));
                     Assert.Same(expected, queue.Take(now));
-                    expected?.IsTaken = true;
+                    taken.Add(expected);
                     break;
             }
         }
     }
 
-    private sealed class Item : QueuedJob
-    {
-        public bool IsTaken { get; set; }
-
-        public bool WaitsFor(Item earlier) => OrderingKey == UnknownKey
-            || earlier.OrderingKey == UnknownKey
-            || (OrderingKey is not null && OrderingKey == earlier.OrderingKey);
-    }
+    private static bool WaitsFor(Job job, Job earlier) => job.OrderingKey == KeyQueue.UnknownKey
+        || earlier.OrderingKey == KeyQueue.UnknownKey
+        || (job.OrderingKey is not null && job.OrderingKey == earlier.OrderingKey);
 }

@@ -1,5 +1,4 @@
 using HyperToken.Messaging.Handlers;
-using HyperToken.Messaging.Wiring;
 
 namespace HyperToken.Messaging.Tests.Handlers;
 
@@ -9,7 +8,7 @@ public sealed class WorkerTests : IWorkerOutput
     private readonly Worker _worker;
     private Instant _now = new(1);
 
-    public WorkerTests() => _worker = new Worker(new HandlerRules { MaxUnconfirmed = 64, Timeout = TimeSpan.FromSeconds(3) }, this);
+    public WorkerTests() => _worker = new Worker(new HandlerRules { MaxUnconfirmed = 64, Timeout = TimeSpan.FromSeconds(3) }, isInGroup: false, this);
 
     [Fact]
     public void Behind_a_forwarder_the_time_out_should_count_from_the_last_confirmation_of_an_earlier_message()
@@ -39,7 +38,7 @@ public sealed class WorkerTests : IWorkerOutput
         Assert.Equal([(0, OutcomeKind.Failed)], _outcomes);
     }
 
-    void IWorkerOutput.Settle(Job job, Outcome outcome) => _outcomes.Add(((int)job.Id.Target!, outcome.Kind));
+    void IWorkerOutput.Settle(Job job, Outcome outcome) => _outcomes.Add(((int)job.Number, outcome.Kind));
 
     void IWorkerOutput.Cancel(Attempt attempt)
     {
@@ -55,7 +54,7 @@ public sealed class WorkerTests : IWorkerOutput
 
     private Attempt Forward(int number)
     {
-        _worker.Add(new Job(new HostHandle(number), HostHandle.None), _now);
+        _worker.Add(new Job { Number = number }, _now);
         var attempt = _worker.Take(_now)!;
         _worker.OnSubscriberMovedOn(attempt, _now);
         return attempt;

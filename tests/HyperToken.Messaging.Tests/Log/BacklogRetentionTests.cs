@@ -93,7 +93,7 @@ public sealed class BacklogRetentionTests : OrdersTest
         var passing = Enumerable.Range(1, 4500)
             .Select(index => Envelope.Seal(new EnvelopeBody(PeerId.Derive(7, (ulong)index), 1, Sequence: 1, 0, "event", new byte[10])))
             .Select(each => (new LogEntry(each.Stream, 1, 1, process.Components.LogTime, each.Bytes, IsChunked: false), MessageForm.Whole));
-        process.Do(() => process.Components.Signal(new BroadcastsKept(new LogUpdate([.. passing], []), Waits: [], Bytes: 0)));
+        process.Do(() => process.Components.Node.TellLog(log => log.OnBroadcasts(new LogUpdate([.. passing], []), waits: [])));
         Run(10);
         Start(nodes[2]);
         AssertAllBilled(10);

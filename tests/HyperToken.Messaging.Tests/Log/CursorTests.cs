@@ -167,8 +167,9 @@ public sealed class CursorTests : ServiceTest
     [Fact]
     public void Two_nodes_with_the_same_name_should_both_be_warned()
     {
-        var (other, node, twin) = (Member(), Member(), Member());
+        var (other, node, twin) = (Member(), Member(), Service.AddNode(isMember: true, hasFile: false));
         twin.Name = node.Name;
+        Start(twin);
         Subscribe(node);
         Subscribe(twin);
 

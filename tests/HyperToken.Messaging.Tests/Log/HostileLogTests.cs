@@ -241,7 +241,7 @@ public sealed class HostileLogTests : ServiceTest
             SteeringRequest request = round % 2 == 0
                 ? new RetryOrSkipMessages(name, Id: null, IsRetry: true)
                 : new RewindSubscription(name, TimeSpan.MaxValue);
-            node.Process.DoAfter(TimeSpan.FromSeconds(2), () => node.Process.Components.Signal(new LogRequest(request)));
+            node.Process.DoAfter(TimeSpan.FromSeconds(2), () => node.Process.Components.Steer(request));
             Service.RunFor(TimeSpan.FromSeconds(3));
             Assert.All(nodes, each => Assert.Single(ReportOf(each).Subscriptions));
         }
@@ -260,8 +260,8 @@ public sealed class HostileLogTests : ServiceTest
     {
         var entry = new LogEntry(
             envelope.Stream, envelope.Sequence, envelope.Sequence, node.Process.Components.LogTime, envelope.Bytes, IsChunked: false);
-        node.Process.Do(() => node.Process.Components.StartLog());
-        node.Process.Do(() => node.Process.Components.Signal(new BroadcastsKept(new LogUpdate([(entry, form)], []), Waits: [], Bytes: 0)));
+        node.Process.Do(() => node.Process.Components.Node.Peer.StartLog());
+        node.Process.Do(() => node.Process.Components.Node.TellLog(log => log.OnBroadcasts(new LogUpdate([(entry, form)], []), waits: [])));
     }
 
     private void Distort(IMessage message)

@@ -69,7 +69,7 @@ public abstract class OrdersTest : ServiceTest
     private protected void Steer(ServiceNode node, Func<CursorName, SteeringRequest> request)
     {
         var group = new CursorName { Topic = Orders, Name = SimulatedSubscriber.Name, IsGroup = true };
-        node.Process.Do(() => node.Process.Components.Signal(new LogRequest(request(group))));
+        node.Process.Do(() => node.Process.Components.Steer(request(group)));
         Run(5);
     }
 

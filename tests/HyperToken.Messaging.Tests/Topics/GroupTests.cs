@@ -156,7 +156,7 @@ public sealed class GroupTests
         for (var i = 0; i < deliveries.Length; i++)
         {
             network.Run(3);
-            nodes[0].Do(router => router.Members.Settle(nodes[0].Tasks[i].Task, Outcome.Confirmed));
+            nodes[0].Do(router => router.Members.Settle(nodes[0].Tasks[i].Job.Lease!, Outcome.Confirmed));
         }
 
         Assert.All(deliveries, delivery => Assert.Contains(delivery, nodes[0].Confirmed));
@@ -171,7 +171,7 @@ public sealed class GroupTests
         var kind = parks ? OutcomeKind.Parked : OutcomeKind.Failed;
         var (network, nodes) = StartGroup(1, haveWorkers: false);
         nodes[0].Dispatch("order");
-        nodes[0].Do(router => router.Members.Settle(nodes[0].Tasks[0].Task, new Outcome(kind) { RetryDelay = TimeSpan.FromSeconds(5) }));
+        nodes[0].Do(router => router.Members.Settle(nodes[0].Tasks[0].Job.Lease!, new Outcome(kind) { RetryDelay = TimeSpan.FromSeconds(5) }));
         network.Run(pause - 1);
         Assert.Single(nodes[0].Tasks);
 
@@ -184,20 +184,21 @@ public sealed class GroupTests
     {
         var (network, nodes) = StartGroup(2);
         var delivery = nodes[0].Dispatch("order");
-        nodes[0].Do(router => router.Members.Settle(nodes[0].Tasks[0].Task, new Outcome(OutcomeKind.Failed)));
+        nodes[0].Do(router => router.Members.Settle(nodes[0].Tasks[0].Job.Lease!, new Outcome(OutcomeKind.Failed)));
         network.Run(1);
-        Assert.Equal(1, Assert.Single(nodes[1].Tasks).Task.Failures);
+        Assert.Equal(1, Assert.Single(nodes[1].Tasks).Job.Failures);
 
-        nodes[0].Do(router => router.Members.Settle(nodes[0].Tasks[0].Task, Outcome.Confirmed));
+        nodes[0].Do(router => router.Members.Settle(nodes[0].Tasks[0].Job.Lease!, Outcome.Confirmed));
         network.Run(1);
-        Assert.Equal([nodes[1].Tasks[0].Task], nodes[1].Withdrawn);
+        Assert.Equal([nodes[1].Tasks[0].Job], nodes[1].Withdrawn);
         Assert.Contains(delivery, nodes[0].Confirmed);
     }
 
     private static void Join(RouterNode[] nodes) => Array.ForEach(nodes, node => node.Do(router => router.Register(Member, 1)));
 
     private static void ConfirmAll(RouterNode node) => node.Do(router =>
-        node.Tasks.FindAll(each => !each.Task.IsReported).ForEach(each => router.Members.Settle(each.Task, Outcome.Confirmed)));
+        node.Tasks.FindAll(each => !each.Job.Lease!.IsReported)
+            .ForEach(each => router.Members.Settle(each.Job.Lease!, Outcome.Confirmed)));
 
     private static (RouterNetwork, RouterNode[]) StartGroup(int count, bool haveWorkers = true)
     {

@@ -1,8 +1,8 @@
 using System.Text;
 using HyperToken.Messaging.Handlers;
+using HyperToken.Messaging.Hosting;
 using HyperToken.Messaging.Log;
 using HyperToken.Messaging.Topics;
-using HyperToken.Messaging.Wiring;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Peer;
@@ -93,7 +93,7 @@ internal sealed class RouterNetwork(ulong seed = 1)
 }
 
 /// <summary>Hosts one router, and records what it delivers.</summary>
-internal sealed class RouterNode : IRouterOutput, INodeOutput
+internal sealed class RouterNode : IRouterOutput, ITopicOutput, IComponentHost
 {
     private readonly RouterNetwork _network;
     private readonly TimeSpan _clockLead;
@@ -104,7 +104,7 @@ internal sealed class RouterNode : IRouterOutput, INodeOutput
     public RouterNode(RouterNetwork network, TopicNode self, TimeSpan clockLead)
     {
         (_network, _clockLead) = (network, clockLead);
-        Context = new TopicContext(new Contact(self.Id), self, network.Settings, new LogSettings(), this);
+        Context = new TopicContext(new NodeSetup(new Contact(self.Id), network.Settings, new LogSettings()), self, this, this);
         Router = new TopicRouter(Context, this);
     }
 
@@ -123,11 +123,11 @@ internal sealed class RouterNode : IRouterOutput, INodeOutput
 
     public List<string> Broadcasts { get; } = [];
 
-    public List<NodeSignal> OtherSignals { get; } = [];
+    public List<string> Warnings { get; } = [];
 
-    public List<(string Text, bool IsMarked, OpenTask Task)> Tasks { get; } = [];
+    public List<(string Text, bool IsMarked, Job Job)> Tasks { get; } = [];
 
-    public List<OpenTask> Withdrawn { get; } = [];
+    public List<Job> Withdrawn { get; } = [];
 
     /// <summary>The group whose subscription runs here.</summary>
     public GroupDispatcher? Dispatches { get; private set; }
@@ -167,7 +167,7 @@ internal sealed class RouterNode : IRouterOutput, INodeOutput
     public long Dispatch(string text)
     {
         var message = new EnvelopeBody(Id, 1, 1, 0, TopicMessage.MessageType, PayloadOf(Dispatches!.Key.Topic, text));
-        Do(_ => Dispatches.Handle(new MessageDelivered(++_deliveries, message, MayBeRepeated: false)));
+        Do(_ => Dispatches.Offer(new Job { Number = ++_deliveries, Broadcast = message }));
         return _deliveries;
     }
 
@@ -177,7 +177,7 @@ internal sealed class RouterNode : IRouterOutput, INodeOutput
         _network.Send(this, to, packet);
     }
 
-    void IRouterOutput.Connect(Contact to)
+    public void Connect(Contact to)
     {
     }
 
@@ -187,39 +187,61 @@ internal sealed class RouterNode : IRouterOutput, INodeOutput
 
     void IRouterOutput.Deliver(TopicMessage message, Registration to, bool isForAll) => Received.Add(TextOf(message));
 
-    void IRouterOutput.Deliver(TopicMessage message, OpenTask task) =>
-        Tasks.Add((TextOf(message), task.MayBeRepeatedAt(Context.Now), task));
+    IGroupMember IRouterOutput.MemberOf(Registration member) => new Member(this);
 
-    void IRouterOutput.Withdraw(OpenTask task) => Withdrawn.Add(task);
+    void IComponentHost.Warn(string subject, string message) => Warnings.Add(message);
 
-    void IRouterOutput.BeginSingleRun(OpenTask task) => throw new NotSupportedException("These members ask for none.");
-
-    object? IRouterOutput.KeyOf(EnvelopeBody broadcast, HostHandle member) => null;
-
-    void INodeOutput.Signal(NodeSignal signal)
+    void ITopicOutput.StartSubscription(ConsumerRequest request)
     {
-        switch (signal)
-        {
-            case LogRequest { Request: StartSubscription { Key: var key } }:
-                Assert.DoesNotContain(_network.Nodes, node => node.Dispatches is not null);
-                Dispatches = Router.Groups.Find(key.Topic, key.Name)!;
-                _later.Enqueue(() => Dispatches.Handle(new SubscriptionBegun()));
-                break;
-            case LogRequest { Request: StopSubscriptions }:
-                _later.Enqueue(() =>
-                {
-                    Dispatches!.Handle(new SubscriptionEnded());
-                    Dispatches = null;
-                });
-                break;
-            case DeliverySettled { Outcome.Kind: OutcomeKind.Confirmed } settled:
-                Confirmed.Add(settled.DeliveryNumber);
-                break;
-            default:
-                OtherSignals.Add(signal);
-                break;
-        }
+        Assert.DoesNotContain(_network.Nodes, node => node.Dispatches is not null);
+        Dispatches = Router.Groups.Find(request.Key.Topic, request.Key.Name)!;
+        _later.Enqueue(() => Dispatches.OnBegun(hadCursor: false));
     }
 
+    void ITopicOutput.StopSubscription(SubscriptionKey group) => _later.Enqueue(() =>
+    {
+        Dispatches!.OnEnded(refusal: null);
+        Dispatches = null;
+    });
+
+    void ITopicOutput.Settle(SubscriptionKey group, long number, Outcome outcome)
+    {
+        if (outcome.Kind == OutcomeKind.Confirmed)
+            Confirmed.Add(number);
+    }
+
+    void ITopicOutput.ListRetained(Action<IReadOnlyList<Overlay.Broadcast.Envelope>> onListed) => throw new NotSupportedException();
+
+    void ITopicOutput.ReadPayload(StreamId stream, ulong sequence, Action<ReadOnlyMemory<byte>> onRead) =>
+        throw new NotSupportedException();
+
+    void ITopicOutput.Flush() => throw new NotSupportedException();
+
     private static string TextOf(TopicMessage message) => Encoding.UTF8.GetString(message.Content.Span);
+
+    /// <summary>Only records its jobs. The tests settle them.</summary>
+    private sealed class Member(RouterNode node) : IGroupMember
+    {
+        public SubscriptionKey Key => throw new NotSupportedException();
+
+        public bool HasOrderingKeys => false;
+
+        public void Deliver(Job job)
+        {
+            job.Number = node.Tasks.Count;
+            node.Tasks.Add((TextOf(job.Unread!), node.Context.Now >= job.Lease!.Until, job));
+        }
+
+        public void Withdraw(long number) => node.Withdrawn.Add(node.Tasks[(int)number].Job);
+
+        public object? KeyOf(EnvelopeBody broadcast) => throw new NotSupportedException();
+
+        public void OnSingleRunRecorded(long number) => throw new NotSupportedException();
+
+        public void OnGap(LogGap gap) => throw new NotSupportedException();
+
+        public void Stop() => throw new NotSupportedException();
+
+        public void Close() => throw new NotSupportedException();
+    }
 }

@@ -57,8 +57,8 @@ public sealed class TopicRouterTests
         late.Do(router => router.OnClusterMembers(isRemoved ? ["survivor"] : ["survivor", "killed"]));
         network.RunUntil(() => !late.Router.HasSessionWith(killed.Id));
 
-        Assert.Equal(!isRemoved, late.OtherSignals.Exists(signal => $"{signal}".Contains("has never answered", StringComparison.Ordinal)));
-        Assert.DoesNotContain(late.OtherSignals, signal => $"{signal}".Contains("leaf", StringComparison.Ordinal));
+        Assert.Equal(!isRemoved, late.Warnings.Exists(warning => warning.Contains("has never answered", StringComparison.Ordinal)));
+        Assert.DoesNotContain(late.Warnings, warning => warning.Contains("leaf", StringComparison.Ordinal));
     }
 
     [Theory]

@@ -1,8 +1,9 @@
 using Akka.Actor;
 using HyperToken.Handlers;
+using HyperToken.Messaging;
 using HyperToken.Messaging.Handlers;
 using HyperToken.Messaging.Log;
-using HyperToken.Messaging.Topics;
+using HyperToken.Messaging.Subscribers;
 using HyperToken.Overlay.Broadcast;
 
 namespace HyperToken.Peers;
@@ -55,19 +56,15 @@ internal sealed class PeerSubscriptions(HyperTokenPeer peer, PeerRequester reque
         var rules = new HandlerRules { Backoff = TimeSpan.FromMilliseconds(100), MaxBackoff = peer.Log.Settings.ConfirmTimeout };
         var setup = new SubscriberSetup(rules, peer.Log.Settings.SubscriberWindow) { Start = start, IsStrictlyOrdered = true };
         // A subscription to the peer's broadcasts has no topic.
-        var subscriber = new NamedSubscriber(peer, topics: null, new SubscriptionKey(Topic: "", name), setup);
+        var subscriber = new SubscriberHost(peer, topics: null, new SubscriptionKey(Topic: "", name), setup);
         return new HandlerRunner(subscriber, TypedHandler.Of<EnvelopeBody>((message, _) => handler(message), onGap)).StartAsync();
     }
 
-    /// <summary>Stops all groups and named subscriptions gracefully, while the links can still carry their cursors.</summary>
-    public Task StopAllAsync() => Task.WhenAll(
-        peer.Memory.Topics is { } topics
-            ? requester.AskUnlessStoppedAsync(topics.Actor, new LeaveGroups(), peer.Log.Settings.StopTimeout)
-            : Task.CompletedTask,
-        peer.Log.IsStarted ? StopAsync(new StopSubscriptions(Key: null)) : Task.CompletedTask);
+    /// <inheritdoc cref="MessagingNode.StopSubscriptions"/>
+    public Task StopAllAsync() => requester.CallUnlessStoppedAsync(peer.Node.StopSubscriptions, peer.Log.Settings.StopTimeout);
 
-    public Task StopAsync(StopSubscriptions which) =>
-        requester.AskUnlessStoppedAsync(peer.Actor, new LogRequest(which), peer.Log.Settings.StopTimeout);
+    public Task StopAsync(SubscriptionKey key) => requester.CallUnlessStoppedAsync(
+        onStopped => peer.Node.TellLogThroughPeer(log => log.Subscriptions.Stop(key, onStopped)), peer.Log.Settings.StopTimeout);
 
     private BacklogLimit LimitFor(string subscriber) =>
         new(peer.Settings.SubscriberBacklogBytes, subscriber, peer.Extension.LimitLog, peer.Memory.Subscribers.CountDropped);

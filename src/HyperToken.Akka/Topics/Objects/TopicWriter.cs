@@ -19,8 +19,8 @@ internal sealed class TopicWriter(ExtendedActorSystem system)
     /// <summary>Whether <see cref="FastJson"/> also serves the topics that are not durable.</summary>
     public bool UsesFastJson { get; init; }
 
-    /// <summary>Returns a message's id and time of publication, or new ones if its publisher runs a release that sends none.</summary>
-    public ObjectStamp StampOf(TopicMessage message) => message.Stamp.Id == 0 ? NextStamp() : message.Stamp;
+    public ObjectStamp NextStamp() =>
+        new(Interlocked.Increment(ref _lastId), Overlay.Instant.Zero + (_clock.WallClock.GetUtcNow() - DateTimeOffset.UnixEpoch));
 
     /// <summary>Returns the payload. It includes the current span's context if tracing is on.</summary>
     public byte[] Write(
@@ -29,7 +29,9 @@ internal sealed class TopicWriter(ExtendedActorSystem system)
         ArgumentException.ThrowIfNullOrEmpty(topic);
         ArgumentNullException.ThrowIfNull(message);
         var span = MessageTraces.IsEnabled && Activity.Current is { IdFormat: ActivityIdFormat.W3C } current ? current : null;
-        var (stamp, metadata, serializer) = (NextStamp(), ObjectMetadata.Write(options, span), _selector.For(message));
+        var stamp = NextStamp();
+        var metadata = ObjectMetadata.Write(options, span);
+        var serializer = _selector.For(message);
         var json = ExactJson.For(serializer, system, ref _json);
         using var output = json is not null && (isDurable || UsesFastJson) ? JsonOutput.Rent() : null;
         var isFast = output is not null && json!.Fast.TryWrite(message, output);
@@ -61,7 +63,4 @@ internal sealed class TopicWriter(ExtendedActorSystem system)
 
     private string PathOf(IActorRef? sender) =>
         sender is null || sender.IsNobody() ? "" : Serialization.WithTransport(system, sender, Serialization.SerializedActorPath);
-
-    private ObjectStamp NextStamp() =>
-        new(Interlocked.Increment(ref _lastId), Overlay.Instant.Zero + (_clock.WallClock.GetUtcNow() - DateTimeOffset.UnixEpoch));
 }

@@ -104,13 +104,16 @@ internal sealed class DurableMembers(LogContext context, LogPartners partners, L
         }
 
         Array.ForEach(Listed, member => member.IsListed = true);
-        (Count, ResponsiveCount) = (1 + addresses.Count - Outdated.Length, 1 + Listed.Count(member => member.IsResponsive));
+        Count = 1 + addresses.Count - Outdated.Length;
+        ResponsiveCount = 1 + Listed.Count(member => member.IsResponsive);
         MaxPayloadBytes = Listed.Min(member => member.Profile?.MaxPayload) ?? int.MaxValue;
         _joinedAt = partners.HasJoined ? Instant.Min(_joinedAt, context.Now) : Instant.Never;
 
-        var (wasKnown, before) = (IsKnown, _view);
+        var wasKnown = IsKnown;
+        var before = _view;
         IsKnown |= partners.HasJoined && (ResponsiveCount == Count || context.Now > _joinedAt + LogRequests.Timeout);
-        (_view, IsStale) = ([.. Listed.Select(member => (member, member.Profile, member.IsResponsive))], false);
+        _view = [.. Listed.Select(member => (member, member.Profile, member.IsResponsive))];
+        IsStale = false;
         return IsKnown != wasKnown || !before.SequenceEqual(_view);
     }
 
@@ -124,7 +127,7 @@ internal sealed class DurableMembers(LogContext context, LogPartners partners, L
         {
             foreach (var node in partners.UnlinkedMembers)
             {
-                context.Signal(new ConnectToMember(node));
+                context.Host.ConnectToMember(node);
                 _dialAt = context.Now + GreetingInterval;
             }
         }
@@ -139,7 +142,8 @@ internal sealed class DurableMembers(LogContext context, LogPartners partners, L
 
     private void Greet(DurableMember member, MemberProfile own)
     {
-        var (sentAt, wasResponsive) = (context.Now, member.IsResponsive);
+        var sentAt = context.Now;
+        var wasResponsive = member.IsResponsive;
         var greeting = new Greeting { Epoch = member.OwnEpoch, Profile = member.SentProfile == own ? null : own };
         member.GreetedAt = Instant.Never;
         requests.Ask(member.Peer, new LogMessage { MemberGreeting = greeting }, answer =>

@@ -10,7 +10,7 @@ namespace HyperToken.Messaging.Log;
 /// <summary>Compares the members' declarations, makes a topic durable once all have declared it, and chooses its replicas.</summary>
 internal sealed class DurablePlacement(LogContext context, StreamCatalog catalog, DurableMembers members, DurableStorage storage)
 {
-    private readonly Dictionary<DurableTopic, bool> _signalledRoles = [];
+    private readonly Dictionary<DurableTopic, bool> _reportedRoles = [];
     private readonly Dictionary<DurableTopic, DurableTopicReport> _reports = [];
     private MemberProfile _profile = new();
     private bool _hasSeenFiles;
@@ -33,7 +33,8 @@ internal sealed class DurablePlacement(LogContext context, StreamCatalog catalog
     {
         var hasChanged = members.Refresh();
         var sizes = (members.Count, members.Outdated.Length, catalog.DurableTopics.Count(topic => topic.IsActive));
-        (hasChanged, _placedFor) = (hasChanged || sizes != _placedFor, sizes);
+        hasChanged = hasChanged || sizes != _placedFor;
+        _placedFor = sizes;
         if (hasChanged)
             Activate();
 
@@ -49,7 +50,11 @@ internal sealed class DurablePlacement(LogContext context, StreamCatalog catalog
             Topics = { catalog.DurableTopics.Where(IsInUse).Take(LogFrame.MaxDurableTopics).Select(Describe) },
         };
         if (!profile.Equals(_profile))
-            (_profile, hasChanged) = (profile, true);
+        {
+            _profile = profile;
+            hasChanged = true;
+        }
+
         foreach (var topic in hasChanged ? catalog.DurableTopics : [])
         {
             SetBudget(topic);
@@ -114,7 +119,8 @@ internal sealed class DurablePlacement(LogContext context, StreamCatalog catalog
     /// <summary>A budget that is meant for files must not fill the memory of a node that stands in for one.</summary>
     private void SetBudget(DurableTopic topic)
     {
-        var (declared, memory) = (topic.Declaration.KeepBytes, (long)context.PeerSettings.Broadcast.Repair.MaxBytes);
+        var declared = topic.Declaration.KeepBytes;
+        var memory = (long)context.PeerSettings.Broadcast.Repair.MaxBytes;
         topic.IsBesideFiles = !storage.IsFile && members.Listed.Any(member => member.Profile?.HasFile == true);
         _hasSeenFiles |= topic.IsBesideFiles;
         topic.KeepBytes = storage.IsFile ? declared ?? context.Settings.KeepBytes
@@ -144,8 +150,8 @@ internal sealed class DurablePlacement(LogContext context, StreamCatalog catalog
         var regular = Choose(candidates);
         var replicas = regular.All(IsAvailable) ? regular : Choose([.. candidates.Where(IsAvailable)]);
 
-        if (!_signalledRoles.TryGetValue(topic, out var wasRegular) || wasRegular != regular.Contains(null))
-            context.Signal(new DurableRoleChanged(topic.Declaration, _signalledRoles[topic] = regular.Contains(null)));
+        if (!_reportedRoles.TryGetValue(topic, out var wasRegular) || wasRegular != regular.Contains(null))
+            context.Output.OnDurableRoleChanged(topic.Declaration, _reportedRoles[topic] = regular.Contains(null));
 
         DurableMember[] others = [.. replicas.OfType<DurableMember>()];
         topic.IsRegularReplica = regular.Contains(null);
@@ -158,7 +164,9 @@ internal sealed class DurablePlacement(LogContext context, StreamCatalog catalog
 
         foreach (var stream in topic.Streams.Where(each => replicas.Contains(null) ? !topic.IsReplica : !each.Held.IsEmpty))
             topic.Announce(stream);
-        (topic.IsReplica, topic.OtherReplicas, topic.ReplicasSince) = (replicas.Contains(null), others, context.Now);
+        topic.IsReplica = replicas.Contains(null);
+        topic.OtherReplicas = others;
+        topic.ReplicasSince = context.Now;
 
         bool IsAvailable(DurableMember? member) => member?.IsResponsive != false && !ProfileOf(member)!.IsFailing;
 

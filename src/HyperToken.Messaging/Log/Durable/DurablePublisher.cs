@@ -1,4 +1,4 @@
-using HyperToken.Messaging.Wiring;
+using HyperToken.Messaging.Payloads;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Broadcast.Packs;
 using HyperToken.Overlay.Keepers;
@@ -32,7 +32,7 @@ internal sealed class DurablePublisher(
     /// </summary>
     private static readonly TimeSpan PauseAfterBroadcasts = TimeSpan.FromSeconds(1);
 
-    private readonly Queue<HostHandle> _declined = [];
+    private readonly Queue<IDurableCall> _declined = [];
     private readonly Queue<Call> _waiting = [];
     private readonly Queue<Call> _inFlight = [];
     private readonly List<Call> _awaitingFiles = [];
@@ -51,7 +51,7 @@ internal sealed class DurablePublisher(
 
     private int NeededCopies => Math.Clamp(members.Count, topic.Declaration.MinCopies, topic.Declaration.Copies);
 
-    public void Add(PublishDurably request)
+    public void Add(IDurableCall request)
     {
         var call = new Call(request) { Deadline = context.Now + context.Publish.MaxWait };
         var excess = _waiting.Count - context.Publish.MaxWaiting;
@@ -69,7 +69,7 @@ internal sealed class DurablePublisher(
         HasDeclined = true;
         while (_waiting.TryDequeue(out var call))
         {
-            _declined.Enqueue(call.Request.Caller);
+            _declined.Enqueue(call.Request);
             End(call, DurableOutcome.NotDurableYet);
         }
     }
@@ -84,17 +84,18 @@ internal sealed class DurablePublisher(
         if (_waiting.Count == 0 || _inFlight.Count > 0 || FindObstacle() is not null || !context.IsDueElseSchedule(_pausedUntil))
             return;
 
-        var (calls, bytes) = (new List<Call>(), 0L);
+        var calls = new List<Call>();
+        var bytes = 0L;
         while (calls.Count < MaxInFlight && bytes < Math.Min(MaxBytesInFlight, topic.KeepBytes / 16)
             && _waiting.TryDequeue(out var call))
         {
-            if (context.IsCancelled(call.Request.Caller))
+            if (call.Request.IsCancelled)
                 End(call, DurableOutcome.Cancelled);
-            else if (call.Request.Payload.Length > members.MaxPayloadBytes)
+            else if (call.Payload.Length > members.MaxPayloadBytes)
                 Refuse(call, $"another member's hypertoken.broadcast.max-payload is only {members.MaxPayloadBytes} bytes");
             else
                 calls.Add(call);
-            bytes += call.HasEnded ? 0 : call.Request.Payload.Length;
+            bytes += call.HasEnded ? 0 : call.Payload.Length;
         }
 
         if (calls.Count == 0)
@@ -143,7 +144,7 @@ internal sealed class DurablePublisher(
     {
         if (_declined.Count > 0)
             _pausedUntil = context.Now + PauseAfterBroadcasts;
-        while (_declined.TryPeek(out var caller) && context.HasResult(caller))
+        while (_declined.TryPeek(out var caller) && caller.HasResult)
             _declined.Dequeue();
     }
 
@@ -177,9 +178,13 @@ internal sealed class DurablePublisher(
 
     private DurableStream BeginStream()
     {
-        (_incarnation, _numbered) = (Placement.RankOf(topic.Name, context.ClusterAddress) ^ (ulong)context.Now.Micros, 0);
+        _incarnation = Placement.RankOf(topic.Name, context.ClusterAddress) ^ (ulong)context.Now.Micros;
+        _numbered = 0;
         _stream = catalog.GetDurable(StreamId.Of(context.Self.Id, _incarnation), topic.Name);
-        (_stream.Publisher, _stream.IsOwn, _stream.FirstAt, _stream.GrewAt) = (context.Self.Id, true, context.Now, context.Now);
+        _stream.Publisher = context.Self.Id;
+        _stream.IsOwn = true;
+        _stream.FirstAt = context.Now;
+        _stream.GrewAt = context.Now;
         foreach (var member in members.All)
             member.CopyOf(topic).Appends = new AppendProgress();
         return _stream;
@@ -187,17 +192,20 @@ internal sealed class DurablePublisher(
 
     private IEnumerable<EnvelopeBody[]> PacksOf(List<Call> calls)
     {
-        var (pack, bytes, uptime) = (new List<EnvelopeBody>(), 0, context.Now.Micros - context.StartedAt.Micros);
+        var pack = new List<EnvelopeBody>();
+        var bytes = 0;
+        var uptime = context.Now.Micros - context.StartedAt.Micros;
         foreach (var (index, call) in calls.Index())
         {
             call.Number = _numbered + 1 + (ulong)index;
             var message =
-                new EnvelopeBody(context.Self.Id, _incarnation, call.Number, uptime, InternalMessageTypes.Topic, call.Request.Payload);
+                new EnvelopeBody(context.Self.Id, _incarnation, call.Number, uptime, InternalMessageTypes.Topic, call.Payload);
             var length = PackCodec.LengthOf(message, previous: null);
             if (pack.Count > 0 && (pack.Count == Pack.MaxMessages || bytes + length > Pack.MaxBytes || !Pack.MayFollow(message, pack[^1])))
             {
                 yield return [.. pack];
-                (pack, bytes) = ([], 0);
+                pack = [];
+                bytes = 0;
             }
 
             pack.Add(message);
@@ -218,7 +226,7 @@ internal sealed class DurablePublisher(
         foreach (var call in calls)
         {
             call.Deadline = context.Now + (call.Request.InFiles?.Limit ?? CopyTimeout);
-            topic.UnacceptedBytes += call.Request.Payload.Length;
+            topic.UnacceptedBytes += call.Payload.Length;
             _inFlight.Enqueue(call);
         }
 
@@ -245,11 +253,11 @@ internal sealed class DurablePublisher(
         if (!storage.IsFile && topic.HasOtherReplicaWithFile)
             last = Math.Min(last, ahead.Where(each => each.HasFile).Select(each => each.Appends.Kept.Last).DefaultIfEmpty().Max());
 
-        var accepted = new List<PublishDurably>();
+        var accepted = new List<OwnObject>();
         while (_inFlight.TryPeek(out var call) && call.Number <= last)
         {
-            accepted.Add(_inFlight.Dequeue().Request);
-            topic.UnacceptedBytes -= call.Request.Payload.Length;
+            accepted.Add(_inFlight.Dequeue().Request.Object);
+            topic.UnacceptedBytes -= call.Payload.Length;
             _awaitingFiles.Add(call);
         }
 
@@ -259,7 +267,7 @@ internal sealed class DurablePublisher(
             _stream!.Arrivals.Add((ulong)accepted.Count, context.Now);
             catalog.Extend(_stream, new TimestampedSequence(last, context.Now), context.Now + context.Settings.RememberStreamsFor);
             topic.Announce(_stream);
-            context.Signal(new DurableObjectsAccepted(accepted));
+            context.Output.OnAccepted(accepted);
         }
 
         foreach (var call in _awaitingFiles.Where(each => each.Request.InFiles is not var (copies, _) || FilesWith(each.Number) >= copies))
@@ -276,13 +284,15 @@ internal sealed class DurablePublisher(
     private void End(Call call, DurableOutcome outcome, string reason = "")
     {
         if (!call.HasEnded)
-            context.Signal(new DurablePublishEnded(call.Request, outcome, reason));
+            context.Host.OnPublishEnded(call.Request, outcome, reason);
         call.HasEnded = true;
     }
 
-    private sealed class Call(PublishDurably request)
+    private sealed class Call(IDurableCall request)
     {
-        public PublishDurably Request => request;
+        public IDurableCall Request => request;
+
+        public ReadOnlyMemory<byte> Payload { get; } = request.Object.Payload;
 
         public ulong Number { get; set; }
 

@@ -36,7 +36,12 @@ internal sealed class DurableTopics
         LogContext context, StreamCatalog catalog, LocalLog local, DurableStorage storage, KeptCursors cursors, LogPartners partners,
         LogRequests requests, PageFetcher pages)
     {
-        (_context, _catalog, _storage, _cursors, _partners, _requests) = (context, catalog, storage, cursors, partners, requests);
+        _context = context;
+        _catalog = catalog;
+        _storage = storage;
+        _cursors = cursors;
+        _partners = partners;
+        _requests = requests;
         Members = new DurableMembers(context, partners, requests);
         Fetcher = new DurableFetcher(context, Members, pages);
         pages.Lacking = Fetcher.OnLacking;
@@ -67,7 +72,7 @@ internal sealed class DurableTopics
     /// <summary>Whether this process has never broadcast a topic that it declares, and never will.</summary>
     public bool BroadcastsNone => _publishers.Values.All(each => each is { Topic.IsActive: true, HasDeclined: false });
 
-    public void Publish(PublishDurably request) => _publishers[request.Declaration.Name].Add(request);
+    public void Publish(IDurableCall request) => _publishers[request.Declaration.Name].Add(request);
 
     /// <param name="isDraining">Whether this node hands its messages to the members that stay.</param>
     /// <param name="isLeaving">Whether it does so for the last time, and is no replica even if publishers need one.</param>
@@ -218,7 +223,8 @@ internal sealed class DurableTopics
     {
         if (topic.IsRead == _subscribedTopics.Any(topic.Declaration.IsReadBy))
             return;
-        (topic.IsRead, topic.NeedsReview) = (!topic.IsRead, true);
+        topic.IsRead = !topic.IsRead;
+        topic.NeedsReview = true;
 
         // A member that has not heard of a short break has never stopped listing.
         foreach (var copy in Members.All.Select(member => member.CopyOf(topic)).Where(each => each.Sent.Role is { IsReading: false }))

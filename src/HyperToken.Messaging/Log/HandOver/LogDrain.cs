@@ -72,7 +72,7 @@ internal sealed class LogDrain(
             return;
 
         _isHandedOver = true;
-        context.Signal(new LogHandedOver());
+        context.Output.OnHandedOver();
     }
 
     public Holding[] Measure() => [durable.Measure(), MeasureCursors()];
@@ -104,7 +104,7 @@ internal sealed class LogDrain(
         var holdings = Measure();
         _reportAt = context.Now + ReportInterval;
         if (!holdings.SequenceEqual(_reported))
-            context.Signal(new HoldingsChanged(holdings));
+            context.Host.OnHoldingsChanged(holdings);
         _reported = holdings;
     }
 

@@ -1,6 +1,6 @@
 using System.Security.Cryptography;
 using System.Text;
-using HyperToken.Messaging.Wiring;
+using HyperToken.Messaging.Hosting;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Wire;
 
@@ -36,7 +36,7 @@ internal sealed class LogPartners(LogContext context)
     public bool IsStale { get; set; } = true;
 
     /// <summary>Whether this node has become a member of its cluster.</summary>
-    public bool HasJoined => _members is not null;
+    public bool HasJoined => context.Members.Cluster is not null;
 
     /// <summary>Whether a member that should be a partner has no link.</summary>
     public bool LacksMembers => _unlinked.Length > 0;
@@ -82,51 +82,62 @@ internal sealed class LogPartners(LogContext context)
     /// <summary>Whether this log may query a peer and trust its responses.</summary>
     public bool Trusts(LogPeer peer) => peer.SupportsLog && (!context.IsClusterMember || !peer.IsLinked || peer.ClusterAddress is not null);
 
-    /// <param name="contact">The other side.</param>
-    /// <param name="clusterAddress">Its address in the cluster if the link proves that it is a member, otherwise null.</param>
-    /// <param name="abilities">The frames that it accepts.</param>
-    public void OnLinkOpened(Contact contact, string? clusterAddress, LinkAbilities abilities)
+    public void OnLinkOpened(Neighbour neighbour)
     {
         // A lookup that ran without any link found no peers, so repeat it.
         if (!KnownPeers.Any(each => each.IsLinked))
-            (_directory, _lookUpAt) = (null, Instant.Zero);
+        {
+            _directory = null;
+            _lookUpAt = Instant.Zero;
+        }
 
-        var peer = GetOrAdd(contact);
-        (peer.Contact, peer.ClusterAddress, peer.Abilities, peer.IsLinked, peer.SilentSince) =
-            (contact, clusterAddress, abilities, true, Instant.Never);
-        (peer.HasListedStreams, peer.NextListingAt, IsStale) = (false, Instant.Zero, true);
-        _members?.FirstOrDefault(member => member.Node == clusterAddress)?.HasNoPeerUntil = Instant.Zero;
+        var peer = GetOrAdd(neighbour.Contact);
+        peer.LatestLink = neighbour;
+        peer.IsLinked = true;
+        peer.SilentSince = Instant.Never;
+        peer.HasListedStreams = false;
+        peer.NextListingAt = Instant.Zero;
+        IsStale = true;
+        _members?.FirstOrDefault(member => member.Node == neighbour.ClusterAddress)?.HasNoPeerUntil = Instant.Zero;
     }
 
     public void OnLinkClosed(PeerId id)
     {
         if (Find(id) is { } peer)
-            (peer.IsLinked, peer.SilentSince, IsStale) = (false, Instant.Min(peer.SilentSince, context.Now), true);
+        {
+            peer.IsLinked = false;
+            peer.SilentSince = Instant.Min(peer.SilentSince, context.Now);
+            IsStale = true;
+        }
     }
 
-    /// <summary>Sets the other members of the cluster, reachable or not. Call it only while this node is a member itself.</summary>
-    public void OnMembers(IEnumerable<string> nodes)
+    /// <summary>Ranks the members of the cluster after they have changed.</summary>
+    public void OnClusterChanged()
     {
         // Rendezvous hashing: this node ranks the members in the same order after every restart.
         var known = (_members ?? []).ToDictionary(member => member.Node);
-        var members = nodes.Distinct().Select(node =>
+        var members = context.Members.Cluster!.Distinct().Select(node =>
             known.GetValueOrDefault(node) ?? new Member(node, HashOf($"{context.Settings.NodeName}\n{node}"), DirectoryRankOf(node)));
-        (_members, IsStale) = ([.. members.OrderBy(member => member.KeeperRank)], true);
+        _members = [.. members.OrderBy(member => member.KeeperRank)];
+        IsStale = true;
     }
 
     /// <summary>Records that a member runs no peer.</summary>
     public void OnMemberHasNoPeer(string node)
     {
         if (_members?.FirstOrDefault(each => each.Node == node) is { } member)
-            (member.HasNoPeerUntil, member.WantedSince, IsStale) = (context.Now + LookUpInterval, Instant.Never, true);
+        {
+            member.HasNoPeerUntil = context.Now + LookUpInterval;
+            member.WantedSince = Instant.Never;
+            IsStale = true;
+        }
     }
 
-    public void OnDirectoryFound(IEnumerable<Contact> closest) =>
-        (_directory, IsStale) = (
-            [.. closest.Where(contact => contact.Id != context.Self.Id && Find(contact.Id)?.SupportsLog != false)
-                .Take(DirectorySize)
-                .Select(GetOrAdd)],
-            true);
+    public void OnDirectoryFound(IEnumerable<Contact> closest)
+    {
+        _directory = [.. closest.Where(contact => contact.Id != context.Self.Id && Find(contact.Id)?.SupportsLog != false) .Take(DirectorySize) .Select(GetOrAdd)];
+        IsStale = true;
+    }
 
     /// <summary>Records a peer that has a file, according to a partner.</summary>
     public void OnReferral(Contact contact)
@@ -136,7 +147,10 @@ internal sealed class LogPartners(LogContext context)
             || KnownPeers.Count(peer => peer.HasFile) >= 2 * LogFrame.MaxPeersWithFile)
             return;
         if (Find(contact.Id) is not null || (contact.IsDialable && (!context.Self.IsSigned || contact.Verify())))
-            (GetOrAdd(contact).HasFile, IsStale) = (true, true);
+        {
+            GetOrAdd(contact).HasFile = true;
+            IsStale = true;
+        }
     }
 
     /// <summary>
@@ -168,12 +182,12 @@ internal sealed class LogPartners(LogContext context)
 
         foreach (var peer in All.Where(each =>
             each is { IsLinked: false, ClusterAddress: null, Contact.IsDialable: true } && (dialsAgain || !before.Contains(each))))
-            context.Signal(new Connect(peer.Contact));
+            context.Output.Connect(peer.Contact);
 
         foreach (var member in _unlinked.Where(each => dialsAgain || each.WantedSince == Instant.Never))
         {
             member.WantedSince = Instant.Min(member.WantedSince, context.Now);
-            context.Signal(new ConnectToMember(member.Node));
+            context.Host.ConnectToMember(member.Node);
         }
     }
 
@@ -184,7 +198,7 @@ internal sealed class LogPartners(LogContext context)
         if (context.Now >= _lookUpAt)
         {
             _lookUpAt = context.Now + LookUpInterval;
-            context.Signal(new FindDirectory(DirectoryId));
+            context.Host.FindDirectory(DirectoryId);
         }
 
         return KnownPeers.Where(peer => peer.IsLinked && Trusts(peer)).Take(NeighbourCount).Union((_directory ?? []).Where(Trusts));
@@ -195,7 +209,10 @@ internal sealed class LogPartners(LogContext context)
         // The link to a node's previous process may still be open, so use the latest link.
         var linked = KnownPeers.Where(peer => peer.IsLinked).ToLookup(peer => peer.ClusterAddress);
         foreach (var member in (_members ?? []).Where(each => linked.Contains(each.Node)))
-            (member.WantedSince, member.HasNoPeerUntil) = (Instant.Never, Instant.Zero);
+        {
+            member.WantedSince = Instant.Never;
+            member.HasNoPeerUntil = Instant.Zero;
+        }
 
         var eligible =
             (_members ?? []).Where(member => linked[member.Node].LastOrDefault()?.SupportsLog ?? context.Now >= member.HasNoPeerUntil)
@@ -221,15 +238,18 @@ internal sealed class LogPeer(Contact contact)
 {
     public const int MaxPageHalvings = 5;
 
-    public Contact Contact { get; set; } = contact;
+    /// <summary>Its entry in the <see cref="MemberTable"/>, or the last one that it had. Null if it never had a link.</summary>
+    public Neighbour? LatestLink { get; set; }
+
+    public Contact Contact => LatestLink?.Contact ?? contact;
 
     /// <summary>Its address in this node's cluster, or null if it is not a member.</summary>
-    public string? ClusterAddress { get; set; }
+    public string? ClusterAddress => LatestLink?.ClusterAddress;
 
     public bool IsLinked { get; set; }
 
     /// <summary>The protocol extensions that the peer accepts. Support for logs is assumed until a link shows otherwise.</summary>
-    public LinkAbilities Abilities { get; set; } = LinkAbilities.Log;
+    public LinkAbilities Abilities => LatestLink?.Abilities ?? LinkAbilities.Log;
 
     public bool SupportsLog => Abilities.HasFlag(LinkAbilities.Log);
 

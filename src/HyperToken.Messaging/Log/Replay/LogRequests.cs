@@ -1,3 +1,4 @@
+using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Wire;
 using HyperToken.Overlay.Wire.Messages;
 
@@ -53,6 +54,12 @@ internal sealed class LogRequests(LogContext context)
         if ((message.KeepCursor ?? message.Kept?.Cursor)?.CalculateSize() > context.PeerSettings.Broadcast.MaxFramePayloadBytes)
             context.Warn(nameof(Send), "hypertoken.max-frame takes effect: a cursor is too long to be sent to other members");
         else if (to.SupportsLog)
-            context.Signal(new SendLogFrame(to.Contact.Id, new LogFrame(message)));
+            Send(to.Contact.Id, new LogFrame(message));
+    }
+
+    private void Send(PeerId to, LogFrame frame)
+    {
+        if (!context.Members.TrySend(to, frame))
+            context.Output.Send(to, frame);
     }
 }

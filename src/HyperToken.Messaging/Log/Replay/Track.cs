@@ -65,7 +65,7 @@ internal sealed class Track(LogStream stream)
     /// </summary>
     public TimestampedSequence FirstLack { get; set; }
 
-    /// <summary>The messages that the reader has passed over for now. See <see cref="BlockedKeys"/>.</summary>
+    /// <summary>The messages that the reader has passed over for now. See <see cref="DeferredMessages"/>.</summary>
     public RangeSet Deferred { get; set; } = new();
 
     /// <summary>The deferred messages that no subscriber has seen, although the <see cref="Lease"/> covers them.</summary>
@@ -122,7 +122,9 @@ internal sealed class Track(LogStream stream)
 
     public void Seek(Position position)
     {
-        (Position, Hole, LastSearchState) = (position, null, default);
+        Position = position;
+        Hole = null;
+        LastSearchState = default;
         ReadAhead.Clear();
     }
 }

@@ -1,4 +1,3 @@
-using HyperToken.Messaging.Wiring;
 using HyperToken.Overlay.Status;
 using HyperToken.Overlay.Topics;
 using HyperToken.Overlay.Wire.Messages;
@@ -25,7 +24,7 @@ internal sealed class SubscriptionSteering(
     public void Handle(SteeringRequest request) => survey.Begin(result =>
     {
         if (request is not SubscriptionRequest { Name: var name } about)
-            context.Answer(request.Caller, result);
+            request.Answer(result);
         else if (result.Subscriptions.FirstOrDefault(each => each.Info.Name.Equals(name)) is { } found)
             CarryOut(about, found);
         else
@@ -49,14 +48,15 @@ internal sealed class SubscriptionSteering(
     private void CarryOut(SubscriptionRequest request, SurveyedSubscription found)
     {
         // RunsHere refers to the node that has described the subscription: source, or this node if found.Source is null.
-        var (info, source) = (found.Info, found.Source is { } id ? partners.Find(id) : null);
+        var info = found.Info;
+        var source = found.Source is { } id ? partners.Find(id) : null;
         switch (request)
         {
             case var _ when found.Source is not null && source is null:
                 Refuse(request, NoAnswer);
                 break;
             case ListFailedMessages:
-                ReadFailed(request, source, messages => context.Answer(request.Caller, messages));
+                ReadFailed(request, source, request.Answer);
                 break;
             case var _ when info.SeemsToRun:
                 Refuse(request, $"The {info.Name.Describe()} seems to run on a node that is unreachable or runs an earlier version.");
@@ -99,7 +99,7 @@ internal sealed class SubscriptionSteering(
         else
             requests.Ask(source, new LogMessage { Steer = steer }, answer => OnSteered(answer?.Steered));
 
-        void OnSteered(uint? count) => context.Answer(request.Caller, count switch
+        void OnSteered(uint? count) => request.Answer(count switch
         {
             null => new SteeringRefused(NoAnswer),
             0 when steer.HasId =>
@@ -134,9 +134,9 @@ internal sealed class SubscriptionSteering(
             // An earlier release treats a deleted cursor as one that has read nothing, so all messages are marked as possible duplicates.
             MarkUntil = long.MaxValue,
         };
-        keepers.Replace(cursor, [.. survey.Peers], allAccepted => context.Answer(request.Caller, allAccepted ? null : new SteeringRefused(
+        keepers.Replace(cursor, [.. survey.Peers], allAccepted => request.Answer(allAccepted ? null : new SteeringRefused(
             "Not every node has accepted the new cursor. List the subscriptions to check the result, or try again.")));
     }
 
-    private void Refuse(NodeRequest request, string reason) => context.Answer(request.Caller, new SteeringRefused(reason));
+    private static void Refuse(SteeringRequest request, string reason) => request.Answer(new SteeringRefused(reason));
 }

@@ -20,7 +20,7 @@ internal sealed class SubscriptionSurvey(LogContext context, LocalSubscriptions 
     public void Begin(Action<SurveyResult> onDone)
     {
         foreach (var node in partners.UnlinkedMembers)
-            context.Signal(new ConnectToMember(node));
+            context.Host.ConnectToMember(node);
 
         _waiting.Add((context.Now + LogRequests.Timeout, onDone));
     }
@@ -79,7 +79,8 @@ internal sealed class SubscriptionSurvey(LogContext context, LocalSubscriptions 
     private void AskAll(Action<SurveyResult> onDone)
     {
         LogPeer?[] asked = [null, .. Peers];
-        var (found, pendingCount) = (new List<SurveyedSubscription>(), asked.Length);
+        var found = new List<SurveyedSubscription>();
+        var pendingCount = asked.Length;
         var unresponsive = partners.MembersWithPeers.ToHashSet();
         foreach (var peer in asked)
         {

@@ -148,7 +148,7 @@ internal sealed class DiskWaitTracker(LogContext context, StreamCatalog catalog,
         _awaitingCopies.RemoveAll(each => fails(each.Wait));
     }
 
-    private void End(PendingWait wait, Exception? failure) => context.Signal(new DiskWaitEnded(wait.Request, failure));
+    private void End(PendingWait wait, Exception? failure) => context.Output.OnDiskWaitEnded(wait.Request, failure);
 
     private readonly record struct PendingWait(DiskWait Request, Instant Deadline)
     {
@@ -159,3 +159,10 @@ internal sealed class DiskWaitTracker(LogContext context, StreamCatalog catalog,
         public int Copies => Request.Copies;
     }
 }
+
+/// <summary>A publisher's wait for one message.</summary>
+/// <param name="Stream">The message's stream.</param>
+/// <param name="Number">Its sequence number.</param>
+/// <param name="Copies">How many files must have it, the publisher's own included.</param>
+/// <param name="Timeout">The time after which the wait fails, or null.</param>
+internal sealed record DiskWait(StreamId Stream, ulong Number, int Copies, TimeSpan? Timeout);

@@ -36,7 +36,12 @@ internal sealed class NamedSubscription
     public NamedSubscription(
         LogContext context, SubscriptionKey key, ReaderStart start, StreamCatalog catalog, CursorKeepers keepers, LogReaders readers)
     {
-        (_context, Key, _start, _catalog, _keepers, _readers) = (context, key, start, catalog, keepers, readers);
+        _context = context;
+        Key = key;
+        _start = start;
+        _catalog = catalog;
+        _keepers = keepers;
+        _readers = readers;
         var node = key.IsGroup ? "" : context.Settings.NodeName;
         var name = new CursorName { Node = node, Topic = key.Topic, Name = key.Name, IsGroup = key.IsGroup };
         _search = keepers.BeginSearch(name);
@@ -69,16 +74,18 @@ internal sealed class NamedSubscription
     private bool IsDelivering => _subscriber.IsAttached && !IsStopping;
 
     /// <summary>Sets or replaces the subscriber. The new subscriber receives the unconfirmed messages of the previous one.</summary>
-    public void Attach(StartSubscription subscriber)
+    public void Attach(ConsumerRequest subscriber)
     {
-        (_stoppedAt, _isAnnounced, _isDrained) = (Instant.Never, false, false);
+        _stoppedAt = Instant.Never;
+        _isAnnounced = false;
+        _isDrained = false;
         _subscriber.Attach(subscriber);
-        _running?.Keys.Reset();
+        _running?.Deferred.Reset();
     }
 
     public void Settle(long number, Outcome outcome)
     {
-        if (outcome.Kind != OutcomeKind.Deferred || _running?.Keys.TryDeferRecalled(number) != true)
+        if (outcome.Kind != OutcomeKind.Deferred || _running?.Deferred.TryDeferRecalled(number) != true)
             _subscriber.Settle(number, outcome);
     }
 
@@ -94,8 +101,9 @@ internal sealed class NamedSubscription
     /// <summary>Stops delivering, waits for pending confirmations, and saves the cursor.</summary>
     public void Stop()
     {
-        (_stoppedAt, _resolveStartDeadline) = (Instant.Min(_stoppedAt, _context.Now), Instant.Zero);
-        _subscriber.Notify(new SubscriptionStopping());
+        _stoppedAt = Instant.Min(_stoppedAt, _context.Now);
+        _resolveStartDeadline = Instant.Zero;
+        _subscriber.Consumer?.Stop();
     }
 
     /// <summary>Saves the cursor at once, because the log is about to close.</summary>
@@ -152,7 +160,7 @@ internal sealed class NamedSubscription
             : _running.Writer.HasFailed ? SubscriptionState.CursorNotSaved
             : SubscriptionState.Running;
         var stuck = _subscriber.FindStuck();
-        var deferred = _running?.Keys.Count ?? 0;
+        var deferred = _running?.Deferred.Count ?? 0;
         return new SubscriptionReport(
             Key.DisplayTopic, Key.DisplayName, state, (long)behind + _window.FailingCount + deferred, _context.Now - oldest,
             _window.Open.Count, _subscriber.GapCount)
@@ -188,11 +196,11 @@ internal sealed class NamedSubscription
         _resolveStartDeadline = origin != SubscriptionOrigin.Cursor && !IsStopping ? _context.Now + LogRequests.Timeout : Instant.Zero;
         _hadCursor = found is { IsDeleted: false };
         if (!Key.IsTransient)
-            _context.Signal(new CursorResolved(Key, origin));
+            _context.Host.OnCursorResolved(Key, origin);
 
         ReportGapsOf(found, hasUnknownGap);
         var writer = new CursorWriter(_context, _keepers, lineage, reader, _window, _subscriber.Gaps) { IsTransient = Key.IsTransient };
-        return new Running(reader, lineage, writer, new BlockedKeys(_context, reader, _window, _subscriber));
+        return new Running(reader, lineage, writer, new DeferredMessages(_context, reader, _window, _subscriber));
     }
 
     /// <summary>
@@ -230,7 +238,7 @@ internal sealed class NamedSubscription
         if (!running.Lineage.Merge(other))
             return;
 
-        _context.Signal(new CursorResolved(Key, SubscriptionOrigin.LateCursor));
+        _context.Host.OnCursorResolved(Key, SubscriptionOrigin.LateCursor);
         ReportGapsOf(other, hasUnknownGap);
     }
 
@@ -275,7 +283,7 @@ internal sealed class NamedSubscription
     private void Deliver(Running running)
     {
         if (!_isAnnounced)
-            _subscriber.Notify(new SubscriptionBegun { HadCursor = _hadCursor });
+            _subscriber.Consumer?.OnBegun(_hadCursor);
 
         _isAnnounced = true;
         _subscriber.RetryAfterOutage();
@@ -288,9 +296,9 @@ internal sealed class NamedSubscription
         }
 
         Read(running);
-        running.Keys.RecallBlocked();
-        _needsAnotherTurn |= running.Keys.ReleaseFreeKeys();
-        if (running.Keys.IsFull)
+        running.Deferred.RecallBlocked();
+        _needsAnotherTurn |= running.Deferred.ReleaseFreeKeys();
+        if (running.Deferred.IsFull)
         {
             _context.Warn($"deferred {Key}", $"Subscription {Key} stalls, because {_context.MaxDeferred} messages wait behind failed ones "
                 + "with their keys. 'hypertoken subscriptions failed' lists those.");
@@ -299,7 +307,7 @@ internal sealed class NamedSubscription
 
     private void Read(Running running)
     {
-        for (var budget = LogComponent.EntriesPerTurn; _window.HasCapacity && running.Keys.Peek() is var (track, entry); budget--)
+        for (var budget = LogComponent.EntriesPerTurn; _window.HasCapacity && running.Deferred.Peek() is var (track, entry); budget--)
         {
             _needsAnotherTurn |= budget == 0;
             if (budget == 0)
@@ -335,7 +343,7 @@ internal sealed class NamedSubscription
                 var isMarked = (message.Sequence <= lease.UsedUpTo && !track.Unseen.Contains(message.Sequence, message.Sequence))
                     || at < running.Lineage.MarkDuplicatesUntil || (track.Stream is DurableStream && at < running.Reader.ForgottenUntil);
                 var delivery = new Delivery(_context.NextDeliveryNumber(), message, at, track) { IsPossibleDuplicate = isMarked };
-                if (!running.Keys.TryDefer(delivery))
+                if (!running.Deferred.TryDefer(delivery))
                     _subscriber.Deliver(delivery);
 
                 track.AwaitsEnd = true;
@@ -395,5 +403,5 @@ internal sealed class NamedSubscription
             || _context.IsDueElseSchedule(_stoppedAt + (writer is null ? StopTimeoutWithoutCursor : _context.Settings.StopTimeout));
     }
 
-    private sealed record Running(LogReader Reader, CursorLineage Lineage, CursorWriter Writer, BlockedKeys Keys);
+    private sealed record Running(LogReader Reader, CursorLineage Lineage, CursorWriter Writer, DeferredMessages Deferred);
 }

@@ -1,5 +1,4 @@
 using HyperToken.Messaging.Handlers;
-using HyperToken.Messaging.Wiring;
 using HyperToken.Overlay.Status;
 
 namespace HyperToken.Messaging.Log;
@@ -15,14 +14,14 @@ internal sealed class SubscriberChannel(LogContext context, SubscriptionKey key,
 
     private readonly OutageRecovery _recovery = new(context, window);
     private Queue<Delivery> _redeliveries = [];
-    private StartSubscription? _subscriber;
+    private ConsumerRequest? _subscriber;
 
     /// <summary>Whether the previous subscriber may have yet to hand back its messages.</summary>
     private bool _awaitsReturns;
     private Instant _lastProgressAt;
     private bool _isSlowedDown;
 
-    /// <summary>Whether the subscriber needs a <see cref="RetriesOffered"/> after the pending redeliveries.</summary>
+    /// <summary>Whether the subscriber needs <see cref="IConsumer.OnRetriesOffered"/> after the pending redeliveries.</summary>
     private bool _owesRetriesOffered;
 
     public OpenGaps Gaps { get; } = new(context, window);
@@ -35,9 +34,11 @@ internal sealed class SubscriberChannel(LogContext context, SubscriptionKey key,
     /// <summary>The number of failed attempts since the start.</summary>
     public long FailureCount { get; private set; }
 
+    public IConsumer? Consumer => _subscriber?.Consumer;
+
     public bool IsAttached => _subscriber is not null;
 
-    public bool HasOrderingKeys => _subscriber?.OrderedBy.Target is not null;
+    public bool HasOrderingKeys => _subscriber?.KeyOf is not null;
 
     /// <summary>Whether returned messages wait until a save of the cursor extends their <see cref="Lease"/>.</summary>
     public bool HasPendingRedeliveries => _redeliveries.Count > 0;
@@ -60,22 +61,23 @@ internal sealed class SubscriberChannel(LogContext context, SubscriptionKey key,
         return waited >= 2 * timeout ? new StuckMessage(oldest.Stamp.Id, waited) : null;
     }
 
-    public bool IsAttachedTo(HostHandle subscriber) => _subscriber?.Subscriber == subscriber;
+    public object? KeyOf(Delivery delivery) => _subscriber!.KeyOf?.Invoke(delivery.Message);
 
-    public object? KeyOf(Delivery delivery) => context.KeyOf(_subscriber!.OrderedBy, delivery.Message);
-
-    public void Attach(StartSubscription subscriber)
+    public void Attach(ConsumerRequest subscriber)
     {
         Detach();
-        (_subscriber, window.Size, _awaitsReturns, _lastProgressAt) = (subscriber, subscriber.Window, true, context.Now);
+        _subscriber = subscriber;
+        window.Size = subscriber.Window;
+        _awaitsReturns = true;
+        _lastProgressAt = context.Now;
         Gaps.Reset();
         foreach (var gap in Gaps.All)
-            Notify(new GapFound(gap));
+            Consumer?.OnGap(gap);
     }
 
     public void Detach()
     {
-        Notify(new SubscriptionEnded());
+        Consumer?.OnEnded(refusal: null);
         _subscriber = null;
         _redeliveries.Clear();
         ClearCrashRecords();
@@ -84,26 +86,24 @@ internal sealed class SubscriberChannel(LogContext context, SubscriptionKey key,
     public void BeginSingleRuns(Delivery[] deliveries)
     {
         foreach (var delivery in deliveries)
-            Notify(new SingleRunRecorded(delivery.Number));
+            Consumer?.OnSingleRunRecorded(delivery.Number);
     }
 
     /// <summary>A process that was told to stop may end during an attempt, through no fault of the message.</summary>
     public void ClearCrashRecords() => BeginSingleRuns(window.CrashRecords.Clear());
 
-    public void Notify(SubscriberSignal signal)
-    {
-        if (_subscriber is not null)
-            context.Signal(signal.For(key, _subscriber.Subscriber));
-    }
-
     /// <summary>Offers a message that was just read, unless it was parked in an earlier run.</summary>
     public void Deliver(Delivery delivery)
     {
-        var (track, number) = (delivery.Track, delivery.Message.Sequence);
+        var track = delivery.Track;
+        var number = delivery.Message.Sequence;
         track.Unreadable.Remove(number, number);
         track.Unseen.Remove(number, number);
         if (track.RestoredFailures.Remove(number, out var failure))
-            (delivery.Failure, delivery.IsPossibleDuplicate) = (failure, true);
+        {
+            delivery.Failure = failure;
+            delivery.IsPossibleDuplicate = true;
+        }
 
         delivery.WasInFlightAtCrash = number <= track.LeaseAtCrash;
         window.Add(delivery);
@@ -158,7 +158,7 @@ internal sealed class SubscriberChannel(LogContext context, SubscriptionKey key,
         }
 
         if (_owesRetriesOffered)
-            Notify(new RetriesOffered());
+            Consumer?.OnRetriesOffered();
 
         _owesRetriesOffered = false;
         return true;
@@ -232,7 +232,7 @@ internal sealed class SubscriberChannel(LogContext context, SubscriptionKey key,
         var retried = failure.IsParked ? failure with { Attempts = 0, IsParked = false, MayBeOutage = false } : failure;
         window.SetFailure(delivery, retried with { RetryDelay = TimeSpan.Zero });
         if (delivery.IsInFlight)
-            Notify(new RetryRequested(delivery.Number));
+            Consumer?.RetryNow(delivery.Number);
         else if (IsAttached)
             _redeliveries.Enqueue(delivery);
     }
@@ -241,7 +241,7 @@ internal sealed class SubscriberChannel(LogContext context, SubscriptionKey key,
     {
         GapCount++;
         Gaps.Add(gap);
-        Notify(new GapFound(gap));
+        Consumer?.OnGap(gap);
         if (!gap.IsUnreadable)
             context.Warn($"gap {key}", $"Subscription {key} {Describe(gap)}. A file keeps them longer: see hypertoken.log.");
     }
@@ -267,15 +267,20 @@ internal sealed class SubscriberChannel(LogContext context, SubscriptionKey key,
     private void Offer(Delivery delivery)
     {
         var retryDelay = delivery.Failure?.RemainingDelayAt(context.Now) ?? TimeSpan.Zero;
-        (delivery.IsInFlight, delivery.OfferCount, delivery.AvailableSince) = (true, delivery.OfferCount + 1, context.Now + retryDelay);
-        Notify(new MessageDelivered(delivery.Number, delivery.Message, delivery.IsPossibleDuplicate)
+        delivery.IsInFlight = true;
+        delivery.OfferCount++;
+        delivery.AvailableSince = context.Now + retryDelay;
+        Consumer?.Offer(new Job
         {
-            At = delivery.ArrivedAt,
+            Number = delivery.Number,
+            Broadcast = delivery.Message,
+            ArrivedAt = delivery.ArrivedAt,
+            IsPossibleDuplicate = delivery.IsPossibleDuplicate,
+            IsProbe = delivery.IsProbe,
             Failures = delivery.Failure?.Attempts ?? 0,
             Crashes = delivery.Failure?.Crashes ?? 0,
             Suspicion = delivery.Failure?.Crashes > 0 ? Suspicion.Strong : delivery.WasInFlightAtCrash ? Suspicion.WasInFlight : default,
-            RetryDelay = retryDelay,
-            IsProbe = delivery.IsProbe,
+            NotBefore = retryDelay > TimeSpan.Zero ? context.ToPeerTime(delivery.AvailableSince) : Instant.Zero,
         });
     }
 
@@ -284,7 +289,7 @@ internal sealed class SubscriberChannel(LogContext context, SubscriptionKey key,
         window.Remove(delivery);
         _lastProgressAt = context.Now;
         if (notifiesSubscriber)
-            Notify(new DeliveryWithdrawn(delivery.Number));
+            Consumer?.Withdraw(delivery.Number);
     }
 
     /// <summary>Lists the message as failed. The attempt counts only when it ends.</summary>
@@ -319,7 +324,8 @@ internal sealed class SubscriberChannel(LogContext context, SubscriptionKey key,
         _lastProgressAt = window.FailingCount == 0 ? context.Now : _lastProgressAt;
         window.SetFailure(delivery, failure);
         window.CrashRecords.Version += failure.Crashes > 0 ? 1 : 0;
-        (delivery.AvailableSince, delivery.WasInFlightAtCrash) = (context.Now + failure.RetryDelay, false);
+        delivery.AvailableSince = context.Now + failure.RetryDelay;
+        delivery.WasInFlightAtCrash = false;
         FailureCount++;
         if (failure.MayBeOutage)
             _recovery.OnMarked();
@@ -345,7 +351,8 @@ internal sealed class SubscriberChannel(LogContext context, SubscriptionKey key,
     /// <summary>Skips the message, because it would block all later ones. The next process may be able to read it.</summary>
     private void OnUnreadable(Delivery delivery)
     {
-        var (message, unreadable) = (delivery.Message, delivery.Track.Unreadable);
+        var message = delivery.Message;
+        var unreadable = delivery.Track.Unreadable;
         Remove(delivery, notifiesSubscriber: false);
         Unreadable.Add(delivery, context.Now);
         unreadable.Add(message.Sequence, message.Sequence);
@@ -366,7 +373,7 @@ internal sealed class SubscriberChannel(LogContext context, SubscriptionKey key,
             return;
         }
 
-        Notify(new GapFound(gap));
+        Consumer?.OnGap(gap);
         context.Warn($"unreadable {key}",
             $"No member of {key} can read message {delivery.Stamp}. It is a gap, and the next dispatcher tries again. " +
             "This is logged once a minute: 'hypertoken status' counts all gaps.");

@@ -1,4 +1,4 @@
-using HyperToken.Messaging.Wiring;
+using HyperToken.Messaging.Handlers;
 
 namespace HyperToken.Messaging.Log;
 
@@ -9,60 +9,17 @@ internal sealed class SubscriptionTable(
     public const int MaxSubscriptions = 256;
 
     private readonly Dictionary<SubscriptionKey, NamedSubscription> _subscriptions = [];
-    private readonly List<(HostHandle Caller, NamedSubscription[] Subscriptions)> _stopping = [];
+    private readonly List<(Action? OnStopped, NamedSubscription[] Subscriptions)> _stopping = [];
 
     public IReadOnlyCollection<NamedSubscription> All => _subscriptions.Values;
 
-    public void Handle(NodeSignal signal)
-    {
-        switch (signal)
-        {
-            case DeliverySettled settled:
-                _subscriptions.GetValueOrDefault(settled.Key)?.Settle(settled.DeliveryNumber, settled.Outcome);
-                break;
-            case GapDelivered delivered:
-                _subscriptions.GetValueOrDefault(delivered.Key)?.Subscriber.Gaps.OnDelivered(delivered.Gap);
-                break;
-            case StartSubscription start:
-                Start(start);
-                break;
-            case StopSubscriptions stop:
-                Stop(stop);
-                break;
-            case SubscriberStopped stopped:
-                foreach (var subscription in All.Where(each => each.Subscriber.IsAttachedTo(stopped.Subscriber)))
-                    subscription.Subscriber.Detach();
-
-                break;
-        }
-    }
-
-    public void Advance()
-    {
-        foreach (var (key, subscription) in _subscriptions)
-        {
-            subscription.Advance();
-            if (!subscription.HasEnded || !_subscriptions.Remove(key))
-                continue;
-            subscription.Close();
-            durable.OnSubscriptionsChanged(_subscriptions.Keys.Select(each => each.Topic));
-        }
-
-        // A stop request is also complete for a subscription that a new subscriber has resumed meanwhile.
-        foreach (var stopped in _stopping.FindAll(static each => each.Subscriptions.All(one => one.HasEnded || !one.IsStopping)))
-        {
-            context.Answer(stopped.Caller);
-            _stopping.Remove(stopped);
-        }
-    }
-
-    private void Start(StartSubscription request)
+    public void Start(ConsumerRequest request)
     {
         var key = request.Key;
         if (!_subscriptions.ContainsKey(key) && _subscriptions.Count == MaxSubscriptions)
         {
             var refusal = $"A peer can have at most {MaxSubscriptions} named subscriptions.";
-            context.Signal(new SubscriptionEnded(refusal).For(key, request.Subscriber));
+            request.Consumer.OnEnded(refusal);
             return;
         }
 
@@ -78,12 +35,49 @@ internal sealed class SubscriptionTable(
         durable.OnSubscriptionsChanged(_subscriptions.Keys.Select(each => each.Topic));
     }
 
-    private void Stop(StopSubscriptions request)
+    public void Settle(SubscriptionKey key, long number, Outcome outcome) => _subscriptions.GetValueOrDefault(key)?.Settle(number, outcome);
+
+    public void OnGapDelivered(SubscriptionKey key, LogGap gap) => _subscriptions.GetValueOrDefault(key)?.Subscriber.Gaps.OnDelivered(gap);
+
+    /// <summary>Lets a subscription continue without its consumer, unless it has another one by now.</summary>
+    public void Detach(IConsumer consumer)
     {
-        NamedSubscription[] named = [.. All.Where(each => request.Key is { } key ? each.Key == key : !each.Key.IsGroup)];
-        var chosen = Array.FindAll(
-            named, each => request.Subscriber == HostHandle.None || each.Subscriber.IsAttachedTo(request.Subscriber));
+        foreach (var subscription in All.Where(each => each.Subscriber.Consumer == consumer))
+            subscription.Subscriber.Detach();
+    }
+
+    /// <summary>Stops a subscription gracefully.</summary>
+    public void Stop(SubscriptionKey key, Action? onStopped) => Stop(each => each.Key == key, onStopped);
+
+    /// <summary>Stops a consumer's subscription gracefully, unless it has another consumer by now.</summary>
+    public void Stop(IConsumer consumer, Action onStopped) => Stop(each => each.Subscriber.Consumer == consumer, onStopped);
+
+    /// <summary>Stops all subscriptions but those of groups, which their dispatchers stop.</summary>
+    public void StopAll(Action onStopped) => Stop(each => !each.Key.IsGroup, onStopped);
+
+    public void Advance()
+    {
+        foreach (var (key, subscription) in _subscriptions)
+        {
+            subscription.Advance();
+            if (!subscription.HasEnded || !_subscriptions.Remove(key))
+                continue;
+            subscription.Close();
+            durable.OnSubscriptionsChanged(_subscriptions.Keys.Select(each => each.Topic));
+        }
+
+        // A stop request is also complete for a subscription that a new subscriber has resumed meanwhile.
+        foreach (var stopped in _stopping.FindAll(static each => each.Subscriptions.All(one => one.HasEnded || !one.IsStopping)))
+        {
+            stopped.OnStopped?.Invoke();
+            _stopping.Remove(stopped);
+        }
+    }
+
+    private void Stop(Func<NamedSubscription, bool> isChosen, Action? onStopped)
+    {
+        NamedSubscription[] chosen = [.. All.Where(isChosen)];
         Array.ForEach(chosen, subscription => subscription.Stop());
-        _stopping.Add((request.Caller, chosen));
+        _stopping.Add((onStopped, chosen));
     }
 }

@@ -1,5 +1,5 @@
+using HyperToken.Messaging.Handlers;
 using HyperToken.Messaging.Log;
-using HyperToken.Messaging.Wiring;
 
 namespace HyperToken.Messaging.Topics;
 
@@ -14,7 +14,7 @@ internal sealed class GroupDispatcher(
     Registry registry,
     RegistryExchange exchange,
     GroupTaskAssigner assigner,
-    SubscriptionKey key)
+    SubscriptionKey key) : IConsumer
 {
     /// <summary>The delay before a retry, after the log has rejected or ended the subscription.</summary>
     private static readonly TimeSpan RetryAfter = TimeSpan.FromSeconds(5);
@@ -35,10 +35,10 @@ internal sealed class GroupDispatcher(
     private readonly DispatcherElection _election = new(registry, key);
 
     /// <summary>The local members that supply ordering keys. While there is such a member, the group keeps the order per key.</summary>
-    private readonly Dictionary<Registration, HostHandle> _ordering = [];
+    private readonly Dictionary<Registration, IGroupMember> _ordering = [];
 
-    /// <summary>The member whose key function the running subscription uses, or none.</summary>
-    private HostHandle _orderedBy;
+    /// <summary>The member whose key function the running subscription uses, or null.</summary>
+    private IGroupMember? _orderedBy;
     private TimeSpan _lookback;
     private Phase _phase;
 
@@ -87,53 +87,58 @@ internal sealed class GroupDispatcher(
         + (context.Self.ClusterAddress.Length > 0 ? TakeOverAfter : context.RepairSettings.Window);
 
     /// <summary>Whether the member that supplied the keys has left, or a member supplies keys that the jobs lack.</summary>
-    private bool HasOrderingChanged => Jobs is { } jobs && (jobs.IsOrdered ? !_ordering.ContainsValue(_orderedBy) : _ordering.Count > 0);
+    private bool HasOrderingChanged => Jobs is { } jobs && (jobs.IsOrdered ? !_ordering.ContainsValue(_orderedBy!) : _ordering.Count > 0);
 
     private Registration Claim => new(RegistrationKind.Dispatcher, key.Topic, key.Name);
 
     private bool IsElected => _election.Winner == context.Self;
 
-    public void OnOwnMember(Registration member, AddSubscriber request)
+    /// <param name="member">A new member on this node.</param>
+    /// <param name="lookback">How far in the past the group begins, if it has no cursor.</param>
+    public void OnOwnMember(Registration member, TimeSpan lookback)
     {
-        _lookback = request.Lookback;
-        if (request.HasOrderingKeys)
-            _ordering[member] = request.Subscriber;
+        _lookback = lookback;
+        if (output.MemberOf(member) is { HasOrderingKeys: true } ordering)
+            _ordering[member] = ordering;
     }
 
-    /// <summary>Handles a signal from the group's subscription.</summary>
-    public void Handle(SubscriberSignal signal)
-    {
-        switch (signal)
-        {
-            case MessageDelivered delivered:
-                Jobs?.Add(delivered, Jobs.IsOrdered ? output.KeyOf(delivered.Message, _orderedBy) : null);
-                break;
-            case DeliveryWithdrawn withdrawn:
-                Jobs?.Withdraw(withdrawn.DeliveryNumber);
-                break;
-            case DeliveryRecalled recalled:
-                Jobs?.Recall(recalled.DeliveryNumber);
-                break;
-            case SingleRunRecorded recorded:
-                Jobs?.OnSingleRunRecorded(recorded.DeliveryNumber);
-                break;
-            case RetryRequested retry:
-                Jobs?.RetryNow(retry.DeliveryNumber);
-                break;
-            case RetriesOffered:
-                Jobs?.OnRetriesOffered();
-                break;
-            case SubscriptionBegun:
-                _phase = _phase == Phase.Starting ? Phase.Running : _phase;
-                break;
-            case SubscriptionEnded ended:
-                if (ended.Refusal is not null)
-                    context.Warn($"{Key}", $"This node cannot dispatch {Key}, and tries again: {ended.Refusal}");
+    public void OnBegun(bool hadCursor) => _phase = _phase == Phase.Starting ? Phase.Running : _phase;
 
-                Jobs?.Close();
-                (_phase, _retryAt) = (Phase.Stopped, IsStopping ? Instant.Zero : context.Now + RetryAfter);
-                break;
-        }
+    public void Offer(Job job)
+    {
+        job.OrderingKey = _orderedBy?.KeyOf(job.Broadcast!);
+        Jobs?.Add(job);
+    }
+
+    public void Withdraw(long number) => Jobs?.Withdraw(number);
+
+    public void Recall(long number) => Jobs?.Recall(number);
+
+    public void OnSingleRunRecorded(long number) => Jobs?.OnSingleRunRecorded(number);
+
+    public void RetryNow(long number) => Jobs?.RetryNow(number);
+
+    public void OnRetriesOffered() => Jobs?.OnRetriesOffered();
+
+    public void OnGap(LogGap gap)
+    {
+        if (Array.Find(Members, member => member.Node == context.Self) is { } own)
+            output.MemberOf(own.Registration).OnGap(gap);
+    }
+
+    /// <summary>Only the dispatcher stops a group's subscription, and it has stopped its jobs before.</summary>
+    public void Stop()
+    {
+    }
+
+    public void OnEnded(string? refusal)
+    {
+        if (refusal is not null)
+            context.Warn($"{Key}", $"This node cannot dispatch {Key}, and tries again: {refusal}");
+
+        Jobs?.Close();
+        _retryAt = IsStopping ? Instant.Zero : context.Now + RetryAfter;
+        _phase = Phase.Stopped;
     }
 
     /// <summary>Takes the next step. Returns false when this node has nothing to do with the group any more.</summary>
@@ -146,26 +151,31 @@ internal sealed class GroupDispatcher(
         {
             case Phase.Following when IsElected && context.IsDueElseSchedule(_retryAt):
                 exchange.Register(Claim, count: 1);
-                (_phase, _claimSync, _retryAt) = (Phase.Claiming, exchange.BeginSync(), Instant.Zero);
+                _phase = Phase.Claiming;
+                _claimSync = exchange.BeginSync();
+                _retryAt = Instant.Zero;
                 break;
             case Phase.Stopped when Jobs?.HasAssignments != true:
             case Phase.Claiming when !IsElected:
                 exchange.Register(Claim, count: 0);
-                (_phase, Jobs) = (Phase.Following, null);
+                _phase = Phase.Following;
+                Jobs = null;
                 break;
             case Phase.Claiming when IsUncontested():
-                (_phase, Jobs) = (Phase.Starting, new GroupJobs(context, assigner, this) { IsOrdered = _ordering.Count > 0 });
+                _phase = Phase.Starting;
+                Jobs = new GroupJobs(context, assigner, this) { IsOrdered = _ordering.Count > 0 };
                 _orderedBy = _ordering.Values.FirstOrDefault();
-                context.Signal(new LogRequest(new StartSubscription(Key, HostHandle.None, _joinedAt, _lookback)
+                context.Output.StartSubscription(new ConsumerRequest(Key, this, _joinedAt, _lookback)
                 {
                     Window = context.LogSettings.GroupWindow,
-                    OrderedBy = _orderedBy,
-                }));
+                    KeyOf = _orderedBy is null ? null : _orderedBy.KeyOf,
+                });
                 break;
 
             // Keys are assigned when messages are queued, so a change of the key function needs a restart of the subscription.
             case Phase.Starting or Phase.Running when !IsElected || HasOrderingChanged:
-                (_phase, _stopAt) = (Phase.AwaitingSuspects, context.Now + WaitForSuspects);
+                _phase = Phase.AwaitingSuspects;
+                _stopAt = context.Now + WaitForSuspects;
                 Jobs!.Stop();
                 break;
         }
@@ -173,7 +183,7 @@ internal sealed class GroupDispatcher(
         if (_phase == Phase.AwaitingSuspects && (!Jobs!.HasAssignedSuspect || context.IsDueElseSchedule(_stopAt)))
         {
             _phase = Phase.Stopping;
-            context.Signal(new LogRequest(new StopSubscriptions(Key)));
+            context.Output.StopSubscription(Key);
         }
 
         return _phase != Phase.Following || Members.Any(member => member.Node == context.Self);

@@ -10,13 +10,14 @@ namespace HyperToken.Messaging.Topics;
 /// </summary>
 internal sealed class GroupJobs(TopicContext context, GroupTaskAssigner assigner, GroupDispatcher group)
 {
-    private readonly JobQueue<GroupJob> _queue = new() { ProbesNewest = true };
-    private readonly Dictionary<long, GroupJob> _byDelivery = [];
+    private readonly JobQueue _queue = new(keepsKeyOrder: true) { ProbesNewest = true };
+    private readonly Dictionary<long, Job> _byDelivery = [];
+    private readonly Dictionary<Job, Setbacks> _setbacks = [];
 
     /// <summary>
     /// The ready jobs that no member with capacity can take. They are kept separately, so that they do not block other jobs.
     /// </summary>
-    private readonly List<GroupJob> _unplaced = [];
+    private readonly List<Job> _unplaced = [];
     private readonly ConditionalWeakTable<Listener, MemberLoad> _loads = [];
 
     /// <summary>The members that have left recently. One may return with the only handler for a type.</summary>
@@ -33,28 +34,21 @@ internal sealed class GroupJobs(TopicContext context, GroupTaskAssigner assigner
     /// <summary>
     /// Whether any message is still assigned. A member may then hold it without knowing that it may be repeated, or confirm it late.
     /// </summary>
-    public bool HasAssignments => _byDelivery.Values.Any(job => job.Assignments.Count > 0);
+    public bool HasAssignments => _byDelivery.Values.Any(job => assigner.Of(job).Count > 0);
 
-    public bool HasAssignedSuspect => _byDelivery.Values.Any(job => job is { IsAssigned: true, Suspicion: not Suspicion.None });
+    public bool HasAssignedSuspect => _byDelivery.Values.Any(job => job.Suspicion != Suspicion.None && IsAssigned(job));
 
     public MemberLoad LoadOf(Listener member) => _loads.GetOrCreateValue(member);
 
-    public void Add(MessageDelivered delivered, object? key)
-    {
-        var job = new GroupJob(this, delivered, context.Now)
-        {
-            OrderingKey = key,
-            DeliveryNumber = delivered.DeliveryNumber,
-            IsProbe = delivered.IsProbe,
-            IsPossibleDuplicate = delivered.MayBeRepeated,
-            Failures = delivered.Failures,
-            Suspicion = delivered.Suspicion,
-            NotBefore = delivered.RetryDelay > TimeSpan.Zero ? context.Now + delivered.RetryDelay : Instant.Zero,
-        };
+    public Setbacks? SetbacksOf(Job job) => _setbacks.GetValueOrDefault(job);
 
-        // If the delivery is known, a parked message is being retried.
-        Withdraw(delivered.DeliveryNumber);
-        _queue.Add(_byDelivery[delivered.DeliveryNumber] = job);
+    public void Add(Job job)
+    {
+        // If the number is known, a parked message is being retried.
+        Withdraw(job.Number);
+        job.AddedAt = context.Now;
+        _byDelivery[job.Number] = job;
+        _queue.Add(job);
         if (IsStopping)
             Settle(job, Outcome.Returned);
     }
@@ -74,7 +68,7 @@ internal sealed class GroupJobs(TopicContext context, GroupTaskAssigner assigner
 
     public void OnSingleRunRecorded(long delivery)
     {
-        if (_byDelivery.GetValueOrDefault(delivery)?.Assignments is [.., { State: AssignmentState.Open } assignment]
+        if (_byDelivery.TryGetValue(delivery, out var job) && assigner.Of(job) is [.., { State: AssignmentState.Open } assignment]
             && assignment.Member.Node == context.Self)
             assigner.BeginSingleRun(assignment);
     }
@@ -85,14 +79,14 @@ internal sealed class GroupJobs(TopicContext context, GroupTaskAssigner assigner
             _queue.RetryNow(job);
     }
 
-    /// <inheritdoc cref="JobQueue{TJob}.OnRetriesOffered"/>
+    /// <inheritdoc cref="JobQueue.OnRetriesOffered"/>
     public void OnRetriesOffered() => _queue.OnRetriesOffered(context.Now);
 
     /// <summary>Hands back all unassigned messages, so that the subscription can end soon.</summary>
     public void Stop()
     {
         IsStopping = true;
-        foreach (var job in _byDelivery.Values.Where(each => each.State != JobState.Finished && !each.IsAssigned).ToArray())
+        foreach (var job in _byDelivery.Values.Where(each => each.State != JobState.Finished && !IsAssigned(each)).ToArray())
             HandBack(job);
     }
 
@@ -104,7 +98,7 @@ internal sealed class GroupJobs(TopicContext context, GroupTaskAssigner assigner
     }
 
     /// <summary>Records the outcome of a job that a member has stopped working on.</summary>
-    public void OnOutcome(GroupJob job, Listener member, Outcome outcome)
+    public void OnOutcome(Job job, Listener member, Outcome outcome)
     {
         if (job.HasEnded)
             return;
@@ -116,21 +110,8 @@ internal sealed class GroupJobs(TopicContext context, GroupTaskAssigner assigner
         else if (job.Suspicion != Suspicion.None)
             Report(job, new Outcome(OutcomeKind.SingleRunEnded));
 
-        if (outcome.Kind == OutcomeKind.Failed)
-        {
-            (job.Failures, job.LastFailedMember) = (job.Failures + 1, member);
-            (job.Crashes, job.Suspicion) = outcome.IsCrash ? (job.Crashes + 1, Suspicion.Strong) : (0, Suspicion.None);
-            job.FailedAt = [.. job.FailedAt?.Where(HasNoSlot) ?? [], member];
-        }
-
-        if (outcome.Kind == OutcomeKind.Unwanted)
-        {
-            LoadOf(member).TypesId = outcome.TypesId;
-            (job.UnwantedBy ??= []).Add(outcome.TypesId);
-        }
-
-        if (outcome.Kind == OutcomeKind.Unreadable)
-            (job.UnreadableOn ??= []).Add(member.Node);
+        if (outcome.Kind is OutcomeKind.Failed or OutcomeKind.Unwanted or OutcomeKind.Unreadable)
+            RecordSetback(job, member, outcome);
 
         if (IsStopping && job.State != JobState.Finished)
             HandBack(job);
@@ -156,6 +137,13 @@ internal sealed class GroupJobs(TopicContext context, GroupTaskAssigner assigner
         }
     }
 
+    /// <summary>Records that a member did not find a job's message in its log.</summary>
+    public void OnPayloadMissed(Job job)
+    {
+        if (!job.HasEnded)
+            AddSetbacks(job).NeedsPayload = true;
+    }
+
     /// <summary>Takes a job back from a member whose node may have crashed.</summary>
     public void OnMemberLost(Assignment assignment)
     {
@@ -167,10 +155,10 @@ internal sealed class GroupJobs(TopicContext context, GroupTaskAssigner assigner
     }
 
     /// <summary>Removes an ended job once no member holds it.</summary>
-    public void Release(GroupJob job)
+    public void Release(Job job)
     {
-        if (job is { HasEnded: true, Assignments.Count: 0 } && _byDelivery.GetValueOrDefault(job.Delivered.DeliveryNumber) == job)
-            _byDelivery.Remove(job.Delivered.DeliveryNumber);
+        if (job.HasEnded && assigner.Of(job).Count == 0 && _byDelivery.GetValueOrDefault(job.Number) == job)
+            _byDelivery.Remove(job.Number);
     }
 
     public void Dispatch()
@@ -198,35 +186,68 @@ internal sealed class GroupJobs(TopicContext context, GroupTaskAssigner assigner
         context.WakeAt(_queue.NextDeadline);
     }
 
+    private Setbacks AddSetbacks(Job job) => SetbacksOf(job) ?? (_setbacks[job] = new Setbacks());
+
+    private void RecordSetback(Job job, Listener member, Outcome outcome)
+    {
+        var setbacks = AddSetbacks(job);
+        switch (outcome.Kind)
+        {
+            case OutcomeKind.Failed:
+                job.Failures++;
+                job.Crashes = outcome.IsCrash ? job.Crashes + 1 : 0;
+                job.Suspicion = outcome.IsCrash ? Suspicion.Strong : Suspicion.None;
+                setbacks.LastFailedMember = member;
+                setbacks.FailedAt.RemoveWhere(each => !HasNoSlot(each));
+                setbacks.FailedAt.Add(member);
+                break;
+            case OutcomeKind.Unwanted:
+                LoadOf(member).TypesId = outcome.TypesId;
+                setbacks.UnwantedBy.Add(outcome.TypesId);
+                break;
+            case OutcomeKind.Unreadable:
+                setbacks.UnreadableOn.Add(member.Node);
+                break;
+        }
+    }
+
+    private bool IsAssigned(Job job) => assigner.Of(job).Any(each => each.State != AssignmentState.Revoked);
+
+    private bool WasRefusedBy(Job job, Listener member) =>
+        SetbacksOf(job) is { } setbacks && (setbacks.UnreadableOn.Contains(member.Node) || IsUnwantedBy(job, member));
+
+    private bool IsUnwantedBy(Job job, Listener member) =>
+        SetbacksOf(job) is { } setbacks && LoadOf(member).TypesId is { } id && setbacks.UnwantedBy.Contains(id);
+
     private bool HasCapacity(Listener member) =>
         LoadOf(member) is var load
         && load.OpenTaskCount < (member.Node.SupportsWorkers ? load.Capacity ?? 1 : context.LogSettings.SubscriberWindow);
 
-    private bool IsUnwantedByAll(GroupJob job) => group.Members.All(job.IsUnwantedBy)
-        && _departed.TrueForAll(each => job.IsUnwantedBy(each.Member) || context.IsDueElseSchedule(each.AwaitedUntil));
+    private bool IsUnwantedByAll(Job job) => group.Members.All(member => IsUnwantedBy(job, member))
+        && _departed.TrueForAll(each => IsUnwantedBy(job, each.Member) || context.IsDueElseSchedule(each.AwaitedUntil));
 
     private bool HasNoSlot(Listener member) => !member.Node.IsGone && LoadOf(member).Capacity == 0;
 
     /// <summary>An actor or a loop is lost while it hangs. So one job may take two members, but never the last.</summary>
-    private bool HasTakenEnoughMembers(GroupJob job, Listener[] members) =>
-        job.FailedAt?.Count(each => HasNoSlot(each) && members.Contains(each)) is > 0 and var hanging
+    private bool HasTakenEnoughMembers(Job job, Listener[] members) =>
+        SetbacksOf(job)?.FailedAt.Count(each => HasNoSlot(each) && members.Contains(each)) is > 0 and var hanging
         && (hanging >= 2 || members.Count(each => !HasNoSlot(each)) <= 1);
 
     /// <summary>
     /// Assigns a job, or returns false if it has to wait. A job that no member can read is settled as unreadable only after a time-out,
     /// because during a rolling update a member that can read it may yet join.
     /// </summary>
-    private bool TryDispatch(GroupJob job, Listener[] members)
+    private bool TryDispatch(Job job, Listener[] members)
     {
         if (HasTakenEnoughMembers(job, members))
             return false;
 
         if (Choose(job, members) is { } member)
-            assigner.Assign(job, member);
-        else if (job.UnwantedBy is not null && IsUnwantedByAll(job))
+            assigner.Assign(this, job, member);
+        else if (SetbacksOf(job)?.UnwantedBy.Count > 0 && IsUnwantedByAll(job))
             Settle(job, new Outcome(OutcomeKind.Unwanted));
-        else if (job.UnreadableOn is not null && context.IsDueElseSchedule(job.AddedAt + context.LogSettings.GapTimeout)
-            && group.Members.All(job.WasRefusedBy))
+        else if (SetbacksOf(job)?.UnreadableOn.Count > 0 && context.IsDueElseSchedule(job.AddedAt + context.LogSettings.GapTimeout)
+            && group.Members.All(each => WasRefusedBy(job, each)))
             Settle(job, Outcome.Unreadable);
         else
             return false;
@@ -238,7 +259,7 @@ internal sealed class GroupJobs(TopicContext context, GroupTaskAssigner assigner
     /// Chooses the least loaded member that can take a job, or null. A member that has just failed at a job may have trouble of its own, so
     /// other members are preferred.
     /// </summary>
-    private Listener? Choose(GroupJob job, Listener[] members)
+    private Listener? Choose(Job job, Listener[] members)
     {
         var isSuspect = _queue.NeedsSingleRun(job, context.Now);
         var spared = isSuspect ? NodeToSpare(job, members) : null;
@@ -246,9 +267,9 @@ internal sealed class GroupJobs(TopicContext context, GroupTaskAssigner assigner
         foreach (var member in members)
         {
             // A crash of the dispatcher would pause the whole group.
-            var isLastChoice = isSuspect ? member.Node == context.Self : member == job.LastFailedMember;
+            var isLastChoice = isSuspect ? member.Node == context.Self : member == SetbacksOf(job)?.LastFailedMember;
             var rank = (isLastChoice, IsFreeHere(member) ? -1 : LoadOf(member).OpenTaskCount, member.LastChosenRound);
-            if (HasCapacity(member) && !job.WasRefusedBy(member) && member.Node != spared
+            if (HasCapacity(member) && !WasRefusedBy(job, member) && member.Node != spared
                 && (best.Member is null || rank.CompareTo(best.Rank) < 0))
                 best = (member, rank);
         }
@@ -260,13 +281,13 @@ internal sealed class GroupJobs(TopicContext context, GroupTaskAssigner assigner
     private bool IsFreeHere(Listener member) =>
         member.Node == context.Self && LoadOf(member) is var load && load.OpenTaskCount <= Prefetch.HeadStartOf(load.Capacity ?? 1);
 
-    private TopicNode? NodeToSpare(GroupJob job, Listener[] members) =>
-        assigner.Majority.Indispensable is { } node && members.Any(each => each.Node != node && !job.WasRefusedBy(each)) ? node : null;
+    private TopicNode? NodeToSpare(Job job, Listener[] members) =>
+        assigner.Majority.Indispensable is { } node && members.Any(each => each.Node != node && !WasRefusedBy(job, each)) ? node : null;
 
     /// <summary>
     /// Reports a job's outcome to the subscription. A failed job stays for its retry, and a parked job because a late confirmation counts.
     /// </summary>
-    private void Settle(GroupJob job, Outcome outcome)
+    private void Settle(Job job, Outcome outcome)
     {
         Report(job, outcome);
         if (outcome.Kind == OutcomeKind.Parked)
@@ -275,19 +296,19 @@ internal sealed class GroupJobs(TopicContext context, GroupTaskAssigner assigner
             End(job);
     }
 
-    private void HandBack(GroupJob job) => Settle(
+    private void HandBack(Job job) => Settle(
         job,
         new Outcome(job.IsPossibleDuplicate ? OutcomeKind.Abandoned : OutcomeKind.Returned)
         {
             WasInFlightAtCrash = job.Suspicion == Suspicion.WasInFlight,
         });
 
-    private void Report(GroupJob job, Outcome outcome) =>
-        context.Signal(new DeliverySettled(group.Key, job.Delivered.DeliveryNumber, outcome));
+    private void Report(Job job, Outcome outcome) => context.Output.Settle(group.Key, job.Number, outcome);
 
-    private void End(GroupJob job)
+    private void End(Job job)
     {
         job.HasEnded = true;
+        _setbacks.Remove(job);
         _queue.Finish(job);
         assigner.RevokeAll(job);
         Release(job);

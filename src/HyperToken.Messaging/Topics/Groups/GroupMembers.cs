@@ -1,6 +1,5 @@
 using HyperToken.Messaging.Handlers;
 using HyperToken.Messaging.Log;
-using HyperToken.Messaging.Wiring;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Topics;
 using HyperToken.Overlay.Wire.Messages;
@@ -13,15 +12,17 @@ namespace HyperToken.Messaging.Topics;
 /// </summary>
 internal sealed class GroupMembers(TopicContext context, IRouterOutput output, SessionTable sessions, Registry registry)
 {
-    private readonly Dictionary<(TopicNode Dispatcher, ulong Number), OpenTask> _openTasks = [];
+    private readonly Dictionary<(TopicNode Dispatcher, ulong Number), Job> _jobs = [];
     private readonly Dictionary<Registration, (int Capacity, TopicNode? Dispatcher)> _capacities = [];
 
     /// <summary>The results that are held back, because their dispatcher would otherwise redeliver the message immediately.</summary>
-    private readonly PriorityQueue<(OpenTask Task, Outcome Outcome), Instant> _delayed = new();
+    private readonly PriorityQueue<(MemberLease Lease, Outcome Outcome), Instant> _delayed = new();
     private Instant _nextExpiryCheckAt;
 
     /// <summary>The messages that members hold and have yet to confirm, unless their dispatcher has revoked them.</summary>
-    public IEnumerable<OpenTask> OpenTasks => _openTasks.Values.Where(task => !IsExpired(task));
+    public IEnumerable<MemberLease> OpenLeases => Leases.Where(lease => !IsExpired(lease));
+
+    private IEnumerable<MemberLease> Leases => _jobs.Values.Select(job => job.Lease!);
 
     /// <param name="dispatcher">The node that sent the task.</param>
     /// <param name="task">The task.</param>
@@ -31,50 +32,36 @@ internal sealed class GroupMembers(TopicContext context, IRouterOutput output, S
     public void OnTask(TopicNode dispatcher, GroupTask task, TopicMessage? message)
     {
         ForgetExpired();
-        var open = new OpenTask(dispatcher, task.Number, Registration.Of(task.To), context.Now)
+        var lease = new MemberLease(dispatcher, task.Number, Registration.Of(task.To), context.Now)
         {
-            Failures = Math.Clamp(task.Failures, 0, int.MaxValue / 2),
             IsOrdered = task.IsOrdered,
-            NeedsSingleRun = task.NeedsSingleRun,
-            Stamp = task.Id != 0 ? new ObjectStamp(task.Id, new Instant(task.PublishedAt)) : message?.Stamp ?? default,
-            AwaitsPayload = task is { Sequence: > 0 and <= long.MaxValue, Stream.Length: StreamId.Size },
-            HasLease = task.HasUnmarkedUntil,
-            LeaseUntil = task.MayBeRepeated ? Instant.Zero : task.HasUnmarkedUntil ? new Instant(task.UnmarkedUntil) : Instant.Never,
+            IsRenewed = task.HasUnmarkedUntil,
+            Until = task.MayBeRepeated ? Instant.Zero : task.HasUnmarkedUntil ? new Instant(task.UnmarkedUntil) : Instant.Never,
         };
-        var isMalformed = message is null && !open.AwaitsPayload;
-        if (isMalformed || registry.Find(context.Self, open.Member) is null)
+        var isMalformed = message is null && task is not { Sequence: > 0 and <= long.MaxValue, Stream.Length: StreamId.Size };
+        if (isMalformed || registry.Find(context.Self, lease.Member) is null)
         {
-            Report(open, isMalformed ? Outcome.Confirmed : Outcome.Returned);
+            Report(lease, isMalformed ? Outcome.Confirmed : Outcome.Returned);
             return;
         }
 
-        _openTasks[(dispatcher, task.Number)] = open;
-        var (capacity, lastDispatcher) = _capacities.GetValueOrDefault(open.Member, (Capacity: 1, Dispatcher: null));
-        _capacities[open.Member] = (capacity, dispatcher);
+        var job = _jobs[(dispatcher, task.Number)] = new Job
+        {
+            Lease = lease,
+            Stamp = task.Id != 0 ? new ObjectStamp(task.Id, new Instant(task.PublishedAt)) : message?.Stamp ?? default,
+            Failures = Math.Clamp(task.Failures, 0, int.MaxValue / 2),
+            Suspicion = task.NeedsSingleRun ? Suspicion.Strong : Suspicion.None,
+        };
+        var (capacity, lastDispatcher) = _capacities.GetValueOrDefault(lease.Member, (Capacity: 1, Dispatcher: null));
+        _capacities[lease.Member] = (capacity, dispatcher);
         var needsCapacityReport = task.AsksRoom || lastDispatcher != dispatcher;
         if (needsCapacityReport)
-            OnCapacityChanged(open.Member, capacity);
+            OnCapacityChanged(lease.Member, capacity);
 
         if (message is null)
-            context.Signal(new LogRequest(new ReadPayload(task.Stream.ToStreamId(), task.Sequence, new HostHandle(open))));
+            ReadPayload(job, task);
         else
-            Deliver(message, open);
-    }
-
-    public void OnPayloadRead(PayloadRead read)
-    {
-        if (read.For.Target is not OpenTask task || !_openTasks.ContainsKey((task.Dispatcher, task.Number)))
-            return;
-
-        if (!read.Payload.IsEmpty && TopicMessage.TryRead(read.Payload.Span) is { } message
-            && registry.Find(context.Self, task.Member) is not null)
-        {
-            Deliver(message, task);
-            return;
-        }
-
-        _openTasks.Remove((task.Dispatcher, task.Number));
-        sessions.Send(task.Dispatcher, new SessionItem { Result = new GroupTaskResult { Number = task.Number, LacksMessage = true } });
+            Deliver(job, message);
     }
 
     /// <summary>Reports a member's capacity to the dispatcher that sent the member's last task.</summary>
@@ -88,13 +75,13 @@ internal sealed class GroupMembers(TopicContext context, IRouterOutput output, S
             sessions.Send(dispatcher, new SessionItem { Room = new() { Member = member.ToMessage(), Room = capacity, ReadsLog = true } });
     }
 
-    public void Settle(OpenTask task, Outcome outcome)
+    public void Settle(MemberLease lease, Outcome outcome)
     {
         if (outcome.IsInterim)
         {
-            task.LeaseUntil = outcome.Kind == OutcomeKind.Hangs ? Instant.Zero : task.LeaseUntil;
-            if (!task.IsReported && task.Dispatcher is { IsGone: false, SupportsWorkers: true })
-                sessions.Send(task.Dispatcher, new SessionItem { Result = TaskResultCodec.Of(task.Number, outcome) });
+            lease.Until = outcome.Kind == OutcomeKind.Hangs ? Instant.Zero : lease.Until;
+            if (!lease.IsReported && lease.Dispatcher is { IsGone: false, SupportsWorkers: true })
+                sessions.Send(lease.Dispatcher, new SessionItem { Result = TaskResultCodec.Of(lease.Number, outcome) });
 
             return;
         }
@@ -102,21 +89,21 @@ internal sealed class GroupMembers(TopicContext context, IRouterOutput output, S
         // A returned message has a cause only if the member needs an order by key that the dispatcher does not keep.
         if (outcome is { Kind: OutcomeKind.Returned, Cause.Length: > 0 })
         {
-            context.Warn($"waits {task.Group}", $"A member of {task.Group} waits for {task.Dispatcher.Name}: {outcome.Cause}.");
-            _delayed.Enqueue((task, Outcome.Returned), context.Now + outcome.RetryDelay);
+            context.Warn($"waits {lease.Group}", $"A member of {lease.Group} waits for {lease.Dispatcher.Name}: {outcome.Cause}.");
+            _delayed.Enqueue((lease, Outcome.Returned), context.Now + outcome.RetryDelay);
         }
-        else if (!task.Dispatcher.SupportsWorkers && outcome.Kind is OutcomeKind.Failed or OutcomeKind.Parked or OutcomeKind.Unreadable)
+        else if (!lease.Dispatcher.SupportsWorkers && outcome.Kind is OutcomeKind.Failed or OutcomeKind.Parked or OutcomeKind.Unreadable)
         {
-            context.Warn($"failed {task.Group}",
-                $"A message of {task.Group} has failed or is unreadable here, and will be redelivered. Its dispatcher " +
-                $"{task.Dispatcher.Name} runs an earlier version, which neither counts attempts nor parks. {outcome.Cause}");
+            context.Warn($"failed {lease.Group}",
+                $"A message of {lease.Group} has failed or is unreadable here, and will be redelivered. Its dispatcher " +
+                $"{lease.Dispatcher.Name} runs an earlier version, which neither counts attempts nor parks. {outcome.Cause}");
             var pause = outcome.Kind == OutcomeKind.Parked ? context.LogSettings.ConfirmTimeout : outcome.RetryDelay;
-            _delayed.Enqueue((task, outcome.Kind == OutcomeKind.Unreadable ? Outcome.Returned : Outcome.Abandoned),
+            _delayed.Enqueue((lease, outcome.Kind == OutcomeKind.Unreadable ? Outcome.Returned : Outcome.Abandoned),
                 context.Now + Worker.MaxWait + pause);
         }
         else
         {
-            Report(task, outcome);
+            Report(lease, outcome);
         }
     }
 
@@ -125,22 +112,22 @@ internal sealed class GroupMembers(TopicContext context, IRouterOutput output, S
         while (_delayed.TryPeek(out var result, out var at) && context.IsDueElseSchedule(at))
         {
             _delayed.Dequeue();
-            Report(result.Task, result.Outcome);
+            Report(result.Lease, result.Outcome);
         }
     }
 
     public void OnSingleRunRecorded(TopicNode dispatcher, ulong number)
     {
-        if (_openTasks.TryGetValue((dispatcher, number), out var task) && !task.AwaitsPayload)
-            output.BeginSingleRun(task);
+        if (_jobs.TryGetValue((dispatcher, number), out var job))
+            job.Lease!.Holder?.OnSingleRunRecorded(job.Number);
     }
 
     public void OnRenewal(TopicNode dispatcher, LeaseRenewal renewal)
     {
-        foreach (var task in _openTasks.Values.Where(each => each.Dispatcher == dispatcher && each.LeaseUntil != Instant.Zero))
+        foreach (var lease in Leases.Where(each => each.Dispatcher == dispatcher && each.Until != Instant.Zero))
         {
-            if ((task.Member.Name, task.Member.Label) == (renewal.Topic, renewal.Group))
-                task.LeaseUntil = Instant.Max(task.LeaseUntil, new Instant(renewal.Until));
+            if ((lease.Member.Name, lease.Member.Label) == (renewal.Topic, renewal.Group))
+                lease.Until = Instant.Max(lease.Until, new Instant(renewal.Until));
         }
     }
 
@@ -150,11 +137,11 @@ internal sealed class GroupMembers(TopicContext context, IRouterOutput output, S
     /// </summary>
     public void OnRevoked(TopicNode dispatcher, ulong number)
     {
-        if (!_openTasks.Remove((dispatcher, number), out var task))
+        if (!_jobs.Remove((dispatcher, number), out var job))
             return;
 
-        task.LeaseUntil = Instant.Zero;
-        Withdraw(task);
+        job.Lease!.Until = Instant.Zero;
+        job.Lease.Holder?.Withdraw(job.Number);
         sessions.Send(dispatcher, new SessionItem { Result = new GroupTaskResult { Number = number, IsRevoked = true } });
     }
 
@@ -163,41 +150,56 @@ internal sealed class GroupMembers(TopicContext context, IRouterOutput output, S
     /// </summary>
     public void OnDispatcherGone(TopicNode dispatcher)
     {
-        foreach (var task in _openTasks.Values.Where(each => each.Dispatcher == dispatcher))
-            GiveBack(task);
+        foreach (var lease in Leases.Where(each => each.Dispatcher == dispatcher))
+            GiveBack(lease);
     }
 
     /// <summary>Hands back the messages of a member that has stopped or left.</summary>
     public void OnMemberStopped(Registration member)
     {
         _capacities.Remove(member);
-        foreach (var task in _openTasks.Values.Where(each => each.Member == member))
-            GiveBack(task);
+        foreach (var lease in Leases.Where(each => each.Member == member))
+            GiveBack(lease);
     }
 
-    private void GiveBack(OpenTask task)
+    private void ReadPayload(Job job, GroupTask task) =>
+        context.Output.ReadPayload(task.Stream.ToStreamId(), task.Sequence, payload => OnPayloadRead(job, payload));
+
+    private void OnPayloadRead(Job job, ReadOnlyMemory<byte> payload)
     {
-        Report(task, Outcome.Abandoned);
-        Withdraw(task);
+        var lease = job.Lease!;
+        if (!_jobs.ContainsKey((lease.Dispatcher, lease.Number)))
+            return;
+
+        if (!payload.IsEmpty && TopicMessage.TryRead(payload.Span) is { } message && registry.Find(context.Self, lease.Member) is not null)
+        {
+            Deliver(job, message);
+            return;
+        }
+
+        _jobs.Remove((lease.Dispatcher, lease.Number));
+        sessions.Send(lease.Dispatcher, new SessionItem { Result = new GroupTaskResult { Number = lease.Number, LacksMessage = true } });
     }
 
-    private void Deliver(TopicMessage message, OpenTask task)
+    private void Deliver(Job job, TopicMessage message)
     {
-        task.AwaitsPayload = false;
-        output.Deliver(message.Stamp == task.Stamp ? message : message with { Stamp = task.Stamp }, task);
+        job.Unread = message;
+        job.Lease!.Holder = output.MemberOf(job.Lease.Member);
+        job.Lease.Holder.Deliver(job);
     }
 
-    private void Withdraw(OpenTask task)
+    private void GiveBack(MemberLease lease)
     {
-        if (!task.AwaitsPayload)
-            output.Withdraw(task);
+        var job = _jobs[(lease.Dispatcher, lease.Number)];
+        Report(lease, Outcome.Abandoned);
+        lease.Holder?.Withdraw(job.Number);
     }
 
     /// <summary>
     /// Whether a task without a lease has timed out. A dispatcher of an earlier version silently revokes a message after the confirmation
     /// time-out.
     /// </summary>
-    private bool IsExpired(OpenTask task) => !task.HasLease && context.Now - task.ReceivedAt >= context.LogSettings.ConfirmTimeout;
+    private bool IsExpired(MemberLease lease) => !lease.IsRenewed && context.Now - lease.ReceivedAt >= context.LogSettings.ConfirmTimeout;
 
     private void ForgetExpired()
     {
@@ -205,21 +207,21 @@ internal sealed class GroupMembers(TopicContext context, IRouterOutput output, S
             return;
 
         _nextExpiryCheckAt = context.Now + context.LogSettings.ConfirmTimeout;
-        foreach (var task in _openTasks.Values.Where(each =>
+        foreach (var lease in Leases.Where(each =>
             IsExpired(each) && context.Now - each.ReceivedAt >= 4 * context.LogSettings.ConfirmTimeout))
-            GiveBack(task);
+            GiveBack(lease);
     }
 
     /// <summary>Sends the first result of a task, and a confirmation that comes after it.</summary>
-    private void Report(OpenTask task, Outcome outcome)
+    private void Report(MemberLease lease, Outcome outcome)
     {
         var isConfirmed = outcome.Kind == OutcomeKind.Confirmed;
         if (!isConfirmed)
-            task.LeaseUntil = Instant.Zero;
-        if ((!task.IsReported || isConfirmed) && !task.Dispatcher.IsGone)
-            sessions.Send(task.Dispatcher, new SessionItem { Result = TaskResultCodec.Of(task.Number, outcome) });
+            lease.Until = Instant.Zero;
+        if ((!lease.IsReported || isConfirmed) && !lease.Dispatcher.IsGone)
+            sessions.Send(lease.Dispatcher, new SessionItem { Result = TaskResultCodec.Of(lease.Number, outcome) });
 
-        task.IsReported = true;
-        _openTasks.Remove((task.Dispatcher, task.Number));
+        lease.IsReported = true;
+        _jobs.Remove((lease.Dispatcher, lease.Number));
     }
 }

@@ -33,6 +33,7 @@ internal sealed class GroupTaskAssigner(TopicContext context, SessionTable sessi
     private static readonly TimeSpan RemovalTime = TimeSpan.FromSeconds(30);
 
     private readonly Dictionary<ulong, Assignment> _assignments = [];
+    private readonly Dictionary<Job, List<Assignment>> _byJob = [];
     private ulong _lastNumber;
     private Instant _checkAt = Instant.Never;
 
@@ -40,27 +41,37 @@ internal sealed class GroupTaskAssigner(TopicContext context, SessionTable sessi
 
     public ClusterMajority Majority { get; } = new(context, sessions);
 
-    public void Assign(GroupJob job, Listener member)
-    {
-        var (until, load) = (LeaseEndOf(job.Owner.Group), job.Owner.LoadOf(member));
-        job.IsPossibleDuplicate |= until <= context.Now;
-        if (job.Assignments.Count == MaxAssignments)
-            Remove(job.Assignments[0]);
+    /// <summary>Returns the assignments to members that hold a job, or may still confirm it.</summary>
+    public IReadOnlyList<Assignment> Of(Job job) => _byJob.TryGetValue(job, out var assignments) ? assignments : Array.Empty<Assignment>();
 
-        var assignment =
-            new Assignment(++_lastNumber, job, member) { Since = context.Now, LeaseUntil = job.IsPossibleDuplicate ? Instant.Zero : until };
+    public void Assign(GroupJobs owner, Job job, Listener member)
+    {
+        var until = LeaseEndOf(owner.Group);
+        job.IsPossibleDuplicate |= until <= context.Now;
+        if (Of(job).Count == MaxAssignments)
+            Remove(Of(job)[0]);
+
+        var assignment = new Assignment(++_lastNumber, owner, job, member)
+        {
+            Since = context.Now,
+            LeaseUntil = job.IsPossibleDuplicate ? Instant.Zero : until,
+        };
         _assignments.Add(assignment.Number, assignment);
-        job.Assignments.Add(assignment);
+        (_byJob.GetValueOrDefault(job) ?? (_byJob[job] = [])).Add(assignment);
         ScheduleCheck(UpdateDueAt(assignment));
-        (load.OpenTaskCount, member.LastChosenRound) = (load.OpenTaskCount + 1, (long)assignment.Number);
+
+        var load = owner.LoadOf(member);
+        load.OpenTaskCount++;
+        member.LastChosenRound = (long)assignment.Number;
         context.Counters.Repeated += job.IsPossibleDuplicate ? 1 : 0;
-        var message = job.Delivered.Message;
+
+        var message = job.Broadcast!;
 
         var omitsPayload = message.Payload.Length >= MinOmittedBytes && member.Node != context.Self
-            && load.ReadsLog && context.Now >= load.NeedsPayloadsUntil && !job.NeedsPayload;
+            && load.ReadsLog && context.Now >= load.NeedsPayloadsUntil && owner.SetbacksOf(job)?.NeedsPayload != true;
 
         // A payload has the stamp, unless its publisher runs an earlier version.
-        var stamp = omitsPayload || ObjectStamp.FromPayload(message.Payload).Id == 0 ? ObjectStamp.Of(message, job.Delivered.At) : default;
+        var stamp = omitsPayload || ObjectStamp.FromPayload(message.Payload).Id == 0 ? ObjectStamp.Of(message, job.ArrivedAt) : default;
         var task = new GroupTask
         {
             Number = assignment.Number,
@@ -68,14 +79,18 @@ internal sealed class GroupTaskAssigner(TopicContext context, SessionTable sessi
             MayBeRepeated = job.IsPossibleDuplicate,
             UnmarkedUntil = job.IsPossibleDuplicate ? 0 : member.Node.RemoteTimeOf(until),
             Failures = job.Failures,
-            IsOrdered = job.Owner.IsOrdered,
+            IsOrdered = owner.IsOrdered,
             NeedsSingleRun = job.Suspicion != Suspicion.None,
             AsksRoom = load.Capacity is null,
             Id = stamp.Id,
             PublishedAt = stamp.PublishedAt.Micros,
         };
         if (omitsPayload)
-            (task.Stream, task.Sequence) = (StreamId.Of(message.Origin, message.Incarnation).ToBytes(), message.Sequence);
+        {
+            task.Stream = StreamId.Of(message.Origin, message.Incarnation).ToBytes();
+            task.Sequence = message.Sequence;
+        }
+
         else
             task.Message = UnsafeByteOperations.UnsafeWrap(message.Payload);
 
@@ -83,10 +98,10 @@ internal sealed class GroupTaskAssigner(TopicContext context, SessionTable sessi
     }
 
     /// <summary>Revokes all assignments of a job that has ended.</summary>
-    public void RevokeAll(GroupJob job)
+    public void RevokeAll(Job job)
     {
-        for (var i = job.Assignments.Count - 1; i >= 0; i--)
-            Advance(job.Assignments[i]);
+        for (var i = Of(job).Count - 1; i >= 0; i--)
+            Advance(Of(job)[i]);
     }
 
     public void BeginSingleRun(Assignment assignment) =>
@@ -97,11 +112,12 @@ internal sealed class GroupTaskAssigner(TopicContext context, SessionTable sessi
         if (_assignments.GetValueOrDefault(result.Number) is not { Job: var job } assignment || assignment.Member.Node != from)
             return;
 
-        var (outcome, wasAssigned) = (TaskResultCodec.OutcomeOf(result), assignment.State != AssignmentState.Revoked);
+        var outcome = TaskResultCodec.OutcomeOf(result);
+        var wasAssigned = assignment.State != AssignmentState.Revoked;
         if (outcome.IsInterim)
         {
             if (assignment.State == AssignmentState.Open)
-                job.Owner.OnInterimOutcome(assignment, outcome);
+                assignment.Owner.OnInterimOutcome(assignment, outcome);
 
             return;
         }
@@ -119,13 +135,17 @@ internal sealed class GroupTaskAssigner(TopicContext context, SessionTable sessi
             Remove(assignment);
 
         if (result.LacksMessage)
-            (job.NeedsPayload, job.Owner.LoadOf(assignment.Member).NeedsPayloadsUntil) = (true, context.Now + PayloadsAfterMiss);
+        {
+            assignment.Owner.OnPayloadMissed(job);
+            assignment.Owner.LoadOf(assignment.Member).NeedsPayloadsUntil = context.Now + PayloadsAfterMiss;
+        }
+
         if (result.IsConfirmed)
-            job.Owner.LoadOf(assignment.Member).LastConfirmed = (result.Number, context.Now);
+            assignment.Owner.LoadOf(assignment.Member).LastConfirmed = (result.Number, context.Now);
 
         // After a revocation another member may have the job, so only a confirmation still counts.
         if (outcome.Kind == OutcomeKind.Confirmed || wasAssigned)
-            job.Owner.OnOutcome(job, assignment.Member, outcome);
+            assignment.Owner.OnOutcome(job, assignment.Member, outcome);
     }
 
     /// <param name="hasChanged">Whether a member has joined or left since the last call.</param>
@@ -139,7 +159,7 @@ internal sealed class GroupTaskAssigner(TopicContext context, SessionTable sessi
             Advance(assignment);
 
         var leased = _assignments.Values.Where(each => each is { State: AssignmentState.Open, LeaseUntil.Micros: > 0 });
-        foreach (var ofNode in leased.GroupBy(each => (each.Member.Node, each.Job.Owner.Group)))
+        foreach (var ofNode in leased.GroupBy(each => (each.Member.Node, each.Owner.Group)))
             Renew(ofNode.Key.Node, ofNode.Key.Group, ofNode);
     }
 
@@ -153,7 +173,7 @@ internal sealed class GroupTaskAssigner(TopicContext context, SessionTable sessi
             return Instant.Never;
 
         // Time spent in the mailbox, while the member handles earlier messages, does not count.
-        if (assignment.Job.Owner.LoadOf(assignment.Member).LastConfirmed is var (earlier, at) && earlier < assignment.Number)
+        if (assignment.Owner.LoadOf(assignment.Member).LastConfirmed is var (earlier, at) && earlier < assignment.Number)
             assignment.Since = Instant.Max(assignment.Since, at);
 
         return assignment.Since + context.LogSettings.ConfirmTimeout;
@@ -162,10 +182,13 @@ internal sealed class GroupTaskAssigner(TopicContext context, SessionTable sessi
     /// <summary>Takes the steps that are due: begins the revocation, completes it once the lease is over, removes the assignment.</summary>
     private void Advance(Assignment assignment)
     {
-        var (job, node, dueAt) = (assignment.Job, assignment.Member.Node, UpdateDueAt(assignment));
+        var job = assignment.Job;
+        var node = assignment.Member.Node;
+        var dueAt = UpdateDueAt(assignment);
         if (assignment.State == AssignmentState.Open && (job.HasEnded || node.IsGone || node.IsSilent || context.Now >= dueAt))
         {
-            (assignment.State, assignment.RevokingSince) = (AssignmentState.Revoking, context.Now);
+            assignment.State = AssignmentState.Revoking;
+            assignment.RevokingSince = context.Now;
             if (!node.IsGone)
                 sessions.Send(node, new SessionItem { Revoke = assignment.Number });
         }
@@ -175,9 +198,9 @@ internal sealed class GroupTaskAssigner(TopicContext context, SessionTable sessi
             SetRevoked(assignment);
             var late = new Outcome(OutcomeKind.Failed) { Cause = $"A member on {node.Name} has not confirmed it in time." };
             if ((node.IsGone || node.IsSilent) && !HasReturned(node))
-                job.Owner.OnMemberLost(assignment);
+                assignment.Owner.OnMemberLost(assignment);
             else
-                job.Owner.OnOutcome(job, assignment.Member, context.Now >= dueAt ? late : Outcome.Abandoned);
+                assignment.Owner.OnOutcome(job, assignment.Member, context.Now >= dueAt ? late : Outcome.Abandoned);
         }
 
         if (assignment.State == AssignmentState.Revoked && (job.HasEnded || node.IsGone))
@@ -191,7 +214,7 @@ internal sealed class GroupTaskAssigner(TopicContext context, SessionTable sessi
     /// message waits until the node answers or is gone. A dispatcher that stops decides at once, so that its successor learns of the crash.
     /// </summary>
     private Instant RevocationEndOf(Assignment assignment) =>
-        assignment.Job is { HasEnded: false, Owner.IsStopping: false } && IsInDoubt(assignment.Member.Node)
+        assignment is { Job.HasEnded: false, Owner.IsStopping: false } && IsInDoubt(assignment.Member.Node)
         && (assignment.OutcomeIfCrashed is not null || Majority.IsAtRisk)
             ? Instant.Max(assignment.LeaseUntil, assignment.RevokingSince + RemovalTime)
             : assignment.LeaseUntil;
@@ -225,7 +248,7 @@ internal sealed class GroupTaskAssigner(TopicContext context, SessionTable sessi
 
     private static void SetRevoked(Assignment assignment)
     {
-        assignment.Job.Owner.LoadOf(assignment.Member).OpenTaskCount -= assignment.State == AssignmentState.Revoked ? 0 : 1;
+        assignment.Owner.LoadOf(assignment.Member).OpenTaskCount -= assignment.State == AssignmentState.Revoked ? 0 : 1;
         assignment.State = AssignmentState.Revoked;
     }
 
@@ -233,41 +256,9 @@ internal sealed class GroupTaskAssigner(TopicContext context, SessionTable sessi
     {
         SetRevoked(assignment);
         _assignments.Remove(assignment.Number);
-        assignment.Job.Assignments.Remove(assignment);
-        assignment.Job.Owner.Release(assignment.Job);
+        if (_byJob.TryGetValue(assignment.Job, out var ofJob) && ofJob.Remove(assignment) && ofJob.Count == 0)
+            _byJob.Remove(assignment.Job);
+
+        assignment.Owner.Release(assignment.Job);
     }
-}
-
-/// <summary>A job that was sent to a member.</summary>
-internal sealed class Assignment(ulong number, GroupJob job, Listener member)
-{
-    public ulong Number => number;
-
-    public GroupJob Job => job;
-
-    public Listener Member => member;
-
-    public AssignmentState State { get; set; }
-
-    /// <summary>The start of the confirmation time-out. It moves forward when the member confirms an earlier message.</summary>
-    public Instant Since { get; set; }
-
-    public Instant RevokingSince { get; set; }
-
-    /// <summary>The record of a <see cref="SingleRun"/> on another node, or null.</summary>
-    public Outcome? OutcomeIfCrashed { get; set; }
-
-    /// <summary>The end of the lease, or zero if the member already sees the message as a possible duplicate.</summary>
-    public Instant LeaseUntil { get; set; }
-}
-
-internal enum AssignmentState
-{
-    Open,
-
-    /// <summary>The member may not have marked the message as a possible duplicate yet.</summary>
-    Revoking,
-
-    /// <summary>The message may go to another member. The assignment stays, because a late confirmation counts too.</summary>
-    Revoked,
 }

@@ -1,4 +1,3 @@
-using HyperToken.Messaging.Wiring;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Topics;
 
@@ -20,13 +19,15 @@ internal sealed class BroadcastReceiver
 
     private readonly TopicContext _context;
     private readonly LocalSubscribers _subscribers;
-    private readonly ITopicOutput _output;
+    private readonly ITopicHost _host;
     private readonly TopicInbox _inbox;
     private readonly Action<TopicMessage> _deliverInOrder;
 
-    public BroadcastReceiver(TopicContext context, LocalSubscribers subscribers, ITopicOutput output)
+    public BroadcastReceiver(TopicContext context, LocalSubscribers subscribers, ITopicHost host)
     {
-        (_context, _subscribers, _output) = (context, subscribers, output);
+        _context = context;
+        _subscribers = subscribers;
+        _host = host;
 
         // A peer that catches up fetches messages from before its start. Subscribers receive them even if later messages arrived first.
         _inbox = new TopicInbox(OrderTimeout, newUntil: context.PeerSettings.Broadcast.CatchUp ? Instant.Zero : context.Now + StartupPeriod)
@@ -59,17 +60,17 @@ internal sealed class BroadcastReceiver
     /// <summary>
     /// Replays recent objects to a new subscriber. Later objects reach it in the usual way, so none is missed or duplicated.
     /// </summary>
-    public void Replay(IReadOnlyList<EnvelopeBody> recent, AddSubscriber request)
+    public void Replay(IReadOnlyList<EnvelopeBody> recent, ReceiverRequest request)
     {
-        HostHandle[] receiver = [request.Subscriber];
+        IReceiver[] receiver = [request.Receiver];
         foreach (var message in _inbox.Replay(recent, withWaiting: request.IsUnordered).Where(each =>
             request.Registration.Covers(each.Topic)))
-            _output.Deliver(message, receiver);
+            _host.Deliver(message, receiver);
     }
 
     private void Deliver(TopicMessage message, bool isUnordered)
     {
         if (_subscribers.Of(message.Topic, isUnordered) is { IsEmpty: false } receivers)
-            _output.Deliver(message, receivers);
+            _host.Deliver(message, receivers);
     }
 }

@@ -1,45 +1,30 @@
 using System.Runtime.InteropServices;
-using HyperToken.Messaging.Log;
-using HyperToken.Messaging.Wiring;
 
 namespace HyperToken.Messaging.Topics;
 
 /// <summary>
-/// The subscribers of this node. It finds the receivers of an object, and reports the subscriber count of each <see cref="Registration"/>
+/// The plain subscribers of this node. It finds the receivers of an object, and reports the count of each <see cref="Registration"/>
 /// to the router.
 /// </summary>
 internal sealed class LocalSubscribers(TopicRouter router)
 {
     private readonly Dictionary<Registration, SubscriberSet> _byRegistration = [];
-    private readonly Dictionary<HostHandle, HashSet<Registration>> _bySubscriber = [];
+    private readonly Dictionary<IReceiver, HashSet<Registration>> _bySubscriber = [];
     private readonly PatternIndex<Registration> _patterns = new();
-    private readonly List<HostHandle> _found = [];
-    private readonly HashSet<HostHandle> _foundByPattern = [];
+    private readonly List<IReceiver> _found = [];
+    private readonly HashSet<IReceiver> _foundByPattern = [];
 
     /// <summary>The search whose result <see cref="_found"/> still holds. Objects of one topic usually come in a row.</summary>
     private (string Topic, bool? IsUnordered)? _lastSearch;
 
-    private ulong _lastMemberNumber;
     private int _unorderedCount;
 
     /// <summary>Whether any subscriber wants objects without waiting for earlier ones.</summary>
     public bool HasUnorderedSubscribers => _unorderedCount > 0;
 
-    /// <summary>This node's members of all groups.</summary>
-    public IEnumerable<(Registration Member, HostHandle Subscriber)> Members =>
-        _byRegistration.Where(each => each.Key.Kind == RegistrationKind.Member).Select(each =>
-            (each.Key, each.Value.Subscribers.GetAt(0).Key));
-
-    /// <summary>Returns one of this node's members of a group, or none.</summary>
-    public HostHandle MemberOf(SubscriptionKey group) =>
-        Members.FirstOrDefault(each => (each.Member.Name, each.Member.Label) == (group.Topic, group.Name)).Subscriber;
-
-    /// <summary>Adds a subscriber, or changes whether it is unordered. Returns its registration.</summary>
-    public Registration Add(Registration wanted, HostHandle subscriber, bool isUnordered)
+    /// <summary>Adds a subscriber, or changes whether it is unordered.</summary>
+    public void Add(Registration registration, IReceiver subscriber, bool isUnordered)
     {
-        var registration =
-            Find(wanted, subscriber)
-            ?? (wanted.Kind == RegistrationKind.Member ? wanted with { MemberNumber = ++_lastMemberNumber } : wanted);
         if (!_byRegistration.TryGetValue(registration, out var subscriberSet))
         {
             _byRegistration.Add(registration, subscriberSet = new SubscriberSet());
@@ -51,14 +36,12 @@ internal sealed class LocalSubscribers(TopicRouter router)
         subscriberSet.Subscribers[subscriber] = isUnordered;
         (_bySubscriber.GetValueOrDefault(subscriber) ?? (_bySubscriber[subscriber] = [])).Add(registration);
         Register(registration, subscriberSet);
-        return registration;
     }
 
-    /// <summary>Removes a subscriber. Returns its registration, or null if it had none.</summary>
-    public Registration? Remove(Registration wanted, HostHandle subscriber)
+    public void Remove(Registration registration, IReceiver subscriber)
     {
-        if (Find(wanted, subscriber) is not { } registration)
-            return null;
+        if (_bySubscriber.GetValueOrDefault(subscriber)?.Contains(registration) != true)
+            return;
 
         var subscriberSet = _byRegistration[registration];
         subscriberSet.Subscribers.Remove(subscriber, out var wasUnordered);
@@ -69,18 +52,13 @@ internal sealed class LocalSubscribers(TopicRouter router)
             _patterns.Remove(registration.Name, registration);
 
         Register(registration, subscriberSet);
-        return registration;
     }
 
-    /// <summary>Removes a subscriber that has stopped. Other members get its unconfirmed messages.</summary>
-    public void RemoveStopped(HostHandle subscriber)
+    /// <summary>Ends all subscriptions of a subscriber that has stopped.</summary>
+    public void RemoveStopped(IReceiver subscriber)
     {
         foreach (var registration in _bySubscriber.GetValueOrDefault(subscriber)?.ToArray() ?? [])
-        {
             Remove(registration, subscriber);
-            if (registration.Kind == RegistrationKind.Member)
-                router.Members.OnMemberStopped(registration);
-        }
     }
 
     /// <summary>
@@ -90,7 +68,7 @@ internal sealed class LocalSubscribers(TopicRouter router)
     /// <param name="isUnordered">
     /// True selects the subscribers that want objects immediately, false those that want them in order, and null both.
     /// </param>
-    public ReadOnlySpan<HostHandle> Of(string topic, bool? isUnordered)
+    public ReadOnlySpan<IReceiver> Of(string topic, bool? isUnordered)
     {
         if (_lastSearch == (topic, isUnordered))
             return CollectionsMarshal.AsSpan(_found);
@@ -123,7 +101,7 @@ internal sealed class LocalSubscribers(TopicRouter router)
     /// <summary>
     /// Returns all subscribers under a registration, or one of them by round robin. The next search overwrites the result.
     /// </summary>
-    public ReadOnlySpan<HostHandle> OfRegistration(Registration registration, bool isForAll)
+    public ReadOnlySpan<IReceiver> OfRegistration(Registration registration, bool isForAll)
     {
         _lastSearch = null;
         _found.Clear();
@@ -136,35 +114,19 @@ internal sealed class LocalSubscribers(TopicRouter router)
         return CollectionsMarshal.AsSpan(_found);
     }
 
-    /// <summary>
-    /// Reports a registration's subscriber count to the router. A named subscription counts once, even while its old and new subscribers
-    /// overlap.
-    /// </summary>
     private void Register(Registration registration, SubscriberSet subscriberSet)
     {
         _lastSearch = null;
-        router.Register(
-            registration, Math.Min(subscriberSet.Subscribers.Count, registration.Kind == RegistrationKind.Named ? 1 : int.MaxValue));
+        router.Register(registration, subscriberSet.Subscribers.Count);
     }
-
-    /// <summary>
-    /// Returns a subscriber's matching registration, or null. Callers do not know a group member's number, so the search ignores it.
-    /// </summary>
-    private Registration? Find(Registration wanted, HostHandle subscriber) => _bySubscriber.GetValueOrDefault(subscriber) switch
-    {
-        { } own when own.Contains(wanted) => wanted,
-        { } own when wanted.Kind == RegistrationKind.Member =>
-            own.Where(each => each with { MemberNumber = 0 } == wanted).Cast<Registration?>().FirstOrDefault(),
-        _ => null,
-    };
 
     private sealed class SubscriberSet
     {
         private int _turn;
 
         /// <summary>The subscribers under one registration, and whether each is unordered.</summary>
-        public OrderedDictionary<HostHandle, bool> Subscribers { get; } = [];
+        public OrderedDictionary<IReceiver, bool> Subscribers { get; } = [];
 
-        public HostHandle Next() => Subscribers.GetAt(_turn = (_turn + 1) % Subscribers.Count).Key;
+        public IReceiver Next() => Subscribers.GetAt(_turn = (_turn + 1) % Subscribers.Count).Key;
     }
 }

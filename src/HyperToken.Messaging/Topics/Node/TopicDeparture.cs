@@ -1,5 +1,3 @@
-using HyperToken.Messaging.Wiring;
-
 namespace HyperToken.Messaging.Topics;
 
 /// <summary>
@@ -9,8 +7,8 @@ namespace HyperToken.Messaging.Topics;
 /// </summary>
 internal sealed class TopicDeparture(TopicContext context, TopicRouter router)
 {
-    private readonly List<(HostHandle Caller, Instant Deadline)> _leavingGroups = [];
-    private readonly List<HostHandle> _leaveTopicsCallers = [];
+    private readonly List<(Action OnLeft, Instant Deadline)> _leavingGroups = [];
+    private readonly List<Action> _leaveTopicsCallers = [];
     private Phase _phase;
     private Instant _deadline = Instant.Never;
     private ulong _sync;
@@ -29,12 +27,13 @@ internal sealed class TopicDeparture(TopicContext context, TopicRouter router)
     public bool HasLeft => _phase == Phase.Left;
 
     /// <summary>Starts waiting for this node's groups to move. Call it after the node's group members have been removed.</summary>
-    public void Begin(LeaveGroups request) => _leavingGroups.Add((request.Caller, context.Now + context.LogSettings.StopTimeout));
+    public void AwaitGroups(Action onLeft) => _leavingGroups.Add((onLeft, context.Now + context.LogSettings.StopTimeout));
 
-    public void Begin(LeaveTopics request)
+    public void Begin(Instant deadline, Action onLeft)
     {
-        _leaveTopicsCallers.Add(request.Caller);
-        (_phase, _deadline) = (_phase == Phase.Staying ? Phase.SendingObjects : _phase, Instant.Min(_deadline, request.Deadline));
+        _leaveTopicsCallers.Add(onLeft);
+        _phase = _phase == Phase.Staying ? Phase.SendingObjects : _phase;
+        _deadline = Instant.Min(_deadline, deadline);
     }
 
     /// <param name="hasPendingObjects">Whether the host has accepted objects that it has not passed on yet.</param>
@@ -47,7 +46,10 @@ internal sealed class TopicDeparture(TopicContext context, TopicRouter router)
 
         var isOverdue = context.IsDueElseSchedule(_deadline);
         if (_phase == Phase.SendingObjects && (!hasPendingObjects || isOverdue))
-            (_phase, _sync) = (Phase.Syncing, router.BeginSync());
+        {
+            _phase = Phase.Syncing;
+            _sync = router.BeginSync();
+        }
 
         if (_phase == Phase.Syncing && (router.IsSynced(_sync) || isOverdue))
         {
@@ -64,17 +66,17 @@ internal sealed class TopicDeparture(TopicContext context, TopicRouter router)
         if (!HasLeft)
             return;
 
-        _leaveTopicsCallers.ForEach(caller => context.Answer(caller));
+        _leaveTopicsCallers.ForEach(onLeft => onLeft());
         _leaveTopicsCallers.Clear();
     }
 
     private void CompleteLeaveGroupsRequests()
     {
-        var isDone = !router.IsReady || (router.Groups.Count == 0 && !router.Members.OpenTasks.Any());
+        var isDone = !router.IsReady || (router.Groups.Count == 0 && !router.Members.OpenLeases.Any());
         foreach (var leaving in _leavingGroups.FindAll(each => isDone || context.IsDueElseSchedule(each.Deadline)))
         {
             _leavingGroups.Remove(leaving);
-            context.Answer(leaving.Caller);
+            leaving.OnLeft();
         }
     }
 }

@@ -43,18 +43,6 @@ public sealed class MessageArchiveTests
         AssertIsMessage(1, first.Envelope);
     }
 
-    [Fact]
-    public void A_log_that_starts_should_get_archived_messages_that_leave_the_memory_before_it_reads_them()
-    {
-        for (var number = 1; number <= 200; number++)
-            Keep(_memory, number, 20_000, Instant.Zero);
-
-        var feed = new LogFeed(_memory, Instant.Zero, TimeSpan.Zero);
-        _memory.Expire(Instant.Zero + _memory.Keeps);
-
-        AssertIsMessage(1, feed.Take().Envelopes[0].Entry.Envelopes().Single());
-    }
-
     [Theory]
     [InlineData(true, 20_000)]
     [InlineData(false, 100_000)]

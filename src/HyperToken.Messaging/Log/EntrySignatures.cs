@@ -1,0 +1,30 @@
+using HyperToken.Overlay.Broadcast.Signatures;
+using HyperToken.Overlay.Peer;
+using HyperToken.Overlay.Records;
+
+namespace HyperToken.Messaging.Log;
+
+/// <summary>Makes up for the signatures that the peer has put off creating or verifying.</summary>
+internal sealed class EntrySignatures(LogContext context)
+{
+    /// <summary>Null if this peer checks no signatures.</summary>
+    public SignatureChecks? Checks { get; } = context.ChecksSignatures
+        ? new SignatureChecks(new ContactVerifier(new PeerCounters()), context.PeerSettings.Signatures, new PeerCounters())
+        : null;
+
+    /// <summary>
+    /// Creates or verifies an entry's signature if that step was deferred. Returns whether the file or another peer may get the entry.
+    /// </summary>
+    public bool TrySignOrVerify(LogEntry entry)
+    {
+        if (entry.IsOwnUnsigned)
+        {
+            entry.LateSignedBytes = context.Signer!.SignLate(entry.Envelopes().Single()).Bytes;
+            entry.IsOwnUnsigned = false;
+        }
+
+        entry.IsUnverified = entry.IsUnverified && !entry.Envelopes().All(envelope => Checks!.IsGenuine(envelope, envelope.OpenAll()));
+        context.Counters.Refused += entry.IsUnverified ? 1 : 0;
+        return !entry.IsUnverified;
+    }
+}

@@ -1,0 +1,40 @@
+using HyperToken.Overlay.Wire.Messages;
+
+namespace HyperToken.Messaging.Log;
+
+/// <summary>
+/// An operator's request about the subscriptions of all nodes. Each may be answered with a <see cref="SteeringRefused"/>.
+/// </summary>
+internal abstract record SteeringRequest
+{
+    /// <summary>Takes the answer on the log's thread. It is null for a success without a result.</summary>
+    public Action<object?> Answer { get; init; } = static _ => { };
+}
+
+/// <summary>Lists the subscriptions of all nodes. Answered with a <see cref="SurveyResult"/>.</summary>
+internal sealed record SurveySubscriptions : SteeringRequest;
+
+internal abstract record SubscriptionRequest(CursorName Name) : SteeringRequest;
+
+/// <summary>Lists a subscription's failed and parked messages. Answered with an array of <see cref="FailedMessage"/>.</summary>
+internal sealed record ListFailedMessages(CursorName Name) : SubscriptionRequest(Name);
+
+/// <summary>Retries or skips one message, or with no id all parked ones. Answered with the number of messages affected.</summary>
+internal sealed record RetryOrSkipMessages(CursorName Name, ulong? Id, bool IsRetry) : SubscriptionRequest(Name);
+
+/// <summary>Moves a subscription to a point in time. Later messages are redelivered, and earlier ones are skipped.</summary>
+internal sealed record RewindSubscription(CursorName Name, TimeSpan Lookback) : SubscriptionRequest(Name);
+
+internal sealed record DeleteSubscription(CursorName Name) : SubscriptionRequest(Name);
+
+internal sealed record SteeringRefused(string Reason);
+
+/// <summary>The subscriptions that the nodes run or keep a cursor of.</summary>
+/// <param name="Subscriptions">For each subscription, the report of the node that runs it, or else the newest cursor.</param>
+/// <param name="Unresponsive">The members of the cluster that have not responded, or run an earlier version.</param>
+internal sealed record SurveyResult(IReadOnlyList<SurveyedSubscription> Subscriptions, IReadOnlyList<string> Unresponsive);
+
+/// <param name="Info">The subscription.</param>
+/// <param name="Source">The peer that has described it, or null for this peer.</param>
+/// <param name="SourceName">That peer's display name.</param>
+internal sealed record SurveyedSubscription(SubscriptionInfo Info, Overlay.Identity.PeerId? Source, string SourceName);
