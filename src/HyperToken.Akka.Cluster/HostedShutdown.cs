@@ -3,6 +3,7 @@ using Akka.Actor;
 using Akka.Configuration;
 using Akka.DependencyInjection;
 using Akka.Hosting;
+using HyperToken.Shutdown;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Options;
 

@@ -4,6 +4,7 @@ using Akka.Event;
 using HyperToken.Clustering;
 using HyperToken.Configuration;
 using HyperToken.Overlay.Claims;
+using HyperToken.Shutdown;
 
 namespace HyperToken.Discovery;
 

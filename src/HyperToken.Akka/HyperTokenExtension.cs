@@ -16,6 +16,7 @@ using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Strategy;
 using HyperToken.Peers;
 using HyperToken.Seeds;
+using HyperToken.Shutdown;
 using HyperToken.Storage;
 
 namespace HyperToken;

@@ -19,6 +19,7 @@ using HyperToken.Overlay.Strategy;
 using HyperToken.Peers;
 using HyperToken.Publishing;
 using HyperToken.Seeds;
+using HyperToken.Shutdown;
 
 namespace HyperToken;
 

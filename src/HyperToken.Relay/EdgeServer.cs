@@ -1,6 +1,8 @@
 using System.Net;
 using HyperToken.Relay.Access;
 using HyperToken.Relay.Overlay;
+using HyperToken.Relay.Shutdown;
+using HyperToken.Relay.Tls;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Hosting;

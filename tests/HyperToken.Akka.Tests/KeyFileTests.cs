@@ -1,4 +1,5 @@
 using System.Runtime.Versioning;
+using HyperToken.Storage;
 using HyperToken.Tests.Shared;
 
 namespace HyperToken.Tests;

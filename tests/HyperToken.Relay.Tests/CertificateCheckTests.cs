@@ -1,3 +1,5 @@
+using HyperToken.Relay.Tls;
+
 namespace HyperToken.Relay.Tests;
 
 public sealed class CertificateCheckTests

@@ -3,6 +3,7 @@ using HyperToken.Configuration;
 using HyperToken.Links;
 using HyperToken.Links.Channels;
 using HyperToken.Overlay.Identity;
+using HyperToken.Shutdown;
 
 namespace HyperToken.Clustering.Links;
 

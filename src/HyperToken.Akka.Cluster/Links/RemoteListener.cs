@@ -1,5 +1,6 @@
 using Akka.Actor;
 using Akka.Cluster;
+using HyperToken.Shutdown;
 
 namespace HyperToken.Clustering.Links;
 

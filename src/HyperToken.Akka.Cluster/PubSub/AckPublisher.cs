@@ -1,7 +1,7 @@
 using Akka.Actor;
 using Akka.Cluster.Tools.PublishSubscribe;
 
-namespace HyperToken.Clustering;
+namespace HyperToken.Clustering.PubSub;
 
 /// <summary>
 /// Implements <see cref="PublishWithAck"/>: buffers a message until its topic has a subscriber, and replies with the outcome.

@@ -1,6 +1,7 @@
 using Akka.Actor;
 using Akka.Cluster;
 using Akka.Cluster.Tools.PublishSubscribe;
+using HyperToken.Clustering.PubSub;
 using HyperToken.Configuration;
 
 namespace HyperToken.Clustering;

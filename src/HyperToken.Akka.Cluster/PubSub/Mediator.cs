@@ -10,7 +10,7 @@ using HyperToken.Configuration;
 using HyperToken.Messaging.Topics;
 using HyperToken.Topics;
 
-namespace HyperToken.Clustering;
+namespace HyperToken.Clustering.PubSub;
 
 /// <summary>
 /// Translates DistributedPubSub messages into calls to <see cref="HyperTokenTopics"/>. <c>Tell</c> has no back-pressure, so messages queue

@@ -7,7 +7,7 @@ using HyperToken.Messaging.Topics;
 using HyperToken.Storage;
 using HyperToken.Topics;
 
-namespace HyperToken.Clustering;
+namespace HyperToken.Clustering.PubSub;
 
 /// <summary>
 /// Routes the mediator's messages to their receivers. As with Akka.NET's mediator, local delivery depends on neither a serializer nor

@@ -2,7 +2,7 @@ using System.Text;
 using HyperToken.Messaging.Log;
 using HyperToken.Overlay;
 
-namespace HyperToken.Sqlite;
+namespace HyperToken.Sqlite.Log;
 
 /// <summary>The cursors in a log file.</summary>
 /// <param name="sql">The file.</param>

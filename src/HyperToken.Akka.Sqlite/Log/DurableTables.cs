@@ -2,7 +2,7 @@ using HyperToken.Messaging.Log;
 using HyperToken.Overlay;
 using HyperToken.Overlay.Broadcast;
 
-namespace HyperToken.Sqlite;
+namespace HyperToken.Sqlite.Log;
 
 /// <summary>
 /// The tables of durable topics, which a file gets with its first such topic. Earlier releases do not know them, so they never evict

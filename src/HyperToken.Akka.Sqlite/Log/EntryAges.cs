@@ -1,6 +1,6 @@
 using HyperToken.Overlay;
 
-namespace HyperToken.Sqlite;
+namespace HyperToken.Sqlite.Log;
 
 /// <summary>
 /// Measures the ages of entries in running time: the time for which peers have had the file open. The dates of entries and the wall clock

@@ -2,7 +2,7 @@ using HyperToken.Messaging.Log;
 using HyperToken.Overlay;
 using HyperToken.Overlay.Broadcast;
 
-namespace HyperToken.Sqlite;
+namespace HyperToken.Sqlite.Log;
 
 /// <summary>
 /// Stores the messages of a log file, one <see cref="LogEntry"/> per row. New rows go to the end of the table, and there is only one index,

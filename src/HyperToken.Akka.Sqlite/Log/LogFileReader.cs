@@ -6,7 +6,7 @@ using HyperToken.Storage;
 using Microsoft.Data.Sqlite;
 using static SQLitePCL.raw;
 
-namespace HyperToken.Sqlite;
+namespace HyperToken.Sqlite.Log;
 
 /// <summary>
 /// Reads the messages in a log file, even while its peer runs. No read stays open while the caller handles a message: otherwise a caller

@@ -4,7 +4,7 @@ using HyperToken.Overlay.Broadcast;
 using Microsoft.Data.Sqlite;
 using static SQLitePCL.raw;
 
-namespace HyperToken.Sqlite;
+namespace HyperToken.Sqlite.Log;
 
 /// <summary>The tables of an open log file, and the transactions that change them.</summary>
 internal sealed class LogTables

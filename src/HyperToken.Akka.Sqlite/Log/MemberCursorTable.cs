@@ -1,6 +1,6 @@
 using HyperToken.Messaging.Log;
 
-namespace HyperToken.Sqlite;
+namespace HyperToken.Sqlite.Log;
 
 /// <summary>The cursors that a log file keeps for other members of the cluster.</summary>
 /// <param name="sql">The file.</param>

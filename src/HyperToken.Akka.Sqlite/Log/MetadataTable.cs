@@ -1,6 +1,6 @@
 using System.Text;
 
-namespace HyperToken.Sqlite;
+namespace HyperToken.Sqlite.Log;
 
 /// <summary>Named numbers about a log file as a whole.</summary>
 /// <param name="sql">The file.</param>

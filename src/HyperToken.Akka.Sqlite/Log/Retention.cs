@@ -1,6 +1,6 @@
 using HyperToken.Messaging.Log;
 
-namespace HyperToken.Sqlite;
+namespace HyperToken.Sqlite.Log;
 
 /// <summary>
 /// Removes the oldest entries beyond <c>keep-for</c> and <c>keep-bytes</c>. Entries that a subscription waits for do not expire, and are

@@ -1,6 +1,6 @@
 using System.Buffers.Binary;
 
-namespace HyperToken.Sqlite;
+namespace HyperToken.Sqlite.Log;
 
 /// <summary>Stores the state of <see cref="EntryAges"/> in one row.</summary>
 /// <param name="sql">The file.</param>

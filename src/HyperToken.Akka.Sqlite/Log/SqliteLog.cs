@@ -5,7 +5,7 @@ using HyperToken.Storage;
 using Microsoft.Data.Sqlite;
 using static SQLitePCL.raw;
 
-namespace HyperToken.Sqlite;
+namespace HyperToken.Sqlite.Log;
 
 /// <summary>A peer's log in a SQLite file. Other programs may read the file meanwhile, but a second peer is refused.</summary>
 internal sealed class SqliteLog : ILogStore, IDurableStore

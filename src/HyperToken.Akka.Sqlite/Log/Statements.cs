@@ -4,7 +4,7 @@ using Microsoft.Data.Sqlite;
 using SQLitePCL;
 using static SQLitePCL.raw;
 
-namespace HyperToken.Sqlite;
+namespace HyperToken.Sqlite.Log;
 
 /// <summary>
 /// Prepares each statement of a connection once. Unlike <see cref="SqliteCommand"/>, these statements bind spans and allocate nothing.

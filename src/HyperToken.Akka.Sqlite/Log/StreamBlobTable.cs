@@ -1,6 +1,6 @@
 using HyperToken.Overlay.Broadcast;
 
-namespace HyperToken.Sqlite;
+namespace HyperToken.Sqlite.Log;
 
 /// <summary>Stores one value for each stream, in a format that only the log knows.</summary>
 /// <param name="sql">The file.</param>

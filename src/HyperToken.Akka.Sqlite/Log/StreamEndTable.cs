@@ -1,7 +1,7 @@
 using HyperToken.Messaging.Log;
 using HyperToken.Overlay.Broadcast;
 
-namespace HyperToken.Sqlite;
+namespace HyperToken.Sqlite.Log;
 
 /// <summary>
 /// Stores whether and how each stream in a log file has ended (<see cref="StreamHead.End"/>). After a downgrade, an earlier release

@@ -2,7 +2,7 @@ using HyperToken.Messaging.Log;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Identity;
 
-namespace HyperToken.Sqlite;
+namespace HyperToken.Sqlite.Log;
 
 /// <summary>Stores the head of each stream in a log file: its publisher, latest sequence number and other metadata.</summary>
 /// <param name="sql">The file.</param>

@@ -1,5 +1,6 @@
 using HyperToken.Messaging.Log;
 using HyperToken.Overlay.Wire;
+using HyperToken.Shutdown;
 
 namespace HyperToken.Configuration;
 

@@ -3,7 +3,7 @@ using System.Text;
 using Akka.Configuration;
 using HyperToken.Configuration;
 
-namespace HyperToken;
+namespace HyperToken.Facade;
 
 /// <summary>
 /// Merges the options of a <see cref="RoutedPeerManager"/> into a configuration, so that they are validated like all other settings.

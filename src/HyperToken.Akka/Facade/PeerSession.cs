@@ -4,7 +4,7 @@ using HyperToken.Overlay.Peer;
 using HyperToken.Peers;
 using HyperToken.Seeds;
 
-namespace HyperToken;
+namespace HyperToken.Facade;
 
 /// <summary>Runs a manager's peer from connect to disconnect. Open it once. Close it at any time after that, even repeatedly.</summary>
 internal sealed class PeerSession

@@ -1,6 +1,7 @@
 using Akka.Actor;
 using Akka.Event;
 using HyperToken.Configuration;
+using HyperToken.Facade;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Peer;
 using HyperToken.Overlay.Strategy;

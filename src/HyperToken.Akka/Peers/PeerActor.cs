@@ -16,6 +16,7 @@ using HyperToken.Overlay.Status;
 using HyperToken.Overlay.Strategy;
 using HyperToken.Overlay.Wire;
 using HyperToken.Publishing;
+using HyperToken.Shutdown;
 
 namespace HyperToken.Peers;
 

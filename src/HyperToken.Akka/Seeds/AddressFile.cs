@@ -1,4 +1,5 @@
 using System.Text;
+using HyperToken.Storage;
 using HyperToken.UserInput;
 
 namespace HyperToken.Seeds;

@@ -5,9 +5,10 @@ using HyperToken.Components;
 using HyperToken.Messaging;
 using HyperToken.Overlay;
 using HyperToken.Overlay.Broadcast;
+using HyperToken.Peers;
 using HyperToken.Publishing;
 
-namespace HyperToken.Peers;
+namespace HyperToken.Shutdown;
 
 /// <summary>
 /// Drives a <see cref="PeerDeparture"/> in the peer's actor, and remembers the caller that waits for it. The peer stays beyond its deadline

@@ -5,7 +5,7 @@ using Akka.Configuration;
 using HyperToken.Configuration;
 using HyperToken.Messaging.Log;
 
-namespace HyperToken;
+namespace HyperToken.Shutdown;
 
 /// <summary>
 /// The phase of <see cref="CoordinatedShutdown"/> that waits for running handlers, for a backlog of broadcasts, and for the hand-over of

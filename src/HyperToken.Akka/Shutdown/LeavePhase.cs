@@ -3,7 +3,7 @@ using Akka.Configuration;
 using Akka.Event;
 using HyperToken.Configuration;
 
-namespace HyperToken;
+namespace HyperToken.Shutdown;
 
 /// <summary>
 /// A phase of <see cref="CoordinatedShutdown"/> in which peers leave. When it times out, the shutdown continues regardless.

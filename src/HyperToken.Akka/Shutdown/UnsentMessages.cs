@@ -1,8 +1,9 @@
 using HyperToken.Links;
 using HyperToken.Overlay.Broadcast;
+using HyperToken.Peers;
 using static HyperToken.Overlay.Durations;
 
-namespace HyperToken.Peers;
+namespace HyperToken.Shutdown;
 
 /// <summary>Tells which of a peer's own broadcasts would be lost if it stopped now. For the peer's actor alone.</summary>
 internal sealed class UnsentMessages(PeerMemory memory, LinkBook links)

@@ -2,8 +2,9 @@ using HyperToken.Messaging.Log;
 using HyperToken.Messaging.Payloads;
 using HyperToken.Overlay.Topics;
 using HyperToken.Overlay.Wire.Messages;
+using HyperToken.Topics;
 
-namespace HyperToken.Topics;
+namespace HyperToken.Steering;
 
 /// <summary>Passes operators' requests to the log of a peer.</summary>
 internal sealed class SubscriptionAdmin : ISubscriptionAdmin

@@ -1,4 +1,4 @@
-namespace HyperToken;
+namespace HyperToken.Storage;
 
 /// <summary>Writes a file atomically by renaming a temporary file, so that readers never see partial content, even after a crash.</summary>
 internal static class AtomicFile

@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using System.Text;
 using HyperToken.Overlay.Identity;
+using HyperToken.Storage;
 
 namespace HyperToken;
 

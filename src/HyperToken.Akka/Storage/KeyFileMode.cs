@@ -1,6 +1,6 @@
 using System.Runtime.Versioning;
 
-namespace HyperToken;
+namespace HyperToken.Storage;
 
 /// <summary>
 /// Rejects a key file that other users can access. Only warns if the mount has no file modes, or if others can merely read the file and the

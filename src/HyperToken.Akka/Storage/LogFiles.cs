@@ -6,7 +6,7 @@ namespace HyperToken.Storage;
 /// <summary>Opens log files. The database is in a package of its own, because most applications do not have to ship one.</summary>
 internal static class LogFiles
 {
-    private const string StoreTypeName = "HyperToken.Sqlite.SqliteLog, HyperToken.Akka.Sqlite";
+    private const string StoreTypeName = "HyperToken.Sqlite.Log.SqliteLog, HyperToken.Akka.Sqlite";
 
     /// <param name="settings">The path and the limits.</param>
     /// <param name="warn">Called for problems from which the store has recovered.</param>

@@ -4,6 +4,7 @@ using HyperToken.Messaging.Payloads;
 using HyperToken.Messaging.Topics;
 using HyperToken.Overlay.Peer;
 using HyperToken.Peers;
+using HyperToken.Steering;
 
 namespace HyperToken.Topics;
 

@@ -4,6 +4,7 @@ using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Topics;
 using HyperToken.Peers;
 using HyperToken.Sqlite;
+using HyperToken.Sqlite.Log;
 using HyperToken.Storage;
 
 namespace HyperToken.Node.MessageLog;

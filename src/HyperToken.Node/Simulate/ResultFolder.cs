@@ -1,3 +1,5 @@
+using HyperToken.Storage;
+
 namespace HyperToken.Node.Simulate;
 
 /// <summary>The folder that plots or a report are written to. An interrupted write leaves the previous file untouched.</summary>

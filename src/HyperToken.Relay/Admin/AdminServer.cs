@@ -1,5 +1,6 @@
 using HyperToken.Inspection;
 using HyperToken.Metrics;
+using HyperToken.Relay.Shutdown;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Server.Kestrel.Core;

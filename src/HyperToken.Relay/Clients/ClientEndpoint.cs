@@ -7,6 +7,7 @@ using HyperToken.Overlay.Relaying;
 using HyperToken.Relay.Access;
 using HyperToken.Relay.Overlay;
 using HyperToken.Relay.Rooms;
+using HyperToken.Relay.Shutdown;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Http;

@@ -5,6 +5,7 @@ using HyperToken.Overlay.LifeCycle;
 using HyperToken.Relay.Access;
 using HyperToken.Relay.Overlay;
 using HyperToken.Relay.Rooms;
+using HyperToken.Shutdown;
 
 namespace HyperToken.Relay.Clients;
 

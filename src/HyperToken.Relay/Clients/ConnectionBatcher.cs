@@ -1,5 +1,6 @@
 using HyperToken.Overlay;
 using HyperToken.Overlay.Relaying;
+using HyperToken.Shutdown;
 
 namespace HyperToken.Relay.Clients;
 

@@ -4,6 +4,7 @@ using Akka.Event;
 using HyperToken.Overlay.Clients;
 using HyperToken.Relay.Access;
 using HyperToken.Relay.Overlay;
+using HyperToken.Relay.Tls;
 using HyperToken.Seeds;
 using Microsoft.AspNetCore.Http;
 

@@ -5,6 +5,7 @@ using HyperToken.Links.Channels;
 using HyperToken.Links.Sockets;
 using HyperToken.Links.Tls;
 using HyperToken.Relay.Access;
+using HyperToken.Relay.Shutdown;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Http;
 

@@ -1,3 +1,4 @@
+using HyperToken.Relay.Shutdown;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Routing;
 

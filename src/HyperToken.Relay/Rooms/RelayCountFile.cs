@@ -3,6 +3,7 @@ using System.Text;
 using Akka.Event;
 using HyperToken.Overlay;
 using HyperToken.Overlay.Relaying;
+using HyperToken.Storage;
 
 namespace HyperToken.Relay.Rooms;
 

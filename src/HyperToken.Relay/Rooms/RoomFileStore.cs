@@ -5,6 +5,7 @@ using Google.Protobuf;
 using HyperToken.Overlay;
 using HyperToken.Overlay.Relaying;
 using HyperToken.Overlay.Wire.Messages;
+using HyperToken.Storage;
 
 namespace HyperToken.Relay.Rooms;
 

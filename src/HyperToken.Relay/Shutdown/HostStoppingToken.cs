@@ -2,7 +2,7 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 
-namespace HyperToken.Relay;
+namespace HyperToken.Relay.Shutdown;
 
 /// <summary>
 /// Signals open connections that their web server is about to stop. The server waits for them, by default for 30 seconds.

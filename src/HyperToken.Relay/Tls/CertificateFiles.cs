@@ -6,7 +6,7 @@ using HyperToken.Inspection;
 using HyperToken.Links.Tls;
 using HyperToken.Overlay.Identity;
 
-namespace HyperToken.Relay;
+namespace HyperToken.Relay.Tls;
 
 /// <summary>
 /// Loads a server's certificate, and reloads it when the files change. Certificates are renewed every few weeks, and a restart would

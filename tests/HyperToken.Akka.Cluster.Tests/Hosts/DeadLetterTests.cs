@@ -25,7 +25,7 @@ public sealed class DeadLetterTests
 
         // The mediator's messages carry those of the application, which wants to hear of their loss.
         static bool IsForApplications(Type type) => type.IsAssignableTo(typeof(IPeerEvent)) || type.IsAssignableTo(typeof(Confirmable))
-            || type.Namespace == typeof(HyperTokenPubSub).Namespace || type.DeclaringType == typeof(Topics.TopicHost)
+            || type.Namespace == typeof(PubSub.Mediator).Namespace || type.DeclaringType == typeof(Topics.TopicHost)
             || type == typeof(Topics.RoutedPublication);
     }
 

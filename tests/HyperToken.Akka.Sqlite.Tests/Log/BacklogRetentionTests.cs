@@ -1,6 +1,7 @@
 using HyperToken.Messaging.Log;
 using HyperToken.Overlay;
 using HyperToken.Overlay.Broadcast;
+using HyperToken.Sqlite.Log;
 
 namespace HyperToken.Sqlite.Tests;
 

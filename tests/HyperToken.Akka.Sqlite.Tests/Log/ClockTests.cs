@@ -1,4 +1,5 @@
 using HyperToken.Messaging.Log;
+using HyperToken.Sqlite.Log;
 
 namespace HyperToken.Sqlite.Tests;
 

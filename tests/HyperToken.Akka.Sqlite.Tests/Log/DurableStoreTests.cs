@@ -4,6 +4,7 @@ using HyperToken.Messaging.Log;
 using HyperToken.Overlay;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Identity;
+using HyperToken.Sqlite.Log;
 
 namespace HyperToken.Sqlite.Tests;
 

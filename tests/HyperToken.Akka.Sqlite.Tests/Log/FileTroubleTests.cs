@@ -1,3 +1,4 @@
+using HyperToken.Sqlite.Log;
 using HyperToken.Storage;
 using Microsoft.Data.Sqlite;
 

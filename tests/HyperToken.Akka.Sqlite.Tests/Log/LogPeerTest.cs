@@ -2,6 +2,7 @@ using System.Text;
 using System.Threading.Channels;
 using Akka.Actor;
 using HyperToken.Overlay.Broadcast;
+using HyperToken.Sqlite.Log;
 
 namespace HyperToken.Sqlite.Tests;
 

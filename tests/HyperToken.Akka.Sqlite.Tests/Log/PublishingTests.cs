@@ -4,6 +4,7 @@ using Akka.Actor;
 using HyperToken.Log;
 using HyperToken.Messaging.Log;
 using HyperToken.Peers;
+using HyperToken.Sqlite.Log;
 using HyperToken.Storage;
 using HyperToken.Topics;
 

@@ -1,5 +1,6 @@
 using HyperToken.Messaging.Log;
 using HyperToken.Overlay;
+using HyperToken.Sqlite.Log;
 using HyperToken.Storage;
 using Microsoft.Data.Sqlite;
 

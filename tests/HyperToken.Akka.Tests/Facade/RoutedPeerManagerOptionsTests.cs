@@ -1,5 +1,6 @@
 using Akka.Configuration;
 using HyperToken.Configuration;
+using HyperToken.Facade;
 using HyperToken.Overlay.Kademlia;
 using HyperToken.Overlay.Strategy;
 using HyperToken.Overlay.Supernode;

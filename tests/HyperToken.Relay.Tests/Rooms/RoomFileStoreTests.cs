@@ -5,6 +5,7 @@ using HyperToken.Overlay;
 using HyperToken.Overlay.Relaying;
 using HyperToken.Overlay.Wire.Messages;
 using HyperToken.Relay.Rooms;
+using HyperToken.Storage;
 
 namespace HyperToken.Relay.Tests.Rooms;
 

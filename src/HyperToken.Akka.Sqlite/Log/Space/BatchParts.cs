@@ -1,6 +1,6 @@
 using HyperToken.Messaging.Log;
 
-namespace HyperToken.Sqlite;
+namespace HyperToken.Sqlite.Log;
 
 /// <summary>
 /// Splits a <see cref="LogBatch"/> into parts that can be committed separately. The order is stream deletions, entries, stream metadata

@@ -4,7 +4,7 @@ using HyperToken.Overlay;
 using HyperToken.Overlay.Broadcast;
 using Microsoft.Data.Sqlite;
 
-namespace HyperToken.Sqlite;
+namespace HyperToken.Sqlite.Log;
 
 /// <summary>
 /// Commits batches. On a full disk it deletes the oldest broadcasts first, and splits a batch that is too large for the -wal file. It

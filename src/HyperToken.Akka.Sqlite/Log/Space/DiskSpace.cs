@@ -1,7 +1,7 @@
 using Microsoft.Data.Sqlite;
 using static SQLitePCL.raw;
 
-namespace HyperToken.Sqlite;
+namespace HyperToken.Sqlite.Log;
 
 /// <summary>
 /// Reserves the space that a log needs to keep working on a full disk. Even a deletion needs space in the -wal file, and only a checkpoint

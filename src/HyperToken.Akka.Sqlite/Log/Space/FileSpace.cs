@@ -1,4 +1,4 @@
-namespace HyperToken.Sqlite;
+namespace HyperToken.Sqlite.Log;
 
 /// <summary>
 /// Reserves disk space by appending zeros to a -wal file. SQLite ignores the zeros. Unlike a query for free space, writing respects quotas.

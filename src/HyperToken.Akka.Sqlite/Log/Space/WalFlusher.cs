@@ -1,6 +1,6 @@
 using HyperToken.Messaging.Log;
 
-namespace HyperToken.Sqlite;
+namespace HyperToken.Sqlite.Log;
 
 /// <summary>
 /// Writes the -wal file to the disk in the background. A checkpoint does that first, even with <c>sync = off</c>, and publishers wait

@@ -1,6 +1,6 @@
 using static System.Buffers.Binary.BinaryPrimitives;
 
-namespace HyperToken.Sqlite;
+namespace HyperToken.Sqlite.Log;
 
 /// <summary>Reads a -wal file: a header, then frames of one page each. See https://sqlite.org/fileformat2.html#walformat.</summary>
 internal static class WalFormat

@@ -1,4 +1,4 @@
-namespace HyperToken.Sqlite;
+namespace HyperToken.Sqlite.Log;
 
 /// <summary>
 /// Recovers a file that an earlier version has left on a full disk. The -wal file occupies the space that a checkpoint needs, and SQLite

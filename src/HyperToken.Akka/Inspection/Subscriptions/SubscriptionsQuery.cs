@@ -1,3 +1,4 @@
+using HyperToken.Steering;
 using HyperToken.Topics;
 using HyperToken.UserInput;
 
