@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using HyperToken.Simulation.Batches;
 using HyperToken.Simulation.Options;
 using HyperToken.Simulation.Reports;
@@ -71,11 +72,13 @@ public static class SimulationBatch
 /// <param name="Runs">The number of runs.</param>
 /// <param name="Options">The options of the current run.</param>
 /// <param name="Progress">The progress of the current run.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record SimulationBatchProgress(int Run, int Runs, SimulationOptions Options, SimulationProgress Progress);
 
 /// <summary>Runs one simulation, like <see cref="GossipSimulator.Run"/>.</summary>
 /// <param name="options">The options of the simulation.</param>
 /// <param name="progress">Receives the progress.</param>
 /// <param name="stop">Stops the simulation early. The result then covers what was measured so far.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public delegate SimulationResult SimulationRunner(
     SimulationOptions options, IProgress<SimulationProgress>? progress, CancellationToken stop);

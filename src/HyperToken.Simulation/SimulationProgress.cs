@@ -1,3 +1,5 @@
+using System.ComponentModel;
+
 namespace HyperToken.Simulation;
 
 /// <summary>The progress of a simulation.</summary>
@@ -6,9 +8,11 @@ namespace HyperToken.Simulation;
 /// <param name="Events">The number of events processed so far.</param>
 /// <param name="EventsPerSecond">The current number of events processed per second.</param>
 /// <param name="Elapsed">The real time since the start.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record SimulationProgress(SimulationPhase Phase, double? Done, long Events, double EventsPerSecond, TimeSpan Elapsed);
 
 /// <summary>A phase of a simulation.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum SimulationPhase
 {
     /// <summary>Peers join, or their routing tables are generated.</summary>

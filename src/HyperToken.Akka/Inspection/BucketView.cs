@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Kademlia;
 
@@ -6,6 +7,7 @@ namespace HyperToken.Inspection;
 /// <summary>Shows one bucket of a routing table.</summary>
 /// <param name="Bucket">The number of the bucket, 0 to 255: the highest bit in which its contacts differ from the peer.</param>
 /// <param name="Contacts">The ids of its contacts, least recently seen first.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record BucketView(int Bucket, IReadOnlyList<string> Contacts)
 {
     /// <summary>Lists the buckets of a table that hold contacts, farthest first.</summary>

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Text.Json.Serialization;
 using HyperToken.Overlay;
 using HyperToken.Overlay.Identity;
@@ -10,6 +11,7 @@ namespace HyperToken.Inspection;
 /// <param name="Bucket">The bucket it is in, 0 to 255.</param>
 /// <param name="Failures">How often in a row it has not answered, 0 to 255. The peer avoids a contact that has failed.</param>
 /// <param name="SeenMs">How long ago the peer last received a frame from it, to a tenth of a second.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record EntryView(string Id, int Bucket, int Failures, double SeenMs)
 {
     /// <summary>The address at which it accepts links; null for a peer of the same process.</summary>

@@ -1,6 +1,9 @@
+using System.ComponentModel;
+
 namespace HyperToken.Inspection;
 
 /// <summary>A named query about a running process. Admin endpoints and command lines offer the same queries.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface IInspectionQuery
 {
     /// <summary>The name of the query: one word of lower-case letters.</summary>

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using HyperToken.Links;
 using HyperToken.Peers;
 
@@ -11,6 +12,7 @@ namespace HyperToken.Inspection;
 /// <param name="Dropped">Broadcast messages dropped because a link was too slow or closed.</param>
 /// <param name="Queued">Frames that wait for a link.</param>
 /// <param name="WaitingBroadcasts">Messages of the peers' own that wait to be published.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record LinkSums(long FramesIn, long FramesOut, long BytesIn, long BytesOut, long Dropped, long Queued, int WaitingBroadcasts)
 {
     /// <summary>Adds up the reports of several peers.</summary>

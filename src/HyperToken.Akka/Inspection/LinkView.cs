@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Text.Json.Serialization;
 using HyperToken.Links;
 
@@ -12,6 +13,7 @@ namespace HyperToken.Inspection;
 /// <param name="Queued">Frames that wait.</param>
 /// <param name="QueuedBytes">Bytes that wait.</param>
 /// <param name="Dropped">Broadcast messages dropped.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record LinkView(
     string Id, long FramesIn, long FramesOut, long BytesIn, long BytesOut, int Queued, long QueuedBytes, long Dropped)
 {

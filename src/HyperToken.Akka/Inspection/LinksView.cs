@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using HyperToken.Peers;
 
 namespace HyperToken.Inspection;
@@ -7,6 +8,7 @@ namespace HyperToken.Inspection;
 /// <param name="WaitingBroadcasts">Messages of the peer's own that wait to be published.</param>
 /// <param name="Dropped">Broadcast messages dropped so far, also by links that have closed.</param>
 /// <param name="Links">The open links, by id.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record LinksView(string Id, int WaitingBroadcasts, long Dropped, IReadOnlyList<LinkView> Links)
 {
     /// <summary>Makes a view of the report of a peer.</summary>

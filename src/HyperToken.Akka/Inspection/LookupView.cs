@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Text.Json.Serialization;
 
 namespace HyperToken.Inspection;
@@ -12,6 +13,7 @@ namespace HyperToken.Inspection;
 /// <param name="Exhausted">Whether the search used up its queries before it was finished.</param>
 /// <param name="Ms">How long the search took, in milliseconds.</param>
 /// <param name="Closest">The closest contacts that answered, closest first.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record LookupView(
     string Target, string From, bool Found, int Queries, int Rounds, int Failures, bool Exhausted, double Ms, IReadOnlyList<string> Closest)
 {

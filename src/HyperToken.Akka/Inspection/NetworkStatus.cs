@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.ComponentModel;
 using System.Diagnostics;
 using System.Reflection;
 using Akka.Actor;
@@ -20,6 +21,7 @@ namespace HyperToken.Inspection;
 /// var network = await status.AskAsync();
 /// Console.WriteLine($"{network.Peers} peers");
 /// </code></example>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class NetworkStatus
 {
     /// <inheritdoc cref="StatusQuestion.MaxAnswers"/>

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Text.Json.Serialization;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Status;
@@ -14,6 +15,7 @@ namespace HyperToken.Inspection;
 /// Peers that responded or were lost as neighbours within the last ten minutes, and do not respond now: they have crashed or are cut off.
 /// Excludes peers that shut down gracefully or were replaced by a new peer, as after a restart. Empty in a sample.
 /// </param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record NetworkView(
     string Id, long Peers, bool IsWhole, bool IsSample, IReadOnlyList<NodeView> Nodes, IReadOnlyList<MissingNode> Missing)
 {
@@ -43,6 +45,7 @@ public sealed record NetworkView(
 /// <param name="Id">Its id.</param>
 /// <param name="Name">The name of its process, or its address if it has not sent its name lately.</param>
 /// <param name="Seconds">How long ago it answered last, or was lost as a neighbour.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record MissingNode(string Id, string Name, double Seconds);
 
 /// <summary>Shows one peer of a network.</summary>
@@ -68,6 +71,7 @@ public sealed record MissingNode(string Id, string Name, double Seconds);
 /// <param name="Hops">Hops that the request made to reach it; 0 for the requesting peer.</param>
 /// <param name="AnswerMs">Time until its answer arrived, in milliseconds.</param>
 /// <param name="Linked">The first 16 digits of the ids of peers to which it has links, up to 32.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record NodeView(
     string Id,
     string Name,

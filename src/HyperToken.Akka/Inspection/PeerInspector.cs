@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Diagnostics;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Records;
@@ -8,6 +9,7 @@ namespace HyperToken.Inspection;
 /// Answers queries about one running peer. Each call asks the peer anew, and fails with a <see cref="PeerUnavailableException"/> or an
 /// <see cref="Akka.Actor.AskTimeoutException"/> if the peer does not respond. Any thread may use it.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class PeerInspector
 {
     private readonly HyperTokenPeer _peer;

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Text.Json.Serialization;
 using HyperToken.Peers;
 
@@ -14,6 +15,7 @@ namespace HyperToken.Inspection;
 /// <param name="RunningLookups">Lookups that have not ended.</param>
 /// <param name="WaitingBroadcasts">Messages of the peer's own that wait to be published.</param>
 /// <param name="UptimeMs">How long ago the peer was started, in milliseconds. Crashes do not reset it.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record PeerView(
     string Id,
     string Address,

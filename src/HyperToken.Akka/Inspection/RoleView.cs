@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using HyperToken.Peers;
 
 namespace HyperToken.Inspection;
@@ -10,6 +11,7 @@ namespace HyperToken.Inspection;
 /// <param name="Supernodes">The supernodes of a leaf, its primary first.</param>
 /// <param name="PrimaryLeaves">Leaves to which it sends whole messages.</param>
 /// <param name="StandbyLeaves">Leaves to which it only announces messages.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record RoleView(
     string Id,
     string? Role,

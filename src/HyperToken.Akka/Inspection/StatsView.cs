@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using HyperToken.Metrics;
 using HyperToken.Overlay.Wire;
 using HyperToken.Peers;
@@ -15,6 +16,7 @@ namespace HyperToken.Inspection;
 /// <param name="UptimeMs">How long ago the peer was started, in milliseconds.</param>
 /// <param name="MemoryMiB">The working set of the process.</param>
 /// <param name="GcPauseMs">How long garbage collections have paused the process, in milliseconds.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record StatsView(
     string Id,
     int Connections,

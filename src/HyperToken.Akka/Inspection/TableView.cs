@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Text.Json.Serialization;
 using HyperToken.Peers;
 
@@ -10,6 +11,7 @@ namespace HyperToken.Inspection;
 /// <param name="EstimatedPeers">Its estimate of the network's size, itself included; 0 while it has none.</param>
 /// <param name="Buckets">The buckets that hold contacts, farthest first.</param>
 /// <param name="Entries">What the peer knows about each contact, in the same order.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record TableView(
     string Id, int Contacts, int Connections, int EstimatedPeers, IReadOnlyList<BucketView> Buckets, IReadOnlyList<EntryView> Entries)
 {

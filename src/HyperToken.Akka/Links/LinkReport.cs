@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using HyperToken.Links.Channels;
 using HyperToken.Overlay.Identity;
 
@@ -8,6 +9,7 @@ namespace HyperToken.Links;
 /// <param name="Traffic">The link's traffic so far.</param>
 /// <param name="QueuedFrames">Frames in the send queue. For a direct link, these are the frames in the other peer's mailbox.</param>
 /// <param name="QueuedBytes">The total size of the queued frames.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record LinkReport(Contact Contact, LinkTraffic Traffic, int QueuedFrames, long QueuedBytes)
 {
     /// <summary>The link's transport and encryption; null within a process.</summary>

@@ -1,3 +1,5 @@
+using System.ComponentModel;
+
 namespace HyperToken.Links;
 
 /// <summary>The traffic of one link, or of all links of a peer.</summary>
@@ -6,6 +8,7 @@ namespace HyperToken.Links;
 /// <param name="BytesIn">Bytes received, excluding length prefixes.</param>
 /// <param name="BytesOut">Bytes sent, excluding length prefixes.</param>
 /// <param name="Dropped">Broadcast messages dropped because the link was too slow, or lost in its queue when it closed.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct LinkTraffic(long FramesIn, long FramesOut, long BytesIn, long BytesOut, long Dropped)
 {
     /// <summary>Adds two sets of counters.</summary>

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using Akka.Actor;
 using HyperToken.Handlers;
 using HyperToken.Messaging.Payloads;
@@ -75,6 +76,7 @@ public sealed class HyperTokenTopics : ITopics
     /// Whether to begin with the objects that this node retains for repair, from up to two minutes ago. The node retains none from before
     /// its own start, and none of selective topics, which travel only to their subscribers (<c>hypertoken.topics.selective</c>).
     /// </param>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public void Subscribe(string topic, IActorRef subscriber, TopicDelivery delivery = TopicDelivery.InOrder, bool withRecent = false) =>
         Add(Topic(topic), subscriber, delivery, withRecent);
 
@@ -94,6 +96,7 @@ public sealed class HyperTokenTopics : ITopics
         AddAsync(Topic(topic), subscriber, delivery, withRecent);
 
     /// <summary>Ends a subscription.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public void Unsubscribe(string topic, IActorRef subscriber)
     {
         ArgumentNullException.ThrowIfNull(subscriber);
@@ -101,6 +104,7 @@ public sealed class HyperTokenTopics : ITopics
     }
 
     /// <summary>Ends a subscription. The task completes after the last delivery.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public async Task UnsubscribeAsync(string topic, IActorRef subscriber) =>
         await RemoveAsync(Topic(topic), subscriber).ConfigureAwait(false);
 
@@ -111,22 +115,27 @@ public sealed class HyperTokenTopics : ITopics
     /// </param>
     /// <param name="subscriber">The actor. It receives the objects themselves.</param>
     /// <exception cref="ArgumentException">A word is empty, or <c>&gt;</c> is not the last.</exception>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public void SubscribePattern(string pattern, IActorRef subscriber) => Add(Pattern(pattern), subscriber);
 
     /// <summary>Like <see cref="SubscribePattern"/>. The task completes when the subscription has begun.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public Task SubscribePatternAsync(string pattern, IActorRef subscriber) => AddAsync(Pattern(pattern), subscriber);
 
     /// <summary>Ends a subscription to a pattern. The task completes after the last delivery.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public Task UnsubscribePatternAsync(string pattern, IActorRef subscriber) => RemoveAsync(Pattern(pattern), subscriber);
 
     /// <summary>
     /// Lists a topic's subscribers on all nodes. The first call on a node is slower: it asks all nodes to share their subscriptions from
     /// then on.
     /// </summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public async Task<IReadOnlyList<TopicSubscribers>> SubscribersAsync(string topic) =>
         [.. (await ListenersAsync(Topic(topic).Name).ConfigureAwait(false)).Select(TopicSubscribers.Of)];
 
     /// <inheritdoc />
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public IAsyncEnumerable<Confirmable<T>> ReadAsync<T>(
         string topic, SubscriptionOptions<T> options, CancellationToken cancellationToken = default)
     {
@@ -152,23 +161,28 @@ public sealed class HyperTokenTopics : ITopics
     /// An actor of this node. It receives each object as a <see cref="Confirmable"/>, and a <see cref="SubscriptionGap"/> for those that
     /// are lost. If the subscription cannot begin, it receives a <see cref="Status.Failure"/>.
     /// </param>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public void SubscribeNamed(string topic, string name, IActorRef subscriber) =>
         SubscribeNamed(topic, name, subscriber, SubscriptionStart.Now);
 
     /// <summary>Like <see cref="SubscribeNamed(string, string, IActorRef)"/>, and sets where a new subscription starts.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public void SubscribeNamed(string topic, string name, IActorRef subscriber, SubscriptionStart start) =>
         _durable.SubscribeNamed(topic, name, subscriber, start);
 
     /// <summary>Like <see cref="SubscribeNamed(string, string, IActorRef)"/>. Completes when the subscription is durable.</summary>
     /// <remarks>In a cluster it completes after the node has joined, so do not await it in an earlier start-up step.</remarks>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public Task SubscribeNamedAsync(string topic, string name, IActorRef subscriber) =>
         SubscribeNamedAsync(topic, name, subscriber, SubscriptionStart.Now);
 
     /// <summary>Like <see cref="SubscribeNamedAsync(string, string, IActorRef)"/>, and sets where a new subscription starts.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public Task SubscribeNamedAsync(string topic, string name, IActorRef subscriber, SubscriptionStart start) =>
         _durable.SubscribeNamedAsync(topic, name, subscriber, start);
 
     /// <summary>Ends a named subscription. Waits up to <c>log.drain-timeout</c> for confirmations, and saves the cursor.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public Task UnsubscribeNamedAsync(string topic, string name) => _durable.UnsubscribeNamedAsync(topic, name);
 
     /// <summary>
@@ -182,13 +196,16 @@ public sealed class HyperTokenTopics : ITopics
     /// An actor of this node. It receives each object as a <see cref="Confirmable"/>, and a <see cref="SubscriptionGap"/> for those that
     /// are lost.
     /// </param>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public void SubscribeGroup(string topic, string group, IActorRef member) => _durable.SubscribeGroup(topic, group, member);
 
     /// <summary>Like <see cref="SubscribeGroup"/>. Completes when the group has begun and the other nodes know the member.</summary>
     /// <remarks>In a cluster it completes after the node has joined, so do not await it in an earlier start-up step.</remarks>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public Task SubscribeGroupAsync(string topic, string group, IActorRef member) => _durable.SubscribeGroupAsync(topic, group, member);
 
     /// <summary>Removes a member from its group. What it does not confirm within <c>log.drain-timeout</c> goes to others.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public Task UnsubscribeGroupAsync(string topic, string group, IActorRef member) => _durable.UnsubscribeGroupAsync(topic, group, member);
 
     /// <summary>
@@ -223,6 +240,7 @@ public sealed class HyperTokenTopics : ITopics
     /// <param name="sender">The sender that subscribers see; by default the actor that calls this, as with <c>Tell</c>.</param>
     /// <returns>How many other nodes are known to have the object, and whether all have reported.</returns>
     /// <exception cref="PeerBusyException">The object was not published: the queue is full, or the wait timed out.</exception>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public Task<ReachKnown> PublishAcknowledgedAsync(string topic, object message, TimeSpan limit, IActorRef? sender = null) =>
         _publisher.PublishAcknowledgedAsync(topic, message, limit, sender);
 
@@ -232,11 +250,13 @@ public sealed class HyperTokenTopics : ITopics
     /// <param name="copies">The number of files, 1 to 8. This node's own file counts as one.</param>
     /// <param name="limit">How long to wait for them, at most an hour.</param>
     /// <inheritdoc cref="HyperTokenPeer.BroadcastStoredAsync" path="/exception"/>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public Task PublishStoredAsync(string topic, object message, int copies, TimeSpan limit) =>
         _publisher.PublishStoredAsync(topic, message, copies, limit);
 
     /// <summary>Publishes a request, and waits up to 5 seconds for the first response.</summary>
     /// <inheritdoc cref="AskAsync{T}(string, object, TimeSpan)"/>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public Task<T> AskAsync<T>(string topic, object question) => AskAsync<T>(topic, question, DefaultAskTimeout);
 
     /// <summary>
@@ -248,14 +268,17 @@ public sealed class HyperTokenTopics : ITopics
     /// <param name="question">The object that subscribers receive.</param>
     /// <param name="limit">How long to wait, at most an hour.</param>
     /// <exception cref="AskTimeoutException">No response arrived in time. The message says if one was too long or unreadable.</exception>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public Task<T> AskAsync<T>(string topic, object question, TimeSpan limit) => _publisher.AskAsync<T>(topic, question, limit);
 
     /// <summary>Publishes a request, and returns all responses within the time-out, in order of arrival. There may be none.</summary>
     /// <inheritdoc cref="AskAsync{T}(string, object, TimeSpan)" path="/*[self::param or self::typeparam]"/>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public Task<IReadOnlyList<T>> AskAllAsync<T>(string topic, object question, TimeSpan limit) =>
         _publisher.AskAllAsync<T>(topic, question, limit);
 
     /// <summary>Registers an actor under its path without the address, such as <c>/user/worker</c>.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public void Register(IActorRef actor)
     {
         ArgumentNullException.ThrowIfNull(actor);
@@ -263,12 +286,15 @@ public sealed class HyperTokenTopics : ITopics
     }
 
     /// <summary>Registers an actor under a name until it stops. Several actors, on any nodes, may share a name.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public void Register(string name, IActorRef actor) => Add(ActorName(name), actor);
 
     /// <summary>Like <see cref="Register(string, IActorRef)"/>. Completes when the other nodes know the name.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public Task RegisterAsync(string name, IActorRef actor) => AddAsync(ActorName(name), actor);
 
     /// <summary>Ends a registration. Completes after the last delivery. Objects in flight go to other actors of that name.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public Task UnregisterAsync(string name, IActorRef actor) => RemoveAsync(ActorName(name), actor);
 
     /// <summary>
@@ -279,17 +305,21 @@ public sealed class HyperTokenTopics : ITopics
     /// <param name="message">The object.</param>
     /// <returns>False if no actor has that name.</returns>
     /// <inheritdoc cref="PublishAsync(string, object, IActorRef)" path="/exception"/>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public Task<bool> SendAsync(string name, object message) => SendAsync(name, message, default);
 
     /// <summary>Like <see cref="SendAsync(string, object)"/>, with options.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public Task<bool> SendAsync(string name, object message, SendOptions options) =>
         _publisher.SendAsync(options.PrefersThisNode ? TopicRoute.OwnActorOrOne : TopicRoute.OneActor, name, message, options);
 
     /// <summary>Sends an object to all actors with a name.</summary>
     /// <inheritdoc cref="SendAsync(string, object)"/>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public Task<bool> SendToAllAsync(string name, object message) => SendToAllAsync(name, message, default);
 
     /// <summary>Like <see cref="SendToAllAsync(string, object)"/>, with options.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public Task<bool> SendToAllAsync(string name, object message, SendOptions options) =>
         _publisher.SendAsync(options.SkipsThisNode ? TopicRoute.OtherNodesActors : TopicRoute.AllActors, name, message, options);
 

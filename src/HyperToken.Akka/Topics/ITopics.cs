@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using Akka.Actor;
 using HyperToken.Overlay.Peer;
 
@@ -18,6 +19,7 @@ public interface ITopics
     /// <param name="options">The name or the group, the ordering, and the retry policy.</param>
     /// <param name="cancellationToken">Ends the loop with an <see cref="OperationCanceledException"/>.</param>
     /// <exception cref="ArgumentException">The topic or an option is out of range.</exception>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     IAsyncEnumerable<Confirmable<T>> ReadAsync<T>(
         string topic, SubscriptionOptions<T> options, CancellationToken cancellationToken = default) =>
         throw new NotSupportedException($"{GetType()} does not implement {nameof(ReadAsync)}.");
@@ -38,6 +40,7 @@ public interface ITopics
         throw new NotSupportedException($"{GetType()} does not implement {nameof(HandleAsync)}.");
 
     /// <inheritdoc cref="HyperTokenTopics.Subscribe"/>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     void Subscribe(string topic, IActorRef subscriber, TopicDelivery delivery = TopicDelivery.InOrder, bool withRecent = false);
 
     /// <inheritdoc cref="HyperTokenTopics.SubscribeAsync(string, IActorRef, TopicDelivery)"/>
@@ -50,45 +53,59 @@ public interface ITopics
     Task SubscribeAsync(string topic, IActorRef subscriber, TopicDelivery delivery, bool withRecent);
 
     /// <inheritdoc cref="HyperTokenTopics.Unsubscribe"/>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     void Unsubscribe(string topic, IActorRef subscriber);
 
     /// <inheritdoc cref="HyperTokenTopics.UnsubscribeAsync(string, IActorRef)"/>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     Task UnsubscribeAsync(string topic, IActorRef subscriber);
 
     /// <inheritdoc cref="HyperTokenTopics.SubscribePattern"/>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     void SubscribePattern(string pattern, IActorRef subscriber);
 
     /// <inheritdoc cref="HyperTokenTopics.SubscribePatternAsync"/>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     Task SubscribePatternAsync(string pattern, IActorRef subscriber);
 
     /// <inheritdoc cref="HyperTokenTopics.UnsubscribePatternAsync"/>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     Task UnsubscribePatternAsync(string pattern, IActorRef subscriber);
 
     /// <inheritdoc cref="HyperTokenTopics.SubscribeNamed(string, string, IActorRef)"/>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     void SubscribeNamed(string topic, string name, IActorRef subscriber);
 
     /// <inheritdoc cref="HyperTokenTopics.SubscribeNamed(string, string, IActorRef, SubscriptionStart)"/>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     void SubscribeNamed(string topic, string name, IActorRef subscriber, SubscriptionStart start);
 
     /// <inheritdoc cref="HyperTokenTopics.SubscribeNamedAsync(string, string, IActorRef)"/>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     Task SubscribeNamedAsync(string topic, string name, IActorRef subscriber);
 
     /// <inheritdoc cref="HyperTokenTopics.SubscribeNamedAsync(string, string, IActorRef, SubscriptionStart)"/>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     Task SubscribeNamedAsync(string topic, string name, IActorRef subscriber, SubscriptionStart start);
 
     /// <inheritdoc cref="HyperTokenTopics.UnsubscribeNamedAsync"/>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     Task UnsubscribeNamedAsync(string topic, string name);
 
     /// <inheritdoc cref="HyperTokenTopics.SubscribeGroup"/>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     void SubscribeGroup(string topic, string group, IActorRef member);
 
     /// <inheritdoc cref="HyperTokenTopics.SubscribeGroupAsync"/>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     Task SubscribeGroupAsync(string topic, string group, IActorRef member);
 
     /// <inheritdoc cref="HyperTokenTopics.UnsubscribeGroupAsync"/>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     Task UnsubscribeGroupAsync(string topic, string group, IActorRef member);
 
     /// <inheritdoc cref="HyperTokenTopics.SubscribersAsync"/>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     Task<IReadOnlyList<TopicSubscribers>> SubscribersAsync(string topic);
 
     /// <inheritdoc cref="HyperTokenTopics.PublishAsync(string, object, IActorRef)"/>
@@ -103,41 +120,54 @@ public interface ITopics
     };
 
     /// <inheritdoc cref="HyperTokenTopics.PublishAcknowledgedAsync"/>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     Task<ReachKnown> PublishAcknowledgedAsync(string topic, object message, TimeSpan limit, IActorRef? sender = null);
 
     /// <inheritdoc cref="HyperTokenTopics.PublishStoredAsync"/>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     Task PublishStoredAsync(string topic, object message, int copies, TimeSpan limit);
 
     /// <inheritdoc cref="HyperTokenTopics.AskAsync{T}(string, object)"/>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     Task<T> AskAsync<T>(string topic, object question);
 
     /// <inheritdoc cref="HyperTokenTopics.AskAsync{T}(string, object, TimeSpan)"/>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     Task<T> AskAsync<T>(string topic, object question, TimeSpan limit);
 
     /// <inheritdoc cref="HyperTokenTopics.AskAllAsync"/>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     Task<IReadOnlyList<T>> AskAllAsync<T>(string topic, object question, TimeSpan limit);
 
     /// <inheritdoc cref="HyperTokenTopics.Register(IActorRef)"/>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     void Register(IActorRef actor);
 
     /// <inheritdoc cref="HyperTokenTopics.Register(string, IActorRef)"/>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     void Register(string name, IActorRef actor);
 
     /// <inheritdoc cref="HyperTokenTopics.RegisterAsync"/>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     Task RegisterAsync(string name, IActorRef actor);
 
     /// <inheritdoc cref="HyperTokenTopics.UnregisterAsync"/>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     Task UnregisterAsync(string name, IActorRef actor);
 
     /// <inheritdoc cref="HyperTokenTopics.SendAsync(string, object)"/>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     Task<bool> SendAsync(string name, object message);
 
     /// <inheritdoc cref="HyperTokenTopics.SendAsync(string, object, SendOptions)"/>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     Task<bool> SendAsync(string name, object message, SendOptions options);
 
     /// <inheritdoc cref="HyperTokenTopics.SendToAllAsync(string, object)"/>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     Task<bool> SendToAllAsync(string name, object message);
 
     /// <inheritdoc cref="HyperTokenTopics.SendToAllAsync(string, object, SendOptions)"/>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     Task<bool> SendToAllAsync(string name, object message, SendOptions options);
 }

@@ -1,9 +1,11 @@
+using System.ComponentModel;
 using HyperToken.Simulation.Options;
 using HyperToken.Simulation.Results;
 
 namespace HyperToken.Simulation.Reports;
 
 /// <summary>Formats all tables about a batch of simulations as text.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class SimulationReport
 {
     private static readonly string FreeLinksNotice =

@@ -1,9 +1,11 @@
+using System.ComponentModel;
 using HyperToken.Simulation.Measures;
 using HyperToken.Simulation.Options.Settings.Forms;
 
 namespace HyperToken.Simulation.Results;
 
 /// <summary>The figures of a result, in the order of the JSON output.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class ResultFigures
 {
     private static readonly string[] TimeLimitNames = [.. DeliveryStatistics.TimeLimitNames];
@@ -112,6 +114,7 @@ public static class ResultFigures
 /// <summary>A named figure of a result, for tables and limits.</summary>
 /// <param name="Name">The name in the JSON output. For nested fields, both names are joined, as in <c>latencyMsP99</c>.</param>
 /// <param name="Of">Returns the figure's value, or null if the result does not have it.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ResultFigure(string Name, Func<SimulationResult, double?> Of)
 {
     /// <summary>

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Text.Json.Serialization;
 using HyperToken.Overlay.Strategy;
 using HyperToken.Simulation.Options;
@@ -181,17 +182,21 @@ public sealed record SimulationResult
 }
 
 /// <summary>The minimum, average and maximum over all live peers.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record MinAvgMax(int Min, double Avg, int Max);
 
 /// <summary>How evenly work is distributed.</summary>
 /// <param name="Gini">The Gini coefficient: 0 if all peers do the same, close to 1 if a few do everything.</param>
 /// <param name="MaxOverMean">The highest load divided by the average.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ForwardLoad(double Gini, double MaxOverMean);
 
 /// <summary>The number of hops of delivered messages.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record Hops(double Avg, int Max);
 
 /// <summary>The percentiles of a latency in milliseconds.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record Latencies(double P50, double P90, double P99, double Max);
 
 /// <summary>Statistics about supernodes and leaves.</summary>
@@ -203,6 +208,7 @@ public sealed record Latencies(double P50, double P90, double P99, double Max);
 /// <param name="MaxLeavesOverMean">
 /// The highest number of leaves that get their payloads from one supernode, divided by the average. Null without leaves.
 /// </param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record RoleFigures(int Supernodes, double? AttachedRate, double? MaxLeavesOverMean);
 
 /// <summary>The cost and success of random lookups or, with the hybrid topology, of locating random leaves.</summary>
@@ -213,12 +219,14 @@ public sealed record RoleFigures(int Supernodes, double? AttachedRate, double? M
 /// The share of lookups that found the closest live peer. For leaves: one of the supernodes that the leaf is attached to.
 /// </param>
 /// <param name="Recall">The share of the k closest live peers that were found. For leaves: of the supernodes they are attached to.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record LookupFigures(int Count, double QueriesAvg, double RoundsAvg, double ClosestFoundRate, double Recall);
 
 /// <summary>The outcome of direct messages between random live peers.</summary>
 /// <param name="Count">The number of messages.</param>
 /// <param name="Failed">The number of these whose sender got no confirmation.</param>
 /// <param name="ConfirmedMs">The time until the sender had the confirmation.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record SendFigures(int Count, int Failed, Latencies? ConfirmedMs);
 
 /// <summary>The outcome of the claims.</summary>
@@ -234,6 +242,7 @@ public sealed record SendFigures(int Count, int Failed, Latencies? ConfirmedMs);
 /// <param name="ToldMs">
 /// The time from the second claim, or from the end of the partition, until a peer was notified. Null without contradictions.
 /// </param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ClaimFigures(
     int Made, int Lost, double FoundRate, double KeepersAvg, int ContactsMax, Latencies? FindMs, double? ToldRate, Latencies? ToldMs);
 
@@ -241,11 +250,13 @@ public sealed record ClaimFigures(
 /// <param name="PayloadBytes">The bytes of payload frames.</param>
 /// <param name="ControlBytes">The bytes of acknowledgements, offers and requests.</param>
 /// <param name="DigestBytes">The bytes of repair digests.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record CrossRegionFigures(double PayloadBytes, double ControlBytes, double DigestBytes);
 
 /// <summary>A point of a latency distribution.</summary>
 /// <param name="Milliseconds">The latency in milliseconds of virtual time.</param>
 /// <param name="Share">The share of expected deliveries that were made within this time, 0 to 1.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record LatencyPoint(double Milliseconds, double Share);
 
 /// <summary>The figures of a network under load.</summary>
@@ -256,4 +267,5 @@ public sealed record LatencyPoint(double Milliseconds, double Share);
 /// </param>
 /// <param name="FromCallMs">The latency, including the time that the publisher has waited.</param>
 /// <param name="DroppedFrames">The number of frames that did not fit into their link's queue.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record LoadFigures(int Refused, double Fairness, double? Goodput, Latencies? FromCallMs, long DroppedFrames);

@@ -1,9 +1,11 @@
+using System.ComponentModel;
 using HyperToken.Simulation.Options;
 using HyperToken.Simulation.Options.Settings;
 
 namespace HyperToken.Simulation.Scenarios;
 
 /// <summary>Values for some settings, together with expectations. A setting with several values stands for several runs.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class ScenarioRun
 {
     /// <summary>An instance without values.</summary>
