@@ -52,7 +52,9 @@ internal sealed class PeerSide
     /// <summary>The latest state that the log has reported, so that queries need not wait for its disk.</summary>
     public LogReport LogReport
     {
-        get => Gateway is null ? field : field with { Counters = field.Counters with { Dropped = field.Counters.Dropped + Gateway.Dropped } };
+        get => Gateway is null
+            ? field
+            : field with { Counters = field.Counters with { Dropped = field.Counters.Dropped + Gateway.Dropped } };
         set;
     } = LogReport.Idle;
 
@@ -198,7 +200,7 @@ internal sealed class PeerSide
     }
 
     /// <inheritdoc cref="ITopicOutput.ListRetained"/>
-    public void ListRetained(Action<IReadOnlyList<Overlay.Broadcast.Envelope>> onListed)
+    public void ListRetained(Action<IReadOnlyList<Envelope>> onListed)
     {
         // A new subscriber must get each of this node's objects either live or among the retained broadcasts.
         Host.TakeAdmitted();

@@ -12,7 +12,7 @@ using HyperToken.Topics;
 
 namespace HyperToken.Handlers;
 
-/// <summary>Runs a <see cref="Subscriber"/>: it supplies the lock and the timer, and wakes the application's readers. Thread-safe.</summary>
+/// <summary>Runs a <see cref="Subscriber"/>: it supplies a lock and a timer, and wakes the application's readers. Thread-safe.</summary>
 internal sealed class SubscriberHost : ISubscriberHost
 {
     private readonly Lock _lock = new();

@@ -15,7 +15,11 @@ internal sealed record TypedHandler(
     Action<SubscriptionGap>? OnGap)
 {
     public static TypedHandler Of<T>(Func<Confirmable<T>, CancellationToken, Task> handler, Action<SubscriptionGap>? onGap) =>
-        new(typeof(T), static (host, attempt) => new Confirmable<T>(host, attempt), (message, stop) => handler((Confirmable<T>)message, stop), onGap);
+        new(
+            typeof(T),
+            static (host, attempt) => new Confirmable<T>(host, attempt),
+            (message, stop) => handler((Confirmable<T>)message, stop),
+            onGap);
 }
 
 /// <summary>A handler, and the subscription that it asks for.</summary>

@@ -65,7 +65,8 @@ internal sealed class TopicHost : ComponentHost, ITopicHost
         HyperTokenExtension extension, MessagingNode node, HyperTokenSettings settings, IActorRef peer, PublishQueue broadcasts)
     {
         var host = new TopicHost(extension, node, settings, broadcasts);
-        var actor = ComponentActor.Start(host, peer, extension.System, $"topics-{node.Setup.Self.Id.ShortId}", Dispatchers.DefaultDispatcherId);
+        var name = $"topics-{node.Setup.Self.Id.ShortId}";
+        var actor = ComponentActor.Start(host, peer, extension.System, name, Dispatchers.DefaultDispatcherId);
         var writer = new TopicWriter((ExtendedActorSystem)extension.System) { UsesFastJson = settings.UsesFastJson };
         var handle = new TopicsHandle(node, actor, host._queue, host._reader, writer)
         {

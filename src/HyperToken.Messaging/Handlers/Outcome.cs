@@ -39,7 +39,7 @@ internal readonly record struct Outcome(OutcomeKind Kind)
     /// <summary>Whether the attempt failed while the <see cref="CircuitBreaker"/> was open.</summary>
     public bool IsSlowedDown { get; init; }
 
-    /// <summary>Whether the queue begins no further job until the subscription answers with <see cref="Log.IConsumer.OnRetriesOffered"/>.</summary>
+    /// <summary>Whether the queue begins no further job until it gets <see cref="Log.IConsumer.OnRetriesOffered"/>.</summary>
     public bool AwaitsRetries { get; init; }
 
     /// <summary>Whether the process ended during a <see cref="SingleRun"/>.</summary>

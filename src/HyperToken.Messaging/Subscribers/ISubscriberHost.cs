@@ -10,7 +10,7 @@ internal interface ISubscriberHost
     /// <summary>Takes the subscriber's lock, and returns the time.</summary>
     Instant Enter();
 
-    /// <summary>Releases the lock. The host then follows <see cref="Subscriber.NextDeadline"/> and <see cref="Subscriber.HasWork"/>.</summary>
+    /// <summary>Releases the lock, and acts on <see cref="Subscriber.NextDeadline"/> and <see cref="Subscriber.HasWork"/>.</summary>
     void Exit();
 
     /// <summary>Deserializes an object. Returns null if it cannot be read.</summary>

@@ -36,7 +36,8 @@ internal sealed class TopicRouter : ISessionHandler
 
     public TopicRouter(TopicContext context, IRouterOutput output)
     {
-        (_context, _output) = (context, output);
+        _context = context;
+        _output = output;
         _sessions = new SessionTable(context, output, this);
         Registry = new Registry(context);
         _exchange = new RegistryExchange(context, _sessions, Registry);
@@ -91,7 +92,11 @@ internal sealed class TopicRouter : ISessionHandler
     public bool HasSessionWith(PeerId id) => _sessions.Contains(id);
 
     /// <summary>Records that the peer has looked for its network, and whether a cluster has other members.</summary>
-    public void OnJoined(bool expectsOthers) => (_joinedAt, _expectsOthers) = (Instant.Min(_joinedAt, _context.Now), expectsOthers);
+    public void OnJoined(bool expectsOthers)
+    {
+        _joinedAt = Instant.Min(_joinedAt, _context.Now);
+        _expectsOthers = expectsOthers;
+    }
 
     /// <summary>Records a neighbour that supports sessions.</summary>
     public void OnNeighbour(PeerId id, bool isNewLink)

@@ -125,7 +125,8 @@ internal sealed class SimulatedComponents : IPeerHost, ILogHost, ITopicHost, IMa
             return null;
 
         var address = _process.Node.IsClusterMember && other.Node.IsClusterMember ? other.Address : null;
-        return new Neighbour(other.Contact, address, other.Node.SupportsLog ? LinkAbilities.All : LinkAbilities.Packs, new Link(this, other));
+        var abilities = other.Node.SupportsLog ? LinkAbilities.All : LinkAbilities.Packs;
+        return new Neighbour(other.Contact, address, abilities, new Link(this, other));
     }
 
     bool IPeerHost.IsInRoutingTable(PeerId id) => _process.Peer.Peer.Neighbours.Table.Contains(id);

@@ -8,7 +8,8 @@ public sealed class WorkerTests : IWorkerOutput
     private readonly Worker _worker;
     private Instant _now = new(1);
 
-    public WorkerTests() => _worker = new Worker(new HandlerRules { MaxUnconfirmed = 64, Timeout = TimeSpan.FromSeconds(3) }, isInGroup: false, this);
+    public WorkerTests() =>
+        _worker = new Worker(new HandlerRules { MaxUnconfirmed = 64, Timeout = TimeSpan.FromSeconds(3) }, isInGroup: false, this);
 
     [Fact]
     public void Behind_a_forwarder_the_time_out_should_count_from_the_last_confirmation_of_an_earlier_message()

@@ -171,7 +171,8 @@ public sealed class GroupTests
         var kind = parks ? OutcomeKind.Parked : OutcomeKind.Failed;
         var (network, nodes) = StartGroup(1, haveWorkers: false);
         nodes[0].Dispatch("order");
-        nodes[0].Do(router => router.Members.Settle(nodes[0].Tasks[0].Job.Lease!, new Outcome(kind) { RetryDelay = TimeSpan.FromSeconds(5) }));
+        var outcome = new Outcome(kind) { RetryDelay = TimeSpan.FromSeconds(5) };
+        nodes[0].Do(router => router.Members.Settle(nodes[0].Tasks[0].Job.Lease!, outcome));
         network.Run(pause - 1);
         Assert.Single(nodes[0].Tasks);
 

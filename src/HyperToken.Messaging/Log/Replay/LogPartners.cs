@@ -135,7 +135,8 @@ internal sealed class LogPartners(LogContext context)
 
     public void OnDirectoryFound(IEnumerable<Contact> closest)
     {
-        _directory = [.. closest.Where(contact => contact.Id != context.Self.Id && Find(contact.Id)?.SupportsLog != false) .Take(DirectorySize) .Select(GetOrAdd)];
+        var usable = closest.Where(contact => contact.Id != context.Self.Id && Find(contact.Id)?.SupportsLog != false);
+        _directory = [.. usable.Take(DirectorySize).Select(GetOrAdd)];
         IsStale = true;
     }
 

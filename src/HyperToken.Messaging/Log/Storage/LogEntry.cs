@@ -23,7 +23,7 @@ internal sealed record LogEntry(StreamId Stream, ulong First, ulong Last, Instan
         || (EnvelopeCodec.TrySplit(IsChunked ? Envelopes().First().Bytes : Bytes, out _, out var proof) && proof is not null);
 
     /// <summary>
-    /// Whether the entry counts as signed because it comes from a member of this peer's <see cref="Overlay.Broadcast.Signatures.ClosedCluster"/>.
+    /// Whether the entry counts as signed because it comes from a member of this peer's closed cluster.
     /// Publishers in such a cluster sign only when an outside peer or a log may need their messages.
     /// </summary>
     public bool IsVouchedFor { get; set; }

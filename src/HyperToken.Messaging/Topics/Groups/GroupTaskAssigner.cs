@@ -90,9 +90,10 @@ internal sealed class GroupTaskAssigner(TopicContext context, SessionTable sessi
             task.Stream = StreamId.Of(message.Origin, message.Incarnation).ToBytes();
             task.Sequence = message.Sequence;
         }
-
         else
+        {
             task.Message = UnsafeByteOperations.UnsafeWrap(message.Payload);
+        }
 
         sessions.Send(member.Node, new SessionItem { Task = task });
     }
