@@ -200,7 +200,7 @@ internal sealed class PeerSide
     }
 
     /// <inheritdoc cref="ITopicOutput.ListRetained"/>
-    public void ListRetained(Action<IReadOnlyList<Envelope>> onListed)
+    public void ListRetained(Action<IReadOnlyList<Overlay.Broadcast.Envelope>> onListed)
     {
         // A new subscriber must get each of this node's objects either live or among the retained broadcasts.
         Host.TakeAdmitted();

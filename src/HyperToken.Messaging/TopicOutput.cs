@@ -32,13 +32,20 @@ internal sealed class TopicOutput(MessagingNode node, CallBuffer<TopicComponent>
         if (node.HasLog)
             _toLog.Add(Read);
         else
-            TellLogThroughPeer(Read);
+            TellLogThroughPeer(ReadLastTime);
 
         void Read(LogComponent log)
         {
-            var payload = log.PayloadOf(stream, sequence);
-            fromLog.Add(_ => onRead(payload));
+            // This read may have overtaken the message, which the peer passes to the log only at the end of its turn.
+            if (log.PayloadOf(stream, sequence) is { IsEmpty: false } payload)
+                Answer(payload);
+            else
+                node.TellLogThroughPeer(ReadLastTime);
         }
+
+        void ReadLastTime(LogComponent log) => Answer(log.PayloadOf(stream, sequence));
+
+        void Answer(ReadOnlyMemory<byte> payload) => fromLog.Add(_ => onRead(payload));
     }
 
     public void Flush()

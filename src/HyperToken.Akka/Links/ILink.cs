@@ -28,8 +28,6 @@ internal interface ILink : IPeerConnection
     /// <summary>The frames that the other side accepts beyond those of protocol version 1. Peers of this process accept all.</summary>
     LinkAbilities Abilities => LinkAbilities.All;
 
-    bool SupportsLog => Abilities.HasFlag(LinkAbilities.Log);
-
     bool SupportsSessions => Abilities.HasFlag(LinkAbilities.Sessions);
 
     /// <summary>Whether this side has dialled.</summary>

@@ -328,8 +328,8 @@ internal sealed class PeerActor : UntypedActor, IWithTimers, IPeerOutput
 
     private void FollowDrain()
     {
-        _claims.FollowDrain(_now);
         Host.Side.SetDraining(_blueprint.Memory.LifeCycle.IsDraining);
+        _claims.FollowDrain(_now);
         _blueprint.Memory.Subscribers.TellCompanions(new DrainChanged());
         if (!Sender.IsNobody())
             Sender.Tell(PeerRequests.Done.Instance);

@@ -16,8 +16,8 @@ internal sealed class Job
     /// <summary>The number of its delivery in the log, which a retry keeps. A subscriber gives all other jobs negative numbers.</summary>
     public long Number { get; set; }
 
-    /// <summary>The message as the log has it. Null if the job is not from this node's log.</summary>
-    public EnvelopeBody? Broadcast { get; init; }
+    /// <summary>The message as the log has it. Null if the job is not from this node's log, or has been read.</summary>
+    public EnvelopeBody? Broadcast { get; set; }
 
     /// <summary>The time of its arrival in the log, since 1970.</summary>
     public Instant ArrivedAt { get; init; }
@@ -94,6 +94,7 @@ internal sealed class Job
         Topic = message.Topic;
         TraceParent = message.TraceParent;
         Metadata = message.Metadata;
+        Broadcast = null;
         Unread = null;
     }
 }

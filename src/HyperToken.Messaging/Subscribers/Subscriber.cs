@@ -214,8 +214,13 @@ internal abstract class Subscriber : IWorkerOutput
             Worker.Add(job, locked.Now);
     }
 
+    /// <summary>Removes and returns a job that waits for its handler to be added, or null.</summary>
+    protected Job? TakeHeld(long number) => _held.Find(job => job.Number == number) is { } held && _held.Remove(held) ? held : null;
+
+    protected Locked Lock() => new(this, Host.Enter());
+
     /// <summary>Deserializes a job's message, unless that was done. Returns false if it cannot be read.</summary>
-    protected bool TryRead(Job job)
+    private bool TryRead(Job job)
     {
         if (job is not { Unread: { } message, IsUnreadable: false })
             return !job.IsUnreadable;
@@ -227,11 +232,6 @@ internal abstract class Subscriber : IWorkerOutput
 
         return !job.IsUnreadable;
     }
-
-    /// <summary>Removes and returns a job that waits for its handler to be added, or null.</summary>
-    protected Job? TakeHeld(long number) => _held.Find(job => job.Number == number) is { } held && _held.Remove(held) ? held : null;
-
-    protected Locked Lock() => new(this, Host.Enter());
 
     private bool LacksHandler(Job job) => !job.IsNotice && TryRead(job) && !Host.Handles(job.Object.Content);
 

@@ -1,6 +1,5 @@
 using HyperToken.Overlay;
 using HyperToken.Overlay.Relaying;
-using HyperToken.Shutdown;
 
 namespace HyperToken.Relay.Clients;
 

@@ -1,7 +1,6 @@
 using HyperToken.Overlay;
 using HyperToken.Overlay.Relaying;
 using HyperToken.Relay.Clients;
-using HyperToken.Shutdown;
 
 namespace HyperToken.Relay.Rooms;
 

@@ -226,6 +226,8 @@ internal sealed class GroupJobs(TopicContext context, GroupTaskAssigner assigner
     private bool IsUnwantedByAll(Job job) => group.Members.All(member => IsUnwantedBy(job, member))
         && _departed.TrueForAll(each => IsUnwantedBy(job, each.Member) || context.IsDueElseSchedule(each.AwaitedUntil));
 
+    private bool WasRefusedByAll(Job job) => group.Members.All(each => WasRefusedBy(job, each));
+
     private bool HasNoSlot(Listener member) => !member.Node.IsGone && LoadOf(member).Capacity == 0;
 
     /// <summary>An actor or a loop is lost while it hangs. So one job may take two members, but never the last.</summary>
@@ -247,7 +249,7 @@ internal sealed class GroupJobs(TopicContext context, GroupTaskAssigner assigner
         else if (SetbacksOf(job)?.UnwantedBy.Count > 0 && IsUnwantedByAll(job))
             Settle(job, new Outcome(OutcomeKind.Unwanted));
         else if (SetbacksOf(job)?.UnreadableOn.Count > 0 && context.IsDueElseSchedule(job.AddedAt + context.LogSettings.GapTimeout)
-            && group.Members.All(each => WasRefusedBy(job, each)))
+            && WasRefusedByAll(job))
             Settle(job, Outcome.Unreadable);
         else
             return false;

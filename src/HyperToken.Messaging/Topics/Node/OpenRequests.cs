@@ -5,7 +5,7 @@ namespace HyperToken.Messaging.Topics;
 /// <summary>The requests of the application that wait for other nodes, or for the members of a group.</summary>
 internal sealed class OpenRequests(TopicContext context, TopicRouter router)
 {
-    private readonly List<(Func<bool> IsDue, Action Then)> _open = [];
+    private readonly List<Request> _open = [];
 
     /// <summary>Waits until this node and the responsive nodes know each other's registrations.</summary>
     public void AfterSync(Action then)
@@ -33,11 +33,13 @@ internal sealed class OpenRequests(TopicContext context, TopicRouter router)
         if (_open.Count == 0)
             return;
 
-        foreach (var request in _open.FindAll(each => each.IsDue()))
-        {
-            _open.Remove(request);
+        var due = _open.FindAll(each => each.IsDue());
+        if (due.Count == 0)
+            return;
+
+        _open.RemoveAll(due.ToHashSet().Contains);
+        foreach (var request in due)
             request.Then();
-        }
     }
 
     private void When(Func<bool> isDue, Action then)
@@ -45,6 +47,13 @@ internal sealed class OpenRequests(TopicContext context, TopicRouter router)
         if (isDue())
             then();
         else
-            _open.Add((isDue, then));
+            _open.Add(new Request(isDue, then));
+    }
+
+    private sealed class Request(Func<bool> isDue, Action then)
+    {
+        public Func<bool> IsDue => isDue;
+
+        public Action Then => then;
     }
 }
