@@ -1,6 +1,5 @@
 using Akka.Actor;
 using HyperToken.Messaging.Log;
-using HyperToken.Messaging.Subscribers;
 
 namespace HyperToken.Handlers;
 

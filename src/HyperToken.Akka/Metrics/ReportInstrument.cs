@@ -1,5 +1,4 @@
 using HyperToken.Inspection;
-using HyperToken.Messaging.Log;
 using HyperToken.Overlay.Kademlia;
 using HyperToken.Overlay.LifeCycle;
 using HyperToken.Overlay.Status;

@@ -1,7 +1,6 @@
 using Akka.Actor;
 using Akka.Event;
 using HyperToken.Links;
-using HyperToken.Log;
 using HyperToken.Messaging;
 using HyperToken.Metrics;
 using HyperToken.Overlay;

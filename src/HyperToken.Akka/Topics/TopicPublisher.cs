@@ -82,12 +82,15 @@ internal sealed class TopicPublisher(HyperTokenPeer peer, TopicsHandle handle)
         }
     }
 
-    private Task WriteAndPublishAsync(string topic, object message, in PublishOptions options, CancellationToken stop) =>
-        QueueAsync(Write(topic, message, options, out var route), route, stop).WaitAsync(stop);
-
-    private Task QueueAsync(OwnObject own, PublishRoute route, CancellationToken stop) => route.FirstStop switch
+    private Task WriteAndPublishAsync(string topic, object message, in PublishOptions options, CancellationToken stop)
     {
-        FirstStop.Log => PublishDurablyAsync(own, route, stop),
+        var own = Write(topic, message, options, out var route);
+        return FollowRouteAsync(own, route, stop).WaitAsync(stop);
+    }
+
+    private Task FollowRouteAsync(OwnObject own, PublishRoute route, CancellationToken stop) => route.FirstStop switch
+    {
+        FirstStop.Log => QueueForLogAsync(own, route, stop),
         FirstStop.Topics => QueueAsync(new RoutedPublication(TopicRoute.Topic, own)
         {
             MayCompleteBeforeRouting = !peer.Settings.Peer.HasLogFile,
@@ -155,8 +158,8 @@ internal sealed class TopicPublisher(HyperTokenPeer peer, TopicsHandle handle)
     }
 
     // These two are methods of their own, so that other topics do not pay for their closures.
-    private Task<int> PublishDurablyAsync(OwnObject own, PublishRoute route, CancellationToken stop) =>
-        QueueAsync(new DurablePublication(route.Durable!, own, () => QueueAsync(own, route.Fallback, stop)) { Cancellation = stop });
+    private Task<int> QueueForLogAsync(OwnObject own, PublishRoute route, CancellationToken stop) =>
+        QueueAsync(new DurablePublication(route.Durable!, own, () => FollowRouteAsync(own, route.Fallback, stop)) { Cancellation = stop });
 
     private Task<int> RouteDurablyAsync(DurableDeclaration durable, OwnObject own, RoutedPublication ordinary) =>
         QueueAsync(new DurablePublication(durable, own, () => QueueAsync(ordinary)));

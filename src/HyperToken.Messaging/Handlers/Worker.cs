@@ -1,5 +1,3 @@
-using HyperToken.Messaging.Log;
-
 namespace HyperToken.Messaging.Handlers;
 
 /// <summary>
@@ -76,19 +74,7 @@ internal sealed class Worker(HandlerRules rules, bool isInGroup, IWorkerOutput o
         if (MayBeginAttempt && _single is null)
             _isStuck = false;
 
-        var attempt = MayBeginAttempt && NextJob(now) is { } job ? job.LatestAttempt = new Attempt(job, now) : null;
-        if (attempt?.Job.IsNotice == true)
-        {
-            attempt.AwaitsOutcome = false;
-            attempt.IsRunning = false;
-            FinishJob(attempt.Job, Outcome.Confirmed);
-        }
-        else if (attempt is not null)
-        {
-            _attempts.Add(attempt);
-            ScheduleCheck(DueAt(attempt));
-        }
-
+        var attempt = MayBeginAttempt && NextJob(now) is { } job ? BeginAttempt(job, now) : null;
         ReportCapacity();
         return attempt;
     }
@@ -248,6 +234,25 @@ internal sealed class Worker(HandlerRules rules, bool isInGroup, IWorkerOutput o
         _single.Step = SingleRunStep.Running;
         _single.Job.Suspicion = Suspicion.None;
         return _single.Job;
+    }
+
+    private Attempt BeginAttempt(Job job, Instant now)
+    {
+        var attempt = new Attempt(job, now);
+        job.LatestAttempt = attempt;
+        if (job.IsNotice)
+        {
+            attempt.AwaitsOutcome = false;
+            attempt.IsRunning = false;
+            FinishJob(job, Outcome.Confirmed);
+        }
+        else
+        {
+            _attempts.Add(attempt);
+            ScheduleCheck(DueAt(attempt));
+        }
+
+        return attempt;
     }
 
     private void EndSingleRun(Attempt attempt)

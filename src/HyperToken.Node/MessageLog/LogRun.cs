@@ -3,7 +3,6 @@ using HyperToken.Node.Streams;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Topics;
 using HyperToken.Peers;
-using HyperToken.Sqlite;
 using HyperToken.Sqlite.Log;
 using HyperToken.Storage;
 

@@ -1,5 +1,4 @@
 using HyperToken.Inspection;
-using HyperToken.Messaging.Log;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Status;

@@ -1,4 +1,3 @@
-using HyperToken.Messaging.Log;
 using HyperToken.Metrics;
 using HyperToken.Overlay.Status;
 using HyperToken.Topics;

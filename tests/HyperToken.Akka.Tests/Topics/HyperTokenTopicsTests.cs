@@ -2,7 +2,6 @@ using Akka.Actor;
 using Akka.TestKit;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Identity;
-using HyperToken.Overlay.Topics;
 using HyperToken.Peers;
 using HyperToken.Topics;
 

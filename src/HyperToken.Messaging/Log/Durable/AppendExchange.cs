@@ -20,15 +20,17 @@ internal sealed class AppendExchange(
         var isBusy = false;
         foreach (var member in members.Listed)
         {
-            var (copy, isReplica) = (member.CopyOf(stream.Topic), stream.Topic.OtherReplicas.Contains(member));
-            var (progress, last) = (copy.Appends, isReplica ? numbered : stream.Last);
+            var copy = member.CopyOf(stream.Topic);
+            var progress = copy.Appends;
+            var isReplica = stream.Topic.OtherReplicas.Contains(member);
+            var last = isReplica ? numbered : stream.Last;
             if (progress.Next == 0 || !member.IsResponsive || !(isReplica || copy.Role.IsReading))
                 progress.SkipTo(stream.Last + 1);
             if (progress.Next > last || !member.IsResponsive)
                 continue;
             isBusy = true;
             if (!progress.IsInFlight && members.MaySendTo(member) && context.IsDueElseSchedule(progress.RetryAt))
-                Send(member, stream, last, isReplica);
+                SendPage(member, stream, last, isReplica);
         }
 
         return isBusy;
@@ -45,6 +47,13 @@ internal sealed class AppendExchange(
             return;
         }
 
+        Store(from, topic, append, entries, Answer);
+
+        void Answer(bool isTaken) => requests.Answer(from.Peer, request, new LogMessage { Appended = isTaken });
+    }
+
+    private void Store(DurableMember from, DurableTopic topic, Append append, List<LogEntry> entries, Action<bool> answer)
+    {
         var stream = catalog.GetDurable(append.Stream.ToStreamId(), topic.Name);
         stream.Publisher = from.Peer.Contact.Id;
         foreach (var entry in entries)
@@ -58,13 +67,11 @@ internal sealed class AppendExchange(
         {
             if (failure is null && entries is [.., var last])
                 catalog.Extend(stream, new TimestampedSequence(last.Last, last.At), context.Now + context.Settings.RememberStreamsFor);
-            Answer(isTaken: failure is null);
+            answer(failure is null);
         });
-
-        void Answer(bool isTaken) => requests.Answer(from.Peer, request, new LogMessage { Appended = isTaken });
     }
 
-    private void Send(DurableMember to, DurableStream stream, ulong last, bool isToKeep)
+    private void SendPage(DurableMember to, DurableStream stream, ulong last, bool isToKeep)
     {
         var progress = to.CopyOf(stream.Topic).Appends;
         var pageBytes = context.MaxPageBytes / 2 >> to.Peer.PageHalvings;
@@ -77,7 +84,8 @@ internal sealed class AppendExchange(
             return;
         }
 
-        var (offset, sentAt) = (progress.Partial?.Offset ?? 0, context.Now);
+        var offset = progress.Partial?.Offset ?? 0;
+        var sentAt = context.Now;
         var page = PageSender.Fill(entries, offset, pageBytes, context);
         var append =
             new Append { Topic = stream.Topic.Name, Stream = stream.Id.ToBytes(), IsToKeep = isToKeep, Page = page, Offset = offset };
@@ -104,7 +112,8 @@ internal sealed class AppendExchange(
     /// <summary>Returns the entries that a page completes, or null if it does not follow the last one or is malformed.</summary>
     private List<LogEntry>? Read(Append append, RemoteCopy copy)
     {
-        var (page, partial) = (append.Page, append.Offset > 0 ? copy.PartialEntry : null);
+        var page = append.Page;
+        var partial = append.Offset > 0 ? copy.PartialEntry : null;
         copy.PartialEntry = null;
         if (append.Offset != (partial?.WrittenCount ?? 0) || (long)append.Offset + page.Rest > context.MaxEntryBytes)
             return null;
@@ -155,7 +164,11 @@ internal sealed class AppendProgress
 
     public bool HasKept(ulong number) => Kept.First <= number && number <= Kept.Last;
 
-    public void SkipTo(ulong number) => (Next, Partial) = (Math.Max(Next, number), null);
+    public void SkipTo(ulong number)
+    {
+        Next = Math.Max(Next, number);
+        Partial = null;
+    }
 
     public void OnTaken(ulong first, ulong last, bool isKept)
     {

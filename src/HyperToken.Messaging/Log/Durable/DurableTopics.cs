@@ -160,21 +160,7 @@ internal sealed class DurableTopics
         if (isTick || Members.IsStale)
             _placement.Update(_isDraining, _isLeaving);
 
-        foreach (var publisher in _publishers.Values.Where(static each => each.HasOpenCalls))
-        {
-            if (_placement.IsBroadcast(publisher.Topic))
-                publisher.Decline();
-            else if (_isLeaving && !_storage.IsFile && publisher.Topic.OtherReplicas.Length == 0)
-                publisher.Close();
-            publisher.Number();
-            if (isTick)
-                publisher.Expire();
-        }
-
-        _storage.Commit();
-        foreach (var publisher in _publishers.Values)
-            publisher.Send();
-
+        AdvancePublishers(isTick);
         var isHandOverDue = _context.IsDueElseSchedule(_handOverAt);
         if (isHandOverDue)
         {
@@ -196,6 +182,24 @@ internal sealed class DurableTopics
     {
         foreach (var publisher in _publishers.Values)
             publisher.Close();
+    }
+
+    private void AdvancePublishers(bool isTick)
+    {
+        foreach (var publisher in _publishers.Values.Where(static each => each.HasOpenCalls))
+        {
+            if (_placement.IsBroadcast(publisher.Topic))
+                publisher.Decline();
+            else if (_isLeaving && !_storage.IsFile && publisher.Topic.OtherReplicas.Length == 0)
+                publisher.Close();
+            publisher.Number();
+            if (isTick)
+                publisher.Expire();
+        }
+
+        _storage.Commit();
+        foreach (var publisher in _publishers.Values)
+            publisher.Send();
     }
 
     private void Review(DurableTopic topic, bool isTick)

@@ -20,7 +20,7 @@ internal sealed class NamedSubscription
     private readonly LogReaders _readers;
     private readonly CursorSearch _search;
     private readonly DeliveryWindow _window;
-    private readonly SubscriberChannel _subscriber;
+    private readonly SubscriberChannel _channel;
     private readonly MessageFilter _filter;
 
     /// <summary>Null until the cursor search has enough responses.</summary>
@@ -46,7 +46,7 @@ internal sealed class NamedSubscription
         var name = new CursorName { Node = node, Topic = key.Topic, Name = key.Name, IsGroup = key.IsGroup };
         _search = keepers.BeginSearch(name);
         _window = new DeliveryWindow(context);
-        _subscriber = new SubscriberChannel(context, key, _window);
+        _channel = new SubscriberChannel(context, key, _window);
         _filter = new MessageFilter(key.Topic);
     }
 
@@ -57,9 +57,9 @@ internal sealed class NamedSubscription
     public CursorHead Head => _running?.Lineage.Head ?? new CursorHead();
 
     /// <summary>The messages that are parked, failing or unreadable.</summary>
-    public IEnumerable<Delivery> Failed => _window.All.Where(each => each.Failure is not null).Concat(_subscriber.Unreadable.Listed);
+    public IEnumerable<Delivery> Failed => _window.All.Where(each => each.Failure is not null).Concat(_channel.Unreadable.Listed);
 
-    public SubscriberChannel Subscriber => _subscriber;
+    public SubscriberChannel Subscriber => _channel;
 
     public bool IsStopping => _stoppedAt != Instant.Never;
 
@@ -71,7 +71,7 @@ internal sealed class NamedSubscription
         : _resolveStartDeadline > _context.Now ? _resolveStartDeadline
         : _running?.Writer.NextDeadline ?? Instant.Never;
 
-    private bool IsDelivering => _subscriber.IsAttached && !IsStopping;
+    private bool IsDelivering => _channel.IsAttached && !IsStopping;
 
     /// <summary>Sets or replaces the subscriber. The new subscriber receives the unconfirmed messages of the previous one.</summary>
     public void Attach(ConsumerRequest subscriber)
@@ -79,23 +79,23 @@ internal sealed class NamedSubscription
         _stoppedAt = Instant.Never;
         _isAnnounced = false;
         _isDrained = false;
-        _subscriber.Attach(subscriber);
+        _channel.Attach(subscriber);
         _running?.Deferred.Reset();
     }
 
     public void Settle(long number, Outcome outcome)
     {
         if (outcome.Kind != OutcomeKind.Deferred || _running?.Deferred.TryDeferRecalled(number) != true)
-            _subscriber.Settle(number, outcome);
+            _channel.Settle(number, outcome);
     }
 
     /// <summary>Retries or skips one message, or all that are parked or unreadable. Returns the number of messages affected.</summary>
     public long RetryOrSkip(ulong? id, bool isRetry)
     {
         Delivery[] chosen = [.. _window.All.Where(each => id is null ? each.IsParked || each.IsProbe : each.Stamp.Id == id)];
-        Array.ForEach(chosen, isRetry ? _subscriber.Retry : _subscriber.Skip);
+        Array.ForEach(chosen, isRetry ? _channel.Retry : _channel.Skip);
         _running?.Writer.SaveSoon();
-        return chosen.Length + (_running is null ? 0 : _subscriber.Unreadable.RetryOrSkip(_running.Reader, id, isRetry));
+        return chosen.Length + (_running is null ? 0 : _channel.Unreadable.RetryOrSkip(_running.Reader, id, isRetry));
     }
 
     /// <summary>Stops delivering, waits for pending confirmations, and saves the cursor.</summary>
@@ -103,13 +103,13 @@ internal sealed class NamedSubscription
     {
         _stoppedAt = Instant.Min(_stoppedAt, _context.Now);
         _resolveStartDeadline = Instant.Zero;
-        _subscriber.Consumer?.Stop();
+        _channel.Consumer?.Stop();
     }
 
     /// <summary>Saves the cursor at once, because the log is about to close.</summary>
     public void SaveBeforeClose()
     {
-        _subscriber.ClearCrashRecords();
+        _channel.ClearCrashRecords();
         _running?.Writer.RestartSave();
         _running?.Writer.Advance(isDelivering: false);
     }
@@ -120,7 +120,7 @@ internal sealed class NamedSubscription
             _readers.Close(_running.Reader);
 
         _keepers.EndSearch(_search);
-        _subscriber.Detach();
+        _channel.Detach();
     }
 
     public void Advance()
@@ -134,7 +134,7 @@ internal sealed class NamedSubscription
         while (_running is not null && _search.HasFound && !HasEnded)
             OnOtherCopy(_running, _search.TakeNewest()!);
 
-        _subscriber.RemoveProcessedGaps(isEnding: IsStopping);
+        _channel.RemoveProcessedGaps(isEnding: IsStopping);
         if (HasEnded || (Key.IsTransient && !IsDelivering))
             HasEnded = true;
         else if (IsStopping)
@@ -155,21 +155,21 @@ internal sealed class NamedSubscription
             .Concat(_window.Open.Select(delivery => delivery.ArrivedAt))
             .Append(_running is null ? _start.CreatedAt : _context.Now)
             .Min();
-        var state = !_subscriber.IsAttached ? SubscriptionState.NoSubscriber
+        var state = !_channel.IsAttached ? SubscriptionState.NoSubscriber
             : _running is null ? SubscriptionState.Starting
             : _running.Writer.HasFailed ? SubscriptionState.CursorNotSaved
             : SubscriptionState.Running;
-        var stuck = _subscriber.FindStuck();
+        var stuck = _channel.FindStuck();
         var deferred = _running?.Deferred.Count ?? 0;
         return new SubscriptionReport(
             Key.DisplayTopic, Key.DisplayName, state, (long)behind + _window.FailingCount + deferred, _context.Now - oldest,
-            _window.Open.Count, _subscriber.GapCount)
+            _window.Open.Count, _channel.GapCount)
         {
             MayHaveLostCursor = _running is { Lineage.MayHaveLostCursor: true, Reader.WantsOnlyDurable: false },
             Failing = _window.FailingCount,
             Parked = int.CreateSaturating(_window.Parked.Count + UnreadableMessages.CountIn(tracks)),
-            Failures = _subscriber.FailureCount,
-            IsStalled = _subscriber.IsStalled || (deferred > 0 && _subscriber.HasOnlyFailedLately),
+            Failures = _channel.FailureCount,
+            IsStalled = _channel.IsStalled || (deferred > 0 && _channel.HasOnlyFailedLately),
             IsStuck = stuck is not null,
             StuckAt = stuck,
             OldestFailure = _window.Open.Concat(Failed).FirstOrDefault(delivery => delivery.Failure is not null)?.Failure,
@@ -191,7 +191,7 @@ internal sealed class NamedSubscription
             _ => (SubscriptionOrigin.Cursor, default(ReaderStart)),
         };
         var hasUnknownGap = found is null ? _search.HasDamagedCopy : origin == SubscriptionOrigin.Cursor && MayHaveForgotten(found);
-        var reader = _readers.Open(Key.Topic, start, _subscriber.OnGap);
+        var reader = _readers.Open(Key.Topic, start, _channel.OnGap);
         var lineage = new CursorLineage(_context, _catalog, reader, _search, found);
         _resolveStartDeadline = origin != SubscriptionOrigin.Cursor && !IsStopping ? _context.Now + LogRequests.Timeout : Instant.Zero;
         _hadCursor = found is { IsDeleted: false };
@@ -199,8 +199,8 @@ internal sealed class NamedSubscription
             _context.Host.OnCursorResolved(Key, origin);
 
         ReportGapsOf(found, hasUnknownGap);
-        var writer = new CursorWriter(_context, _keepers, lineage, reader, _window, _subscriber.Gaps) { IsTransient = Key.IsTransient };
-        return new Running(reader, lineage, writer, new DeferredMessages(_context, reader, _window, _subscriber));
+        var writer = new CursorWriter(_context, _keepers, lineage, reader, _window, _channel.Gaps) { IsTransient = Key.IsTransient };
+        return new Running(reader, lineage, writer, new DeferredMessages(_context, reader, _window, _channel));
     }
 
     /// <summary>
@@ -209,23 +209,24 @@ internal sealed class NamedSubscription
     /// </summary>
     private void OnOtherCopy(Running running, Cursor other)
     {
-        if (!running.Lineage.IsSupersededBy(other) || (other.IsDeleted && _subscriber.IsAttached))
+        if (!running.Lineage.IsSupersededBy(other) || (other.IsDeleted && _channel.IsAttached))
         {
             Merge(running, other);
             return;
         }
 
         _readers.Close(running.Reader);
-        _subscriber.Unreadable.Clear();
+        _channel.Unreadable.Clear();
 
         // Withdraw the latest message first, or the subscriber could take it as soon as its predecessor is withdrawn.
         foreach (var delivery in _window.All.Reverse())
-            _subscriber.Skip(delivery);
+            _channel.Skip(delivery);
 
         // The copy knows nothing of the messages that this run has delivered, so mark all as possible duplicates.
         var marked = other.Clone();
         marked.MarkUntil = long.MaxValue;
-        (_running, HasEnded) = other.IsDeleted ? (null, true) : (Begin(marked), false);
+        _running = other.IsDeleted ? null : Begin(marked);
+        HasEnded = other.IsDeleted;
     }
 
     private void Merge(Running running, Cursor other)
@@ -248,18 +249,18 @@ internal sealed class NamedSubscription
     private void ReportGapsOf(Cursor? cursor, bool hasUnknownGap)
     {
         foreach (var gap in cursor?.Gaps ?? [])
-            _subscriber.OnGap(LogGap.Of(gap));
+            _channel.OnGap(LogGap.Of(gap));
         if (hasUnknownGap)
-            _subscriber.OnGap(LogGap.Unknown);
+            _channel.OnGap(LogGap.Unknown);
     }
 
     private void Run(Running running)
     {
         var (reader, _, writer, _) = running;
-        if (writer.HasSavedOnce && _subscriber.IsAttached)
+        if (writer.HasSavedOnce && _channel.IsAttached)
             Deliver(running);
 
-        _subscriber.BeginSingleRuns(_window.CrashRecords.Advance(writer.SavedCrashRecords));
+        _channel.BeginSingleRuns(_window.CrashRecords.Advance(writer.SavedCrashRecords));
         var hasUnsavedRecords = writer.SavedCrashRecords != _window.CrashRecords.Version;
         if (hasUnsavedRecords)
             writer.SaveSoon();
@@ -277,19 +278,19 @@ internal sealed class NamedSubscription
 
         // A node with no file and no other members has saved its cursor already, and may be allowed to deliver more now.
         _needsAnotherTurn |= writer.IsSaved && IsDelivering
-            && (reader.IsBehind || !_isAnnounced || _subscriber.HasPendingRedeliveries || hasUnsavedRecords);
+            && (reader.IsBehind || !_isAnnounced || _channel.HasPendingRedeliveries || hasUnsavedRecords);
     }
 
     private void Deliver(Running running)
     {
         if (!_isAnnounced)
-            _subscriber.Consumer?.OnBegun(_hadCursor);
+            _channel.Consumer?.OnBegun(_hadCursor);
 
         _isAnnounced = true;
-        _subscriber.RetryAfterOutage();
-        if (!_subscriber.TryRedeliver())
+        _channel.RetryAfterOutage();
+        if (!_channel.TryRedeliver())
         {
-            if (_subscriber.HasPendingRedeliveries)
+            if (_channel.HasPendingRedeliveries)
                 running.Writer.SaveSoon();
 
             return;
@@ -340,13 +341,7 @@ internal sealed class NamedSubscription
                 if (message.Sequence > lease.GrantedUpTo || !_window.HasCapacity)
                     return false;
 
-                var isMarked = (message.Sequence <= lease.UsedUpTo && !track.Unseen.Contains(message.Sequence, message.Sequence))
-                    || at < running.Lineage.MarkDuplicatesUntil || (track.Stream is DurableStream && at < running.Reader.ForgottenUntil);
-                var delivery = new Delivery(_context.NextDeliveryNumber(), message, at, track) { IsPossibleDuplicate = isMarked };
-                if (!running.Deferred.TryDefer(delivery))
-                    _subscriber.Deliver(delivery);
-
-                track.AwaitsEnd = true;
+                OpenDelivery(message, at, track, running);
             }
 
             // The gap of a durable pattern may have included this message, whatever its topic.
@@ -358,6 +353,18 @@ internal sealed class NamedSubscription
         }
 
         return true;
+    }
+
+    private void OpenDelivery(EnvelopeBody message, Instant at, Track track, Running running)
+    {
+        var isMarked = (message.Sequence <= track.Lease.UsedUpTo && !track.Unseen.Contains(message.Sequence, message.Sequence))
+            || at < running.Lineage.MarkDuplicatesUntil
+            || (track.Stream is DurableStream && at < running.Reader.ForgottenUntil);
+        var delivery = new Delivery(_context.NextDeliveryNumber(), message, at, track) { IsPossibleDuplicate = isMarked };
+        if (!running.Deferred.TryDefer(delivery))
+            _channel.Deliver(delivery);
+
+        track.AwaitsEnd = true;
     }
 
     /// <summary>
@@ -374,15 +381,15 @@ internal sealed class NamedSubscription
         if (isTooOld && !hasDeliveredFromStream)
             track.StartsAfter = message.Sequence;
         if (!isTooOld && dropped > 0)
-            _subscriber.OnGap(new LogGap(message.Origin, First: 0, Last: dropped));
+            _channel.OnGap(new LogGap(message.Origin, First: 0, Last: dropped));
 
         return !isTooOld && dropped == 0;
     }
 
     private bool TryEnd(CursorWriter? writer)
     {
-        _subscriber.ClearCrashRecords();
-        var inFlight = _subscriber.IsAttached ? _window.Open.Count(delivery => delivery.IsInFlight) : 0;
+        _channel.ClearCrashRecords();
+        var inFlight = _channel.IsAttached ? _window.Open.Count(delivery => delivery.IsInFlight) : 0;
         var isDrained = inFlight == 0 || _context.IsDueElseSchedule(_stoppedAt + _context.Settings.DrainTimeout);
         if (isDrained && !_isDrained && inFlight > 0)
         {

@@ -1,6 +1,5 @@
 using System.Runtime.CompilerServices;
 using HyperToken.Messaging.Handlers;
-using HyperToken.Messaging.Log;
 
 namespace HyperToken.Messaging.Topics;
 

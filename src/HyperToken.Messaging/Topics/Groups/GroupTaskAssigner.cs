@@ -48,54 +48,8 @@ internal sealed class GroupTaskAssigner(TopicContext context, SessionTable sessi
     {
         var until = LeaseEndOf(owner.Group);
         job.IsPossibleDuplicate |= until <= context.Now;
-        if (Of(job).Count == MaxAssignments)
-            Remove(Of(job)[0]);
-
-        var assignment = new Assignment(++_lastNumber, owner, job, member)
-        {
-            Since = context.Now,
-            LeaseUntil = job.IsPossibleDuplicate ? Instant.Zero : until,
-        };
-        _assignments.Add(assignment.Number, assignment);
-        (_byJob.GetValueOrDefault(job) ?? (_byJob[job] = [])).Add(assignment);
-        ScheduleCheck(UpdateDueAt(assignment));
-
-        var load = owner.LoadOf(member);
-        load.OpenTaskCount++;
-        member.LastChosenRound = (long)assignment.Number;
-        context.Counters.Repeated += job.IsPossibleDuplicate ? 1 : 0;
-
-        var message = job.Broadcast!;
-
-        var omitsPayload = message.Payload.Length >= MinOmittedBytes && member.Node != context.Self
-            && load.ReadsLog && context.Now >= load.NeedsPayloadsUntil && owner.SetbacksOf(job)?.NeedsPayload != true;
-
-        // A payload has the stamp, unless its publisher runs an earlier version.
-        var stamp = omitsPayload || ObjectStamp.FromPayload(message.Payload).Id == 0 ? ObjectStamp.Of(message, job.ArrivedAt) : default;
-        var task = new GroupTask
-        {
-            Number = assignment.Number,
-            To = member.Registration.ToMessage(),
-            MayBeRepeated = job.IsPossibleDuplicate,
-            UnmarkedUntil = job.IsPossibleDuplicate ? 0 : member.Node.RemoteTimeOf(until),
-            Failures = job.Failures,
-            IsOrdered = owner.IsOrdered,
-            NeedsSingleRun = job.Suspicion != Suspicion.None,
-            AsksRoom = load.Capacity is null,
-            Id = stamp.Id,
-            PublishedAt = stamp.PublishedAt.Micros,
-        };
-        if (omitsPayload)
-        {
-            task.Stream = StreamId.Of(message.Origin, message.Incarnation).ToBytes();
-            task.Sequence = message.Sequence;
-        }
-        else
-        {
-            task.Message = UnsafeByteOperations.UnsafeWrap(message.Payload);
-        }
-
-        sessions.Send(member.Node, new SessionItem { Task = task });
+        var assignment = AddAssignment(owner, job, member, until);
+        sessions.Send(member.Node, new SessionItem { Task = TaskOf(assignment, until) });
     }
 
     /// <summary>Revokes all assignments of a job that has ended.</summary>
@@ -241,6 +195,63 @@ internal sealed class GroupTaskAssigner(TopicContext context, SessionTable sessi
 
         var renewal = new LeaseRenewal { Topic = group.Key.Topic, Group = group.Key.Name, Until = node.RemoteTimeOf(until) };
         sessions.Send(node, new SessionItem { Renewal = renewal });
+    }
+
+    private Assignment AddAssignment(GroupJobs owner, Job job, Listener member, Instant until)
+    {
+        if (Of(job).Count == MaxAssignments)
+            Remove(Of(job)[0]);
+
+        var assignment = new Assignment(++_lastNumber, owner, job, member)
+        {
+            Since = context.Now,
+            LeaseUntil = job.IsPossibleDuplicate ? Instant.Zero : until,
+        };
+        _assignments.Add(assignment.Number, assignment);
+        (_byJob.GetValueOrDefault(job) ?? (_byJob[job] = [])).Add(assignment);
+        ScheduleCheck(UpdateDueAt(assignment));
+
+        owner.LoadOf(member).OpenTaskCount++;
+        member.LastChosenRound = (long)assignment.Number;
+        context.Counters.Repeated += job.IsPossibleDuplicate ? 1 : 0;
+        return assignment;
+    }
+
+    private GroupTask TaskOf(Assignment assignment, Instant until)
+    {
+        var job = assignment.Job;
+        var member = assignment.Member;
+        var load = assignment.Owner.LoadOf(member);
+        var message = job.Broadcast!;
+        var omitsPayload = message.Payload.Length >= MinOmittedBytes && member.Node != context.Self
+            && load.ReadsLog && context.Now >= load.NeedsPayloadsUntil && assignment.Owner.SetbacksOf(job)?.NeedsPayload != true;
+
+        // A payload has the stamp, unless its publisher runs an earlier version.
+        var stamp = omitsPayload || ObjectStamp.FromPayload(message.Payload).Id == 0 ? ObjectStamp.Of(message, job.ArrivedAt) : default;
+        var task = new GroupTask
+        {
+            Number = assignment.Number,
+            To = member.Registration.ToMessage(),
+            MayBeRepeated = job.IsPossibleDuplicate,
+            UnmarkedUntil = job.IsPossibleDuplicate ? 0 : member.Node.RemoteTimeOf(until),
+            Failures = job.Failures,
+            IsOrdered = assignment.Owner.IsOrdered,
+            NeedsSingleRun = job.Suspicion != Suspicion.None,
+            AsksRoom = load.Capacity is null,
+            Id = stamp.Id,
+            PublishedAt = stamp.PublishedAt.Micros,
+        };
+        if (omitsPayload)
+        {
+            task.Stream = StreamId.Of(message.Origin, message.Incarnation).ToBytes();
+            task.Sequence = message.Sequence;
+        }
+        else
+        {
+            task.Message = UnsafeByteOperations.UnsafeWrap(message.Payload);
+        }
+
+        return task;
     }
 
     private Instant LeaseEndOf(GroupDispatcher group) => Instant.Min(context.Now + LeaseTime, group.ExclusiveUntil);
