@@ -133,6 +133,14 @@ internal sealed class NamedSubscriber(MessagingNode node, SubscriptionKey key, S
         Gap = new LogGap(broadcast.Origin, broadcast.Sequence, broadcast.Sequence, IsUnreadable: true) { Message = broadcast },
     };
 
-    private object? KeyOf(EnvelopeBody broadcast) =>
-        TopicMessage.TryRead(broadcast) is { } message && Host.Read(message) is { } read ? Settings.OrderingKeyOf(read.Content) : null;
+    /// <summary>The log defers messages by this key, so it must be the key that <see cref="Offer"/> gives their jobs.</summary>
+    private object? KeyOf(EnvelopeBody broadcast)
+    {
+        if (!HasTopic)
+            return Settings.OrderingKeyOf(broadcast);
+
+        return TopicMessage.TryRead(broadcast) is { } message && Host.Read(message) is { } read
+            ? Settings.OrderingKeyOf(read.Content)
+            : null;
+    }
 }

@@ -68,15 +68,20 @@ public sealed class RandomServiceTests
 
     [Fact]
     [Trait("Category", "Slow")]
+    public void A_hung_broadcast_without_a_topic_holds_up_only_its_key() => Assert.Empty(Run(565).History.Violations);
+
+    [Fact]
+    [Trait("Category", "Slow")]
     [Trait("Run", "Nightly")]
     public void A_group_that_begins_before_its_peer_has_a_link_warns_and_then_adopts_the_cursor()
     {
-        var (run, trace) = (new RandomService(1614), new List<string>());
+        var run = new RandomService(1614);
+        var trace = new List<string>();
         run.Service.Trace = trace.Add;
         run.Run();
 
-        var origins = trace.Where(line => line.Contains("node-2/3: CursorResolved { Key = group", StringComparison.Ordinal));
-        Assert.Equal(["NewOrLost", "LateCursor"], origins.Select(line => line.Split(' ')[^2]).Take(2));
+        var origins = trace.Where(line => line.Contains("node-2/2: group 'checked' of topic 'orders' begins", StringComparison.Ordinal));
+        Assert.Equal(["NewOrLost", "LateCursor"], origins.Select(line => line.Split(' ')[^1]).Take(2));
         Assert.Empty(run.Service.History.Violations);
     }
 
