@@ -7,7 +7,7 @@ using HyperToken.Overlay.Wire;
 
 namespace HyperToken.Messaging;
 
-/// <summary>What a node needs from the actor or the simulated process that runs its peer. It is called on the peer's thread.</summary>
+/// <summary>The actor or the simulated process that runs the peer of a node. It is called on the peer's thread.</summary>
 internal interface IPeerHost
 {
     Instant Now { get; }

@@ -6,7 +6,7 @@ using HyperToken.Overlay.Peer;
 
 namespace HyperToken.Messaging;
 
-/// <summary>Who a node is, and how it is configured.</summary>
+/// <summary>The identity and the settings of a node.</summary>
 /// <param name="Self">Its peer.</param>
 /// <param name="Peer">The settings of the peer.</param>
 /// <param name="Log">The settings of its log, with the effective node name.</param>

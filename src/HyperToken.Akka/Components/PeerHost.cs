@@ -152,5 +152,5 @@ internal sealed class PeerHost : IPeerHost
     }
 }
 
-/// <summary>What a <see cref="PeerHost"/> needs from the current incarnation of the peer's actor.</summary>
+/// <summary>Gives a <see cref="PeerHost"/> access to the current incarnation of the peer's actor.</summary>
 internal sealed record PeerCallbacks(IPeerOutput Output, Action OnLogStarted, Action OnLogHandedOver, Action TakeAdmitted);

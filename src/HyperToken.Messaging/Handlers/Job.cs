@@ -27,7 +27,7 @@ internal sealed class Job
     /// <summary>The serialized object, until it has been read.</summary>
     public TopicMessage? Unread { get; set; }
 
-    /// <summary>What the application gets, once it has been read.</summary>
+    /// <summary>The object for the application, once it has been read.</summary>
     public ReadObject Object { get; set; }
 
     public string Topic { get; private set; } = "";

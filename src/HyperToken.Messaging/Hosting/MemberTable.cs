@@ -4,7 +4,7 @@ using HyperToken.Overlay.Wire;
 namespace HyperToken.Messaging.Hosting;
 
 /// <summary>
-/// Who else is there: the members of the node's cluster, and the peers that it has links to. The peer's thread makes a new table for each
+/// Lists the members of the node's cluster, and the peers that it has links to. The peer's thread makes a new table for each
 /// change, so the log and the topics read the same one from their own threads.
 /// </summary>
 internal sealed class MemberTable

@@ -4,7 +4,7 @@ using HyperToken.Overlay.LifeCycle;
 
 namespace HyperToken.Messaging.Log;
 
-/// <summary>What the log needs from the actor or the simulated process that runs it.</summary>
+/// <summary>The actor or the simulated process that runs the log.</summary>
 internal interface ILogHost : IComponentHost
 {
     /// <summary>Opens a link to a member of the cluster, or calls <see cref="LogComponent.OnMemberHasNoPeer"/>.</summary>

@@ -218,7 +218,7 @@ internal sealed class LogComponent : INodeComponent
     }
 
     /// <summary>Commits the pending changes to the file, and ends every subscription.</summary>
-    /// <returns>What the log takes with it.</returns>
+    /// <returns>The holdings that leave with the log.</returns>
     public Holding[] Close()
     {
         _durable.Close();

@@ -6,7 +6,7 @@ using HyperToken.Overlay.Wire.Messages;
 
 namespace HyperToken.Messaging.Topics;
 
-/// <summary>What the topics need from the actor or the simulated process that runs them.</summary>
+/// <summary>The actor or the simulated process that runs the topics.</summary>
 internal interface ITopicHost : IComponentHost
 {
     /// <summary>Sends a packet for which there is no link. It may get lost.</summary>

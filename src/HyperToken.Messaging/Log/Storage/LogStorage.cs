@@ -1,6 +1,6 @@
 namespace HyperToken.Messaging.Log;
 
-/// <summary>What one log keeps, in memory and in its file: streams, their entries, and cursors.</summary>
+/// <summary>Keeps the streams, entries and cursors of one log, in memory and in its file.</summary>
 internal sealed class LogStorage
 {
     private readonly BacklogGuard _backlogs;

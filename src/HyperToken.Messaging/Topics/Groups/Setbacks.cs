@@ -1,6 +1,6 @@
 namespace HyperToken.Messaging.Topics;
 
-/// <summary>What has gone wrong with one message at the members of a group. Most messages have no such record.</summary>
+/// <summary>Records the failures and refusals of one message at the members of a group. Most messages have no such record.</summary>
 internal sealed class Setbacks
 {
     /// <summary>Whether a member's log has lacked the message, so that its tasks carry it from now on.</summary>
