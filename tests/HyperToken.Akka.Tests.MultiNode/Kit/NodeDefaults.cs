@@ -12,6 +12,9 @@ internal static class NodeDefaults
           actor.provider = cluster
           remote.dot-netty.tcp { hostname = 127.0.0.1, port = 0 }
 
+          # As in production. Otherwise a node that restarts at its address can stay unreachable: see hocon/cluster.conf.
+          remote.use-passive-connections = off
+
           # A node that has failed ends at once, so that the failure stands at the end of its log.
           coordinated-shutdown.run-by-clr-shutdown-hook = off
 
