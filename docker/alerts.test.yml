@@ -246,6 +246,8 @@ tests:
       - { series: 'hypertoken_certificate_remaining_days{instance="b"}', values: "60x4" }
       - { series: 'hypertoken_disk_free_bytes{instance="a", hypertoken_file="claims"}', values: "0x4" }
       - { series: 'hypertoken_claim_file_failures_total{instance="a"}', values: "0+3x4" }
+      - { series: 'hypertoken_disk_failing{instance="a",hypertoken_file="rooms",hypertoken_path="/data/rooms"}', values: "1x4" }
+      - { series: 'hypertoken_disk_failing{instance="a",hypertoken_file="log",hypertoken_path="/data/log.db"}', values: "0x4" }
       - { series: 'hypertoken_files_open{instance="a"}', values: "800x4" }
       - { series: 'hypertoken_files_limit{instance="a"}', values: "1024x4" }
       - { series: 'hypertoken_handshake_other_secret_total{instance="a"}', values: "0+1x4" }
@@ -257,6 +259,13 @@ tests:
             exp_annotations:
               summary: "The certificate of a has 3.2 days left"
               description: "Renew the certificate and replace the --certificate and --certificate-key files. No restart is needed."
+      - eval_time: 30s
+        alertname: HyperTokenDiskFails
+        exp_alerts:
+          - exp_labels: { instance: a, hypertoken_file: rooms, hypertoken_path: /data/rooms }
+            exp_annotations:
+              summary: "The disk under /data/rooms on a hangs or cannot be written"
+              description: "'hypertoken status' shows the cause. Do not stop a relay before its rooms are saved or handed over."
       - eval_time: 30s
         alertname: HyperTokenDiskFull
         exp_alerts:

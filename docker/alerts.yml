@@ -208,6 +208,12 @@ groups:
           summary: "{{ $labels.instance }} cannot write its claims file"
           description: "Free up disk space. Do not restart the peer until then: new claims are in memory only."
 
+      - alert: HyperTokenDiskFails
+        expr: hypertoken_disk_failing > 0
+        annotations:
+          summary: "The disk under {{ $labels.hypertoken_path }} on {{ $labels.instance }} hangs or cannot be written"
+          description: "'hypertoken status' shows the cause. Do not stop a relay before its rooms are saved or handed over."
+
       - alert: HyperTokenDiskFull
         expr: hypertoken_disk_free_bytes < 64 * 1024 * 1024
         annotations:

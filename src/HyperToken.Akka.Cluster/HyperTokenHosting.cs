@@ -48,6 +48,8 @@ public static class HyperTokenHosting
         if (Cluster.Get(system).State.Members.IsEmpty)
             return HealthCheckResult.Unhealthy("This node has not joined its cluster.");
 
+        if (peer.Log.DiskHang is { } hang)
+            return HealthCheckResult.Unhealthy(hang);
         if (peer.NotReadyReason is { } obstacle)
             return HealthCheckResult.Unhealthy($"The HyperToken peer is alone. {obstacle}");
 

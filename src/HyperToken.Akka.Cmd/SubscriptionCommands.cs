@@ -12,12 +12,13 @@ internal static class SubscriptionCommands
     private static readonly PaletteArgument Id = new(
         "-i", SubscriptionVerb.IdArgument, "The first or the last digits of the message's id.");
     private static readonly PaletteArgument IdOrAll = Id with { Help = $"{Id.Help} For all parked messages: all." };
+    private static readonly PaletteArgument DurableTopic = new("-n", "name", "The durable topic or pattern, as it is declared.");
     private static readonly PaletteArgument Since = new("-s", SubscriptionVerb.SinceArgument, $"The time: {PastTime.AllowedFormats}.");
 
     /// <param name="peer">The argument that chooses the peer.</param>
     public static IEnumerable<PaletteCommand> All(PaletteArgument peer) =>
         from verb in SubscriptionVerb.All
-        let arguments = (PaletteArgument[])[.. NeededBy(verb), Topic, Node, peer]
+        let arguments = verb == SubscriptionVerb.Purge ? [DurableTopic, peer] : (PaletteArgument[])[.. NeededBy(verb), Topic, Node, peer]
         let name = verb == SubscriptionVerb.List ? SubscriptionsQuery.QueryName : verb.Name
         select new PaletteCommand(name, verb.Description, arguments, invocation => RunAsync(verb, arguments, invocation))
         {

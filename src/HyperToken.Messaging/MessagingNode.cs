@@ -85,7 +85,7 @@ internal sealed class MessagingNode
     public void StopSubscriptions(Action onStopped)
     {
         var hasTopics = HasTopics;
-        var hasLog = HasLog;
+        var hasLog = HasLog && Setup.Disk?.Hangs(_host.Now) != true;
         var openParts = (hasTopics ? 1 : 0) + (hasLog ? 1 : 0);
         if (openParts == 0)
             onStopped();

@@ -2,6 +2,7 @@ using HyperToken.Messaging.Log;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Broadcast.Signatures;
 using HyperToken.Overlay.Identity;
+using HyperToken.Overlay.LifeCycle;
 using HyperToken.Overlay.Peer;
 
 namespace HyperToken.Messaging;
@@ -31,6 +32,9 @@ internal sealed record NodeSetup(Contact Self, PeerSettings Peer, LogSettings Lo
 
     /// <summary>How far the log's clock is ahead of the peer's. It is fixed, so that the log's time never jumps.</summary>
     public TimeSpan ClockOffset { get; init; }
+
+    /// <summary>Watches the disk under the log file. Null without a file.</summary>
+    public DiskWatch? Disk { get; init; }
 
     /// <summary>Signs the messages that the peer has published unsigned in a <see cref="ClosedCluster"/>.</summary>
     public MessageSigner? Signer { get; init; }

@@ -24,6 +24,8 @@ internal sealed class TopicOutput(MessagingNode node, CallBuffer<TopicComponent>
 
     public void StopSubscription(SubscriptionKey group) => TellLogThroughPeer(log => log.Subscriptions.Stop(group, onStopped: null));
 
+    public void AbandonSubscription(SubscriptionKey group) => TellLogThroughPeer(log => log.Subscriptions.Remove(group));
+
     public void Settle(SubscriptionKey group, long number, Outcome outcome) =>
         _toLog.Add(log => log.Subscriptions.Settle(group, number, outcome));
 

@@ -31,8 +31,8 @@ internal sealed class HealthProbes
             return RefuseAsync(context, $"The {_name} has stopped.");
         if (context.Request.Path.StartsWithSegments("/health", StringComparison.Ordinal))
             return WriteAsync(context, createHealthBody());
-        if (peer.ExpulsionReason is { } expulsion)
-            return RefuseAsync(context, expulsion);
+        if ((peer.ExpulsionReason ?? peer.Log.DiskHang) is { } fault)
+            return RefuseAsync(context, fault);
 
         if (peer.NotReadyReason is { } reason)
             return RefuseAsync(context, $"The {_name} is alone. {reason}");

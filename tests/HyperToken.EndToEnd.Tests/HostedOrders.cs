@@ -26,6 +26,9 @@ internal sealed class HostedOrders : IAsyncDisposable
     /// <summary>Further HOCON for the nodes that start from now on.</summary>
     public string Settings { get; set; } = "";
 
+    /// <inheritdoc cref="MixedService.CommandPrefixes"/>
+    public Dictionary<ServiceNode, string[]> CommandPrefixes => _service.CommandPrefixes;
+
     public List<Report> Reported(string kind) => _reports.GetValueOrDefault(kind) ?? (_reports[kind] = []);
 
     /// <summary>Adds a node for each letter.</summary>
@@ -38,6 +41,13 @@ internal sealed class HostedOrders : IAsyncDisposable
     })];
 
     public string AdminOf(ServiceNode node) => $"127.0.0.1:{_ports[node].Admin}";
+
+    public string FileOf(ServiceNode node) => _service.FileOf(node);
+
+    public Task<bool> IsReadyAsync(ServiceNode node) => Readiness.PassesAsync(_ports[node].Web);
+
+    public Task UntilLogsAsync(ServiceNode node, string text) =>
+        _service.UntilAsync($"{node} logs '{text}'", () => MixedService.LogOf(node).Contains(text));
 
     /// <summary>Starts nodes together, and waits until they are members and pass <c>/ready</c>.</summary>
     public async Task StartAsync(ServiceNode[] nodes, ServiceNode seed, Libraries libraries = Libraries.Today)
@@ -57,7 +67,7 @@ internal sealed class HostedOrders : IAsyncDisposable
         foreach (var node in nodes)
         {
             await UntilReportsAsync(node, "ready");
-            await _service.UntilAsync(() => $"{node} passes /ready", () => Readiness.PassesAsync(_ports[node].Web));
+            await _service.UntilAsync(() => $"{node} passes /ready", () => IsReadyAsync(node));
         }
     }
 

@@ -36,6 +36,9 @@ internal sealed class MixedService : IAsyncDisposable
     /// <summary>The deliveries to all members of the group.</summary>
     public IEnumerable<(Number Number, bool IsMarked)> Handled => _nodes.SelectMany(node => node.AsMember);
 
+    /// <summary>The prefixes of the commands that start the nodes' next processes.</summary>
+    public Dictionary<ServiceNode, string[]> CommandPrefixes { get; } = [];
+
     /// <summary>Is called again and again while a test waits.</summary>
     public Action? OnTick { get; set; }
 
@@ -67,7 +70,7 @@ internal sealed class MixedService : IAsyncDisposable
         var folder = libraries == Libraries.Today ? AppContext.BaseDirectory : CopyOf(libraries);
         node.Command =
         [
-            "dotnet", "exec",
+            .. CommandPrefixes.GetValueOrDefault(node, []), "dotnet", "exec",
             "--depsfile", Path.Combine(folder, "hypertoken.deps.json"),
             "--runtimeconfig", Path.Combine(folder, "hypertoken.runtimeconfig.json"),
             Path.Combine(folder, Program),

@@ -1,6 +1,6 @@
 namespace HyperToken.EndToEnd.Tests;
 
-/// <summary>Starts and stops relays as an orchestrator does. Each begins with an empty room folder.</summary>
+/// <summary>Starts and stops relays as an orchestrator does.</summary>
 internal sealed class RelayFleet : IDisposable
 {
     private const int RoomsPerWait = 1000;
@@ -11,19 +11,24 @@ internal sealed class RelayFleet : IDisposable
     /// <summary>The HOCON of the relays that start from now on.</summary>
     public string Settings { get; set; } = "";
 
+    /// <summary>The prefix of the command for the relays that start from now on.</summary>
+    public string[] CommandPrefix { get; set; } = [];
+
     /// <summary>Starts a relay, and waits until it passes <c>/ready</c>.</summary>
     /// <param name="join">Its bootstrap peer, if it has one.</param>
     /// <param name="inPlaceOf">A relay that has ended, whose port it gets.</param>
     /// <param name="program">The folder of one of the <see cref="ReleasedPrograms"/>; by default today's.</param>
-    public async Task<FleetRelay> StartAsync(FleetRelay? join = null, FleetRelay? inPlaceOf = null, string? program = null)
+    /// <param name="folder">Its room folder; by default an empty one.</param>
+    public async Task<FleetRelay> StartAsync(
+        FleetRelay? join = null, FleetRelay? inPlaceOf = null, string? program = null, string? folder = null)
     {
         var port = inPlaceOf?.Port ?? Ports.Free();
-        var folder = Path.Combine(_folder, $"{_started.Count}");
-        var config = $"{folder}.conf";
+        folder ??= PathOf($"{_started.Count}");
+        var config = PathOf($"{_started.Count}.conf");
         await File.WriteAllTextAsync(config, $"hypertoken {{\n{Settings}\n}}");
         string[] seed = join is null ? [] : ["--join", $"127.0.0.1:{join.Port}"];
         string[] options = ["--listen", $"127.0.0.1:{port}", "--admin", "127.0.0.1:0", "--room-folder", folder, "--config", config];
-        var process = NodeProcess.StartFrom(program ?? AppContext.BaseDirectory, ["relay", .. options, .. seed]);
+        var process = NodeProcess.StartFrom(program ?? AppContext.BaseDirectory, CommandPrefix, ["relay", .. options, .. seed]);
         _started.Add(process);
         var admin = (await process.ReadyAsync()).GetProperty("admin").GetString()!;
         var relay = new FleetRelay(process, port, admin, folder);
@@ -40,6 +45,8 @@ internal sealed class RelayFleet : IDisposable
         return relay;
     }
 
+    public string PathOf(string name) => Path.Combine(_folder, name);
+
     public void Dispose()
     {
         _started.ForEach(process => process.Dispose());
@@ -53,6 +60,15 @@ internal sealed record FleetRelay(NodeProcess Process, int Port, string Admin, s
     public string Clients => $"ws://127.0.0.1:{Port}";
 
     public int SavedRooms => Directory.GetFiles(Folder, "*.room").Length;
+
+    /// <summary>Sends SIGTERM, and waits for the end.</summary>
+    public async Task StopAsync()
+    {
+        Process.Terminate();
+        Assert.True(await Process.ExitCodeAsync() == 0, Process.Error);
+    }
+
+    public Task UntilLogsAsync(string text) => Poll.UntilAsync(() => Process.Error.Contains(text), () => $"no '{text}' in {Process.Error}");
 
     /// <summary>Sends SIGTERM, waits for the end, and deletes the folder.</summary>
     public Task RetireAsync()

@@ -16,6 +16,8 @@ internal sealed class RoomClient(string room, bool isMember) : IDisposable
 
     public bool IsMember => isMember;
 
+    public TimeSpan KeepState { get; init; } = TimeSpan.FromSeconds(1000);
+
     public string Received => string.Join('\n', _received);
 
     public async Task EnterAsync(string relay)
@@ -26,7 +28,8 @@ internal sealed class RoomClient(string room, bool isMember) : IDisposable
         var welcome = JsonDocument.Parse(_received.First()).RootElement;
         if (isMember)
         {
-            var member = new { id = welcome.GetProperty("peerId"), key = welcome.GetProperty("key"), entry = 1, stay = 1, keepState = 1e6 };
+            var keepState = KeepState.TotalMilliseconds;
+            var member = new { id = welcome.GetProperty("peerId"), key = welcome.GetProperty("key"), entry = 1, stay = 1, keepState };
             await SendAsync(JsonSerializer.Serialize(new { type = "room:join", roomCode = room, create = true, member }));
         }
         else

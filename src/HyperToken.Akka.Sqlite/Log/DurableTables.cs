@@ -65,6 +65,8 @@ internal sealed class DurableTables
         if (!_hasCommitted)
             _entries.SeedIds(now);
 
+        foreach (var stream in batch.Emptied)
+            _entries.Remove(stream);
         foreach (var entry in batch.Removed)
             _entries.Remove(entry);
         foreach (var entry in batch.Added)

@@ -1,6 +1,7 @@
 using System.Globalization;
 using HyperToken.Links.Sockets;
 using HyperToken.Overlay.Identity;
+using HyperToken.Overlay.LifeCycle;
 using HyperToken.Peers;
 using HyperToken.Storage;
 
@@ -19,7 +20,7 @@ internal sealed record EnvironmentHealth(HyperTokenPeer Peer, PeerReport Report)
     /// <summary>The free bytes on the disks under the peer's files.</summary>
     public IEnumerable<(string Kind, string Path, long FreeBytes)> Disks()
     {
-        foreach (var (kind, path) in ((string, string?)[])[("claims", Peer.Settings.ClaimsFile), ("log", Peer.Settings.Log.Path)])
+        foreach (var (kind, path) in Report.LifeCycle.Disks.Select(PathOf).Prepend(("claims", Peer.Settings.ClaimsFile)))
         {
             if (path is not null && FreeBytesUnder(path) is { } free)
                 yield return (kind, path, free);
@@ -44,9 +45,11 @@ internal sealed record EnvironmentHealth(HyperTokenPeer Peer, PeerReport Report)
     /// <summary>Describes each problem that needs an operator, with its remedy.</summary>
     public IEnumerable<string> Problems()
     {
-        if (Report.Log.FileFailure is { } logFailure)
-            yield return $"Its message log cannot be written, so publishing fails. Free space on its disk; no restart is needed. "
-                + $"{logFailure}";
+        foreach (var disk in Report.LifeCycle.Disks.Where(each => each.IsFailing))
+            yield return ProblemOf(disk);
+        foreach (var disk in Report.LifeCycle.Disks.Where(each => each.IsShared))
+            yield return disk.SharingWarning;
+
         if (ClaimFile?.Failure is { } claimFailure)
             yield return $"Its file of claims cannot be written, so new claims are in memory only. "
                 + $"Free space on its disk, and do not restart it until then. {claimFailure}";
@@ -92,11 +95,22 @@ internal sealed record EnvironmentHealth(HyperTokenPeer Peer, PeerReport Report)
         return state is null ? null : $"Its certificate {state}. Replace {certificate.Path} and its key; no restart is needed.";
     }
 
+    private static string ProblemOf(DiskState disk) => disk switch
+    {
+        { Content: DiskState.Rooms } => $"It has changes of rooms only in memory, so do not stop it before they are saved. {disk.Fault}",
+        { Hangs: true } => $"{disk.Fault} Publishing and subscriptions wait on this node. Repair the disk, or replace the node.",
+        _ => $"Its message log cannot be written, so publishing fails. Free space on its disk; no restart is needed. {disk.Failure}",
+    };
+
+    /// <summary>Leaves out the path of a disk that hangs, because asking for its free space might hang too.</summary>
+    private static (string Kind, string? Path) PathOf(DiskState disk) => (disk.Content, disk.Hangs ? null : disk.Path);
+
     private static long? FreeBytesUnder(string path)
     {
         try
         {
-            return new DriveInfo(Path.GetDirectoryName(Path.GetFullPath(path))!).AvailableFreeSpace;
+            var fullPath = Path.GetFullPath(path);
+            return new DriveInfo(Directory.Exists(fullPath) ? fullPath : Path.GetDirectoryName(fullPath)!).AvailableFreeSpace;
         }
         catch (Exception unknown) when (unknown is IOException or UnauthorizedAccessException or ArgumentException)
         {

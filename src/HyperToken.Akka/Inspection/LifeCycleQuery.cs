@@ -20,7 +20,7 @@ internal sealed class LifeCycleQuery(HyperTokenPeer peer) : IInspectionQuery
 }
 
 /// <summary>Shows a <see cref="LifeCycleReport"/>.</summary>
-/// <param name="Stage">One of <c>joining</c>, <c>catchingUp</c>, <c>ready</c>, <c>draining</c> and <c>drained</c>.</param>
+/// <param name="Stage">One of <c>joining</c>, <c>catchingUp</c>, <c>ready</c>, <c>failing</c>, <c>draining</c> and <c>drained</c>.</param>
 /// <param name="Kept">The figures of each kind of state.</param>
 internal sealed record LifeCycleView(string Stage, IReadOnlyList<KeptView> Kept)
 {

@@ -39,6 +39,8 @@ internal sealed class PeerLifeCycle(PeerClock clock, ILoggingAdapter log)
     /// <inheritdoc cref="NodeLifeCycle.ExpectSuccessors"/>
     public void ExpectSuccessors(TimeSpan within) => Use((core, now) => core.ExpectSuccessors(now + within));
 
+    public void Watch(DiskWatch disk) => Use((core, _) => core.Watch(disk));
+
     public void Update(params IReadOnlyList<Holding> holdings) => Use((core, now) =>
     {
         foreach (var holding in holdings)

@@ -1,6 +1,9 @@
 using System.Diagnostics.CodeAnalysis;
 using HyperToken.Messaging.Log;
+using HyperToken.Overlay;
 using HyperToken.Overlay.Broadcast;
+using HyperToken.Overlay.LifeCycle;
+using HyperToken.Peers;
 using HyperToken.Publishing;
 
 namespace HyperToken.Log;
@@ -11,12 +14,29 @@ namespace HyperToken.Log;
 /// </summary>
 internal sealed class DurableCalls(PublishSettings settings)
 {
+    private readonly Lock _openLock = new();
     private readonly HashSet<IDurableCall> _open = [];
     private readonly Queue<(IDurableCall Call, DurableOutcome Outcome, string Reason)> _ended = [];
     private EndMarker? _end;
+    private Timer? _hangCheck;
 
     /// <summary>Holds calls only until the log's next turn. They then wait in the log by topic, so a full topic blocks no other.</summary>
     public PublishQueue Queue { get; } = new(settings);
+
+    /// <summary>Ends calls from another thread while the disk hangs, because the log cannot run their time-outs then.</summary>
+    public void Watch(DiskWatch disk, PeerClock clock)
+    {
+        Queue.DescribeObstacle = () => HangAt(clock.Now);
+        _hangCheck = new Timer(_ => Check(), state: null, DiskWatch.HangTime, DiskWatch.HangTime);
+
+        string? HangAt(Instant time) => disk.StateAt(time) is { Hangs: true } state ? state.Fault : null;
+
+        void Check()
+        {
+            if (HangAt(clock.Now + -settings.MaxWait) is { } hang)
+                EndOpenCalls(DurableOutcome.TimedOut, $"{hang} The message may still be delivered.");
+        }
+    }
 
     /// <summary>Refuses further calls. The task ends when the earlier ones have.</summary>
     public Task FinishAsync()
@@ -32,7 +52,8 @@ internal sealed class DurableCalls(PublishSettings settings)
         Queue.TryTake(out var next);
         _end = next as EndMarker ?? _end;
         call = next as DurablePublication;
-        return call is not null && _open.Add(call);
+        lock (_openLock)
+            return call is not null && _open.Add(call);
     }
 
     public void OnEnded(IDurableCall call, DurableOutcome outcome, string reason) => _ended.Enqueue((call, outcome, reason));
@@ -42,7 +63,9 @@ internal sealed class DurableCalls(PublishSettings settings)
     {
         while (_ended.TryDequeue(out var ended))
         {
-            _open.Remove(ended.Call);
+            lock (_openLock)
+                _open.Remove(ended.Call);
+
             ended.Call.End(ended.Outcome, ended.Reason);
         }
 
@@ -53,12 +76,20 @@ internal sealed class DurableCalls(PublishSettings settings)
     /// <summary>Ends all calls, including any that a crash has made the log forget.</summary>
     public void Close()
     {
+        _hangCheck?.Dispose();
         Queue.Close("The peer has stopped. The message was not published.");
         Complete();
-        foreach (var call in _open)
-            call.End(DurableOutcome.Stopped, "The peer has stopped. The message may or may not arrive.");
-
+        EndOpenCalls(DurableOutcome.Stopped, "The peer has stopped. The message may or may not arrive.");
         _end?.Succeed();
+    }
+
+    private void EndOpenCalls(DurableOutcome outcome, string reason)
+    {
+        lock (_openLock)
+        {
+            foreach (var call in _open)
+                call.End(outcome, reason);
+        }
     }
 
     private sealed class EndMarker() : Publication<Akka.Done>(type: "", payload: default)

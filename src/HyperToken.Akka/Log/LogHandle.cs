@@ -6,6 +6,7 @@ using HyperToken.Messaging;
 using HyperToken.Messaging.Log;
 using HyperToken.Overlay.Broadcast.Signatures;
 using HyperToken.Overlay.Identity;
+using HyperToken.Overlay.LifeCycle;
 using HyperToken.Storage;
 using HyperToken.Topics;
 
@@ -21,6 +22,7 @@ internal sealed class LogHandle(
     private const string FileDispatcher = "akka.io.pinned-dispatcher";
 
     private readonly TaskCompletionSource _closed = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly DiskWatch? _disk = settings.Log.Path is { } path ? new DiskWatch(DiskState.Log, path) : null;
     private LogHost? _unstartedHost;
     private volatile bool _isStarted;
 
@@ -31,6 +33,9 @@ internal sealed class LogHandle(
         settings.Log.NodeName.Length == 0 && cluster is not null ? settings.Log with { NodeName = cluster.Self } : settings.Log;
 
     public bool HasFile => Settings.Path is not null;
+
+    /// <summary>A sentence that names the log file while its disk hangs, otherwise null.</summary>
+    public string? DiskHang => _disk?.StateAt(extension.Clock.Now) is { Hangs: true } disk ? disk.Fault : null;
 
     public bool HasDurableTopics => Settings.DurableTopics.Count > 0;
 
@@ -51,6 +56,7 @@ internal sealed class LogHandle(
         IsPrivateNetwork = TopicsHandle.IsPrivateNetwork(self, settings),
         StartedAt = extension.Clock.Now,
         ClockOffset = extension.Clock.TimeOrigin - DateTimeOffset.UnixEpoch,
+        Disk = _disk,
         Signer = keys is null ? null : new MessageSigner(keys),
     };
 
@@ -79,6 +85,12 @@ internal sealed class LogHandle(
         var host = Interlocked.Exchange(ref _unstartedHost, null) ?? NewHost(node, store: null);
         var actor = ComponentActor.Start(
             host, peer, extension.System, $"log-{self.Id.ShortId}", HasFile ? FileDispatcher : HyperTokenSettings.Dispatcher);
+        if (_disk is not null)
+        {
+            lifeCycle.Watch(_disk);
+            DurableCalls.Watch(_disk, extension.Clock);
+        }
+
         _isStarted = true;
         return actor;
     }

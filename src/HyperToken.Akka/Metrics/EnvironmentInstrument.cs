@@ -28,8 +28,15 @@ internal sealed record EnvironmentInstrument(
             _ => OpenFiles.Limit() is { } limit ? [Math.Min(limit, int.MaxValue)] : []),
         new(InstrumentKind.Gauge, "hypertoken.line.delay", "s", "The longest that broadcasts have waited for the peer's line lately.",
             health => [health.Report.LineDelay.TotalSeconds]),
-        new(InstrumentKind.Gauge, "hypertoken.disk.free", "By", "Free space on the disks that hold the claim file and the log file.",
+        new(InstrumentKind.Gauge, "hypertoken.disk.free", "By", "Free space on the disks of the claim file, the log file and the rooms.",
             health => health.Disks().Select(disk => new Reading(disk.FreeBytes, "hypertoken.file", disk.Kind))),
+        new(
+            InstrumentKind.Gauge,
+            "hypertoken.disk.failing",
+            "{disk}",
+            "1 while the disk of the log file or of the rooms hangs or cannot be written, otherwise 0.",
+            health => health.Report.LifeCycle.Disks.Select(disk =>
+                new Reading(disk.IsFailing ? 1 : 0, [new("hypertoken.file", disk.Content), new("hypertoken.path", disk.Path)]))),
         new(
             InstrumentKind.Counter,
             "hypertoken.claim.file.failures",

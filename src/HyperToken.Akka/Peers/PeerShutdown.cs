@@ -1,4 +1,5 @@
 using Akka.Actor;
+using Akka.Event;
 using HyperToken.Links;
 using HyperToken.Messaging;
 using HyperToken.Overlay.Broadcast;
@@ -78,7 +79,10 @@ internal sealed class PeerShutdown(HyperTokenPeer peer, PeerRequester requester)
 
         peer.Actor.Tell(PeerRequests.SendLastMessages.Instance, ActorRefs.NoSender);
         await peer.Actor.GracefulStop(peer.Settings.AskTimeout).ConfigureAwait(false);
-        await peer.Log.Closed.WaitAsync(peer.Settings.AskTimeout).ConfigureAwait(false);
+        if (peer.Log.DiskHang is { } hang)
+            Logging.GetLogger(peer.Extension.System, this).Error("{Hang} This node stops without a hand-over, so keep that file", hang);
+        else
+            await peer.Log.Closed.WaitAsync(peer.Settings.AskTimeout).ConfigureAwait(false);
     }
 
     private async Task LeaveOnceAsync(TimeSpan wait, TimeSpan handOverLimit)

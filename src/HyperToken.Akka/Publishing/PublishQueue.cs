@@ -50,6 +50,9 @@ internal sealed class PublishQueue(PublishSettings settings)
     /// <summary>Whether full links or late acknowledgements cause back-pressure.</summary>
     public bool IsBackPressured => Volatile.Read(ref _isBackPressured);
 
+    /// <summary>Returns a sentence that says why the actor takes nothing, or null if the links are the cause.</summary>
+    public Func<string?>? DescribeObstacle { private get; set; }
+
     private int Waiting => _waiting.Count + _waitingIndefinitely.Count;
 
     /// <summary>
@@ -251,10 +254,10 @@ internal sealed class PublishQueue(PublishSettings settings)
         }
     }
 
-    private PeerBusyException BusyException() =>
-        new(_waiting.Count == 0
-            ? "The peer is busy: its line is full, or those of most other peers. Publish again later."
-            : $"The peer is busy: {_waiting.Count} earlier messages wait for its links. Publish again later.");
+    private PeerBusyException BusyException() => new(
+        DescribeObstacle?.Invoke() is { } obstacle ? $"{obstacle} The message was not published."
+        : _waiting.Count == 0 ? "The peer is busy: its line is full, or those of most other peers. Publish again later."
+        : $"The peer is busy: {_waiting.Count} earlier messages wait for its links. Publish again later.");
 
     /// <summary>The queue has something to take.</summary>
     internal sealed class ItemsAvailable : IDeadLetterSuppression, INoSerializationVerificationNeeded

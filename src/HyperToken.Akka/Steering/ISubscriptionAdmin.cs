@@ -32,8 +32,15 @@ public interface ISubscriptionAdmin
     Task RewindAsync(SubscriptionId subscription, DateTimeOffset time);
 
     /// <summary>
-    /// Deletes a subscription that has no subscriber, with its backlog and its parked messages. A later subscription with the same name
-    /// starts afresh.
+    /// Deletes the cursor of a subscription that has no subscriber. A later subscription with the same name starts afresh. On a durable
+    /// topic it gets all messages that the topic still has, unless you <see cref="PurgeAsync">purge</see> them.
     /// </summary>
     Task DeleteAsync(SubscriptionId subscription);
+
+    /// <summary>
+    /// Deletes all messages of a durable topic for good, on all nodes and for all subscriptions, whether they are waiting, parked or
+    /// confirmed. Returns how many there were.
+    /// </summary>
+    /// <param name="topic">The topic or the pattern, as it is declared.</param>
+    Task<long> PurgeAsync(string topic) => throw new NotSupportedException($"{GetType()} does not implement {nameof(PurgeAsync)}.");
 }

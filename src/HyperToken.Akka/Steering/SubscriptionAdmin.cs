@@ -40,6 +40,12 @@ internal sealed class SubscriptionAdmin : ISubscriptionAdmin
 
     public Task DeleteAsync(SubscriptionId subscription) => AskAsync<object>(new DeleteSubscription(NameOf(subscription)));
 
+    public Task<long> PurgeAsync(string topic)
+    {
+        ArgumentException.ThrowIfNullOrEmpty(topic);
+        return AskAsync<long>(new PurgeTopic(topic));
+    }
+
     /// <summary>Lists the subscriptions, and the cluster members that have not responded.</summary>
     public async Task<(IReadOnlyList<SubscriptionStatus> Subscriptions, IReadOnlyList<string> SilentNodes)> ListWithSilentNodesAsync()
     {

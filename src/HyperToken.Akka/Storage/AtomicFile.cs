@@ -14,6 +14,13 @@ internal static class AtomicFile
     /// <exception cref="UnauthorizedAccessException">Write access is denied.</exception>
     public static void Write(string path, ReadOnlySpan<byte> content, bool isPrivate = false, bool overwrite = true)
     {
+        WriteInBatch(path, content, isPrivate, overwrite);
+        DiskFlush.FlushFolderOf(path);
+    }
+
+    /// <summary>Like <see cref="Write"/>, but the caller flushes the folder, once for several files.</summary>
+    public static void WriteInBatch(string path, ReadOnlySpan<byte> content, bool isPrivate, bool overwrite)
+    {
         var temporaryPath = $"{path}.{Guid.NewGuid():N}{TemporaryExtension}";
         var options = new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.Write };
         if (isPrivate && !OperatingSystem.IsWindows())
@@ -26,7 +33,7 @@ internal static class AtomicFile
                 file.Write(content);
 
                 // Flush before renaming, or a power failure could leave the file without its content.
-                file.Flush(flushToDisk: true);
+                file.FlushToDisk();
             }
 
             File.Move(temporaryPath, path, overwrite);

@@ -129,7 +129,13 @@ internal sealed class LogComponent : INodeComponent
     /// <inheritdoc cref="LocalLog.PayloadOf"/>
     public ReadOnlyMemory<byte> PayloadOf(StreamId stream, ulong sequence) => _storage.Entries.PayloadOf(stream, sequence);
 
-    public void Steer(SteeringRequest request) => _steering.Handle(request);
+    public void Steer(SteeringRequest request)
+    {
+        if (request is PurgeTopic purge)
+            _durable.Purges.Begin(purge);
+        else
+            _steering.Handle(request);
+    }
 
     public void OnLinkChanged(MemberTable members, PeerId id)
     {
@@ -202,6 +208,7 @@ internal sealed class LogComponent : INodeComponent
         _exchange.DiskWaits.Advance();
         _exchange.Sender.Advance();
         _storage.Memory.Evict();
+        _context.Disk?.Failure = _storage.Failure?.Message;
         if (_bytesRead > (isTick ? 0 : MaxUnreportedBytes))
         {
             _context.Output.OnInputRead(_bytesRead);

@@ -4,6 +4,7 @@ using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Broadcast.Signatures;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Keepers;
+using HyperToken.Overlay.LifeCycle;
 using HyperToken.Overlay.Peer;
 using HyperToken.Overlay.Status;
 using HyperToken.Overlay.Wire;
@@ -71,6 +72,12 @@ internal sealed class LogContext(NodeSetup setup, ILogOutput output, ILogHost ho
 
     /// <summary><see cref="LogSettings.MaxDeferred"/>, or fewer if the cursor would not fit into a frame.</summary>
     public int MaxDeferred => Math.Min(Settings.MaxDeferred, PeerSettings.Broadcast.MaxFramePayloadBytes / 16);
+
+    /// <inheritdoc cref="NodeSetup.Disk"/>
+    public DiskWatch? Disk => setup.Disk;
+
+    /// <inheritdoc cref="DiskWatch.Begin"/>
+    public DiskWatch.Operation? UseDisk() => Disk?.Begin(ToPeerTime(Now));
 
     public void OnFileFailure(IOException failure)
     {

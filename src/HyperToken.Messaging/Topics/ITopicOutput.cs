@@ -20,6 +20,9 @@ internal interface ITopicOutput
 
     void StopSubscription(SubscriptionKey group);
 
+    /// <summary>Ends a group's subscription without a last save, which would replace the cursor of the next dispatcher.</summary>
+    void AbandonSubscription(SubscriptionKey group);
+
     void Settle(SubscriptionKey group, long number, Outcome outcome);
 
     /// <summary>Reads a message from this node's log. The payload is empty if the log lacks it.</summary>

@@ -29,6 +29,7 @@ internal sealed class TopicComponent : INodeComponent, IRouterOutput
     private readonly SessionOpener _opener;
     private readonly OpenRequests _requests;
     private readonly TopicDeparture _departure;
+    private readonly DiskFence _fence;
 
     /// <summary>The subscriptions that start once the peer has returned its retained messages.</summary>
     private readonly List<(ReceiverRequest Request, Action? OnSubscribed)> _awaitingReplay = [];
@@ -51,6 +52,7 @@ internal sealed class TopicComponent : INodeComponent, IRouterOutput
         _requests = new OpenRequests(context, _router);
         _departure = new TopicDeparture(context, _router);
         Consumers = new LocalConsumers(_router, _requests);
+        _fence = new DiskFence(context, _router, Consumers);
     }
 
     public Instant NextDeadline => Instant.Min(_advanceAt, _receiver.NextDeadline);
@@ -237,6 +239,7 @@ internal sealed class TopicComponent : INodeComponent, IRouterOutput
         _context.Now = now;
         _receiver.Advance();
         _opener.Advance();
+        _fence.Advance();
         _router.Advance();
         _requests.Advance();
         _departure.Advance(HasPendingObjects);

@@ -2,6 +2,7 @@ using HyperToken.Messaging.Hosting;
 using HyperToken.Messaging.Log;
 using HyperToken.Overlay.Broadcast.Repair;
 using HyperToken.Overlay.Identity;
+using HyperToken.Overlay.LifeCycle;
 using HyperToken.Overlay.Peer;
 
 namespace HyperToken.Messaging.Topics;
@@ -22,6 +23,9 @@ internal sealed class TopicContext(NodeSetup setup, TopicNode self, ITopicOutput
 
     /// <inheritdoc cref="NodeSetup.MaxLinks"/>
     public int MaxLinks => setup.MaxLinks;
+
+    /// <inheritdoc cref="NodeSetup.Disk"/>
+    public DiskWatch? Disk => setup.Disk;
 
     public TopicCounters Counters { get; } = new();
 

@@ -122,7 +122,7 @@ internal sealed class RelayCommand
         try
         {
             if (folder is not null)
-                RoomFileStore.Prepare(folder);
+                RoomFiles.Prepare(folder);
         }
         catch (Exception wrong) when (wrong is IOException or UnauthorizedAccessException or ArgumentException)
         {

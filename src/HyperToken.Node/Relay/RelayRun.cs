@@ -43,7 +43,8 @@ internal sealed class RelayRun
         string? failure = null;
         await using (var relay = await server.ServeAsync(peer, _settings.Clients))
         await using (var admin = await PeerSetup.OpenAdminAsync(
-            peerSettings, peer, ReloaderOf(server, peer, relay), new RelayQuery(relay), new RemoveUserCommand(peer)))
+            peerSettings, peer, ReloaderOf(server, peer, relay),
+            new RelayQuery(relay), new RemoveUserCommand(peer), new EraseRoomCommand(peer)))
         {
             PbmHost.Start(peerSettings, system);
             _output.Report(new RelayReadyEvent(VersionInfo.EngineName, peer.Id.ToString(), clientAddress, PeerSetup.AddressOf(peer))

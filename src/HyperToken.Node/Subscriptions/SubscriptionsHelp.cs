@@ -11,7 +11,8 @@ internal static class SubscriptionsHelp
           retry NAME ID|all  redelivers one message now, or all parked messages
           skip NAME ID|all   permanently drops one message, or all parked messages
           rewind NAME TIME   moves the cursor to TIME: all, an age such as 10m, or a time in UTC such as 2030-01-31T18:00
-          delete NAME        deletes a subscription that has no subscriber, with its backlog and parked messages
+          delete NAME        deletes the cursor of a subscription that has no subscriber; a durable topic keeps its messages
+          purge TOPIC        permanently deletes all messages of a durable topic, for all its subscriptions
 
         If several subscriptions have the same NAME, add --topic or --node, or give the subscription's key instead.
         An ID can be shortened to its first or last digits.

@@ -28,6 +28,9 @@ internal sealed record Holding(KeptKind Kind)
     /// <summary>The items of this node that no node which stays is known to have.</summary>
     public long LastCopies { get; init; }
 
+    /// <summary>The items whose latest changes are only in memory, because the disk fails.</summary>
+    public long Unsaved { get; init; }
+
     /// <summary>Grows while copies are made. A kind needs it only if <see cref="Missing"/> does not fall steadily.</summary>
     public long Progress { get; init; }
 

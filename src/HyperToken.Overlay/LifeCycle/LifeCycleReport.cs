@@ -6,6 +6,9 @@ internal sealed record LifeCycleReport(LifeStage Stage, IReadOnlyList<Holding> H
     /// <summary>A clause that says why a drain has failed, or null.</summary>
     public string? Failure { get; init; }
 
+    /// <summary>The node's log file and its folder for rooms. Other nodes get no such list.</summary>
+    public IReadOnlyList<DiskState> Disks { get; init; } = [];
+
     /// <summary>
     /// A clause about this node that says why no node should be stopped now, or null. While all nodes report null, everything has a second
     /// copy, and no copy is under way.
@@ -20,6 +23,7 @@ internal sealed record LifeCycleReport(LifeStage Stage, IReadOnlyList<Holding> H
             var last = Holdings.Where(each => each.LastCopies > 0).Select(each => LifeCycleText.Count(each.LastCopies, each.Kind));
             return last.Any() ? $"has the last copies of {string.Join(" and ", last)}"
                 : Stage == LifeStage.CatchingUp ? "is catching up"
+                : Stage == LifeStage.Failing ? "cannot write to its disk"
                 : null;
         }
     }
@@ -39,4 +43,7 @@ internal enum LifeStage
     Draining,
 
     Drained,
+
+    /// <summary>The node would be ready, but a disk hangs or cannot be written. Other nodes stand in for it.</summary>
+    Failing,
 }

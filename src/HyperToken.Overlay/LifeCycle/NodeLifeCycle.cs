@@ -11,6 +11,7 @@ internal sealed class NodeLifeCycle
     public static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
 
     private readonly SortedList<KeptKind, Part> _parts = [];
+    private readonly SortedList<string, DiskWatch> _disks = new(StringComparer.Ordinal);
     private bool _hasBeenReady;
     private Instant _successorsDueAt;
 
@@ -21,6 +22,8 @@ internal sealed class NodeLifeCycle
     public bool IsDraining { get; private set; }
 
     private IEnumerable<Holding> Holdings => _parts.Values.Select(part => part.Holding);
+
+    public void Watch(DiskWatch disk) => _disks[disk.Content] = disk;
 
     public void SetJoined(bool hasJoined, Instant now)
     {
@@ -78,8 +81,11 @@ internal sealed class NodeLifeCycle
             : !HasJoined ? LifeStage.Joining
             : CatchingUp(now) is [] ? LifeStage.Ready
             : LifeStage.CatchingUp;
-        return new LifeCycleReport(stage, [.. Holdings])
+        DiskState[] disks = [.. _disks.Values.Select(disk => disk.StateAt(now))];
+        var isFailing = stage == LifeStage.Ready && Array.Exists(disks, disk => disk.IsFailing);
+        return new LifeCycleReport(isFailing ? LifeStage.Failing : stage, [.. Holdings])
         {
+            Disks = disks,
             Failure = handOver?.Outcome == HandOverOutcome.Failed ? handOver.Detail : null,
         };
     }

@@ -10,6 +10,12 @@ internal sealed record Parting(KeptKind Kind, PartingSeverity Severity, string M
     /// <returns>Null if the node takes nothing with it that others need.</returns>
     public static Parting? Of(Holding last, bool hadSuccessors)
     {
+        if (last is { Unsaved: > 0 } and not { IsDraining: true, Missing: 0, Successors: Successors.Some })
+        {
+            return Say(PartingSeverity.Error, $"This node stops with changes of {LifeCycleText.Count(last.Unsaved, last.Kind)} that it "
+                + $"could not write to {last.Path}. They are lost, unless another node has them.");
+        }
+
         var missing = LifeCycleText.Count(last.Missing, last.Kind);
         if (last is { Kind: KeptKind.Cursors, Missing: > 0 })
         {

@@ -127,6 +127,9 @@ internal sealed class OverlayReceiver(
                 Track(relay, message.Writes.Place);
                 snapshots.Merge(message.Writes, turn.Now);
                 break;
+            case RelayMessage.SaysOneofCase.RoomEnds:
+                rooms.Ends.Merge(message.RoomEnds, isFresh: true, turn.Now);
+                break;
             case RelayMessage.SaysOneofCase.Removal:
                 Track(relay, message.Removal.Place);
                 removedUsers.Merge(message.Removal, turn.Now);

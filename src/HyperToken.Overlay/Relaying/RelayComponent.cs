@@ -60,7 +60,8 @@ public sealed class RelayComponent
         var syncs = new SyncQueue();
         _presence = new PresencePublisher(settings, _clients, sequencer);
         RemovedUsers = new RemovedUsers(_clients, _evictions, sequencer, _presence.Profile, _jsModule, Counters);
-        _rooms = new RoomList(settings, _evictions, Counters);
+        var ends = new RoomEnds(_presence.Profile, now => now.ToDate(TimeOrigin).ToUnixTimeMilliseconds(), Counters);
+        _rooms = new RoomList(settings, ends, _evictions, Counters);
         _moves = new RoomMoves(settings, _rooms, _clients, _presence, sequencer, Counters);
         Snapshots = new RoomSnapshots(settings, _rooms, sequencer, Counters);
         var archive = new RoomArchive(settings.Rooms, _rooms, Snapshots, sequencer);

@@ -9,6 +9,12 @@ internal sealed class RelayDrain(
 {
     public static readonly KeptKind[] Kinds = [KeptKind.Rooms, KeptKind.RemovedUsers];
 
+    /// <summary>The time for which a folder has to work again. Each change moves rooms, and a nearly full disk fails on and off.</summary>
+    private static readonly TimeSpan Probation = TimeSpan.FromSeconds(30);
+
+    private bool _isFolderFailing;
+    private Instant _probationEndsAt;
+
     public bool IsDraining => presence.Profile.IsLeaving;
 
     /// <summary>Whether the relays that stay have all rooms of this one, so that they need not expect it back.</summary>
@@ -26,6 +32,19 @@ internal sealed class RelayDrain(
         relays.OnOwnRoleChanged();
     }
 
+    /// <summary>A relay whose folder fails ranks as one without a folder, so that another one becomes the home of its rooms.</summary>
+    public void SetFolderFailing(bool isFailing, Instant now)
+    {
+        _isFolderFailing = isFailing;
+        _probationEndsAt = isFailing ? now + Probation : _probationEndsAt;
+        var offersFolder = now >= _probationEndsAt;
+        if (offersFolder == presence.Profile.HasFolder)
+            return;
+
+        presence.Profile.HasFolder = offersFolder;
+        relays.OnOwnRoleChanged();
+    }
+
     public Holding[] Measure(Instant now) => settings.HasRooms ? [MeasureRooms(), MeasureRemovedUsers(now)] : [MeasureRemovedUsers(now)];
 
     private Holding MeasureRooms()
@@ -37,6 +56,7 @@ internal sealed class RelayDrain(
             Path = settings.FolderPath,
             IsDraining = IsDraining,
             LastCopies = staying is [] ? kept : homes.HandOver.UncopiedCount,
+            Unsaved = _isFolderFailing ? homes.Archive.UnsavedCount : 0,
             Progress = homes.HandOver.Progress,
             Successors = staying is [] ? Successors.None
                 : Array.Exists(staying, relay => relay.Profile!.HasFolder) || !homes.Archive.Codes.Any() ? Successors.Some

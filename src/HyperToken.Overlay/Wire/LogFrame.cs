@@ -58,7 +58,10 @@ internal sealed record LogFrame(LogMessage Message) : Frame
         ranges.ByTopic.All(each => each.Key.Length <= MaxNameLength && AreRanges(each.Value.Numbers));
 
     public static bool IsValid(StreamCopy? copy) =>
-        copy is { Head: { } head } && IsValid(head) && AreRanges(copy.Held) && AreRanges(copy.Released);
+        copy is { Head: { } head } && IsValid(head) && AreRanges(copy.Held) && AreRanges(copy.Released)
+        && AreRanges(copy.Obsolete) && copy.Confirmations.All(each => AreRanges(each.Finished));
+
+    public static bool IsValid(RetiredStream? retired) => retired is { Stream.Length: StreamId.Size } && AreRanges(retired.Obsolete);
 
     private static bool IsValid(LogMessage message) => message switch
     {
@@ -87,7 +90,7 @@ internal sealed record LogFrame(LogMessage Message) : Frame
         { Steer: { } steer } => IsValid(steer.Name),
         { MemberGreeting.Profile: { } profile } =>
             profile is { Name.Length: <= MaxNameLength, Topics.Count: <= MaxDurableTopics } && profile.Topics.All(IsValid),
-        { Inventory: { } inventory } => inventory.Role is not null && inventory.Streams.All(IsValid),
+        { Inventory: { } inventory } => inventory.Role is not null && inventory.Streams.All(IsValid) && inventory.Retired.All(IsValid),
         { Receipt: { } receipt } => receipt.Settled.All(each => each.Stream.Length == StreamId.Size && AreRanges(each.Numbers)),
         { Append: { } append } => append is { Stream.Length: StreamId.Size, Page.Entries.Count: > 0 },
         _ => true,

@@ -135,7 +135,7 @@ public sealed class ClientRelay : IAsyncDisposable
         AccessRules.GuardLinks(peer, settings.Relay.IsStrict);
         AccessRules.ReportOpenings(peer, settings);
         if (settings.RoomFolder is { } folder)
-            RoomFileStore.Prepare(folder);
+            RoomFiles.Prepare(folder);
 
         var shared = new SharedRelayState(peer, settings);
 

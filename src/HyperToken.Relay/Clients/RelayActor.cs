@@ -55,7 +55,7 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
         _writer = new ClientWriter(Self);
         _batcher = new ConnectionBatcher(_relay, _writer);
         _local = new LocalClients(_relay, _output);
-        _roomStore = shared.Settings.RoomFolder is { } folder ? new RoomFileStore(folder, _relay.Homes.Archive, _log) : null;
+        _roomStore = shared.Settings.RoomFolder is { } folder ? new RoomFileStore(folder, _relay, shared.Clock, _log) : null;
         _relayCount = shared.Settings.RoomFolder is { } path ? new RelayCountFile(path, _relay.Homes.Placement, _log) : null;
         _onOverflow = connection => Close(connection, CloseReason.TooSlow);
     }
@@ -78,6 +78,9 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
     {
         _timer = new DeadlineTimer(Timers, _shared.Clock);
         _timer.Arm(_maintenanceAt);
+        if (_roomStore is not null)
+            _shared.Peer.Memory.LifeCycle.Watch(_roomStore.Disk);
+
         _ = _roomStore?.Open(_shared.Clock.Now);
         _relayCount?.Load(_shared.Clock.Now);
         _relay.IsAlone = !_shared.Peer.HasLinks;
@@ -191,6 +194,10 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
             case RemoveUser remove:
                 _batcher.Flush(_now);
                 Sender.Tell(_relay.RemovedUsers.TryRemove(remove.User, remove.RefuseFor, new RelayTurn(_now, _output)));
+                break;
+            case EraseRoom erase:
+                var caller = Sender;
+                _relay.Homes.Eraser.Erase(erase.Code, obstacle => caller.Tell(new ErasureEnded(obstacle)), _now);
                 break;
             case Stop stop:
                 _lifeCycle.BeginStop(stop.HandOverLimit, _now);
@@ -378,7 +385,10 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
 
         _maintenanceAt = _now + MaintenanceInterval;
         _roomStore?.SaveSoon(_now);
-        _relayCount?.Save();
+        _relayCount?.SaveSoon();
+        if (_roomStore is not null)
+            RoomWarnings.Check(_roomStore.Disk.StateAt(_now), _shared.Peer.Extension.LimitLog);
+
         RoomWarnings.Check(_relay, _shared.Peer.Extension.LimitLog);
         _relay.TimeOrigin = _shared.Clock.TimeOrigin;
         _shared.Report = new RelayReport(_relay.Clients, _relay.Relays, _relay.RemoteClients, _relay.Counters.Copy())

@@ -15,6 +15,12 @@ internal static class RelayMessages
     /// <summary>Answered with the result of <see cref="RemovedUsers.TryRemove"/>.</summary>
     internal sealed record RemoveUser(string User, TimeSpan RefuseFor) : IInternalMessage;
 
+    /// <summary>Answered with <see cref="ErasureEnded"/>.</summary>
+    internal sealed record EraseRoom(string Code) : IInternalMessage;
+
+    /// <summary>The obstacle is null if all running relays have erased the room.</summary>
+    internal sealed record ErasureEnded(string? Obstacle) : IInternalMessage;
+
     /// <summary>The settings in <see cref="SharedRelayState"/> have changed.</summary>
     internal sealed record SettingsReloaded : IInternalMessage;
 

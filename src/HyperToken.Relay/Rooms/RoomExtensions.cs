@@ -27,8 +27,7 @@ public static class RoomExtensions
         ArgumentNullException.ThrowIfNull(peer);
         ArgumentException.ThrowIfNullOrWhiteSpace(room);
         ArgumentNullException.ThrowIfNull(options);
-        var code = (options.IsExact ? RoomCode.OfExact(room) : RoomCode.Of(room)) ?? throw new ArgumentException(
-            $"The code of a room can have {EnvelopeFields.MaxRoomCodeLength} characters. With IsExact it can have more.", nameof(room));
+        var code = CodeOf(room, options.IsExact);
         var profileJson = JsonSerializer.Serialize(options.Me, options.Json);
         if (profileJson.Length > MemberMessage.MaxProfileLength || options.User?.Length > RoomMember.MaxUserLength)
             throw new ArgumentException(
@@ -70,4 +69,33 @@ public static class RoomExtensions
         if (!await peer.AskAsync<bool>(relay.Actor, new RelayMessages.RemoveUser(user, refuseFor)).ConfigureAwait(false))
             throw new InvalidOperationException($"The user can reconnect, because {RemovedUsers.Capacity} others are refused already.");
     }
+
+    /// <inheritdoc cref="EraseRoomAsync(HyperTokenPeer, string, bool)"/>
+    public static Task EraseRoomAsync(this HyperTokenPeer peer, string room) => EraseRoomAsync(peer, room, isExact: false);
+
+    /// <summary>
+    /// Erases a room's state, with the names of deleted keys, and its recent broadcasts. Members stay, and their state becomes empty. The
+    /// task completes when all running relays have removed the room from their folders; a relay that is away does so when it returns. If
+    /// the peer has no relay, this starts one that accepts no clients.
+    /// </summary>
+    /// <param name="peer">A peer of the relays' network.</param>
+    /// <param name="room">The name of the room, as pages give it.</param>
+    /// <param name="isExact">Whether pages give the name as <c>exactRoom</c>.</param>
+    /// <exception cref="ArgumentException">The name is empty or too long.</exception>
+    /// <exception cref="InvalidOperationException">Not every running relay has confirmed the erasure within 20 seconds.</exception>
+    /// <exception cref="PeerUnavailableException">The peer has stopped.</exception>
+    public static async Task EraseRoomAsync(this HyperTokenPeer peer, string room, bool isExact)
+    {
+        ArgumentNullException.ThrowIfNull(peer);
+        ArgumentException.ThrowIfNullOrWhiteSpace(room);
+        var request = new RelayMessages.EraseRoom(CodeOf(room, isExact));
+        var relay = await ClientRelay.FindOrStartAsync(peer).ConfigureAwait(false);
+        var ended = await peer.AskAsync<RelayMessages.ErasureEnded>(relay.Actor, request, RoomEraser.Timeout).ConfigureAwait(false);
+        if (ended.Obstacle is { } obstacle)
+            throw new InvalidOperationException(obstacle);
+    }
+
+    private static string CodeOf(string room, bool isExact) =>
+        (isExact ? RoomCode.OfExact(room) : RoomCode.Of(room)) ?? throw new ArgumentException(
+            $"The code of a room can have {EnvelopeFields.MaxRoomCodeLength} characters. With IsExact it can have more.", nameof(room));
 }

@@ -1,10 +1,19 @@
+using HyperToken.Overlay.LifeCycle;
 using HyperToken.Overlay.Relaying;
 
 namespace HyperToken.Relay.Rooms;
 
-/// <summary>Tells the operator before a relay has to refuse rooms, and while pages wait for theirs.</summary>
+/// <summary>Tells the operator before a relay has to refuse rooms, while pages wait for theirs, and about its folder.</summary>
 internal static class RoomWarnings
 {
+    public static void Check(DiskState folder, LimitLog log)
+    {
+        if (folder.IsShared)
+            log.WarnOf("shared room folder", folder.SharingWarning);
+        if (folder.Hangs)
+            log.WarnOf("room folder hangs", $"{folder.Fault} Changes of rooms stay in memory meanwhile.");
+    }
+
     public static void Check(RelayComponent relay, LimitLog log)
     {
         var (budget, homes) = (relay.Rooms.Budget, relay.Homes);
@@ -15,7 +24,11 @@ internal static class RoomWarnings
         WarnIf(homes.Open.IsNearlyFull, "This relay has over 80 % of the rooms open that it can. It refuses further ones. Add relays.");
         WarnIf(homes.Admission.WasCutOff, "Pages wait for rooms whose home relays are all missing. Unless one returns within "
             + $"{RoomPlacement.PartitionTimeout.TotalMinutes} minutes, these rooms begin without their state.");
-        (budget.WasScarce, homes.Admission.WasCutOff) = (false, false);
+        WarnIf(homes.Obsolete.MayHaveErasedRooms, $"Over {EndTable.Capacity} rooms were erased before this relay started, and the "
+            + "earliest erasures are forgotten. If its folder is older than those, it may bring such rooms back.");
+        budget.WasScarce = false;
+        homes.Admission.WasCutOff = false;
+        homes.Obsolete.MayHaveErasedRooms = false;
 
         void WarnIf(bool holds, string message)
         {

@@ -86,7 +86,7 @@ internal sealed class DurableChecker(ServiceHistory history)
 
     private int CountSuccessors(ProcessHistory stopped) => history.Processes.Count(other =>
         other.IsHealthy(stopped.StoppingAt + -JoinTime, stopped.EndedAt) && IsConnectedDuringStop(other, stopped)
-        && !(other.File?.FullUntil > stopped.StoppingAt));
+        && !(other.File?.UnwritableUntil > stopped.StoppingAt));
 
     private bool IsConnectedDuringStop(ProcessHistory process, ProcessHistory stopped) =>
         !history.HasOutageBesidesJoining(process, stopped.StoppingAt + -history.SettleTime, stopped.EndedAt);

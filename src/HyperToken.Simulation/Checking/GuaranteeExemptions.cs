@@ -72,7 +72,7 @@ internal sealed class GuaranteeExemptions(ServiceHistory history, SubscriptionKi
     /// </summary>
     public bool MustFindLastSave(ProcessHistory last, ProcessHistory next, Instant at)
     {
-        if (last.File is not null && last.File == next.File && last.File.FullUntil <= last.EndedAt)
+        if (last.File is not null && last.File == next.File && last.File.UnwritableUntil <= last.EndedAt)
             return true;
 
         var end = Instant.Min(Instant.Min(last.StoppingAt, last.EndedAt), at);

@@ -48,8 +48,8 @@ internal sealed class FileHistory
 {
     public Instant LostAt { get; set; } = Instant.Never;
 
-    /// <summary>The time at which its disk last had no room.</summary>
-    public Instant FullUntil { get; set; }
+    /// <summary>The time at which its disk last hung, or had no room.</summary>
+    public Instant UnwritableUntil { get; set; }
 
     public bool IsIntact => LostAt == Instant.Never;
 

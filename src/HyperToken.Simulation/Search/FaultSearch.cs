@@ -75,12 +75,15 @@ public sealed class FaultSearch
         var plain = new RandomService(scenario.Seed);
         var durable = new RandomDurableService(scenario.Seed);
         var deployed = new RandomDeployedService(scenario.Seed);
+        var disks = new RandomDiskService(scenario.Seed);
         plain.Run();
         durable.Run();
         deployed.Run();
+        disks.Run();
         return FindingsOf(plain.Service, $"service [{plain}]")
             .Concat(FindingsOf(durable.Service, $"durable service [{durable}]"))
-            .Concat(FindingsOf(deployed.Service, $"deployed service [{deployed}]"));
+            .Concat(FindingsOf(deployed.Service, $"deployed service [{deployed}]"))
+            .Concat(FindingsOf(disks.Service, $"service with bad disks [{disks}]"));
 
         IEnumerable<FaultFinding> FindingsOf(Services.SimulatedService service, string name) => service.History.Violations.Select(
             each => new FaultFinding(scenario.Seed, each.Key, $"{each.Value}, in the seed's {name}", scenario));

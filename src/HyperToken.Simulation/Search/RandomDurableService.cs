@@ -138,7 +138,7 @@ internal sealed class RandomDurableService
             return;
         _faults.Record($"the disk of {node} full", length);
         (disk.IsFull, _disksWorkAt) = (true, Instant.Max(_disksWorkAt, Service.Now + length + TimeSpan.FromSeconds(10)));
-        node.Process.History.File!.FullUntil = _disksWorkAt;
+        node.Process.History.File!.UnwritableUntil = _disksWorkAt;
         Service.After(length, () => disk.IsFull = false);
     }
 

@@ -17,7 +17,10 @@ internal sealed class Mailbox<TComponent>(TComponent component, SimulatedProcess
 
     public TComponent Component => component;
 
-    public Instant NextDeadline => Instant.Min(_readAt, component.NextDeadline);
+    public Instant NextDeadline => IsBlocked ? Instant.Never : Instant.Min(_readAt, component.NextDeadline);
+
+    /// <summary>Whether the component's thread waits for its disk.</summary>
+    public bool IsBlocked { get; set; }
 
     public int TimerRuns { get; private set; }
 
@@ -31,6 +34,9 @@ internal sealed class Mailbox<TComponent>(TComponent component, SimulatedProcess
 
     public void Advance()
     {
+        if (IsBlocked)
+            return;
+
         if (_readAt <= process.LocalNow)
             RunCalls();
 

@@ -50,8 +50,7 @@ internal sealed class MemoryStore : ILogStore
 
     public DurableBatch DurableContent()
     {
-        var streams = DurableTopics.ReadStreams()
-            .ToDictionary(bytes => StoredStream.Parser.ParseFrom(bytes).Copy.Head.Stream.ToStreamId(), byte[]? (bytes) => bytes);
+        var streams = DurableTopics.ReadStreams().ToDictionary(bytes => IdOf(StoredStream.Parser.ParseFrom(bytes)), byte[]? (bytes) => bytes);
         return new DurableBatch([.. streams.Keys.SelectMany(id => DurableTopics.Read(id, from: 0, int.MaxValue))], Removed: [], streams);
     }
 
@@ -92,6 +91,8 @@ internal sealed class MemoryStore : ILogStore
     public void Dispose()
     {
     }
+
+    private static StreamId IdOf(StoredStream stored) => (stored.Retired?.Stream ?? stored.Copy.Head.Stream).ToStreamId();
 
     private EntryIndex EntriesOf(StreamId stream) => _streams.GetValueOrDefault(stream).Entries ?? new EntryIndex();
 }

@@ -91,6 +91,13 @@ internal sealed class ServiceNode(SimulatedService service, string label, bool i
 
     public void Pause(TimeSpan length) => Process.Pause(length);
 
+    /// <summary>Makes the disk of the running process hang.</summary>
+    public void HangDisk(TimeSpan length)
+    {
+        FileHistory!.UnwritableUntil = Instant.Max(FileHistory.UnwritableUntil, service.Now + length);
+        Process.Do(() => Process.Components.HangDisk(length));
+    }
+
     /// <summary>Drops the frames between this node and the nodes on other sides of the partition.</summary>
     public void CutOff(TimeSpan length, int side = 1, CutDirection direction = CutDirection.Both)
     {

@@ -36,6 +36,7 @@ internal sealed class SimulatedComponents : IPeerHost, ILogHost, ITopicHost, IMa
             ClusterAddress = process.Node.IsClusterMember ? process.Address : "",
             SelectiveTopics = service.IsSelective ? [">"] : [],
             IsPrivateNetwork = true,
+            Disk = _store is null ? null : new DiskWatch(DiskState.Log, "log.db"),
             ClockOffset = process.Node.ClockOffset + (service.Now - Instant.Zero),
         };
         Node = new MessagingNode(setup, this);
@@ -68,6 +69,24 @@ internal sealed class SimulatedComponents : IPeerHost, ILogHost, ITopicHost, IMa
 
     public void Steer(SteeringRequest request) => Node.TellLogThroughPeer(log => log.Steer(request));
 
+    /// <summary>Blocks the log in the middle of a turn. It finishes that turn afterwards, and takes the old time for the present.</summary>
+    public void HangDisk(TimeSpan length)
+    {
+        if (_log is not { IsBlocked: false } log || Node.Setup.Disk is not { } disk)
+            return;
+
+        var began = Now;
+        var operation = disk.Begin(began);
+        log.IsBlocked = true;
+        _process.DoAfter(length, () =>
+        {
+            operation.Dispose();
+            log.IsBlocked = false;
+            log.Component.Advance(began);
+            log.Component.Flush();
+        });
+    }
+
     /// <summary>Runs after each input of the process.</summary>
     public void EndTurn()
     {
@@ -92,7 +111,7 @@ internal sealed class SimulatedComponents : IPeerHost, ILogHost, ITopicHost, IMa
     /// <summary>Closes the log after the peer's goodbye. A live log sees the links close before it is closed itself.</summary>
     public Holding[] CloseLog()
     {
-        if (Log is not { } log)
+        if (_log is not { IsBlocked: false, Component: var log })
             return [];
 
         _hasLeft = true;
@@ -101,7 +120,7 @@ internal sealed class SimulatedComponents : IPeerHost, ILogHost, ITopicHost, IMa
             Node.Peer.OnLinkChanged(other.Contact.Id);
 
         Node.Peer.Flush();
-        _log!.RunCalls();
+        _log.RunCalls();
         log.Advance(Now);
         return log.Close();
     }

@@ -2,6 +2,7 @@ using HyperToken.Messaging.Log;
 using HyperToken.Overlay;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Sqlite.Log;
+using HyperToken.Tests.Shared;
 
 namespace HyperToken.Sqlite.Tests;
 

@@ -5,6 +5,7 @@ using HyperToken.Overlay;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Identity;
 using HyperToken.Sqlite.Log;
+using HyperToken.Tests.Shared;
 
 namespace HyperToken.Sqlite.Tests;
 

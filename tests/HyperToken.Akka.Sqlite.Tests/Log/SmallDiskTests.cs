@@ -2,6 +2,7 @@ using HyperToken.Messaging.Log;
 using HyperToken.Overlay;
 using HyperToken.Sqlite.Log;
 using HyperToken.Storage;
+using HyperToken.Tests.Shared;
 using Microsoft.Data.Sqlite;
 
 namespace HyperToken.Sqlite.Tests;

@@ -210,6 +210,8 @@ internal sealed class RouterNode : IRouterOutput, ITopicOutput, IComponentHost
             Confirmed.Add(number);
     }
 
+    void ITopicOutput.AbandonSubscription(SubscriptionKey group) => throw new NotSupportedException();
+
     void ITopicOutput.ListRetained(Action<IReadOnlyList<Overlay.Broadcast.Envelope>> onListed) => throw new NotSupportedException();
 
     void ITopicOutput.ReadPayload(StreamId stream, ulong sequence, Action<ReadOnlyMemory<byte>> onRead) =>

@@ -9,7 +9,13 @@ internal sealed class VirtualFolder : IRoomFolder
 {
     private static readonly TimeSpan Delay = TimeSpan.FromSeconds(1);
 
-    public Dictionary<string, RoomWrites> Files { get; } = [];
+    private RoomEndList _ends = new();
+
+    public Dictionary<string, RoomWrites> Files { get; private init; } = [];
+
+    public List<RoomWrites> SetAside { get; } = [];
+
+    public bool Hangs { get; set; }
 
     public bool IsFull { get; set; }
 
@@ -21,30 +27,45 @@ internal sealed class VirtualFolder : IRoomFolder
 
     public bool IsUnlisted(string code) => false;
 
+    /// <summary>Returns a backup.</summary>
+    public VirtualFolder Copy() => new() { Files = new(Files), _ends = _ends };
+
     public void Attach(RelayMachine relay, VirtualNetwork network)
     {
         var archive = relay.Component.Homes.Archive;
-        var listed = Files.Select(file => (file.Key, KeptState.Of(file.Value, network.Now))).ToArray();
-        archive.Use(this);
-        network.After(Delay, () => archive.OnListed(listed));
-        Save([]);
+        var listed = Files.Values.Select(file => ListedRoom.Of(file, network.Now)).ToArray();
+        archive.Use(this, _ends, network.Now);
+        network.After(Delay, () => archive.OnListed(listed, network.Now));
+        Save(FolderChanges.None);
 
-        void Save((string Code, RoomWrites? State)[] changes)
+        void Save(FolderChanges changes)
         {
             if (!network.Polled.Contains(relay))
                 return;
 
-            foreach (var (code, state) in IsFull ? [] : changes)
+            relay.Component.Drain.SetFolderFailing((IsFull || Hangs) && !changes.IsEmpty, network.Now);
+            if (!Hangs || changes.IsEmpty)
             {
-                if (state is null)
-                    Files.Remove(code);
-                else
-                    Files[code] = state;
+                archive.EndSave(IsFull ? FailedChanges.AllOf(changes) : Apply(changes), network.Now);
+                changes = archive.BeginSave(network.Now);
             }
 
-            archive.EndSave(IsFull ? [.. changes.Select(change => change.Code)] : [], network.Now);
-            var next = archive.BeginSave(network.Now);
-            network.After(Delay, () => Save(next));
+            network.After(Delay, () => Save(changes));
         }
+    }
+
+    private FailedChanges Apply(FolderChanges changes)
+    {
+        _ends = changes.Ends ?? _ends;
+        SetAside.RemoveAll(file => changes.Erased.Contains(RoomEnds.IdOf(file.Room)));
+        foreach (var (code, removal, state) in changes.Rooms)
+        {
+            if (Files.Remove(code, out var file) && removal == FileRemoval.Obsolete)
+                SetAside.Add(file);
+            if (state is not null)
+                Files[code] = state;
+        }
+
+        return FailedChanges.None;
     }
 }

@@ -43,10 +43,11 @@ internal sealed partial class VirtualNetwork
         _relaySettings = settings,
     };
 
-    public RelayMachine Start(ulong index, ulong incarnation = 1, VirtualFolder? folder = null)
+    public RelayMachine Start(ulong index, ulong incarnation = 1, VirtualFolder? folder = null, DateTimeOffset? timeOrigin = null)
     {
         var relaySettings = (_relaySettings ?? new RelaySettings()) with { FolderPath = folder is null ? null : "rooms" };
         var relay = new RelayMachine(this, PeerId.Derive(7, index), relaySettings, incarnation) { Index = index, Folder = folder };
+        relay.Component.TimeOrigin = timeOrigin ?? relay.Component.TimeOrigin;
         Polled.Add(relay);
         folder?.Attach(relay, this);
         return relay;

@@ -4,6 +4,7 @@ using Akka.TestKit.Xunit2;
 using HyperToken.Overlay;
 using HyperToken.Overlay.Relaying;
 using HyperToken.Overlay.Wire.Messages;
+using HyperToken.Peers;
 using HyperToken.Relay.Rooms;
 using HyperToken.Storage;
 
@@ -13,6 +14,7 @@ namespace HyperToken.Relay.Tests.Rooms;
 public sealed class RoomFileStoreTests : TestKit
 {
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory();
+    private readonly List<RoomFileStore> _started = [];
     private readonly string _file;
 
     public RoomFileStoreTests()
@@ -31,12 +33,54 @@ public sealed class RoomFileStoreTests : TestKit
     [InlineData("room 1", "room 2", "a later version")]
     [InlineData("PLAN", "PLAM", "damaged")]
     [InlineData("2222", "222", "damaged")]
-    public void A_changed_file_is_named_and_not_used(string before, string after, string reason)
+    public void A_changed_file_is_named_and_set_aside(string before, string after, string reason)
     {
         var text = File.ReadAllText(_file, Encoding.Latin1);
         File.WriteAllText(_file, text.Replace(before, after, StringComparison.Ordinal), Encoding.Latin1);
 
         Assert.Empty(EventFilter.Warning(contains: reason).ExpectOne(() => Start().Relay.Homes.Archive.Codes));
+        Assert.False(File.Exists(_file));
+        Assert.Contains(after, File.ReadAllText(Assert.Single(SetAside()), Encoding.Latin1));
+    }
+
+    [Fact]
+    public void An_erasure_deletes_a_file_that_was_set_aside_and_one_that_is_copied_back()
+    {
+        var backup = File.ReadAllBytes(_file);
+        File.AppendAllText(_file, "damage");
+        var (folder, relay) = Start();
+        relay.Rooms.Ends.AddErasure(RoomEnds.IdOf("PLAN"), Instant.Zero);
+        folder.Close(Instant.Zero);
+        Assert.Empty(SetAside());
+
+        File.WriteAllBytes(_file, backup);
+        Start().Folder.Close(Instant.Zero);
+        Assert.False(File.Exists(_file));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_room_that_was_handed_over_keeps_its_file_only_in_a_shared_folder(bool isShared)
+    {
+        var other = Start().Folder;
+        if (!isShared)
+            other.Close(Instant.Zero);
+
+        var (folder, relay) = Start();
+        relay.Homes.Archive.Delete("PLAN");
+        folder.Close(Instant.Zero);
+
+        Assert.Equal(isShared, folder.Disk.IsShared);
+        Assert.Equal(isShared, File.Exists(_file));
+    }
+
+    [Fact]
+    public void The_mark_of_a_crashed_relay_does_not_make_a_folder_shared()
+    {
+        File.WriteAllText(Path.Combine(_folder.FullName, ".relays", "crashed"), "");
+
+        Assert.False(Start().Folder.Disk.IsShared);
     }
 
     [Fact]
@@ -98,17 +142,21 @@ public sealed class RoomFileStoreTests : TestKit
 
     protected override void AfterAll()
     {
+        _started.ForEach(folder => folder.Close(Instant.Zero));
         base.AfterAll();
         if (Directory.Exists(_folder.FullName))
             _folder.Delete(recursive: true);
     }
+
+    private string[] SetAside() => Directory.GetFiles(new RoomFiles(_folder.FullName).SetAsideFolder);
 
     private int StoredKeys() => Start().Relay.Homes.Archive.Read("PLAN", int.MaxValue, Instant.Zero).Single().Entries.Count;
 
     private (RoomFileStore Folder, RelayComponent Relay) Start(RoomSettings? limits = null)
     {
         var relay = new RelayComponent(default, new RelaySettings { Rooms = limits ?? new() }, () => 1);
-        var folder = new RoomFileStore(_folder.FullName, relay.Homes.Archive, Log);
+        var folder = new RoomFileStore(_folder.FullName, relay, new PeerClock(), Log);
+        _started.Add(folder);
         folder.Open(Instant.Zero).Wait();
         folder.SaveSoon(Instant.Zero);
         return (folder, relay);

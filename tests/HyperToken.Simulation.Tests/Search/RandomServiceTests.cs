@@ -48,19 +48,21 @@ public sealed class RandomServiceTests
 
     [Fact]
     [Trait("Category", "Slow")]
-    public void No_random_deployment_loses_a_durable_message()
+    public void No_random_deployment_loses_a_durable_message() => AssertNoSeedViolates(seed =>
     {
-        var findings = Seeds().SelectMany(ViolationsOf, (seed, violation) => $"--search 1 --seed {seed}: {violation}");
+        var run = new RandomDeployedService(seed);
+        run.Run();
+        return run.Service;
+    });
 
-        AssertNone([.. findings]);
-
-        static Dictionary<string, string> ViolationsOf(int seed)
-        {
-            var run = new RandomDeployedService((ulong)seed);
-            run.Run();
-            return run.Service.History.Violations;
-        }
-    }
+    [Fact]
+    [Trait("Category", "Slow")]
+    public void No_bad_or_old_disk_stops_billing_or_bills_again() => AssertNoSeedViolates(seed =>
+    {
+        var run = new RandomDiskService(seed);
+        run.Run();
+        return run.Service;
+    });
 
     [Fact]
     [Trait("Category", "Slow")]
@@ -97,6 +99,9 @@ public sealed class RandomServiceTests
     }
 
     /// <summary>Prints all findings in full, which xUnit's comparisons do not.</summary>
+    private static void AssertNoSeedViolates(Func<ulong, SimulatedService> run) => AssertNone(
+        [.. Seeds().SelectMany(seed => run((ulong)seed).History.Violations, (seed, violation) => $"--search 1 --seed {seed}: {violation}")]);
+
     private static void AssertNone(string[] findings) => Assert.True(findings is [], string.Join('\n', findings));
 
     /// <summary><see cref="FaultSearchTests"/> runs the services of the first twenty seeds.</summary>

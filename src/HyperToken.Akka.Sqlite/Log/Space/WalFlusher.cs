@@ -1,4 +1,5 @@
 using HyperToken.Messaging.Log;
+using HyperToken.Storage;
 
 namespace HyperToken.Sqlite.Log;
 
@@ -19,21 +20,26 @@ internal sealed class WalFlusher(string walPath, StoreWarning warn) : IDisposabl
         if (_unflushedBytes < StepBytes || !_flush.IsCompleted)
             return;
 
-        if (_flush.Result is { } failure)
-            warn("not flushed", $"could not be flushed ahead of its checkpoint: {failure}");
-
-        (_unflushedBytes, _flush) = (0, Task.Run(Flush));
+        WarnOfFailure();
+        _unflushedBytes = 0;
+        _flush = Task.Run(Flush);
     }
 
     /// <summary>Waits for the flush, because Windows does not let SQLite delete a file that is open.</summary>
-    public void Dispose() => _flush.Wait();
+    public void Dispose() => WarnOfFailure();
+
+    private void WarnOfFailure()
+    {
+        if (_flush.Result is { } failure)
+            warn("not flushed", $"could not be flushed ahead of its checkpoint: {failure}");
+    }
 
     private string? Flush()
     {
         try
         {
             using var file = FileSpace.Open(walPath);
-            file.Flush(flushToDisk: true);
+            file.FlushToDisk();
             return null;
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)

@@ -1,3 +1,5 @@
+using HyperToken.Storage;
+
 namespace HyperToken.Sqlite.Log;
 
 /// <summary>
@@ -60,6 +62,7 @@ internal static class WalRescue
         }
 
         File.Delete(RescuePathOf(path));
+        DiskFlush.FlushFolderOf(path);
     }
 
     private static string RescuePathOf(string path) => $"{path}-rescue";
@@ -77,7 +80,7 @@ internal static class WalRescue
                 file.Write(page);
             }
 
-            file.Flush(flushToDisk: true);
+            file.FlushToDisk();
             Truncate(frames, step[^1].Position);
         }
     }
@@ -89,7 +92,7 @@ internal static class WalRescue
     private static List<(long Position, uint Number)> KeepLatestFrames(FileStream frames, int frameBytes)
     {
         // Make the rename from -wal to -rescue durable before the frames change.
-        frames.Flush(flushToDisk: true);
+        DiskFlush.FlushFolderOf(frames.Name);
 
         // Page number 0 marks a frame that an interrupted rescue has cleared.
         var (latest, seen) = (new List<(long, uint)>(), new HashSet<uint> { 0 });
@@ -106,13 +109,13 @@ internal static class WalRescue
             frames.Write(new byte[sizeof(uint)]);
         }
 
-        frames.Flush(flushToDisk: true);
+        frames.FlushToDisk();
         return latest;
     }
 
     private static void Truncate(FileStream file, long length)
     {
         file.SetLength(length);
-        file.Flush(flushToDisk: true);
+        file.FlushToDisk();
     }
 }

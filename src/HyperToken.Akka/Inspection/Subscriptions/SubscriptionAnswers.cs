@@ -103,4 +103,11 @@ internal sealed record ChangeView(string Subscription)
 
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public bool? Deleted { get; init; }
+
+    /// <summary>Says that a deletion has left the messages in place, if it has.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Note { get; init; }
 }
+
+/// <summary>The answer to <c>purge</c>.</summary>
+internal sealed record PurgeView(string Topic, long Purged);

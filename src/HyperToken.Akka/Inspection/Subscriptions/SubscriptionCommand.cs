@@ -4,7 +4,7 @@ namespace HyperToken.Inspection;
 
 /// <summary>A subcommand of <c>hypertoken subscriptions</c> with its arguments, as typed. Omitted arguments are empty.</summary>
 /// <param name="Verb">The subcommand, such as <c>retry</c>.</param>
-/// <param name="Name">A subscription's name, or its short hash from <see cref="SubscriptionSelector.ShortHashOf"/>.</param>
+/// <param name="Name">A subscription's name, its short hash from <see cref="SubscriptionSelector.ShortHashOf"/>, or the topic to purge.</param>
 /// <param name="Value">A message id or a time, if the verb takes one: see <see cref="SubscriptionVerb.ValueName"/>.</param>
 /// <param name="Topic">Leaves out the subscriptions of other topics.</param>
 /// <param name="Node">Leaves out the subscriptions of other nodes.</param>
@@ -28,6 +28,8 @@ internal sealed record SubscriptionCommand(SubscriptionVerb Verb, string Name, s
     /// <summary>Validates the arguments without asking a node. Returns the error, or null.</summary>
     public string? FindError(DateTimeOffset now) => Verb.ValueName switch
     {
+        _ when Verb == SubscriptionVerb.Purge && (Name.Length == 0 || Topic.Length + Node.Length > 0) =>
+            $"'{Verb.Name}' takes the name of a durable topic, and no filter: it deletes the messages for all subscriptions.",
         _ when Name.Length == 0 && Verb != SubscriptionVerb.List => $"'{Verb.Name}' needs the name of a subscription or a group.",
         SubscriptionVerb.IdArgument when !IsForAllParked && (Value.Length is 0 or > IdLength || !Value.All(char.IsAsciiHexDigit)) =>
             $"The id is '{Value}'; allowed: a prefix or suffix of its {IdLength} hexadecimal digits" +

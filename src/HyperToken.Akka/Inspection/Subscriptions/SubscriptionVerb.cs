@@ -25,9 +25,12 @@ internal sealed record SubscriptionVerb(string Name, string Description)
         new("rewind", "Moves a subscription's cursor to a point in time.") { ValueName = SinceArgument, IsChange = true };
 
     public static readonly SubscriptionVerb Delete =
-        new("delete", "Deletes a subscription that has no subscriber, with its backlog.") { IsChange = true };
+        new("delete", "Deletes the cursor of a subscription that has no subscriber.") { IsChange = true };
 
-    public static readonly IReadOnlyList<SubscriptionVerb> All = [List, Failed, Show, Retry, Skip, Rewind, Delete];
+    public static readonly SubscriptionVerb Purge =
+        new("purge", "Deletes all messages of a durable topic, for all its subscriptions.") { IsChange = true };
+
+    public static readonly IReadOnlyList<SubscriptionVerb> All = [List, Failed, Show, Retry, Skip, Rewind, Delete, Purge];
 
     public static string Names => string.Join(", ", All.Select(verb => verb.Name));
 

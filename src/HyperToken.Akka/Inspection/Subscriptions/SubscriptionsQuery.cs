@@ -1,3 +1,4 @@
+using HyperToken.Messaging.Payloads;
 using HyperToken.Steering;
 using HyperToken.Topics;
 using HyperToken.UserInput;
@@ -36,6 +37,9 @@ internal sealed class SubscriptionsQuery(HyperTokenPeer peer) : IInspectionQuery
 
         try
         {
+            if (command.Verb == SubscriptionVerb.Purge)
+                return new PurgeView(command.Name, await _admin.PurgeAsync(command.Name).ConfigureAwait(false));
+
             var (all, silentNodes) = await _admin.ListWithSilentNodesAsync().ConfigureAwait(false);
             if (command.Verb != SubscriptionVerb.List)
                 return await RunOnAsync(SubscriptionSelector.Choose(all, silentNodes, command), command, now, stop).ConfigureAwait(false);
@@ -79,7 +83,15 @@ internal sealed class SubscriptionsQuery(HyperTokenPeer peer) : IInspectionQuery
         }
 
         await _admin.DeleteAsync(subscription).ConfigureAwait(false);
-        return new ChangeView(name) { Deleted = true };
+        return new ChangeView(name) { Deleted = true, Note = DescribeWhatStays(subscription) };
+    }
+
+    private string? DescribeWhatStays(SubscriptionId deleted)
+    {
+        var read = deleted.IsPattern ? TopicOrPattern.OfPattern(deleted.Topic) : deleted.Topic;
+        return peer.Log.Settings.DurableTopics.FirstOrDefault(each => each.IsReadBy(read)) is { Name: var topic }
+            ? $"The durable topic keeps its messages for the next subscription. To drop them: hypertoken {Name} purge '{topic}'"
+            : null;
     }
 
     private async Task<(int Count, string? Id)> RetryOrSkipAsync(

@@ -37,7 +37,7 @@ internal sealed class DurableHolding(LogContext context, StreamCatalog catalog, 
         return holding with
         {
             IsDraining = true,
-            IsCounting = !members.IsKnown && holding.LastCopies > 0,
+            IsCounting = (!members.IsKnown && holding.LastCopies > 0) || Topics.Any(HasUnsentRetiredStreams),
             Missing = missing,
             History = missing - unplaced.Sum(each => each.Key.Unconfirmed(each.Value).Count),
             Obstacle = Topics.SelectMany(topic => SuccessorsOf(topic).Where(each => each.CopyOf(topic).IsFull), (topic, member) =>
@@ -58,6 +58,9 @@ internal sealed class DurableHolding(LogContext context, StreamCatalog catalog, 
         stream.Held.Between(1, lastOf(stream)).Except(stream.Released);
 
     private static IEnumerable<DurableMember> SuccessorsOf(DurableTopic topic) => topic.OtherReplicas.Where(member => member.IsStaying);
+
+    private static bool HasUnsentRetiredStreams(DurableTopic topic) =>
+        SuccessorsOf(topic).Any(member => member.CopyOf(topic).RetiredVersion < topic.Retired.Version);
 
     /// <summary>Returns the messages that a member is known to have or not to need. Only replicas are told of every change.</summary>
     private RangeSet CopiesAt(DurableMember member, DurableStream stream)

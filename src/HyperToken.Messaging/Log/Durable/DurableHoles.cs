@@ -42,6 +42,17 @@ internal sealed class DurableHoles(LogContext context, DurableFetcher fetcher, A
         return true;
     }
 
+    /// <summary>Whether the reader has to wait; see <see cref="DurableStream.WithheldUntil"/>.</summary>
+    public bool IsWithheld(DurableStream stream)
+    {
+        if (stream.WithheldUntil is not { } until || context.IsDueElseSchedule(until))
+            return false;
+
+        context.Warn($"withheld {stream.Topic.Name}", $"A backlog of '{stream.Topic.Name}' comes from log files that were not in use lately. "
+            + "It waits for up to hypertoken.log.gap-timeout, because a node with a newer file may know that it was confirmed.");
+        return true;
+    }
+
     /// <summary>Goes back to lost messages that have turned up.</summary>
     public void RewindToFound(Track track)
     {

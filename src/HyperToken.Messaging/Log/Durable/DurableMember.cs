@@ -80,6 +80,9 @@ internal sealed class RemoteCopy
     /// <summary>What the inventories so far have told the member.</summary>
     public (TopicRole? Role, ulong Version, bool IsComplete) Sent { get; set; } = (new TopicRole(), 0, false);
 
+    /// <summary>The <see cref="RetiredStreams.Version"/> that the member has acknowledged.</summary>
+    public ulong RetiredVersion { get; set; }
+
     public bool AwaitsReceipt { get; set; }
 
     /// <summary>How far the member has this node's own stream.</summary>

@@ -21,6 +21,8 @@ internal sealed class DurableMemory : IDurableStore
 
     public void Write(DurableBatch batch, Instant now)
     {
+        foreach (var stream in batch.Emptied)
+            Forget(stream);
         foreach (var (stream, description) in batch.Streams)
         {
             if (description is null)

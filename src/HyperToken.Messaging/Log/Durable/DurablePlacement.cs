@@ -166,6 +166,7 @@ internal sealed class DurablePlacement(LogContext context, StreamCatalog catalog
             topic.Announce(stream);
         topic.IsReplica = replicas.Contains(null);
         topic.OtherReplicas = others;
+        topic.IsShared |= topic.HasOtherReplicaWithFile;
         topic.ReplicasSince = context.Now;
 
         bool IsAvailable(DurableMember? member) => member?.IsResponsive != false && !ProfileOf(member)!.IsFailing;

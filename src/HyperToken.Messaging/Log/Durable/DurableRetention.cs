@@ -62,12 +62,13 @@ internal sealed class DurableRetention(
         topic.FullBecause = cause;
     }
 
-    /// <summary>Forgets streams of which nothing is left. Call it at each tick.</summary>
+    /// <summary>Retires the streams of which nothing is left. Call it at each tick.</summary>
     public void ExpireStreams()
     {
         foreach (var stream in topic.Streams.ToArray())
         {
             stream.LastAtTicks = (stream.Last, stream.LastAtTicks.One, stream.LastAtTicks.Two);
+            stream.StoredConfirmations.Prune(stream, context.Now);
             var isSurplus = topic.Streams.Count > MaxStreams / 4 && stream.Released.Contains(1, stream.Last)
                 && !stream.IsOwn && (stream.Publisher is not { } publisher || partners.Find(publisher) is null);
             var isExpiring = isSurplus || stream.ForgetAt < context.Now + DurablePublisher.MaxIdleTime;
@@ -77,6 +78,15 @@ internal sealed class DurableRetention(
             else if ((isSurplus || stream.ForgetAt <= context.Now) && members.AllRespond)
                 Forget(stream);
         }
+    }
+
+    /// <inheritdoc cref="DurableStorage.TryMakeRoom"/>
+    public bool TryMakeRoom()
+    {
+        var before = topic.Bytes;
+        FollowCursors();
+        Release(stream => stream.Confirmed, before / 4, expiredBefore: Instant.Zero);
+        return topic.Bytes < before;
     }
 
     /// <summary>Updates what the subscriptions have confirmed.</summary>
@@ -112,17 +122,18 @@ internal sealed class DurableRetention(
     /// <summary>Returns true if more is to be done.</summary>
     private bool Delete()
     {
-        // The disk may be full before the budget is.
+        if (DeleteObsolete())
+            return true;
         if (storage.IsFailing)
-            Release(stream => stream.Confirmed, topic.Bytes / 4, expiredBefore: Instant.Zero);
+            TryMakeRoom();
 
         var mayRelyOnOthers = topic.OtherReplicas.Length >= topic.Declaration.Copies && (!storage.IsFile || topic.HasOtherReplicaWithFile);
         if (!topic.IsReplica)
-            return mayRelyOnOthers && !topic.IsRegularReplica && DeleteAcknowledged(topic.Bytes);
+            return mayRelyOnOthers && !topic.IsRegularReplica && Delete(AcknowledgedOf, topic.Bytes);
 
         // Where enough files have room, a replica without one must not stop its own publisher.
         var mayOverflow = topic is { IsBesideFiles: true, TakesCopies: false } && mayRelyOnOthers;
-        return (context.Now >= topic.ReplicasSince + CursorWait && Release()) || (mayOverflow && DeleteAcknowledged(topic.Overflow));
+        return (context.Now >= topic.ReplicasSince + CursorWait && Release()) || (mayOverflow && Delete(AcknowledgedOf, topic.Overflow));
     }
 
     /// <summary>Deletes confirmed messages that have expired or are in the way. Returns true if more is to be done.</summary>
@@ -179,10 +190,21 @@ internal sealed class DurableRetention(
         topic.KeepsOnlyBacklog && stream.Confirmed.Contains(entry.First, entry.Last)
         && topic.OtherReplicas.Any(member => member.Profile?.HasFile == true && member.HeldOf(stream).Contains(entry.First, entry.Last));
 
-    private bool DeleteAcknowledged(long bytes)
+    private bool DeleteObsolete()
+    {
+        var count = topic.Streams.Where(stream => !stream.Obsolete.IsEmpty).Sum(stream => stream.Held.Intersect(stream.Obsolete).Count);
+        if (count == 0)
+            return false;
+
+        context.Warn($"drops {topic.Name}", $"This node deletes {count} messages of '{topic.Name}'. An operator has purged them, "
+            + "or they were confirmed and have expired while its file was away.");
+        return Delete(stream => stream.Obsolete, long.MaxValue);
+    }
+
+    private bool Delete(Func<DurableStream, RangeSet> rangesOf, long bytes)
     {
         var budget = StepBytes;
-        foreach (var (stream, header) in OldestFirst(AcknowledgedOf))
+        foreach (var (stream, header) in OldestFirst(rangesOf))
         {
             if (budget <= 0 || (bytes -= DurableStorage.SizeOf(header)) < 0)
                 break;
@@ -235,5 +257,9 @@ internal sealed class DurableRetention(
 
         storage.Forget(stream);
         catalog.ForgetDurable(stream);
+
+        // Confirmed messages may have left with their holders, so that nobody has released them.
+        var hasExpired = topic.IsWhollyRead && stream.LastAt + (topic.Declaration.KeepFor ?? context.Settings.KeepFor) < context.Now;
+        storage.Retire(topic, stream.Id, hasExpired ? stream.Released.Union(stream.Confirmed) : stream.Released);
     }
 }

@@ -1,7 +1,5 @@
 using Google.Protobuf;
 using HyperToken.Overlay.Broadcast;
-using HyperToken.Overlay.Identity;
-using HyperToken.Overlay.Wire;
 using HyperToken.Overlay.Wire.Messages;
 
 namespace HyperToken.Messaging.Log;
@@ -10,38 +8,38 @@ namespace HyperToken.Messaging.Log;
 /// Commits the changes of all durable topics together. <see cref="DurableStream.Held"/> changes only with a successful commit, so this node
 /// never claims a copy that a crash of its process would take from its file.
 /// </summary>
-internal sealed class DurableStorage
+internal sealed class DurableStorage(LogContext context, StreamCatalog catalog, IDurableStore store, bool isFile)
 {
     /// <summary>An estimate of the overhead of an entry, in memory or in a file.</summary>
     private const int EntryOverhead = 128;
 
     private static readonly TimeSpan RetryAfter = TimeSpan.FromSeconds(10);
 
-    private readonly LogContext _context;
-    private readonly StreamCatalog _catalog;
-    private readonly IDurableStore _store;
     private readonly Dictionary<DurableStream, Change> _changes = [];
     private readonly List<LogEntry> _added = [];
     private readonly List<LogEntry> _removed = [];
-    private readonly List<StreamId> _forgotten = [];
+
+    /// <summary>The streams of which the store is to keep only what their topic's <see cref="RetiredStreams"/> have, if anything.</summary>
+    private readonly Dictionary<StreamId, DurableTopic> _forgotten = [];
     private List<Action<IOException?>> _waiting = [];
     private Instant _retryAt;
 
-    /// <exception cref="IOException">The store cannot be read.</exception>
-    public DurableStorage(LogContext context, StreamCatalog catalog, IDurableStore store, bool isFile)
+    public bool IsFile => isFile;
+
+    /// <summary>Deletes some confirmed messages, after a commit has failed. Returns false if that has freed nothing.</summary>
+    public Func<bool> TryMakeRoom { private get; set; } = static () => false;
+
+    /// <summary>The cause while <see cref="IsFailing"/>, otherwise null.</summary>
+    public IOException? Failure
     {
-        (_context, _catalog, _store, IsFile) = (context, catalog, store, isFile);
-        foreach (var bytes in store.ReadStreams())
-        {
-            if (ProtobufReader.TryParse(StoredStream.Parser, bytes) is { } stored && LogFrame.IsValid(stored.Copy))
-                Restore(stored);
-        }
+        get => IsFailing ? field : null;
+        private set;
     }
 
-    public bool IsFile { get; }
-
     /// <summary>Whether a commit has failed recently, and none has made room since. Meanwhile another node stands in.</summary>
-    public bool IsFailing => _context.Now < _retryAt;
+    public bool IsFailing => context.Now < _retryAt;
+
+    private bool HasChanges => _changes.Count + _forgotten.Count > 0;
 
     public static int SizeOf(LogEntry entry) => entry.Bytes.Length + EntryOverhead;
 
@@ -52,7 +50,7 @@ internal sealed class DurableStorage
     /// </summary>
     public IReadOnlyList<LogEntry> Read(DurableStream stream, ulong from, int bytes)
     {
-        if (from > stream.Held.Last || Try(() => _store.Read(stream.Id, from, bytes), stream) is not { } entries)
+        if (from > stream.Held.Last || Try(() => store.Read(stream.Id, from, bytes), stream) is not { } entries)
             return [];
 
         var lastAbsent = entries is [var first, ..] ? first.First - 1 : stream.Held.Last;
@@ -63,16 +61,16 @@ internal sealed class DurableStorage
         }
 
         // A time in the future means that the clock was set back.
-        return [.. entries.Select(entry => entry.At > _context.Now ? entry with { At = _context.StartedAt } : entry)];
+        return [.. entries.Select(entry => entry.At > context.Now ? entry with { At = context.StartedAt } : entry)];
     }
 
     /// <summary>Like <see cref="Read"/> for one entry, but a store in memory need not decompress it.</summary>
     public EntryHeader? ReadHeader(DurableStream stream, ulong from) =>
-        _store is DurableMemory memory ? memory.ReadHeader(stream.Id, from)
+        store is DurableMemory memory ? memory.ReadHeader(stream.Id, from)
         : Read(stream, from, bytes: 1) is [var entry] ? new EntryHeader(entry, entry.Bytes.Length)
         : null;
 
-    public TimestampedSequence LastBefore(DurableStream stream, Instant time) => Try(() => _store.LastBefore(stream.Id, time), stream);
+    public TimestampedSequence LastBefore(DurableStream stream, Instant time) => Try(() => store.LastBefore(stream.Id, time), stream);
 
     public void Add(DurableStream stream, LogEntry entry)
     {
@@ -99,7 +97,32 @@ internal sealed class DurableStorage
     public void Forget(DurableStream stream)
     {
         _changes.Remove(stream);
-        _forgotten.Add(stream.Id);
+        _forgotten[stream.Id] = stream.Topic;
+    }
+
+    public void Retire(DurableTopic topic, StreamId id, RangeSet obsolete) =>
+        Retire(topic, new RetiredStream { Stream = id.ToBytes(), Obsolete = { obsolete.Bounds }, At = context.Now.Micros });
+
+    /// <summary>Remembers a stream that this node or another has forgotten.</summary>
+    public void Retire(DurableTopic topic, RetiredStream record)
+    {
+        foreach (var id in topic.Retired.Merge(record))
+        {
+            if (catalog.Find(id) is DurableStream known)
+                MarkObsolete(known, RangeSet.Of(topic.Retired.Find(id)?.Obsolete ?? []));
+            else
+                _forgotten[id] = topic;
+        }
+    }
+
+    /// <summary>Marks messages as obsolete for this node's readers, and with the next commit for its file and the other members.</summary>
+    public void MarkObsolete(DurableStream stream, RangeSet messages)
+    {
+        if (!stream.MarkObsolete(messages))
+            return;
+
+        Save(stream);
+        catalog.Changed?.Invoke(stream);
     }
 
     public void AfterCommit(Action<IOException?> report) => _waiting.Add(report);
@@ -107,29 +130,55 @@ internal sealed class DurableStorage
     /// <summary>Writes the changes. If that fails, they are dropped: nobody was told of them, so their senders still have them.</summary>
     public void Commit()
     {
-        var failure = _changes.Count + _forgotten.Count > 0 ? Write() : null;
-        if (_waiting.Count == 0)
+        if (!HasChanges && _waiting.Count == 0)
             return;
-        (var waiting, _waiting) = (_waiting, []);
+
+        // Making room takes commits of its own, whose outcomes are not for these callers.
+        var waiting = _waiting;
+        _waiting = [];
+        var failure = HasChanges ? WriteOrMakeRoom() : null;
         waiting.ForEach(report => report(failure));
     }
 
-    private IOException? Write()
+    /// <summary>The disk may be full before the topics' budgets are. Confirmed messages then make room for new ones.</summary>
+    private IOException? WriteOrMakeRoom()
     {
+        var failure = Write(out var refused);
+        while (refused is not [] && TryMakeRoom())
+        {
+            context.Warn(nameof(TryMakeRoom), $"{failure!.Message} So it deletes confirmed durable messages before their time.");
+            Array.ForEach(refused, entry => Add((DurableStream)catalog.Find(entry.Stream)!, entry));
+            failure = Write(out refused);
+        }
+
+        if (failure is null)
+            return null;
+
+        _retryAt = context.Now + RetryAfter;
+        Failure = failure;
+        context.OnFileFailure(failure);
+        return failure;
+    }
+
+    private IOException? Write(out LogEntry[] refused)
+    {
+        refused = [];
         var descriptions = _changes.ToDictionary(each => each.Key.Id, byte[]? (each) => Describe(each.Key, each.Value));
-        _forgotten.ForEach(id => descriptions.TryAdd(id, null));
+        foreach (var (id, topic) in _forgotten)
+            descriptions.TryAdd(id, DescribeRetired(id, topic));
+
         try
         {
-            _store.Write(new DurableBatch(_added, _removed, descriptions), _context.Now);
+            using var operation = context.UseDisk();
+            store.Write(new DurableBatch(_added, _removed, descriptions) { Emptied = _forgotten.Keys }, context.Now);
             _retryAt = _removed.Count > 0 ? Instant.Zero : _retryAt;
             foreach (var (stream, change) in _changes)
-                Apply(stream, change);
+                stream.SetHeld(change.Held, change.Bytes);
             return null;
         }
         catch (IOException failure)
         {
-            _retryAt = _context.Now + RetryAfter;
-            _context.OnFileFailure(failure);
+            refused = [.. _added];
             return failure;
         }
         finally
@@ -143,37 +192,17 @@ internal sealed class DurableStorage
         }
     }
 
-    private void Apply(DurableStream stream, Change change)
-    {
-        // The size of a damaged entry is unknown, and counts until its stream is empty.
-        var (topic, bytes) = (stream.Topic, change.Held.IsEmpty ? 0 : change.Bytes);
-        topic.Bytes += bytes - stream.Bytes;
-        topic.NeedsReview |= (topic.Bytes >= topic.KeepBytes || topic.LacksBacklog) && topic.FullBecause.Length == 0;
-        (stream.Held, stream.Bytes) = (change.Held, bytes);
-        stream.EntriesAdded++;
-        topic.Announce(stream);
-    }
+    private static byte[]? DescribeRetired(StreamId id, DurableTopic topic) =>
+        topic.Retired.Find(id) is { } record ? new StoredStream { Topic = topic.Name, Retired = record }.ToByteArray() : null;
 
     private byte[] Describe(DurableStream stream, Change change) => new StoredStream
     {
         Topic = stream.Topic.Name,
-        Copy = InventoryExchange.Describe(stream, change.Held, _context),
+        Copy = InventoryExchange.Describe(stream, change.Held, context),
         Bytes = change.Bytes,
-        Saved = _context.Now.Micros,
+        Saved = context.Now.Micros,
+        IsShared = stream.Topic.IsShared,
     }.ToByteArray();
-
-    private void Restore(StoredStream stored)
-    {
-        var (head, held) = (stored.Copy.Head, RangeSet.Of(stored.Copy.Held));
-        var stream = _catalog.GetDurable(head.Stream.ToStreamId(), stored.Topic);
-        stream.Publisher = head.Publisher.IsEmpty ? null : new PeerId(head.Publisher.Span);
-        (stream.FirstAt, stream.Released) = (TimeOf(head.FirstAge), RangeSet.Of(stored.Copy.Released));
-        var last = new TimestampedSequence(Math.Max(head.Last, held.Last), TimeOf(held.Last > head.Last ? 0 : head.LastAge));
-        _catalog.Extend(stream, last, (held.IsEmpty ? TimeOf(age: 0) : _context.Now) + _context.Settings.RememberStreamsFor);
-        Apply(stream, new Change(held) { Bytes = stored.Bytes });
-
-        Instant TimeOf(ulong age) => Instant.Min(new Instant(stored.Saved - (long)age), _context.StartedAt);
-    }
 
     private Change ChangeOf(DurableStream stream) =>
         _changes.GetValueOrDefault(stream) ?? (_changes[stream] = new Change(stream.Held.Clone()) { Bytes = stream.Bytes });
@@ -182,13 +211,14 @@ internal sealed class DurableStorage
     {
         try
         {
+            using var operation = context.UseDisk();
             return read();
         }
         catch (IOException failure)
         {
             // A member that has asked in vain must learn that the copy still exists.
             stream.Topic.Announce(stream);
-            _context.OnFileFailure(failure);
+            context.OnFileFailure(failure);
             return default;
         }
     }

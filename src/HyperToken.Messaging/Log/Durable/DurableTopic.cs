@@ -1,4 +1,3 @@
-using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Status;
 
 namespace HyperToken.Messaging.Log;
@@ -22,6 +21,8 @@ internal sealed class DurableTopic(DurableDeclaration declaration)
 
     public HashSet<DurableStream> Streams { get; } = [];
 
+    public RetiredStreams Retired { get; } = new();
+
     /// <summary>The cursors of its subscriptions, on whatever nodes those run.</summary>
     public CursorCopy[] Cursors { get; set; } = [];
 
@@ -36,12 +37,15 @@ internal sealed class DurableTopic(DurableDeclaration declaration)
     /// <summary>The other replicas. The next member in rank stands in for one that does not respond.</summary>
     public DurableMember[] OtherReplicas { get; set; } = [];
 
+    /// <summary>Whether the topic has had another replica with a file. That file may get ahead of this node's.</summary>
+    public bool IsShared { get; set; }
+
     public bool HasOtherReplicaWithFile => Array.Exists(OtherReplicas, static member => member.Profile?.HasFile == true);
 
     /// <summary>The time at which the set of replicas last changed.</summary>
     public Instant ReplicasSince { get; set; }
 
-    /// <summary>Whether this node runs a named subscription to the topic, or dispatches one of its groups.</summary>
+    /// <summary>Whether this node runs a named subscription to the topic, dispatches one of its groups, or purges it.</summary>
     public bool IsRead { get; set; }
 
     /// <summary>The size of this node's copy.</summary>
@@ -97,50 +101,4 @@ internal sealed class DurableTopic(DurableDeclaration declaration)
 
     /// <summary>Puts a stream into the next inventories.</summary>
     public void Announce(DurableStream stream) => stream.InventoryVersion = ++_version;
-}
-
-/// <summary>
-/// The messages that one process has published to a durable topic. A publisher's <c>Last</c> is its last accepted message.
-/// </summary>
-internal sealed class DurableStream(StreamId id, DurableTopic topic) : LogStream(id)
-{
-    public DurableTopic Topic => topic;
-
-    /// <summary>The messages in this node's store.</summary>
-    public RangeSet Held { get; set; } = new();
-
-    public long Bytes { get; set; }
-
-    /// <summary>The messages that all subscriptions have finished with; none while there is no subscription.</summary>
-    public RangeSet Confirmed { get; set; } = new();
-
-    /// <summary>Confirmed messages that some replica has deleted. Nobody copies them again, and new subscriptions skip them.</summary>
-    public RangeSet Released { get; set; } = new();
-
-    /// <summary>Messages of a pattern that all subscriptions have passed over. They wait for a subscription to their own topic.</summary>
-    public RangeSet Unclaimed { get; set; } = new();
-
-    /// <summary>The messages of which this node, as a replica, needs no further copy.</summary>
-    public RangeSet Settled => Held.Union(topic.KeepsOnlyBacklog ? Released.Union(Confirmed) : Released);
-
-    /// <summary>The values of <c>Last</c> at the latest three ticks, newest first. Later messages may simply be on their way.</summary>
-    public (ulong One, ulong Two, ulong Three) LastAtTicks { get; set; }
-
-    /// <summary>The last message that existed when this node became a replica. No publisher sends it these.</summary>
-    public ulong LastBeforeReplica { get; set; }
-
-    /// <summary>The last message that a replica should have by now.</summary>
-    public ulong Due => Math.Max(LastBeforeReplica, LastAtTicks.Three);
-
-    /// <summary>The value of <c>Last</c> when this node began to drain.</summary>
-    public ulong LastAtDrain { get; set; }
-
-    /// <summary>Caches the time of the oldest unconfirmed message, which costs a read.</summary>
-    public TimestampedSequence OldestUnconfirmed { get; set; }
-
-    /// <summary>Orders the changes of the topic's streams; 0 if this node has nothing to say about this one.</summary>
-    public ulong InventoryVersion { get; set; }
-
-    /// <summary>Returns those of some messages that a subscription may still need.</summary>
-    public RangeSet Unconfirmed(RangeSet messages) => messages.Except(topic.IsWhollyRead ? Confirmed.Union(Released) : Released);
 }

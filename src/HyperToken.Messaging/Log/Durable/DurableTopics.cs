@@ -44,7 +44,9 @@ internal sealed class DurableTopics
         _requests = requests;
         Members = new DurableMembers(context, partners, requests);
         Fetcher = new DurableFetcher(context, Members, pages);
+        Purges = new DurablePurges(context, catalog, Members, storage);
         pages.Lacking = Fetcher.OnLacking;
+        storage.TryMakeRoom = TryMakeRoom;
         _placement = new DurablePlacement(context, catalog, Members, storage);
         _holding = new DurableHolding(context, catalog, Members, storage);
         _inventories = new InventoryExchange(context, catalog, Members, storage, _holding, requests);
@@ -58,6 +60,8 @@ internal sealed class DurableTopics
     public DurableMembers Members { get; }
 
     public DurableFetcher Fetcher { get; }
+
+    public DurablePurges Purges { get; }
 
     /// <summary>Whether this node or another member knows a durable topic.</summary>
     public bool IsInUse => _context.IsClusterMember && _catalog.DurableTopics.Count + Members.All.Count > 0;
@@ -174,6 +178,7 @@ internal sealed class DurableTopics
                 Review(topic, isTick || isHandOverDue);
         }
 
+        Purges.Advance();
         if (isTick)
             Reports = [.. _catalog.DurableTopics.Where(_placement.IsInUse).Select(ReportOf)];
     }
@@ -220,12 +225,24 @@ internal sealed class DurableTopics
         _inventories.Send(topic, isTick);
     }
 
+    private bool TryMakeRoom()
+    {
+        foreach (var topic in _catalog.DurableTopics.OrderByDescending(each => each.Bytes))
+        {
+            UpdateCursors(topic);
+            if (_cursors.AreAllKnown && RetentionOf(topic).TryMakeRoom())
+                return true;
+        }
+
+        return false;
+    }
+
     private void UpdateCursors(DurableTopic topic) =>
         topic.Cursors = [.. _cursors.Known.Where(copy => topic.Declaration.IsReadBy(copy.Cursor.Name.Topic))];
 
     private void UpdateReading(DurableTopic topic)
     {
-        if (topic.IsRead == _subscribedTopics.Any(topic.Declaration.IsReadBy))
+        if (topic.IsRead == (_subscribedTopics.Any(topic.Declaration.IsReadBy) || Purges.IsRunning(topic)))
             return;
         topic.IsRead = !topic.IsRead;
         topic.NeedsReview = true;

@@ -29,4 +29,8 @@ internal readonly record struct EntryHeader(LogEntry Entry, int Length);
 /// <param name="Removed">Entries that were read from the store, perhaps without their bytes.</param>
 /// <param name="Streams">The new description of each changed stream. Null removes the stream with any entries that are left.</param>
 internal sealed record DurableBatch(
-    IReadOnlyList<LogEntry> Added, IReadOnlyList<LogEntry> Removed, IReadOnlyDictionary<StreamId, byte[]?> Streams);
+    IReadOnlyList<LogEntry> Added, IReadOnlyList<LogEntry> Removed, IReadOnlyDictionary<StreamId, byte[]?> Streams)
+{
+    /// <summary>Streams of which only the description stays. Any entries that are left are removed.</summary>
+    public IReadOnlyCollection<StreamId> Emptied { get; init; } = [];
+}

@@ -13,8 +13,17 @@ internal sealed class InventoryExchange(
 {
     private readonly Dictionary<DurableTopic, uint> _lacking = [];
 
-    public static StreamCopy Describe(DurableStream stream, RangeSet held, LogContext context) =>
-        new() { Head = HeadExchange.HeadOf(stream, context), Held = { held.Bounds }, Released = { stream.Released.Bounds } };
+    private int MaxBytes => context.MaxPageBytes / 8;
+
+    public static StreamCopy Describe(DurableStream stream, RangeSet held, LogContext context) => new()
+    {
+        Head = HeadExchange.HeadOf(stream, context),
+        Held = { held.Bounds },
+        Released = { stream.Released.Bounds },
+        Obsolete = { stream.Obsolete.Bounds },
+        Confirmations = { stream.StoredConfirmations.All },
+        WithheldFor = (ulong)Math.Max(0, (stream.WithheldUntil ?? context.Now).Micros - context.Now.Micros),
+    };
 
     /// <summary>Sends the inventories that are due. Changes of streams wait for a tick, because they never stop under load.</summary>
     public void Send(DurableTopic topic, bool isTick)
@@ -37,7 +46,7 @@ internal sealed class InventoryExchange(
             var copy = member.CopyOf(topic);
             var wantsStreams = copy.Role.IsReplica || copy.Role.IsReading || topic.OtherReplicas.Contains(member);
             var isDue = !role.Equals(copy.Sent.Role)
-                || (wantsStreams && (!copy.Sent.IsComplete || (isTick && ChangedFor(copy, topic).Any())));
+                || (wantsStreams && (!copy.Sent.IsComplete || (isTick && HasNewsFor(copy, topic))));
             if (isDue && !copy.AwaitsReceipt && members.MaySendTo(member))
                 Send(member, topic, role, wantsStreams);
             else if (isDue && !copy.AwaitsReceipt)
@@ -52,11 +61,18 @@ internal sealed class InventoryExchange(
             (copy.Sent, topic.NeedsReview) = (copy.Sent with { Version = 0, IsComplete = false }, true);
         (copy.Role, copy.HasListedAll) = (inventory.Role, copy.HasListedAll || inventory.IsComplete);
 
+        foreach (var retired in inventory.Retired)
+            storage.Retire(topic, retired);
+
         // A node with a file never relies on one without while both are replicas, so it may vouch for that one's overflow too.
         var givesReceipts = topic.IsReplica && (!copy.Role.IsReplica || (copy.IsFull && storage.IsFile && !from.Profile!.HasFile));
         foreach (var theirs in inventory.Streams)
         {
-            if (Merge(topic, theirs, copy) is { } stream && givesReceipts)
+            if (Merge(topic, theirs, copy) is not { } stream)
+                continue;
+
+            WarnOfOldFile(from, stream);
+            if (givesReceipts)
             {
                 var settled = copy.Held[stream].Intersect(stream.Settled).Bounds.Take(theirs.Held.Count + LogFrame.MaxGaps);
                 receipt.Settled.Add(new NumberList { Stream = theirs.Head.Stream, Numbers = { settled } });
@@ -68,8 +84,20 @@ internal sealed class InventoryExchange(
         requests.Answer(from.Peer, request, new LogMessage { Receipt = receipt });
     }
 
+    private static bool HasNewsFor(RemoteCopy copy, DurableTopic topic) =>
+        copy.RetiredVersion < topic.Retired.Version || ChangedFor(copy, topic).Any();
+
     private static IEnumerable<DurableStream> ChangedFor(RemoteCopy copy, DurableTopic topic) =>
         topic.Streams.Where(stream => stream.InventoryVersion > copy.Sent.Version && stream.Last > 0);
+
+    private void WarnOfOldFile(DurableMember member, DurableStream stream)
+    {
+        if (stream.Topic.Retired.Find(stream.Id) is not null && !member.HeldOf(stream).Intersect(stream.Obsolete).IsEmpty)
+        {
+            context.Warn($"obsolete {stream.Topic.Name}", $"Member {member.Name} has an old log file, with messages of "
+                + $"'{stream.Topic.Name}' that were confirmed and have expired since. They are not delivered again.");
+        }
+    }
 
     /// <summary>Every change of the role costs a request to each member, so a count that is falling waits for a tick.</summary>
     private uint LackingOf(DurableTopic topic, bool isTick)
@@ -83,10 +111,13 @@ internal sealed class InventoryExchange(
     {
         var (copy, replicas) = (to.CopyOf(topic), topic.OtherReplicas);
         var inventory = new Inventory { Topic = topic.Name, Role = role, IsComplete = withStreams };
-        var (before, version, bytes) = (copy.Sent, copy.Sent.Version, 0);
+        var before = copy.Sent;
+        var version = before.Version;
+        var retiredVersion = withStreams ? AddRetired(inventory, topic.Retired, after: copy.RetiredVersion) : copy.RetiredVersion;
+        var bytes = inventory.CalculateSize();
         foreach (var stream in ChangedFor(copy, topic).Where(_ => withStreams).OrderBy(each => each.InventoryVersion))
         {
-            if (bytes > context.MaxPageBytes / 8)
+            if (bytes > MaxBytes)
             {
                 inventory.IsComplete = false;
                 break;
@@ -107,6 +138,8 @@ internal sealed class InventoryExchange(
                 return;
             }
 
+            copy.RetiredVersion = retiredVersion;
+
             // Two nodes must not both delete a copy because the other one has it. So a receipt counts only if its sender is a replica in
             // its own view, and this node has been none from before its request until it deletes.
             topic.NeedsReview = true;
@@ -118,6 +151,23 @@ internal sealed class InventoryExchange(
         });
     }
 
+    /// <summary>Adds as many retired streams as fit, and returns the version of the last.</summary>
+    private ulong AddRetired(Inventory inventory, RetiredStreams retired, ulong after)
+    {
+        var bytes = 0;
+        foreach (var (record, version) in retired.ChangedAfter(after))
+        {
+            inventory.Retired.Add(record);
+            if ((bytes += record.CalculateSize()) > MaxBytes)
+            {
+                inventory.IsComplete = false;
+                return version;
+            }
+        }
+
+        return retired.Version;
+    }
+
     private DurableStream? Merge(DurableTopic topic, StreamCopy theirs, RemoteCopy copy)
     {
         var (head, released) = (theirs.Head, RangeSet.Of(theirs.Released));
@@ -126,12 +176,17 @@ internal sealed class InventoryExchange(
         // This node may have just forgotten the stream, and its subscriptions would take it for one that they have missed.
         if (catalog.Find(head.Stream.ToStreamId()) is null && theirs.Held.Count == 0
             && (rememberFor < DurablePublisher.MaxIdleTime || (DurableRetention.IsCrowded(topic) && released.Contains(1, head.Last))))
+        {
+            storage.Retire(topic, head.Stream.ToStreamId(), released);
             return null;
+        }
 
         var stream = catalog.GetDurable(head.Stream.ToStreamId(), topic.Name);
-        if (topic.IsReplica && !released.Except(stream.Released).IsEmpty)
+        if (stream.MergeFinished(theirs, context.Now) && topic.IsReplica)
             storage.Save(stream);
-        (copy.Held[stream], stream.Released) = (RangeSet.Of(theirs.Held), stream.Released.Union(released));
+        var withheldFor = TimeSpan.FromMicroseconds(Math.Min(theirs.WithheldFor, context.Settings.GapTimeout.TotalMicroseconds));
+        stream.WithholdAtMostUntil(context.Now + withheldFor);
+        copy.Held[stream] = RangeSet.Of(theirs.Held);
         if (!copy.HasListedToReplica)
             stream.LastBeforeReplica = Math.Max(stream.LastBeforeReplica, head.Last);
 

@@ -26,6 +26,7 @@ internal sealed class LogReader(
 
     private readonly Dictionary<LogStream, Track> _tracks = [];
     private readonly HashSet<Track> _behind = [];
+    private readonly HashSet<Track> _partlySettled = [];
     private Instant _stuckSince = Instant.Never;
 
     public ReaderStart Start { get; private set; } = start;
@@ -36,7 +37,7 @@ internal sealed class LogReader(
 
     public IReadOnlyCollection<Track> Tracks => _tracks.Values;
 
-    /// <summary>The end of the durable streams that this reader has forgotten. A file that returns may bring one back.</summary>
+    /// <summary>The end of the durable streams that this reader has forgotten. A file may bring back one that <see cref="RetiredStreams"/> lack.</summary>
     public Instant ForgottenUntil { get; set; }
 
     public bool IsBehind => _behind.Count > 0;
@@ -53,8 +54,18 @@ internal sealed class LogReader(
 
         if (_behind.Add(track) && track.Position.LastRead > 0)
             track.PositionTime = stream.LastAt;
+        if (stream is DurableStream { Obsolete.IsEmpty: false } or DurableStream { StoredConfirmations.IsEmpty: false })
+            _partlySettled.Add(track);
 
         return track;
+    }
+
+    /// <summary>Returns the tracks that may have news for <see cref="SettledElsewhere"/> since the last call.</summary>
+    public Track[] TakePartlySettled()
+    {
+        var tracks = _partlySettled.ToArray();
+        _partlySettled.Clear();
+        return tracks;
     }
 
     /// <summary>
@@ -233,6 +244,9 @@ internal sealed class LogReader(
     {
         for (track.SkipConfirmed(); track.IsBehind; track.SkipConfirmed())
         {
+            if (track.Stream is DurableStream stream && durable.IsWithheld(stream))
+                break;
+
             var entry = ReadAhead(track);
             if (entry?.First <= track.Next)
             {

@@ -54,6 +54,9 @@ internal sealed class Track(LogStream stream)
     /// <summary>The messages ahead that the reader skips, because an earlier run of the subscription has confirmed them.</summary>
     public RangeSet ConfirmedAhead { get; set; } = new();
 
+    /// <summary>The <see cref="DurableStream.Obsolete"/> messages that the subscription has dropped so far.</summary>
+    public RangeSet Dropped { get; set; } = new();
+
     /// <summary>The messages that could not be read. The subscription retries them after each restart, but never waits for them.</summary>
     public RangeSet Unreadable { get; set; } = new();
 
@@ -86,6 +89,14 @@ internal sealed class Track(LogStream stream)
     public Lease Lease { get; } = new();
 
     public void BeginAfter(ulong number) => Seek(Position with { LastSkipped = StartsAfter = number });
+
+    /// <summary>Lets the reader skip messages that it has not reached yet.</summary>
+    public void SkipAhead(RangeSet numbers)
+    {
+        var ahead = numbers.Between(Next, long.MaxValue);
+        ConfirmedAhead = ConfirmedAhead.Union(ahead);
+        Unreadable.Remove(ahead);
+    }
 
     /// <summary>Moves past the messages in <see cref="ConfirmedAhead"/>. Returns true if there were any.</summary>
     public bool SkipConfirmed()

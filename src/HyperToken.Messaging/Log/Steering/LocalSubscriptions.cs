@@ -139,6 +139,7 @@ internal sealed class LocalSubscriptions(LogContext context, StreamCatalog catal
                 ? Math.Max(
                     new Position(place.Read, place.Skipped).Next - 1, place.Done.Concat(SavedTrack.PackedBoundsOf(place)).LastOrDefault())
                 : 0;
+            read = Math.Max(read, (stream as DurableStream)?.Obsolete.EndOfRangeWith(read + 1) ?? 0);
             if (stream.Last > read)
                 (behind, oldest) =
                     (behind + stream.Last - read, Instant.Min(oldest, Instant.Max(stream.FirstAt, new Instant(cursor.Saved))));

@@ -27,6 +27,9 @@ internal sealed record RewindSubscription(CursorName Name, TimeSpan Lookback) : 
 
 internal sealed record DeleteSubscription(CursorName Name) : SubscriptionRequest(Name);
 
+/// <summary>Deletes all messages of a durable topic. Answered with their number.</summary>
+internal sealed record PurgeTopic(string Topic) : SteeringRequest;
+
 internal sealed record SteeringRefused(string Reason);
 
 /// <summary>The subscriptions that the nodes run or keep a cursor of.</summary>

@@ -148,6 +148,7 @@ internal sealed class LogFile
         _heads.Clear();
         try
         {
+            using var operation = _context.UseDisk();
             _store.Write(new LogBatch(_entries, heads, _forgotten, _cursors) { MemberCursors = _memberCursors }, _context.Now);
         }
         catch (IOException failure)
@@ -203,6 +204,7 @@ internal sealed class LogFile
     {
         try
         {
+            using var operation = _context.UseDisk();
             return read();
         }
         catch (IOException failure)

@@ -15,6 +15,7 @@ internal sealed class LogStorage
         Catalog.HasBacklog = stream => _backlogs.HasUnread(stream.Id, first: 1, stream.Last);
         store?.EvictionPolicy = _backlogs;
         Durable = new DurableStorage(context, Catalog, durable, isFile: store is not null);
+        new DurableRestore(context, Catalog, Cursors, Durable).Run(durable);
         Memory = new LogMemory(context, Catalog, _backlogs, partners, File);
         Entries = new LocalLog(context, Catalog, Memory, File, Durable);
         Chunks = new ChunkCollector(context);
@@ -33,6 +34,9 @@ internal sealed class LogStorage
     public LocalLog Entries { get; }
 
     public ChunkCollector Chunks { get; }
+
+    /// <summary>The cause of the latest failed write, or null if the file works.</summary>
+    public IOException? Failure => File?.Failure ?? Durable.Failure;
 
     /// <summary>Drops what is too old, or was kept only for a backlog that has been read. Call it at each tick.</summary>
     public void Expire()

@@ -46,10 +46,12 @@ internal sealed class StreamCatalog(LogContext context)
 
     public DurableTopic? FindTopic(string name) => _topics.GetValueOrDefault(name);
 
+    public DurableTopic GetTopic(string name) => FindTopic(name) ?? (_topics[name] = new DurableTopic(new DurableDeclaration(name)));
+
     /// <summary>Records that a topic has become durable, as another member, a cursor or the file shows.</summary>
     public DurableTopic ActivateTopic(string name)
     {
-        var topic = FindTopic(name) ?? (_topics[name] = new DurableTopic(new DurableDeclaration(name)));
+        var topic = GetTopic(name);
         topic.IsActive = true;
         return topic;
     }
@@ -65,6 +67,7 @@ internal sealed class StreamCatalog(LogContext context)
             Forgotten?.Invoke(mistaken);
         stream = new DurableStream(id, ActivateTopic(topic)) { ForgetAt = context.Now + DurablePublisher.MaxIdleTime };
         stream.Topic.Streams.Add(stream);
+        stream.MarkObsolete(RangeSet.Of(stream.Topic.Retired.Find(id)?.Obsolete ?? []));
         return _durableStreams[id] = stream;
     }
 

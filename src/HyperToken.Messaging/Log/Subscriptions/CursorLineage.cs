@@ -65,6 +65,8 @@ internal sealed class CursorLineage
     /// <summary>Whether an earlier cursor may be lost. Stays true only for as long as that cursor's messages would be retained.</summary>
     public bool MayHaveLostCursor => _head.MayHaveLostEarlier && _context.Now < new Instant(_head.Created) + _context.Settings.KeepFor;
 
+    public uint Generation => _head.Generation;
+
     public CursorHead Head => new() { Version = _head.Version, Created = _head.Created, Generation = _head.Generation };
 
     /// <summary>Returns the next version of the cursor, without its streams and gaps.</summary>
@@ -105,6 +107,9 @@ internal sealed class CursorLineage
 
         MergeDuplicateMarks(other);
         var isOverruled = other.Generation < _head.Generation || other.IsDeleted;
+        foreach (var (track, theirs) in saved.Where(each => !isOverruled && each.Key.Stream is DurableStream))
+            track.SkipAhead(SavedTrack.SettledOf(theirs, other));
+
         _head.Generation = Math.Max(_head.Generation, other.Generation);
         if (other.Created == _head.Created)
         {

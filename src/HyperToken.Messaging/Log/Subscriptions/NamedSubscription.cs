@@ -119,6 +119,7 @@ internal sealed class NamedSubscription
         if (_running is not null)
             _readers.Close(_running.Reader);
 
+        HasEnded = true;
         _keepers.EndSearch(_search);
         _channel.Detach();
     }
@@ -134,6 +135,7 @@ internal sealed class NamedSubscription
         while (_running is not null && _search.HasFound && !HasEnded)
             OnOtherCopy(_running, _search.TakeNewest()!);
 
+        _running?.Settled.Skip(Name);
         _channel.RemoveProcessedGaps(isEnding: IsStopping);
         if (HasEnded || (Key.IsTransient && !IsDelivering))
             HasEnded = true;
@@ -200,7 +202,8 @@ internal sealed class NamedSubscription
 
         ReportGapsOf(found, hasUnknownGap);
         var writer = new CursorWriter(_context, _keepers, lineage, reader, _window, _channel.Gaps) { IsTransient = Key.IsTransient };
-        return new Running(reader, lineage, writer, new DeferredMessages(_context, reader, _window, _channel));
+        var deferred = new DeferredMessages(_context, reader, _window, _channel);
+        return new Running(reader, lineage, writer, deferred, new SettledElsewhere(reader, lineage, _window, deferred, _channel));
     }
 
     /// <summary>
@@ -256,7 +259,8 @@ internal sealed class NamedSubscription
 
     private void Run(Running running)
     {
-        var (reader, _, writer, _) = running;
+        var reader = running.Reader;
+        var writer = running.Writer;
         if (writer.HasSavedOnce && _channel.IsAttached)
             Deliver(running);
 
@@ -410,5 +414,6 @@ internal sealed class NamedSubscription
             || _context.IsDueElseSchedule(_stoppedAt + (writer is null ? StopTimeoutWithoutCursor : _context.Settings.StopTimeout));
     }
 
-    private sealed record Running(LogReader Reader, CursorLineage Lineage, CursorWriter Writer, DeferredMessages Deferred);
+    private sealed record Running(
+        LogReader Reader, CursorLineage Lineage, CursorWriter Writer, DeferredMessages Deferred, SettledElsewhere Settled);
 }

@@ -112,6 +112,13 @@ internal static class SavedTrack
         return saved.Unreadable.Count == 0 ? finished : finished.Except(RangeSet.Of(saved.Unreadable));
     }
 
+    /// <summary>
+    /// Returns the messages that other runs of the subscription need not deliver either. That leaves out those before its start, unless an
+    /// operator has chosen it: the run may have started afresh by mistake.
+    /// </summary>
+    public static RangeSet SettledOf(CursorStream saved, Cursor cursor) =>
+        FinishedOf(saved).Between(cursor.Generation > 0 ? 1 : saved.Start + 1, long.MaxValue);
+
     /// <summary>Returns the messages beyond the position that the subscription has finished with.</summary>
     private static RangeSet ConfirmedAheadOf(CursorStream saved)
     {

@@ -55,15 +55,23 @@ internal sealed class SubscriptionTable(
     /// <summary>Stops all subscriptions but those of groups, which their dispatchers stop.</summary>
     public void StopAll(Action onStopped) => Stop(each => !each.Key.IsGroup, onStopped);
 
+    /// <summary>Ends a subscription at once, without a save of its cursor.</summary>
+    public void Remove(SubscriptionKey key)
+    {
+        if (!_subscriptions.Remove(key, out var subscription))
+            return;
+
+        subscription.Close();
+        durable.OnSubscriptionsChanged(_subscriptions.Keys.Select(each => each.Topic));
+    }
+
     public void Advance()
     {
         foreach (var (key, subscription) in _subscriptions)
         {
             subscription.Advance();
-            if (!subscription.HasEnded || !_subscriptions.Remove(key))
-                continue;
-            subscription.Close();
-            durable.OnSubscriptionsChanged(_subscriptions.Keys.Select(each => each.Topic));
+            if (subscription.HasEnded)
+                Remove(key);
         }
 
         // A stop request is also complete for a subscription that a new subscriber has resumed meanwhile.

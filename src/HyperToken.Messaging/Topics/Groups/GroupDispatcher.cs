@@ -56,6 +56,9 @@ internal sealed class GroupDispatcher(
         Running,
         AwaitingSuspects,
         Stopping,
+
+        /// <summary>The log hangs, so this node gives up its claim before the subscription has ended.</summary>
+        Abandoned,
         Stopped,
     }
 
@@ -67,11 +70,11 @@ internal sealed class GroupDispatcher(
     /// <summary>Whether this node has to dispatch, and has yet to save the group's cursor or to apply a change of ordering.</summary>
     public bool IsStartPending => IsElected && (_phase != Phase.Running || HasOrderingChanged);
 
-    private bool IsStopping => _phase is Phase.AwaitingSuspects or Phase.Stopping;
+    private bool IsStopping => _phase is Phase.AwaitingSuspects or Phase.Stopping or Phase.Abandoned;
 
     /// <summary>Whether the dispatcher is in transition, so that any input may allow its next step.</summary>
-    public bool IsChanging =>
-        _phase is Phase.Claiming or Phase.AwaitingSuspects or Phase.Stopped || (_phase == Phase.Following && _retryAt > Instant.Zero);
+    public bool IsChanging => _phase is Phase.Claiming or Phase.AwaitingSuspects or Phase.Abandoned or Phase.Stopped
+        || (_phase == Phase.Following && _retryAt > Instant.Zero);
 
     public Listener[] Members => _members.Version == registry.GroupsVersion
         ? _members.All
@@ -141,6 +144,18 @@ internal sealed class GroupDispatcher(
         _phase = Phase.Stopped;
     }
 
+    /// <summary>Lets another node take over although the log cannot end the subscription.</summary>
+    public void Abandon()
+    {
+        if (_phase is not (Phase.Starting or Phase.Running or Phase.AwaitingSuspects or Phase.Stopping))
+            return;
+
+        _phase = Phase.Abandoned;
+        Jobs!.Stop();
+        Jobs.Close();
+        context.Output.AbandonSubscription(Key);
+    }
+
     /// <summary>Takes the next step. Returns false when this node has nothing to do with the group any more.</summary>
     public bool Advance()
     {
@@ -160,6 +175,9 @@ internal sealed class GroupDispatcher(
                 exchange.Register(Claim, count: 0);
                 _phase = Phase.Following;
                 Jobs = null;
+                break;
+            case Phase.Abandoned when !Jobs!.HasAssignments:
+                exchange.Register(Claim, count: 0);
                 break;
             case Phase.Claiming when IsUncontested():
                 _phase = Phase.Starting;

@@ -158,6 +158,11 @@ internal sealed class GroupMembers(TopicContext context, IRouterOutput output, S
     public void OnMemberStopped(Registration member)
     {
         _capacities.Remove(member);
+        GiveBackAll(member);
+    }
+
+    public void GiveBackAll(Registration member)
+    {
         foreach (var lease in Leases.Where(each => each.Member == member))
             GiveBack(lease);
     }

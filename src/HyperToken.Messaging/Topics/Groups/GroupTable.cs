@@ -14,6 +14,8 @@ internal sealed class GroupTable(
 
     public int Count => _groups.Count;
 
+    public IReadOnlyCollection<GroupDispatcher> All => _groups.Values;
+
     public GroupDispatcher? Find(string topic, string name) => _groups.GetValueOrDefault((topic, name));
 
     public void Join(string topic, string name)

@@ -5,11 +5,11 @@ namespace HyperToken.Messaging.Topics;
 /// <summary>The group members and named subscribers of this node. It registers them with the router, so that other nodes know.</summary>
 internal sealed class LocalConsumers(TopicRouter router, OpenRequests requests)
 {
-    private readonly Dictionary<Registration, IGroupMember> _members = [];
+    private readonly Dictionary<Registration, (IGroupMember Member, TimeSpan Lookback)> _members = [];
     private readonly Dictionary<IConsumer, Registration> _named = [];
     private ulong _lastMemberNumber;
 
-    public IGroupMember MemberOf(Registration member) => _members[member];
+    public IGroupMember MemberOf(Registration member) => _members[member].Member;
 
     /// <param name="member">The new member.</param>
     /// <param name="lookback">How far in the past its group begins, if it has no cursor.</param>
@@ -17,10 +17,9 @@ internal sealed class LocalConsumers(TopicRouter router, OpenRequests requests)
     public void Join(IGroupMember member, TimeSpan lookback, Action onJoined)
     {
         var registration = new Registration(RegistrationKind.Member, member.Key.Topic, member.Key.Name, ++_lastMemberNumber);
-        _members.Add(registration, member);
+        _members.Add(registration, (member, lookback));
         router.Start();
-        router.Register(registration, count: 1);
-        router.Groups.Find(member.Key.Topic, member.Key.Name)!.OnOwnMember(registration, lookback);
+        Register(registration);
         requests.AfterGroupBegun(member.Key, onJoined);
     }
 
@@ -44,7 +43,7 @@ internal sealed class LocalConsumers(TopicRouter router, OpenRequests requests)
 
     public void LeaveAllGroups()
     {
-        foreach (var member in _members.Values.ToArray())
+        foreach (var (member, _) in _members.Values.ToArray())
             Leave(member, onLeft: null);
     }
 
@@ -53,6 +52,22 @@ internal sealed class LocalConsumers(TopicRouter router, OpenRequests requests)
     {
         if (Unregister(member) is { } registration)
             router.Members.OnMemberStopped(registration);
+    }
+
+    /// <summary>Takes this node's members out of a group until <see cref="Resume"/>. Other members get their messages at once.</summary>
+    public void Suspend(SubscriptionKey group)
+    {
+        foreach (var registration in MembersOf(group))
+        {
+            router.Register(registration, count: 0);
+            router.Members.GiveBackAll(registration);
+        }
+    }
+
+    public void Resume(SubscriptionKey group)
+    {
+        foreach (var registration in MembersOf(group))
+            Register(registration);
     }
 
     /// <summary>Tells publishers that this node's log wants a topic. They then broadcast it even if it is selective.</summary>
@@ -70,9 +85,17 @@ internal sealed class LocalConsumers(TopicRouter router, OpenRequests requests)
             router.Register(registration, count: 0);
     }
 
+    private IEnumerable<Registration> MembersOf(SubscriptionKey group) => _members.Keys.Where(each => MemberOf(each).Key == group);
+
+    private void Register(Registration member)
+    {
+        router.Register(member, count: 1);
+        router.Groups.Find(member.Name, member.Label)!.OnOwnMember(member, _members[member].Lookback);
+    }
+
     private Registration? Unregister(IGroupMember member)
     {
-        if (_members.FirstOrDefault(each => each.Value == member) is not (var registration, not null))
+        if (_members.FirstOrDefault(each => each.Value.Member == member) is not (var registration, (not null, _)))
             return null;
 
         _members.Remove(registration);

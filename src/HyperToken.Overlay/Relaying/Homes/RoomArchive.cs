@@ -13,15 +13,21 @@ internal sealed class RoomArchive(RoomSettings settings, RoomList rooms, RoomSna
 
     /// <summary>The rooms that are only in the folder.</summary>
     private readonly Dictionary<string, KeptState> _stored = [];
+    private readonly Dictionary<ulong, string> _storedCodes = [];
     private IRoomFolder? _folder;
+    private SaveQueue? _saves;
 
     /// <summary>While the host lists the folder: the rooms whose files were looked at.</summary>
     private HashSet<string>? _listed;
-    private HashSet<string> _saving = [];
-    private List<(string Code, Action<Instant> Run)> _afterThisSave = [];
-    private List<(string Code, Action<Instant> Run)> _afterNextSave = [];
     private long _storedBytes;
     private Instant _nextExpiry = Instant.Never;
+
+    /// <inheritdoc cref="ObsoleteStates.JudgeFile"/>
+    public Func<ListedRoom, Instant, FileRemoval?> JudgeFile { private get; set; } = static (_, _) => null;
+
+    public bool HasFolder => _folder is not null;
+
+    public int UnsavedCount => _saves?.Count ?? 0;
 
     public bool IsListing => _listed is not null;
 
@@ -32,12 +38,19 @@ internal sealed class RoomArchive(RoomSettings settings, RoomList rooms, RoomSna
     public IEnumerable<string> Codes => rooms.All.Where(room => room.IsRetained).Select(room => room.Code).Concat(_stored.Keys);
 
     /// <summary>Begins to use a folder. Its rooms can be opened before the host has listed them.</summary>
-    public void Use(IRoomFolder folder) => (_folder, _listed, rooms.UnsavedCodes) = (folder, [], []);
-
-    public void OnListed(IEnumerable<(string Code, KeptState State)> files)
+    public void Use(IRoomFolder folder, RoomEndList ends, Instant now)
     {
-        foreach (var (code, state) in files.Where(file => !_listed!.Contains(file.Code)))
-            Add(code, state);
+        rooms.Ends.Restore(ends, now);
+        _folder = folder;
+        _listed = [];
+        _saves = new SaveQueue(rooms.Ends);
+        rooms.UnsavedCodes = _saves.Changed;
+    }
+
+    public void OnListed(IEnumerable<ListedRoom> files, Instant now)
+    {
+        foreach (var file in files.Where(each => !_listed!.Contains(each.Code)))
+            AddUnlessObsolete(file, now);
 
         _listed = null;
 
@@ -48,21 +61,31 @@ internal sealed class RoomArchive(RoomSettings settings, RoomList rooms, RoomSna
     /// <summary>Whether this relay may have anything of a room.</summary>
     public bool MayHave(string code, Instant now) => rooms.Find(code) is not null || !TryList(code, now) || _stored.ContainsKey(code);
 
-    public KeptState? Describe(string code, Instant now) =>
-        TryList(code, now) && _stored.TryGetValue(code, out var stored) ? stored
+    public string? CodeOf(ulong room) => rooms.Find(room)?.Code ?? _storedCodes.GetValueOrDefault(room);
+
+    /// <summary>Describes a kept state. Unlike <see cref="Find"/>, it looks for a file that is not listed yet.</summary>
+    public KeptState? Describe(string code, Instant now)
+    {
+        TryList(code, now);
+        return Find(code);
+    }
+
+    public KeptState? Find(string code) => _stored.TryGetValue(code, out var stored) ? stored
         : rooms.Find(code) is { IsRetained: true } room ? KeptState.Of(room)
         : null;
 
     /// <summary>Returns a room's state in parts without loading it, or nothing if it cannot be read.</summary>
     public IEnumerable<RoomWrites> Read(string code, int partBytes, Instant now) => _stored.ContainsKey(code)
         ? TryRead(code, now, out var copy) && copy is not null ? RoomSnapshots.Split(copy, partBytes) : []
-        : rooms.Find(code) is { } room ? RoomSnapshots.Of(room, partBytes, now) : [];
+        : rooms.Find(code) is { } room ? snapshots.Of(room, partBytes, now) : [];
 
     /// <summary>Brings a room's stored state into memory, if there is one. Returns false if it does not fit, or cannot be read.</summary>
     public bool TryLoad(string code, Instant now)
     {
         if (!TryList(code, now))
             return false;
+
+        ExpireIfDue(code, now);
         if (!_stored.TryGetValue(code, out var stored))
             return true;
         if (!rooms.Budget.HasCapacityFor(stored.Bytes, isRetained: true, isOwn: false) || !TryRead(code, now, out var copy))
@@ -70,7 +93,7 @@ internal sealed class RoomArchive(RoomSettings settings, RoomList rooms, RoomSna
         if (copy is null)
             return true;
 
-        var isUnchanged = rooms.Find(code) is null && copy.LeftMs > 0;
+        var isUnchanged = rooms.Find(code) is null && !rooms.UnsavedCodes!.Contains(code);
         Remove(code);
         rooms.UnsavedCodes!.Add(code);
         snapshots.Merge(copy, now);
@@ -90,55 +113,62 @@ internal sealed class RoomArchive(RoomSettings settings, RoomList rooms, RoomSna
         rooms.UnsavedCodes?.Add(code);
     }
 
-    /// <summary>Runs an action once a room's present state is saved, and never if that fails.</summary>
-    public void AfterSave(string code, Action<Instant> run, Instant now)
+    /// <summary>Forgets a room's file, and has the next save remove it.</summary>
+    public void RemoveFile(string code, FileRemoval removal)
     {
-        if (rooms.UnsavedCodes?.Contains(code) == true)
-            _afterNextSave.Add((code, run));
-        else if (_saving.Contains(code))
-            _afterThisSave.Add((code, run));
-        else
-            run(now);
+        Remove(code);
+        _listed?.Add(code);
+        _saves?.AddRemoval(code, removal);
     }
 
-    /// <summary>Returns the changed states. A null state means that the room's file is to be deleted.</summary>
-    public (string Code, RoomWrites? State)[] BeginSave(Instant now)
+    /// <summary>Has the next save delete those files of a room that were set aside.</summary>
+    public void EraseSetAside(ulong room) => _saves?.AddErasure(room);
+
+    /// <inheritdoc cref="SaveQueue.AfterSave"/>
+    public void AfterSave(string code, Action<Instant> run, Instant now) => AfterSave(code, needsEnds: false, run, now);
+
+    /// <summary>Runs an action once the folder has lost an erased room and remembers the erasure, and never if that fails.</summary>
+    public void AfterErasure(string code, Action<Instant> run, Instant now)
+    {
+        if (TryList(code, now))
+            AfterSave(code, needsEnds: true, run, now);
+    }
+
+    public FolderChanges BeginSave(Instant now)
     {
         Expire(now);
 
         // A legacy relay's write can create a room beside its file, which must not be overwritten unread.
-        _saving = [.. rooms.UnsavedCodes!.ToArray().Where(code => TryLoad(code, now))];
-        rooms.UnsavedCodes!.ExceptWith(_saving);
-        (_afterThisSave, _afterNextSave) = (_afterNextSave, []);
-        return [.. _saving.Select(code => (code, rooms.Find(code) is { IsRetained: true } room ? RoomSnapshots.Of(room, now) : null))];
+        return _saves!.Begin(_saves.Changed.ToArray().Where(code => TryLoad(code, now))
+            .ToDictionary(code => code, code => rooms.Find(code) is { IsRetained: true } room ? snapshots.Of(room, now) : null));
     }
 
-    public void EndSave(IReadOnlyCollection<string> failed, Instant now)
-    {
-        rooms.UnsavedCodes!.UnionWith(failed);
-        _saving.ExceptWith(failed);
-        foreach (var (_, run) in _afterThisSave.Where(each => _saving.Contains(each.Code)))
-            run(now);
-
-        (_saving, _afterThisSave) = ([], []);
-    }
+    public void EndSave(FailedChanges failed, Instant now) => _saves!.End(failed, now);
 
     /// <summary>
     /// Frees the memory of saved rooms. Once the folder is full they stay, until the limit of memory refuses further ones.
     /// </summary>
     public void Unload(Func<string, bool> isOpen, Instant now)
     {
-        if (rooms.UnsavedCodes is not { } unsaved)
+        if (_saves is null)
             return;
 
         foreach (var room in rooms.All.Where(room => room is { IsEmpty: true, IsRetained: true } && !room.AwaitsMembers(now)))
         {
-            if (isOpen(room.Code) || unsaved.Contains(room.Code) || _saving.Contains(room.Code) || _storedBytes >= settings.MaxFolderBytes)
+            if (isOpen(room.Code) || _saves.Contains(room.Code) || _storedBytes >= settings.MaxFolderBytes)
                 continue;
 
             Add(room.Code, KeptState.Of(room));
             rooms.Remove(room);
         }
+    }
+
+    private void AfterSave(string code, bool needsEnds, Action<Instant> run, Instant now)
+    {
+        if (_saves is null)
+            run(now);
+        else
+            _saves.AfterSave(code, needsEnds, run, now);
     }
 
     private void Expire(Instant now)
@@ -147,12 +177,18 @@ internal sealed class RoomArchive(RoomSettings settings, RoomList rooms, RoomSna
             return;
 
         foreach (var (code, _) in _stored.Where(each => each.Value.ExpiresAt <= now))
-        {
-            Remove(code);
-            rooms.UnsavedCodes!.Add(code);
-        }
+            ExpireIfDue(code, now);
 
         _nextExpiry = Instant.EarliestOf(_stored.Values, stored => stored.ExpiresAt);
+    }
+
+    private void ExpireIfDue(string code, Instant now)
+    {
+        if (!_stored.TryGetValue(code, out var state) || now < state.ExpiresAt)
+            return;
+
+        RemoveFile(code, FileRemoval.Unneeded);
+        rooms.RetentionEnded?.Invoke(code, state.Stamps, now);
     }
 
     /// <summary>Looks for a room's file, unless it is listed. Returns false if the file cannot be read.</summary>
@@ -165,7 +201,7 @@ internal sealed class RoomArchive(RoomSettings settings, RoomList rooms, RoomSna
 
         _listed?.Add(code);
         if (copy is not null)
-            Add(code, KeptState.Of(copy, now));
+            AddUnlessObsolete(ListedRoom.Of(copy, now), now);
 
         return true;
     }
@@ -176,50 +212,42 @@ internal sealed class RoomArchive(RoomSettings settings, RoomList rooms, RoomSna
             return false;
 
         if (copy is null)
+        {
             Remove(code);
-        else
-            copy.LeftMs = (ulong)Math.Max(0, (_stored[code].ExpiresAt - now).TotalMilliseconds);
+            return true;
+        }
 
+        var state = _stored[code];
+        copy.LeftMs = (ulong)Math.Max(0, Math.Ceiling((state.ExpiresAt - now).TotalMilliseconds));
+        copy.KnownEnds = rooms.Ends.KnownFor(RoomEnds.IdOf(code));
+        copy.Stamps = state.Stamps.ToMessage();
+        copy.IsDormant = state.IsDormant;
         return true;
+    }
+
+    private void AddUnlessObsolete(ListedRoom file, Instant now)
+    {
+        if (JudgeFile(file, now) is { } removal)
+            RemoveFile(file.Code, removal);
+        else
+            Add(file.Code, file.State);
     }
 
     private void Add(string code, KeptState state)
     {
         Remove(code);
         _stored.Add(code, state);
+        _storedCodes[RoomEnds.IdOf(code)] = code;
         _storedBytes += Math.Max(MinStoredBytes, state.Characters);
         (_nextExpiry, sequencer.IsInUse) = (Instant.Min(_nextExpiry, state.ExpiresAt), true);
     }
 
-    private void Remove(string code) =>
-        _storedBytes -= _stored.Remove(code, out var state) ? Math.Max(MinStoredBytes, state.Characters) : 0;
-}
-
-/// <summary>The folder in which the host saves the states of rooms.</summary>
-internal interface IRoomFolder
-{
-    /// <summary>Reads a room's state, which is null if its file is missing or damaged. Returns false if the disk fails.</summary>
-    bool TryRead(string code, out RoomWrites? state);
-
-    /// <summary>Whether a room has a file that nobody could read so far.</summary>
-    bool IsUnlisted(string code);
-}
-
-/// <summary>Describes a state that outlives its room's last member. Its bytes are those that it takes in memory.</summary>
-internal readonly record struct KeptState(ulong Fingerprint, int Bytes, int Characters, TimeSpan Retention, Instant ExpiresAt)
-{
-    public static KeptState Of(Room room) => Of(room.Code, room.State, room.StateRetention, room.ExpiresAt);
-
-    /// <summary>Describes a file. Its retention restarts, because no clock reliably tells how long the relay was down.</summary>
-    public static KeptState Of(RoomWrites file, Instant now)
+    private void Remove(string code)
     {
-        var (state, retention) = (new RoomState(), Room.RetentionFromMilliseconds(file.KeepMs));
-        foreach (var entry in file.Entries)
-            state.Set(entry);
+        if (!_stored.Remove(code, out var state))
+            return;
 
-        return Of(file.Room, state, retention, now + retention);
+        _storedBytes -= Math.Max(MinStoredBytes, state.Characters);
+        _storedCodes.Remove(RoomEnds.IdOf(code));
     }
-
-    private static KeptState Of(string code, RoomState state, TimeSpan retention, Instant expiresAt) =>
-        new(Room.FingerprintOf(code, state, retention), (int)state.Bytes + Room.Overhead, (int)state.Characters, retention, expiresAt);
 }

@@ -16,6 +16,9 @@ internal sealed class RoomChannel(RelaySettings settings, LetterSender letters)
     private readonly Dictionary<RemoteRelay, Queue<IEnumerator<RoomMessage>>> _bulk = [];
     private ulong _lastNumber;
 
+    /// <inheritdoc cref="ObsoleteStates.AddProof"/>
+    public Action<RoomMessage>? AddProof { private get; set; }
+
     public int PageBytes => Math.Min(MaxPageBytes, settings.MaxPayloadBytes / 2);
 
     /// <summary>Returns a number for a request. It is based on the time, so that a restarted relay does not reuse one.</summary>
@@ -30,6 +33,9 @@ internal sealed class RoomChannel(RelaySettings settings, LetterSender letters)
 
     public void Send(IEnumerable<RemoteRelay> to, RoomMessage message, Instant now)
     {
+        if (message is { Fetch: not null } or { Offer.Part: null } or { WantsState: true } or { Close: true } or { Erase: true })
+            AddProof?.Invoke(message);
+
         Letter? letter = null;
         foreach (var relay in to)
             letters.Enqueue(relay, letter ??= new Letter { IsAboutRoom = true, Message = message.ToByteString() }, now);

@@ -185,6 +185,10 @@ internal sealed class RoomHandOver(
             || openRooms.Find(code) is not null)
             return;
 
+        // The relays that stand in for a failing folder may have none.
+        if (archive.HasFolder && !placement.OffersFolder)
+            return;
+
         if (archive.Describe(code, now)?.Fingerprint == offer.State.Fingerprint)
             archive.Delete(code);
         else

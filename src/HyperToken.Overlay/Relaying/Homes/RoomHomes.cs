@@ -42,6 +42,14 @@ internal sealed class RoomHomes
         _upkeep = new RoomUpkeep(Open, rooms, _exchange, _receiver, HandOver, _channel);
         Admission = new RoomAdmission(Open, rooms, Placement, _exchange, _seats, start);
         Census = new RoomCensus(Placement, Open, rooms, archive, _channel);
+        Eraser = new RoomEraser(rooms.Ends, archive, relays, _channel, start);
+        Obsolete = new ObsoleteStates(rooms.Ends, rooms, archive, Placement, HandOver, start);
+        rooms.Ends.Listener = Obsolete;
+        rooms.RetentionEnded = Obsolete.OnRetentionEnded;
+        rooms.IsProvisional = Admission.IsProvisional;
+        snapshots.Admits = Obsolete.Admits;
+        archive.JudgeFile = Obsolete.JudgeFile;
+        _channel.AddProof = Obsolete.AddProof;
     }
 
     public RoomPlacement Placement { get; }
@@ -58,6 +66,10 @@ internal sealed class RoomHomes
 
     public RoomHandOver HandOver { get; }
 
+    public RoomEraser Eraser { get; }
+
+    public ObsoleteStates Obsolete { get; }
+
     /// <summary>Whether a message has come that may end a client's wait. The caller resets this.</summary>
     public bool HasProgress { get; set; }
 
@@ -67,7 +79,7 @@ internal sealed class RoomHomes
     /// <summary>A relay without rooms in memory ticks only with its heartbeat.</summary>
     public Instant NextDeadline => HandOver.HasWork
         ? Instant.Zero
-        : Instant.Min(Census.NextDeadline, Open.All.Count + _rooms.All.Count > 0 ? _tickAt : Instant.Never);
+        : Instant.Min(Census.NextDeadline, Open.All.Count + _rooms.All.Count > 0 || Eraser.HasRequests ? _tickAt : Instant.Never);
 
     public void Advance(Instant now)
     {
@@ -84,6 +96,7 @@ internal sealed class RoomHomes
         Admission.Tick(now);
         _upkeep.Tick(now);
         _seats.Tick(now);
+        Eraser.Tick(now);
         HandOver.Tick(now);
         Placement.Tick(now);
         Archive.Unload(code => Open.Find(code) is not null, now);
@@ -95,6 +108,7 @@ internal sealed class RoomHomes
     public void Flush(RelayTurn turn)
     {
         HandOver.Advance(turn.Now);
+        _rooms.Ends.Publish(_channel.PageBytes, turn);
         _channel.Flush(turn);
     }
 
@@ -148,8 +162,13 @@ internal sealed class RoomHomes
 
     private void OnRoomMessage(RemoteRelay from, RoomMessage message, Instant now)
     {
+        Obsolete.ApplyProof(message, now);
         var open = Open.Find(message.Room);
-        if (message.Offer is not null)
+        if (message.Erase)
+            Eraser.OnRequest(from, message, now);
+        else if (message.Erased)
+            Eraser.OnResponse(from, message);
+        else if (message.Offer is not null)
             HandOver.OnOffer(from, message, now);
         else if (message.WantsState || message.Receipt)
             HandOver.OnResponse(from, message, now);

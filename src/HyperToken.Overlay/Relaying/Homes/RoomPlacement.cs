@@ -29,6 +29,9 @@ internal sealed class RoomPlacement(PeerId self, RelayProfile own, RemoteRelayLi
 
     public bool IsLeaving => own.IsLeaving;
 
+    /// <summary>Whether this relay ranks as one with a folder.</summary>
+    public bool OffersFolder => own.HasFolder;
+
     /// <summary>The number of relays over which the rooms are spread, including those that are expected back.</summary>
     public int Spread => Math.Max(_expected.Count, _settled.Length);
 

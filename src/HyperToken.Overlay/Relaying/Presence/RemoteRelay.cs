@@ -57,6 +57,9 @@ internal sealed class RemoteRelay
     /// <summary>The hash of this relay's removed users in the last snapshot that it has fetched completely.</summary>
     public ulong FetchedRemovals { get; set; }
 
+    /// <summary>The hash of its <see cref="RoomEnds"/> when this relay last asked for them.</summary>
+    public ulong RequestedRoomEnds { get; set; }
+
     /// <summary>The address at which clients connect to the relay, or null.</summary>
     public string? Address { get; set; }
 

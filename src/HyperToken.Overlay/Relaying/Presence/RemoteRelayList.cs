@@ -24,7 +24,7 @@ internal sealed class RemoteRelayList(
     /// <summary>Whether there is a relay that expects the traffic of all rooms.</summary>
     public bool HasLegacy { get; private set; }
 
-    /// <summary>Grows whenever a relay has sent its first profile, has begun or undone a drain, or is removed without one.</summary>
+    /// <summary>Grows whenever a relay has sent its first profile, has changed its role, or is removed without a drain.</summary>
     public long ViewVersion { get; private set; }
 
     /// <summary>The number of clients of all relays that they do not list.</summary>
@@ -71,7 +71,7 @@ internal sealed class RemoteRelayList(
         return relay;
     }
 
-    /// <summary>This relay has begun or undone a drain, which changes the homes of its rooms.</summary>
+    /// <summary>This relay has begun or undone a drain, or its folder has failed or recovered. That changes the homes of its rooms.</summary>
     public void OnOwnRoleChanged() => ViewVersion++;
 
     /// <summary>Records a relay's version, which each of its messages tells.</summary>
@@ -164,7 +164,17 @@ internal sealed class RemoteRelayList(
         if (profile.Removals != (relay.Profile?.Removals ?? 0) && profile.Removals != publisher.Profile.Removals)
             sync.Schedule(relay, offers: false);
 
-        ViewVersion += profile.Start == relay.Profile?.Start && profile.IsLeaving == relay.Profile.IsLeaving ? 0 : 1;
+        // A list that has just changed differs only because its broadcasts are still on their way.
+        var areEndsSteady = profile.RoomEnds == (relay.Profile ?? profile).RoomEnds;
+        if (areEndsSteady && profile.RoomEnds != publisher.Profile.RoomEnds && profile.RoomEnds != relay.RequestedRoomEnds)
+        {
+            relay.RequestedRoomEnds = profile.RoomEnds;
+            sync.Schedule(relay, offers: false);
+        }
+
+        var hasSameRole = relay.Profile is { } known
+            && (profile.Start, profile.IsLeaving, profile.HasFolder) == (known.Start, known.IsLeaving, known.HasFolder);
+        ViewVersion += hasSameRole ? 0 : 1;
         relay.Profile = profile;
     }
 

@@ -56,6 +56,8 @@ internal sealed class MemberRequests(
         room.TryExtendRetention(member.KeepMs, isOwn: true);
         (client.Permit, client.ReceivesNews) = (permit, true);
         client.ProvisionalStay = isProvisional ? new ProvisionalStay(enter, now.ToDate(module.TimeOrigin)) : null;
+        client.MissedErasure = enter.Positions is not null && rooms.Ends.Erasures.Find(room.Id) is { } erasure
+            && enter.Profile.Rank <= erasure.At ? erasure : null;
         room.News.NoteNewcomer(client.Audience!);
         Welcome(client, room, request, hasLeft, lastPostNumber);
         if (client.Forwarding != ForwardingRole.None)
@@ -256,6 +258,7 @@ internal sealed class MemberRequests(
         }
 
         var member = client.Member!;
+        entries = RefuseErased(client, room, entries);
         var restamped = client.ProvisionalStay?.Restamp(entries, room.State);
         var (accepted, refused) = room.Write(entries, member.Id, member.User, isOwn: true);
         if (restamped is { Count: > 0 })
@@ -271,11 +274,25 @@ internal sealed class MemberRequests(
                 User = member.User,
                 Place = sequencer.Next(),
                 Entries = { accepted },
+                KnownEnds = rooms.Ends.KnownFor(room.Id),
             };
             overlay.Publish(client, message, writes, turn);
         }
 
         rooms.AdvanceRoom(room, turn.Now);
+    }
+
+    /// <summary>Returns the other entries.</summary>
+    private static StateEntry[] RefuseErased(RelayClient client, Room room, StateEntry[] entries)
+    {
+        if (client.MissedErasure is not { } erasure)
+            return entries;
+
+        client.MissedErasure = null;
+        if (Array.FindAll(entries, entry => entry.Stamp <= erasure.LastStamp) is [_, ..] erased)
+            Refuse(client, room, erased, ObsoleteStates.ErasedNotice);
+
+        return Array.FindAll(entries, entry => entry.Stamp > erasure.LastStamp);
     }
 
     private static void Refuse(RelayClient client, Room room, IReadOnlyCollection<StateEntry> refused, string reason) =>

@@ -22,13 +22,20 @@ internal sealed class Room
 
     public Room(string code, RelaySettings settings, RoomBudget budget, RelayCounters counters, Action<Room> stateChanged)
     {
-        (Code, _budget, _counters, _stateChanged) = (code, budget, counters, stateChanged);
+        Code = code;
+        Id = RoomEnds.IdOf(code);
+        _budget = budget;
+        _counters = counters;
+        _stateChanged = stateChanged;
         News = new RoomNews(this, counters);
         Members = new MemberList(News, budget);
         History = new RoomHistory(this, settings, budget, counters);
     }
 
     public string Code { get; }
+
+    /// <inheritdoc cref="RoomEnds.IdOf"/>
+    public ulong Id { get; }
 
     /// <summary>The digest of the room's exact name, or empty. See <see cref="RoomName"/>.</summary>
     public string NameDigest { get; set; } = "";
@@ -70,6 +77,12 @@ internal sealed class Room
 
     /// <summary>The time at which the state of an empty room expires.</summary>
     public Instant ExpiresAt { get; set; } = Instant.Never;
+
+    /// <summary>
+    /// Whether the state comes from a folder, and nobody has entered since, except provisionally. Its retention has started over, so it may
+    /// in fact have expired.
+    /// </summary>
+    public bool IsDormant { get; set; }
 
     /// <summary>The deadline at which the <see cref="RoomList"/> has scheduled the room.</summary>
     public Instant ScheduledAt { get; set; } = Instant.Never;
@@ -151,7 +164,26 @@ internal sealed class Room
     public void ClearState()
     {
         ReleaseState();
-        (State, StateRetention, ExpiresAt) = (new RoomState(), TimeSpan.Zero, Instant.Never);
+        State = new RoomState();
+        StateRetention = TimeSpan.Zero;
+        ExpiresAt = Instant.Never;
+        IsDormant = false;
+    }
+
+    /// <summary>
+    /// Empties the state while members may stay. They get a refusal of all entries, because that makes clients of every version forget the
+    /// keys too.
+    /// </summary>
+    public void DiscardState(string reason)
+    {
+        News.Flush();
+        var notice = RoomNotices.WritesRefused(reason, State.Entries, valid: []);
+        foreach (var client in OwnClients.Where(client => client.Member is not null))
+            client.Send(notice, Urgency.Certain);
+
+        var retention = StateRetention;
+        ClearState();
+        StateRetention = retention;
     }
 
     /// <summary>Stops counting the state against the memory budget. The state itself is unchanged.</summary>

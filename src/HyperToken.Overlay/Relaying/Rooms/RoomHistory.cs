@@ -100,11 +100,17 @@ internal sealed class RoomHistory(Room room, RelaySettings settings, RoomBudget 
     {
         while (_outOfOrder.Count > 0)
             TakeOutOfOrderAt(0);
-        while (_posts.Count > 0)
-            DropOldest();
 
+        DropPosts();
         _authors.Clear();
         _positions.Clear();
+    }
+
+    /// <summary>Drops the retained posts, and keeps their authors' numbers.</summary>
+    public void DropPosts()
+    {
+        while (_posts.Count > 0)
+            DropOldest();
     }
 
     private static bool IsBefore(RoomPost one, RoomPost other) => Order(one).CompareTo(Order(other)) < 0;

@@ -3,9 +3,10 @@ namespace HyperToken.Overlay.Relaying;
 /// <summary>
 /// The rooms in this relay's memory, and the lobby for clients outside rooms. Creates rooms, schedules their deadlines, and removes them.
 /// </summary>
-internal sealed class RoomList(RelaySettings settings, Evictions evictions, RelayCounters counters)
+internal sealed class RoomList(RelaySettings settings, RoomEnds ends, Evictions evictions, RelayCounters counters)
 {
     private readonly Dictionary<string, Room> _rooms = [];
+    private readonly Dictionary<ulong, Room> _byId = [];
     private readonly SortedSet<Room> _byDeadline = new(Comparer<Room>.Create((one, other) =>
         one.ScheduledAt != other.ScheduledAt ? one.ScheduledAt.CompareTo(other.ScheduledAt) : string.CompareOrdinal(one.Code, other.Code)));
 
@@ -15,6 +16,14 @@ internal sealed class RoomList(RelaySettings settings, Evictions evictions, Rela
     public RoomBudget Budget { get; } = new(settings.Rooms);
 
     public ForwardingContext Forwarding { get; } = new(settings.Rooms, counters);
+
+    public RoomEnds Ends => ends;
+
+    /// <summary>Reports that a kept state has expired, in memory or in the folder.</summary>
+    public Action<string, StampRange, Instant>? RetentionEnded { get; set; }
+
+    /// <inheritdoc cref="OpenRoom.IsProvisional"/>
+    public Func<string, bool> IsProvisional { private get; set; } = static _ => false;
 
     public IReadOnlyCollection<Room> All => _rooms.Values;
 
@@ -28,15 +37,18 @@ internal sealed class RoomList(RelaySettings settings, Evictions evictions, Rela
 
     public Room? Find(string code) => _rooms.GetValueOrDefault(code);
 
+    public Room? Find(ulong id) => _byId.GetValueOrDefault(id);
+
     public bool HasState(string code) => Find(code)?.State.IsEmpty == false;
 
     /// <summary>Finds or creates a room. Call <see cref="AdvanceRoom"/> afterwards.</summary>
     public Room GetOrCreate(string code)
     {
-        if (!_rooms.TryGetValue(code, out var room))
-            _rooms.Add(code, room = new Room(code, settings, Budget, counters, NoteChange));
+        if (_rooms.TryGetValue(code, out var room))
+            return room;
 
-        return room;
+        room = new Room(code, settings, Budget, counters, NoteChange);
+        return _rooms[code] = _byId[room.Id] = room;
     }
 
     /// <summary>Records the <see cref="RoomName"/> that a client, another relay or a file has for a room.</summary>
@@ -69,6 +81,7 @@ internal sealed class RoomList(RelaySettings settings, Evictions evictions, Rela
         room.News.Advance(now);
         room.News.MemberListAudience.Tree?.Advance(room.Size, now);
         room.News.MemberCountAudience.Tree?.Advance(room.Size, now);
+        room.IsDormant = room.IsDormant && (room.IsEmpty || IsProvisional(room.Code));
         if (room.IsEmpty)
             AdvanceEmpty(room, now);
         else
@@ -89,8 +102,11 @@ internal sealed class RoomList(RelaySettings settings, Evictions evictions, Rela
         room.ClearState();
 
         // The room may have been removed already.
-        if (Find(room.Code) == room)
-            _rooms.Remove(room.Code);
+        if (Find(room.Code) != room)
+            return;
+
+        _rooms.Remove(room.Code);
+        _byId.Remove(room.Id);
     }
 
     private void AdvanceEmpty(Room room, Instant now)
@@ -103,6 +119,9 @@ internal sealed class RoomList(RelaySettings settings, Evictions evictions, Rela
         room.ExpiresAt = Instant.Min(room.ExpiresAt, now + room.StateRetention);
         if (room.IsRetained && now < room.ExpiresAt)
             return;
+
+        if (room.IsRetained)
+            RetentionEnded?.Invoke(room.Code, room.State.Stamps, now);
 
         NoteChange(room);
         room.ClearState();

@@ -10,18 +10,31 @@ internal sealed class RoomSnapshots(RelaySettings settings, RoomList rooms, Rela
     /// <summary>The overhead of sending a page to another relay.</summary>
     private const int EnvelopeBytes = 200;
 
-    /// <summary>Returns a room's state, with its remaining retention time.</summary>
-    public static RoomWrites Of(Room room, Instant now)
+    /// <inheritdoc cref="ObsoleteStates.Admits"/>
+    public Func<RoomWrites, Instant, bool> Admits { private get; set; } = static (_, _) => true;
+
+    /// <summary>Splits a snapshot, which is left without its entries.</summary>
+    public static IEnumerable<RoomWrites> Split(RoomWrites all, int partBytes)
     {
-        var left = room.ExpiresAt == Instant.Never ? room.StateRetention : room.ExpiresAt - now;
-        var (keepMs, leftMs) = ((ulong)room.StateRetention.TotalMilliseconds, (ulong)Math.Max(0, left.TotalMilliseconds));
-        return new() { Room = room.Code, NameDigest = room.NameDigest, KeepMs = keepMs, LeftMs = leftMs, Entries = { room.State.Entries } };
+        StateEntry[] entries = [.. all.Entries];
+        all.Entries.Clear();
+        return Pagination.Split(entries, partBytes).Select(part => new RoomWrites(all) { Entries = { part } });
     }
 
-    public static IEnumerable<RoomWrites> Of(Room room, int partBytes, Instant now) => Split(Of(room, now), partBytes);
+    /// <summary>Returns a room's state, with its remaining retention time.</summary>
+    public RoomWrites Of(Room room, Instant now) => new()
+    {
+        Room = room.Code,
+        NameDigest = room.NameDigest,
+        KeepMs = (ulong)room.StateRetention.TotalMilliseconds,
+        LeftMs = (ulong)Math.Max(0, (room.ExpiresAt == Instant.Never ? room.StateRetention : room.ExpiresAt - now).TotalMilliseconds),
+        Entries = { room.State.Entries },
+        KnownEnds = rooms.Ends.KnownFor(room.Id),
+        Stamps = room.State.Stamps.ToMessage(),
+        IsDormant = room.IsDormant,
+    };
 
-    public static IEnumerable<RoomWrites> Split(RoomWrites all, int partBytes) => Pagination.Split(all.Entries, partBytes).Select(part =>
-        new RoomWrites { Room = all.Room, NameDigest = all.NameDigest, KeepMs = all.KeepMs, LeftMs = all.LeftMs, Entries = { part } });
+    public IEnumerable<RoomWrites> Of(Room room, int partBytes, Instant now) => Split(Of(room, now), partBytes);
 
     /// <summary>Returns what the sender of a fetch lacks of a room. Later changes of the room do not affect the result.</summary>
     public IEnumerable<SyncPage> PagesOf(Room room, RoomFetch fetch, int pageBytes, Instant now)
@@ -63,6 +76,9 @@ internal sealed class RoomSnapshots(RelaySettings settings, RoomList rooms, Rela
     /// <returns>False if the memory is too small for them.</returns>
     public bool Merge(RoomWrites writes, Instant now)
     {
+        if (!Admits(writes, now))
+            return true;
+
         var room = rooms.Find(writes.Room);
         if (room is not { Exists: true })
         {
@@ -75,6 +91,8 @@ internal sealed class RoomSnapshots(RelaySettings settings, RoomList rooms, Rela
 
         // The sender may have seen a visit that this relay has missed.
         room.ExpiresAt = Instant.Max(room.ExpiresAt, now + Room.RetentionFromMilliseconds(writes.LeftMs));
+        room.IsDormant = writes.IsDormant && (room.IsDormant || room.State.IsEmpty);
+        room.State.Include(StampRange.Of(writes.Stamps));
         sequencer.IsInUse = true;
         rooms.Bind(room, writes.NameDigest, now);
         var isRetained = room.TryExtendRetention(writes.KeepMs, isOwn: false);

@@ -16,7 +16,7 @@ internal sealed class RoomState
     public const double MinClockStamp = 1;
 
     /// <summary>A deleted key leaves a tombstone, so that an older write cannot bring it back.</summary>
-    private const int MaxTombstones = 1000;
+    public const int MaxTombstones = 1000;
 
     /// <summary>The approximate memory of an entry, apart from its strings.</summary>
     private const int EntryCost = 160;
@@ -45,7 +45,9 @@ internal sealed class RoomState
     /// <summary>A hash of all entries, to compare replicas.</summary>
     public ulong Digest { get; private set; }
 
-    public double LastStamp { get; private set; }
+    public StampRange Stamps { get; private set; }
+
+    public double LastStamp => Stamps.Last;
 
     /// <summary>All entries as one message. Members that enter share it until the next change.</summary>
     public ServerMessage Snapshot => _snapshot ??= RoomNotices.StateSnapshot(_entries.Values);
@@ -107,17 +109,23 @@ internal sealed class RoomState
         Remove(entry.Key);
         _entries.Add(entry.Key, entry);
         Account(entry, 1);
-        LastStamp = Math.Max(LastStamp, entry.Stamp);
+        Include(new StampRange(entry.Stamp, entry.Stamp, Forgotten: 0));
         if (entry.Value.Length == 0)
             _tombstones.Add(entry);
 
         while (_tombstones.Count > MaxTombstones || _tombstoneCharacters > MaxCharacters)
-            Remove(_tombstones.Min!.Key);
+        {
+            Include(Stamps with { Forgotten = _tombstones.Min!.Stamp });
+            Remove(_tombstones.Min.Key);
+        }
 
         // A dictionary keeps the memory of removed entries, which no budget counts.
         if (_entries.Capacity > 64 + (4 * _entries.Count))
             _entries.TrimExcess();
     }
+
+    /// <summary>Records the stamps of a snapshot whose entries are merged.</summary>
+    public void Include(StampRange stamps) => Stamps = Stamps.Union(stamps);
 
     /// <summary>Frees the <see cref="Snapshot"/> of a room that nobody is in.</summary>
     public void DropSnapshot() => _snapshot = null;

@@ -4,8 +4,8 @@ using HyperToken.Overlay.Wire.Messages;
 namespace HyperToken.Overlay.Relaying;
 
 /// <summary>
-/// Copies the removed users from another relay, and exchanges all rooms with a legacy relay, when one of the two is new or may have missed
-/// something. It asks one relay at a time, for one page at a time, and only for states that differ.
+/// Copies the removed users and the <see cref="RoomEnds"/> from another relay, and exchanges all rooms with a legacy relay, when one of the
+/// two is new or may have missed something. It asks one relay at a time, for one page at a time, and only for states that differ.
 /// </summary>
 internal sealed class RoomSync(
     RelaySettings settings,
@@ -59,6 +59,7 @@ internal sealed class RoomSync(
         (queue.Source, _syncNumber) = (relay, Math.Max(_syncNumber + 1, (ulong)turn.Now.Micros));
         var known = States.Select(state => state.Fingerprint).Take(relay.PlacesRooms == true ? 0 : PageBytes / sizeof(ulong));
         var request = new SyncStart { Known = { known }, WantsHistory = start.IsSynchronizing && !_hasCompletedSync, Offers = offers };
+        request.RoomEnds = rooms.Ends.Hash;
         SendRequest(new SyncMessage { Start = request }, turn);
     }
 
@@ -96,7 +97,9 @@ internal sealed class RoomSync(
     private void BeginServing(RemoteRelay requester, ulong number, SyncStart request, Instant now)
     {
         var removals = Pagination.Split(removedUsers.Snapshot(now), PageBytes).Select(page => new SyncPage { Removals = { page } });
-        var pages = requester.PlacesRooms == true ? removals : removals.Concat(RoomsFor(requester, request, now));
+        var ends = request.HasRoomEnds && request.RoomEnds != rooms.Ends.Hash ? rooms.Ends.Pages(PageBytes) : [];
+        var pages = removals.Concat(
+            requester.PlacesRooms == true ? ends.Select(page => new SyncPage { RoomEnds = page }) : RoomsFor(requester, request, now));
         requester.OfferedRemovals = removedUsers.Hash;
         (requester.OutgoingSync, requester.HasSynchronized) = ((number, pages.GetEnumerator()), true);
     }
@@ -134,6 +137,9 @@ internal sealed class RoomSync(
     {
         foreach (var removal in page.Removals)
             removedUsers.Merge(removal, turn.Now);
+        if (page.RoomEnds is { } ends)
+            rooms.Ends.Merge(ends, isFresh: false, turn.Now);
+
         snapshots.Merge(page, turn.Now);
         _hasCompletedSync |= page.IsLast && queue.Source!.PlacesRooms == false;
         if (page.IsLast)

@@ -108,8 +108,7 @@ public sealed class FullTopicTests : OrdersTest
         Bill(node);
         Order(node, 400, bytes: 1000, perSecond: 5);
 
-        Assert.InRange(Published.Count(each => each.IsAccepted), 350, 400);
-        Assert.Empty(Unbilled);
+        AssertAllBilled(400);
     }
 
     [Fact]

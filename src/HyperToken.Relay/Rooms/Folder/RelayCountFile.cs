@@ -16,6 +16,7 @@ internal sealed class RelayCountFile(string folder, RoomPlacement placement, ILo
 
     /// <summary>With this many relays, each has all rooms, and needs no file.</summary>
     private int _saved = RoomPlacement.HomeCount;
+    private Task _saving = Task.CompletedTask;
 
     public void Load(Instant now) => Try(() =>
     {
@@ -23,11 +24,15 @@ internal sealed class RelayCountFile(string folder, RoomPlacement placement, ILo
             placement.Expect(_saved = ushort.Parse(File.ReadAllText(_path), CultureInfo.InvariantCulture), now);
     });
 
-    public void Save()
+    /// <summary>Saves in the background, because the disk may hang.</summary>
+    public void SaveSoon()
     {
-        (var before, _saved) = (_saved, Math.Max(placement.Spread, RoomPlacement.HomeCount));
-        if (_saved != before)
-            Try(() => AtomicFile.Write(_path, Encoding.UTF8.GetBytes($"{_saved}\n")));
+        var count = Math.Max(placement.Spread, RoomPlacement.HomeCount);
+        if (count == _saved || !_saving.IsCompleted)
+            return;
+
+        _saved = count;
+        _saving = Task.Run(() => Try(() => AtomicFile.Write(_path, Encoding.UTF8.GetBytes($"{count}\n"))));
     }
 
     private void Try(Action use)

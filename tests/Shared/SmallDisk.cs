@@ -1,7 +1,7 @@
 using System.ComponentModel;
 using System.Diagnostics;
 
-namespace HyperToken.Sqlite.Tests;
+namespace HyperToken.Tests.Shared;
 
 /// <summary>A real file system of a few MiB, mounted on a new folder.</summary>
 internal sealed class SmallDisk : IDisposable

@@ -1,0 +1,72 @@
+using System.Runtime.InteropServices;
+using System.Text;
+using Microsoft.Win32.SafeHandles;
+
+namespace HyperToken.Storage;
+
+/// <summary>
+/// Makes changes survive a power cut, and throws an <see cref="IOException"/> if the disk fails. On Linux,
+/// <see cref="FileStream.Flush(bool)"/> of .NET 10 returns normally although <c>fsync</c> has failed, and .NET cannot flush a folder.
+/// </summary>
+internal static class DiskFlush
+{
+    private const int ReadOnly = 0;
+    private const int Interrupted = 4, BadDescriptor = 9, AccessDenied = 13, InvalidArgument = 22;
+
+    private static readonly int NotSupported = OperatingSystem.IsLinux() ? 95 : 45;
+
+    public static void FlushToDisk(this FileStream file)
+    {
+        file.Flush();
+        if (!OperatingSystem.IsWindows())
+            Sync(file.SafeFileHandle, file.Name);
+
+        // On macOS, only this call empties the cache of the drive.
+        if (!OperatingSystem.IsLinux())
+            file.Flush(flushToDisk: true);
+    }
+
+    /// <summary>Flushes the folder in which a file was created, renamed or deleted.</summary>
+    public static void FlushFolderOf(string file) => FlushFolder(Path.GetDirectoryName(Path.GetFullPath(file))!);
+
+    /// <remarks>Does nothing on Windows, or for a folder that may be written but not read.</remarks>
+    public static void FlushFolder(string path)
+    {
+        if (OperatingSystem.IsWindows())
+            return;
+
+        var descriptor = Open(Encoding.UTF8.GetBytes($"{path}\0"), ReadOnly);
+        if (descriptor >= 0)
+        {
+            using var folder = new SafeFileHandle(descriptor, ownsHandle: true);
+            Sync(folder, path);
+        }
+        else if (Marshal.GetLastPInvokeError() is not AccessDenied and var error)
+        {
+            throw FailureOf(path, error);
+        }
+    }
+
+    private static void Sync(SafeFileHandle handle, string path)
+    {
+        int error;
+        do
+            error = Fsync(handle) == 0 ? 0 : Marshal.GetLastPInvokeError();
+        while (error == Interrupted);
+
+        // Some file systems cannot flush, or cannot flush folders, and each says so in its own way.
+        if (error is not (0 or BadDescriptor or InvalidArgument) && error != NotSupported)
+            throw FailureOf(path, error);
+    }
+
+    private static IOException FailureOf(string path, int error) =>
+        new($"{path} could not be flushed to its disk: {Marshal.GetPInvokeErrorMessage(error)}");
+
+    [DllImport("libc", EntryPoint = "open", SetLastError = true)]
+    [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
+    private static extern int Open(byte[] path, int flags);
+
+    [DllImport("libc", EntryPoint = "fsync", SetLastError = true)]
+    [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
+    private static extern int Fsync(SafeFileHandle handle);
+}

@@ -1,0 +1,202 @@
+using Akka.Event;
+using HyperToken.Overlay;
+using HyperToken.Overlay.LifeCycle;
+using HyperToken.Overlay.Relaying;
+using HyperToken.Overlay.Wire.Messages;
+using HyperToken.Peers;
+
+namespace HyperToken.Relay.Rooms;
+
+/// <summary>Gives a relay its folder for the room states that outlive their last members. It reads files, and schedules the saves.</summary>
+internal sealed class RoomFileStore : IRoomFolder
+{
+    private static readonly TimeSpan HangCheckInterval = TimeSpan.FromMilliseconds(250);
+
+    private readonly RelayComponent _relay;
+    private readonly PeerClock _clock;
+    private readonly ILoggingAdapter _log;
+    private readonly RoomFiles _files;
+    private readonly FolderSharing _sharing;
+    private readonly RoomFileWriter _writer;
+    private readonly Lock _setAsideLock = new();
+
+    /// <summary>The files that the listing could not read. The archive asks for them only after the listing has ended.</summary>
+    private readonly HashSet<string> _unlisted = [];
+    private Task<FailedChanges> _saving = Task.FromResult(FailedChanges.None);
+    private Task<List<ListedRoom>>? _listing;
+    private bool _isUnreadable;
+    private volatile bool _isStopped;
+
+    public RoomFileStore(string path, RelayComponent relay, PeerClock clock, ILoggingAdapter log)
+    {
+        _relay = relay;
+        _clock = clock;
+        _log = log;
+        _files = new RoomFiles(path);
+        _sharing = new FolderSharing(path, log);
+        Disk = new DiskWatch(DiskState.Rooms, path);
+        _writer = new RoomFileWriter(_files, _sharing, Disk, clock, log);
+    }
+
+    public DiskWatch Disk { get; }
+
+    private RoomArchive Archive => _relay.Homes.Archive;
+
+    /// <summary>Starts to list the stored rooms. That reads every file, so the relay serves its clients meanwhile.</summary>
+    public Task Open(Instant now)
+    {
+        _sharing.Check();
+        TryRead(_files.EndsPath, RoomFiles.ReadEnds, warnsOfDisk: true, out var ends);
+        Archive.Use(this, ends ?? new RoomEndList(), now);
+        var files = FindFiles();
+        return _listing = Task.Run(() => List(files, now));
+    }
+
+    public bool TryRead(string code, out RoomWrites? state)
+    {
+        _isUnreadable = !TryReadRoom(_files.PathOf(code), warnsOfDisk: !_isUnreadable, out state);
+        if (!_isUnreadable && _listing is null)
+            _unlisted.Remove(RoomFiles.NameOf(code));
+
+        return !_isUnreadable;
+    }
+
+    public bool IsUnlisted(string code) => _unlisted.Count > 0 && _unlisted.Contains(RoomFiles.NameOf(code));
+
+    /// <summary>Reports finished work, and starts to save the changed rooms, unless a save is in progress.</summary>
+    public void SaveSoon(Instant now)
+    {
+        if (_listing is { IsCompleted: true } listing)
+        {
+            _listing = null;
+            Archive.OnListed(listing.GetAwaiter().GetResult(), now);
+        }
+
+        if (!TryEndSave(now))
+            return;
+
+        var changes = Archive.BeginSave(now);
+        _saving = Task.Run(() => _writer.Save(changes));
+    }
+
+    /// <summary>Saves the changed rooms for the last time, unless the disk hangs. The life cycle reports what is left.</summary>
+    public void Close(Instant now)
+    {
+        WaitForSave();
+        SaveSoon(now);
+        _isStopped = true;
+        WaitForSave();
+        TryEndSave(now);
+        _sharing.Dispose();
+    }
+
+    private bool TryEndSave(Instant now)
+    {
+        var hasEnded = _saving.IsCompleted;
+        if (hasEnded)
+            Archive.EndSave(_saving.GetAwaiter().GetResult(), now);
+
+        Disk.IsShared = _sharing.IsShared;
+        _relay.Drain.SetFolderFailing(Disk.StateAt(_clock.Now).IsFailing, now);
+        return hasEnded;
+    }
+
+    private void WaitForSave()
+    {
+        while (!_saving.IsCompleted && !Disk.HangsFor(NodeLifeCycle.Patience, _clock.Now))
+            _saving.Wait(HangCheckInterval);
+    }
+
+    private string[] FindFiles()
+    {
+        try
+        {
+            if (!_sharing.WasShared)
+                _files.DeleteUnfinished();
+        }
+        catch (Exception exception) when (RoomFiles.IsFailure(exception))
+        {
+            _log.Debug("Unfinished files of rooms cannot be deleted: {Cause}", exception.Message);
+        }
+
+        try
+        {
+            return _files.ListRooms();
+        }
+        catch (Exception exception) when (RoomFiles.IsFailure(exception))
+        {
+            _log.Warning("The folder {Folder} for the state of rooms cannot be used: {Cause}", _files.Folder, exception.Message);
+            return [];
+        }
+    }
+
+    private List<ListedRoom> List(string[] files, Instant now)
+    {
+        var rooms = new List<ListedRoom>();
+        foreach (var file in files.TakeWhile(_ => !_isStopped))
+        {
+            if (!TryReadRoom(file, warnsOfDisk: true, out var state))
+                _unlisted.Add(Path.GetFileName(file));
+            else if (state is not null)
+                rooms.Add(ListedRoom.Of(state, now));
+        }
+
+        return rooms;
+    }
+
+    private bool TryReadRoom(string file, bool warnsOfDisk, out RoomWrites? state)
+    {
+        var isRead = TryRead(file, RoomFiles.ReadRoom, warnsOfDisk, out state);
+
+        // Nothing would ever replace or delete a misnamed file, so its state would come back at each start.
+        if (state is not null && RoomFiles.NameOf(state.Room) is var name && name != Path.GetFileName(file))
+        {
+            _log.Warning("The state in {File} is not used: It is a copy. To use it, stop the relay and name it {Name}.", file, name);
+            state = null;
+        }
+
+        return isRead;
+    }
+
+    /// <summary>Returns false if the disk fails. A file that is missing or damaged has no content.</summary>
+    private bool TryRead<T>(string file, Func<string, T> read, bool warnsOfDisk, out T? content)
+        where T : class
+    {
+        content = null;
+        try
+        {
+            content = ReadOrSetAside(file, read);
+            return true;
+        }
+        catch (IOException missing) when (missing is FileNotFoundException or DirectoryNotFoundException)
+        {
+            return true;
+        }
+        catch (Exception exception) when (RoomFiles.IsFailure(exception))
+        {
+            if (warnsOfDisk)
+                _log.Warning("The state in {File} is not used: {Cause}", file, exception.Message);
+
+            return false;
+        }
+    }
+
+    /// <summary>The lock keeps the listing from moving a file that the relay has already set aside and written anew.</summary>
+    private T? ReadOrSetAside<T>(string file, Func<string, T> read)
+        where T : class
+    {
+        lock (_setAsideLock)
+        {
+            try
+            {
+                return read(file);
+            }
+            catch (Exception damage) when (RoomFiles.IsDamage(damage))
+            {
+                var target = _files.SetAside(file);
+                _log.Warning("The state in {File} is not used: {Cause} It is set aside as {Target}", file, damage.Message, target);
+                return null;
+            }
+        }
+    }
+}

@@ -1,0 +1,172 @@
+extern alias specs;
+
+using System.Text.Json;
+using HyperToken.Tests.Shared;
+using Microsoft.Data.Sqlite;
+using specs::HyperToken.MultiNode.Service;
+
+namespace HyperToken.EndToEnd.Tests;
+
+/// <summary>A service with durable orders, whose log files hang, fill up, fail, or return from the past.</summary>
+[Trait("Run", "Nightly")]
+public sealed class LogDiskTests : IAsyncLifetime
+{
+    private readonly HostedOrders _orders = new();
+    private readonly List<IDisposable> _disks = [];
+
+    [BadDiskFact]
+    public async Task Billing_should_go_on_while_the_disk_of_the_dispatcher_hangs()
+    {
+        var nodes = _orders.Add("abc", hasFiles: true);
+        var disks = nodes.ToDictionary(node => node, AddBadDisk);
+        await _orders.StartAsync(nodes, seed: nodes[0]);
+        await _orders.BillAllAsync(nodes);
+        foreach (var node in nodes)
+            await _orders.UntilReportsAsync(node, "bills");
+
+        var dispatcher = await FindDispatcherAsync(nodes);
+        ServiceNode[] healthy = [.. nodes.Except([dispatcher])];
+        disks[dispatcher].Begin(DiskFault.Hangs);
+        await _orders.OrderAsync(healthy, each: 600);
+        await _orders.BillAllAsync();
+
+        await AdminMetrics.UntilDiskFailsAsync(_orders.AdminOf(dispatcher), _orders.FileOf(dispatcher));
+        var status = await CommandProcess.RunAsync("status", _orders.AdminOf(healthy[0]));
+        Assert.Contains(status.Lines, line => line.Contains(_orders.FileOf(dispatcher)));
+        Assert.False(await _orders.IsReadyAsync(dispatcher));
+        await _orders.OfferAsync([dispatcher], each: 1);
+        Assert.Contains("has not responded", Assert.Single(_orders.Reported("refused")).Text);
+
+        disks[dispatcher].End(DiskFault.Hangs);
+        await _orders.OrderAsync(nodes, each: 100);
+        await _orders.BillAllAsync();
+        Assert.True(await _orders.IsReadyAsync(dispatcher));
+    }
+
+    [BadDiskFact]
+    public async Task A_publish_call_and_a_stop_should_end_although_the_disk_hangs()
+    {
+        var nodes = _orders.Add("a", hasFiles: true);
+        var disk = AddBadDisk(nodes[0]);
+        await _orders.StartAsync(nodes, seed: nodes[0]);
+        await _orders.OrderAsync(nodes, each: 1);
+        disk.Begin(DiskFault.Hangs);
+
+        await _orders.OfferAsync(nodes, each: 1);
+        await _orders.TerminateAsync(nodes);
+
+        Assert.Contains("has not responded", Assert.Single(_orders.Reported("refused")).Text);
+        Assert.Contains("keep that file", MixedService.LogOf(nodes[0]));
+    }
+
+    [BadDiskFact]
+    public async Task A_flush_that_fails_in_the_background_should_be_logged()
+    {
+        var nodes = _orders.Add("a", hasFiles: true);
+        var disk = AddBadDisk(nodes[0]);
+        _orders.Settings = "hypertoken.log.sync = off";
+        await _orders.StartAsync(nodes, seed: nodes[0]);
+        disk.Begin(DiskFault.Fails);
+
+        await _orders.OfferAsync(nodes, each: 1000);
+        await _orders.UntilLogsAsync(nodes[0], "could not be flushed ahead of its checkpoint");
+    }
+
+    [SmallDiskFact]
+    public async Task A_backlog_that_has_filled_all_disks_should_make_room_when_it_is_billed()
+    {
+        var nodes = _orders.Add("abc");
+        foreach (var node in nodes)
+        {
+            _disks.Add(new SmallDisk(_orders.FileOf(node)));
+            _orders.Settings = $"hypertoken {{ log.path = \"{_orders.FileOf(node)}/log.db\", publish.max-wait = 3 s }}";
+            await _orders.StartAsync([node], seed: nodes[0]);
+        }
+
+        await _orders.HoldBillingAsync(nodes[0]);
+        while (_orders.Reported("refused") is [])
+            await _orders.OfferAsync(nodes, each: 50);
+
+        await _orders.BillAllAsync(nodes);
+        foreach (var node in nodes)
+            await AdminMetrics.UntilDiskFailsAsync(_orders.AdminOf(node), _orders.FileOf(node), isFailing: false);
+
+        await _orders.OrderAsync(nodes, each: 1000);
+        await _orders.BillAllAsync();
+    }
+
+    [PresetClockFact]
+    public async Task A_node_that_returns_after_days_should_have_no_order_billed_again()
+    {
+        var nodes = _orders.Add("abc", hasFiles: true);
+        var staying = nodes[..2];
+        await _orders.StartAsync(nodes, seed: nodes[0]);
+        await _orders.OrderAsync(staying, each: 1000);
+        await _orders.BillAllAsync(nodes[0]);
+        await _orders.TerminateAsync(nodes[2]);
+
+        // The messages expire after the first jump, and their streams after the second.
+        foreach (var days in (int[])[3, 6])
+        {
+            await _orders.TerminateAsync(staying);
+            Array.ForEach(nodes, node => _orders.CommandPrefixes[node] = PresetClock.CommandPrefixFor(TimeSpan.FromDays(days)));
+            await _orders.StartAsync(staying, seed: nodes[0]);
+            await Poll.UntilAsync(() => staying.All(IsEmpty), () => "the orders have not expired");
+        }
+
+        await _orders.StartAsync(nodes[2..], seed: nodes[0]);
+        await _orders.UntilLogsAsync(nodes[2], "have expired while its file was away");
+        await _orders.OrderAsync(nodes, each: 1);
+        await _orders.BillAllAsync(nodes);
+        Assert.Equal(_orders.Reported("accepted").Count, _orders.Reported("billed").Count);
+    }
+
+    [UnixFact]
+    public async Task Delete_should_say_that_the_backlog_stays_and_purge_should_drop_it()
+    {
+        var nodes = _orders.Add("abc", hasFiles: true);
+        await _orders.StartAsync(nodes, seed: nodes[0]);
+        await _orders.HoldBillingAsync(nodes[0]);
+        await _orders.OrderAsync(nodes, each: 600);
+
+        var deleted = await CommandProcess.SucceedAsync("subscriptions", _orders.AdminOf(nodes[1]), "delete", "billing");
+        var purged = await CommandProcess.SucceedAsync("subscriptions", _orders.AdminOf(nodes[1]), "purge", "orders", "--json");
+        Assert.Contains(deleted, line => line.Contains("hypertoken subscriptions purge 'orders'"));
+        Assert.Equal(1800, JsonDocument.Parse(string.Concat(purged)).RootElement.GetProperty("purged").GetInt32());
+
+        _orders.Reported("accepted").Clear();
+        await _orders.OrderAsync(nodes, each: 1);
+        await _orders.BillAllAsync(nodes[0]);
+        Assert.Equal(nodes.Length, _orders.Reported("billed").Count);
+    }
+
+    public Task InitializeAsync() => Task.CompletedTask;
+
+    public Task DisposeAsync()
+    {
+        _disks.ForEach(disk => disk.Dispose());
+        return _orders.DisposeAsync().AsTask();
+    }
+
+    private BadDisk AddBadDisk(ServiceNode node)
+    {
+        var disk = new BadDisk();
+        _disks.Add(disk);
+        _orders.CommandPrefixes[node] = disk.CommandPrefix;
+        return disk;
+    }
+
+    private async Task<ServiceNode> FindDispatcherAsync(ServiceNode[] nodes)
+    {
+        var listed = string.Concat(await CommandProcess.SucceedAsync("subscriptions", _orders.AdminOf(nodes[0]), "--json"));
+        return nodes.Single(node => listed.Contains(node.Address));
+    }
+
+    private bool IsEmpty(ServiceNode node)
+    {
+        using var file = new SqliteConnection($"Data Source={_orders.FileOf(node)};Mode=ReadOnly;Pooling=False");
+        file.Open();
+        using var count = new SqliteCommand("SELECT count(*) FROM durable_entries", file);
+        return count.ExecuteScalar() is 0L;
+    }
+}
