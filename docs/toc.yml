@@ -74,6 +74,7 @@
     - href: explanation/log.md
     - href: explanation/durable-topics.md
     - href: explanation/life-cycle.md
+    - href: explanation/old-state.md
     - href: explanation/claims.md
     - href: explanation/federation.md
     - href: explanation/security.md

@@ -10,7 +10,8 @@ internal static class AdminMetrics
         var url = $"{(admin.Contains("://") ? "" : "http://")}{admin.TrimEnd('/')}/metrics";
         return Poll.UntilAsync(
             async () => (await Http.GetStringAsync(url)).Split('\n').Any(line =>
-                line.StartsWith("hypertoken_disk_failing", StringComparison.Ordinal) && line.Contains(path) && line.EndsWith(isFailing ? '1' : '0')),
+                line.StartsWith("hypertoken_disk_failing", StringComparison.Ordinal)
+                && line.Contains(path) && line.EndsWith(isFailing ? '1' : '0')),
             () => $"no metric says that failing is {isFailing} for {path}");
     }
 }

@@ -1,12 +1,13 @@
 namespace HyperToken.EndToEnd.Tests;
 
-/// <summary>Makes the flushes of one process hang or fail, with a preloaded library.</summary>
+/// <summary>A preloaded library that makes the flushes of a process hang or fail, and lets days pass for its files.</summary>
 internal sealed class BadDisk : IDisposable
 {
     private const string Source = """
         #include <errno.h>
         #include <sys/stat.h>
         #include <sys/syscall.h>
+        #include <time.h>
         #include <unistd.h>
 
         #define IS_SET(flag) (access(FOLDER "/" flag, F_OK) == 0)
@@ -22,6 +23,13 @@ internal sealed class BadDisk : IDisposable
         }
 
         int fdatasync(int descriptor) { return fsync(descriptor); }
+
+        int clock_gettime(clockid_t id, struct timespec *time) {
+            struct stat days;
+            int result = syscall(SYS_clock_gettime, id, time);
+            if (id == CLOCK_BOOTTIME && stat(FOLDER "/days", &days) == 0) time->tv_sec += days.st_size * 86400;
+            return result;
+        }
         """;
 
     private readonly string _folder = Directory.CreateTempSubdirectory("hypertoken-").FullName;
@@ -38,6 +46,9 @@ internal sealed class BadDisk : IDisposable
     public void Begin(DiskFault fault) => File.WriteAllText($"{_folder}/{fault}", "");
 
     public void End(DiskFault fault) => File.Delete($"{_folder}/{fault}");
+
+    /// <summary>Moves the peer's clock ahead, as after a suspension. Akka.NET reads another clock, so the cluster stays together.</summary>
+    public void SkipDays(int days) => File.AppendAllBytes($"{_folder}/days", new byte[days]);
 
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 }

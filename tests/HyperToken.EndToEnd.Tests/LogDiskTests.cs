@@ -1,6 +1,8 @@
 extern alias specs;
 
+using System.Diagnostics;
 using System.Text.Json;
+using HyperToken.Overlay.Wire.Messages;
 using HyperToken.Tests.Shared;
 using Microsoft.Data.Sqlite;
 using specs::HyperToken.MultiNode.Service;
@@ -95,24 +97,18 @@ public sealed class LogDiskTests : IAsyncLifetime
         await _orders.BillAllAsync();
     }
 
-    [PresetClockFact]
+    [BadDiskFact]
     public async Task A_node_that_returns_after_days_should_have_no_order_billed_again()
     {
         var nodes = _orders.Add("abc", hasFiles: true);
         var staying = nodes[..2];
+        var disks = Array.ConvertAll(staying, AddBadDisk);
         await _orders.StartAsync(nodes, seed: nodes[0]);
         await _orders.OrderAsync(staying, each: 1000);
         await _orders.BillAllAsync(nodes[0]);
         await _orders.TerminateAsync(nodes[2]);
 
-        // The messages expire after the first jump, and their streams after the second.
-        foreach (var days in (int[])[3, 6])
-        {
-            await _orders.TerminateAsync(staying);
-            Array.ForEach(nodes, node => _orders.CommandPrefixes[node] = PresetClock.CommandPrefixFor(TimeSpan.FromDays(days)));
-            await _orders.StartAsync(staying, seed: nodes[0]);
-            await Poll.UntilAsync(() => staying.All(IsEmpty), () => "the orders have not expired");
-        }
+        await SkipDaysUntilStreamsAreRetiredAsync(staying, disks);
 
         await _orders.StartAsync(nodes[2..], seed: nodes[0]);
         await _orders.UntilLogsAsync(nodes[2], "have expired while its file was away");
@@ -162,11 +158,33 @@ public sealed class LogDiskTests : IAsyncLifetime
         return nodes.Single(node => listed.Contains(node.Address));
     }
 
-    private bool IsEmpty(ServiceNode node)
+    /// <summary>
+    /// The messages expire after one jump, and their streams after a later one. The nodes need time to relink in between.
+    /// </summary>
+    private Task SkipDaysUntilStreamsAreRetiredAsync(ServiceNode[] nodes, BadDisk[] disks)
+    {
+        var sinceJump = Stopwatch.StartNew();
+        return Poll.UntilAsync(AreRetired, () => "the streams have not expired");
+
+        bool AreRetired()
+        {
+            if (sinceJump.Elapsed.TotalSeconds > 8)
+            {
+                Array.ForEach(disks, disk => disk.SkipDays(3));
+                sinceJump.Restart();
+            }
+
+            return nodes.SelectMany(StreamsOf).All(stream => stream.Copy is null);
+        }
+    }
+
+    private IEnumerable<StoredStream> StreamsOf(ServiceNode node)
     {
         using var file = new SqliteConnection($"Data Source={_orders.FileOf(node)};Mode=ReadOnly;Pooling=False");
         file.Open();
-        using var count = new SqliteCommand("SELECT count(*) FROM durable_entries", file);
-        return count.ExecuteScalar() is 0L;
+        using var query = new SqliteCommand("SELECT value FROM durable_streams", file);
+        using var rows = query.ExecuteReader();
+        while (rows.Read())
+            yield return StoredStream.Parser.ParseFrom((byte[])rows[0]);
     }
 }

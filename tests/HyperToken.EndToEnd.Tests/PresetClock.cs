@@ -35,9 +35,3 @@ internal sealed class PresetClock : IDisposable
 
     public void Dispose() => File.Delete(_file);
 }
-
-/// <summary>A test that is skipped without the library of a <see cref="PresetClock"/>.</summary>
-public sealed class PresetClockFactAttribute : FactAttribute
-{
-    public PresetClockFactAttribute() => Skip = OperatingSystem.IsLinux() && PresetClock.Library is not null ? null : "it needs faketime";
-}

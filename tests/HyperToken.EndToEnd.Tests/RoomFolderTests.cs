@@ -34,7 +34,8 @@ public sealed class RoomFolderTests : IDisposable
         Assert.DoesNotContain("room:state", await ReadAsync(back, "NOTES"));
 
         await back.StopAsync();
-        Assert.DoesNotContain(Directory.GetFiles(back.Folder, "*", SearchOption.AllDirectories), file => File.ReadAllText(file).Contains("address"));
+        Assert.DoesNotContain(
+            Directory.GetFiles(back.Folder, "*", SearchOption.AllDirectories), file => File.ReadAllText(file).Contains("address"));
     }
 
     [UnixFact]

@@ -68,8 +68,8 @@ public sealed class RelayClient
     /// <summary>Null unless the room that the client last entered as a member is provisional.</summary>
     internal ProvisionalStay? ProvisionalStay { get; set; }
 
-    /// <summary>An erasure that a member may have missed while it was away. Its first write brings back all that the relay lacks.</summary>
-    internal RoomEnd? MissedErasure { get; set; }
+    /// <summary>Set if a member may have missed an erasure, until its first write. That brings back all that the relay lacks.</summary>
+    internal double? LastErasedStamp { get; set; }
 
     /// <summary>The role in a <see cref="ForwardingTree"/> that the relay has accepted for this connection.</summary>
     internal ForwardingRole Forwarding { get; set; }

@@ -10,7 +10,7 @@ internal sealed class RelayDrain(
     public static readonly KeptKind[] Kinds = [KeptKind.Rooms, KeptKind.RemovedUsers];
 
     /// <summary>The time for which a folder has to work again. Each change moves rooms, and a nearly full disk fails on and off.</summary>
-    private static readonly TimeSpan Probation = TimeSpan.FromSeconds(30);
+    public static readonly TimeSpan Probation = TimeSpan.FromSeconds(30);
 
     private bool _isFolderFailing;
     private Instant _probationEndsAt;

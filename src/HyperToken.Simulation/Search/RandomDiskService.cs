@@ -53,8 +53,9 @@ internal sealed class RandomDiskService
         Service.Nodes.ForEach(Start);
         Service.RunFor(Calm);
         RunEpisode(TakeBackup);
-        for (var episodes = 3 + _dice.Random.Next(3); episodes > 0; episodes--)
-            RunEpisode(_dice.OneOf<Action>(TakeBackup, LetDaysPass, LetDaysPass, AddOldNode, StartMixture, HangDisk, FillDisks, LoseFlushes));
+        Action[] episodes = [TakeBackup, LetDaysPass, LetDaysPass, AddOldNode, StartMixture, HangDisk, FillDisks, LoseFlushes];
+        for (var count = 3 + _dice.Random.Next(3); count > 0; count--)
+            RunEpisode(_dice.OneOf(episodes));
 
         RunEpisode(_dice.OneOf<Action>(AddOldNode, StartMixture));
         _settled = [];
@@ -102,8 +103,9 @@ internal sealed class RandomDiskService
     {
         for (var jumps = _dice.OneOf(1, 2, 2); jumps > 0; jumps--)
         {
-            StandStill(TimeSpan.FromDays(_dice.OneOf(1.5, 3, 30)));
-            Service.Nodes.ForEach(Start);
+            var days = _dice.OneOf(1, 3, 3, 30);
+            _faults.Record($"{days} days skipped", Calm);
+            Service.SkipTime(TimeSpan.FromDays(days));
             Service.RunFor(Calm);
         }
     }
@@ -117,7 +119,7 @@ internal sealed class RandomDiskService
     /// <summary>Starts empty, old and current files in any order.</summary>
     private void StartMixture()
     {
-        StandStill(TimeSpan.FromHours(_dice.OneOf(1, 100)));
+        StandStill(TimeSpan.FromHours(_dice.OneOf(1, 100, 720)));
         for (var others = _dice.OneOf(1, 2, 3); others > 0; others--)
             AddNode(_dice.Chance(60) ? _dice.OneOf([.. _backups]).Copy() : new MemoryStore());
 
@@ -189,17 +191,13 @@ internal sealed class RandomDiskService
         Service.RunFor(TimeSpan.FromSeconds(20));
     }
 
-    /// <summary>Stops all nodes. Virtual time would be slow to cover weeks, so only the wall clocks move on.</summary>
     private void StandStill(TimeSpan length)
     {
         _faults.Record(FormattableString.Invariant($"all stopped for {length.TotalHours} h"), Calm);
         Service.Nodes.ForEach(_dice.Chance(70) ? node => node.Stop() : node => node.Crash());
         Service.RunFor(Calm);
-        foreach (var node in Service.Nodes)
-        {
-            node.Crash();
-            node.ClockOffset += length;
-        }
+        Service.Nodes.ForEach(node => node.Crash());
+        Service.SkipTime(length);
     }
 
     private ServiceNode AddNode(MemoryStore file)

@@ -21,6 +21,7 @@ internal sealed class SimulatedProcess : IPeerOutput
     private Instant _pausedUntil;
     private Instant _timerDueAt = Instant.Never;
     private (Instant At, int Count) _ticks;
+    private TimeSpan _skippedTime;
     private string[]? _members;
     private int _joiningOutageIndex = -1;
 
@@ -73,7 +74,7 @@ internal sealed class SimulatedProcess : IPeerOutput
     public SimulatedLifeCycle LifeCycle { get; }
 
     /// <summary>The peer's clock. It begins with the process, as a live one does.</summary>
-    public Instant LocalNow => Instant.Zero + (_service.Now - History.StartedAt);
+    public Instant LocalNow => Instant.Zero + (_service.Now - History.StartedAt) + _skippedTime;
 
     public bool HasEnded => History.EndedAt != Instant.Never;
 
@@ -139,6 +140,8 @@ internal sealed class SimulatedProcess : IPeerOutput
                 Do(input);
         });
     }
+
+    public void SkipTime(TimeSpan length) => Do(() => _skippedTime += length);
 
     public void OnClusterMembers(string[] others)
     {

@@ -96,6 +96,16 @@ internal sealed class SimulatedService
         Now = end;
     }
 
+    /// <summary>Moves all clocks ahead at once, as after a suspension. Virtual time would be slow to cover weeks.</summary>
+    public void SkipTime(TimeSpan length)
+    {
+        foreach (var node in Nodes)
+        {
+            node.ClockOffset += length;
+            node.Process.SkipTime(length);
+        }
+    }
+
     public void RecordViolation(string invariant, FormattableString figures) => History.RecordViolation(invariant, Now, figures);
 
     public void WriteTrace(object subject, object message) =>

@@ -31,11 +31,14 @@ public sealed class OldFolderTests
         Assert.Equal("winner", Assert.Single(Assert.Single(old.SetAside).Entries).Key);
     }
 
-    [Fact]
-    public void A_visit_at_a_relay_that_has_not_joined_does_not_revive_an_expired_game()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_visit_at_a_relay_that_is_still_alone_does_not_revive_an_expired_game(bool isBootstrapRelay)
     {
         var lone = _world.Start(MissExpiry());
         lone.StartAlone();
+        lone.Component.SetJoining(!isBootstrapRelay, lone.Now);
         var visitor = _world.Enter(Game, RoomWorld.Short, lone);
         _world.Settle();
         lone.Join();
@@ -153,6 +156,34 @@ public sealed class OldFolderTests
         folder.Hangs = false;
         _world.Settle();
         Assert.Empty(_world.StoredKeys);
+    }
+
+    [Fact]
+    public void The_deletions_of_an_erased_game_do_not_make_the_next_one_obsolete()
+    {
+        _world.Write(Game, RoomWorld.Long, "board");
+        _world.ClockError = () => TimeSpan.FromDays(1000);
+        var vandal = _world.Enter(Game, RoomWorld.Long);
+        _world.ClockError = () => TimeSpan.Zero;
+        _world.Churn(vandal);
+        _world.Leave(vandal);
+        _world.Settle();
+        var old = _world.TakeAway(_world.Relays[0]);
+        Assert.Null(_world.Erase(Game));
+        _world.Write(Game, RoomWorld.Long, "turn");
+        _world.StartAll(old);
+
+        Assert.Equal("turn=1", _world.Read(Game));
+    }
+
+    [Fact]
+    public void A_full_table_takes_the_end_of_a_relay_whose_clock_is_behind()
+    {
+        var table = new EndTable();
+        for (var room = 1UL; room <= EndTable.Capacity; room++)
+            table.Merge(new RoomEnd { Room = room, At = 1000 });
+
+        Assert.NotNull(table.Merge(new RoomEnd { Room = 0, At = table.NextTimeOf(room: 0, date: 1) }));
     }
 
     [Fact]

@@ -190,7 +190,8 @@ public sealed class RoomDiskTests
             Assert.True(page.State == expected, $"{code} has '{page.State}', not '{expected}', after {string.Join(", ", _steps)}");
         }
 
-        private static TimeSpan RetentionOf(string code) => code.StartsWith(Brief, StringComparison.Ordinal) ? RoomWorld.Short : RoomWorld.Long;
+        private static TimeSpan RetentionOf(string code) =>
+            code.StartsWith(Brief, StringComparison.Ordinal) ? RoomWorld.Short : RoomWorld.Long;
 
         private T Any<T>(IReadOnlyList<T> choices) => choices[_world.Network.Random.Next(choices.Count)];
     }

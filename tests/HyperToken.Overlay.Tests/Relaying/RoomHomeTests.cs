@@ -36,6 +36,7 @@ public sealed class RoomHomeTests
         Assert.Equal(30, first.Folder!.Files.Count);
 
         Array.ForEach(others, relay => relay.Folder!.IsFull = false);
+        _network.RunFor(RelayDrain.Probation);
         Run(30);
         Assert.Equal(3 * 30, _network.Relays.Sum(relay => relay.Folder!.Files.Count));
     }

@@ -100,7 +100,7 @@ public sealed class RandomServiceTests
 
     /// <summary>Prints all findings in full, which xUnit's comparisons do not.</summary>
     private static void AssertNoSeedViolates(Func<ulong, SimulatedService> run) => AssertNone(
-        [.. Seeds().SelectMany(seed => run((ulong)seed).History.Violations, (seed, violation) => $"--search 1 --seed {seed}: {violation}")]);
+        [.. Seeds().SelectMany(seed => run((ulong)seed).History.Violations, (seed, found) => $"--search 1 --seed {seed}: {found}")]);
 
     private static void AssertNone(string[] findings) => Assert.True(findings is [], string.Join('\n', findings));
 

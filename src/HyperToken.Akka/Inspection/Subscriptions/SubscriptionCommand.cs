@@ -4,7 +4,9 @@ namespace HyperToken.Inspection;
 
 /// <summary>A subcommand of <c>hypertoken subscriptions</c> with its arguments, as typed. Omitted arguments are empty.</summary>
 /// <param name="Verb">The subcommand, such as <c>retry</c>.</param>
-/// <param name="Name">A subscription's name, its short hash from <see cref="SubscriptionSelector.ShortHashOf"/>, or the topic to purge.</param>
+/// <param name="Name">
+/// A subscription's name, its short hash from <see cref="SubscriptionSelector.ShortHashOf"/>, or the topic to purge.
+/// </param>
 /// <param name="Value">A message id or a time, if the verb takes one: see <see cref="SubscriptionVerb.ValueName"/>.</param>
 /// <param name="Topic">Leaves out the subscriptions of other topics.</param>
 /// <param name="Node">Leaves out the subscriptions of other nodes.</param>

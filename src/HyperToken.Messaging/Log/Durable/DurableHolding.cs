@@ -59,8 +59,8 @@ internal sealed class DurableHolding(LogContext context, StreamCatalog catalog, 
 
     private static IEnumerable<DurableMember> SuccessorsOf(DurableTopic topic) => topic.OtherReplicas.Where(member => member.IsStaying);
 
-    private static bool HasUnsentRetiredStreams(DurableTopic topic) =>
-        SuccessorsOf(topic).Any(member => member.CopyOf(topic).RetiredVersion < topic.Retired.Version);
+    private static bool HasUnsentRetiredStreams(DurableTopic topic) => SuccessorsOf(topic)
+        .Any(member => member.DeclarationOf(topic) is not null && member.CopyOf(topic).RetiredVersion < topic.Retired.Version);
 
     /// <summary>Returns the messages that a member is known to have or not to need. Only replicas are told of every change.</summary>
     private RangeSet CopiesAt(DurableMember member, DurableStream stream)

@@ -48,7 +48,7 @@ internal sealed class DurableHoles(LogContext context, DurableFetcher fetcher, A
         if (stream.WithheldUntil is not { } until || context.IsDueElseSchedule(until))
             return false;
 
-        context.Warn($"withheld {stream.Topic.Name}", $"A backlog of '{stream.Topic.Name}' comes from log files that were not in use lately. "
+        context.Warn($"withheld {stream.Topic.Name}", $"A backlog of '{stream.Topic.Name}' comes from log files that were not used lately. "
             + "It waits for up to hypertoken.log.gap-timeout, because a node with a newer file may know that it was confirmed.");
         return true;
     }

@@ -38,7 +38,9 @@ internal sealed class DurableMembers(LogContext context, LogPartners partners, L
     public bool AllRespond => IsKnown && ResponsiveCount == Count;
 
     /// <summary>Whether this node has joined its cluster, and the other members have had time to greet it.</summary>
-    public bool IsKnown { get; private set; }
+    public bool IsKnown => KnownSince != Instant.Never;
+
+    public Instant KnownSince { get; private set; } = Instant.Never;
 
     /// <summary>Whether <see cref="Refresh"/> has to be called again.</summary>
     public bool IsStale { get; set; } = true;
@@ -111,7 +113,9 @@ internal sealed class DurableMembers(LogContext context, LogPartners partners, L
 
         var wasKnown = IsKnown;
         var before = _view;
-        IsKnown |= partners.HasJoined && (ResponsiveCount == Count || context.Now > _joinedAt + LogRequests.Timeout);
+        if (!wasKnown && partners.HasJoined && (ResponsiveCount == Count || context.Now > _joinedAt + LogRequests.Timeout))
+            KnownSince = context.Now;
+
         _view = [.. Listed.Select(member => (member, member.Profile, member.IsResponsive))];
         IsStale = false;
         return IsKnown != wasKnown || !before.SequenceEqual(_view);

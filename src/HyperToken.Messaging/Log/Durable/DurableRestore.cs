@@ -13,7 +13,8 @@ internal sealed class DurableRestore(LogContext context, StreamCatalog catalog, 
     /// <exception cref="IOException">The store cannot be read.</exception>
     public void Run(IDurableStore store)
     {
-        var rows = store.ReadStreams().Select(bytes => ProtobufReader.TryParse(StoredStream.Parser, bytes)).OfType<StoredStream>().ToArray();
+        var rows = store.ReadStreams().Select(bytes => ProtobufReader.TryParse(StoredStream.Parser, bytes))
+            .OfType<StoredStream>().ToArray();
         foreach (var row in rows.Where(each => LogFrame.IsValid(each.Retired)))
             catalog.GetTopic(row.Topic).Retired.Merge(row.Retired);
 
@@ -24,7 +25,7 @@ internal sealed class DurableRestore(LogContext context, StreamCatalog catalog, 
         Cursor[] stored = [.. cursors.Known.Select(copy => copy.Cursor)];
         var writtenAt = new Instant(rows.Select(row => row.Saved).Concat(stored.Select(cursor => cursor.Saved)).Max());
         foreach (var row in streams)
-            Restore(row, isOld: row.IsShared && writtenAt + OldAfter < context.Now);
+            Restore(row, isOld: row.Copy.WithheldFor > 0 || ((row.IsShared || !row.HasIsShared) && writtenAt + OldAfter < context.Now));
 
         Array.ForEach(stored, AddConfirmations);
     }
@@ -37,11 +38,15 @@ internal sealed class DurableRestore(LogContext context, StreamCatalog catalog, 
         stream.Publisher = head.Publisher.IsEmpty ? null : new PeerId(head.Publisher.Span);
         stream.FirstAt = TimeOf(head.FirstAge);
         stream.MergeFinished(stored.Copy, context.Now);
-        stream.WithholdAtMostUntil(isOld ? context.Now + context.Settings.GapTimeout : Instant.Zero);
+        stream.WithholdAtMostUntil(isOld ? Instant.Never : Instant.Zero);
         stream.Topic.IsShared |= stored.IsShared;
         var last = new TimestampedSequence(Math.Max(head.Last, held.Last), TimeOf(held.Last > head.Last ? 0 : head.LastAge));
         catalog.Extend(stream, last, (held.IsEmpty ? TimeOf(age: 0) : context.Now) + context.Settings.RememberStreamsFor);
         stream.SetHeld(held, stored.Bytes);
+
+        // This run writes to the file, which would make it look current after a restart.
+        if (isOld && !held.IsEmpty)
+            storage.Save(stream);
 
         Instant TimeOf(ulong age) => Instant.Min(new Instant(stored.Saved - (long)age), context.StartedAt);
     }

@@ -69,13 +69,14 @@ internal sealed class DurableRetention(
         {
             stream.LastAtTicks = (stream.Last, stream.LastAtTicks.One, stream.LastAtTicks.Two);
             stream.StoredConfirmations.Prune(stream, context.Now);
+            AdvanceWithholding(stream);
             var isSurplus = topic.Streams.Count > MaxStreams / 4 && stream.Released.Contains(1, stream.Last)
                 && !stream.IsOwn && (stream.Publisher is not { } publisher || partners.Find(publisher) is null);
             var isExpiring = isSurplus || stream.ForgetAt < context.Now + DurablePublisher.MaxIdleTime;
             var getsInventories = topic.IsReplica || topic.IsRead;
             if (!stream.Held.IsEmpty || (isExpiring && getsInventories && members.All.Any(each => !each.HeldOf(stream).IsEmpty)))
                 stream.ForgetAt = context.Now + context.Settings.RememberStreamsFor;
-            else if ((isSurplus || stream.ForgetAt <= context.Now) && members.AllRespond)
+            else if ((isSurplus || stream.ForgetAt <= context.Now) && members.AllRespond && context.Now >= topic.ReplicasSince + CursorWait)
                 Forget(stream);
         }
     }
@@ -83,6 +84,10 @@ internal sealed class DurableRetention(
     /// <inheritdoc cref="DurableStorage.TryMakeRoom"/>
     public bool TryMakeRoom()
     {
+        // The cursors in this node's own file may lack a new or a rewound subscription.
+        if (context.Now < members.KnownSince + CursorWait)
+            return false;
+
         var before = topic.Bytes;
         FollowCursors();
         Release(stream => stream.Confirmed, before / 4, expiredBefore: Instant.Zero);
@@ -247,6 +252,14 @@ internal sealed class DurableRetention(
     private bool IsOfDepartedNode(CursorCopy copy) => copy.Cursor.Name is var name
         && name.IsNamedByAddress() && name.Node != context.ClusterAddress && !partners.MembersWithPeers.Contains(name.Node);
 
+    private void AdvanceWithholding(DurableStream stream)
+    {
+        if (stream.WithheldUntil == Instant.Never)
+            stream.WithholdAtMostUntil(members.KnownSince + context.Settings.GapTimeout);
+        if (stream.IsStoredAsWithheld && stream.WithheldUntil <= context.Now)
+            storage.Save(stream);
+    }
+
     private void Forget(DurableStream stream)
     {
         foreach (var copy in members.All.Select(member => member.CopyOf(topic)))
@@ -257,6 +270,10 @@ internal sealed class DurableRetention(
 
         storage.Forget(stream);
         catalog.ForgetDurable(stream);
+
+        // Only a replica knows the cursors, and what the other members still hold.
+        if (!topic.IsReplica)
+            return;
 
         // Confirmed messages may have left with their holders, so that nobody has released them.
         var hasExpired = topic.IsWhollyRead && stream.LastAt + (topic.Declaration.KeepFor ?? context.Settings.KeepFor) < context.Now;

@@ -39,7 +39,7 @@ internal sealed class DurableStorage(LogContext context, StreamCatalog catalog, 
     /// <summary>Whether a commit has failed recently, and none has made room since. Meanwhile another node stands in.</summary>
     public bool IsFailing => context.Now < _retryAt;
 
-    private bool HasChanges => _changes.Count + _forgotten.Count > 0;
+    private bool HasChanges => _changes.Count > 0 || (_forgotten.Count > 0 && !IsFailing);
 
     public static int SizeOf(LogEntry entry) => entry.Bytes.Length + EntryOverhead;
 
@@ -115,13 +115,14 @@ internal sealed class DurableStorage(LogContext context, StreamCatalog catalog, 
         }
     }
 
-    /// <summary>Marks messages as obsolete for this node's readers, and with the next commit for its file and the other members.</summary>
+    /// <summary>Marks messages as obsolete for this node's readers and the other members, and with the next commit for its file.</summary>
     public void MarkObsolete(DurableStream stream, RangeSet messages)
     {
         if (!stream.MarkObsolete(messages))
             return;
 
         Save(stream);
+        stream.Topic.Announce(stream);
         catalog.Changed?.Invoke(stream);
     }
 
@@ -164,16 +165,25 @@ internal sealed class DurableStorage(LogContext context, StreamCatalog catalog, 
     {
         refused = [];
         var descriptions = _changes.ToDictionary(each => each.Key.Id, byte[]? (each) => Describe(each.Key, each.Value));
-        foreach (var (id, topic) in _forgotten)
-            descriptions.TryAdd(id, DescribeRetired(id, topic));
+
+        // Retired streams wait for another commit, so that they never keep deletions from fitting onto a full disk.
+        StreamId[] emptied = _removed.Count > 0 || _forgotten.Count == 0 ? [] : [.. _forgotten.Keys.Where(id => catalog.Find(id) is null)];
+        foreach (var id in emptied)
+            descriptions[id] = DescribeRetired(id, _forgotten[id]);
 
         try
         {
             using var operation = context.UseDisk();
-            store.Write(new DurableBatch(_added, _removed, descriptions) { Emptied = _forgotten.Keys }, context.Now);
+            store.Write(new DurableBatch(_added, _removed, descriptions) { Emptied = emptied }, context.Now);
             _retryAt = _removed.Count > 0 ? Instant.Zero : _retryAt;
             foreach (var (stream, change) in _changes)
+            {
                 stream.SetHeld(change.Held, change.Bytes);
+                stream.IsStoredAsWithheld = stream.WithheldUntil > context.Now;
+            }
+
+            if (_removed.Count == 0)
+                _forgotten.Clear();
             return null;
         }
         catch (IOException failure)
@@ -188,7 +198,6 @@ internal sealed class DurableStorage(LogContext context, StreamCatalog catalog, 
             _changes.Clear();
             _added.Clear();
             _removed.Clear();
-            _forgotten.Clear();
         }
     }
 

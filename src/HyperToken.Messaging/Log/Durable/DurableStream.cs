@@ -21,16 +21,22 @@ internal sealed class DurableStream(StreamId id, DurableTopic topic) : LogStream
     /// <summary>Confirmed messages that some replica has deleted. Nobody copies them again, and new subscriptions skip them.</summary>
     public RangeSet Released { get; set; } = new();
 
-    /// <summary>Released messages that were purged, or whose stream was retired. Every node deletes them, and every reader skips them.</summary>
+    /// <summary>
+    /// Released messages that were purged, or whose stream was retired. Every node deletes them, and every reader skips them.
+    /// </summary>
     public RangeSet Obsolete { get; private set; } = new();
 
     public StoredConfirmations StoredConfirmations { get; } = new();
 
     /// <summary>
     /// The time until which readers wait, because only old files have the stream. A node with a newer file may be about to start, and know
-    /// that the messages are confirmed. Null until a file or an inventory has listed the stream.
+    /// that the messages are confirmed. Null until a file or an inventory has listed the stream. The wait counts from the
+    /// time at which this node knows its cluster.
     /// </summary>
     public Instant? WithheldUntil { get; private set; }
+
+    /// <summary>Whether the file records a wait, so that a restart would begin it anew.</summary>
+    public bool IsStoredAsWithheld { get; set; }
 
     /// <summary>Messages of a pattern that all subscriptions have passed over. They wait for a subscription to their own topic.</summary>
     public RangeSet Unclaimed { get; set; } = new();

@@ -177,7 +177,9 @@ internal sealed class InventoryExchange(
         if (catalog.Find(head.Stream.ToStreamId()) is null && theirs.Held.Count == 0
             && (rememberFor < DurablePublisher.MaxIdleTime || (DurableRetention.IsCrowded(topic) && released.Contains(1, head.Last))))
         {
-            storage.Retire(topic, head.Stream.ToStreamId(), released);
+            if (copy.Role.IsReplica)
+                storage.Retire(topic, head.Stream.ToStreamId(), released);
+
             return null;
         }
 
@@ -185,7 +187,7 @@ internal sealed class InventoryExchange(
         if (stream.MergeFinished(theirs, context.Now) && topic.IsReplica)
             storage.Save(stream);
         var withheldFor = TimeSpan.FromMicroseconds(Math.Min(theirs.WithheldFor, context.Settings.GapTimeout.TotalMicroseconds));
-        stream.WithholdAtMostUntil(context.Now + withheldFor);
+        stream.WithholdAtMostUntil(theirs.WithheldFor > 0 ? context.Now + withheldFor : Instant.Zero);
         copy.Held[stream] = RangeSet.Of(theirs.Held);
         if (!copy.HasListedToReplica)
             stream.LastBeforeReplica = Math.Max(stream.LastBeforeReplica, head.Last);

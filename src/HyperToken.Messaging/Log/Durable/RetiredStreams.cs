@@ -47,5 +47,6 @@ internal sealed class RetiredStreams
         return [id, oldest];
     }
 
-    private bool IsTooOld(RetiredStream record) => _streams.Count == Capacity && _byAge.TryPeek(out _, out var oldest) && record.At <= oldest;
+    private bool IsTooOld(RetiredStream record) =>
+        _streams.Count == Capacity && _byAge.TryPeek(out _, out var oldest) && record.At <= oldest;
 }

@@ -16,6 +16,9 @@ internal sealed class StoredConfirmations
     private static readonly TimeSpan MinLifetime = TimeSpan.FromMinutes(1);
 
     private readonly Dictionary<ulong, (uint Generation, RangeSet Finished)> _bySubscription = [];
+
+    /// <summary>Without these, members would keep handing each other the confirmations that they have pruned.</summary>
+    private readonly Dictionary<ulong, (uint Generation, RangeSet Finished)> _pruned = [];
     private Instant _keptUntil;
 
     public bool IsEmpty => _bySubscription.Count == 0;
@@ -51,8 +54,9 @@ internal sealed class StoredConfirmations
         foreach (var cursor in stream.Topic.Cursors.Select(copy => copy.Cursor))
         {
             var finished = SavedTrack.FinishedOf(cursor.Streams.FirstOrDefault(saved => saved.Stream == id));
-            if (FinishedBy(cursor.Name, cursor.Generation).Except(finished).IsEmpty)
-                _bySubscription.Remove(IdOf(cursor.Name));
+            if (FinishedBy(cursor.Name, cursor.Generation).Except(finished).IsEmpty
+                && _bySubscription.Remove(IdOf(cursor.Name), out var pruned) && _pruned.Count < MaxSubscriptions)
+                _pruned[IdOf(cursor.Name)] = pruned;
         }
     }
 
@@ -60,6 +64,10 @@ internal sealed class StoredConfirmations
 
     private void Add(ulong subscription, uint generation, RangeSet finished, Instant now)
     {
+        if (_pruned.TryGetValue(subscription, out var pruned)
+            && generation <= pruned.Generation && finished.Except(pruned.Finished).IsEmpty)
+            return;
+
         var isKnown = _bySubscription.TryGetValue(subscription, out var known);
         if (finished.IsEmpty || (isKnown ? generation < known.Generation : _bySubscription.Count == MaxSubscriptions))
             return;

@@ -37,7 +37,9 @@ internal sealed class LogReader(
 
     public IReadOnlyCollection<Track> Tracks => _tracks.Values;
 
-    /// <summary>The end of the durable streams that this reader has forgotten. A file may bring back one that <see cref="RetiredStreams"/> lack.</summary>
+    /// <summary>
+    /// The end of the durable streams that this reader has forgotten. A file may bring back one that <see cref="RetiredStreams"/> lack.
+    /// </summary>
     public Instant ForgottenUntil { get; set; }
 
     public bool IsBehind => _behind.Count > 0;

@@ -20,8 +20,10 @@ internal sealed class EndTable
 
     public RoomEnd? Find(ulong room) => _byRoom.GetValueOrDefault(room);
 
-    /// <summary>Returns the time for a new end. It follows the room's earlier ends, even if the clock is behind.</summary>
-    public long NextTimeOf(ulong room, long date) => Math.Max(date, Math.Max(Horizon, Find(room)?.At ?? 0) + 1);
+    /// <summary>
+    /// Returns the time for a new end. It follows the room's last end and the table's oldest, even if the clock is behind.
+    /// </summary>
+    public long NextTimeOf(ulong room, long date) => Math.Max(date, Math.Max(Horizon, Find(room)?.At ?? _byAge.Min.At) + 1);
 
     /// <summary>Returns the room's end as the table has it now, or null if nothing has changed.</summary>
     public RoomEnd? Merge(RoomEnd end)

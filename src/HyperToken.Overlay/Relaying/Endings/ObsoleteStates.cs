@@ -61,7 +61,10 @@ internal sealed class ObsoleteStates(
         ApplyProof(writes.Room, writes.KnownEnds, stamps, now);
         var room = rooms.Find(writes.Room);
         var id = room?.Id ?? RoomEnds.IdOf(writes.Room);
-        return !PrecedesErasure(id, writes.KnownEnds, writes.Entries.Min(static entry => (double?)entry.Stamp))
+        if (writes.KnownEnds is null)
+            return RemoveErasedEntries(writes, id);
+
+        return !PrecedesErasure(id, writes.KnownEnds, stamps.First)
             && !(writes.IsDormant && PrecedesExpiry(id, writes.KnownEnds, stamps))
             && !(room is not null && stamps.IsSupersededBy(room.State.Stamps));
     }
@@ -104,15 +107,33 @@ internal sealed class ObsoleteStates(
         if (theirEnds is not null)
             ends.Merge(theirEnds, isFresh: false, now);
 
+        if (theirs.Forgotten == 0 || archive.Describe(code, now) is not { } own || !own.Stamps.IsSupersededBy(theirs))
+            return;
+
+        // A copy of an earlier game proves nothing about this one.
+        if (!ends.AreKnownIn(theirEnds, RoomEnds.IdOf(code)))
+            return;
+
         // A copy with members gets every event, so it may only lag behind for a moment.
-        if (theirs.Forgotten > 0 && archive.Describe(code, now) is { } own && own.Stamps.IsSupersededBy(theirs)
-            && (own.IsDormant || rooms.Find(code)?.IsEmpty != false))
+        if (own.IsDormant || rooms.Find(code)?.IsEmpty != false)
             Discard(code, FileRemoval.Obsolete, now);
     }
 
     /// <summary>An earlier release knows of no ends, so only the stamps of its entries can tell.</summary>
-    private bool PrecedesErasure(ulong room, RoomEndList? known, double? firstStamp) => ends.Erasures.Find(room) is { } erasure
+    private bool PrecedesErasure(ulong room, RoomEndList? known, double firstStamp) => ends.Erasures.Find(room) is { } erasure
         && (known is null ? firstStamp <= erasure.LastStamp : known.Erasures.FirstOrDefault()?.At != erasure.At);
+
+    /// <summary>A relay of an earlier release mixes erased entries with later ones. Returns false if only erased ones have come.</summary>
+    private bool RemoveErasedEntries(RoomWrites writes, ulong room)
+    {
+        if (ends.Erasures.Find(room) is not { } erasure)
+            return true;
+
+        StateEntry[] later = [.. writes.Entries.Where(entry => entry.Stamp > erasure.LastStamp)];
+        writes.Entries.Clear();
+        writes.Entries.Add(later);
+        return later is not [];
+    }
 
     private bool PrecedesExpiry(ulong room, RoomEndList? known, StampRange stamps) =>
         ends.Expiries.Find(room) is { } expiry && stamps.EndsWithin(expiry) && known?.Expiries.FirstOrDefault()?.At != expiry.At;

@@ -63,6 +63,10 @@ internal sealed class RoomEnds(RelayProfile profile, Func<Instant, long> dateOf,
             : new RoomEndList { Expiries = { expiries }, Erasures = { erasures }, ErasureHorizon = Erasures.Horizon };
     }
 
+    /// <summary>Whether another relay's list for a room has the latest ends that this relay knows.</summary>
+    public bool AreKnownIn(RoomEndList? list, ulong room) =>
+        list?.Expiries.FirstOrDefault()?.At == Expiries.Find(room)?.At && list?.Erasures.FirstOrDefault()?.At == Erasures.Find(room)?.At;
+
     /// <summary>Records that this relay has let a state expire.</summary>
     public void AddExpiry(ulong room, StampRange stamps, Instant now)
     {

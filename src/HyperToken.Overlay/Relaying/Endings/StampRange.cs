@@ -2,15 +2,18 @@ using HyperToken.Overlay.Wire.Messages;
 
 namespace HyperToken.Overlay.Relaying;
 
-/// <summary>The stamps that a room's state has had. Each write is stamped above all that its author knows, so they work as positions.</summary>
+/// <summary>
+/// The stamps that a room's state has had. Each write is stamped above all that its author knows, so they work as positions.
+/// </summary>
 /// <param name="First">The lowest stamp, or 0 if there has been none.</param>
 /// <param name="Last">The highest stamp.</param>
 /// <param name="Forgotten">The highest stamp of a tombstone that had to make room.</param>
 internal readonly record struct StampRange(double First, double Last, double Forgotten)
 {
-    public static StampRange Of(StateStamps? stamps) => stamps is { First: > 0 } && double.IsFinite(stamps.First + stamps.Last + stamps.Forgotten)
-        ? new StampRange(stamps.First, stamps.Last, stamps.Forgotten)
-        : default;
+    public static StampRange Of(StateStamps? stamps) =>
+        stamps is { First: > 0 } && double.IsFinite(stamps.First + stamps.Last + stamps.Forgotten)
+            ? new StampRange(stamps.First, stamps.Last, stamps.Forgotten)
+            : default;
 
     public StateStamps ToMessage() => new() { First = First, Last = Last, Forgotten = Forgotten };
 

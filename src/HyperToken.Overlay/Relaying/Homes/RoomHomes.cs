@@ -46,7 +46,7 @@ internal sealed class RoomHomes
         Obsolete = new ObsoleteStates(rooms.Ends, rooms, archive, Placement, HandOver, start);
         rooms.Ends.Listener = Obsolete;
         rooms.RetentionEnded = Obsolete.OnRetentionEnded;
-        rooms.IsProvisional = Admission.IsProvisional;
+        rooms.MayHaveMissedEnd = (code, now) => Admission.IsProvisional(code) || start.MayLackRelays(now);
         snapshots.Admits = Obsolete.Admits;
         archive.JudgeFile = Obsolete.JudgeFile;
         _channel.AddProof = Obsolete.AddProof;

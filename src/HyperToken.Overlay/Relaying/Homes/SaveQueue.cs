@@ -49,6 +49,10 @@ internal sealed class SaveQueue(RoomEnds ends)
     /// <param name="states">The changed rooms that can be saved now. A null state has no file.</param>
     public FolderChanges Begin(IReadOnlyDictionary<string, RoomWrites?> states)
     {
+        // Otherwise this save would set aside the file of a room that was erased after it had become obsolete.
+        foreach (var code in _erased.Count > 0 ? _removals.Keys.Where(each => _erased.Contains(RoomEnds.IdOf(each))).ToArray() : [])
+            _removals[code] = FileRemoval.Erased;
+
         _saving = [.. states.Keys];
         Changed.ExceptWith(_saving);
         _afterThisSave = _afterNextSave.FindAll(waiter => !Changed.Contains(waiter.Code));

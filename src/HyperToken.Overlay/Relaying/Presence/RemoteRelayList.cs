@@ -71,7 +71,9 @@ internal sealed class RemoteRelayList(
         return relay;
     }
 
-    /// <summary>This relay has begun or undone a drain, or its folder has failed or recovered. That changes the homes of its rooms.</summary>
+    /// <summary>
+    /// This relay has begun or undone a drain, or its folder has failed or recovered. That changes the homes of its rooms.
+    /// </summary>
     public void OnOwnRoleChanged() => ViewVersion++;
 
     /// <summary>Records a relay's version, which each of its messages tells.</summary>

@@ -56,8 +56,7 @@ internal sealed class MemberRequests(
         room.TryExtendRetention(member.KeepMs, isOwn: true);
         (client.Permit, client.ReceivesNews) = (permit, true);
         client.ProvisionalStay = isProvisional ? new ProvisionalStay(enter, now.ToDate(module.TimeOrigin)) : null;
-        client.MissedErasure = enter.Positions is not null && rooms.Ends.Erasures.Find(room.Id) is { } erasure
-            && enter.Profile.Rank <= erasure.At ? erasure : null;
+        client.LastErasedStamp = LastErasedStampOf(enter, room);
         room.News.NoteNewcomer(client.Audience!);
         Welcome(client, room, request, hasLeft, lastPostNumber);
         if (client.Forwarding != ForwardingRole.None)
@@ -282,17 +281,23 @@ internal sealed class MemberRequests(
         rooms.AdvanceRoom(room, turn.Now);
     }
 
+    /// <summary>Only a member from before the erasure can have its future stamps. For others they would block honest writes.</summary>
+    private double? LastErasedStampOf(EnterRequest enter, Room room) =>
+        enter.Positions is null || rooms.Ends.Erasures.Find(room.Id) is not { } erasure ? null
+        : enter.Profile.Rank <= erasure.At ? erasure.LastStamp
+        : erasure.At;
+
     /// <summary>Returns the other entries.</summary>
     private static StateEntry[] RefuseErased(RelayClient client, Room room, StateEntry[] entries)
     {
-        if (client.MissedErasure is not { } erasure)
+        if (client.LastErasedStamp is not { } lastErased)
             return entries;
 
-        client.MissedErasure = null;
-        if (Array.FindAll(entries, entry => entry.Stamp <= erasure.LastStamp) is [_, ..] erased)
+        client.LastErasedStamp = null;
+        if (Array.FindAll(entries, entry => entry.Stamp <= lastErased) is [_, ..] erased)
             Refuse(client, room, erased, ObsoleteStates.ErasedNotice);
 
-        return Array.FindAll(entries, entry => entry.Stamp > erasure.LastStamp);
+        return Array.FindAll(entries, entry => entry.Stamp > lastErased);
     }
 
     private static void Refuse(RelayClient client, Room room, IReadOnlyCollection<StateEntry> refused, string reason) =>

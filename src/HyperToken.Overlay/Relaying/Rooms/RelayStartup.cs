@@ -79,6 +79,9 @@ internal sealed class RelayStartup(RelaySettings settings, RemoteRelayList relay
         return true;
     }
 
+    /// <summary>Whether other relays may run that have not found this one yet.</summary>
+    public bool MayLackRelays(Instant now) => IsJoining || now < _rediscoveryDeadline;
+
     public void NoteRoomCreated(string code, Instant now)
     {
         if (now < _rediscoveryDeadline && _createdRooms.Count < MaxCreatedRooms)

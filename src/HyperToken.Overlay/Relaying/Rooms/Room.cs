@@ -79,7 +79,7 @@ internal sealed class Room
     public Instant ExpiresAt { get; set; } = Instant.Never;
 
     /// <summary>
-    /// Whether the state comes from a folder, and nobody has entered since, except provisionally. Its retention has started over, so it may
+    /// Whether the state comes from a folder, and nobody has entered since the relays have met. Its retention has started over, so it may
     /// in fact have expired.
     /// </summary>
     public bool IsDormant { get; set; }

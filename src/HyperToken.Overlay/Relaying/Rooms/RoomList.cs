@@ -22,8 +22,8 @@ internal sealed class RoomList(RelaySettings settings, RoomEnds ends, Evictions 
     /// <summary>Reports that a kept state has expired, in memory or in the folder.</summary>
     public Action<string, StampRange, Instant>? RetentionEnded { get; set; }
 
-    /// <inheritdoc cref="OpenRoom.IsProvisional"/>
-    public Func<string, bool> IsProvisional { private get; set; } = static _ => false;
+    /// <summary>Whether this relay may have yet to hear that a room has ended. A visit then leaves the room dormant.</summary>
+    public Func<string, Instant, bool> MayHaveMissedEnd { private get; set; } = static (_, _) => false;
 
     public IReadOnlyCollection<Room> All => _rooms.Values;
 
@@ -81,7 +81,7 @@ internal sealed class RoomList(RelaySettings settings, RoomEnds ends, Evictions 
         room.News.Advance(now);
         room.News.MemberListAudience.Tree?.Advance(room.Size, now);
         room.News.MemberCountAudience.Tree?.Advance(room.Size, now);
-        room.IsDormant = room.IsDormant && (room.IsEmpty || IsProvisional(room.Code));
+        room.IsDormant = room.IsDormant && (room.IsEmpty || MayHaveMissedEnd(room.Code, now));
         if (room.IsEmpty)
             AdvanceEmpty(room, now);
         else

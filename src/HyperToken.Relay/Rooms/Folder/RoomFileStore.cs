@@ -7,7 +7,9 @@ using HyperToken.Peers;
 
 namespace HyperToken.Relay.Rooms;
 
-/// <summary>Gives a relay its folder for the room states that outlive their last members. It reads files, and schedules the saves.</summary>
+/// <summary>
+/// Gives a relay its folder for the room states that outlive their last members. It reads files, and schedules the saves.
+/// </summary>
 internal sealed class RoomFileStore : IRoomFolder
 {
     private static readonly TimeSpan HangCheckInterval = TimeSpan.FromMilliseconds(250);
@@ -25,6 +27,7 @@ internal sealed class RoomFileStore : IRoomFolder
     private Task<FailedChanges> _saving = Task.FromResult(FailedChanges.None);
     private Task<List<ListedRoom>>? _listing;
     private bool _isUnreadable;
+    private bool _hasReadEnds;
     private volatile bool _isStopped;
 
     public RoomFileStore(string path, RelayComponent relay, PeerClock clock, ILoggingAdapter log)
@@ -46,7 +49,7 @@ internal sealed class RoomFileStore : IRoomFolder
     public Task Open(Instant now)
     {
         _sharing.Check();
-        TryRead(_files.EndsPath, RoomFiles.ReadEnds, warnsOfDisk: true, out var ends);
+        _hasReadEnds = TryRead(_files.EndsPath, RoomFiles.ReadEnds, warnsOfDisk: true, out var ends);
         Archive.Use(this, ends ?? new RoomEndList(), now);
         var files = FindFiles();
         return _listing = Task.Run(() => List(files, now));
@@ -75,8 +78,14 @@ internal sealed class RoomFileStore : IRoomFolder
         if (!TryEndSave(now))
             return;
 
+        if (!_hasReadEnds)
+            ReadEndsAgain(now);
+
+        // A list of ends that could not be read must not be replaced.
         var changes = Archive.BeginSave(now);
-        _saving = Task.Run(() => _writer.Save(changes));
+        _saving = _hasReadEnds
+            ? Task.Run(() => _writer.Save(changes))
+            : Task.Run(() => _writer.Save(changes with { Ends = null }) with { HaveEndsFailed = changes.Ends is not null });
     }
 
     /// <summary>Saves the changed rooms for the last time, unless the disk hangs. The life cycle reports what is left.</summary>
@@ -88,6 +97,13 @@ internal sealed class RoomFileStore : IRoomFolder
         WaitForSave();
         TryEndSave(now);
         _sharing.Dispose();
+    }
+
+    private void ReadEndsAgain(Instant now)
+    {
+        _hasReadEnds = TryRead(_files.EndsPath, RoomFiles.ReadEnds, warnsOfDisk: false, out var ends);
+        if (ends is not null)
+            _relay.Rooms.Ends.Merge(ends, isFresh: false, now);
     }
 
     private bool TryEndSave(Instant now)
@@ -193,8 +209,10 @@ internal sealed class RoomFileStore : IRoomFolder
             }
             catch (Exception damage) when (RoomFiles.IsDamage(damage))
             {
-                var target = _files.SetAside(file);
-                _log.Warning("The state in {File} is not used: {Cause} It is set aside as {Target}", file, damage.Message, target);
+                var fate = _files.TrySetAsideDamaged(file) is { } target
+                    ? $"is set aside as {target}"
+                    : "will be set aside when the disk allows";
+                _log.Warning("The state in {File} is not used: {Cause} It {Fate}", file, damage.Message, fate);
                 return null;
             }
         }

@@ -99,7 +99,8 @@ internal sealed class RoomFileWriter(RoomFiles files, FolderSharing sharing, Dis
         if (_setAside > 0)
         {
             log.Warning(
-                "This relay had obsolete files of {Rooms}, which have expired or moved on while it was away. They are set aside in {Folder}",
+                "This relay had obsolete files of {Rooms}, which have expired or changed too much while it was away. "
+                + "They are set aside in {Folder}",
                 LifeCycleText.Count(_setAside, KeptKind.Rooms), files.SetAsideFolder);
         }
     }

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Security.Cryptography;
 using System.Text;
 using Google.Protobuf;
@@ -13,6 +14,9 @@ namespace HyperToken.Relay.Rooms;
 internal sealed class RoomFiles(string folder)
 {
     private const string Extension = ".room", EndsName = "ended-rooms.bin";
+
+    /// <summary>The damaged files that could not be set aside yet, as on a full disk.</summary>
+    private readonly ConcurrentDictionary<string, bool> _damaged = [];
 
     public string Folder => folder;
 
@@ -66,17 +70,31 @@ internal sealed class RoomFiles(string folder)
         return target;
     }
 
+    /// <summary>Returns null if the disk fails. The file is then set aside before it is replaced.</summary>
+    public string? TrySetAsideDamaged(string path)
+    {
+        try
+        {
+            return SetAside(path);
+        }
+        catch (Exception failure) when (IsFailure(failure))
+        {
+            _damaged[path] = true;
+            return null;
+        }
+    }
+
     public void DeleteSetAside(IReadOnlyCollection<ulong> rooms)
     {
         const int IdDigits = 16;
-        if (rooms.Count == 0 || !Directory.Exists(SetAsideFolder))
+        if (rooms.Count == 0)
             return;
 
         var ids = rooms.Select(room => $"{room:x16}").ToHashSet();
-        foreach (var file in new DirectoryInfo(SetAsideFolder).GetFiles())
+        foreach (var path in _damaged.Keys.Concat(Directory.Exists(SetAsideFolder) ? Directory.GetFiles(SetAsideFolder) : []))
         {
-            if (file.Name.Length > IdDigits && ids.Contains(file.Name[..IdDigits]))
-                file.Delete();
+            if (Path.GetFileName(path) is { Length: > IdDigits } name && ids.Contains(name[..IdDigits]))
+                File.Delete(path);
         }
     }
 
@@ -106,8 +124,12 @@ internal sealed class RoomFiles(string folder)
             : throw new InvalidDataException("It is damaged.");
     }
 
-    private static void Write(string path, ReadOnlySpan<byte> magic, IMessage message)
+    private void Write(string path, ReadOnlySpan<byte> magic, IMessage message)
     {
+        if (_damaged.ContainsKey(path) && File.Exists(path))
+            SetAside(path);
+
+        _damaged.TryRemove(path, out _);
         var bytes = message.ToByteArray();
         AtomicFile.WriteInBatch(path, [.. magic, .. SHA256.HashData(bytes), .. bytes], isPrivate: true, overwrite: true);
     }

@@ -35,11 +35,12 @@ public sealed class OldFileTests : OrdersTest
     }
 
     [Fact]
-    public void An_old_file_that_starts_first_should_wait_for_the_current_ones()
+    public void An_old_file_that_starts_first_should_wait_for_the_current_ones_even_if_it_restarts()
     {
         BillWithoutFirstAndForget();
         Array.ForEach(_nodes[1..], Stop);
         Bill(Start(_nodes[0]));
+        Restart(_nodes[0]);
         Run(10);
         Start(_nodes[1]);
         Run(60);
@@ -78,8 +79,9 @@ public sealed class OldFileTests : OrdersTest
     [Fact]
     public void A_cluster_that_stood_still_for_a_month_should_bill_its_whole_backlog()
     {
-        LetPass(TimeSpan.FromDays(30), _nodes);
-        Bill(_nodes);
+        Array.ForEach(_nodes, Stop);
+        Service.SkipTime(TimeSpan.FromDays(30));
+        Bill(Array.ConvertAll(_nodes, Start));
         Run(30);
 
         AssertAllBilled(Count);
@@ -92,12 +94,26 @@ public sealed class OldFileTests : OrdersTest
         var successors = Cluster(2, files: 2);
         Bill(successors);
         Order(successors[0], 1);
-        LetPass(TimeSpan.FromDays(3), successors);
-        LetPass(TimeSpan.FromDays(3), successors);
+        LetStreamsExpire();
         Start(_nodes[0]);
         Run(30);
 
         AssertAllBilled(Count + 1);
+    }
+
+    [Fact]
+    public void A_former_replica_should_not_retire_orders_that_a_new_subscription_has_parked()
+    {
+        Bill(_nodes[0]);
+        Cluster(4, files: 4);
+        Run(10);
+        Assert.Contains(_nodes[1..], node => !TopicOf(node).IsReplica);
+        var auditor = Service.Nodes[^1];
+        auditor.Subscribe(SubscriptionKind.Named, Orders, handler: ParksAll);
+        Run(10);
+        LetStreamsExpire();
+
+        Assert.Equal(Count, ReportOf(auditor).Subscriptions[0].Parked);
     }
 
     [Fact]
@@ -117,15 +133,16 @@ public sealed class OldFileTests : OrdersTest
     {
         Stop(_nodes[0]);
         Bill(_nodes[1..]);
-        LetPass(TimeSpan.FromDays(3), _nodes[1..]);
-        LetPass(TimeSpan.FromDays(3), _nodes[1..]);
+        LetStreamsExpire();
     }
 
-    private void LetPass(TimeSpan time, ServiceNode[] running)
+    /// <summary>Confirmed messages expire after the first jump, and their streams after the second.</summary>
+    private void LetStreamsExpire()
     {
-        Array.ForEach(running, Stop);
-        Service.Nodes.ForEach(node => node.ClockOffset += time);
-        Array.ForEach(running, node => node.Start());
-        Run(15);
+        for (var jumps = 0; jumps < 2; jumps++)
+        {
+            Service.SkipTime(TimeSpan.FromDays(3));
+            Run(10);
+        }
     }
 }

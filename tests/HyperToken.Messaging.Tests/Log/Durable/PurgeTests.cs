@@ -26,7 +26,8 @@ public sealed class PurgeTests : OrdersTest
         Assert.Equal(Published.LongCount(each => each.IsAccepted), Purge(nodes[asked], Orders));
         Assert.All(nodes[..4], node => Assert.Equal(0, TopicOf(node).Bytes));
 
-        AssertOnlyNextOrderIsBilled(Start(nodes[4]));
+        nodes[1].Subscribe(SubscriptionKind.Named, Orders);
+        AssertOnlyNextOrderIsBilled(nodes[0]);
     }
 
     [Fact]
