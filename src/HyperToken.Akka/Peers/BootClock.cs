@@ -11,35 +11,24 @@ internal static class BootClock
     private const int LinuxClockBootTime = 7;
     private const int MacClockMonotonicRaw = 4;
 
-    private static readonly int? Id = FindId();
+    private static readonly int Id = OperatingSystem.IsLinux() ? LinuxClockBootTime : MacClockMonotonicRaw;
 
-    /// <summary>Returns the time since the machine's start, or null if this system has no such clock.</summary>
-    public static TimeSpan? Read() => Id is { } id ? Read(id) : null;
+    // On 32 bits, the layout of a timespec differs between C libraries.
+    private static readonly GetTimeFunction? GetTime =
+        Environment.Is64BitProcess && (OperatingSystem.IsLinux() || OperatingSystem.IsMacOS())
+            ? CLibrary.Find<GetTimeFunction>("clock_gettime")
+            : null;
 
-    private static TimeSpan? Read(int id) => GetTime(id, out var time) == 0
+    [UnmanagedFunctionPointer(CallingConvention.Cdecl)]
+    private delegate int GetTimeFunction(int id, out TimeSpec time);
+
+    /// <summary>
+    /// Returns the time since the machine's start, or null if this system has no such clock. A sleep then looks like the pause of a
+    /// virtual machine, which the other peers' positions make harmless.
+    /// </summary>
+    public static TimeSpan? Read() => GetTime is not null && GetTime(Id, out var time) == 0
         ? TimeSpan.FromTicks((time.Seconds * TimeSpan.TicksPerSecond) + (time.Nanoseconds / TimeSpan.NanosecondsPerTick))
         : null;
-
-    private static int? FindId()
-    {
-        // On 32 bits, the layout of a timespec differs between C libraries.
-        if (!Environment.Is64BitProcess || !(OperatingSystem.IsLinux() || OperatingSystem.IsMacOS()))
-            return null;
-
-        var id = OperatingSystem.IsLinux() ? LinuxClockBootTime : MacClockMonotonicRaw;
-        try
-        {
-            return Read(id) is null ? null : id;
-        }
-        catch (Exception e) when (e is DllNotFoundException or EntryPointNotFoundException)
-        {
-            // A sleep then looks like the pause of a virtual machine, which the other peers' positions make harmless.
-            return null;
-        }
-    }
-
-    [DllImport("libc", EntryPoint = "clock_gettime")]
-    private static extern int GetTime(int id, out TimeSpec time);
 
     [StructLayout(LayoutKind.Sequential)]
     private readonly struct TimeSpec

@@ -1,5 +1,6 @@
 using System.Runtime.InteropServices;
 using System.Text;
+using HyperToken.Peers;
 using Microsoft.Win32.SafeHandles;
 
 namespace HyperToken.Storage;
@@ -14,15 +15,22 @@ internal static class DiskFlush
     private const int Interrupted = 4, BadDescriptor = 9, AccessDenied = 13, InvalidArgument = 22;
 
     private static readonly int NotSupported = OperatingSystem.IsLinux() ? 95 : 45;
+    private static readonly OpenFunction? Open = CLibrary.Find<OpenFunction>("open");
+    private static readonly FsyncFunction? Fsync = CLibrary.Find<FsyncFunction>("fsync");
+
+    [UnmanagedFunctionPointer(CallingConvention.Cdecl, SetLastError = true)]
+    private delegate int OpenFunction(byte[] path, int flags);
+
+    [UnmanagedFunctionPointer(CallingConvention.Cdecl, SetLastError = true)]
+    private delegate int FsyncFunction(SafeFileHandle handle);
 
     public static void FlushToDisk(this FileStream file)
     {
         file.Flush();
-        if (!OperatingSystem.IsWindows())
-            Sync(file.SafeFileHandle, file.Name);
+        Sync(file.SafeFileHandle, file.Name);
 
         // On macOS, only this call empties the cache of the drive.
-        if (!OperatingSystem.IsLinux())
+        if (Fsync is null || !OperatingSystem.IsLinux())
             file.Flush(flushToDisk: true);
     }
 
@@ -32,7 +40,7 @@ internal static class DiskFlush
     /// <remarks>Does nothing on Windows, or for a folder that may be written but not read.</remarks>
     public static void FlushFolder(string path)
     {
-        if (OperatingSystem.IsWindows())
+        if (Open is null)
             return;
 
         var descriptor = Open(Encoding.UTF8.GetBytes($"{path}\0"), ReadOnly);
@@ -49,6 +57,9 @@ internal static class DiskFlush
 
     private static void Sync(SafeFileHandle handle, string path)
     {
+        if (Fsync is null)
+            return;
+
         int error;
         do
             error = Fsync(handle) == 0 ? 0 : Marshal.GetLastPInvokeError();
@@ -61,12 +72,4 @@ internal static class DiskFlush
 
     private static IOException FailureOf(string path, int error) =>
         new($"{path} could not be flushed to its disk: {Marshal.GetPInvokeErrorMessage(error)}");
-
-    [DllImport("libc", EntryPoint = "open", SetLastError = true)]
-    [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
-    private static extern int Open(byte[] path, int flags);
-
-    [DllImport("libc", EntryPoint = "fsync", SetLastError = true)]
-    [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
-    private static extern int Fsync(SafeFileHandle handle);
 }

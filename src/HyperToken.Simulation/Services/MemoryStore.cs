@@ -50,7 +50,8 @@ internal sealed class MemoryStore : ILogStore
 
     public DurableBatch DurableContent()
     {
-        var streams = DurableTopics.ReadStreams().ToDictionary(bytes => IdOf(StoredStream.Parser.ParseFrom(bytes)), byte[]? (bytes) => bytes);
+        var streams = DurableTopics.ReadStreams()
+            .ToDictionary(bytes => IdOf(StoredStream.Parser.ParseFrom(bytes)), byte[]? (bytes) => bytes);
         return new DurableBatch([.. streams.Keys.SelectMany(id => DurableTopics.Read(id, from: 0, int.MaxValue))], Removed: [], streams);
     }
 
