@@ -3,7 +3,6 @@ extern alias specs;
 using System.Diagnostics;
 using System.Text.Json;
 using HyperToken.Overlay.Wire.Messages;
-using HyperToken.Tests.Shared;
 using Microsoft.Data.Sqlite;
 using specs::HyperToken.MultiNode.Service;
 
@@ -93,8 +92,12 @@ public sealed class LogDiskTests : IAsyncLifetime
         foreach (var node in nodes)
             await AdminMetrics.UntilDiskFailsAsync(_orders.AdminOf(node), _orders.FileOf(node), isFailing: false);
 
-        await _orders.OrderAsync(nodes, each: 1000);
-        await _orders.BillAllAsync();
+        // All 3,000 at once would be a backlog that is larger than a disk.
+        for (var round = 0; round < 20; round++)
+        {
+            await _orders.OrderAsync(nodes, each: 50);
+            await _orders.BillAllAsync();
+        }
     }
 
     [BadDiskFact]

@@ -1,5 +1,3 @@
-using HyperToken.Tests.Shared;
-
 namespace HyperToken.EndToEnd.Tests;
 
 /// <summary>Relays whose folders are old, shared, full, damaged or failing.</summary>

@@ -42,10 +42,15 @@ internal sealed class RelayDrain(
             return;
 
         presence.Profile.HasFolder = offersFolder;
+        presence.Profile.HasFailedFolder = !offersFolder;
         relays.OnOwnRoleChanged();
     }
 
     public Holding[] Measure(Instant now) => settings.HasRooms ? [MeasureRooms(), MeasureRemovedUsers(now)] : [MeasureRemovedUsers(now)];
+
+    /// <summary>A relay whose folder has failed lately saves its rooms too, but one without a folder may outrank it.</summary>
+    private static bool SaveEveryRoom(RemoteRelay[] staying) =>
+        Array.Exists(staying, relay => relay.Profile!.HasFolder) || Array.TrueForAll(staying, relay => relay.Profile!.HasFailedFolder);
 
     private Holding MeasureRooms()
     {
@@ -59,7 +64,7 @@ internal sealed class RelayDrain(
             Unsaved = _isFolderFailing ? homes.Archive.UnsavedCount : 0,
             Progress = homes.HandOver.Progress,
             Successors = staying is [] ? Successors.None
-                : Array.Exists(staying, relay => relay.Profile!.HasFolder) || !homes.Archive.Codes.Any() ? Successors.Some
+                : SaveEveryRoom(staying) || !homes.Archive.Codes.Any() ? Successors.Some
                 : Successors.InMemory,
         };
 

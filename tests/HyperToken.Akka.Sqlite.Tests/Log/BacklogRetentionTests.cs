@@ -2,7 +2,6 @@ using HyperToken.Messaging.Log;
 using HyperToken.Overlay;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Sqlite.Log;
-using HyperToken.Tests.Shared;
 
 namespace HyperToken.Sqlite.Tests;
 

@@ -5,7 +5,6 @@ using HyperToken.Overlay;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Identity;
 using HyperToken.Sqlite.Log;
-using HyperToken.Tests.Shared;
 
 namespace HyperToken.Sqlite.Tests;
 

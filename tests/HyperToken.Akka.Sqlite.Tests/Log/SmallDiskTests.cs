@@ -2,7 +2,6 @@ using HyperToken.Messaging.Log;
 using HyperToken.Overlay;
 using HyperToken.Sqlite.Log;
 using HyperToken.Storage;
-using HyperToken.Tests.Shared;
 using Microsoft.Data.Sqlite;
 
 namespace HyperToken.Sqlite.Tests;

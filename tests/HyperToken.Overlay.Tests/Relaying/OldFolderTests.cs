@@ -1,6 +1,4 @@
-using HyperToken.Overlay.LifeCycle;
 using HyperToken.Overlay.Relaying;
-using HyperToken.Overlay.Tests.Support;
 using HyperToken.Overlay.Wire.Messages;
 
 namespace HyperToken.Overlay.Tests.Relaying;

@@ -1,4 +1,3 @@
-using HyperToken.Overlay.Relaying;
 using HyperToken.Overlay.Tests.Support;
 using HyperToken.Overlay.Wire.Messages;
 

@@ -1,4 +1,3 @@
-using HyperToken.Messaging.Log;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Wire.Messages;
 using HyperToken.Simulation.Checking;
