@@ -32,7 +32,7 @@ public sealed partial class CommandsPageTests
         return string.Join('\n', output.ToString().Trim().Split('\n').Select(line => line.TrimEnd()));
     }
 
-    [GeneratedRegex(@"(?<=\n  )\w+")]
+    [GeneratedRegex(@"(?<=\n  )[\w-]+")]
     private static partial Regex Verb();
 
     /// <summary>The only part of the help that depends on the machine.</summary>
