@@ -1,6 +1,3 @@
-using HyperToken.Overlay.Tests.Support;
-using HyperToken.Overlay.Wire.Messages;
-
 namespace HyperToken.Overlay.Tests.Relaying;
 
 /// <summary>Rooms change, expire and are erased at random, while folders hang, fill up, lose flushes, and return from the past.</summary>

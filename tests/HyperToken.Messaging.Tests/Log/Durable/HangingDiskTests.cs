@@ -1,6 +1,3 @@
-using HyperToken.Overlay.Broadcast;
-using HyperToken.Overlay.Wire.Messages;
-using HyperToken.Simulation.Checking;
 using HyperToken.Simulation.Services;
 
 namespace HyperToken.Messaging.Tests.Log;

@@ -1,5 +1,4 @@
 using HyperToken.Messaging.Log;
-using HyperToken.Overlay.Wire.Messages;
 using HyperToken.Simulation.Checking;
 using HyperToken.Simulation.Services;
 
