@@ -16,6 +16,9 @@ public sealed class RoomFolderTests : IDisposable
         await oldGame.EnterAsync(staying.Clients);
         await oldGame.WriteAsync("winner");
         await WriteAsync(staying, "NOTES", "address");
+
+        // Both must have saved both rooms, so that a single file means below that the game has expired.
+        await UntilSavedAsync(staying, rooms: 2);
         await UntilSavedAsync(away, rooms: 2);
         away.Process.Dispose();
         await oldGame.LeaveAsync();
