@@ -63,7 +63,7 @@ internal sealed class LogComponent : INodeComponent
 
         var local = new LocalSubscriptions(context, catalog, Subscriptions, cursors);
         _survey = new SubscriptionSurvey(context, local, _partners, requests);
-        _steering = new SubscriptionSteering(context, _survey, local, _keepers, _partners, requests);
+        _steering = new SubscriptionSteering(context, _survey, local, _keepers, _partners, requests, _durable.Purges);
         _unattended = new UnattendedSubscriptionMonitor(context, _survey, local, _partners);
     }
 
@@ -129,13 +129,7 @@ internal sealed class LogComponent : INodeComponent
     /// <inheritdoc cref="LocalLog.PayloadOf"/>
     public ReadOnlyMemory<byte> PayloadOf(StreamId stream, ulong sequence) => _storage.Entries.PayloadOf(stream, sequence);
 
-    public void Steer(SteeringRequest request)
-    {
-        if (request is PurgeTopic purge)
-            _durable.Purges.Begin(purge);
-        else
-            _steering.Handle(request);
-    }
+    public void Steer(SteeringRequest request) => _steering.Handle(request);
 
     public void OnLinkChanged(MemberTable members, PeerId id)
     {

@@ -31,7 +31,7 @@ internal sealed class DurableStream(StreamId id, DurableTopic topic) : LogStream
     /// <summary>
     /// The time until which readers wait, because only old files have the stream. A node with a newer file may be about to start, and know
     /// that the messages are confirmed. Null until a file or an inventory has listed the stream. The wait counts from the
-    /// time at which this node knows its cluster.
+    /// time at which this node knows its cluster, and until then this is <see cref="Instant.Never"/>.
     /// </summary>
     public Instant? WithheldUntil { get; private set; }
 

@@ -11,7 +11,7 @@ namespace HyperToken.Messaging.Log;
 /// </summary>
 internal sealed class SubscriptionSteering(
     LogContext context, SubscriptionSurvey survey, LocalSubscriptions local, CursorKeepers keepers, LogPartners partners,
-        LogRequests requests)
+    LogRequests requests, DurablePurges purges)
 {
     /// <summary>
     /// How far the new cursor's version is set ahead, so that a running subscription cannot overtake it before it arrives. A group's
@@ -21,15 +21,13 @@ internal sealed class SubscriptionSteering(
 
     private const string NoAnswer = "The node that runs the subscription has not answered. List the subscriptions to check the result.";
 
-    public void Handle(SteeringRequest request) => survey.Begin(result =>
+    public void Handle(SteeringRequest request)
     {
-        if (request is not SubscriptionRequest { Name: var name } about)
-            request.Answer(result);
-        else if (result.Subscriptions.FirstOrDefault(each => each.Info.Name.Equals(name)) is { } found)
-            CarryOut(about, found);
+        if (request is PurgeTopic purge)
+            purges.Begin(purge);
         else
-            Refuse(request, $"No reachable node knows the {name.Describe()}.");
-    });
+            SurveyFor(request);
+    }
 
     /// <summary>
     /// Responds to another node's log. That node may see and change only the subscriptions whose cursors it may keep. In a cluster, only
@@ -44,6 +42,16 @@ internal sealed class SubscriptionSteering(
         else
             context.Counters.Refused++;
     }
+
+    private void SurveyFor(SteeringRequest request) => survey.Begin(result =>
+    {
+        if (request is not SubscriptionRequest { Name: var name } about)
+            request.Answer(result);
+        else if (result.Subscriptions.FirstOrDefault(each => each.Info.Name.Equals(name)) is { } found)
+            CarryOut(about, found);
+        else
+            Refuse(request, $"No reachable node knows the {name.Describe()}.");
+    });
 
     private void CarryOut(SubscriptionRequest request, SurveyedSubscription found)
     {

@@ -116,7 +116,7 @@ internal sealed class RoomFiles(string folder)
     private static ReadOnlySpan<byte> ContentOf(ReadOnlySpan<byte> bytes, ReadOnlySpan<byte> magic)
     {
         if (!bytes.StartsWith(magic))
-            throw new InvalidDataException("Its line ends were converted, or it is not a room's file, or it has a later version.");
+            throw new InvalidDataException("Its line ends were converted, or no relay has written it, or it has a later version.");
 
         var rest = bytes[magic.Length..];
         return rest.Length >= SHA256.HashSizeInBytes && rest.StartsWith(SHA256.HashData(rest[SHA256.HashSizeInBytes..]))
