@@ -38,10 +38,10 @@ internal static class MainRatios
 
         var isFine = report.Faults is [] && orders.All(each => each.Faults is []);
         Console.WriteLine("\n| figure | the other | HyperToken | ratio | worst round | in RESULTS.md | |\n|---|--:|--:|--:|--:|--:|---|");
-        foreach (var system in Table.Compared(report.Systems))
+        foreach (var pairing in Pairing.Among(report.Systems))
         {
-            var column = Table.RatioColumnOf(system);
-            foreach (var (table, ratio) in report.Tables.Where(table => table.IsMain).SelectMany(table => table.RatiosOf(system), Pair))
+            var column = pairing.Title;
+            foreach (var (table, ratio) in report.Tables.Where(table => table.IsMain).SelectMany(table => table.RatiosOf(pairing), Pair))
                 isFine &= Judge(ratio with { Name = $"{column}, {table}: {ratio.Name}" }, results.Find(table, ratio.Name, column));
         }
 
@@ -76,9 +76,10 @@ internal static class MainRatios
             yield break;
 
         var options = new OrdersOptions { Rounds = given.Rounds, WarmUp = given.WarmUp, Hocon = given.Hocon, NatsServer = server };
+        OrderSystem[] inMemory = [OrderSystem.Memory, OrderSystem.JetStream3InMemory];
         OrderSystem[] withFiles = [OrderSystem.Files, OrderSystem.JetStream3];
         yield return await OrdersRun.MeasureAsync(
-            options with { Systems = [OrderSystem.Plain, OrderSystem.JetStream1, OrderSystem.Memory, .. withFiles] });
+            options with { Systems = [OrderSystem.Plain, OrderSystem.JetStream1, .. inMemory, .. withFiles] });
         yield return await OrdersRun.MeasureAsync(options with { Systems = withFiles, Nodes = 9 });
     }
 

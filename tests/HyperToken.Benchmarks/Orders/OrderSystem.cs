@@ -14,8 +14,10 @@ internal sealed record OrderSystem(Contender Column)
     public static readonly OrderSystem Fsync = Memory with { Column = new("fsync", "files, `fsync`"), Sync = "on" };
     public static readonly OrderSystem JetStream1 = new(new Contender("jetstream1", "JetStream, 1 replica")) { Servers = 1 };
     public static readonly OrderSystem JetStream3 = new(new Contender("jetstream3", "JetStream, 3 replicas")) { Servers = 3 };
+    public static readonly OrderSystem JetStream3InMemory = JetStream3 with { Column = new("jetstream3-memory", "JetStream, 3 in memory") };
 
-    public static readonly IReadOnlyList<OrderSystem> All = [Plain, JetStream1, Memory, Files, JetStream3, Fsync, Ordered, Hyperion];
+    public static readonly IReadOnlyList<OrderSystem> All =
+        [Plain, JetStream1, Memory, JetStream3InMemory, Files, JetStream3, Fsync, Ordered, Hyperion];
 
     public bool IsDurable { get; private init; }
 
@@ -29,7 +31,7 @@ internal sealed record OrderSystem(Contender Column)
     /// <summary>The number of NATS servers, each with a replica. HyperToken has none.</summary>
     public int Servers { get; private init; }
 
-    public bool HasFiles => Sync is not null || Servers > 1;
+    public bool HasFiles => Sync is not null || this == JetStream3;
 
     public static OrderSystem? Named(string name) => All.FirstOrDefault(system => system.Column.Name == name);
 }

@@ -66,6 +66,9 @@ internal sealed class OrdersFleet : IDisposable
         await AskAllAsync<object?>("ready");
     }
 
+    public async Task<ResourceUsage> UsageAsync() =>
+        ResourceUsage.SumOf([.. await AskAllAsync<ResourceUsage>("used"), .. _servers.Select(server => new ResourceUsage(server.CpuTime))]);
+
     public Task<OrderFigures> FloodAsync(TimeSpan time) => MeasureAsync($"flood {time:c}");
 
     public Task<OrderFigures> SteadyAsync(TimeSpan time) => MeasureAsync($"steady {time:c}");

@@ -39,6 +39,8 @@ internal sealed class OrdersNode(Ledger ledger, int nodes, Func<Order, Task> pub
             case ["steady", var time]:
                 await Task.WhenAll(await Task.Factory.StartNew(() => Pace(clock, TimeOf(time)), TaskCreationOptions.LongRunning));
                 return null;
+            case ["used"]:
+                return ResourceUsage.OfThisProcess();
             case ["delays"]:
                 return ledger.TakeDelays().ToArray();
             default:

@@ -20,7 +20,7 @@ internal sealed record OrdersOptions
     /// <summary>How long each of the two loads of a round lasts.</summary>
     public TimeSpan Time { get; init; } = TimeSpan.FromSeconds(3);
 
-    /// <summary>How long the flood of the warm-up lasts, or null to go by the number of nodes. Zero skips the whole warm-up.</summary>
+    /// <summary>How long the warm-up of a system lasts, or null for until the JIT compiler is quiet.</summary>
     public TimeSpan? WarmUp { get; init; }
 
     /// <summary>Further settings of all Akka nodes.</summary>

@@ -8,18 +8,25 @@ internal sealed class OrdersReport(OrdersOptions options)
 {
     private const string Rate = "orders a second";
     private const string Delay = "median ms at 300 a second";
+    private const string Tail = "p99 ms at that rate";
     private const string Peak = "most MiB of a node";
 
     private static readonly (string Row, OrderSystem Ours, OrderSystem Theirs)[] Compared =
     [
         (Rate, Memory, JetStream3),
+        (Rate, Memory, JetStream3InMemory),
         (Rate, Files, JetStream3),
         (Rate, Plain, JetStream1),
         (Delay, Memory, JetStream3),
+        (Delay, Files, JetStream3),
+        (Tail, Files, JetStream3),
         (Peak, Memory, JetStream3),
     ];
 
     private readonly Table _table = new($"{options.Nodes} nodes");
+
+    /// <summary>Notes that are printed above the tables.</summary>
+    public List<string> Notes { get; } = [];
 
     /// <summary>Why systems could not be measured, or which have not billed what they accepted.</summary>
     public List<string> Faults { get; } = [];
@@ -42,18 +49,20 @@ internal sealed class OrdersReport(OrdersOptions options)
         _table.Add("of those, in the busiest process", system, flood.CpuMicros.Max());
         _table.Add("bytes on the wire an order", system, flood.WireBytes);
         _table.Add(Delay, system, steady.Delays[steady.Delays.Length / 2]);
-        _table.Add("p99 ms at that rate", system, steady.Delays[steady.Delays.Length * 99 / 100]);
+        _table.Add(Tail, system, steady.Delays[steady.Delays.Length * 99 / 100]);
         _table.Add("µs of CPU time at that rate", system, steady.CpuMicros.Sum());
     }
 
-    public void AddTotals(Contender system, double peakMiB, double? diskBytes)
+    public void AddTotals(Contender system, double peakMiB, double? diskBytes, TimeSpan warmUp)
     {
         _table.Add(Peak, system, peakMiB);
         _table.Add("bytes on disks an order", system, diskBytes);
+        _table.Add("s of CPU time until the JIT is quiet", system, warmUp.TotalSeconds);
     }
 
     public void Print()
     {
+        Notes.ForEach(Console.WriteLine);
         Console.WriteLine($"\n{string.Join('\n', _table.Markdown([.. options.Systems.Select(system => system.Column)]))}");
         if (Ratios.Any())
             Console.WriteLine("\n| figure | ratio | worst round |\n|---|--:|--:|");

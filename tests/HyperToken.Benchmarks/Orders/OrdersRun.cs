@@ -50,16 +50,15 @@ internal static class OrdersRun
         await fleet.StartAsync(system, natsServer, options.Hocon);
         await Console.Error.WriteLineAsync($"{system.Column.Name}: processes {fleet.ProcessIds}");
 
-        // Subscriptions need a moment to be known everywhere, and the nodes share the cores while the runtime optimizes their code.
+        // Subscriptions need a moment to be known everywhere.
         await Task.Delay(TimeSpan.FromSeconds(4));
-        if (options.WarmUp != TimeSpan.Zero)
+        var warmUp = await WarmUp.RunAsync(options.WarmUp, fleet.UsageAsync, async time =>
         {
-            await fleet.SteadyAsync(TimeSpan.FromSeconds(3));
-            // The processes share the cores while they compile. After 40 s, nine Akka nodes on two cores still spent half their time so.
-            var seconds = ((system.Servers > 0 ? 2 : 10) * options.Nodes) + 4;
-            await fleet.FloodAsync(options.WarmUp ?? TimeSpan.FromSeconds(seconds));
-            await fleet.SteadyAsync(TimeSpan.FromSeconds(4));
-        }
+            await fleet.SteadyAsync(time * 0.75);
+            await fleet.FloodAsync(time * 0.25);
+        });
+        if (!warmUp.IsComplete)
+            report.Notes.Add($"{system.Column.Title}: {WarmUp.IncompleteNotice}");
 
         for (var round = 1; round <= options.Rounds; round++)
         {
@@ -67,6 +66,6 @@ internal static class OrdersRun
             report.AddRound(system.Column, await fleet.SteadyAsync(options.Time), await fleet.FloodAsync(options.Time));
         }
 
-        report.AddTotals(system.Column, fleet.PeakMiB, system.HasFiles ? fleet.DiskBytesOfOrder : null);
+        report.AddTotals(system.Column, fleet.PeakMiB, system.HasFiles ? fleet.DiskBytesOfOrder : null, warmUp.CpuTime);
     }
 }

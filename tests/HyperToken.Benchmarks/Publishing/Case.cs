@@ -14,6 +14,7 @@ internal sealed record Case(string Name, string Title)
         new("callers", "256 bytes, four callers") { Callers = 4 },
         Batches,
         new("all", "256 bytes, all nodes publish") { AllPublish = true },
+        new("400b", "400 bytes, awaited") { Bytes = 400 },
         new("record", "a record, awaited") { IsRecord = true },
         new("16kb", "16 KB, awaited") { Bytes = 16_384 },
         new("delay", "256 bytes, 1,000 a second") { PerSecond = 1_000 },

@@ -14,6 +14,7 @@ internal sealed class Fleet(Contender contender, PublishOptions options) : IDisp
     private readonly string _countersFile = SharedCounters.CreateFile(options.Nodes);
     private readonly List<ChildProcess> _nodes = [];
     private readonly List<string> _faults = [];
+    private readonly ServerCertificate? _certificate = contender == Contender.NatsTls ? new ServerCertificate() : null;
     private NatsServer? _server;
     private long _quietSince;
 
@@ -28,7 +29,7 @@ internal sealed class Fleet(Contender contender, PublishOptions options) : IDisp
 
     public async Task StartAsync(string? natsServer)
     {
-        _server = contender == Contender.Nats ? new NatsServer(natsServer!) : null;
+        _server = contender.IsNats ? new NatsServer(natsServer!, _certificate?.ServerArguments ?? []) : null;
         for (var node = 0; node < options.Nodes; node++)
         {
             string[] args = [PublishNode.Verb, contender.Name, $"{node}", $"{options.Nodes}", _countersFile, options.Hocon];
@@ -36,11 +37,13 @@ internal sealed class Fleet(Contender contender, PublishOptions options) : IDisp
         }
 
         var addresses = await AskAllAsync<string?>("address");
-        await AskAllAsync<object?>($"join {(_server is null ? addresses[0] : await _server.UrlAsync())}");
+        await AskAllAsync<object?>($"join {(_server is null ? addresses[0] : await _server.UrlAsync())} {_certificate?.CertificatePath}");
         await AskAllAsync<object?>("greet");
     }
 
     public Task<string> CollectorAsync() => _nodes[0].AskAsync<string>("collector");
+
+    public async Task<ResourceUsage> UsageAsync() => SumWithServer(await AskAllAsync<ResourceUsage>("used"));
 
     public double PeakMiB() => _nodes.Max(node => node.PeakBytes) / 1048576.0;
 
@@ -59,10 +62,10 @@ internal sealed class Fleet(Contender contender, PublishOptions options) : IDisp
     public async Task<Figures> RunAsync(Case load, TimeSpan time)
     {
         var before = await AskAllAsync<ResourceUsage>("used");
-        var cpuBefore = CpuTimeOf(before);
+        var cpuBefore = SumWithServer(before).CpuTime;
         var published = await PublishAsync(load, time);
         var after = await AskAllAsync<ResourceUsage>("used");
-        var cpuTime = CpuTimeOf(after) - cpuBefore;
+        var cpuTime = SumWithServer(after).CpuTime - cpuBefore;
 
         double deliveries = published.Sum(each => each.Received.Sum());
         var took = Stopwatch.GetElapsedTime(published.Min(each => each.Began), published.Max(each => each.Ended));
@@ -83,6 +86,7 @@ internal sealed class Fleet(Contender contender, PublishOptions options) : IDisp
         _nodes.ForEach(node => node.Kill());
         _nodes.ForEach(node => node.Dispose());
         _server?.Dispose();
+        _certificate?.Dispose();
         File.Delete(_countersFile);
     }
 
@@ -100,8 +104,7 @@ internal sealed class Fleet(Contender contender, PublishOptions options) : IDisp
         return published;
     }
 
-    private TimeSpan CpuTimeOf(ResourceUsage[] nodes) =>
-        nodes.Aggregate(_server?.CpuTime ?? TimeSpan.Zero, (sum, node) => sum + node.CpuTime);
+    private ResourceUsage SumWithServer(ResourceUsage[] nodes) => ResourceUsage.SumOf([.. nodes, new(_server?.CpuTime ?? TimeSpan.Zero)]);
 
     private Task<T[]> AskAllAsync<T>(string command) => Task.WhenAll(_nodes.Select(node => node.AskAsync<T>(command)));
 }

@@ -3,9 +3,6 @@ using System.Runtime;
 
 namespace HyperToken.Benchmarks.Publishing;
 
-/// <summary>The resources that a process has used since its start.</summary>
-internal sealed record ResourceUsage(TimeSpan CpuTime, long Allocated);
-
 /// <summary>One process of a <see cref="Fleet"/>.</summary>
 internal static class PublishNode
 {
@@ -22,7 +19,7 @@ internal static class PublishNode
     private static Func<string[], Task<object?>> Start(Contender contender, int node, SharedCounters counters, string hocon)
     {
         Inbox[] inboxes = [.. counters.OthersThan(node).Select(other => new Inbox(counters, other, node))];
-        var akka = contender == Contender.Nats ? null : new AkkaNode(contender, hocon);
+        var akka = contender.IsNats ? null : new AkkaNode(contender, hocon);
         Publisher? publisher = null;
         return async command =>
         {
@@ -30,9 +27,10 @@ internal static class PublishNode
             {
                 case ["address"]:
                     return akka?.Address;
-                case ["join", var address]:
+                case ["join", var address, .. var certificatePath]:
                     var topic = Inbox.TopicOf(node);
-                    var send = await (akka?.JoinAsync(address, topic, inboxes) ?? NatsNode.ConnectAsync(address, topic, inboxes));
+                    var send = await (akka?.JoinAsync(address, topic, inboxes)
+                        ?? NatsNode.ConnectAsync(address, string.Join(' ', certificatePath), topic, inboxes));
                     publisher = new Publisher(counters, node, send);
                     return null;
                 case ["greet"]:
@@ -41,7 +39,7 @@ internal static class PublishNode
                 case ["publish", var name, var time]:
                     return await publisher!.RunAsync(Case.Named(name)!, TimeSpan.Parse(time, CultureInfo.InvariantCulture));
                 case ["used"]:
-                    return new ResourceUsage(Environment.CpuUsage.TotalTime, GC.GetTotalAllocatedBytes(precise: true));
+                    return ResourceUsage.OfThisProcess();
                 case ["delays"]:
                     return inboxes.SelectMany(inbox => inbox.TakeDelays()).ToArray();
                 case ["collector"]:

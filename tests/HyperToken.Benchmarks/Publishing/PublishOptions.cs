@@ -31,10 +31,8 @@ internal sealed record PublishOptions
     /// <summary>Whether process ids and single measurements go to the error output.</summary>
     public bool IsVerbose { get; private init; }
 
+    /// <summary>How long the warm-up of a system lasts, or null for until the JIT compiler is quiet.</summary>
     public TimeSpan? WarmUp { get; private init; }
-
-    /// <summary>The cases share the warm-up of a system. On two busy cores, the runtime needs about 25 s to optimize all code.</summary>
-    public TimeSpan WarmUpOfCase => (WarmUp ?? TimeSpan.FromSeconds(36)) / Cases.Count;
 
     private static string CaseNames => string.Join(',', Case.All.Select(load => load.Name));
 

@@ -25,7 +25,7 @@ internal sealed class PublishRun(PublishOptions options, IReadOnlyList<Fleet> fl
     public static async Task<Report> MeasureAsync(PublishOptions options)
     {
         var natsServer = NatsServer.Find(options.NatsServer);
-        var report = new Report([.. options.Systems.Where(system => system != Contender.Nats || natsServer is not null)]);
+        var report = new Report([.. options.Systems.Where(system => !system.IsNats || natsServer is not null)]);
         if (report.Systems.Count < options.Systems.Count)
             report.Notes.Add($"NATS is left out, because '{options.NatsServer}' was not found. Install it, or name it with --nats-server.");
 
@@ -55,13 +55,13 @@ internal sealed class PublishRun(PublishOptions options, IReadOnlyList<Fleet> fl
     }
 
     /// <summary>
-    /// Groups the systems that run at the same time. An idle Akka node takes about 4 % of a core, so a group holds only a baseline and the
-    /// systems compared with it. The remaining systems form a group of their own.
+    /// Groups the systems that run at the same time. An idle Akka node takes about 4 % of a core, so a group holds only systems that are
+    /// compared with each other. The remaining systems form a group of their own.
     /// </summary>
     private static IEnumerable<IEnumerable<Contender>> ComparisonGroupsOf(IReadOnlyList<Contender> systems)
     {
-        var baselines = Table.Compared(systems).Select(system => system.Baseline).ToList();
-        return systems.GroupBy(system => baselines.Find(baseline => baseline == (system.Baseline ?? system)));
+        var pairings = Pairing.Among(systems).ToList();
+        return systems.GroupBy(system => pairings.Find(each => each.System == system || each.Baseline == system)?.System.Baselines[0]);
     }
 
     private async Task MeasureAllAsync(string? natsServer)
@@ -84,8 +84,8 @@ internal sealed class PublishRun(PublishOptions options, IReadOnlyList<Fleet> fl
         if (turns is [])
             return;
 
-        foreach (var (load, fleet) in options.WarmUpOfCase > TimeSpan.Zero ? turns : [])
-            Trace("warm-up", load, fleet, await fleet.RunAsync(load, options.WarmUpOfCase));
+        foreach (var loads in turns.GroupBy(turn => turn.fleet, turn => turn.load))
+            await WarmUpAsync(loads.Key, [.. loads]);
 
         var names = string.Join(", ", fleets.Select(fleet => fleet.Contender.Name).Concat(cases.Select(load => load.Name)));
         for (var round = 1; round <= options.Rounds; round++)
@@ -101,6 +101,19 @@ internal sealed class PublishRun(PublishOptions options, IReadOnlyList<Fleet> fl
             foreach (var fleet in readsPeaks ? fleets : [])
                 report.AddPeak(fleet.Contender, fleet.PeakMiB());
         }
+    }
+
+    private async Task WarmUpAsync(Fleet fleet, Case[] cases)
+    {
+        var warmUp = await WarmUp.RunAsync(options.WarmUp, fleet.UsageAsync, async time =>
+        {
+            foreach (var load in cases)
+                Trace("warm-up", load, fleet, await fleet.RunAsync(load, time / cases.Length));
+        });
+        if (!warmUp.IsComplete)
+            report.Notes.Add($"{fleet.Contender.Title}: {WarmUp.IncompleteNotice}");
+        if (!cases[0].ComesLast)
+            report.AddWarmUp(fleet.Contender, warmUp.CpuTime);
     }
 
     private void Trace(string phase, Case load, Fleet fleet, Figures figures) =>

@@ -10,6 +10,7 @@ internal sealed class Report(IReadOnlyList<Contender> systems)
     private readonly Table _publishers = new("bytes a delivery that publishers allocate", isMain: false);
     private readonly Table _subscribers = new("bytes a delivery that subscribers allocate", isMain: false);
     private readonly Table _memory = new("MiB of memory");
+    private readonly Table _warmUp = new("s of CPU time until the JIT is quiet", isMain: false);
 
     public IReadOnlyList<Contender> Systems => systems;
 
@@ -20,7 +21,7 @@ internal sealed class Report(IReadOnlyList<Contender> systems)
     public List<string> Faults { get; } = [];
 
     public IEnumerable<Table> Tables =>
-        new[] { _rate, _delay, _tail, _cpu, _publishers, _subscribers, _memory }.Where(table => !table.IsEmpty);
+        new[] { _rate, _delay, _tail, _cpu, _publishers, _subscribers, _memory, _warmUp }.Where(table => !table.IsEmpty);
 
     public void Add(Case load, Contender system, Figures figures)
     {
@@ -33,6 +34,8 @@ internal sealed class Report(IReadOnlyList<Contender> systems)
     }
 
     public void AddPeak(Contender system, double mebibytes) => _memory.Add("most of a node, without 1 MB", system, mebibytes);
+
+    public void AddWarmUp(Contender system, TimeSpan cpuTime) => _warmUp.Add("all processes, under load", system, cpuTime.TotalSeconds);
 
     public void Print()
     {

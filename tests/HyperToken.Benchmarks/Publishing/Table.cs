@@ -18,12 +18,6 @@ internal sealed class Table(string title, bool moreIsBetter = false, bool isMain
 
     public bool IsEmpty => _rows.Count == 0;
 
-    /// <summary>Returns the systems whose baseline is measured too.</summary>
-    public static IEnumerable<Contender> Compared(IReadOnlyList<Contender> systems) =>
-        systems.Where(system => system.Baseline is { } baseline && systems.Contains(baseline));
-
-    public static string RatioColumnOf(Contender system) => $"{system.Title} ÷ {system.Baseline!.Title}";
-
     public static string Line(string[] cells) => $"| {string.Join(" | ", cells)} |";
 
     /// <summary>
@@ -44,22 +38,22 @@ internal sealed class Table(string title, bool moreIsBetter = false, bool isMain
         _rows[row][system].Add(value);
     }
 
-    public IEnumerable<Ratio> RatiosOf(Contender system) => _rows.Keys.Select(row => RatioOf(row, system)).OfType<Ratio>();
+    public IEnumerable<Ratio> RatiosOf(Pairing pairing) => _rows.Keys.Select(row => RatioOf(row, pairing)).OfType<Ratio>();
 
     public IEnumerable<string> Markdown(IReadOnlyList<Contender> systems)
     {
-        var compared = Compared(systems).ToList();
+        var compared = Pairing.Among(systems).ToList();
         string[] columns =
         [
             .. systems.Select(system => system.Title),
-            .. compared.SelectMany(system => (string[])[RatioColumnOf(system), "worst round"]),
+            .. compared.SelectMany(pairing => (string[])[pairing.Title, "worst round"]),
         ];
         yield return Line([title, .. columns]);
         yield return $"|---|{string.Concat(columns.Select(_ => "--:|"))}";
         foreach (var (row, rounds) in _rows)
         {
             var medians = systems.Select(system => rounds.TryGetValue(system, out var figures) ? Ratio.MedianOf(figures) : (double?)null);
-            var ratios = compared.Select(system => RatioOf(row, system)).SelectMany(ratio => (double?[])[ratio?.Median, ratio?.Worst]);
+            var ratios = compared.Select(pairing => RatioOf(row, pairing)).SelectMany(ratio => (double?[])[ratio?.Median, ratio?.Worst]);
             yield return Line([row, .. medians.Concat(ratios).Select(Cell)]);
         }
     }
@@ -69,5 +63,5 @@ internal sealed class Table(string title, bool moreIsBetter = false, bool isMain
             ? new Ratio(row, moreIsBetter, [.. theirs.Zip(ours)])
             : null;
 
-    private Ratio? RatioOf(string row, Contender system) => RatioOf(row, system, system.Baseline!);
+    private Ratio? RatioOf(string row, Pairing pairing) => RatioOf(row, pairing.System, pairing.Baseline);
 }
