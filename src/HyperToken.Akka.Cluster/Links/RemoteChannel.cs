@@ -209,7 +209,10 @@ internal sealed class RemoteChannel : IByteChannel
         var pendingAck = new SegmentAck(0, 0);
         await foreach (var bytes in _arrived.Reader.ReadAllAsync().ConfigureAwait(false))
         {
-            var written = await _in.Writer.WriteAsync(bytes).ConfigureAwait(false);
+            // WriteAsync would spread the segment over twenty small buffers.
+            bytes.CopyTo(_in.Writer.GetMemory(bytes.Length));
+            _in.Writer.Advance(bytes.Length);
+            var written = await _in.Writer.FlushAsync().ConfigureAwait(false);
             if (written.IsCompleted)
                 break;
 

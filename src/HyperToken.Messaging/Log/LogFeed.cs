@@ -70,7 +70,7 @@ internal sealed class LogFeed
     {
         var firstKept = _fresh.GroupBy(held => held.Stream)
             .ToDictionary(stream => stream.Key, stream => stream.Min(held => held.Sequence));
-        var keptAsChunks = _fresh.Where(held => held.IsChunk).Select(held => Envelope.FromWire(held.Envelope.Bytes).OpenAll()[0])
+        var keptAsChunks = _fresh.Where(held => held.IsChunk).Select(held => Envelope.FromChecked(held.Envelope.Bytes).OpenAll()[0])
             .Select(chunk => (StreamId.Of(chunk.Origin, Chunk.PairedIncarnation(chunk.Incarnation)), chunk.Chunk!.MessageSequence))
             .ToHashSet();
         var evictedBefore = Instant.Max(_memory.CompleteSince, now + -_memory.Keeps) + _clockOffset;

@@ -135,7 +135,7 @@ internal sealed class BroadcastPublisher(
             // This peer spreads the last chunk itself if the application wants to know how many peers it reaches.
             var isLastChunk = message.IsSent;
             var reachLimit = isLastChunk ? message.ReachLimit : null;
-            var firstHop = reachLimit is null && Forwarder.UsesTree(message.Plan)
+            var firstHop = reachLimit is null && message.Layout.UsesFirstHops && Forwarder.UsesTree(message.Plan)
                 ? (message.FirstHops ??= new FirstHopSelector(
                     turn.Neighbours, tree.Timeouts, held.RequiredPlans, message.ChunkCount, random)).Next()
                 : null;
@@ -210,7 +210,7 @@ internal sealed class BroadcastPublisher(
     /// </summary>
     private HeldMessage Seal(EnvelopeBody[] messages, Turn turn)
     {
-        var staysUnsigned = messages[0].Chunk is null && memory.Cluster?.AreAllPeersMembers(turn.Neighbours) == true;
+        var staysUnsigned = messages[0].Chunk is null && memory.Cluster?.MaySkipSignature(turn.Neighbours) == true;
         var held = memory.HoldOwn(Envelope.Seal(messages, staysUnsigned ? null : Signer?.SignNow(messages)), messages, turn.Now);
         if (staysUnsigned)
             held.PostponeSignature();

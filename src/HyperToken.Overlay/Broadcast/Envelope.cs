@@ -19,12 +19,16 @@ public sealed class Envelope
     private EnvelopeBody? _body;
     private EnvelopeIds? _ids;
 
+    /// <summary>Whether a chunk is known to match its hashes. Checking them costs more than all else that a peer does with it.</summary>
+    private bool _isIntact;
+
     private Envelope(ReadOnlyMemory<byte> bytes, EnvelopeBody? body)
     {
         Bytes = bytes;
         Length = bytes.Length;
         _body = body;
         _isSealedHere = body is not null;
+        _isIntact = _isSealedHere;
     }
 
     /// <summary>The encoded bytes.</summary>
@@ -93,9 +97,17 @@ public sealed class Envelope
         if (!EnvelopeCodec.TryDecode(Bytes, out body))
             return false;
 
+        // A corrupt chunk counts as malformed, so no peer forwards it.
+        if (!_isIntact && body.Chunk?.Matches(body.Payload.Span) == false)
+            return false;
+
+        _isIntact = true;
         _body = body;
         return true;
     }
+
+    /// <summary>Wraps bytes that this peer or another member of its closed cluster has checked, so that they are not hashed again.</summary>
+    internal static Envelope FromChecked(ReadOnlyMemory<byte> bytes) => new(bytes, null) { _isIntact = true };
 
     /// <summary>Encodes one message or a pack at its origin.</summary>
     internal static Envelope Seal(EnvelopeBody[] messages, MessageProof? proof) => messages is [var single]
@@ -133,7 +145,7 @@ public sealed class Envelope
 
     /// <summary>Returns the same envelope backed by another buffer.</summary>
     internal Envelope WithBuffer(ReadOnlyMemory<byte> buffer, bool isArchived) =>
-        new(buffer, body: null) { _ids = Ids, Length = Length, IsArchived = isArchived };
+        new(buffer, body: null) { _ids = Ids, _isIntact = _isIntact, Length = Length, IsArchived = isArchived };
 
     /// <summary>Returns the envelope without its decoded content, which at the origin holds a second copy of the payload.</summary>
     internal Envelope WithoutDecodedContent() => _body is null || AwaitsSignature ? this : WithBuffer(Bytes, IsArchived);

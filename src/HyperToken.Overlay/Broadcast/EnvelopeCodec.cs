@@ -108,6 +108,7 @@ internal static class EnvelopeCodec
         writer.WriteField(Messages.Envelope.PathFieldNumber, proof.Path.Span);
     }
 
+    /// <summary>Decodes a message. It checks neither the signature nor the hashes of a chunk.</summary>
     public static bool TryDecode(ReadOnlyMemory<byte> bytes, [NotNullWhen(true)] out EnvelopeBody? body)
     {
         body = null;
@@ -134,8 +135,7 @@ internal static class EnvelopeCodec
             message.ClientId.Length == 0 ? null : message.ClientId)
         { Chunk = message.Chunk is { } chunk ? FromMessage(chunk) : null, Proof = proof };
 
-        // A corrupt chunk counts as malformed, so no peer forwards it.
-        return body.Chunk?.Matches(body.Payload.Span) != false;
+        return body.Chunk?.Fits(body.Payload.Length) != false;
     }
 
     private static Messages.Chunk ToMessage(Chunk chunk) => new()

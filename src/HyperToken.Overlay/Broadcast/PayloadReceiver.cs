@@ -46,6 +46,9 @@ internal sealed class PayloadReceiver(
     /// <summary>Processes a broadcast frame.</summary>
     public ReceiveOutcome OnPayload(Contact from, BroadcastFrame frame, LinkTrust trust, Turn turn)
     {
+        if (IsMember(from, trust))
+            frame = frame with { Envelope = Envelope.FromChecked(frame.Envelope.Bytes) };
+
         var (header, envelope) = frame;
 
         // A pack has the id of its last message, which may have arrived separately before.
@@ -81,18 +84,22 @@ internal sealed class PayloadReceiver(
     /// </summary>
     private MessageForm? FormWithoutCheck(Contact from, EnvelopeBody message, LinkTrust trust)
     {
-        if (memory.Signatures is not { } signatures || message.Chunk is not null)
+        if (memory.Signatures is not { } signatures)
             return null;
+        if (message.Chunk is not null)
+            return IsMember(from, trust) && message.Proof is not null ? MessageMemory.FormOf(message) : null;
 
         // Cluster members need no check. But peers outside the cluster may reject a message that lacks an expected signature, so it is
         // stored as Unsigned, which is forwarded only to members.
-        if (trust == LinkTrust.Cluster && memory.Cluster?.Includes(from.Id) == true)
+        if (IsMember(from, trust))
             return message.Proof is null && (message.Origin == from.Id || signatures.IsOriginKnownToSign(message))
                 ? MessageForm.Unsigned
                 : MessageForm.Whole;
 
         return signatures.MayPostpone(from, message, trust, random) ? MessageForm.Unchecked : null;
     }
+
+    private bool IsMember(Contact from, LinkTrust trust) => trust == LinkTrust.Cluster && memory.Cluster?.Includes(from.Id) == true;
 
     /// <summary>Keeps, delivers and forwards the messages of a valid envelope, if they are new.</summary>
     private ReceiveOutcome Accept(Contact from, BroadcastFrame frame, EnvelopeBody[] messages, MessageForm? form, Turn turn)

@@ -72,7 +72,10 @@ internal enum LinkAbilities : ulong
     /// </summary>
     RollCall = 1024,
 
-    All = Packs | Log | Sessions | HandOver | Steering | LateAcks | Summaries | DurableTopics | DialBack | RollCall,
+    /// <summary>Chunks in the <see cref="Broadcast.Chunks.ChunkLayout"/> of a cluster. It is used only if all members have this flag.</summary>
+    WideChunks = 2048,
+
+    All = Packs | Log | Sessions | HandOver | Steering | LateAcks | Summaries | DurableTopics | DialBack | RollCall | WideChunks,
 
     /// <summary>
     /// Broadcasts without a signature, from other members of a <see cref="Broadcast.Signatures.ClosedCluster"/>. It depends on settings, so

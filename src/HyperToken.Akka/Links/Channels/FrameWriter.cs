@@ -86,6 +86,7 @@ internal sealed class FrameWriter
 
     private async ValueTask<bool> TryWriteAllAsync(IReadOnlyList<EncodedFrame> frames, LinkCloseReason? closeReason)
     {
+        ReserveOneBuffer(frames);
         for (var i = 0; i < frames.Count; i++)
         {
             var frame = frames[i];
@@ -114,6 +115,17 @@ internal sealed class FrameWriter
         }
 
         return await TryFlushAsync().ConfigureAwait(false);
+    }
+
+    /// <summary>The connection sends each buffer of its pipe separately, which ends a TLS record or a WebSocket message.</summary>
+    private void ReserveOneBuffer(IReadOnlyList<EncodedFrame> frames)
+    {
+        var bytes = 0;
+        for (var i = 0; i < frames.Count && frames[i].Length <= _flushBytes; i++)
+            bytes += LengthBytes + frames[i].Length;
+
+        if (bytes > 0)
+            _output.GetSpan(bytes);
     }
 
     private void WriteWhole(in EncodedFrame frame)

@@ -145,6 +145,9 @@ internal sealed class PageFetcher(
 
         entry.IsVouchedFor = context.PeerSettings.IsInClosedCluster && stream.NeedsSignatures
             && from.ClusterAddress is not null && from.Abilities.HasFlag(LinkAbilities.ClosedCluster);
+        if (!entry.IsVouchedFor && !entry.AreChunksIntact())
+            return null;
+
         var isGenuine = signatures is null || entry.IsVouchedFor || stream is DurableStream
             || entry.Envelopes().All(envelope => IsGenuine(envelope, entry.IsChunked ? envelope.OpenAll() : messages));
         return isGenuine ? entry with { First = messages[0].Sequence, Last = messages[^1].Sequence } : null;

@@ -18,7 +18,7 @@ internal sealed class ChunkCollector(LogContext context)
     /// <summary>Adds a chunk. Returns the entry of its message if the message is complete now.</summary>
     public LogEntry? Add(LogEntry part)
     {
-        var body = Envelope.FromWire(part.Bytes).OpenAll()[0];
+        var body = Envelope.FromChecked(part.Bytes).OpenAll()[0];
 
         // Chunks travel in a stream of their own. The entry belongs to the paired stream, which numbers the whole messages.
         var (header, stream) = (body.Chunk!, StreamId.Of(body.Origin, Chunk.PairedIncarnation(body.Incarnation)));

@@ -50,16 +50,19 @@ internal sealed record LogEntry(StreamId Stream, ulong First, ulong Last, Instan
     public IEnumerable<Envelope> Envelopes()
     {
         if (!IsChunked)
-            yield return Envelope.FromWire(Bytes);
+            yield return Envelope.FromChecked(Bytes);
 
         for (var rest = Bytes; IsChunked && ProtobufReader.TryReadField(ref rest, out _, out _, out var envelope);)
-            yield return Envelope.FromWire(envelope);
+            yield return Envelope.FromChecked(envelope);
     }
 
-    /// <summary>Decodes the messages. Returns null if the bytes are damaged.</summary>
+    /// <summary>Checks the hashes of an entry from another peer. All other methods rely on them.</summary>
+    public bool AreChunksIntact() => !IsChunked || Envelopes().All(chunk => Envelope.FromWire(chunk.Bytes).TryOpen(out _));
+
+    /// <summary>Decodes the messages. Returns null if the bytes are malformed.</summary>
     public EnvelopeBody[]? DecodeMessages()
     {
-        var messages = IsChunked ? JoinChunks() : Envelope.FromWire(Bytes).TryOpenAll(out var all) ? all : null;
+        var messages = IsChunked ? JoinChunks() : Envelope.FromChecked(Bytes).TryOpenAll(out var all) ? all : null;
         return messages is [{ Target: null, Chunk: null, Sequence: > 0 and < EnvelopeBody.FirstDirectSequence } first, ..]
             && StreamId.Of(first.Origin, first.Incarnation) == Stream ? messages : null;
     }

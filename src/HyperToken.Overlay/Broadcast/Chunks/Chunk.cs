@@ -17,10 +17,16 @@ internal sealed record Chunk(
     ulong MessageSequence, int Index, int Count, int MessageLength, ReadOnlyMemory<byte> MerkleRoot, ReadOnlyMemory<byte> MerklePath)
 {
     /// <summary>
-    /// The maximum length of a chunk in bytes. Longer chunks spend more time at every hop, and the headers of shorter ones take
+    /// The maximum length of an ordinary chunk in bytes. Longer chunks spend more time at every hop, and the headers of shorter ones take
     /// more of the bandwidth.
     /// </summary>
     public const int MaxBytes = 16 << 10;
+
+    /// <summary>
+    /// The maximum length on the fast lines of a cluster; see <see cref="ChunkLayout"/>. With its headers, such a chunk fits into the
+    /// smallest frame that a peer can be set to, and stays off the large object heap.
+    /// </summary>
+    public const int MaxWideBytes = 60 << 10;
 
     /// <summary>
     /// The minimum length of all chunks but the last. A receiver allocates a slot for each chunk, so many tiny chunks would cost the
@@ -40,11 +46,17 @@ internal sealed record Chunk(
     /// <summary>Splits a large message into chunks.</summary>
     /// <param name="whole">The message.</param>
     /// <param name="firstSequence">The number of the first chunk in the origin's stream of chunks.</param>
-    public static EnvelopeBody[] Split(EnvelopeBody whole, ulong firstSequence)
+    /// <param name="maxBytes">The maximum length of a chunk.</param>
+    public static EnvelopeBody[] Split(EnvelopeBody whole, ulong firstSequence, int maxBytes = MaxBytes)
+    {
+        var chunkSize = DivideUp(whole.Payload.Length, DivideUp(whole.Payload.Length, maxBytes));
+        return Split(whole, firstSequence, chunkSize, new HashTree(whole.Payload.Span, chunkSize));
+    }
+
+    /// <summary>Splits a message whose tree is known.</summary>
+    public static EnvelopeBody[] Split(EnvelopeBody whole, ulong firstSequence, int chunkSize, HashTree tree)
     {
         var length = whole.Payload.Length;
-        var chunkSize = DivideUp(length, DivideUp(length, MaxBytes));
-        var tree = new HashTree(whole.Payload.Span, chunkSize);
         var chunks = new EnvelopeBody[DivideUp(length, chunkSize)];
         for (var i = 0; i < chunks.Length; i++)
         {
@@ -77,18 +89,20 @@ internal sealed record Chunk(
     };
 
     /// <summary>Whether the chunk's fields are consistent, and the bytes match its length and hashes.</summary>
-    public bool Matches(ReadOnlySpan<byte> bytes) =>
+    public bool Matches(ReadOnlySpan<byte> bytes) => Fits(bytes.Length) && (IsParity
+        ? HashTree.VerifyPath(bytes, index: 0, count: 1, path: [], root: MerklePath.Span)
+        : HashTree.VerifyPath(bytes, Index, Count, MerklePath.Span, MerkleRoot.Span));
+
+    /// <summary>Whether the chunk's fields are consistent with each other, and with the length of its bytes.</summary>
+    public bool Fits(int length) =>
         Count > 1
         && ChunkSize >= MinBytes
         && Index >= 0
         && MerkleRoot.Length == HashTree.HashBytes
         && (long)(Count - 1) * ChunkSize < MessageLength
         && (IsParity
-            ? Index < Count + ParityChunks.CountFor(Count)
-                && bytes.Length == ChunkSize
-                && HashTree.VerifyPath(bytes, index: 0, count: 1, path: [], root: MerklePath.Span)
-            : bytes.Length == Math.Min(ChunkSize, MessageLength - (Index * ChunkSize))
-                && HashTree.VerifyPath(bytes, Index, Count, MerklePath.Span, MerkleRoot.Span));
+            ? Index < Count + ParityChunks.CountFor(Count) && length == ChunkSize
+            : length == Math.Min(ChunkSize, MessageLength - Offset));
 
     /// <summary>Whether both are chunks of the same large message.</summary>
     public bool IsOfSameMessage(Chunk other) =>

@@ -79,6 +79,15 @@ internal sealed class HashTree
         return path.IsEmpty;
     }
 
+    /// <summary>Hashes twice. Otherwise a chunk that consists of two hashes could be mistaken for an inner node.</summary>
+    public static void HashLeaf(ReadOnlySpan<byte> chunk, Span<byte> hash)
+    {
+        Span<byte> full = stackalloc byte[SHA256.HashSizeInBytes + 1];
+        SHA256.HashData(chunk, full);
+        full[^1] = 1;
+        ShortHash.Compute(full, hash);
+    }
+
     private void AddLevels(byte[] level)
     {
         _levels.Add(level);
@@ -98,14 +107,5 @@ internal sealed class HashTree
         }
 
         return parents;
-    }
-
-    /// <summary>Hashes twice. Otherwise a chunk that consists of two hashes could be mistaken for an inner node.</summary>
-    private static void HashLeaf(ReadOnlySpan<byte> chunk, Span<byte> hash)
-    {
-        Span<byte> full = stackalloc byte[SHA256.HashSizeInBytes + 1];
-        SHA256.HashData(chunk, full);
-        full[^1] = 1;
-        ShortHash.Compute(full, hash);
     }
 }

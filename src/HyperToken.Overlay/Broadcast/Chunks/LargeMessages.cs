@@ -2,6 +2,7 @@ using HyperToken.Overlay.Broadcast.Repair;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Peer;
 using HyperToken.Overlay.Strategy;
+using HyperToken.Overlay.Wire;
 
 namespace HyperToken.Overlay.Broadcast.Chunks;
 
@@ -45,15 +46,16 @@ internal sealed class LargeMessages
             return false;
 
         _memory.TryRecordReassembled(whole, turn.Now, copy: null);
-        var chunks = Chunk.Split(whole, _nextChunk);
+        var layout = LayoutOf(whole, turn.Neighbours);
+        var chunks = Chunk.Split(whole, _nextChunk, layout.MaxBytes);
         _nextChunk += (ulong)(chunks.Length + ParityChunks.CountFor(chunks.Length));
-        var parity = plan is BroadcastPlan.Tree or BroadcastPlan.Supernode && AllSupport(PlanSet.Parity, turn.Neighbours)
+        var parity = layout.UsesParity && plan is BroadcastPlan.Tree or BroadcastPlan.Supernode && AllSupport(PlanSet.Parity, turn.Neighbours)
             ? ParityChunks.Of(chunks)
             : [];
 
         // Parity chunks have the highest numbers. Sent first, they would leave a gap that expires while a slow line sends the rest. But the
         // last chunk counts the peers reached, and some may not support parity.
-        OwnChunks.Add(new OwnLargeMessage(whole.Id, [.. chunks[..^1], .. parity, chunks[^1]], plan, reachLimit));
+        OwnChunks.Add(new OwnLargeMessage(whole.Id, [.. chunks[..^1], .. parity, chunks[^1]], plan, reachLimit) { Layout = layout });
         return true;
     }
 
@@ -90,6 +92,11 @@ internal sealed class LargeMessages
 
     /// <summary>Requests late chunks, and drops messages whose chunks have expired on all peers.</summary>
     public void Advance(Turn turn) => PartialMessages.Advance(turn);
+
+    private ChunkLayout LayoutOf(EnvelopeBody whole, PeerNeighbours neighbours) =>
+        _memory.Cluster?.AreAllPeersMembers(neighbours, LinkAbilities.WideChunks) == true
+            ? ChunkLayout.AmongMembers(whole.Payload.Length, receivers: neighbours.Table.Count, _memory.Congestion.Uplink)
+            : ChunkLayout.Ordinary;
 
     /// <summary>Whether a contact lacks chunk support, and the whole message fits into one frame.</summary>
     private bool NeedsWholeCopy(EnvelopeBody whole, PeerNeighbours neighbours) =>

@@ -59,8 +59,8 @@ internal sealed class OwnChunks(MessageMemory memory)
         if (_sending is null || _inFlight >= _sending.Window.Size || !_sending.Waiting.TryPeek(out message))
             return false;
 
-        _inFlight++;
         chunk = message.NextChunk();
+        _inFlight += SlotsOf(chunk);
         _waitingBytes -= chunk.Chunk!.IsParity ? 0 : chunk.Payload.Length;
         if (message.IsSent)
             _sending.Waiting.Dequeue();
@@ -77,8 +77,9 @@ internal sealed class OwnChunks(MessageMemory memory)
             || !_sending.Messages.TryGetValue(chunk.WholeId, out var message))
             return;
 
-        _sending.Window.OnAcknowledged(held.ReceivedAt, now, _inFlight);
-        _inFlight--;
+        for (var slot = 0; slot < SlotsOf(chunk); slot++)
+            _sending.Window.OnAcknowledged(held.ReceivedAt, now, _inFlight--);
+
         message.OnHandedOver(chunk);
         message.LacksChunk |= isGivenUp;
         Unconfirmed.Settle(count: 0, chunk.Payload.Length, isConfirmed: !isGivenUp);
@@ -103,6 +104,9 @@ internal sealed class OwnChunks(MessageMemory memory)
 
         _sending.Progressed.Clear();
     }
+
+    /// <summary>The window counts ordinary chunks, so a wide one takes several slots.</summary>
+    private static int SlotsOf(EnvelopeBody chunk) => (chunk.Payload.Length + Chunk.MaxBytes - 1) / Chunk.MaxBytes;
 
     private sealed class SendState
     {
@@ -152,6 +156,8 @@ internal sealed class OwnLargeMessage
     public bool LacksChunk { get; set; }
 
     public BroadcastPlan Plan { get; }
+
+    public required ChunkLayout Layout { get; init; }
 
     public TimeSpan? ReachLimit { get; }
 

@@ -52,7 +52,7 @@ internal static class ParityChunks
                 return null;
         }
 
-        var whole = new byte[length];
+        var whole = GC.AllocateUninitializedArray<byte>(length);
         var chunkSize = (length + count - 1) / count;
         for (var i = 0; i < count; i++)
         {

@@ -12,6 +12,7 @@ internal sealed class PartialMessage
 
     // The data chunks by index, followed by the parity chunks.
     private readonly ReadOnlyMemory<byte>[] _chunks;
+    private readonly Chunk?[] _headers;
 
     /// <param name="first">The first chunk that has arrived.</param>
     /// <param name="now">The current time.</param>
@@ -20,6 +21,7 @@ internal sealed class PartialMessage
         _first = first;
         FirstArrivalAt = now;
         _chunks = new ReadOnlyMemory<byte>[Header.Count + ParityChunks.CountFor(Header.Count)];
+        _headers = new Chunk?[_chunks.Length];
         Missing = Header.Count;
     }
 
@@ -75,6 +77,7 @@ internal sealed class PartialMessage
         ref var slot = ref _chunks[chunk.Chunk!.Index];
         Missing -= slot.IsEmpty && !chunk.Chunk.IsParity ? 1 : 0;
         slot = chunk.Payload;
+        _headers[chunk.Chunk.Index] = chunk.Chunk;
         LastArrivalAt = now;
         LastTreeArrivalAt = isRepair ? LastTreeArrivalAt : now;
     }
@@ -94,7 +97,7 @@ internal sealed class PartialMessage
             || ParityChunks.TryRecover(_chunks, Header.Count, Length) is not { } payload)
             return [];
 
-        var chunks = Chunk.Split(Chunk.WholeOf(_first, payload), FirstSequence);
+        var chunks = Chunk.Split(Chunk.WholeOf(_first, payload), FirstSequence, Header.ChunkSize, TreeOf(payload));
         if (!chunks[0].Chunk!.IsOfSameMessage(Header))
         {
             _chunks.AsSpan(Header.Count).Clear();
@@ -117,7 +120,7 @@ internal sealed class PartialMessage
     public StreamRanges ListMissing()
     {
         var ranges = new List<SequenceRange>();
-        var room = MessageFetcher.BatchBytes / Chunk.MaxBytes;
+        var room = Math.Max(1, MessageFetcher.BatchBytes / Math.Max(Chunk.MaxBytes, Header.ChunkSize));
         for (var i = 0; i < Header.Count && room > 0; i++)
         {
             var sequence = FirstSequence + (ulong)i;
@@ -136,13 +139,31 @@ internal sealed class PartialMessage
 
     private ulong FirstSequence => _first.Sequence - (ulong)Header.Index;
 
+    /// <summary>Avoids hashing the whole payload again: the path of a chunk that has arrived begins with the hash of its sibling.</summary>
+    private HashTree TreeOf(ReadOnlySpan<byte> payload)
+    {
+        var leaves = new byte[Header.Count * HashTree.HashBytes];
+        for (var i = 0; i < Header.Count; i++)
+        {
+            var leaf = leaves.AsSpan(i * HashTree.HashBytes, HashTree.HashBytes);
+            var sibling = (i ^ 1) < Header.Count ? _headers[i ^ 1] : null;
+            var offset = i * Header.ChunkSize;
+            if (!_chunks[i].IsEmpty && sibling is { MerklePath: { Length: >= HashTree.HashBytes } path })
+                path.Span[..HashTree.HashBytes].CopyTo(leaf);
+            else
+                HashTree.HashLeaf(payload.Slice(offset, Math.Min(Header.ChunkSize, Length - offset)), leaf);
+        }
+
+        return new HashTree(leaves);
+    }
+
     /// <summary>Copies the chunks into one array, unless they are already contiguous, as they are between peers of one process.</summary>
     private ReadOnlyMemory<byte> Join()
     {
         if (MemoryMarshal.TryGetArray(_chunks[0], out var start) && AreAdjacent(start))
             return start.Array.AsMemory(start.Offset, Length);
 
-        var whole = new byte[Length];
+        var whole = GC.AllocateUninitializedArray<byte>(Length);
         var at = 0;
         foreach (var chunk in _chunks.AsSpan(0, Header.Count))
         {

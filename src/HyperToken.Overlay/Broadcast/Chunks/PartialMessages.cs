@@ -104,7 +104,7 @@ internal sealed class PartialMessages
         foreach (var recovered in message.RecoverFromParity(_counters))
         {
             // Keep the recovered chunk: the original may still arrive, and other peers may request it.
-            _memory.TryHold(Envelope.FromWire(Envelope.Seal(recovered).Bytes), recovered, now, out _);
+            _memory.TryHold(Envelope.FromChecked(Envelope.Seal(recovered).Bytes), recovered, now, out _);
             output?.Signal(PartReceived.Of(recovered));
         }
 

@@ -15,7 +15,7 @@ internal sealed class ClosedCluster(MessageSigner signer)
     /// <summary>Beyond this, members without a link are forgotten.</summary>
     private const int MaxMembers = 1024;
 
-    private readonly HashSet<PeerId> _members = [];
+    private readonly Dictionary<PeerId, LinkAbilities> _members = [];
     private bool _hasRequestedSigning;
     private bool _hasLog;
 
@@ -27,23 +27,25 @@ internal sealed class ClosedCluster(MessageSigner signer)
     public bool MustSign { get; private set; }
 
     /// <summary>Whether a neighbour has declared itself a member. Members exchange broadcasts without signatures.</summary>
-    public bool Includes(in PeerId neighbour) => _members.Contains(neighbour);
+    public bool Includes(in PeerId neighbour) => _members.ContainsKey(neighbour);
+
+    public bool MaySkipSignature(PeerNeighbours neighbours) => !MustSign && AreAllPeersMembers(neighbours, LinkAbilities.None);
 
     /// <summary>
-    /// Whether this peer knows all peers, and all of them are members. It cannot be sure in a network with supernodes, or with
-    /// enough contacts to fill a bucket, which could hide further peers. Always false once <see cref="MustSign"/> is set.
+    /// Whether this peer knows all peers, and all of them are members with these abilities. It cannot be sure in a network with
+    /// supernodes, or with enough contacts to fill a bucket, which could hide further peers.
     /// </summary>
-    public bool AreAllPeersMembers(PeerNeighbours neighbours)
+    public bool AreAllPeersMembers(PeerNeighbours neighbours, LinkAbilities required)
     {
         var table = neighbours.Table;
-        if (MustSign || neighbours.Role is not null || table.Count == 0 || table.Count >= table.K)
+        if (neighbours.Role is not null || table.Count == 0 || table.Count >= table.K)
             return false;
 
         for (var bucket = table.LowestBucket; bucket < PeerId.Bits; bucket++)
         {
             foreach (ref readonly var entry in table.Bucket(bucket))
             {
-                if (!Includes(entry.Contact.Id))
+                if (!_members.TryGetValue(entry.Contact.Id, out var abilities) || !abilities.HasFlag(required))
                     return false;
             }
         }
@@ -55,10 +57,17 @@ internal sealed class ClosedCluster(MessageSigner signer)
     public void OnLinkUp(Contact self, Contact neighbour, LinkTrust trust, LinkAbilities abilities, Turn turn)
     {
         if (_members.Count >= MaxMembers)
-            _members.RemoveWhere(member => !turn.Neighbours.HasLink(member));
+        {
+            foreach (var member in _members.Keys.Where(each => !turn.Neighbours.HasLink(each)))
+                _members.Remove(member);
+        }
 
         var isMember = trust == LinkTrust.Cluster && abilities.HasFlag(LinkAbilities.ClosedCluster);
-        _ = isMember ? _members.Add(neighbour.Id) : _members.Remove(neighbour.Id);
+        if (isMember)
+            _members[neighbour.Id] = abilities;
+        else
+            _members.Remove(neighbour.Id);
+
         MustSign |= !isMember;
 
         // Other members may have no link to an outside peer that receives their messages through this peer, so ask them to sign.

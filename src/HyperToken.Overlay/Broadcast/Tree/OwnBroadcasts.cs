@@ -45,6 +45,7 @@ internal sealed class OwnBroadcasts
         message.IsOwnUnacknowledged = true;
         message.IsOwnUnconfirmed = !message.Held.IsOwnHousekeeping;
         message.IsOwnInFlight = message.IsInReceiverBacklog = !message.Held.IsChunk;
+        message.IsInChunkWindow = message.Held.IsChunk;
         Unacknowledged += message.Held.Count;
         if (message.Held.IsChunk)
             return;
@@ -63,6 +64,10 @@ internal sealed class OwnBroadcasts
     {
         if (hasAnswered)
             Settle(message, isConfirmed: true);
+
+        // If a chunk goes to several peers, one that has crashed must not hold up the next chunks.
+        if (message is { IsInChunkWindow: true, IsOwnUnconfirmed: false, ExpectedAcks: 0 })
+            ReleaseChunk(message, now);
         if (!message.IsInReceiverBacklog)
             return;
 
@@ -91,8 +96,16 @@ internal sealed class OwnBroadcasts
 
         message.IsOwnUnacknowledged = false;
         Unacknowledged -= message.Held.Count;
-        _chunks.OnHandedOver(message.Held, isGivenUp: message.IsOwnUnconfirmed, now);
+        if (message.IsInChunkWindow)
+            ReleaseChunk(message, now);
+
         Settle(message, isConfirmed: false);
+    }
+
+    private void ReleaseChunk(TreeMessage chunk, Instant now)
+    {
+        chunk.IsInChunkWindow = false;
+        _chunks.OnHandedOver(chunk.Held, isGivenUp: chunk.IsOwnUnconfirmed, now);
     }
 
     /// <summary>One acknowledgement is enough: repair can spread the message from there.</summary>

@@ -41,6 +41,9 @@ internal sealed class TreeMessage
     /// <summary>Whether this peer published the message, and a subtree that is not silent has yet to acknowledge it.</summary>
     public bool IsInReceiverBacklog { get; set; }
 
+    /// <summary>Whether this peer has published the chunk, and it occupies the window of <see cref="Chunks.OwnChunks"/>.</summary>
+    public bool IsInChunkWindow { get; set; }
+
     /// <summary>Whether a leaf handed the message to this peer, and some subtrees are still unserved.</summary>
     public bool IsPendingFromLeaf { get; set; }
 

@@ -131,7 +131,7 @@ internal sealed class LossDetector(MessageMemory memory)
         for (var index = memory.Window.Count - 1; index >= 0; index--)
         {
             if (memory.Window.EntryAt(index).Stream == stream)
-                return Envelope.FromWire(memory.Window[index].Envelope.Bytes).OpenAll()[0].Origin;
+                return Envelope.FromChecked(memory.Window[index].Envelope.Bytes).OpenAll()[0].Origin;
         }
 
         return null;

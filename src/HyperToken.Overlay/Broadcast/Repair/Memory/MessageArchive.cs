@@ -14,6 +14,8 @@ internal sealed class MessageArchive(MessageRing window)
 
     private const int BlockBytes = 1 << 20;
 
+    private const int BlocksOfBusyPeer = 16;
+
     /// <summary>Longer envelopes are not archived, because they would leave too much of a block unused.</summary>
     private const int MaxEnvelopeBytes = BlockBytes / 16;
 
@@ -48,9 +50,14 @@ internal sealed class MessageArchive(MessageRing window)
     /// <param name="areShared">Whether a log also references the bytes, so that moving them would duplicate them.</param>
     public void Advance(bool areShared)
     {
-        while (_youngBytes > YoungBytes && _firstYoung < window.RemovedCount + window.Count)
+        while (_firstYoung < window.RemovedCount + window.Count)
         {
-            var message = window[(int)(_firstYoung++ - window.RemovedCount)];
+            // A busy peer moves a message as soon as it is forwarded: its bytes are still in the cache, and no collection has copied them.
+            var message = window[(int)(_firstYoung - window.RemovedCount)];
+            if (_youngBytes <= YoungBytes && (_blocks.Count < BlocksOfBusyPeer || message.ForwardingState is not null))
+                return;
+
+            _firstYoung++;
             _youngBytes -= message.Length;
             if (!areShared && message.Length <= MaxEnvelopeBytes)
                 message.MoveToArchive(Reserve(message.Envelope.Bytes.Length));

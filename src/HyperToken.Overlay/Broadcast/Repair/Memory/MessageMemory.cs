@@ -338,7 +338,7 @@ public sealed class MessageMemory
         }
     }
 
-    private static MessageForm FormOf(EnvelopeBody body) => body.Chunk switch
+    internal static MessageForm FormOf(EnvelopeBody body) => body.Chunk switch
     {
         null => MessageForm.Whole,
         { IsParity: true } => MessageForm.Parity,

@@ -15,7 +15,7 @@ internal static class RecentMessages
         var large = new Dictionary<(StreamId, ulong), PartialMessage>();
         for (var i = first; i < window.Count; i++)
         {
-            var envelope = Envelope.FromWire(window[i].Envelope.Bytes);
+            var envelope = Envelope.FromChecked(window[i].Envelope.Bytes);
             if (window[i].IsWhole)
                 recent.Add(envelope);
             else if (window[i].Form == MessageForm.Chunk && envelope.TryOpen(out var chunk) && TryReassemble(large, chunk) is { } whole)
