@@ -69,7 +69,7 @@ public sealed class LogDiskTests : IAsyncLifetime
         await _orders.StartAsync(nodes, seed: nodes[0]);
         disk.Begin(DiskFault.Fails);
 
-        await _orders.OfferAsync(nodes, each: 1000);
+        await _orders.OfferAsync(nodes, each: 5000);
         await _orders.UntilLogsAsync(nodes[0], "could not be flushed ahead of its checkpoint");
     }
 

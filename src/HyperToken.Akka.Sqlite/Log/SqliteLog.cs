@@ -11,7 +11,9 @@ namespace HyperToken.Sqlite.Log;
 internal sealed class SqliteLog : ILogStore, IDurableStore
 {
     private const int PageBytes = 8 << 10;
-    private const long MaxWalBytes = 8 << 20;
+
+    /// <summary>Even a commit of one short message writes a page of its table, of the index, and of the streams.</summary>
+    private const int MinCommitBytes = 3 * PageBytes;
 
     private readonly string _path;
     private readonly StoreWarning _warn;
@@ -31,7 +33,9 @@ internal sealed class SqliteLog : ILogStore, IDurableStore
     /// <exception cref="LogFileException">The file cannot be used.</exception>
     public SqliteLog(LogSettings settings, StoreWarning warn)
     {
-        (_path, _warn, _walBytes) = (Path.GetFullPath(settings.Path!), warn, Math.Min(settings.KeepBytes / 4, MaxWalBytes));
+        _path = Path.GetFullPath(settings.Path!);
+        _warn = warn;
+        _walBytes = WalBytesFor(settings.KeepBytes);
         Connection = Connections.Create(_path);
         _sql = new Statements(Connection);
         try
@@ -97,7 +101,7 @@ internal sealed class SqliteLog : ILogStore, IDurableStore
     void IDurableStore.Write(DurableBatch batch, Instant now) => Use(() =>
     {
         _writer.Write(batch, now);
-        _flusher?.OnCommitted(batch.Added.Sum(entry => entry.Bytes.Length));
+        _flusher?.OnCommitted(MinCommitBytes + batch.Added.Sum(entry => entry.Bytes.Length));
         return true;
     });
 
@@ -108,6 +112,9 @@ internal sealed class SqliteLog : ILogStore, IDurableStore
         Connection.Dispose();
         _lock?.Dispose();
     }
+
+    /// <summary>A full -wal file stalls publishers for a checkpoint, so a large log affords a larger one.</summary>
+    private static long WalBytesFor(long keepBytes) => Math.Min(keepBytes / 4, Math.Clamp(keepBytes / 32, 8 << 20, 32 << 20));
 
     private void Prepare(LogSettings settings)
     {

@@ -86,7 +86,7 @@ internal sealed class ComponentActor(ComponentHost host) : UntypedActor, IWithTi
 
         _isTurnQueued = true;
         host.OnTurnQueued();
-        if (host.YieldsToThreadPool)
+        if (host.YieldsToThreadPool && ThreadPool.PendingWorkItemCount > 0)
             ThreadPool.UnsafeQueueUserWorkItem(QueueTurn, Self, preferLocal: false);
         else
             QueueTurn(Self);

@@ -18,9 +18,6 @@ namespace HyperToken.Log;
 internal sealed class LogHandle(
     HyperTokenExtension extension, Contact self, KeyPair? keys, HyperTokenSettings settings, ICluster? cluster, PeerLifeCycle lifeCycle)
 {
-    /// <summary>A commit blocks until the data is on disk, so a log with a file gets a thread of its own.</summary>
-    private const string FileDispatcher = "akka.io.pinned-dispatcher";
-
     private readonly TaskCompletionSource _closed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly DiskWatch? _disk = settings.Log.Path is { } path ? new DiskWatch(DiskState.Log, path) : null;
     private LogHost? _unstartedHost;
@@ -83,8 +80,8 @@ internal sealed class LogHandle(
     public IActorRef Start(MessagingNode node, IActorRef peer)
     {
         var host = Interlocked.Exchange(ref _unstartedHost, null) ?? NewHost(node, store: null);
-        var actor = ComponentActor.Start(
-            host, peer, extension.System, $"log-{self.Id.ShortId}", HasFile ? FileDispatcher : HyperTokenSettings.Dispatcher);
+        var dispatcher = HasFile ? FileDispatcher.RegisterWith(extension.System) : HyperTokenSettings.Dispatcher;
+        var actor = ComponentActor.Start(host, peer, extension.System, $"log-{self.Id.ShortId}", dispatcher);
         if (_disk is not null)
         {
             lifeCycle.Watch(_disk);

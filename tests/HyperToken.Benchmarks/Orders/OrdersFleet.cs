@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using System.Net.NetworkInformation;
 using System.Text.Json;
 using HyperToken.Benchmarks.Publishing;
 using HyperToken.Tests.Shared;
@@ -7,7 +6,7 @@ using HyperToken.Tests.Shared;
 namespace HyperToken.Benchmarks.Orders;
 
 /// <summary>The result of one load. Costs are for one order, and CPU time is listed by process. Delays are sorted milliseconds.</summary>
-internal sealed record OrderFigures(double PerSecond, double[] CpuMicros, double WireBytes, double[] Delays);
+internal sealed record OrderFigures(double PerSecond, double[] CpuMicros, MachineCounters Machine, double[] Delays);
 
 /// <summary>The processes and files of one system.</summary>
 internal sealed class OrdersFleet : IDisposable
@@ -73,6 +72,14 @@ internal sealed class OrdersFleet : IDisposable
 
     public Task<OrderFigures> SteadyAsync(TimeSpan time) => MeasureAsync($"steady {time:c}");
 
+    /// <summary>Returns the percentage of a core that a node takes without orders, with its share of the servers.</summary>
+    public async Task<double> IdleAsync(TimeSpan time)
+    {
+        var before = await UsageAsync();
+        await Task.Delay(time);
+        return 100 * ((await UsageAsync()).CpuTime - before.CpuTime) / time / _nodes.Count;
+    }
+
     public void Dispose()
     {
         // Kill all nodes at once. Otherwise the last ones would log the loss of the first.
@@ -84,14 +91,12 @@ internal sealed class OrdersFleet : IDisposable
         _folder.Delete(recursive: true);
     }
 
-    /// <summary>This includes the headers of TCP and IP, and the traffic of all other programs on the machine.</summary>
-    private static long LoopbackBytes() => NetworkInterface.GetAllNetworkInterfaces()
-        .Where(each => each.NetworkInterfaceType == NetworkInterfaceType.Loopback)
-        .Sum(each => each.GetIPStatistics().BytesReceived);
-
     private async Task<OrderFigures> MeasureAsync(string command)
     {
-        var (accepted, wire, cpu, clock) = (_ledger.Accepted, LoopbackBytes(), CpuTimes(), Stopwatch.StartNew());
+        var accepted = _ledger.Accepted;
+        var machine = MachineCounters.Read();
+        var cpu = CpuTimes();
+        var clock = Stopwatch.StartNew();
         await AskAllAsync<object?>(command);
         var deadline = clock.Elapsed + BillingTimeout;
         while (_ledger.Backlog > 0 && clock.Elapsed < deadline)
@@ -101,7 +106,7 @@ internal sealed class OrdersFleet : IDisposable
         var figures = new OrderFigures(
             orders / clock.Elapsed.TotalSeconds,
             [.. CpuTimes().Zip(cpu, (after, before) => (after - before).TotalMicroseconds / orders)],
-            (LoopbackBytes() - wire) / orders,
+            MachineCounters.Read().PerOrderSince(machine, orders),
             [.. (await AskAllAsync<double[]>("delays")).SelectMany(delays => delays).Order()]);
         return _ledger.Backlog == 0
             ? figures

@@ -47,17 +47,20 @@ internal sealed class OrdersReport(OrdersOptions options)
         _table.Add(Rate, system, flood.PerSecond);
         _table.Add("µs of CPU time an order", system, flood.CpuMicros.Sum());
         _table.Add("of those, in the busiest process", system, flood.CpuMicros.Max());
-        _table.Add("bytes on the wire an order", system, flood.WireBytes);
+        _table.Add("bytes on the wire an order", system, flood.Machine.WireBytes);
         _table.Add(Delay, system, steady.Delays[steady.Delays.Length / 2]);
         _table.Add(Tail, system, steady.Delays[steady.Delays.Length * 99 / 100]);
         _table.Add("µs of CPU time at that rate", system, steady.CpuMicros.Sum());
+        _table.Add("thread switches at that rate", system, steady.Machine.ThreadSwitches);
+        _table.Add("packets at that rate", system, steady.Machine.Packets);
     }
 
-    public void AddTotals(Contender system, double peakMiB, double? diskBytes, TimeSpan warmUp)
+    public void AddTotals(Contender system, double peakMiB, double? diskBytes, TimeSpan warmUp, double idlePercent)
     {
         _table.Add(Peak, system, peakMiB);
         _table.Add("bytes on disks an order", system, diskBytes);
         _table.Add("s of CPU time until the JIT is quiet", system, warmUp.TotalSeconds);
+        _table.Add("% of a core that a new, idle node takes", system, idlePercent);
     }
 
     public void Print()

@@ -52,6 +52,7 @@ internal static class OrdersRun
 
         // Subscriptions need a moment to be known everywhere.
         await Task.Delay(TimeSpan.FromSeconds(4));
+        var idlePercent = await fleet.IdleAsync(options.Time);
         var warmUp = await WarmUp.RunAsync(options.WarmUp, fleet.UsageAsync, async time =>
         {
             await fleet.SteadyAsync(time * 0.75);
@@ -66,6 +67,6 @@ internal static class OrdersRun
             report.AddRound(system.Column, await fleet.SteadyAsync(options.Time), await fleet.FloodAsync(options.Time));
         }
 
-        report.AddTotals(system.Column, fleet.PeakMiB, system.HasFiles ? fleet.DiskBytesOfOrder : null, warmUp.CpuTime);
+        report.AddTotals(system.Column, fleet.PeakMiB, system.HasFiles ? fleet.DiskBytesOfOrder : null, warmUp.CpuTime, idlePercent);
     }
 }

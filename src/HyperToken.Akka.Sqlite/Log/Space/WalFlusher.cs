@@ -9,7 +9,7 @@ namespace HyperToken.Sqlite.Log;
 /// </summary>
 internal sealed class WalFlusher(string walPath, StoreWarning warn) : IDisposable
 {
-    private const int StepBytes = 256 << 10;
+    private const int StepBytes = 2 << 20;
 
     private Task<string?> _flush = Task.FromResult<string?>(null);
     private long _unflushedBytes;
@@ -22,7 +22,9 @@ internal sealed class WalFlusher(string walPath, StoreWarning warn) : IDisposabl
 
         WarnOfFailure();
         _unflushedBytes = 0;
-        _flush = Task.Run(Flush);
+
+        // The pool has one thread for each core, and messages would wait for the one that this blocks.
+        _flush = Task.Factory.StartNew(Flush, TaskCreationOptions.LongRunning);
     }
 
     /// <summary>Waits for the flush, because Windows does not let SQLite delete a file that is open.</summary>
