@@ -9,8 +9,11 @@ internal sealed record WarmUp(TimeSpan CpuTime, bool IsComplete)
 {
     public const string IncompleteNotice = "the JIT compiler was still busy after the warm-up.";
 
-    /// <summary>The compiler never stops, because code that runs once a second is optimized after minutes.</summary>
-    private const double QuietShare = 0.05;
+    /// <summary>
+    /// The compiler never stops, because code that runs once a second is optimized after minutes. On busy cores, about
+    /// half of this share is its wait for one.
+    /// </summary>
+    private const double QuietShare = 0.1;
 
     private static readonly TimeSpan Step = TimeSpan.FromSeconds(4);
     private static readonly TimeSpan MaxTime = TimeSpan.FromMinutes(5);

@@ -15,6 +15,9 @@ internal sealed class SqliteLog : ILogStore, IDurableStore
     /// <summary>Even a commit of one short message writes a page of its table, of the index, and of the streams.</summary>
     private const int MinCommitBytes = 3 * PageBytes;
 
+    /// <summary>A checkpoint stalls publishers while it copies the messages since the last one, so it comes after this many bytes.</summary>
+    private const int CheckpointBytes = 4 << 20;
+
     private readonly string _path;
     private readonly StoreWarning _warn;
     private readonly long _walBytes;
@@ -26,6 +29,7 @@ internal sealed class SqliteLog : ILogStore, IDurableStore
     /// <summary>Whether the file had a cursor of this node when it was opened. If not, it may be the replacement of a lost file.</summary>
     private readonly bool _hadLocalCursor;
     private WriterLock? _lock;
+    private long _bytesSinceCheckpoint;
 
     /// <summary>Opens a file, which is created if it does not exist.</summary>
     /// <param name="settings">The path and the limits.</param>
@@ -88,6 +92,7 @@ internal sealed class SqliteLog : ILogStore, IDurableStore
     public void Write(LogBatch batch, Instant now) => Use(() =>
     {
         _writer.Write(batch, now);
+        CheckpointIfDue(batch.Entries);
         return true;
     });
 
@@ -102,6 +107,7 @@ internal sealed class SqliteLog : ILogStore, IDurableStore
     {
         _writer.Write(batch, now);
         _flusher?.OnCommitted(MinCommitBytes + batch.Added.Sum(entry => entry.Bytes.Length));
+        CheckpointIfDue(batch.Added);
         return true;
     });
 
@@ -113,8 +119,19 @@ internal sealed class SqliteLog : ILogStore, IDurableStore
         _lock?.Dispose();
     }
 
-    /// <summary>A full -wal file stalls publishers for a checkpoint, so a large log affords a larger one.</summary>
+    /// <summary>A full -wal file forces a checkpoint too, and 300 small commits are enough for 8 MiB. A large log affords more.</summary>
     private static long WalBytesFor(long keepBytes) => Math.Min(keepBytes / 4, Math.Clamp(keepBytes / 32, 8 << 20, 32 << 20));
+
+    /// <summary>As with SQLite's own checkpoints, a failure does not undo the commit. It shows when a later commit finds no space.</summary>
+    private void CheckpointIfDue(IEnumerable<LogEntry> committed)
+    {
+        _bytesSinceCheckpoint += committed.Sum(entry => (long)entry.Bytes.Length);
+        if (_bytesSinceCheckpoint < CheckpointBytes)
+            return;
+
+        _bytesSinceCheckpoint = 0;
+        sqlite3_wal_checkpoint(Connection.Handle, "main");
+    }
 
     private void Prepare(LogSettings settings)
     {

@@ -55,18 +55,30 @@ internal static class OrdersRun
         var idlePercent = await fleet.IdleAsync(options.Time);
         var warmUp = await WarmUp.RunAsync(options.WarmUp, fleet.UsageAsync, async time =>
         {
-            await fleet.SteadyAsync(time * 0.75);
             await fleet.FloodAsync(time * 0.25);
+            await fleet.SteadyAsync(time * 0.75);
         });
         if (!warmUp.IsComplete)
             report.Notes.Add($"{system.Column.Title}: {WarmUp.IncompleteNotice}");
 
-        for (var round = 1; round <= options.Rounds; round++)
-        {
-            await Console.Error.WriteLineAsync($"round {round} of {options.Rounds}: {system.Column.Name}");
-            report.AddRound(system.Column, await fleet.SteadyAsync(options.Time), await fleet.FloodAsync(options.Time));
-        }
+        // The steady rounds come first, so that they do not pay for the garbage and the unwritten pages of a flood.
+        var steady = await RoundsAsync("steady", fleet.SteadyAsync);
+        var flood = await RoundsAsync("flood", fleet.FloodAsync);
+        for (var round = 0; round < options.Rounds; round++)
+            report.AddRound(system.Column, steady[round], flood[round]);
 
         report.AddTotals(system.Column, fleet.PeakMiB, system.HasFiles ? fleet.DiskBytesOfOrder : null, warmUp.CpuTime, idlePercent);
+
+        async Task<List<OrderFigures>> RoundsAsync(string load, Func<TimeSpan, Task<OrderFigures>> run)
+        {
+            var rounds = new List<OrderFigures>();
+            while (rounds.Count < options.Rounds)
+            {
+                await Console.Error.WriteLineAsync($"round {rounds.Count + 1} of {options.Rounds}: {system.Column.Name}, {load}");
+                rounds.Add(await run(options.Time));
+            }
+
+            return rounds;
+        }
     }
 }
