@@ -48,6 +48,7 @@ internal sealed class OrdersReport(OrdersOptions options)
         _table.Add("µs of CPU time an order", system, flood.CpuMicros.Sum());
         _table.Add("of those, in the busiest process", system, flood.CpuMicros.Max());
         _table.Add("bytes on the wire an order", system, flood.Machine.WireBytes);
+        _table.Add("packets an order", system, flood.Machine.Packets);
         _table.Add(Delay, system, steady.Delays[steady.Delays.Length / 2]);
         _table.Add(Tail, system, steady.Delays[steady.Delays.Length * 99 / 100]);
         _table.Add("µs of CPU time at that rate", system, steady.CpuMicros.Sum());

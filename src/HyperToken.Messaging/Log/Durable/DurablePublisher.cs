@@ -77,7 +77,14 @@ internal sealed class DurablePublisher(
     /// <summary>Numbers the messages that may go, and adds them to the next commit.</summary>
     public void Number()
     {
-        Accept();
+        // Callers that have just got their answers tend to call again. Without this one turn for them, they and the waiting callers would
+        // stay two groups, each with its own commits and pages.
+        if (Accept() && _waiting.Count > 0)
+        {
+            context.WakeAt(context.Now);
+            return;
+        }
+
         PauseWhileBroadcasting();
 
         // A replica takes one page at a time. Messages that come meanwhile share the next pack, and the next commit.
