@@ -68,6 +68,8 @@ switch (args)
         return await CrowdedRun.RunAsync(args[1..]);
     case ["large", ..]:
         return await LargeRun.RunAsync(args[1..]);
+    case ["start", var program, var other]:
+        return await StartRun.RunAsync(program, other);
     case ["ratios", ..]:
         return await MainRatios.RunAsync(args[1..]);
     case ["compare", ..]:

@@ -33,6 +33,7 @@ internal static class Usage
               ratios [CHECKOUT]          the main ratios of RESULTS.md again, and which have moved; with a checkout of bb3fb8d, those beside it too
                                          it also takes the options of publish
               compare CHECKOUT [ROUNDS]  this build beside that of another checkout, in turns (ROUNDS: {Comparison.DefaultRounds})
+              start PROGRAM OTHER        the CPU time until a peer has joined, for two builds of the command
               live [OPTIONS]             whole peers in this process: deliveries a second, beside Akka.NET's bare Tell
               slow-links [ROUNDS]        what a slow, stuck or cut receiver costs the others (ROUNDS: {SlowLinksRun.DefaultRounds})
               cut-off [OPTIONS]          what a node has that was cut off for a minute, beside Akka.NET's DistributedPubSub

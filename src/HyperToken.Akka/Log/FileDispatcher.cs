@@ -6,7 +6,7 @@ namespace HyperToken.Log;
 
 /// <summary>
 /// Gives each log with a file a thread of its own, because a commit blocks. The thread of Akka.NET's pinned dispatcher spins after each
-/// message, which took a fifth of the CPU time of a node at a few hundred messages a second.
+/// message, and at a few hundred messages a second mostly in vain.
 /// </summary>
 internal sealed class FileDispatcher(IDispatcherPrerequisites prerequisites) : MessageDispatcherConfigurator(Config.Empty, prerequisites)
 {
