@@ -5,8 +5,9 @@ internal static class ReadmeSettings
 {
     public const string Topic = "orders";
     public const string Group = "billing";
-    public const string Durable = $"hypertoken.topics.durable = [{Topic}]";
 
     /// <summary>What every Akka node of <c>orders</c> and <c>publish</c> has, with or without a durable topic.</summary>
     public const string Hocon = "hypertoken.topics.fast-json = on";
+
+    public static string DurableWith(string[] otherTopics) => $"hypertoken.topics.durable = [{string.Join(", ", [Topic, .. otherTopics])}]";
 }

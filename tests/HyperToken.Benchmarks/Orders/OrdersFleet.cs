@@ -44,7 +44,7 @@ internal sealed class OrdersFleet : IDisposable
         .Where(file => file.Exists && !file.Name.EndsWith("-wal", StringComparison.Ordinal))
         .Sum(file => (double)file.Length) / _ledger.Accepted;
 
-    public async Task StartAsync(OrderSystem system, string? natsServer, string hocon)
+    public async Task StartAsync(OrderSystem system, string? natsServer, OrdersOptions options)
     {
         string[] routes = [.. Enumerable.Range(0, system.Servers).Select(_ => $"nats://127.0.0.1:{Ports.Free()}")];
         foreach (var (i, route) in routes.Index())
@@ -58,7 +58,8 @@ internal sealed class OrdersFleet : IDisposable
         for (var node = 0; node < _counters.Nodes; node++)
         {
             var url = urls is [] ? null : urls[node % urls.Length];
-            var setup = new NodeSetup(node, _counters.Nodes, _countersFile, _folder.FullName, firstPort, url, hocon);
+            var setup = new NodeSetup(
+                node, _counters.Nodes, _countersFile, _folder.FullName, firstPort, url, options.Hocon, options.IdleTopics);
             _nodes.Add(new ChildProcess([OrdersNode.Verb, system.Column.Name, JsonSerializer.Serialize(setup)], Runtime));
         }
 

@@ -6,7 +6,8 @@ using HyperToken.Benchmarks.Publishing;
 namespace HyperToken.Benchmarks.Orders;
 
 /// <summary>What a node is told on its command line. Akka nodes listen on consecutive ports, and clients of NATS have a server.</summary>
-internal sealed record NodeSetup(int Node, int Nodes, string CountersFile, string Folder, int FirstPort, string? ServerUrl, string Hocon);
+internal sealed record NodeSetup(
+    int Node, int Nodes, string CountersFile, string Folder, int FirstPort, string? ServerUrl, string Hocon, int IdleTopics);
 
 /// <summary>One process of an <see cref="OrdersFleet"/>. It accepts orders in the same way for every system.</summary>
 internal sealed class OrdersNode(Ledger ledger, int nodes, Func<Order, Task> publish)

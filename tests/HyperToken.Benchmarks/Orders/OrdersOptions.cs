@@ -8,12 +8,15 @@ internal sealed record OrdersOptions
 {
     public static readonly string Usage = $"""
         orders [--systems {string.Join(',', OrderSystem.All.Select(system => system.Column.Name))}]
-               [--nodes 3] [--rounds 5] [--seconds 3] [--warm-up SECONDS] [--hocon TEXT] [--nats-server nats-server]
+               [--nodes 3] [--idle-topics 0] [--rounds 5] [--seconds 3] [--warm-up SECONDS] [--hocon TEXT] [--nats-server nats-server]
         """;
 
     public IReadOnlyList<OrderSystem> Systems { get; init; } = OrderSystem.All;
 
     public int Nodes { get; init; } = 3;
+
+    /// <summary>The number of further durable topics. Each has a group, and one message from each node.</summary>
+    public int IdleTopics { get; init; }
 
     public int Rounds { get; init; } = 5;
 
@@ -42,6 +45,7 @@ internal sealed record OrdersOptions
         {
             ("--systems", _) when PublishOptions.ListOf(value, OrderSystem.Named) is { } systems => options with { Systems = systems },
             ("--nodes", >= 2 and <= 32) when double.IsInteger(number) => options with { Nodes = (int)number },
+            ("--idle-topics", >= 0 and <= 1000) when double.IsInteger(number) => options with { IdleTopics = (int)number },
             ("--rounds", >= 1 and <= 100) when double.IsInteger(number) => options with { Rounds = (int)number },
             ("--seconds", >= 0.1 and <= 120) => options with { Time = TimeSpan.FromSeconds(number) },
             ("--warm-up", >= 0 and <= 120) => options with { WarmUp = TimeSpan.FromSeconds(number) },

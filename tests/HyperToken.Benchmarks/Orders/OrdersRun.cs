@@ -47,7 +47,7 @@ internal static class OrdersRun
             throw new FileNotFoundException($"'{options.NatsServer}' was not found. Install it, or name it with --nats-server.");
 
         using var fleet = new OrdersFleet(options.Nodes);
-        await fleet.StartAsync(system, natsServer, options.Hocon);
+        await fleet.StartAsync(system, natsServer, options);
         await Console.Error.WriteLineAsync($"{system.Column.Name}: processes {fleet.ProcessIds}");
 
         // Subscriptions need a moment to be known everywhere.

@@ -22,6 +22,7 @@ internal static class TopicsShop
     public static async Task<Func<Order, Task>> StartAsync(OrderSystem system, NodeSetup setup, Ledger ledger)
     {
         var file = Path.Combine(setup.Folder, $"{setup.Node}.db");
+        string[] idleTopics = [.. Enumerable.Range(1, setup.IdleTopics).Select(number => $"idle-{number}")];
         var hocon = $$"""
             akka {
               loglevel = ERROR
@@ -31,13 +32,14 @@ internal static class TopicsShop
               cluster.seed-nodes = ["akka.tcp://shop@127.0.0.1:{{setup.FirstPort}}"]
             }
             {{ReadmeSettings.Hocon}}
-            {{(system.IsDurable ? ReadmeSettings.Durable : "")}}
+            {{(system.IsDurable ? ReadmeSettings.DurableWith(idleTopics) : "")}}
             {{(system.HasFiles ? $"hypertoken.log {{ path = \"\"\"{file}\"\"\", sync = {system.Sync} }}" : "")}}
             {{(system.HasHyperion ? HyperionHocon : "")}}
             {{setup.Hocon}}
             """;
         var builder = Host.CreateEmptyApplicationBuilder(null);
-        builder.Services.AddSingleton(ledger).AddAkka("shop", akka => akka
+        builder.Services.AddSingleton(ledger).AddAkka("shop", akka => idleTopics
+            .Aggregate(akka, (all, topic) => all.WithTopicHandler<Idle, string>(topic, new() { Group = ReadmeSettings.Group }))
             .AddHocon(hocon, HoconAddMode.Prepend)
             .WithTopicHandler<Billing, Order>(
                 ReadmeSettings.Topic, new() { Group = ReadmeSettings.Group, OrderBy = system.IsOrdered ? order => order.Customer : null }));
@@ -54,7 +56,13 @@ internal static class TopicsShop
             await Task.Delay(200);
 
         var topics = host.Services.GetRequiredService<ITopics>();
+        await Task.WhenAll(idleTopics.Select(topic => topics.PublishAsync(topic, "first")));
         return order => topics.PublishAsync(ReadmeSettings.Topic, order);
+    }
+
+    private sealed class Idle : ITopicHandler<string>
+    {
+        public Task HandleAsync(Confirmable<string> message, CancellationToken stop) => Task.CompletedTask;
     }
 
     private sealed class Billing(Ledger ledger) : ITopicHandler<Order>
