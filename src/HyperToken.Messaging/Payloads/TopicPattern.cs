@@ -27,6 +27,10 @@ internal static class TopicPattern
 
     public static bool Matches(ReadOnlySpan<char> pattern, ReadOnlySpan<char> topic)
     {
+        // Each second, the log compares every durable topic with every subscription.
+        if (!pattern.ContainsAny('*', '>'))
+            return pattern.SequenceEqual(topic);
+
         var words = topic.Split('.');
         foreach (var wanted in pattern.Split('.'))
         {

@@ -26,7 +26,7 @@ internal sealed class DurableFetcher(LogContext context, DurableMembers members,
     {
         foreach (var stream in topic.IsReplica ? topic.Streams : [])
         {
-            if (!stream.Settled.Contains(1, stream.Last))
+            if (!stream.IsSettledUpTo(stream.Last))
                 _incomplete.Add(stream);
         }
     }

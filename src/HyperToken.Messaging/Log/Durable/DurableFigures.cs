@@ -12,6 +12,9 @@ internal sealed class DurableFigures(LogContext context, DurableMembers members,
         var vacancies = Math.Max(0, Math.Min(topic.Declaration.Replicas, members.Count) - 1 - topic.OtherReplicas.Length);
         foreach (var stream in topic.IsReplica ? topic.Streams : [])
         {
+            if (stream.Unclaimed.IsEmpty && stream.Confirmed.Contains(1, Math.Max(stream.Last, stream.Held.Last)))
+                continue;
+
             var backlog = members.AvailableOf(stream).Except(stream.Confirmed).Except(stream.Released).Union(stream.Unclaimed);
             var due = backlog.Between(1, stream.LastAtTicks.Three);
             unconfirmed += backlog.Count;

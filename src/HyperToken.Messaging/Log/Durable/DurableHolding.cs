@@ -90,7 +90,7 @@ internal sealed class DurableHolding(LogContext context, StreamCatalog catalog, 
     }
 
     private RangeSet WithoutOtherCopy(DurableStream stream, RangeSet messages) => members.Listed.Where(member => member.IsStaying)
-        .Aggregate(messages, (last, member) => last.Except(CopiesAt(member, stream)).Except(member.HeldOf(stream)));
+        .Aggregate(messages, (last, member) => last.IsEmpty ? last : last.Except(CopiesAt(member, stream)).Except(member.HeldOf(stream)));
 
     /// <summary>A member that does not respond may only be slow, so it counts until the cluster removes it.</summary>
     private Successors FindSuccessors(bool hasMessages)

@@ -53,7 +53,8 @@ internal sealed class DurableMembers(LogContext context, LogPartners partners, L
         .Aggregate(stream.Held, (all, held) => all.Union(held));
 
     /// <summary>Returns the messages that this node should have by now as a replica, and can fetch.</summary>
-    public RangeSet LackingOf(DurableStream stream) => AvailableOf(stream).Between(1, stream.Due).Except(stream.Settled);
+    public RangeSet LackingOf(DurableStream stream) =>
+        stream.IsSettledUpTo(stream.Due) ? new RangeSet() : AvailableOf(stream).Between(1, stream.Due).Except(stream.Settled);
 
     /// <summary>Whether a member may get another request. A link closes if too many frames of the log wait in it.</summary>
     public bool MaySendTo(DurableMember member) => member.IsResponsive && member.BytesInFlight < context.MaxPageBytes;

@@ -103,4 +103,7 @@ internal sealed class DurableStream(StreamId id, DurableTopic topic) : LogStream
 
     /// <summary>Returns those of some messages that a subscription may still need.</summary>
     public RangeSet Unconfirmed(RangeSet messages) => messages.Except(topic.IsWhollyRead ? Confirmed.Union(Released) : Released);
+
+    /// <summary>Usually answers without building <see cref="Settled"/>, because each tick asks this of every stream.</summary>
+    public bool IsSettledUpTo(ulong last) => Held.Contains(1, last) || Released.Contains(1, last) || Settled.Contains(1, last);
 }
