@@ -34,6 +34,6 @@ switch ($Task) {
     'test' { dotnet test HyperToken.Akka.sln -c $Configuration --filter 'Category=Slow|Category!=Slow' @properties }
     'specs' { dotnet run --project tests/HyperToken.Akka.Tests.MultiNode -c $Configuration @properties -- @Spec }
     'bench' { dotnet run --project tests/HyperToken.Benchmarks -c Release @properties -- --filter '*' }
-    'pack' { dotnet pack HyperToken.Akka.sln -c Release -o artifacts @properties }
+    'pack' { dotnet pack HyperToken.Akka.sln -c Release -o artifacts '-p:Precompile=true' @properties }
 }
 exit $LASTEXITCODE

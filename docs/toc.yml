@@ -27,6 +27,7 @@
     - href: recipes/pages.md
     - href: recipes/rooms.md
     - href: recipes/deploy.md
+    - href: recipes/start-fast.md
     - href: recipes/secure.md
     - href: recipes/monitor.md
     - href: recipes/relays.md

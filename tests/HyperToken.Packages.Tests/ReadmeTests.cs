@@ -59,7 +59,7 @@ public sealed class ReadmeTests(PackedFolder folder)
         Assert.Matches(@"1\.5\.71 \([^)]*Akka\.Remote", await node.PrintsAsync(Mixture));
     }
 
-    private static async Task OrderAsync(RunningProgram node, object order)
+    internal static async Task OrderAsync(RunningProgram node, object order)
     {
         var address = (await node.PrintsAsync(Listening)).Split(Listening)[1];
         using var client = new HttpClient(new SocketsHttpHandler { UseProxy = false });

@@ -11,11 +11,12 @@ namespace HyperToken.Sqlite.Log;
 internal sealed class SqliteLog : ILogStore, IDurableStore
 {
     private const int PageBytes = 8 << 10;
+    private const long MaxWalBytes = 32 << 20;
 
     /// <summary>Even a commit of one short message writes a page of its table, of the index, and of the streams.</summary>
     private const int MinCommitBytes = 3 * PageBytes;
 
-    /// <summary>A checkpoint stalls publishers while it copies the messages since the last one, so it comes after this many bytes.</summary>
+    /// <summary>A checkpoint stalls publishers while it copies the new messages, so it comes after this many bytes.</summary>
     private const int CheckpointBytes = 4 << 20;
 
     private readonly string _path;
@@ -120,9 +121,10 @@ internal sealed class SqliteLog : ILogStore, IDurableStore
     }
 
     /// <summary>A full -wal file forces a checkpoint too, and 300 small commits are enough for 8 MiB. A large log affords more.</summary>
-    private static long WalBytesFor(long keepBytes) => Math.Min(keepBytes / 4, Math.Clamp(keepBytes / 32, 8 << 20, 32 << 20));
+    private static long WalBytesFor(long keepBytes) =>
+        Math.Min(keepBytes / 4, Math.Clamp(keepBytes / 32, DiskSpace.MaxReservedWalBytes, MaxWalBytes));
 
-    /// <summary>As with SQLite's own checkpoints, a failure does not undo the commit. It shows when a later commit finds no space.</summary>
+    /// <summary>As with SQLite's own checkpoints, a failure does not undo the commit. A later commit then finds no space.</summary>
     private void CheckpointIfDue(IEnumerable<LogEntry> committed)
     {
         _bytesSinceCheckpoint += committed.Sum(entry => (long)entry.Bytes.Length);

@@ -106,7 +106,7 @@ public sealed class Envelope
         return true;
     }
 
-    /// <summary>Wraps bytes that this peer or another member of its closed cluster has checked, so that they are not hashed again.</summary>
+    /// <summary>Wraps bytes that this peer or a member of its closed cluster has checked, so that they are not hashed again.</summary>
     internal static Envelope FromChecked(ReadOnlyMemory<byte> bytes) => new(bytes, null) { _isIntact = true };
 
     /// <summary>Encodes one message or a pack at its origin.</summary>

@@ -72,7 +72,7 @@ internal enum LinkAbilities : ulong
     /// </summary>
     RollCall = 1024,
 
-    /// <summary>Chunks in the <see cref="Broadcast.Chunks.ChunkLayout"/> of a cluster. It is used only if all members have this flag.</summary>
+    /// <summary>Chunks in the <see cref="Broadcast.Chunks.ChunkLayout"/> of a cluster. All members must have this flag.</summary>
     WideChunks = 2048,
 
     All = Packs | Log | Sessions | HandOver | Steering | LateAcks | Summaries | DurableTopics | DialBack | RollCall | WideChunks,

@@ -19,7 +19,9 @@ internal sealed record MachineCounters(double WireBytes, double Packets, double?
     public MachineCounters PerOrderSince(MachineCounters before, double orders) => new(
         (WireBytes - before.WireBytes) / orders, (Packets - before.Packets) / orders, (ThreadSwitches - before.ThreadSwitches) / orders);
 
-    private static long? ReadThreadSwitches() => OperatingSystem.IsLinux()
-        ? long.Parse(File.ReadLines("/proc/stat").Select(line => line.Split(' ')).First(row => row[0] == "ctxt")[1], CultureInfo.InvariantCulture)
-        : null;
+    private static long? ReadThreadSwitches() =>
+        OperatingSystem.IsLinux()
+        && File.ReadLines("/proc/stat").Select(line => line.Split(' ')).First(each => each[0] == "ctxt") is var row
+            ? long.Parse(row[1], CultureInfo.InvariantCulture)
+            : null;
 }

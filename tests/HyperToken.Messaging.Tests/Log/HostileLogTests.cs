@@ -91,6 +91,28 @@ public sealed class HostileLogTests : ServiceTest
         Assert.NotEqual(0, ReportOf(node).Counters.Refused);
     }
 
+    [Fact]
+    public void A_page_with_a_changed_chunk_should_be_refused_although_its_signature_holds()
+    {
+        Service.UsesSignatures = true;
+        var liar = FreePeer(hasFile: true);
+        FreePeer().Process.Application.Broadcast(40_000);
+        Run(10);
+        liar.Tamper = message =>
+        {
+            foreach (var entry in message.Page?.Entries ?? [])
+            {
+                var bytes = entry.Content.ToByteArray();
+                bytes[1000] ^= 1;
+                entry.Content = ByteString.CopyFrom(bytes);
+            }
+        };
+        var node = FreePeer();
+
+        Assert.Equal([1], NumbersOf(SubscribeFromBeginning(node)));
+        Assert.NotEqual(0, ReportOf(node).Counters.Refused);
+    }
+
     [Theory]
     [InlineData(0)]
     [InlineData(3)]

@@ -12,6 +12,9 @@ internal sealed class DiskSpace
 {
     public const int MinWalBytes = 256 << 10;
 
+    /// <summary>A larger -wal file only makes checkpoints rarer, so it gives way to messages on a full disk.</summary>
+    public const int MaxReservedWalBytes = 8 << 20;
+
     /// <summary>The -wal file is extended in steps of this size, so that most commits need not look at it.</summary>
     private const int WalStepBytes = 64 << 10;
 
@@ -99,7 +102,8 @@ internal sealed class DiskSpace
     }
 
     /// <summary>The space to reserve for the -wal file. A third of the main file is a quarter of the total.</summary>
-    private long WalShareOf(long fileBytes) => Math.Clamp(fileBytes / 3 / WalStepBytes * WalStepBytes, MinWalBytes, _maxWalBytes);
+    private long WalShareOf(long fileBytes) =>
+        Math.Clamp(fileBytes / 3 / WalStepBytes * WalStepBytes, MinWalBytes, Math.Min(_maxWalBytes, MaxReservedWalBytes));
 
     private bool TryReserveWal(long fileBytes)
     {

@@ -79,7 +79,7 @@ internal sealed class DurablePublisher(
     {
         // Callers that have just got their answers tend to call again. Without this one turn for them, they and the waiting callers would
         // stay two groups, each with its own commits and pages.
-        if (Accept() && _waiting.Count > 0)
+        if (Accept() && _waiting.TryPeek(out var first) && first.Deadline > context.Now)
         {
             context.WakeAt(context.Now);
             return;

@@ -49,7 +49,7 @@ internal sealed class LargeMessages
         var layout = LayoutOf(whole, turn.Neighbours);
         var chunks = Chunk.Split(whole, _nextChunk, layout.MaxBytes);
         _nextChunk += (ulong)(chunks.Length + ParityChunks.CountFor(chunks.Length));
-        var parity = layout.UsesParity && plan is BroadcastPlan.Tree or BroadcastPlan.Supernode && AllSupport(PlanSet.Parity, turn.Neighbours)
+        var parity = plan is BroadcastPlan.Tree or BroadcastPlan.Supernode && AllSupport(PlanSet.Parity, turn.Neighbours)
             ? ParityChunks.Of(chunks)
             : [];
 
@@ -95,7 +95,7 @@ internal sealed class LargeMessages
 
     private ChunkLayout LayoutOf(EnvelopeBody whole, PeerNeighbours neighbours) =>
         _memory.Cluster?.AreAllPeersMembers(neighbours, LinkAbilities.WideChunks) == true
-            ? ChunkLayout.AmongMembers(whole.Payload.Length, receivers: neighbours.Table.Count, _memory.Congestion.Uplink)
+            ? ChunkLayout.AmongMembers(whole.Payload.Length, neighbours.Table.Count, _memory.Congestion.Uplink, OwnChunks.WaitingBytes)
             : ChunkLayout.Ordinary;
 
     /// <summary>Whether a contact lacks chunk support, and the whole message fits into one frame.</summary>

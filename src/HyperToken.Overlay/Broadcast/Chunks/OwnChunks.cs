@@ -23,7 +23,9 @@ internal sealed class OwnChunks(MessageMemory memory)
     // Allocated on first use: most peers publish no large message.
     private SendState? _sending;
     private int _inFlight;
-    private long _waitingBytes;
+
+    /// <summary>The payload bytes that have not been sent yet.</summary>
+    public long WaitingBytes { get; private set; }
 
     /// <summary>
     /// The number of messages with chunks that have not been handed over yet, that is, acknowledged by a peer that forwards them.
@@ -31,7 +33,7 @@ internal sealed class OwnChunks(MessageMemory memory)
     public int PendingMessageCount => _sending?.Messages.Count ?? 0;
 
     /// <summary>Whether the queue is so long that the next message should wait.</summary>
-    public bool IsFull => _waitingBytes > MaxWaitingBytes;
+    public bool IsFull => WaitingBytes > MaxWaitingBytes;
 
     private UnconfirmedMessages Unconfirmed => memory.Congestion.Unconfirmed;
 
@@ -44,7 +46,7 @@ internal sealed class OwnChunks(MessageMemory memory)
         _sending ??= new SendState();
         _sending.Messages.Add(message.Id, message);
         _sending.Waiting.Enqueue(message);
-        _waitingBytes += message.Length;
+        WaitingBytes += message.Length;
         Unconfirmed.Add(count: 1, message.ChunkBytes);
     }
 
@@ -61,7 +63,7 @@ internal sealed class OwnChunks(MessageMemory memory)
 
         chunk = message.NextChunk();
         _inFlight += SlotsOf(chunk);
-        _waitingBytes -= chunk.Chunk!.IsParity ? 0 : chunk.Payload.Length;
+        WaitingBytes -= chunk.Chunk!.IsParity ? 0 : chunk.Payload.Length;
         if (message.IsSent)
             _sending.Waiting.Dequeue();
 

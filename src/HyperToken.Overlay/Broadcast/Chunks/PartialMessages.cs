@@ -61,7 +61,7 @@ internal sealed class PartialMessages
 
     /// <summary>For each origin, the bytes of its messages that have yet to arrive.</summary>
     public IEnumerable<long> MissingBytesByOrigin =>
-        _messages?.Values.GroupBy(message => message.Origin, (_, all) => all.Sum(one => (long)one.Missing) * Chunk.MaxBytes) ?? [];
+        _messages?.Values.GroupBy(message => message.Origin, (_, all) => all.Sum(one => (long)one.Missing * one.Header.ChunkSize)) ?? [];
 
     /// <summary>Whether a chunk is consistent with the earlier chunks of its message. If it is not, one of them is forged.</summary>
     public bool Accepts(EnvelopeBody chunk) =>

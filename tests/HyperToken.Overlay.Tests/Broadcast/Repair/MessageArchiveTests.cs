@@ -44,6 +44,23 @@ public sealed class MessageArchiveTests
     }
 
     [Theory]
+    [InlineData(200, false)]
+    [InlineData(1_000, true)]
+    public void Only_a_busy_peer_should_archive_its_latest_message(int earlier, bool isArchived)
+    {
+        var memory = new MessageMemory(new RepairSettings());
+        memory.UseArchive();
+        for (var number = 1; number <= earlier; number++)
+            Keep(memory, number, 20_000, Instant.Zero);
+
+        var latest = EnvelopeOf(earlier + 1, 20_000);
+        var kept = Keep(memory, latest, Instant.Zero).Envelope;
+
+        Assert.Equal(isArchived, kept != latest);
+        AssertIsMessage(earlier + 1, kept);
+    }
+
+    [Theory]
     [InlineData(true, 20_000)]
     [InlineData(false, 100_000)]
     public void An_own_message_that_stays_outside_the_archive_should_not_be_kept_twice(bool hasLog, int bytes)

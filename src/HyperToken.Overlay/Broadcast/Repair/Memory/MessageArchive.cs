@@ -7,8 +7,8 @@ namespace HyperToken.Overlay.Broadcast.Repair;
 internal sealed class MessageArchive(MessageRing window)
 {
     /// <summary>
-    /// This many bytes of the newest ("young") messages are not archived, because they may have to be resent. A quiet peer never exceeds
-    /// this limit.
+    /// Up to this many bytes of the newest ("young") messages are not archived, because they may have to be resent. A quiet peer never
+    /// exceeds this limit.
     /// </summary>
     private const int YoungBytes = 2 << 20;
 

@@ -1,0 +1,54 @@
+using System.Reflection.PortableExecutable;
+
+namespace HyperToken.Packages.Tests;
+
+/// <summary>Follows the recipes for precompiled programs. They download the compiler, and take minutes.</summary>
+[Collection(nameof(PackedFolder))]
+[Trait("Category", "Slow")]
+[Trait("Run", "Nightly")]
+public sealed class PrecompilationTests(PackedFolder folder)
+{
+    [Fact]
+    public async Task The_installed_tool_should_be_precompiled_and_not_optimize_while_it_starts()
+    {
+        var version = $"{folder.Version}.precompiled";
+        var option = LineOf(Installation.Recipe, "dotnet pack ").Split(' ')[^1];
+        await RunAsync("precompiled", "dotnet", "pack", Repository.PathOf("src/HyperToken.Node"), option, "--output", "feed",
+            "--artifacts-path", folder.PathOf("precompiled/build"), $"-p:MinVerVersionOverride={version}");
+        await RunAsync("precompiled", "dotnet", "tool", "install", "HyperToken", "--version", version, "--add-source", "feed",
+            "--tool-path", "tool");
+
+        await RunAsync("precompiled", folder.PathOf("precompiled/tool/hypertoken"), "up", "--peers", "10", "--claims", "claims.db");
+        AssertPrecompiled("precompiled/tool");
+        Assert.DoesNotContain("CallCountingDelayMs", File.ReadAllText(Find("precompiled/tool", "hypertoken.runtimeconfig.json")));
+    }
+
+    [Fact]
+    public async Task The_program_in_the_readme_should_bill_an_order_when_it_is_published_by_the_recipe()
+    {
+        folder.WriteProject("service", folder.Libraries, Installation.PackagesIn(Installation.Recipe));
+        folder.Write("service/Program.cs", Snippet.ReadAll().Single(snippet => snippet.Document == "README.md").Program);
+        await RunAsync("service", LineOf("docs/recipes/start-fast.md", "dotnet publish ").Split(' '));
+
+        using var node = new RunningProgram(new("dotnet", [folder.PathOf("service/app/service.dll"), "--urls", "http://127.0.0.1:0"]));
+        await ReadmeTests.OrderAsync(node, new { item = "tea" });
+        await node.PrintsAsync("billed tea");
+        AssertPrecompiled("service/app");
+        Assert.Contains("\"System.Runtime.TieredPGO\": false", File.ReadAllText(Find("service/app", "service.runtimeconfig.json")));
+    }
+
+    private static string LineOf(string document, string start) =>
+        File.ReadLines(Repository.PathOf(document)).Single(line => line.StartsWith(start, StringComparison.Ordinal));
+
+    private async Task RunAsync(string directory, params string[] command) =>
+        (await folder.RunAsync(directory, command[0], command[1..])).ShouldSucceed();
+
+    private string Find(string directory, string name) =>
+        Directory.GetFiles(folder.PathOf(directory), name, SearchOption.AllDirectories).Single();
+
+    private void AssertPrecompiled(string directory) => Assert.All(["Akka.dll", "HyperToken.Overlay.dll"], name =>
+    {
+        using var library = new PEReader(File.OpenRead(Find(directory, name)));
+        Assert.NotEqual(0, library.PEHeaders.CorHeader!.ManagedNativeHeaderDirectory.Size);
+    });
+}
