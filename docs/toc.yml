@@ -28,7 +28,6 @@
     - href: recipes/rooms.md
     - href: recipes/deploy.md
     - href: recipes/start-fast.md
-    - href: recipes/deploy.md
     - href: recipes/aspire.md
     - href: recipes/secure.md
     - href: recipes/monitor.md
