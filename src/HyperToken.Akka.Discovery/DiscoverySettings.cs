@@ -79,13 +79,8 @@ internal sealed record DiscoverySettings
 
     /// <summary>Reads an optional value. Returns null if the setting is empty.</summary>
     private static TValue? Read<TValue>(SettingsReader section, string name, string allowed, Func<string, TValue?> read)
-        where TValue : class
-    {
-        // List also accepts a single value, and throws if the callback returns null. It returns only texts, so capture the parsed value.
-        TValue? value = null;
-        _ = section.List(name, allowed, text => (value = read(text)) is null ? null : text);
-        return value;
-    }
+        where TValue : class =>
+        section.Entries(name).Select(text => read(text) ?? throw section.InvalidEntry(name, text, allowed)).LastOrDefault();
 }
 
 /// <summary>The conditions under which the nodes of a service form a cluster.</summary>

@@ -45,7 +45,7 @@ internal sealed record HyperionSettings(IReadOnlyList<Type> Types, bool IsWriteE
             }
             catch (Exception failure) when (failure is TypeLoadException or IOException or ArgumentException)
             {
-                throw new ConfigurationException($"{path} names '{name}': {failure.Message}", failure);
+                throw new ConfigurationException($"""{path} names '{name}': {failure.Message} Write a list as ["A", "B"].""", failure);
             }
         });
 }

@@ -162,7 +162,8 @@ internal sealed class HostSettings
 
     private void ReadSection(IConfigurationSection section, Dictionary<string, HoconValue> known, string path, string[] keysReadElsewhere)
     {
-        if (!string.IsNullOrEmpty(section.Value))
+        // The root's own value comes from a variable HYPERTOKEN, which scripts use for other purposes, such as the path of the command.
+        if (path != Root && !string.IsNullOrEmpty(section.Value))
             throw new HyperTokenConfigurationException(section.Path, "one value", $"a section with {Names()}");
 
         foreach (var child in section.GetChildren().Where(child =>

@@ -19,13 +19,12 @@ internal static class DurableTopicsSetting
 
     public static IReadOnlyList<DurableDeclaration> Read(Config config)
     {
-        var value = config.GetValue(Path);
-        var entries = value is null ? [] : value.IsArray() ? value.GetArray() : string.IsNullOrEmpty(value.GetString()) ? [] : [value];
+        var entries = ReadEntries(config.GetValue(Path)).ToList();
         if (entries.Count > LogFrame.MaxDurableTopics)
             throw Invalid($"a list of {entries.Count}", $"at most {LogFrame.MaxDurableTopics} entries; one pattern can cover many topics");
 
         var topics = new List<DurableDeclaration>();
-        foreach (var topic in entries.Select(entry => entry.IsObject() ? ReadOptions(entry) : Declare(entry)))
+        foreach (var topic in entries)
         {
             if (topics.Find(earlier => TopicPattern.Overlap(earlier.Name, topic.Name)) is { } other)
                 throw Invalid($"a list in which '{other.Name}' and '{topic.Name}' overlap", "entries that have no topic in common");
@@ -41,7 +40,17 @@ internal static class DurableTopicsSetting
         "set for a peer outside a cluster",
         "durable topics in an Akka cluster, if only of one node. Start the peer with AddHyperToken, ClusterPeer.StartAsync or --cluster");
 
-    private static DurableDeclaration Declare(HoconValue? topic) => (topic?.IsString() == true ? topic.GetString() : null) switch
+    private static IEnumerable<DurableDeclaration> ReadEntries(HoconValue? value)
+    {
+        if (value?.IsArray() == true)
+            return value.GetArray().Select(entry => entry.IsObject() ? ReadOptions(entry) : Declare(entry));
+
+        return value?.GetString() is { Length: > 0 } text ? ListText.SplitTopics(text).Select(Declare) : [];
+    }
+
+    private static DurableDeclaration Declare(HoconValue? topic) => Declare(topic?.IsString() == true ? topic.GetString() : null);
+
+    private static DurableDeclaration Declare(string? topic) => topic switch
     {
         null or "" => throw Invalid("a list with an entry that names no topic", Example),
         { Length: > LogFrame.MaxDurableNameLength } name =>

@@ -151,7 +151,7 @@ public sealed record HyperTokenSettings
             DistributedPubSub = reader.Section("topics").Choice("distributed-pub-sub", Enum.GetValues<PubSubMigrationStep>()),
             SupernodePreset = preset,
             RegionName = peer.Region.IsSet ? reader.Text("region")?.Trim() : null,
-            Warnings = new([.. Durations.FindIn(config)]),
+            Warnings = new([.. Durations.FindIn(config)]) { Lists = [.. ListText.FindMistakesIn(config)] },
             Peer = FitToMemory(peer, budgets) with { Supernode = supernode },
         };
     }
@@ -189,10 +189,7 @@ public sealed record HyperTokenSettings
     /// Reads the patterns of the selective topics. Settings are compared as records, so all empty lists must be the same instance.
     /// </summary>
     private static IReadOnlyList<string> ReadSelective(SettingsReader reader) =>
-        reader.List("selective", TopicPattern.SyntaxDescription, static text => TopicPattern.IsValid(text) ? text : null)
-            is [_, ..] patterns
-            ? patterns
-            : Array.Empty<string>();
+        reader.Topics("selective") is [_, ..] patterns ? patterns : Array.Empty<string>();
 
     private static PeerSettings ReadPeer(SettingsReader reader, BroadcastSettings broadcast)
     {

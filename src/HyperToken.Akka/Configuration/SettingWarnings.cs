@@ -7,10 +7,14 @@ internal sealed record SettingWarnings(IReadOnlyList<UnitlessDuration> Durations
 {
     public static SettingWarnings None { get; } = new([]);
 
+    public IReadOnlyList<string> Lists { get; init; } = [];
+
     public void WriteTo(LimitLog log)
     {
         foreach (var duration in Durations)
             log.WarnOf(kind: duration.Path + duration.WithUnit, message: duration.Warning(duration.Path));
+        foreach (var warning in Lists)
+            log.WarnOf(kind: warning, warning);
     }
 
     /// <summary>

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Akka.Configuration;
+using HyperToken.Messaging.Payloads;
 using HyperToken.UserInput;
 
 namespace HyperToken.Configuration;
@@ -87,17 +88,35 @@ internal sealed class SettingsReader
             : throw Invalid(name, string.Create(CultureInfo.InvariantCulture, $"a number from {min} to {max}"));
     }
 
-    /// <summary>A list. A single string counts as a list with one entry.</summary>
+    /// <summary>A list. An entry that is invalid as a whole is split at its commas.</summary>
     /// <param name="name">The setting.</param>
     /// <param name="allowed">Describes the valid entries, for the error message.</param>
     /// <param name="read">Returns the normalized entry, or null if it is invalid.</param>
-    public IReadOnlyList<string> List(string name, string allowed, Func<string, string?> read)
+    public IReadOnlyList<string> List(string name, string allowed, Func<string, string?> read) =>
+    [
+        // An empty list often means "allow all", so a text of only commas must stay an error.
+        .. Entries(name).SelectMany(entry => read(entry) is null ? ListText.Split(entry).DefaultIfEmpty(entry) : [entry])
+            .Select(entry => read(entry) ?? throw InvalidEntry(name, entry, allowed)),
+    ];
+
+    /// <summary>The entries of a list as they are written. A single string counts as a list with one entry.</summary>
+    public IEnumerable<string> Entries(string name)
     {
         var value = _config.GetValue(PathOf(name));
         var entries = value is null ? [] : value.IsArray() ? value.GetStringList() : [value.GetString()];
-        return [.. entries.Where(entry => !string.IsNullOrEmpty(entry)).Select(entry =>
-            read(entry) ?? throw new HyperTokenConfigurationException(PathOf(name), $"'{entry}'", allowed))];
+        return entries.Where(entry => !string.IsNullOrEmpty(entry));
     }
+
+    /// <summary>A list of topics and patterns, or one text with commas between them.</summary>
+    public string[] Topics(string name)
+    {
+        var entries = _config.GetValue(PathOf(name))?.IsArray() == true ? Entries(name) : Entries(name).SelectMany(ListText.SplitTopics);
+        return [.. entries.Select(text =>
+            TopicPattern.IsValid(text) ? text : throw InvalidEntry(name, text, TopicPattern.SyntaxDescription))];
+    }
+
+    public HyperTokenConfigurationException InvalidEntry(string name, string entry, string allowed) =>
+        new(PathOf(name), $"'{entry}'", allowed);
 
     /// <summary>A secret, or null if the setting is empty. Error messages never include the value.</summary>
     public string? Secret(string name, int minLength) => Text(name) is { Length: > 0 } text ? CheckSecret(name, text, minLength) : null;
@@ -108,9 +127,7 @@ internal sealed class SettingsReader
     /// </summary>
     public IReadOnlyList<string> Secrets(string name, int minLength)
     {
-        // List accepts every entry here, because its error message would reveal a rejected secret.
-        var entries = List(name, allowed: "", static text => text);
-        string[] secrets = [.. entries.SelectMany(text => text.Split(' ')).Select(text => CheckSecret(name, text, minLength))];
+        string[] secrets = [.. Entries(name).SelectMany(text => text.Split(' ')).Select(text => CheckSecret(name, text, minLength))];
         if (secrets.SkipLast(1).Any(secret => secret.EndsWith(',')))
             throw new HyperTokenConfigurationException(
                 PathOf(name), "a text with commas between its secrets", "a list, or a text with only spaces between them");
