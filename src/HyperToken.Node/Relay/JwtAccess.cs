@@ -1,18 +1,11 @@
 using HyperToken.Relay.Clients;
-using Microsoft.IdentityModel.Protocols;
-using Microsoft.IdentityModel.Protocols.OpenIdConnect;
 using Microsoft.IdentityModel.Tokens;
 
 namespace HyperToken.Node.Relay;
 
 /// <summary>Sets a relay up to check its clients' JWTs, with the keys of a file or of an OpenID Connect authority.</summary>
-internal sealed class JwtAccess(string? keyFile, Uri? authority, string? issuer, string? audience, JwtClaims claims)
+internal sealed class JwtAccess(string? keyFile, JwtAuthority? authority, JwtRequirements required, JwtClaims claims)
 {
-    private const string DiscoveryPath = "/.well-known/openid-configuration";
-
-    /// <summary>Fetches and caches the authority's keys; null without an authority.</summary>
-    public BaseConfigurationManager? Authority { get; } = authority is null ? null : Discover(authority);
-
     /// <summary>The thumbprints of the signing keys that were read last. A reload compares them to detect a change.</summary>
     public string Thumbprints { get; private set; } = "";
 
@@ -30,36 +23,36 @@ internal sealed class JwtAccess(string? keyFile, Uri? authority, string? issuer,
 
         var keys = keyFile is null ? [] : JwtKeyFile.Read(keyFile);
         Thumbprints = string.Join(' ', keys.Select(key => Convert.ToHexString(key.ComputeJwkThumbprint())));
-        var rules = new TokenValidationParameters
-        {
-            IssuerSigningKeys = keys,
-            ConfigurationManager = Authority,
-            ValidIssuer = issuer,
-            ValidateIssuer = issuer is not null || Authority is not null,
-            ValidAudience = audience,
-            ValidateAudience = audience is not null,
-            ClockSkew = TimeSpan.FromMinutes(1),
-        };
-        return settings with { Authenticator = new JwtAuthenticator(rules, claims, isStrict), Authorize = JwtClaims.Authorize };
+        var authenticator = new JwtAuthenticator(keys, authority, required, claims, isStrict);
+        return settings with { Authenticator = authenticator, Authorize = JwtClaims.Authorize };
     }
 
-    private static ConfigurationManager<OpenIdConnectConfiguration> Discover(Uri authority)
+    /// <summary>Finds out whether the authority will admit nobody, or more than the operator expects.</summary>
+    public async IAsyncEnumerable<string> FindWarningsAsync()
     {
-        var address = authority.AbsolutePath.EndsWith(DiscoveryPath, StringComparison.Ordinal)
-            ? authority.AbsoluteUri
-            : authority.AbsoluteUri.TrimEnd('/') + DiscoveryPath;
-        var http = new HttpClient(new SocketsHttpHandler { UseProxy = !authority.IsLoopback })
+        if (authority is null)
+            yield break;
+
+        if (!required.NamesApplication)
+            yield return "a token without an audience enters, whichever application it is for. Add --jwt-audience or --jwt-client.";
+
+        var (metadata, failure) = await authority.FetchAsync();
+        if (metadata is null)
         {
-            Timeout = TimeSpan.FromSeconds(30),
-            MaxResponseContentBufferSize = 1 << 20,
-        };
-        var documents = new HttpDocumentRetriever(http) { RequireHttps = !authority.IsLoopback };
-        return new(address, new OpenIdConnectConfigurationRetriever(), documents)
+            yield return $"clients are refused until {JwtOptions.AuthorityOption} delivers its keys: {failure}";
+            yield break;
+        }
+
+        if (metadata.SigningKeys.Count == 0)
         {
-            // The defaults would refuse a new key for five minutes, and accept a withdrawn one for over twelve hours.
-            RefreshInterval = TimeSpan.FromSeconds(10),
-            AutomaticRefreshInterval = TimeSpan.FromMinutes(10),
-            UseLastKnownGoodConfiguration = false,
-        };
+            yield return $"clients are refused, because {JwtOptions.AuthorityOption} publishes no RSA or ECDSA key. "
+                + $"If it signs with a secret (HS256), pass that with {JwtKeyFile.Option} and --access strict instead.";
+        }
+
+        var hasTenants = JwtAuthority.HasTenants(metadata);
+        if (hasTenants && required is { Tenants: [], Issuer: null })
+            yield return $"clients are refused, because {JwtOptions.AuthorityOption} serves many tenants. Name yours with --jwt-tenant.";
+        if (!hasTenants && required.Issuer is { } issuer && issuer != metadata.Issuer)
+            yield return $"beside --jwt-issuer {issuer}, the authority's own issuer is accepted too: {metadata.Issuer}";
     }
 }

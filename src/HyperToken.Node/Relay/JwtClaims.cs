@@ -53,6 +53,12 @@ internal sealed record JwtClaims(string User, string Rooms, string Publish, stri
         if (claims.TryGetProperty(name, out var value))
             return value.ValueKind == JsonValueKind.Array ? [.. value.EnumerateArray().Select(item => $"{item}")] : [$"{value}"];
 
-        return name.Split('.', 2) is [var outer, var rest] && claims.TryGetProperty(outer, out var inner) ? Find(inner, rest) : null;
+        for (var dot = name.IndexOf('.', StringComparison.Ordinal); dot >= 0; dot = name.IndexOf('.', dot + 1))
+        {
+            if (claims.TryGetProperty(name.AsSpan(0, dot), out var inner) && Find(inner, name[(dot + 1)..]) is { } values)
+                return values;
+        }
+
+        return null;
     }
 }

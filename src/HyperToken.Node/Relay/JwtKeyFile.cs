@@ -118,7 +118,7 @@ internal static class JwtKeyFile
         return secrets.All(secret => secret.Length >= MinSecretLength)
             ? [.. secrets.Select(secret => new SymmetricSecurityKey(Encoding.ASCII.GetBytes(secret)))]
             : throw new UsageException(
-                $"{Option} {path} has a secret of under {MinSecretLength} characters. Make one with: openssl rand -hex 32");
+                $"{Option} {path} has a secret of under {MinSecretLength} characters. Make one with: hypertoken new-secret FILE");
     }
 
     /// <summary>Whether a text is PEM without its first and last line, as Keycloak shows keys.</summary>

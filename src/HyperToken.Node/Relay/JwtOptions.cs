@@ -1,4 +1,5 @@
 using System.CommandLine;
+using HyperToken.Configuration;
 
 namespace HyperToken.Node.Relay;
 
@@ -21,8 +22,25 @@ internal sealed class JwtOptions
         HelpName = "FILE",
     };
 
-    private readonly Option<string?> _issuer =
-        new("--jwt-issuer") { Description = "Required issuer ('iss') of client JWTs", HelpName = "TEXT" };
+    private readonly Option<string?> _issuer = new("--jwt-issuer")
+    {
+        Description = $"Required issuer ('iss') of client JWTs. With {AuthorityOption}, the authority's own issuer is accepted too",
+        HelpName = "TEXT",
+    };
+
+    private readonly Option<string?> _clients = new("--jwt-client")
+    {
+        Description = "Allowed applications ('client_id' or 'azp') of client JWTs, separated by commas. For issuers whose tokens have no "
+            + "audience, such as Cognito and Clerk",
+        HelpName = "IDS",
+    };
+
+    private readonly Option<string?> _tenants = new("--jwt-tenant")
+    {
+        Description = "Allowed tenants ('tid') of client JWTs, separated by commas. For an authority of Entra ID that serves many tenants",
+        HelpName = "IDS",
+    };
+
     private readonly Option<string?> _audience =
         new("--jwt-audience") { Description = "Required audience ('aud') of client JWTs", HelpName = "TEXT" };
 
@@ -34,7 +52,8 @@ internal sealed class JwtOptions
     private readonly Option<string?> _writeClaim =
         ClaimOption("write", "lists the rooms in which the user may change the state [default: write]");
 
-    public Option<string?>[] All => [_authority, _keyFile, _issuer, _audience, _userClaim, _roomsClaim, _publishClaim, _writeClaim];
+    public Option<string?>[] All =>
+        [_authority, _keyFile, _issuer, _audience, _clients, _tenants, _userClaim, _roomsClaim, _publishClaim, _writeClaim];
 
     public bool HasAuthority(ParseResult parsed) => parsed.GetValue(_authority) is not null;
 
@@ -57,8 +76,18 @@ internal sealed class JwtOptions
             parsed.GetValue(_roomsClaim) ?? "rooms",
             parsed.GetValue(_publishClaim) ?? "publish",
             parsed.GetValue(_writeClaim) ?? "write");
-        return new JwtAccess(
-            keyFile, authority is null ? null : ParseAuthority(authority), parsed.GetValue(_issuer), parsed.GetValue(_audience), claims);
+        var required = new JwtRequirements(
+            parsed.GetValue(_issuer), parsed.GetValue(_audience), ReadIds(parsed, _clients), ReadIds(parsed, _tenants));
+        return new JwtAccess(keyFile, authority is null ? null : new JwtAuthority(ParseAuthority(authority)), required, claims);
+    }
+
+    /// <summary>Refuses an empty list, as from a variable that is not set, because it would turn the check off.</summary>
+    private static string[] ReadIds(ParseResult parsed, Option<string?> option)
+    {
+        if (parsed.GetValue(option) is not { } text)
+            return [];
+
+        return ListText.Split(text) is [_, ..] ids ? ids : throw new UsageException($"{option.Name} is empty. Name at least one id.");
     }
 
     private static Option<string?> ClaimOption(string name, string purpose) =>

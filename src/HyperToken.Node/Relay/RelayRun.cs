@@ -53,7 +53,8 @@ internal sealed class RelayRun
             });
             PbmHost.Announce(peerSettings.Pbm, _output);
             PeerSetup.WarnAboutListenAddress(peerSettings, peer, _output);
-            _ = CheckAuthorityAsync();
+            if (_settings.Jwt is { } jwt)
+                _ = CheckAuthorityAsync(jwt);
             using var end = CancellationTokenSource.CreateLinkedTokenSource(stop, relay.Stopped, peer.Stopped);
             await using var seeds = await PeerSetup.JoinAsync(peerSettings, system, peer, _output);
             await WorkAsync(relay, end.Token);
@@ -86,10 +87,10 @@ internal sealed class RelayRun
     }
 
     /// <summary>Only warns, because the relay tries again for each client, and the authority may be starting too.</summary>
-    private async Task CheckAuthorityAsync()
+    private async Task CheckAuthorityAsync(JwtAccess jwt)
     {
-        if (await JwtAuthenticator.TryFetchKeysAsync(_settings.Jwt?.Authority) is { } cause)
-            _output.Report(new PeerWarningEvent($"clients are refused until {JwtOptions.AuthorityOption} delivers its keys: {cause}"));
+        await foreach (var warning in jwt.FindWarningsAsync())
+            _output.Report(new PeerWarningEvent(warning));
     }
 
     private Reloader ReloaderOf(RelayServer server, HyperTokenPeer peer, ClientRelay relay) =>

@@ -72,6 +72,14 @@ internal sealed class HostedRelay(Issuer issuer) : IAsyncDisposable
 
     public async Task JoinAsync(HostedRelay other) => await Peer.JoinAsync(await Peer.IntroduceAsync($"{other.Address}/overlay"));
 
+    /// <summary>Returns why the relay refuses a token.</summary>
+    public async Task<string> CauseAsync(string token)
+    {
+        using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
+        using var response = await http.GetAsync($"{Address.Replace("ws:", "http:")}/?{Visitor.Page}&token={token}");
+        return await response.Content.ReadAsStringAsync();
+    }
+
     public async ValueTask DisposeAsync()
     {
         foreach (var resource in _resources)

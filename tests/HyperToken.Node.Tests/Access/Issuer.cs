@@ -20,6 +20,16 @@ public sealed class Issuer : IAsyncLifetime
 
     public bool IsDown { get; set; }
 
+    /// <summary>The issuer's name in its metadata; null for its address.</summary>
+    public string? Name { get; set; }
+
+    /// <summary>The only issuer for which the key is valid, as Entra ID publishes it.</summary>
+    public string? KeyIssuer { get; set; }
+
+    public bool PublishesKey { get; set; } = true;
+
+    public Predicate<HttpRequest> IsBlocked { get; set; } = _ => false;
+
     public string Address => _server.Urls.Single();
 
     public TokenValidationParameters Rules => new() { IssuerSigningKey = Key, ValidIssuer = Address, ValidAudience = Audience };
@@ -36,13 +46,16 @@ public sealed class Issuer : IAsyncLifetime
         return builder;
     }
 
-    /// <summary>Issues a token that is valid for an hour, unless the claims say otherwise.</summary>
+    /// <summary>Issues a token that is valid for an hour, unless the claims say otherwise. A null audience is left out.</summary>
     public string Sign(object claims, SecurityKey? key = null)
     {
         var payload = JsonSerializer.SerializeToNode(claims)!.AsObject();
         payload.TryAdd("iss", Address);
         payload.TryAdd("aud", Audience);
         payload.TryAdd("exp", InSeconds(3600));
+        if (payload["aud"] is null)
+            payload.Remove("aud");
+
         return new JsonWebTokenHandler { SetDefaultTimesOnTokenCreation = false }
             .CreateToken(payload.ToJsonString(), new SigningCredentials(key ?? Key, SecurityAlgorithms.RsaSha256));
     }
@@ -50,12 +63,13 @@ public sealed class Issuer : IAsyncLifetime
     public async Task InitializeAsync()
     {
         _server = WebServer().Build();
+        _server.Use((http, next) => IsBlocked(http.Request) ? Results.StatusCode(403).ExecuteAsync(http) : next(http));
         _server.MapGet("/.well-known/openid-configuration", () =>
-            IsDown ? Results.StatusCode(500) : Results.Json(new { issuer = Address, jwks_uri = $"{Address}/keys" }));
+            IsDown ? Results.StatusCode(500) : Results.Json(new { issuer = Name ?? Address, jwks_uri = $"{Address}/keys" }));
         _server.MapGet("/keys", () =>
         {
             var key = JsonWebKeyConverter.ConvertFromRSASecurityKey(Key);
-            return new { keys = new[] { new { key.Kty, key.Kid, key.N, key.E } } };
+            return new { keys = new[] { new { key.Kty, key.Kid, key.N, key.E, issuer = KeyIssuer } }.Where(_ => PublishesKey) };
         });
         await _server.StartAsync();
     }

@@ -24,7 +24,7 @@ public sealed class IssuerTests(Issuer issuer) : IClassFixture<Issuer>
         ];
 
         foreach (var (token, cause) in refused)
-            Assert.Contains(cause, await CauseAsync(relay, token));
+            Assert.Contains(cause, await relay.CauseAsync(token));
 
         await relay.Node.Process.ShowsAsync("The token has expired");
     }
@@ -48,7 +48,7 @@ public sealed class IssuerTests(Issuer issuer) : IClassFixture<Issuer>
         issuer.IsDown = true;
         await using var relay = await new HostedRelay(issuer).StartAsync(Host.CommandWithAuthority, Check.Users, "");
         await relay.Node.Process.ShowsAsync("until --jwt-authority delivers its keys");
-        var cause = await CauseAsync(relay, old);
+        var cause = await relay.CauseAsync(old);
         issuer.IsDown = false;
         Assert.Contains("cannot fetch the keys", cause);
         using var first = await Visitor.EnterAsync(relay, old, "PLAN");
@@ -56,9 +56,9 @@ public sealed class IssuerTests(Issuer issuer) : IClassFixture<Issuer>
         issuer.Key = Issuer.NewKey();
         var renewed = issuer.Sign(new { rooms = "*" });
 
-        await Poll.UntilAsync(async () => !(await CauseAsync(relay, renewed)).Contains("signature"), "the relay has the new key");
+        await Poll.UntilAsync(async () => !(await relay.CauseAsync(renewed)).Contains("signature"), "the relay has the new key");
         using var second = await Visitor.EnterAsync(relay, renewed, "PLAN");
-        Assert.Contains("signature", await CauseAsync(relay, old));
+        Assert.Contains("signature", await relay.CauseAsync(old));
     }
 
     [Fact]
@@ -78,7 +78,7 @@ public sealed class IssuerTests(Issuer issuer) : IClassFixture<Issuer>
             ["publish"] = "plan",
         };
 
-        Assert.Contains("--jwt-audience", await CauseAsync(relay, issuer.Sign(claims)));
+        Assert.Contains("--jwt-audience", await relay.CauseAsync(issuer.Sign(claims)));
         claims["aud"] = Array.Empty<string>();
         using var ann = await Visitor.EnterAsync(relay, issuer.Sign(claims), "PLAN");
 
@@ -112,11 +112,4 @@ public sealed class IssuerTests(Issuer issuer) : IClassFixture<Issuer>
         Assert.Contains(error, await Verb.RefusalOfAsync(["relay", .. options.Split(' ')]));
 
     private static string[] RoomsOf(int count) => [.. Enumerable.Range(0, count).Select(_ => $"{Guid.NewGuid()}")];
-
-    private static async Task<string> CauseAsync(HostedRelay relay, string token)
-    {
-        using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
-        using var response = await http.GetAsync($"{relay.Address.Replace("ws:", "http:")}/?{Visitor.Page}&token={token}");
-        return await response.Content.ReadAsStringAsync();
-    }
 }
