@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { WebSocket } from 'ws';
 import { releasedProgram, startRelay, startRelayWith } from '../compat/relay.mjs';
 import { folder, inSeconds, jwt, keyFile } from './jwt.mjs';
 import { Network } from './network.mjs';
@@ -64,6 +65,30 @@ test('a page renews its token unnoticed, and one that cannot is told why it is o
     assert.deepEqual(ben.payloads('number'), numbers(sent));
     assert.deepEqual([ann.details('away'), errorsOf(ann)], [[], []]);
     errorsOf(eve).forEach(error => assert.match(error, /The token has expired/));
+});
+
+test('pages at all relays see the user of an original client, and not the one that it claims to be', async t => {
+    const options = ['--access', 'strict', '--secret-file', keyFile, '--jwt-key-file', keyFile];
+    const first = await startRelay(...options);
+    const openers = [pagesAt(t, first), pagesAt(t, await startRelay(...options, '--join', first.ready.clients))];
+    const enter = () => openers.map(open => open({ room: 'PLAN-2345', token: jwt({ sub: 'page' }) }));
+    const seeAnn = pages => until(() => pages.every(page => page.details('joined').some(({ user }) => user === 'ann')));
+    const early = enter();
+    await Promise.all(early.map(({ client }) => client.ready));
+
+    const ann = new WebSocket(`${first.ready.clients}?token=${jwt({ sub: 'ann' })}`);
+    t.after(() => ann.terminate());
+    ann.once('message', () => ann.send(JSON.stringify({ type: 'room:join', payload: { roomCode: 'PLAN-2345' } })));
+    await seeAnn(early);
+    const pages = [...early, ...enter()];
+    await seeAnn(pages);
+    ann.send(JSON.stringify({ type: 'move', payload: 1, user: 'admin' }));
+
+    await until(() => pages.every(page => page.payloads('move').length === 1));
+    for (const page of pages) {
+        const { from, user } = page.details('message').find(({ type }) => type === 'move');
+        assert.deepEqual([user, page.client.peers.get(from).user], ['ann', 'ann']);
+    }
 });
 
 test('a page is told that its token is too long', async t => {

@@ -42,6 +42,11 @@ public sealed class RelayClient
     /// <summary>The notice that this client has joined. All receivers share it.</summary>
     internal ServerMessage JoinedNotice => _joined ??= ServerNotices.Joined(Id, ModuleVersion);
 
+    internal ServerMessage RoomNotice => ServerNotices.WithUser(JoinedNotice, PlainUser);
+
+    /// <summary>The user that the room sees while the client is in it without being a member; otherwise empty.</summary>
+    internal string PlainUser => Room is not null && Member is null ? Traits.User : "";
+
     /// <summary>The version of <c>hypertoken.js</c> that the client uses, or 0 if it does not use it.</summary>
     internal int ModuleVersion { get; }
 
@@ -125,6 +130,7 @@ public sealed class RelayClient
         HasLeft = hasLeft,
         Module = ModuleVersion,
         Member = hasLeft ? null : Member,
+        User = PlainUser,
         MayReturn = hasLeft && Member is not null && Departure.Grace > TimeSpan.Zero,
         IsLost = hasLeft && Member is not null && Departure.IsLost,
     };

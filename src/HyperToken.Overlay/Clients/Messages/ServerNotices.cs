@@ -55,6 +55,18 @@ public static class ServerNotices
         return new ServerMessage(MessageFormat.Json, writer.Written);
     }
 
+    /// <summary>Adds a client's user to its announcement, if it has one. Only the client's room may learn it.</summary>
+    internal static ServerMessage WithUser(ServerMessage joined, string user)
+    {
+        if (user.Length == 0)
+            return joined;
+
+        var writer = new JsonWriter(RoomNotices.OverheadBytes);
+        writer.Raw(joined.In(MessageFormat.Json).Span[..^1]);
+        writer.WriteField(",\"user\":"u8, user);
+        return writer.ToMessage();
+    }
+
     /// <summary>Announces that a client has left.</summary>
     /// <param name="peerId">The client's id.</param>
     public static ServerMessage PeerLeft(string peerId) => Notice("type"u8, "peer:left"u8, "peerId"u8, peerId);

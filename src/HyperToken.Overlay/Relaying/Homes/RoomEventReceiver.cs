@@ -134,6 +134,7 @@ internal sealed class RoomEventReceiver(
         else
         {
             holder.Clients[state.Id] = client ??= new RemoteClient(state.Id, state.Module);
+            client.PlainUser = state.User;
             holder.Relay.ClientsInOpenRooms += isNew ? 1 : 0;
             rooms.Bind(rooms.GetOrCreate(open.Code), state.NameDigest, now);
             moves.Move(client, open.Code, state.Member, Departure.Graceful, now);

@@ -129,7 +129,7 @@ internal sealed class PresencePublisher(RelaySettings settings, ClientList clien
 
     private void List(RelayClient client, ClientState state, Instant now)
     {
-        var listed = _listsEverything ? state : new ClientState(state) { Member = null, NameDigest = "" };
+        var listed = _listsEverything ? state : new ClientState(state) { Member = null, NameDigest = "", User = "" };
         if (listed.Equals(client.ListedState))
             return;
 

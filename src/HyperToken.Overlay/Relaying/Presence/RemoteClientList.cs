@@ -68,6 +68,7 @@ internal sealed class RemoteClientList(
         if (hasJustEntered && member!.FoundState != rooms.HasState(room!))
             sync.Schedule(relay);
 
+        client.PlainUser = state.User;
         moves.Move(client, room, member, departure, now);
     }
 

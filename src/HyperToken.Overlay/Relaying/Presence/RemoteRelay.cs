@@ -89,6 +89,7 @@ internal sealed class RemoteRelay
 
     /// <summary>Validates a client's record. A relay may report only on its own clients.</summary>
     public bool MayReport(ClientState state) => ClientId.TryReadHome(state.Id, out var home) && home == Id.Prefix
+        && state.User.Length <= RoomMember.MaxUserLength
         && state.Room.Length <= EnvelopeFields.MaxRoomCodeLength && (state.Member is null || RoomMember.IsValid(state.Member));
 }
 
@@ -106,6 +107,11 @@ internal sealed class RemoteClient
 
     /// <summary>The notice that this client has joined. All receivers share it.</summary>
     public ServerMessage JoinedNotice => _joined ??= ServerNotices.Joined(Id, ModuleVersion);
+
+    public ServerMessage RoomNotice => ServerNotices.WithUser(JoinedNotice, PlainUser);
+
+    /// <inheritdoc cref="RelayClient.PlainUser"/>
+    public string PlainUser { get; set; } = "";
 
     /// <summary>Whether the client is in a room, even one that this relay does not hold.</summary>
     public bool IsInRoom { get; set; }

@@ -130,8 +130,8 @@ internal sealed class MemberRequests(
     private static void Welcome(RelayClient client, Room room, RoomRequest request, bool hasLeft, ulong? lastPostNumber)
     {
         var enter = request.Entry!;
-        foreach (var joined in room.LocalPlainClients.Members.Select(other => other.JoinedNotice)
-            .Concat(room.RemotePlainClients.Select(other => other.JoinedNotice)))
+        foreach (var joined in room.LocalPlainClients.Members.Select(other => other.RoomNotice)
+            .Concat(room.RemotePlainClients.Select(other => other.RoomNotice)))
             client.Send(joined, Urgency.Certain);
         if (!room.State.IsEmpty)
             client.Send(room.State.Snapshot, Urgency.Certain);

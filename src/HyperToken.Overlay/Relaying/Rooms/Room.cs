@@ -240,8 +240,8 @@ internal sealed class Room
     /// <summary>Tells a plain client of all other clients in the room.</summary>
     public void SendClientList(RelayClient client)
     {
-        var others = OwnClients.Where(other => other != client).Select(other => other.JoinedNotice);
-        foreach (var joined in others.Concat(RemoteClients.Select(other => other.JoinedNotice)))
+        var others = OwnClients.Where(other => other != client).Select(other => other.RoomNotice);
+        foreach (var joined in others.Concat(RemoteClients.Select(other => other.RoomNotice)))
             client.Send(joined, Urgency.Certain);
     }
 

@@ -65,10 +65,13 @@ internal sealed class RoomMoves(
 
         var room = rooms.GetOrCreate(code);
         rooms.Bind(room, request.NameDigest, now);
+        client.Room = code;
+        client.NameDigest = request.NameDigest;
+        client.Member = member;
+        client.ReceivesNews = false;
         if (!stays)
-            room.Announce(new MessageBatch([client.JoinedNotice]), areMembers: member is not null);
+            room.Announce(new MessageBatch([client.RoomNotice]), areMembers: member is not null);
 
-        (client.Room, client.NameDigest, client.Member, client.ReceivesNews) = (code, request.NameDigest, member, false);
         clients.NoteMove(client);
         (member is null ? room.LocalPlainClients : wantsMemberList ? room.News.MemberListAudience : room.News.MemberCountAudience)
             .Add(client);
@@ -128,7 +131,7 @@ internal sealed class RoomMoves(
 
         var room = rooms.GetOrCreate(code);
         if (room.RemoteClients.Add(client))
-            room.Announce(new MessageBatch([client.JoinedNotice]), areMembers: member is not null);
+            room.Announce(new MessageBatch([client.RoomNotice]), areMembers: member is not null);
         if (member is null)
             room.RemotePlainClients.Add(client);
         else

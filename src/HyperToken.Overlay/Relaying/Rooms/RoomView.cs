@@ -14,7 +14,7 @@ internal sealed class RoomView(IRoomClientOutput output)
     private readonly Dictionary<string, KnownPeer> _peers = [];
 
     /// <summary>The room's clients that are not members. The relay announces them one by one, outside the member list.</summary>
-    private readonly HashSet<string> _plainClientIds = [];
+    private readonly Dictionary<string, KnownPeer> _plainClients = [];
 
     private Dictionary<string, (ulong Stay, ulong Last)> _lastByAuthor = [];
     private Dictionary<string, (ulong Stay, ulong Last)> _olderLastByAuthor = [];
@@ -42,7 +42,7 @@ internal sealed class RoomView(IRoomClientOutput output)
 
     public void BeginJoin()
     {
-        _plainClientIds.Clear();
+        _plainClients.Clear();
         _snapshot = [];
     }
 
@@ -51,7 +51,7 @@ internal sealed class RoomView(IRoomClientOutput output)
     public StateEntry[] CompleteJoin(JsonElement response)
     {
         var listed = response.GetProperty("members").EnumerateArray().Select(PeerOf)
-            .Concat(_plainClientIds.Select(PlainPeer)).ToArray();
+            .Concat(_plainClients.Values).ToArray();
         foreach (var id in _peers.Keys.Except(listed.Select(peer => peer.Id)).ToArray())
             Remove(id);
         foreach (var peer in listed)
@@ -74,19 +74,20 @@ internal sealed class RoomView(IRoomClientOutput output)
     {
         if (TextOf(message, "fromPeerId") is { } sender)
         {
-            OnMessage(sender, user: null, message, post: null);
+            OnMessage(sender, _plainClients.GetValueOrDefault(sender)?.User, message, post: null);
             return;
         }
 
         switch (TextOf(message, "type"))
         {
             case "peer:joined":
-                _plainClientIds.Add(TextOf(message, "peerId")!);
+                var joined = new KnownPeer(TextOf(message, "peerId")!, TextOf(message, "user"), ProfileJson: "null");
+                _plainClients[joined.Id] = joined;
                 if (isInRoom)
-                    Put(PlainPeer(TextOf(message, "peerId")!));
+                    Put(joined);
 
                 break;
-            case "peer:left" when _plainClientIds.Remove(TextOf(message, "peerId")!):
+            case "peer:left" when _plainClients.Remove(TextOf(message, "peerId")!):
                 Remove(TextOf(message, "peerId")!);
                 break;
             case "room:state":
@@ -117,8 +118,6 @@ internal sealed class RoomView(IRoomClientOutput output)
 
     private static KnownPeer PeerOf(JsonElement member) =>
         new(TextOf(member, "id")!, TextOf(member, "user"), FieldOf(member, "me").GetRawText());
-
-    private static KnownPeer PlainPeer(string id) => new(id, User: null, ProfileJson: "null");
 
     private static (ulong Stay, ulong Number)? NumbersOf(JsonElement pair) =>
         pair.ValueKind == JsonValueKind.Array && pair.GetArrayLength() == 2

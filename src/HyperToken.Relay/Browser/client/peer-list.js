@@ -130,7 +130,14 @@ export class PeerList {
   /** Applies the relay's list of the room's plain clients, which are not on the member list. */
   applyClientList(members) {
     this.recipients.filter(peer => !peer.isMember && !members.has(peer.address)).forEach(peer => this.left(peer.address));
-    members.forEach((version, address) => this.addToRoom(this.at(address, version), members.size));
+    members.forEach(notice => this.addAnnounced(notice, members.size));
+  }
+
+  /** Handles the relay's notice that a plain client is in the room. The relay vouches for its user. */
+  addAnnounced({ peerId, client: version, user }, size) {
+    const peer = this.at(peerId, version);
+    peer.user = user ?? peer.user;
+    this.addToRoom(peer, size);
   }
 
   addToRoom(peer, size = this.recipients.length + Number(!peer.isPresent)) {

@@ -92,13 +92,13 @@ export class Rooms {
   }
 
   received(message) {
-    const { type, peerId, client: version } = message;
+    const { type, peerId } = message;
     const { peers } = this.#client;
     if (type === "peer:joined" && !this.#ownAddresses.has(peerId)) {
       if (this.#members)
-        this.#members.set(peerId, version);
+        this.#members.set(peerId, message);
       else
-        peers.addToRoom(peers.at(peerId, version));
+        peers.addAnnounced(message);
     } else if (type === "peer:left") {
       this.#members?.delete(peerId);
       peers.left(peerId);
