@@ -1,6 +1,7 @@
 using Akka.Event;
 using HyperToken.Messaging.Handlers;
 using HyperToken.Messaging.Subscribers;
+using Newtonsoft.Json.Linq;
 
 namespace HyperToken.Handlers;
 
@@ -42,6 +43,8 @@ internal sealed class MessageReader<T>(SubscriberHost subscriber, Action<Subscri
         return null;
     }
 
+    private bool IsDurable(string topic) => subscriber.Peer.Settings.Log.DurableTopics.Any(durable => durable.Covers(topic));
+
     private void SettleOtherType(Attempt attempt)
     {
         var types = subscriber.Setup.Types;
@@ -54,6 +57,17 @@ internal sealed class MessageReader<T>(SubscriberHost subscriber, Action<Subscri
                 attempt,
                 $"Share one class, or give both the same [StableName]: it is a {type} of {type.Assembly.GetName().Name}, " +
                 $"but the handler reads {own} of {own.Assembly.GetName().Name}.");
+            return;
+        }
+
+        // JSON without a type name may well be what the handler waits for, and a durable topic would delete it once it is confirmed.
+        if (isNamedOrGroup && attempt.Job.Object.Content is JToken && IsDurable(attempt.Job.Topic))
+        {
+            subscriber.Core.Decline(attempt, Outcome.Unreadable);
+            subscriber.Peer.Extension.LimitLog.WarnOf(
+                nameof(JToken),
+                $"Subscription {subscriber.Key} parks a message whose JSON names no type, unless a member reads {type.Name}. "
+                + "Its publisher should wrap it in a record.");
             return;
         }
 

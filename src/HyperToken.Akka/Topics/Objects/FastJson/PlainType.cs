@@ -24,7 +24,7 @@ internal sealed record PlainType(ConstructorInfo? Constructor, PlainMember[] Mem
         if (type.IsAbstract || type.IsByRefLike || type.IsAssignableTo(typeof(ISurrogated)) || type.IsAssignableTo(typeof(ISurrogate))
             || !IsUnannotated(type) || Contracts.ResolveContract(type) is not JsonObjectContract { InternalConverter: null } contract
             || contract.Properties.Any(each => each is not { Readable: true, ShouldSerialize: null, GetIsSpecified: null })
-            || !TryChooseConstructor(type, out var constructor))
+            || WebCallbacks.AreImplementedBy(type) || !TryChooseConstructor(type, out var constructor))
             return null;
 
         var (fields, parameters) = (TypeMembers.FieldsOf(type).ToList(), constructor?.GetParameters() ?? []);

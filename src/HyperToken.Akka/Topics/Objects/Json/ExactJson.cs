@@ -30,14 +30,17 @@ internal sealed class ExactJson
     /// </summary>
     public const char Mark = ' ';
 
+    public const string Unreadable = "cannot be read back, so only plain subscribers on this node get it";
+
     private const int MaxLogged = 1000;
 
     private static readonly ConditionalWeakTable<NewtonSoftJsonSerializer, ExactJson> Instances = [];
     private static readonly UTF8Encoding StrictUtf8 = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
     private static readonly int? DefaultMaxDepth = new JsonSerializerSettings().MaxDepth;
 
-    /// <summary>The program's types limit its size.</summary>
+    /// <summary>The program's types limit the size of both.</summary>
     private readonly ConcurrentDictionary<(Type Type, string Problem), bool> _warned = new();
+    private readonly ConcurrentDictionary<Type, bool> _messageTypes = new();
     private readonly NewtonSoftJsonSerializer _akka;
     private readonly ActorSystem _system;
     private readonly ILoggingAdapter _log;
@@ -155,8 +158,10 @@ internal sealed class ExactJson
         foreach (var value in writer.NonPublic.LeftOut)
             WarnOfLeftOut(value);
 
-        if (writer.NeedsTrialRead)
-            ReadOnTrial(json, message, expectsEqual: !writer.HasWarned && writer.NonPublic.LeftOut.Count == 0);
+        // A message that a converter writes passes none of the contracts that ask for a trial.
+        var isNewType = !_messageTypes.ContainsKey(message.GetType()) && _messageTypes.TryAdd(message.GetType(), true);
+        if (writer.NeedsTrialRead || isNewType)
+            ReadOnTrial(json, message, expectsEqual: writer.NeedsTrialRead && !writer.HasWarned && writer.NonPublic.LeftOut.Count == 0);
 
         return json;
     }
@@ -231,12 +236,15 @@ internal sealed class ExactJson
         var type = message.GetType();
         try
         {
-            if (Read(json) is { } copy && expectsEqual && JsonLosses.FirstDifference(TextOf(message), TextOf(copy)) is { } path)
+            var copy = Read(json);
+            if (copy is JToken && message is not JToken)
+                WarnOnce(type, JsonLosses.LostType, JsonLosses.LostTypeAdvice);
+            else if (copy is not null && expectsEqual && JsonLosses.FirstDifference(TextOf(message), TextOf(copy)) is { } path)
                 WarnOnce(type, "arrives changed", $"see '{path}'.");
         }
         catch (Exception cause)
         {
-            WarnOnce(type, "cannot be read back, so only plain subscribers on this node get it", cause.Message);
+            WarnOnce(type, Unreadable, cause.Message);
         }
     }
 

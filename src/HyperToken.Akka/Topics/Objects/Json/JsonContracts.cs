@@ -35,6 +35,7 @@ internal sealed class JsonContracts(ExactJson json, bool isReading) : DefaultCon
         if (!hasConverter && ReplacementFor(contract, type) is { } replacement)
             return isReading ? replacement : Watch(replacement, type, shape: null);
 
+        WebCallbacks.AddMissingTo(contract);
         var shape = contract is JsonObjectContract members ? Adjust(members, type, hasConverter) : null;
         if (contract is JsonDictionaryContract dictionary)
             JsonDictionaries.Adjust(dictionary, isReading, hasConverter);
@@ -133,6 +134,8 @@ internal sealed class JsonContracts(ExactJson json, bool isReading) : DefaultCon
             && _settings.TypeNameHandling != TypeNameHandling.None;
         if (skipsUnknownProperties)
             WebConverters.Apply(shape, isReading, LosesState);
+        if (!isReading)
+            RequiredMembers.WriteAlways(shape);
 
         JsonDefaults.Preserve(shape, _settings, skipsUnknownProperties);
         return shape;

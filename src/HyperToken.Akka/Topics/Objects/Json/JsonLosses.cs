@@ -9,6 +9,8 @@ namespace HyperToken.Topics;
 internal static class JsonLosses
 {
     public const string LostFields = "has fields that do not arrive";
+    public const string LostType = "arrives as a JObject or JArray";
+    public const string LostTypeAdvice = "its JSON does not name its type. Publish a record with a member of this type instead.";
 
     public static JsonContract Watch(JsonContract contract, Type type, ObjectShape? shape)
     {

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Numerics;
 using Newtonsoft.Json;
+using Newtonsoft.Json.Converters;
 using Newtonsoft.Json.Serialization;
 
 namespace HyperToken.Topics;
@@ -70,8 +71,11 @@ internal static class JsonValues
         }
 
         // Earlier releases could not read the message if such a value had a type name.
-        if (serializer.ContractResolver.ResolveContract(value.GetType()) is JsonStringContract)
+        var contract = serializer.ContractResolver.ResolveContract(value.GetType());
+        if (contract is JsonStringContract)
             MessageWriter.Current.Warn(value.GetType(), "arrives as a string", $"no member declares its type at '{writer.Path}'.");
+        else if (contract is { Converter: null, InternalConverter: DiscriminatedUnionConverter } && writer.Path.Length > 0)
+            MessageWriter.Current.Warn(value.GetType(), JsonLosses.LostType, $"no member declares its type at '{writer.Path}'.");
 
         Write(writer, value, serializer);
     }
