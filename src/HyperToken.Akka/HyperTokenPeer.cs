@@ -123,6 +123,9 @@ public sealed class HyperTokenPeer : IAsyncDisposable
     /// <summary>Describes the ways past the access check of the peer's relay; null if there are none.</summary>
     internal string? OpenAccess { get; set; }
 
+    /// <summary>Names the topics that a migration has left on Akka.NET's mediator; null if there are none.</summary>
+    internal string? MigrationTrouble { get; set; }
+
     /// <summary>Returns the validity of the HTTPS certificate of the peer's server; null without one.</summary>
     internal Func<CertificateDates>? GetCertificateDates { get; set; }
 

@@ -102,6 +102,7 @@ internal sealed partial class Mediator(Task<ClusterPeer> starting, DistributedPu
         topics.Handle.Mediator = Self;
         topics.Peer.Node.TellTopics(static running => running.StartRouter());
         Context.Watch(topics.Peer.Actor);
+        Context.ActorOf(Props.Create<MigrationWatch>(topics.Peer, migrationStep).WithDeploy(Deploy.Local), "migration");
     }
 
     private void Translate(object message, IActorRef sender)

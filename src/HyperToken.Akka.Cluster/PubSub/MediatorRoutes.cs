@@ -40,8 +40,11 @@ internal sealed class MediatorRoutes(HyperTokenTopics topics, DistributedPubSubS
 
     public void ReportIfUndelivered(MediatorCommand command, SendOutcome outcome)
     {
-        if (outcome != SendOutcome.Sent && (outcome != SendOutcome.NoSubscribers || settings.SendToDeadLettersWhenNoSubscribers))
-            _system.DeadLetters.Tell(new DeadLetter(command.Original, command.Sender, mediator), command.Sender);
+        if (outcome == SendOutcome.Sent || (outcome == SendOutcome.NoSubscribers && !settings.SendToDeadLettersWhenNoSubscribers))
+            return;
+
+        var recipient = outcome == SendOutcome.NoSubscribers ? new NoSubscribers(mediator, command.Name) : mediator;
+        _system.DeadLetters.Tell(new DeadLetter(command.Original, command.Sender, recipient), command.Sender);
     }
 
     /// <summary>Takes no short cut to local receivers, because they must not get what the topic refuses.</summary>

@@ -75,6 +75,8 @@ internal sealed record EnvironmentHealth(HyperTokenPeer Peer, PeerReport Report)
             yield return loss.Description;
         if (Peer.OpenAccess is { } openAccess)
             yield return openAccess;
+        if (Peer.MigrationTrouble is { } migration)
+            yield return migration;
         if (Peer is { CountClients: not null, Settings: { ChecksPeers: false, Link.HasOnlyClusterAddress: true } }
             && Report.Links.FirstOrDefault(link => UrlDialler.CanDial(link.Address)) is { } entrance)
             yield return $"Its cluster is not closed: any peer that joins at {entrance.Address.Split('#')[0]} can read all rooms. "
