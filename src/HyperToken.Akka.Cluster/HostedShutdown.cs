@@ -53,7 +53,7 @@ internal static class HostedShutdown
     private static void HandleHangUpAndExit(ActorSystem system)
     {
         var (host, shutdown) = (HostOf(system), CoordinatedShutdown.Get(system));
-        var hangUp = host is null ? null : PosixSignalRegistration.Create(PosixSignal.SIGHUP, signal =>
+        var hangUp = host is null ? null : new TerminationSignal(PosixSignal.SIGHUP, signal =>
         {
             signal.Cancel = true;
             host.StopApplication();

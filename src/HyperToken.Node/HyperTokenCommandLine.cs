@@ -110,6 +110,7 @@ internal static class HyperTokenCommandLine
         root.Subcommands.Add(SubscriptionsCommand.Create());
         root.Subcommands.Add(DrainVerb.Create());
         root.Subcommands.Add(EraseRoomVerb.Create());
+        root.Subcommands.Add(NewSecretVerb.Create());
         root.Subcommands.Add(ReloadCommand.Create());
         root.Subcommands.Add(LogCommand.Create());
         root.Subcommands.Add(HealthCommand.Create());

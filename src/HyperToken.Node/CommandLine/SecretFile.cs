@@ -22,7 +22,7 @@ internal static class SecretFile
             var text = UserTextFile.Read(path);
             var secrets = text.Split(['\r', '\n'], StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
             if (secrets.Length == 0)
-                throw new UsageException($"{option} {path} is empty. Make a secret with: openssl rand -hex 32 > {path}");
+                throw new UsageException($"{option} {path} is empty. Delete it, and run: hypertoken new-secret {path}");
 
             var problem = UserTextFile.EncodingProblemOf(text) is { } encoding ? $"it {encoding}"
                 : secrets.Length > maxCount ? $"it has more than {(maxCount == 1 ? "one line" : $"{maxCount} lines")}. {Rule}"

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Runtime.InteropServices;
 using HyperToken.Node.Streams;
+using HyperToken.Shutdown;
 
 namespace HyperToken.Node.CommandLine;
 
@@ -14,8 +15,8 @@ internal sealed class StopSignals : IDisposable
     private static readonly TimeSpan DuplicateSignalWindow = TimeSpan.FromMilliseconds(500);
     private readonly CancellationTokenSource _stop;
     private readonly PosixSignalRegistration _interrupt;
-    private readonly PosixSignalRegistration _terminate;
-    private readonly PosixSignalRegistration _hangUp;
+    private readonly TerminationSignal _terminate;
+    private readonly TerminationSignal _hangUp;
     private long _firstSignalAt;
 
     /// <param name="cancellation">Stops the program too.</param>
@@ -23,8 +24,8 @@ internal sealed class StopSignals : IDisposable
     {
         _stop = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         _interrupt = PosixSignalRegistration.Create(PosixSignal.SIGINT, OnStopSignal);
-        _terminate = PosixSignalRegistration.Create(PosixSignal.SIGTERM, OnStopSignal);
-        _hangUp = PosixSignalRegistration.Create(PosixSignal.SIGHUP, OnHangUp);
+        _terminate = new TerminationSignal(PosixSignal.SIGTERM, OnStopSignal);
+        _hangUp = new TerminationSignal(PosixSignal.SIGHUP, OnHangUp);
     }
 
     /// <summary>Cancelled by the first signal.</summary>
