@@ -21,7 +21,7 @@ public sealed class EditorSurfaceTests
     [Theory]
     [InlineData("HyperToken.Inspection", "InspectionException NetworkQuery PeerQueries")]
     [InlineData("HyperToken.Links", "")]
-    [InlineData("HyperToken.Seeds", "ISeedSource SeedException SeedKeeper SeedOptions SeedSource")]
+    [InlineData("HyperToken.Seeds", "ISeedSource SeedException SeedFailed SeedKeeper SeedOptions SeedSource")]
     [InlineData("HyperToken.Simulation.Results", "SimulationResult")]
     [InlineData("HyperToken.Simulation.Search", "")]
     public void A_namespace_should_hide_its_plumbing(string name, string offered)

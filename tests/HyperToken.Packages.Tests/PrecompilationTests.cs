@@ -37,6 +37,23 @@ public sealed class PrecompilationTests(PackedFolder folder)
         Assert.Contains("\"System.Runtime.TieredPGO\": false", File.ReadAllText(Find("service/app", "service.runtimeconfig.json")));
     }
 
+    [Fact]
+    public async Task The_program_in_the_readme_should_bill_an_order_when_it_is_published_as_a_single_file()
+    {
+        folder.WriteProject("single", ["HyperToken.Akka.Cluster", "HyperToken.Akka.Sqlite"], Installation.PackagesIn(Installation.Recipe));
+        folder.Write("single/single.csproj", File.ReadAllText(folder.PathOf("single/single.csproj")).Replace(".Sdk", ".Sdk.Web"));
+        folder.Write("single/Program.cs", Snippet.ReadAll().Single(snippet => snippet.Document == "README.md").Program);
+        await RunAsync("single", LineOf("docs/reference/platforms.md", "dotnet publish ").Split(' '));
+        var alone = Directory.CreateDirectory(folder.PathOf("single/alone")).FullName;
+        var name = OperatingSystem.IsWindows() ? "single.exe" : "single";
+        File.Move(folder.PathOf($"single/app/{name}"), Path.Combine(alone, name));
+
+        using var node = new RunningProgram(new(Path.Combine(alone, name), ["--urls", "http://127.0.0.1:0"]) { WorkingDirectory = alone });
+        await ReadmeTests.OrderAsync(node, new { item = "tea" });
+
+        await node.PrintsAsync("billed tea");
+    }
+
     private static string LineOf(string document, string start) =>
         File.ReadLines(Repository.PathOf(document)).Single(line => line.StartsWith(start, StringComparison.Ordinal));
 

@@ -34,6 +34,56 @@ public sealed partial class TutorialTests(PackedFolder folder)
         string Output() => $"{first.Output}\n{second.Output}";
     }
 
+    [Fact]
+    [Trait("Run", "Nightly")]
+    public async Task Under_Aspire_three_replicas_should_form_one_cluster()
+    {
+        WriteProjects();
+        int[] httpPorts = [Ports.Free(), Ports.Free(), Ports.Free()];
+        var ports = new Queue<int>([_ports[0], httpPorts[0], _ports[1], httpPorts[1], Ports.Free(), httpPorts[2]]);
+        var blocks = BlocksOf("docs/recipes/aspire.md");
+        folder.Write("AppHost/AppHost.csproj", blocks[0]);
+        folder.Write("AppHost/AppHost.cs", Port().Replace(blocks[1], _ => $"{ports.Dequeue()}"));
+        (await folder.RunAsync("AppHost", "dotnet", ["build"])).ShouldSucceed();
+        using var aspire = new RunningProgram(new("dotnet", [folder.ProgramOf("AppHost")])
+        {
+            WorkingDirectory = folder.PathOf("AppHost"),
+            Environment =
+            {
+                ["ASPIRE_ALLOW_UNSECURED_TRANSPORT"] = "true",
+                ["ASPIRE_DASHBOARD_TELEMETRY_OPTOUT"] = "true",
+                ["ASPIRE_VERSION_CHECK_DISABLED"] = "true",
+            },
+        });
+        using var client = new HttpClient(new SocketsHttpHandler { UseProxy = false });
+
+        await UntilAnswersAsync(HttpMethod.Post, $"{httpPorts[2]}/orders/unicorn", "");
+
+        foreach (var port in httpPorts)
+            await UntilAnswersAsync(HttpMethod.Get, $"{port}/failed", "Unicorns have no price");
+
+        Task UntilAnswersAsync(HttpMethod method, string target, string text) => Poll.UntilAsync(
+            async () =>
+            {
+                try
+                {
+                    using var response = await client.SendAsync(new HttpRequestMessage(method, $"http://localhost:{target}"));
+                    return response.IsSuccessStatusCode && (await response.Content.ReadAsStringAsync()).Contains(text);
+                }
+                catch (HttpRequestException)
+                {
+                    return false;
+                }
+            },
+            () => aspire.Output);
+    }
+
+    private static string[] BlocksOf(string document) =>
+        [.. CodeBlock().Matches(File.ReadAllText(Repository.PathOf(document))).Select(match => match.Groups[1].Value)];
+
+    [GeneratedRegex(@"\b[45]0\d\d\b")]
+    private static partial Regex Port();
+
     /// <summary>Retries, because a node refuses orders until it has joined.</summary>
     private static async Task OrderAsync(RunningProgram node, string item)
     {
@@ -43,7 +93,7 @@ public sealed partial class TutorialTests(PackedFolder folder)
             async () => (await client.PostAsync($"{address}/orders/{item}", content: null)).IsSuccessStatusCode, () => node.Output);
     }
 
-    [GeneratedRegex(@"^```cs(?:harp)?\r?\n(.*?)^```", RegexOptions.Multiline | RegexOptions.Singleline)]
+    [GeneratedRegex(@"^```(?:cs|csharp|xml)\r?\n(.*?)^```", RegexOptions.Multiline | RegexOptions.Singleline)]
     private static partial Regex CodeBlock();
 
     [GeneratedRegex(@"\[WARNING\].*")]
@@ -51,7 +101,7 @@ public sealed partial class TutorialTests(PackedFolder folder)
 
     private void WriteProjects()
     {
-        string[] blocks = [.. CodeBlock().Matches(File.ReadAllText(Repository.PathOf(Tutorial))).Select(match => match.Groups[1].Value)];
+        var blocks = BlocksOf(Tutorial);
         var packages = Installation.PackagesIn(Tutorial).ToLookup(package => package.Name.StartsWith("Akka", StringComparison.Ordinal));
         var cluster = blocks[1].Replace(":4053\"", $":{_ports[0]}\"").Replace(":4054\"", $":{_ports[1]}\"");
         folder.WriteProject("Orders", ["HyperToken.Akka.Cluster", "HyperToken.Akka.Sqlite"], packages[true]);

@@ -19,13 +19,13 @@ internal sealed class PeerSession
 
     /// <summary>Starts the peer, and returns the result of its first attempt to join: through the relay if there is one.</summary>
     public async Task<JoinCompleted> OpenAsync(
-        HyperTokenExtension extension, PeerOptions options, Action<IPeerEvent> handler, IReadOnlyList<Contact> seeds, ISeedSource? relay)
+        HyperTokenExtension extension, PeerOptions options, Action<IPeerEvent> handler, IReadOnlyList<Contact> seeds, SeedOptions? relay)
     {
         var peer = await StartAsync(extension, options, handler).ConfigureAwait(false);
         if (relay is null)
             return await peer.JoinAsync(seeds).ConfigureAwait(false);
 
-        _keeper = await SeedKeeper.StartAsync(peer, new SeedOptions { Sources = [relay] }).ConfigureAwait(false);
+        _keeper = await SeedKeeper.StartAsync(peer, relay).ConfigureAwait(false);
         return await _keeper.Tried.ConfigureAwait(false);
     }
 

@@ -26,7 +26,10 @@ public sealed class RoutedPeerManager : IAsyncDisposable
     private readonly RoutedPeerManagerOptions _options;
     private readonly HyperTokenSettings _settings;
     private readonly ILoggingAdapter _log;
-    private readonly ISeedSource? _relay;
+    private readonly SeedOptions? _relay;
+
+    /// <summary>Events come from both the peer and its seed keeper, but handlers run one at a time.</summary>
+    private readonly Lock _raising = new();
     private readonly KeyPair? _keys;
     private PeerSession? _session;
     private volatile bool _isDisposed;
@@ -47,7 +50,7 @@ public sealed class RoutedPeerManager : IAsyncDisposable
         if (_options.Url is { } url)
         {
             _relay = PeerAddress.Parse(url) is { } address
-                ? new AddressSeed(address)
+                ? new SeedOptions { Sources = [new AddressSeed(address)], Report = Raise }
                 : throw new HyperTokenConfigurationException(
                     nameof(_options.Url), $"'{url}'", "an address like wss://relay.example.com or ws://127.0.0.1:4100/overlay");
             _keys = _options.Keys ?? KeyPair.Generate();
@@ -75,6 +78,12 @@ public sealed class RoutedPeerManager : IAsyncDisposable
     /// Raised when a link to another peer opens. After a crash the local peer reopens its links, which raises the event for each link.
     /// </summary>
     public event EventHandler<Contact>? PeerConnected;
+
+    /// <summary>
+    /// Raised whenever the relay at <see cref="RoutedPeerManagerOptions.Url"/> cannot be reached or refuses this peer, with the cause. The
+    /// manager keeps trying. A first failure is raised before <see cref="ConnectAsync"/> completes.
+    /// </summary>
+    public event EventHandler<SeedFailed>? ConnectionFailed;
 
     /// <summary>Raised when the link to another peer closes. That peer may still be running.</summary>
     public event EventHandler<Contact>? PeerDisconnected;
@@ -247,13 +256,20 @@ public sealed class RoutedPeerManager : IAsyncDisposable
         }
     }
 
+    private void Raise(ISeedEvent seedEvent)
+    {
+        if (seedEvent is SeedFailed failed)
+            Raise(ConnectionFailed, failed);
+    }
+
     private void Raise<TArgs>(EventHandler<TArgs>? handlers, TArgs args)
     {
         foreach (var handler in Delegate.EnumerateInvocationList(handlers))
         {
             try
             {
-                handler(this, args);
+                lock (_raising)
+                    handler(this, args);
             }
             catch (Exception e)
             {

@@ -43,17 +43,18 @@ public sealed class NetworkStatus
     private readonly Lock _missingLock = new();
     private readonly PeerClock _clock = new();
     private volatile PeerId[] _requesters = [];
+    private string? _name;
     private IActorRef _actor = ActorRefs.Nobody;
     private (NetworkView View, long At)? _latest;
 
-    private NetworkStatus(HyperTokenPeer peer, string name)
+    private NetworkStatus(HyperTokenPeer peer, string? name)
     {
         _peer = peer;
-        Name = name;
+        _name = name;
     }
 
     /// <summary>The name of this process.</summary>
-    internal string Name { get; }
+    internal string Name => _name ?? Environment.MachineName;
 
     /// <summary>How long a status request waits for the count of the peers that it has reached.</summary>
     internal TimeSpan CountTimeout { get; set; } = TimeSpan.FromSeconds(3);
@@ -70,9 +71,13 @@ public sealed class NetworkStatus
     {
         ArgumentNullException.ThrowIfNull(peer);
         if (peer.Status is { } running)
+        {
+            // An admin endpoint may have started it without a name.
+            running._name ??= name;
             return running;
+        }
 
-        var status = new NetworkStatus(peer, name ?? Environment.MachineName);
+        var status = new NetworkStatus(peer, name);
         var props = Props.Create<StatusActor>(peer, (Func<Task<NodeStatus>>)status.DescribeAsync, (Action<IPeerEvent>)status.OnPeerEvent)
             .WithDeploy(Deploy.Local);
         status._actor = await peer.StartCompanionAsync(props, "status", new Interest(OnlyType: StatusQuestion.MessageType))

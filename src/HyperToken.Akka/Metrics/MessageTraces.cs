@@ -133,11 +133,16 @@ internal static class MessageTraces
             ? $"{HubPrefix}{hub}/{kind}/{{id}}"
             : null;
         span.DisplayName = $"{span.OperationName} {template ?? topic}";
-        return span.SetTag("messaging.system", "hypertoken").SetTag("messaging.destination.name", topic)
-            .SetTag("messaging.destination.template", template).SetTag("messaging.operation.name", span.OperationName)
-            .SetTag("messaging.operation.type", span.Kind == ActivityKind.Producer ? "send" : span.OperationName)
+        return DescribeOperation(span).SetTag("messaging.destination.name", topic).SetTag("messaging.destination.template", template)
             .SetTag("messaging.message.type", TopicMessage.MessageType).SetTag(PeerMetrics.PeerTag, peer.ShortId);
     }
+
+    /// <summary>Aspire's dashboard labels a span by <c>messaging.operation</c>, which the conventions have since split in two.</summary>
+    private static Activity DescribeOperation(Activity span) => span
+        .SetTag("messaging.system", "hypertoken")
+        .SetTag("messaging.operation", span.OperationName)
+        .SetTag("messaging.operation.name", span.OperationName)
+        .SetTag("messaging.operation.type", span.Kind == ActivityKind.Producer ? "send" : span.OperationName);
 
     private static void RecordSpan(string name, ActivityKind kind, in MessageId id, string type, string peer, int hops)
     {
@@ -155,7 +160,11 @@ internal static class MessageTraces
         var message = new ActivityContext(
             ActivityTraceId.CreateFromBytes(trace), ActivitySpanId.CreateFromBytes(parent), ActivityTraceFlags.Recorded, isRemote: true);
         using var span = Source.StartActivity(name, kind, message);
-        span?.SetTag("messaging.system", "hypertoken")
+        if (span is null)
+            return;
+
+        DescribeOperation(span)
+            .SetTag("messaging.message.id", id.ToString())
             .SetTag("messaging.message.type", type)
             .SetTag(PeerMetrics.PeerTag, peer)
             .SetTag("hypertoken.hops", hops);

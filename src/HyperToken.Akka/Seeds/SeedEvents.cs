@@ -17,7 +17,6 @@ public sealed record SeedJoined(string Address, int Contacts) : ISeedEvent;
 /// </summary>
 /// <param name="Message">What failed, and why.</param>
 /// <param name="RetryAfter">How long the peer waits before it tries again.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record SeedFailed(string Message, TimeSpan RetryAfter) : ISeedEvent
 {
     /// <summary>Whether the peer is in its network in spite of this failure.</summary>

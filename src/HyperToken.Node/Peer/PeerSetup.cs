@@ -156,12 +156,12 @@ internal static class PeerSetup
     public static async Task<AdminServer?> OpenAdminAsync(
         PeerSettings settings, HyperTokenPeer peer, Reloader reloader, params IReadOnlyList<IInspectionQuery> extraQueries)
     {
-        var status = await NetworkStatus.StartAsync(peer, settings.Name);
+        await NetworkStatus.StartAsync(peer, settings.Name);
         try
         {
             return settings.Admin is { } admin
                 ? reloader.Admin = await AdminServer.StartAsync(
-                    admin, peer, [new NetworkQuery(status), new ClusterQuery(peer.Extension.System), reloader, .. extraQueries])
+                    admin, peer, [new ClusterQuery(peer.Extension.System), reloader, .. extraQueries])
                 : null;
         }
         catch (AdminSettingsException wrong)

@@ -27,7 +27,7 @@ public sealed class AdminServer : IAsyncDisposable
     /// <summary>The address of the endpoint, such as <c>http://127.0.0.1:9100/</c>.</summary>
     public Uri Address => new(_application.Urls.First());
 
-    /// <summary>Starts an endpoint with the queries and metrics of a peer.</summary>
+    /// <summary>Starts the whole endpoint of a peer: its queries and metrics, the network's status, and its cluster.</summary>
     /// <param name="settings">Where to listen, and who may ask.</param>
     /// <param name="peer">The peer.</param>
     /// <param name="more">Further queries, such as a relay's. Their names must differ from those of the peer's queries.</param>
@@ -37,8 +37,12 @@ public sealed class AdminServer : IAsyncDisposable
     {
         ArgumentNullException.ThrowIfNull(settings);
         settings.Check();
-        return await StartAsync(settings, [.. PeerQueries.Of(peer), .. more], await PeerMetrics.StartAsync(peer).ConfigureAwait(false))
-            .ConfigureAwait(false);
+        var status = await NetworkStatus.StartAsync(peer).ConfigureAwait(false);
+
+        // A caller may pass its own queries for the network and the cluster.
+        var aroundPeer = peer.HostQueries.Prepend(new NetworkQuery(status)).ExceptBy(more.Select(each => each.Name), each => each.Name);
+        var metrics = await PeerMetrics.StartAsync(peer).ConfigureAwait(false);
+        return await StartAsync(settings, [.. PeerQueries.Of(peer), .. aroundPeer, .. more], metrics).ConfigureAwait(false);
     }
 
     /// <summary>Starts an endpoint that answers these queries only.</summary>

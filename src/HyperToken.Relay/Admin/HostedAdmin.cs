@@ -19,8 +19,7 @@ internal sealed class HostedAdmin(IServiceProvider services, AdminSettings setti
         var system = services.GetRequiredService<ActorSystem>();
         var peer = HyperTokenExtension.For(system).FindPeer()
             ?? throw new InvalidOperationException($"AddHyperTokenAdmin finds no peer on {system.Name}. AddHyperToken starts one.");
-        var network = new NetworkQuery(await NetworkStatus.StartAsync(peer).ConfigureAwait(false));
-        _server = await AdminServer.StartAsync(settings, peer, [network, .. peer.HostQueries]).ConfigureAwait(false);
+        _server = await AdminServer.StartAsync(settings, peer).ConfigureAwait(false);
         Logging.GetLogger(system, typeof(AdminServer)).Info("The admin endpoint listens at {Address}", _server.Address);
     }
 

@@ -24,6 +24,7 @@ public sealed class MessageTracesTests : LiveTestKit
             trace.Select(NameAndPeer).Where(static span => span.Name == "receive").Order());
         Assert.All(trace, span => Assert.Equal("note", span.GetTagItem("messaging.message.type")));
         Assert.Single(trace.Select(span => span.ParentSpanId).Distinct());
+        Assert.All(trace, AssertNamesItsOperation);
     }
 
     [Fact]
@@ -43,7 +44,11 @@ public sealed class MessageTracesTests : LiveTestKit
             [("publish prices", request.SpanId), ("receive prices", trace[0].SpanId)],
             trace.Select(span => (span.DisplayName, span.ParentSpanId)));
         Assert.All(trace, span => Assert.Equal("prices", span.GetTagItem("messaging.destination.name")));
+        Assert.All(trace, AssertNamesItsOperation);
     }
+
+    private static void AssertNamesItsOperation(Activity span) =>
+        Assert.All(["messaging.operation", "messaging.operation.name"], tag => Assert.Equal(span.OperationName, span.GetTagItem(tag)));
 
     private static ActivityListener Listen(ConcurrentQueue<Activity> spans)
     {
