@@ -29,6 +29,7 @@
     - href: recipes/deploy.md
     - href: recipes/start-fast.md
     - href: recipes/aspire.md
+    - href: recipes/see-the-overlay.md
     - href: recipes/secure.md
     - href: recipes/monitor.md
     - href: recipes/relays.md

@@ -28,6 +28,7 @@ internal static class HyperTokenPalette
         new("peers", "Lists the HyperToken peers of this process.", [], invocation => PeerList.OfAsync(invocation.RunningPeers)),
         Query("status", "peer", "Shows the peer's identity and its state in the network."),
         new("network", "Shows the whole network: every peer, its role and its load.", [Peer], NetworkAsync),
+        new("trace", "Sends one broadcast that applications do not see, and shows its tree.", [Peer], TraceAsync),
         Query("table", "table", "Shows the peer's routing table, with the state of each contact."),
         Query("links", "links", "Shows the peer's links, with their traffic, dropped frames and queues."),
         Query("roles", "roles", "Shows the peer's role, and its supernodes or leaves."),
@@ -71,6 +72,12 @@ internal static class HyperTokenPalette
     {
         var status = await NetworkStatus.StartAsync(invocation.Peer).ConfigureAwait(false);
         return await status.AskAsync().ConfigureAwait(false);
+    }
+
+    private static async Task<object> TraceAsync(CommandInvocation invocation)
+    {
+        var status = await NetworkStatus.StartAsync(invocation.Peer).ConfigureAwait(false);
+        return TraceText.Of(await status.Tracer.TraceAsync(CancellationToken.None).ConfigureAwait(false));
     }
 
     private static async Task<object> BroadcastAsync(CommandInvocation invocation)

@@ -9,7 +9,7 @@ namespace HyperToken.Commands;
 /// <param name="Name">The word after <c>hypertoken</c>.</param>
 /// <param name="Help">The description in pbm's help.</param>
 /// <param name="Arguments">The arguments that it takes.</param>
-/// <param name="Run">Runs the command, and returns a record to display.</param>
+/// <param name="Run">Runs the command, and returns a record or lines to display.</param>
 internal sealed record PaletteCommand(
     string Name, string Help, IReadOnlyList<PaletteArgument> Arguments, Func<CommandInvocation, Task<object>> Run)
 {
@@ -25,9 +25,10 @@ internal sealed record PaletteCommand(
         try
         {
             var answer = await Run(invocation).ConfigureAwait(false);
-            return (
-                string.Join('\n', AnswerView.Of(JsonSerializer.SerializeToElement(answer, answer.GetType(), JsonSerializerOptions.Web))),
-                IsError: false);
+            var lines = answer is IEnumerable<string> text
+                ? text.Select(Printable.Of)
+                : AnswerView.Of(JsonSerializer.SerializeToElement(answer, answer.GetType(), JsonSerializerOptions.Web));
+            return (string.Join('\n', lines), IsError: false);
         }
         catch (AskTimeoutException)
         {

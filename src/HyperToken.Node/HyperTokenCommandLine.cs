@@ -106,6 +106,7 @@ internal static class HyperTokenCommandLine
         root.Subcommands.Add(FindVerb.Create());
         root.Subcommands.Add(SimulateCommand.Create(simulator, searcher));
         root.Subcommands.Add(StatusCommand.Create());
+        root.Subcommands.Add(TraceVerb.Create());
         root.Subcommands.Add(InspectCommand.Create());
         root.Subcommands.Add(SubscriptionsCommand.Create());
         root.Subcommands.Add(DrainVerb.Create());

@@ -36,6 +36,7 @@ public sealed class PaletteTests : IAsyncLifetime
 
     [Theory]
     [InlineData("status", "\nstrategy           kademlia\n")]
+    [InlineData("trace", "\nonly by repair: nobody")]
     [InlineData("network", "\nnodes: 1\n")]
     [InlineData("table", "\nentries: 2\n")]
     [InlineData("links", "\nlinks: 2\n")]

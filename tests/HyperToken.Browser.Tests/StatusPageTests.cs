@@ -45,6 +45,24 @@ public sealed class StatusPageTests(Browser browser) : PageTests(browser), IDisp
         await ShowsAsync(page, "#clients td:last-child:visible", "<B>");
     }
 
+    [BrowserFact]
+    public async Task An_idle_network_should_look_idle_and_a_button_should_trace_a_broadcast()
+    {
+        var page = await OpenAsync();
+        var address = (await Relays[0].ReadyAsync()).GetProperty("address").GetString()!;
+        using var peer = NodeProcess.StartOn(Browser.Machine, "peer", "--join", address, "--name", "<b>south</b>");
+        await ShowsAsync(page, "#peers td:first-child", "north", "<b>south</b>");
+
+        // The page computes a rate from two answers, and the column "delivered" counts its requests.
+        var delivered = page.Locator("#peers tr:nth-child(2) td:nth-child(6)");
+        var before = await delivered.TextContentAsync();
+        await Poll.UntilAsync(async () => await delivered.TextContentAsync() != before, () => "the page has asked again");
+        Assert.Equal("0", await page.Locator(".tile:has-text('deliveries a second') b").TextContentAsync());
+
+        await page.ClickAsync("#tree button");
+        await ShowsAsync(page, "#tree text", "north", "<b>south</b>");
+    }
+
     private async Task<IPage> OpenAsync(params string[] options)
     {
         await Relays.StartAsync(1, ["--admin", "127.0.0.1:0", "--name", "north", .. options]);

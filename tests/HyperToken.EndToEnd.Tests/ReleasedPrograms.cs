@@ -35,6 +35,16 @@ public sealed class ReleasedFactAttribute : FactAttribute
         if (ReleasedPrograms.Folder.Length == 0)
             Skip = $"{ReleasedPrograms.Variable} is not set: see .ci/build-released";
     }
+
+    public bool NeedsMachines
+    {
+        get;
+        init
+        {
+            field = value;
+            Skip ??= value ? new MachinesFactAttribute().Skip : null;
+        }
+    }
 }
 
 /// <inheritdoc cref="ReleasedFactAttribute"/>

@@ -77,6 +77,7 @@ try 'running +1' "$peer" hypertoken peers
 try "id +$id" "$peer" hypertoken status -p "${id:0:4}"
 try 'no peer has an id' "$peer" hypertoken status -p xyz
 try 'nodes: [12]' "$peer" hypertoken network
+try 'slowest path' "$peer" hypertoken trace
 try 'entries: 1' "$peer" hypertoken table
 try 'links: 1' "$peer" hypertoken links
 try 'supernodes:' "$relay" hypertoken roles

@@ -1,6 +1,5 @@
 using Akka.Configuration;
 using HyperToken.Messaging.Log;
-using HyperToken.Messaging.Payloads;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Broadcast.Repair;
 using HyperToken.Overlay.Broadcast.Signatures;

@@ -13,6 +13,8 @@ public sealed class NetworkQuery(NetworkStatus status) : IInspectionQuery
     /// <inheritdoc />
     public bool AsksOthers => true;
 
+    internal NetworkStatus Status => status;
+
     /// <inheritdoc />
     public async Task<object> AnswerAsync(string argument, CancellationToken stop) => argument.Length == 0
         ? await status.AskAsync(stop).ConfigureAwait(false)

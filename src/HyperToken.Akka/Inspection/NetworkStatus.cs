@@ -1,12 +1,12 @@
-using System.Collections.Concurrent;
 using System.ComponentModel;
-using System.Diagnostics;
 using System.Reflection;
 using Akka.Actor;
 using HyperToken.Log;
 using HyperToken.Messaging.Payloads;
 using HyperToken.Messaging.Topics;
+using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Identity;
+using HyperToken.Overlay.Peer;
 using HyperToken.Overlay.Status;
 using HyperToken.Peers;
 
@@ -32,26 +32,28 @@ public sealed class NetworkStatus
 
     /// <summary>How many of the peers that last requested this peer's status get a goodbye.</summary>
     private const int MaxRequesters = 8;
-    private static readonly TimeSpan CacheDuration = TimeSpan.FromSeconds(1);
 
     /// <summary>The time-out for <see cref="SayGoodbyeAsync"/>. It expires only if a receiver is unreachable.</summary>
     private static readonly TimeSpan GoodbyeTimeout = TimeSpan.FromMilliseconds(500);
 
     private readonly HyperTokenPeer _peer;
-    private readonly SemaphoreSlim _requestLock = new(1);
+    private readonly SharedResult<NetworkView> _network;
     private readonly MissingPeers _missing = new();
     private readonly Lock _missingLock = new();
     private readonly PeerClock _clock = new();
     private volatile PeerId[] _requesters = [];
     private string? _name;
     private IActorRef _actor = ActorRefs.Nobody;
-    private (NetworkView View, long At)? _latest;
 
     private NetworkStatus(HyperTokenPeer peer, string? name)
     {
         _peer = peer;
         _name = name;
+        _network = new SharedResult<NetworkView>(AskAllAsync);
+        Tracer = new BroadcastTracer(peer, this);
     }
+
+    internal BroadcastTracer Tracer { get; }
 
     /// <summary>The name of this process.</summary>
     internal string Name => _name ?? Environment.MachineName;
@@ -87,21 +89,14 @@ public sealed class NetworkStatus
 
     /// <summary>Requests the status of the network's peers. The result is cached for a second.</summary>
     /// <exception cref="PeerUnavailableException">The peer has stopped.</exception>
-    public async Task<NetworkView> AskAsync(CancellationToken stop = default)
-    {
-        await _requestLock.WaitAsync(stop).ConfigureAwait(false);
-        try
-        {
-            if (_latest is not { } latest || Stopwatch.GetElapsedTime(latest.At) > CacheDuration)
-                _latest = latest = (await AskAllAsync().ConfigureAwait(false), Stopwatch.GetTimestamp());
+    public Task<NetworkView> AskAsync(CancellationToken stop = default) => _network.GetAsync(stop);
 
-            return latest.View;
-        }
-        finally
-        {
-            _requestLock.Release();
-        }
-    }
+    internal StatusResponses<T> CollectResponses<T>(StatusQuestion question, Func<EnvelopeBody, T?> read)
+        where T : class => new(_actor, question, read);
+
+    /// <summary>Broadcasts a request, and counts the peers that it reaches.</summary>
+    internal Task<ReachKnown> BroadcastAndCountAsync(StatusQuestion question) =>
+        _peer.BroadcastAcknowledgedAsync(StatusQuestion.MessageType, question.ToPayload(), _peer.CapReachTimeout(CountTimeout));
 
     /// <summary>
     /// Remembers a peer that has requested this peer's status, for <see cref="SayGoodbyeAsync"/>. Only the actor calls it.
@@ -126,60 +121,30 @@ public sealed class NetworkStatus
     {
         var report = await _peer.InspectAsync().ConfigureAwait(false);
         var question = StatusQuestion.To((ulong)Random.Shared.NextInt64(), report.EstimatedPeers);
-        var answers = new ConcurrentDictionary<PeerId, (NodeStatus Status, NodeView View)>();
+        using var responses = CollectResponses(question, message => NodeStatus.TryRead(message, out _));
+        var reach = await BroadcastAndCountAsync(question).ConfigureAwait(false);
+        var inTime = await responses.WaitForAsync(reach.Reached, ResponseTimeout).ConfigureAwait(false);
 
-        // The semaphore is not disposed, because late answers still release it.
-        var arrived = new SemaphoreSlim(0);
-        var began = Stopwatch.GetTimestamp();
-        _actor.Tell(new StatusActor.AddResponseHandler(question.Number, OnAnswer));
-        try
+        var nodes = inTime.Select(answer => NodeView.Of(answer.From, answer.Content, answer.AfterMs));
+        var isSample = question.Share < 1;
+        var (missing, left) = isSample
+            ? ([], [])
+            : UpdateMissing(inTime.ToDictionary(answer => answer.From, answer => answer.Content), report);
+        var isolationReason = reach.Reached == 0 ? _peer.IsolationReason ?? _peer.NotReadyReason : null;
+        var own = await DescribeAsync().ConfigureAwait(false);
+        NodeStatus[] statuses = [own, .. inTime.Select(answer => answer.Content)];
+        var self = NodeView.Of(_peer.Id, own, answerMs: 0);
+        return new NetworkView(
+            _peer.Id.ToString(), reach.Reached + 1, reach.IsComplete && missing.Length == 0 && isolationReason is null, isSample,
+            [self, .. nodes.OrderBy(node => node.Name, StringComparer.Ordinal).ThenBy(node => node.Id, StringComparer.Ordinal)],
+            missing)
         {
-            var reach =
-                await _peer.BroadcastAcknowledgedAsync(
-                    StatusQuestion.MessageType, question.ToPayload(), _peer.CapReachTimeout(CountTimeout)).ConfigureAwait(false);
-            var countedAt = Stopwatch.GetTimestamp();
-            while (answers.Count < reach.Reached && Stopwatch.GetElapsedTime(countedAt) < ResponseTimeout)
-                await arrived.WaitAsync(ResponseTimeout - Stopwatch.GetElapsedTime(countedAt) is { Ticks: > 0 } rest ? rest : TimeSpan.Zero)
-                    .ConfigureAwait(false);
-
-            // Responses may still arrive. Take a snapshot, so that the list and the missing peers are consistent.
-            var inTime = answers.ToArray();
-            var nodes = inTime.Select(answer => answer.Value.View);
-            var isSample = question.Share < 1;
-            var (missing, left) = isSample
-                ? ([], [])
-                : UpdateMissing(inTime.ToDictionary(answer => answer.Key, answer => answer.Value.Status), report);
-            var isolationReason = reach.Reached == 0 ? _peer.IsolationReason ?? _peer.NotReadyReason : null;
-            var own = await DescribeAsync().ConfigureAwait(false);
-            NodeStatus[] statuses = [own, .. inTime.Select(answer => answer.Value.Status)];
-            var self = NodeView.Of(_peer.Id, own, answerMs: 0);
-            return new NetworkView(
-                _peer.Id.ToString(), reach.Reached + 1, reach.IsComplete && missing.Length == 0 && isolationReason is null, isSample,
-                [self, .. nodes.OrderBy(node => node.Name, StringComparer.Ordinal).ThenBy(node => node.Id, StringComparer.Ordinal)],
-                missing)
-            {
-                WhyAlone = isolationReason,
-                Left = left,
-                Region = report.Region,
-                DurableTopics = DurableTopicView.Merge(statuses.Select(status => (status.Name, status.DurableTopics))),
-                Stop = StopAdvice.Of(statuses, isSample),
-            };
-        }
-        finally
-        {
-            _actor.Tell(new StatusActor.RemoveResponseHandler(question.Number));
-        }
-
-        void OnAnswer(StatusActor.Answer answer)
-        {
-            // Any peer can respond unasked, so limit the responses. Random sampling stays well below twice the expected number.
-            if (answers.Count >= 2 * MaxAnswers)
-                return;
-
-            var view = NodeView.Of(answer.From, answer.Status, Stopwatch.GetElapsedTime(began).TotalMilliseconds);
-            if (answers.TryAdd(answer.From, (answer.Status, view)))
-                arrived.Release();
-        }
+            WhyAlone = isolationReason,
+            Left = left,
+            Region = report.Region,
+            DurableTopics = DurableTopicView.Merge(statuses.Select(status => (status.Name, status.DurableTopics))),
+            Stop = StopAdvice.Of(statuses, isSample),
+        };
     }
 
     /// <summary>Records who has answered. Returns the peers that are silent, and those that have shut down gracefully.</summary>
@@ -243,6 +208,7 @@ public sealed class NetworkStatus
             EstimatedPeers = report.EstimatedPeers,
             Published = counters.Published,
             Delivered = counters.PayloadsReceived - counters.Duplicates,
+            Housekeeping = counters.HousekeepingDelivered,
             Payloads = counters.PayloadsReceived,
             Repaired = counters.Repaired,
             Dropped = report.Traffic.Dropped,

@@ -122,6 +122,10 @@ public sealed record NodeView(
     [JsonInclude]
     internal int TopicCount { get; init; }
 
+    /// <inheritdoc cref="NodeStatus.Housekeeping"/>
+    [JsonInclude]
+    internal long Housekeeping { get; init; }
+
     /// <summary>Null if it runs a release without a life cycle.</summary>
     [JsonInclude]
     internal LifeCycleView? LifeCycle { get; init; }
@@ -154,6 +158,7 @@ public sealed record NodeView(
         Topics = status.Topics.ToDictionary(),
         TopicCount = status.TopicCount,
         LifeCycle = status.LifeCycle is { } lifeCycle ? LifeCycleView.Of(lifeCycle) : null,
+        Housekeeping = status.Housekeeping,
         Troubles = status.Troubles,
         Advice = status.Advice,
         Secrets = status.SecretFingerprints,

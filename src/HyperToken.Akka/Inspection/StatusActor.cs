@@ -1,5 +1,6 @@
 using Akka.Actor;
 using Akka.Event;
+using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Status;
 using HyperToken.Peers;
@@ -13,7 +14,7 @@ internal sealed class StatusActor : UntypedActor
     private readonly HyperTokenPeer _peer;
     private readonly Func<Task<NodeStatus>> _describe;
     private readonly Action<IPeerEvent> _onPeerEvent;
-    private readonly Dictionary<ulong, Action<Answer>> _responseHandlers = [];
+    private readonly Dictionary<ulong, Action<EnvelopeBody>> _responseHandlers = [];
     private int _responsesInFlight;
 
     /// <param name="peer">The peer.</param>
@@ -29,20 +30,15 @@ internal sealed class StatusActor : UntypedActor
         message = CompanionEvent.Unwrap(message);
         switch (message)
         {
-            case MessageReceived { Body: { Target: null } body } received when StatusQuestion.TryRead(body) is { } question:
-                if (!question.IsFor(_peer.Id))
-                    break;
-                if (_responsesInFlight < StatusQuestion.MaxAtOnce)
-                    BeginResponse(question, body.Origin, received.Hops);
-                else
-                    _peer.Extension.LimitLog.WarnOf(
-                        nameof(StatusActor), $"Peer {_peer.Id.ShortId} is asked for its status too often, and answers only some.");
-
+            case MessageReceived { Body: { Target: null } body } when TraceQuestion.TryRead(body) is { } trace:
+                BeginResponse(body.Origin, () => AnswerAsync(trace, body));
                 break;
-            case MessageReceived { Body: { Target: not null } body } when NodeStatus.TryRead(body, out var questionNumber) is { } status:
-                if (_responseHandlers.TryGetValue(questionNumber, out var handler))
-                    handler(new Answer(body.Origin, status));
-
+            case MessageReceived { Body: { Target: null } body } received when StatusQuestion.TryRead(body) is { } question:
+                if (question.IsFor(_peer.Id))
+                    BeginResponse(body.Origin, () => AnswerAsync(question, body.Origin, received.Hops));
+                break;
+            case MessageReceived { Body: { Target: not null } body } when NodeStatus.QuestionAnsweredBy(body) is { } number:
+                _responseHandlers.GetValueOrDefault(number)?.Invoke(body);
                 break;
             case MembershipChanged or LinkBroken or NeighbourLeft:
                 _onPeerEvent((IPeerEvent)message);
@@ -71,11 +67,17 @@ internal sealed class StatusActor : UntypedActor
         }
     }
 
-    private void BeginResponse(StatusQuestion question, PeerId from, int hops)
+    private void BeginResponse(PeerId from, Func<Task> answer)
     {
+        if (_responsesInFlight >= StatusQuestion.MaxAtOnce)
+        {
+            _peer.Extension.LimitLog.WarnOf(
+                nameof(StatusActor), $"Peer {_peer.Id.ShortId} is asked for its status too often, and answers only some.");
+            return;
+        }
+
         _responsesInFlight++;
-        _peer.Status?.OnStatusRequested(from);
-        AnswerAsync(question, from, hops).PipeTo(Self, success: static () => Answered.Instance, failure: cause =>
+        answer().PipeTo(Self, success: static () => Answered.Instance, failure: cause =>
         {
             _log.Debug("Peer {0} could not send {1} its status: {2}", _peer.Id.ShortId, from.ShortId, cause.Message);
             return Answered.Instance;
@@ -85,15 +87,22 @@ internal sealed class StatusActor : UntypedActor
     /// <remarks>A failure needs no retry: one of the two peers is stopping, and the requester has a time-out.</remarks>
     private async Task AnswerAsync(StatusQuestion question, PeerId from, int hops)
     {
+        _peer.Status?.OnStatusRequested(from);
         var status = await _describe().ConfigureAwait(false) with { Hops = hops };
         await _peer.SendAsync(from, StatusQuestion.MessageType, status.ToPayload(question.Number)).ConfigureAwait(false);
     }
 
-    internal sealed record AddResponseHandler(ulong Question, Action<Answer> OnAnswer) : IInternalMessage;
+    private async Task AnswerAsync(TraceQuestion question, EnvelopeBody request)
+    {
+        // The peer's actor responds only after it has forwarded the request, which the report has to include.
+        await _peer.InspectAsync().ConfigureAwait(false);
+        if (_peer.Status is { Name: var name } && _peer.Memory.Hops.ReportOn(request.Id, name) is { } hop && question.IsFor(hop))
+            await _peer.SendAsync(request.Origin, StatusQuestion.MessageType, hop.ToPayload(question.Status.Number)).ConfigureAwait(false);
+    }
+
+    internal sealed record AddResponseHandler(ulong Question, Action<EnvelopeBody> OnAnswer) : IInternalMessage;
 
     internal sealed record RemoveResponseHandler(ulong Question) : IInternalMessage;
-
-    internal sealed record Answer(PeerId From, NodeStatus Status);
 
     /// <summary>This peer's response to a status request was sent, or has failed.</summary>
     private sealed class Answered : IInternalMessage

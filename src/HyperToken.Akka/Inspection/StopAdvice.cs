@@ -26,7 +26,7 @@ internal sealed record StopAdvice(bool IsSafe, string Summary, IReadOnlyList<str
         : null;
 
     private static string LimitOf(IReadOnlyList<NodeStatus> nodes, bool isSample) => isSample ? ", as far as those that were asked know"
-        : nodes.Any(node => node.LifeCycle is null) ? ", as far as nodes of an earlier release can tell"
+        : nodes.Any(node => node.LifeCycle is null) ? ", as far as nodes up to version 0.2.0-alpha.0.1262 can tell"
         : "";
 
     private static string? NoteOf(NodeStatus node) => node.LifeCycle switch

@@ -177,7 +177,7 @@ internal sealed record ReportInstrument(
             InstrumentKind.Counter,
             "hypertoken.topic.broadcast",
             "{message}",
-            "Messages on selective topics that were also broadcast, for a log or a peer of an older version.",
+            "Messages on selective topics that were also broadcast, for a log or a peer up to version 0.2.0-alpha.0.601.",
             report => [report.Topics.Counters.Broadcast]),
         new(
             InstrumentKind.Counter,

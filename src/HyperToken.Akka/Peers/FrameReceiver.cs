@@ -16,6 +16,9 @@ internal sealed class FrameReceiver(PeerBlueprint blueprint, PeerComponent peer,
     /// <summary>The number of rejected frames for each kind of error.</summary>
     public IReadOnlyDictionary<FrameError, long> ErrorCounts => _errorCounts;
 
+    /// <summary>The frame that the core is handling now, and so the source of any message that it delivers.</summary>
+    public (Contact From, Frame Frame)? Current { get; private set; }
+
     public void Receive(ILink link, in EncodedFrame bytes, Instant now)
     {
         link.OnConsumed(bytes, now);
@@ -41,7 +44,9 @@ internal sealed class FrameReceiver(PeerBlueprint blueprint, PeerComponent peer,
 
         if (error == FrameError.None)
         {
+            Current = (link.Remote, frame!);
             var verdict = peer.Receive(link.Remote, frame!, link.Trust, now, output);
+            Current = null;
             if (verdict is FrameVerdict.Malformed or FrameVerdict.Forged)
                 error = verdict == FrameVerdict.Forged ? FrameError.Forged : FrameError.Malformed;
             else if (frame is BroadcastFrame broadcast)

@@ -94,6 +94,7 @@ internal sealed class PeerActor : UntypedActor, IWithTimers, IPeerOutput
         if (frame is BroadcastFrame payload)
         {
             _blueprint.Observer?.ReportSent(payload);
+            _blueprint.Memory.Hops.OnSent(to, payload);
             _publisher.WatchFailoverLink(to, payload);
         }
 
@@ -103,6 +104,8 @@ internal sealed class PeerActor : UntypedActor, IWithTimers, IPeerOutput
     public void Deliver(EnvelopeBody body, int hops)
     {
         _blueprint.Observer?.Delivered(body, hops);
+        if (_frames.Current is (var from, BroadcastFrame frame))
+            _blueprint.Memory.Hops.OnDelivered(body, from, frame);
         if (MessageTraces.IsEnabled)
             MessageTraces.RecordReceive(body, hops, _peer.Self.Id.ShortId);
 

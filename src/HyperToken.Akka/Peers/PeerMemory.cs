@@ -1,5 +1,6 @@
 using HyperToken.Components;
 using HyperToken.Configuration;
+using HyperToken.Inspection;
 using HyperToken.LifeCycle;
 using HyperToken.Links;
 using HyperToken.Overlay;
@@ -48,6 +49,7 @@ internal sealed class PeerMemory
 
         Publications = new PublishQueue(settings.Publish);
         Host = host;
+        Hops = new HopRecorder(self.Id);
     }
 
     /// <summary>
@@ -140,6 +142,8 @@ internal sealed class PeerMemory
 
     /// <summary>The connection to the peer's log and topics.</summary>
     public PeerHost Host { get; }
+
+    public HopRecorder Hops { get; }
 
     /// <inheritdoc cref="PeerHost.Topics"/>
     public TopicsHandle? Topics => Host.Topics;

@@ -133,7 +133,7 @@ internal sealed class SignalRouter(
                 Report(absence);
                 break;
             // Without roles, every peer forwards already. It only takes the role to accept a leaf, or on its way to become one.
-            case RoleChanged { Role: PeerRole.Supernode } when peer.Strategy == RoutingStrategy.Kademlia:
+            case RoleChanged { Role: PeerRole.Supernode } when !StrategyPlans.HasRoles(peer.Strategy):
                 break;
             case RoleChanged changed:
                 log.Info("Peer {0} is a {1} now", peer.Self.Id.ShortId, changed.Role);

@@ -230,6 +230,7 @@ internal sealed class Publisher(
         if (frame is BroadcastFrame payload && links.Find(to.Id) is { IsOpen: true } link)
         {
             blueprint.Observer?.ReportSent(payload);
+            blueprint.Memory.Hops.OnSent(to, payload);
             _packs.Add(link, payload);
         }
         else

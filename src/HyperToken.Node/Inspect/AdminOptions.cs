@@ -22,6 +22,15 @@ internal sealed class AdminOptions
         HelpName = "FILE",
     };
 
+    /// <summary>Lets <c>--admin</c> stand alone. Servers do not, because a variable that is not set would open their endpoint.</summary>
+    public static AdminOptions WithDefaultAddress()
+    {
+        var options = new AdminOptions();
+        options._listen.Arity = ArgumentArity.ZeroOrOne;
+        options._listen.Description += $". A web page there shows the network. Without an address: {AdminRequestSettings.DefaultUrl}";
+        return options;
+    }
+
     /// <summary>Adds the options to a verb.</summary>
     public void AddTo(Command command)
     {
@@ -35,14 +44,17 @@ internal sealed class AdminOptions
     /// <exception cref="UsageException">The token cannot be read.</exception>
     public AdminSettings? Read(ParseResult parsed)
     {
-        if (parsed.GetValue(_listen) is not { } listen)
+        if (parsed.GetResult(_listen) is not { } given)
             return null;
 
+        var listen = AddressIn(given);
         return parsed.GetValue(_tokenFile) is { } path
             && SecretFile.Read(_tokenFile.Name, path, SettingsReader.MaxSecrets) is [var token, .. var others]
             ? AdminSettings.Parse(listen, token) with { OtherTokens = others }
             : AdminSettings.Parse(listen);
     }
+
+    private string AddressIn(OptionResult result) => result.GetValue(_listen) ?? AdminRequestSettings.DefaultUrl;
 
     private void ValidateAddress(OptionResult result)
     {
@@ -50,7 +62,7 @@ internal sealed class AdminOptions
         var anyToken = result.GetResult(_tokenFile) is null ? null : new string('x', AdminSettings.MinTokenLength);
         try
         {
-            AdminSettings.Parse(result.GetValue(_listen)!, anyToken);
+            AdminSettings.Parse(AddressIn(result), anyToken);
         }
         catch (AdminSettingsException wrong)
         {

@@ -13,6 +13,7 @@ internal static class InspectHelp
           log        how far each named subscription is behind, its failed messages, and the state of the log file
           topics     the subscribers on all nodes; add a topic to see only its subscribers
           network    all peers of the network; 'hypertoken status' shows it as a table
+          trace      the way of one broadcast; 'hypertoken trace' shows it as a tree
           cluster    the members of its Akka cluster: status, roles, the leader, who is unreachable, and who has a peer
           relay      clients, other relays, and counters of messages and connections; only a relay answers it
           lookup ID  searches the network for the peer with this id of 64 hexadecimal digits

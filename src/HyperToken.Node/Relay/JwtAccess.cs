@@ -1,5 +1,4 @@
 using HyperToken.Relay.Clients;
-using Microsoft.IdentityModel.Tokens;
 
 namespace HyperToken.Node.Relay;
 

@@ -89,7 +89,7 @@ internal sealed class SoakRun
             if (now - lastChurnAt >= ChurnInterval)
             {
                 lastChurnAt = now;
-                var killed = await network.KillAsync(network.LivePeers, Math.Max(1, _settings.Peers / 100), stop);
+                var killed = await network.KillAsync(network.LivePeers, Math.Max(1, _settings.Peers / 100), isSilent: false, stop);
                 await network.SpawnAsync(new StartProgress(killed.Length), stop);
             }
 

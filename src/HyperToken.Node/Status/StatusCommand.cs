@@ -9,7 +9,8 @@ namespace HyperToken.Node.Status;
 internal static class StatusCommand
 {
     private const string Help = """
-        The process asks all others over the network; in a network of more than 200 peers, it asks some. The columns:
+        The process asks all others over the network; in a network of more than 200 peers, it asks some.
+        A terminal shows the columns in two tables. A pipe or a file gets one row for each process:
           role        supernode, candidate or leaf; relay if clients can connect
           up          how long ago it was started
           answer      time until its answer arrived, and how many hops the request made
@@ -19,7 +20,7 @@ internal static class StatusCommand
           dropped     payloads that its links have lost; others repair them
           encryption  of its links: tls1.3 or tls1.2 with the peers' keys, wss or akkaRemote with other certificates, or none
 
-        A second table has the named subscriptions, if there are any:
+        A further table has the named subscriptions, if there are any:
           state       running; starting, while it looks for its cursor;
                       cursorNotSaved, while neither a file nor a member stores the cursor; noSubscriber
           stalled     in place of running: failed or parked messages hold up the others
@@ -71,9 +72,10 @@ internal static class StatusCommand
         command.SetAction(async (parsed, cancellation) =>
         {
             var settings = requestOptions.Read(parsed, parsed.GetValue(url)!);
+            var isTerminal = ReferenceEquals(parsed.InvocationConfiguration.Output, Console.Out) && !Console.IsOutputRedirected;
             settings = parsed.GetValue(clients)
                 ? settings with { Query = "relay", Argument = "clients", FormatResponse = StatusText.OfClients }
-                : settings with { Query = "network", FormatResponse = StatusText.Of };
+                : settings with { Query = "network", FormatResponse = isTerminal ? StatusText.ForTerminal : StatusText.Of };
             using var signals = StopSignals.IncludingClosedOutput(cancellation);
             return await new AdminRequestRun(settings, parsed.InvocationConfiguration.Output, parsed.InvocationConfiguration.Error)
                 .RunAsync(signals.Token);

@@ -16,6 +16,11 @@ internal static class StatusText
         "name", "role", "version", "up", "answer", "clients", "links", "sent", "delivered", "copies", "repaired", "dropped", "memory",
         "encryption",
     ];
+    private static readonly string[] ProcessColumns = ["name", "role", "version", "up", "memory", "encryption"];
+
+    private static readonly string[] TrafficColumns =
+        ["name", "answered in", "hops", "clients", "links", "sent", "delivered", "copies", "repaired", "dropped"];
+
     private static readonly string[] ClientColumns =
         ["client", "from", "since", "sends/s", "has sent", "gets/s", "has got", "waiting", "dropped", "room"];
 
@@ -28,16 +33,21 @@ internal static class StatusText
     private static readonly string[] SubscriptionColumns =
         ["subscription", "topic", "on", "state", "behind", "delay", "unconfirmed", "gaps", "failing", "parked"];
 
+    /// <summary>Returns the lines that scripts read, with one row for each process.</summary>
     /// <param name="answer">A <see cref="NetworkView"/>, perhaps of another version.</param>
-    public static IEnumerable<string> Of(JsonElement answer)
+    public static IEnumerable<string> Of(JsonElement answer) => Of(answer, "in one piece", [Columns]);
+
+    /// <summary>Returns the lines for a terminal, where one row with all columns would wrap.</summary>
+    public static IEnumerable<string> ForTerminal(JsonElement answer) => Of(answer, "all connected", [ProcessColumns, TrafficColumns]);
+
+    private static IEnumerable<string> Of(JsonElement answer, string ifWhole, string[][] nodeTables)
     {
         var network = answer.Deserialize<NetworkView>(JsonSerializerOptions.Web)!;
-        yield return Summary(network);
+        yield return Summary(network, ifWhole);
         if (network.Region is { } region)
             yield return Printable.Of($"{network.Nodes[0].Name} is in region {region}");
 
-        yield return "";
-        var nodes = Table([Columns, .. network.Nodes.Select(Row)], textColumns: 3);
+        var nodes = nodeTables.SelectMany(columns => Nodes(network.Nodes, columns).Prepend(""));
         var durable = network.DurableTopics ?? [];
         foreach (var line in nodes.Concat(Topics(network.Nodes))
             .Concat(durable.Count == 0 ? [] : ["", .. Table([DurableColumns, .. durable.Select(Row)], textColumns: 3)])
@@ -167,7 +177,7 @@ internal static class StatusText
         return rows.Length == 0 ? [] : ["", .. Table([UnattendedColumns, .. rows], textColumns: 2), .. omission];
     }
 
-    private static string Summary(NetworkView network)
+    private static string Summary(NetworkView network, string ifWhole)
     {
         var peers = NumberFormatter.Count((int)Math.Min(network.Peers, int.MaxValue), "peer");
         if (network.WhyAlone is { } why)
@@ -176,30 +186,37 @@ internal static class StatusText
             return $"{peers}, of which {network.Nodes.Count} were asked and have answered";
 
         var silent = network.Peers - network.Nodes.Count;
-        var whole = network.IsWhole ? "in one piece"
+        var whole = network.IsWhole ? ifWhole
             : network.Missing.Count > 0 ? $"{network.Missing.Count} missing"
             : "and perhaps more: some parts did not report in time";
         return $"{peers}, {whole}{(silent > 0 ? $"; {silent} did not answer" : "")}";
     }
 
-    private static string[] Row(NodeView node) =>
-    [
-        Printable.Of(node.Name),
-        Printable.Of(node.IsRelay ? $"{node.Role}, relay" : node.Role),
-        Printable.Of(node.Version),
-        FormatDuration(TimeSpan.FromMilliseconds(node.UptimeMs)),
+    private static IEnumerable<string> Nodes(IReadOnlyList<NodeView> nodes, string[] columns) => Table(
+        [columns, .. nodes.Select(node => Array.ConvertAll(columns, column => Cell(node, column)))],
+        textColumns: columns.Count(column => column is "name" or "role" or "version"));
+
+    private static string Cell(NodeView node, string column) => column switch
+    {
+        "name" => Printable.Of(node.Name),
+        "role" => Printable.Of(node.IsRelay ? $"{node.Role}, relay" : node.Role),
+        "version" => Printable.Of(node.Version),
+        "up" => FormatDuration(TimeSpan.FromMilliseconds(node.UptimeMs)),
         // The node that the command asked directly is zero hops away.
-        node.Hops == 0 ? "asked" : Text($"{node.AnswerMs:0} ms, {node.Hops}"),
-        node.IsRelay ? Text($"{node.Clients}") : NumberFormatter.Placeholder,
-        Text($"{node.Links}"),
-        NumberFormatter.Bytes(node.BytesOut),
-        Text($"{node.Delivered}"),
-        node.Delivered == 0 ? NumberFormatter.Placeholder : Text($"{(double)node.Payloads / node.Delivered:0.00}"),
-        Text($"{node.Repaired}"),
-        Text($"{node.Dropped}"),
-        Text($"{node.MemoryMiB} MiB"),
-        Printable.Of(Encryption(node)),
-    ];
+        "answer" => node.Hops == 0 ? "asked" : Text($"{node.AnswerMs:0} ms, {node.Hops}"),
+        "answered in" => node.Hops == 0 ? NumberFormatter.Placeholder : Text($"{node.AnswerMs:0} ms"),
+        "hops" => Text($"{node.Hops}"),
+        "clients" => node.IsRelay ? Text($"{node.Clients}") : NumberFormatter.Placeholder,
+        "links" => Text($"{node.Links}"),
+        "sent" => NumberFormatter.Bytes(node.BytesOut),
+        "delivered" => Text($"{node.Delivered}"),
+        "copies" => node.Delivered == 0 ? NumberFormatter.Placeholder : Text($"{(double)node.Payloads / node.Delivered:0.00}"),
+        "repaired" => Text($"{node.Repaired}"),
+        "dropped" => Text($"{node.Dropped}"),
+        "memory" => Text($"{node.MemoryMiB} MiB"),
+        "encryption" => Printable.Of(Encryption(node)),
+        _ => throw new ArgumentOutOfRangeException(nameof(column), column, "There is no such column."),
+    };
 
     private static string[] Row(DurableTopicView topic) =>
     [

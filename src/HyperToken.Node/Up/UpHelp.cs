@@ -27,7 +27,7 @@ internal static class UpHelp
           hypertoken up --strategy supernode          supernodes and leaves; see /roles
           hypertoken up --links pipe                  messages sent as bytes
           hypertoken up --input script.txt --seed 7   lines and commands from a file
-          hypertoken up --admin 127.0.0.1:9100        for 'hypertoken inspect'
+          hypertoken up --admin                       watch it at http://127.0.0.1:9100
           hypertoken up --config hocon/peer.conf      settings from a file
 
         """;

@@ -22,6 +22,7 @@ internal sealed class UpNetwork : IAsyncDisposable
     private readonly ActorSystem _system;
     private readonly HyperTokenExtension _extension;
     private readonly RandomSource _random;
+    private readonly SilentCrashes _silentCrashes = new();
     private volatile UpPeer[] _livePeers = [];
     private RoutingStrategy _strategy;
     private int _startedCount;
@@ -33,11 +34,18 @@ internal sealed class UpNetwork : IAsyncDisposable
         _random = new RandomSource(settings.Seed);
         _system = ActorSystem.Create("hypertoken", settings.Config);
         _extension = HyperTokenExtension.For(_system);
+        Picture = settings.Admin is null ? null : new OverlayPicture(this);
         SetStrategy(settings.HyperToken.Peer.Strategy);
     }
 
     /// <summary>Peers that have not been killed, sorted by index.</summary>
     public IReadOnlyList<UpPeer> LivePeers => _livePeers;
+
+    /// <summary>The victims of the latest <c>/kill</c>. Any thread may read it.</summary>
+    public IReadOnlyList<PeerDot> LastKilled { get; private set; } = [];
+
+    /// <summary>Null without an admin endpoint, so that nothing is recorded.</summary>
+    public OverlayPicture? Picture { get; }
 
     /// <summary>Opens the links between the peers.</summary>
     public InProcessNetwork Transport => _extension.InProcessNetwork;
@@ -108,17 +116,23 @@ internal sealed class UpNetwork : IAsyncDisposable
     /// </summary>
     /// <param name="candidates">The peers to choose from.</param>
     /// <param name="count">How many to kill; fewer if too many have a broadcast in flight.</param>
+    /// <param name="isSilent">Whether their links stay open, so that others notice the crash only by time-outs.</param>
     /// <param name="stop">Cancelled when the run should end.</param>
-    public async Task<UpPeer[]> KillAsync(IEnumerable<UpPeer> candidates, int count, CancellationToken stop)
+    public async Task<UpPeer[]> KillAsync(IEnumerable<UpPeer> candidates, int count, bool isSilent, CancellationToken stop)
     {
         UpPeer[] victims = [.. candidates.Where(peer => !_tracker.IsPublishing(peer.Index))];
         _random.Shuffle(victims.AsSpan());
         victims = victims[..Math.Min(count, victims.Length)];
         _livePeers = [.. _livePeers.Except(victims)];
+        LastKilled = [.. victims.Select(PeerDot.OfKilled)];
 
         await ForEachAsync(victims, async victim =>
         {
-            await victim.Peer.KillAsync();
+            if (isSilent)
+                _silentCrashes.Crash(victim.Peer);
+            else
+                await victim.Peer.KillAsync();
+
             return true; // Unused, but ForEachAsync requires a result.
         }, stop);
         _tracker.OnKilled(victims.Select(victim => victim.Index));
@@ -146,6 +160,7 @@ internal sealed class UpNetwork : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
+        await _silentCrashes.DisposeAsync();
         using var deadline = new CancellationTokenSource(ShutdownTimeout);
         await Task.WhenAny(_system.Terminate(), Task.Delay(Timeout.Infinite, deadline.Token));
     }
@@ -207,6 +222,7 @@ internal sealed class UpNetwork : IAsyncDisposable
             RandomSeed = id.Prefix,
             Observer = _tracker.CreateObserver(index),
         });
+        peer.Memory.Hops.AlsoRecordedType = Picture is null ? null : BroadcastWindow.MessageType;
         return new UpPeer(index, peer);
     }
 }

@@ -9,6 +9,9 @@ internal static class UpQueries
     public static IReadOnlyList<IInspectionQuery> Of(UpNetwork network) =>
     [
         new Peers(network),
+        network.Picture!,
+        new WholeNetworkQuery("network", "all peers, as they answer the first live one", status => new NetworkQuery(status), network),
+        new WholeNetworkQuery(TraceQuery.QueryName, TraceQuery.Description, status => new TraceQuery(status), network),
 
         // The peers of a run have no subscriptions.
         .. PeerQueries.Of(network.LivePeers[0].Peer).Where(query => query is not SubscriptionsQuery)
@@ -58,6 +61,23 @@ internal static class UpQueries
             {
                 throw new InspectionException(unknown.Message);
             }
+        }
+    }
+
+    /// <summary>Peers begin to answer status requests only when one comes, so that other runs do not pay for an actor each.</summary>
+    private sealed class WholeNetworkQuery(string name, string does, Func<NetworkStatus, IInspectionQuery> create, UpNetwork network)
+        : IInspectionQuery
+    {
+        public string Name => name;
+
+        public string Does => does;
+
+        public bool AsksOthers => true;
+
+        public async Task<object> AnswerAsync(string argument, CancellationToken stop)
+        {
+            var statuses = await UpNetwork.ForEachAsync(network.LivePeers, peer => peer.StartStatusAsync(), stop);
+            return await create(statuses[0]).AnswerAsync(argument, stop);
         }
     }
 

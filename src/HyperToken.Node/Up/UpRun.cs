@@ -95,7 +95,7 @@ internal sealed class UpRun
 
     private async Task WorkAsync(UpNetwork network, CancellationToken stop)
     {
-        using var window = new BroadcastWindow(_tracker, _totals, Report);
+        using var window = new BroadcastWindow(_tracker, _totals, Report) { Picture = network.Picture };
         var commands = new SlashCommands(new SlashContext(network, _totals));
         var concurrentCommand = Task.CompletedTask;
         var quit = false;

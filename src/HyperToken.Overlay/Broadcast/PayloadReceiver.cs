@@ -225,6 +225,8 @@ internal sealed class PayloadReceiver(
             return;
 
         counters.Delivered++;
+        if (whole is { Type: InternalMessageTypes.Status or InternalMessageTypes.Relay, ClientId: null })
+            counters.HousekeepingDelivered++;
         if (whole is { Type: ClaimConflict.MessageType, ClientId: null })
             OnConflict?.Invoke(whole, turn);
 

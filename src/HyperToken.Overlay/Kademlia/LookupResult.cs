@@ -25,4 +25,7 @@ public sealed record LookupResult(
 
     /// <summary>Whether a contact answered after its query had timed out.</summary>
     internal bool HasLateAnswers { get; init; }
+
+    /// <summary>The queries in the order of sending; null unless an application has asked for the lookup.</summary>
+    internal IReadOnlyList<LookupStep>? Steps { get; init; }
 }

@@ -26,6 +26,9 @@ public sealed class PeerCounters
     /// <summary>Messages delivered to the application.</summary>
     public long Delivered { get; internal set; }
 
+    /// <summary>The delivered broadcasts that peers exchange for themselves, even in an idle network.</summary>
+    internal long HousekeepingDelivered { get; set; }
+
     /// <summary>Large messages that were dropped, because some of their chunks did not arrive or the reassembly buffer was full.</summary>
     public long LargeGivenUp { get; internal set; }
 

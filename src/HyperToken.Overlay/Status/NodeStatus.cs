@@ -99,6 +99,9 @@ public sealed record NodeStatus(string Name, string Version, string Role)
     /// <summary>Its view of the durable topics. <see cref="DurableTopicStatus"/> selects those that an answer lists.</summary>
     internal IReadOnlyList<DurableTopicReport> DurableTopics { get; init; } = [];
 
+    /// <inheritdoc cref="Peer.PeerCounters.HousekeepingDelivered"/>
+    internal long Housekeeping { get; init; }
+
     /// <summary>Null if it runs a release without a life cycle.</summary>
     internal LifeCycleReport? LifeCycle { get; init; }
 
@@ -131,6 +134,7 @@ public sealed record NodeStatus(string Name, string Version, string Role)
             EstimatedPeers = (uint)EstimatedPeers,
             Published = (ulong)Published,
             Delivered = (ulong)Delivered,
+            Housekeeping = (ulong)Housekeeping,
             Payloads = (ulong)Payloads,
             Repaired = (ulong)Repaired,
             Dropped = (ulong)Dropped,
@@ -177,6 +181,7 @@ public sealed record NodeStatus(string Name, string Version, string Role)
             EstimatedPeers = Int(wire.EstimatedPeers),
             Published = Long(wire.Published),
             Delivered = Long(wire.Delivered),
+            Housekeeping = Long(wire.Housekeeping),
             Payloads = Long(wire.Payloads),
             Repaired = Long(wire.Repaired),
             Dropped = Long(wire.Dropped),
@@ -202,6 +207,9 @@ public sealed record NodeStatus(string Name, string Version, string Role)
             SecretFingerprints = [.. wire.Secrets.Take(MaxSecretFingerprints).Select(Truncate)],
         };
     }
+
+    internal static ulong? QuestionAnsweredBy(EnvelopeBody message) =>
+        TryReadPayload(message) is { } payload ? payload.Told?.Number ?? payload.Hop?.Number : null;
 
     internal static bool IsGoodbye(EnvelopeBody message) => TryReadPayload(message)?.IsLeaving == true;
 
@@ -252,7 +260,7 @@ public sealed record NodeStatus(string Name, string Version, string Role)
         wire.Id, Int(wire.Attempts), wire.Cause[..Math.Min(wire.Cause.Length, Failure.MaxCauseLength)], Instant.Zero, TimeSpan.Zero,
         wire.IsParked);
 
-    private static string Truncate(string name) => name.Length <= MaxNameLength ? name : name[..MaxNameLength];
+    internal static string Truncate(string name) => name.Length <= MaxNameLength ? name : name[..MaxNameLength];
 
     private static IEnumerable<string> TruncateTroubles(IEnumerable<string> troubles) =>
         troubles.Take(MaxTroubles).Select(text => text[..Math.Min(text.Length, MaxTroubleLength)]);

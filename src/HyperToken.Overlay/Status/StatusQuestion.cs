@@ -37,15 +37,13 @@ public sealed record StatusQuestion(ulong Number, double Share)
     }
 
     /// <summary>Serializes the request.</summary>
-    public byte[] ToPayload() =>
-        new StatusPayload
-        {
-            Asked = new StatusAsked { Number = Number, Share = (uint)Math.Ceiling(Math.Clamp(Share, 0, 1) * PartsPerMillion) },
-        }.ToByteArray();
+    public byte[] ToPayload() => new StatusPayload { Asked = ToWire() }.ToByteArray();
 
     /// <summary>Parses a broadcast. Returns null if it is not a status request.</summary>
     public static StatusQuestion? TryRead(EnvelopeBody broadcast) =>
         NodeStatus.TryReadPayload(broadcast)?.Asked is { } asked
             ? new StatusQuestion(asked.Number, Math.Min(1, asked.Share / (double)PartsPerMillion))
             : null;
+
+    internal StatusAsked ToWire() => new() { Number = Number, Share = (uint)Math.Ceiling(Math.Clamp(Share, 0, 1) * PartsPerMillion) };
 }

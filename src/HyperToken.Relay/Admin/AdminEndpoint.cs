@@ -16,14 +16,6 @@ namespace HyperToken.Relay.Admin;
 public sealed class AdminEndpoint : IDisposable
 {
     private const string RuntimeMeter = "System.Runtime";
-    private static readonly Lazy<byte[]> Page = new(ReadPage);
-
-    /// <summary>The page may run only its inline script, and connect only to this endpoint.</summary>
-    private static readonly Dictionary<string, string> PageHeaders = new()
-    {
-        ["Content-Security-Policy"] =
-            "default-src 'none'; style-src 'unsafe-inline'; script-src 'unsafe-inline'; connect-src 'self'; frame-ancestors 'none'",
-    };
 
     private readonly Dictionary<string, IInspectionQuery> _queries;
     private readonly AdminSettings _settings;
@@ -51,8 +43,13 @@ public sealed class AdminEndpoint : IDisposable
         _queries = byIsReplaceable[false].ToDictionary(query => query.Name);
         foreach (var replaceable in byIsReplaceable[true])
             _queries.TryAdd(replaceable.Name, replaceable);
-        if (_queries.GetValueOrDefault(LifeCycleQuery.QueryName) is LifeCycleQuery lifeCycle)
+
+        // Applications make an endpoint read-only by leaving out the query for subscriptions.
+        var allowsChanges = _queries.Values.Any(query => query is SubscriptionsQuery);
+        if (allowsChanges && _queries.GetValueOrDefault(LifeCycleQuery.QueryName) is LifeCycleQuery lifeCycle)
             _queries.TryAdd(DrainCommand.CommandName, new DrainCommand(lifeCycle));
+        if (_queries.Values.OfType<NetworkQuery>().FirstOrDefault() is { } network)
+            _queries.TryAdd(TraceQuery.QueryName, new TraceQuery(network.Status));
 
         _peer = peer;
         _metrics = new MetricsCollector(settings.ShowsRuntime ? [PeerMetrics.MeterName, RuntimeMeter] : [PeerMetrics.MeterName]);
@@ -77,21 +74,18 @@ public sealed class AdminEndpoint : IDisposable
     {
         routes.Map("/metrics", http => AnswerAsync(http, MeasureAsync));
         routes.Map("/admin", http => AnswerAsync(http, ListAsync));
-        routes.Map("/admin/view", ShowAsync);
+        routes.Map("/admin/view", http => ShowAsync(http, AdminPage.Document));
+        foreach (var file in AdminPage.Files)
+            routes.Map($"/admin/view/{file}", http => ShowAsync(http, file));
+
         routes.Map("/admin/{query}/{argument?}", http => AnswerAsync(http, QueryAsync));
     }
 
     /// <summary>
-    /// Sends the web page that shows the network. It needs no token, because it holds no data: it prompts for the token for its queries.
+    /// Sends a file of the network's page. It needs no token, because it holds no data: it prompts for the token for its queries.
     /// </summary>
-    private async Task ShowAsync(HttpContext http)
-    {
-        if (_gate.CheckOrigin(http) is { } refusal)
-            await SendAsync(http, AdminResponse.Of(refusal)).ConfigureAwait(false);
-        else
-            await SendAsync(http, AdminResponse.Of("text/html; charset=utf-8", Page.Value) with { Headers = PageHeaders })
-                .ConfigureAwait(false);
-    }
+    private Task ShowAsync(HttpContext http, string file) =>
+        SendAsync(http, _gate.CheckOrigin(http) is { } refusal ? AdminResponse.Of(refusal) : AdminPage.Read(file));
 
     internal Task HandleUnknownPathAsync(HttpContext http) =>
         AnswerAsync(
@@ -196,14 +190,6 @@ public sealed class AdminEndpoint : IDisposable
         var text = new StringBuilder();
         PrometheusText.Write(text, _metrics.Collect());
         return AdminResponse.Of(PrometheusText.ContentType, Encoding.UTF8.GetBytes(text.ToString()));
-    }
-
-    private static byte[] ReadPage()
-    {
-        using var page = typeof(AdminEndpoint).Assembly.GetManifestResourceStream("HyperToken.Relay.network.html")!;
-        using var bytes = new MemoryStream();
-        page.CopyTo(bytes);
-        return bytes.ToArray();
     }
 
     private static string NameIn(HttpContext http) => http.GetRouteValue("query") as string ?? "";

@@ -1,6 +1,5 @@
 using Akka.Actor;
 using Akka.Event;
-using HyperToken.Inspection;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 

@@ -5,11 +5,14 @@ namespace HyperToken.Simulation.Reports;
 /// <summary>The table of all bytes on the wire, and of the figures under load.</summary>
 internal static class LoadTable
 {
+    private static readonly string[] LoadColumns = ["goodput", "refused", "fairness", "p99 ms from call", "dropped"];
+
     /// <summary>Formats the results with broadcasts. Returns null if there are none.</summary>
     public static string? Format(IReadOnlyList<SimulationResult> results)
     {
         var runs = new RunColumns(results);
-        string[] heading = ["peers", "topology", "wire bytes", "goodput", "refused", "fairness", "p99 ms from call", "dropped"];
+        var hasLoad = results.Any(result => result.Load is not null);
+        string[] heading = ["peers", "topology", "wire bytes", .. hasLoad ? LoadColumns : []];
         var table = new TextTable([.. heading, .. runs.Heading]) { LeftAligned = runs.TextColumnIndexes(first: heading.Length) };
         var shown = results.Where(result => result.WireBytesPerPeer is not null).ToArray();
         foreach (var result in shown)
@@ -18,16 +21,20 @@ internal static class LoadTable
                 FigureText.Whole(result.Peers),
                 FigureText.TopologyAndPlan(result),
                 FigureText.Whole(result.WireBytesPerPeer),
-                FigureText.Percent(result.Load?.Goodput),
-                FigureText.Whole(result.Load?.Refused),
-                FigureText.Hundredths(result.Load?.Fairness),
-                FigureText.Whole(result.Load?.FromCallMs?.P99),
-                FigureText.Whole(result.Load?.DroppedFrames),
+                .. hasLoad ? LoadOf(result) : [],
                 .. runs.Of(result)]);
         }
 
-        return shown.Length == 0
-            ? null
-            : $"{table}wire bytes = all frames per peer, with signatures and framing; goodput = new payload ÷ the lines' capacity\n";
+        var goodput = hasLoad ? "; goodput = new payload ÷ the lines' capacity" : "";
+        return shown.Length == 0 ? null : $"{table}wire bytes = all frames per peer, with signatures and framing{goodput}\n";
     }
+
+    private static string[] LoadOf(SimulationResult result) =>
+    [
+        FigureText.Percent(result.Load?.Goodput),
+        FigureText.Whole(result.Load?.Refused),
+        FigureText.Hundredths(result.Load?.Fairness),
+        FigureText.Whole(result.Load?.FromCallMs?.P99),
+        FigureText.Whole(result.Load?.DroppedFrames),
+    ];
 }

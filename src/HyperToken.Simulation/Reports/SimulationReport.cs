@@ -27,18 +27,20 @@ public static class SimulationReport
         var comparable = results.Where((_, i) => DesignEstimate.Covers(options[i])).ToList();
         string?[] parts =
         [
-            TrafficTable.Format(results),
-            LoadTable.Format(results),
-            LargeBroadcastTable.Format(results),
-            LookupTable.Format(results),
-            SendTable.Format(results),
-            ClaimTable.Format(results),
-            RoleTable.Format(results),
-            PlacementTable.Format(results),
-            ExpectationTable.Format(comparable) is { } table ? $"Beside the original design's estimate:\n\n{table}" : null,
-            RunTable.Format(results),
+            Titled("The cost and the reach of a broadcast", TrafficTable.Format(results)),
+            Titled("On the wire", LoadTable.Format(results)),
+            Titled("Large messages", LargeBroadcastTable.Format(results)),
+            Titled("Lookups", LookupTable.Format(results)),
+            Titled("Direct messages", SendTable.Format(results)),
+            Titled("Claims", ClaimTable.Format(results)),
+            Titled("Supernodes and leaves", RoleTable.Format(results)),
+            Titled("Regions and slow lines", PlacementTable.Format(results)),
+            Titled("Beside the original design's estimate", ExpectationTable.Format(comparable)),
+            Titled("The run itself", RunTable.Format(results)),
             options.All(run => run is { DialCost: true, MaxLinks: not null }) ? null : FreeLinksNotice,
         ];
         return string.Join('\n', parts.Where(part => part is not null));
     }
+
+    private static string? Titled(string title, string? table) => table is null ? null : $"{title}:\n\n{table}";
 }

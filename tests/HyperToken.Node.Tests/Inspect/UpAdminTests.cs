@@ -1,4 +1,5 @@
 using System.Text.Json;
+using HyperToken.Node.Status;
 using HyperToken.Overlay.Identity;
 
 namespace HyperToken.Node.Tests.Inspect;
@@ -41,6 +42,26 @@ public sealed class UpAdminTests
         Assert.Equal(0, await up.ExitAsync());
         using var gone = await NodeProcess.RunAsync([], "inspect", address, "peer");
         Assert.Equal(1, gone.ExitCode);
+    }
+
+    [Fact]
+    public async Task A_run_answers_status_and_trace_and_its_peers_do_not_call_themselves_supernodes()
+    {
+        using var config = new TemporaryFile("hypertoken.auto.dwell = 1 s");
+        using var up = NodeProcess.Start(
+            "up", "--json", "--peers", "3", "--strategy", "auto", "--config", config.Path, "--log-level", "info", "--admin", "127.0.0.1:0");
+        await up.ShowsAsync("\"ready\"");
+        var address = up.Events[0].GetProperty("admin").GetString()!;
+        string[] status = [];
+
+        await Poll.UntilAsync(
+            async () => (status = [.. StatusText.ForTerminal(await InspectAsync(address, "network"))])[0] == "3 peers, all connected",
+            "all peers answer");
+        var trace = await Verb.RunAsync("trace", address, "--json");
+
+        Assert.All(status, line => Assert.InRange(line.Length, 0, 100));
+        Assert.Equal(3, JsonElement.Parse(trace.Output).GetProperty("hops").GetArrayLength());
+        Assert.DoesNotContain("is a Supernode", up.Error);
     }
 
     [Fact]

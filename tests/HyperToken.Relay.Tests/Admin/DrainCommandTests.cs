@@ -1,5 +1,6 @@
 using System.Net;
 using Akka.Actor;
+using HyperToken.Inspection;
 using HyperToken.Overlay.Identity;
 using HyperToken.Relay.Admin;
 
@@ -43,6 +44,18 @@ public sealed class DrainCommandTests : IAsyncLifetime
         await _peer.KillAsync();
 
         Assert.Single((await next.FindClaimAsync("coin")).Claims);
+    }
+
+    [Fact]
+    public async Task An_endpoint_without_the_query_for_subscriptions_should_stay_read_only()
+    {
+        await using var readOnly = await AdminServer.StartAsync(
+            AdminSettings.Parse("127.0.0.1:0"), [.. PeerQueries.Of(_peer).Where(query => query.Name != "subscriptions")]);
+        using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
+
+        using var response = await http.PostAsync($"{readOnly.Address}admin/drain", content: null);
+
+        Assert.Equal(HttpStatusCode.MethodNotAllowed, response.StatusCode);
     }
 
     [Fact]

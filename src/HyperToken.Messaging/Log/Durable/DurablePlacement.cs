@@ -217,7 +217,8 @@ internal sealed class DurablePlacement(LogContext context, StreamCatalog catalog
         else if (report.NotDeclaredBy is [var lacking, ..] && members.IsKnown && IsInUse(topic))
         {
             var consequence = !topic.IsActive ? "Until all members have it, the topic is broadcast, and is not durable"
-                : members.Outdated.Contains(lacking) ? "It runs an earlier release, whose subscriptions cannot read the topic"
+                : members.Outdated.Contains(lacking)
+                    ? "It runs an earlier release, whose subscriptions cannot read the topic (up to 0.2.0-alpha.0.1071)"
                 : "The messages that it publishes are broadcast, and are not durable";
             context.Warn(nameof(NotDeclaredBy), $"Member {lacking} lacks '{topic.Name}' in hypertoken.topics.durable. {consequence}.");
         }

@@ -50,7 +50,8 @@ internal sealed class DurablePurges(LogContext context, StreamCatalog catalog, D
 
     private static string DescribeTimeout(Purge purge) => purge.Count is null
         ? "The members have not listed their messages in time, so nothing was purged. 'hypertoken status' shows which are silent."
-        : "The messages are purged, but some members have yet to delete them. A member of an earlier release keeps and delivers them.";
+        : "The messages are purged, but some members have yet to delete them. "
+            + "A member up to version 0.2.0-alpha.0.1262 keeps and delivers them.";
 
     private long MarkObsolete(DurableStream stream)
     {

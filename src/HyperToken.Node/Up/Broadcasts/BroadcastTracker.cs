@@ -57,6 +57,9 @@ internal sealed class BroadcastTracker
             return _broadcasts.GetValueOrDefault(id, broadcast);
 
         _inOrder.Enqueue((id, broadcast));
+
+        // Nobody reports the broadcasts of status requests.
+        EvictOldest();
         return broadcast;
     }
 
@@ -111,6 +114,11 @@ internal sealed class BroadcastTracker
     public void OnReported(TrackedBroadcast broadcast)
     {
         broadcast.IsReported = true;
+        EvictOldest();
+    }
+
+    private void EvictOldest()
+    {
         lock (_evictionLock)
         {
             while (_inOrder.TryPeek(out var oldest) && ShouldEvict(oldest.Broadcast))

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Text;
 using Akka.Actor;
+using HyperToken.Inspection;
 using HyperToken.Node.Reporting;
 using HyperToken.Node.Up.Events;
 using HyperToken.Peers;
@@ -16,7 +17,7 @@ internal sealed class BroadcastWindow : IDisposable
     /// <summary>After this time a broadcast is reported even if it has not reached all peers.</summary>
     public static readonly TimeSpan DeliveryTimeout = TimeSpan.FromSeconds(10);
 
-    private const string MessageType = "line";
+    public const string MessageType = "line";
     private static readonly TimeSpan QuietPeriod = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan BusyRetryInterval = TimeSpan.FromMilliseconds(50);
     private readonly SemaphoreSlim _slots = new(Size);
@@ -31,6 +32,8 @@ internal sealed class BroadcastWindow : IDisposable
         _totals = totals;
         _report = report;
     }
+
+    public OverlayPicture? Picture { get; init; }
 
     /// <summary>Waits for a free slot, then broadcasts a line.</summary>
     /// <param name="from">The peer that publishes it.</param>
@@ -75,7 +78,12 @@ internal sealed class BroadcastWindow : IDisposable
         {
             var payload = Encoding.UTF8.GetBytes(line);
             var startedAt = Stopwatch.GetTimestamp();
+            var calledAt = HopRecorder.WallClockMicros;
+            if (Picture is not null)
+                from.Peer.Memory.Hops.ExpectOwn();
+
             var receipt = await PublishWithRetryAsync(from, payload);
+            Picture?.Show(new PublishedLine(receipt.Id, line, from, live, calledAt));
             broadcast = _tracker.OnPublished(receipt.Id, startedAt, from.Index, live, killedBefore);
             await WaitForCompletionAsync(broadcast, startedAt);
             _tracker.OnReported(broadcast);

@@ -6,21 +6,21 @@ namespace HyperToken.Node.Up.Commands;
 internal sealed class KillCommand : ISlashCommand
 {
     private const string Now = "now";
+    private const string Silently = "silently";
 
-    public string Usage => "/kill [supernodes|leaves] N% [now]";
+    public string Usage => "/kill [supernodes|leaves] N% [now] [silently]";
 
     public string Description =>
-        "crashes N% of the live peers without notifying the others; with 'now', does not wait for broadcasts in flight";
+        "crashes N% of the live peers without notifying the others; with 'now', does not wait for broadcasts in flight; "
+        + "with 'silently', their links stay open, as after a power cut";
 
-    public CommandTiming TimingOf(string argument) => Words(argument) is [.., Now] ? CommandTiming.Immediate : CommandTiming.InOrder;
+    public CommandTiming TimingOf(string argument) => Words(argument).Contains(Now) ? CommandTiming.Immediate : CommandTiming.InOrder;
 
     public async Task<ProgramEvent> RunAsync(string argument, SlashContext context, CancellationToken stop)
     {
         var network = context.Network;
-        var words = Words(argument);
-        if (words is [.., Now])
-            words = words[..^1];
-
+        var isSilent = Words(argument).Contains(Silently);
+        var words = Array.FindAll(Words(argument), word => word is not (Now or Silently));
         var (candidates, text) = words switch
         {
             ["supernodes", var share] => (await OfRoleAsync(network, isLeaf: false, stop), share),
@@ -31,7 +31,7 @@ internal sealed class KillCommand : ISlashCommand
         if (count >= network.LivePeers.Count)
             throw new SlashCommandException($"{argument} of {network.LivePeers.Count} peers would leave none; give a smaller share");
 
-        var killed = await network.KillAsync(candidates, count, stop);
+        var killed = await network.KillAsync(candidates, count, isSilent, stop);
         return new KillEvent(killed.Length, network.LivePeers.Count);
     }
 

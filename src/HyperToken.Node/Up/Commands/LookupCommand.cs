@@ -41,6 +41,7 @@ internal sealed class LookupCommand : ISlashCommand
         var start = Stopwatch.GetTimestamp();
         var lookups = await pairs.SelectAsync(MaxConcurrentLookups, pair => MeasureAsync(pair.From, pair.Target), stop);
         var took = Stopwatch.GetElapsedTime(start);
+        network.Picture?.Show(LookupPicture.Of(pairs[^1].From, lookups[^1]));
         var routable = await RoutablePeersAsync(network, stop);
         var recall = pairs.Zip(lookups, (pair, lookup) => RecallOf(lookup.Result, pair.From.Id, routable, network.K)).Average();
         return LookupEvent.Of(lookups, took) with { Recall = Math.Round(recall, 4) };
@@ -71,6 +72,7 @@ internal sealed class LookupCommand : ISlashCommand
         var from = network.RandomPeer(except: target);
         var start = Stopwatch.GetTimestamp();
         var lookup = await MeasureAsync(from, target);
+        network.Picture?.Show(LookupPicture.Of(from, lookup));
         return LookupEvent.Of([lookup], Stopwatch.GetElapsedTime(start)) with
         {
             Target = target.ToString(),

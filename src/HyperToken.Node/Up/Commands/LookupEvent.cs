@@ -64,6 +64,12 @@ internal sealed record LookupEvent(
                 + $"{NumberFormatter.Percent(Recall ?? 1)}, "
                 + $"{Queries:0.0} queries, {Rounds:0.0} rounds and "
                 + $"{Failures:0.0} failures each, {LatencyMs}, {Seconds:0.0} s in all";
+            if (Found < Lookups)
+            {
+                yield return "  'found' counts the targets themselves, and 'recall' the peers closest to them, without leaves.";
+                yield return "  A leaf that is new, or has lost its supernodes, can be found a few seconds later.";
+            }
+
             yield break;
         }
 

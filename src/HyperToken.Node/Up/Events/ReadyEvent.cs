@@ -36,5 +36,6 @@ internal sealed record ReadyEvent(string Engine, int Peers, double JoinSeconds, 
         $"  connections per peer: {Connections}, contacts in its routing table: {Contacts} (min/avg/max); engine {Engine}",
         .. Roles is null ? (string[])[] : [$"  roles: {Roles.ToLine()}; {RoleStart}"],
         .. AdminLine.Of(Admin),
+        .. Admin is null ? (string[])[] : ["  open that address in a browser to watch each line spread"],
     ];
 }

@@ -25,6 +25,7 @@ public sealed class LookupComponent
     private readonly LookupRequested _request;
     private readonly KademliaSettings _settings;
     private readonly LookupWidener? _widener;
+    private readonly List<LookupStep>? _steps;
     private NodeLookup _lookup;
 
     /// <summary>Prepares a lookup; <see cref="Start"/> sends its first queries.</summary>
@@ -34,6 +35,7 @@ public sealed class LookupComponent
         ArgumentNullException.ThrowIfNull(settings);
         (_self, _request, _settings, Number) = (self, request, settings, request.Number);
         _widener = request.Range is { } range ? new LookupWidener(self, request, range) : null;
+        _steps = request.Purpose == LookupPurpose.Application ? [] : null;
         _lookup = Begin(request.Width);
     }
 
@@ -62,6 +64,7 @@ public sealed class LookupComponent
                 if (_lookup.Answered(answer.From.Id, answer.Contacts, now) is { } roundTrip)
                 {
                     _widener?.OnResponse(answer.From.Id, answer.Contacts);
+                    RecordResponse(answer.From.Id, now);
                     var isFirstAttempt = answer.Request == Number;
                     if (isFirstAttempt)
                         _lookup.Timing = _lookup.Timing?.AfterResponse(roundTrip, _settings);
@@ -121,7 +124,16 @@ public sealed class LookupComponent
         IsCompleted = _lookup.IsComplete;
         NextDeadline = IsCompleted ? Instant.Never : _lookup.NextDeadline;
         if (IsCompleted)
-            output.Signal(new LookupCompleted(Number, _request.Purpose, _lookup.Result()));
+            output.Signal(new LookupCompleted(Number, _request.Purpose, _lookup.Result() with { Steps = _steps }));
+    }
+
+    private void RecordResponse(in PeerId from, Instant now)
+    {
+        foreach (var step in _steps ?? Enumerable.Empty<LookupStep>())
+        {
+            if (step.Contact == from)
+                step.AnsweredAt = now;
+        }
     }
 
     private void GiveUp(Contact contact, IPeerOutput output)
@@ -148,6 +160,7 @@ public sealed class LookupComponent
             if (_widener?.TryReplay(contact.Id, _lookup, now) == true)
                 continue;
 
+            _steps?.Add(new LookupStep(contact.Id, now));
             Query(contact, Number, output);
         }
     }

@@ -65,7 +65,7 @@ internal sealed class RoomEraser(RoomEnds ends, RoomArchive archive, RemoteRelay
         : !request.IsSaved ? "The room is erased in memory, but this relay cannot write to its folder. It keeps trying."
         : relays.All.Except(request.ConfirmedBy).Count() is > 0 and var silent
             ? $"The room is erased here, but {silent} of {relays.Count} other relays have not confirmed that. "
-                + "They may run an earlier release, or their disks may fail. Try again when that is mended."
+                + "They may run a version up to 0.2.0-alpha.0.1262, or their disks may fail. Try again when that is mended."
         : null;
 
     private sealed record Request(string Code, Action<string?> OnEnded, Instant Deadline)

@@ -1,0 +1,48 @@
+using System.Collections.Concurrent;
+using System.Diagnostics;
+using Akka.Actor;
+using HyperToken.Overlay.Broadcast;
+using HyperToken.Overlay.Identity;
+using HyperToken.Overlay.Status;
+
+namespace HyperToken.Inspection;
+
+/// <summary>Collects the responses to one status request or trace, until it is disposed.</summary>
+internal sealed class StatusResponses<T> : IDisposable
+    where T : class
+{
+    private readonly ConcurrentDictionary<PeerId, (PeerId From, T Content, double AfterMs)> _responses = new();
+    private readonly long _beganAt = Stopwatch.GetTimestamp();
+
+    /// <summary>It is not disposed, because late responses still release it.</summary>
+    private readonly SemaphoreSlim _arrived = new(0);
+    private readonly IActorRef _statusActor;
+    private readonly ulong _question;
+
+    public StatusResponses(IActorRef statusActor, StatusQuestion question, Func<EnvelopeBody, T?> read)
+    {
+        _statusActor = statusActor;
+        _question = question.Number;
+        statusActor.Tell(new StatusActor.AddResponseHandler(_question, message => Add(message.Origin, read(message))));
+    }
+
+    /// <summary>Returns the responses as soon as there are enough, or those that have arrived by the time-out.</summary>
+    public async Task<(PeerId From, T Content, double AfterMs)[]> WaitForAsync(long count, TimeSpan timeout)
+    {
+        var since = Stopwatch.GetTimestamp();
+        while (_responses.Count < count && timeout - Stopwatch.GetElapsedTime(since) is { Ticks: > 0 } rest)
+            await _arrived.WaitAsync(rest).ConfigureAwait(false);
+
+        return [.. _responses.Values];
+    }
+
+    public void Dispose() => _statusActor.Tell(new StatusActor.RemoveResponseHandler(_question));
+
+    private void Add(PeerId from, T? content)
+    {
+        // Any peer can respond unasked, so limit the responses. A sample stays well below twice the expected number.
+        if (content is not null && _responses.Count < 2 * StatusQuestion.MaxAnswers
+            && _responses.TryAdd(from, (from, content, Stopwatch.GetElapsedTime(_beganAt).TotalMilliseconds)))
+            _arrived.Release();
+    }
+}

@@ -1,0 +1,53 @@
+using System.CommandLine;
+using System.CommandLine.Help;
+using System.Text.Json;
+using HyperToken.Inspection;
+using HyperToken.Node.CommandLine;
+using HyperToken.Node.Inspect;
+using HyperToken.Node.Reporting;
+
+namespace HyperToken.Node.Status;
+
+/// <summary>The verb <c>trace</c>: shows the way of one broadcast.</summary>
+internal static class TraceVerb
+{
+    private const string Help = """
+        The process sends a broadcast that applications do not see. Each peer reports from whom it got it, and when.
+        In a network of more than 200 peers, only one branch of the tree reports. The columns:
+          peer      each peer stands below the one from which it got the broadcast
+          arrived   the time since the broadcast began, by that peer's clock; ~ marks an estimate
+          this hop  the time since it arrived at the peer above
+
+        Exit code:
+          0  the process answered
+          1  it did not; one line on standard error says why
+          2  wrong usage; one line on standard error says what is wrong and how to fix it
+
+        Examples:
+          hypertoken up --admin
+          hypertoken trace
+          hypertoken trace 127.0.0.1:9100 --json
+        """;
+
+    public static Command Create()
+    {
+        var requestOptions = new AdminRequestOptions();
+        var url = AdminRequestOptions.Url();
+        var command = new Command(TraceQuery.QueryName, "Sends one broadcast, and shows its tree with the time of each hop.") { url };
+        requestOptions.AddTo(command);
+        command.SetAction(async (parsed, cancellation) =>
+        {
+            var settings = requestOptions.Read(parsed, parsed.GetValue(url)!) with
+            {
+                Query = TraceQuery.QueryName,
+                ActionDescription = "trace a broadcast",
+                FormatResponse = answer => TraceText.Of(answer.Deserialize<TraceView>(JsonSerializerOptions.Web)!).Select(Printable.Of),
+            };
+            using var signals = StopSignals.IncludingClosedOutput(cancellation);
+            return await new AdminRequestRun(settings, parsed.InvocationConfiguration.Output, parsed.InvocationConfiguration.Error)
+                .RunAsync(signals.Token);
+        });
+        command.Options.Add(new HelpOption { Action = new VerbHelp(Help) });
+        return command;
+    }
+}
