@@ -26,9 +26,13 @@ internal sealed class LimitLog(ILoggingAdapter log, TimeProvider? time = null)
     /// <summary>Logs a warning that is not about a limit, at most once a minute for each kind of warning.</summary>
     /// <param name="kind">The key under which the warning is rate-limited.</param>
     /// <param name="message">The warning.</param>
-    public void WarnOf(string kind, string message)
+    /// <returns>Whether the rate limit let the warning through.</returns>
+    public bool WarnOf(string kind, string message)
     {
-        if (_limit.TryAcquire(kind))
-            log.Warning("{Message}", message);
+        if (!_limit.TryAcquire(kind))
+            return false;
+
+        log.Warning("{Message}", message);
+        return true;
     }
 }

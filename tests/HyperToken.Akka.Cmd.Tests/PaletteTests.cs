@@ -36,7 +36,6 @@ public sealed class PaletteTests : IAsyncLifetime
 
     [Theory]
     [InlineData("status", "\nstrategy           kademlia\n")]
-    [InlineData("trace", "\nonly by repair: nobody")]
     [InlineData("network", "\nnodes: 1\n")]
     [InlineData("table", "\nentries: 2\n")]
     [InlineData("links", "\nlinks: 2\n")]
@@ -52,6 +51,15 @@ public sealed class PaletteTests : IAsyncLifetime
 
         Assert.Matches($"^id +{Terminal.IdOf(1)}\n", answer);
         Assert.Contains(expected, answer);
+    }
+
+    [Fact]
+    public async Task A_trace_should_start_at_the_named_peer()
+    {
+        foreach (var (number, peer) in (await _pbm.StartPeersAsync(3)).Index())
+            await NetworkStatus.StartAsync(peer, $"node-{number}");
+
+        Assert.StartsWith("2 of 2 other peers reported the broadcast from node-1", await _pbm.TypeAsync("hypertoken trace -p 01A"));
     }
 
     [Fact]

@@ -27,6 +27,7 @@ internal sealed class MigrationWatch : ReceiveActor, IWithTimers
     /// <summary>The topics that were published in vain. They stay, because the call stays in the code until the process ends.</summary>
     private readonly HashSet<string> _published = [];
     private List<string> _subscribed = [];
+    private string? _lastWarning;
 
     public MigrationWatch(HyperTokenPeer peer, PubSubMigrationStep step)
     {
@@ -102,8 +103,8 @@ internal sealed class MigrationWatch : ReceiveActor, IWithTimers
         var trouble = topics is [] ? null
             : "Replace the remaining calls of DistributedPubSub.Get with HyperTokenPubSub.Get, because the two exchange no messages. "
                 + $"These topics are left on Akka.NET's mediator: {names}.";
-        if (trouble is not null && trouble != _peer.MigrationTrouble)
-            _peer.Extension.LimitLog.WarnOf(nameof(MigrationWatch), trouble);
+        if (trouble is not null && trouble != _lastWarning && _peer.Extension.LimitLog.WarnOf(nameof(MigrationWatch), trouble))
+            _lastWarning = trouble;
 
         _peer.MigrationTrouble = trouble;
     }

@@ -38,6 +38,7 @@ internal sealed class TerminationSignal : IDisposable
         _isWaiting = _waitForExit is not null;
         _beginShutdown(context);
         _waitForExit?.Invoke();
+        _isWaiting = false;
 
         // Its finalizer would remove the handler too.
         GC.KeepAlive(_registration);

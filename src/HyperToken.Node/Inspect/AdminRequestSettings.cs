@@ -10,7 +10,7 @@ internal sealed record AdminRequestSettings
     public const string DefaultUrl = "127.0.0.1:9100";
 
     private static readonly string[] QueriesWithoutArgument =
-        ["peer", "table", "links", "roles", "stats", "log", "topics", "subscriptions", "network", "cluster", "relay"];
+        ["peer", "table", "links", "roles", "stats", "log", "topics", "subscriptions", "network", "cluster", "relay", "trace"];
 
     /// <summary>The admin endpoint: the URL before <c>admin</c>, with a slash at the end.</summary>
     public required Uri Endpoint { get; init; }

@@ -73,7 +73,7 @@ internal sealed class JwtAuthenticator(
         SecurityTokenNoExpirationException => "The token has no expiry ('exp').",
         SecurityTokenNotYetValidException => "The token is not valid yet ('nbf').",
         SecurityTokenInvalidLifetimeException => "The token expires ('exp') before it is valid ('nbf').",
-        SecurityTokenInvalidAudienceException => $"{OtherAudience} For tokens without one, the relay takes --jwt-client.",
+        SecurityTokenInvalidAudienceException => $"{OtherAudience} For tokens without one, --jwt-client replaces --jwt-audience.",
         SecurityTokenInvalidSignatureException => "The token's signature fits none of the relay's keys.",
         _ => "The token is not a signed JWT, or one of its claims is malformed.",
     };

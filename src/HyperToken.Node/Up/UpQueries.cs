@@ -11,7 +11,7 @@ internal static class UpQueries
         new Peers(network),
         network.Picture!,
         new WholeNetworkQuery("network", "all peers, as they answer the first live one", status => new NetworkQuery(status), network),
-        new WholeNetworkQuery(TraceQuery.QueryName, TraceQuery.Description, status => new TraceQuery(status), network),
+        new WholeNetworkQuery(TraceQuery.QueryName, TraceQuery.Description, status => new TraceQuery(new NetworkQuery(status)), network),
 
         // The peers of a run have no subscriptions.
         .. PeerQueries.Of(network.LivePeers[0].Peer).Where(query => query is not SubscriptionsQuery)

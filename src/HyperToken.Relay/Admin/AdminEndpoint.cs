@@ -45,11 +45,11 @@ public sealed class AdminEndpoint : IDisposable
             _queries.TryAdd(replaceable.Name, replaceable);
 
         // Applications make an endpoint read-only by leaving out the query for subscriptions.
-        var allowsChanges = _queries.Values.Any(query => query is SubscriptionsQuery);
+        var allowsChanges = byIsReplaceable[true].Any(query => query is SubscriptionsQuery);
         if (allowsChanges && _queries.GetValueOrDefault(LifeCycleQuery.QueryName) is LifeCycleQuery lifeCycle)
             _queries.TryAdd(DrainCommand.CommandName, new DrainCommand(lifeCycle));
         if (_queries.Values.OfType<NetworkQuery>().FirstOrDefault() is { } network)
-            _queries.TryAdd(TraceQuery.QueryName, new TraceQuery(network.Status));
+            _queries.TryAdd(TraceQuery.QueryName, new TraceQuery(network));
 
         _peer = peer;
         _metrics = new MetricsCollector(settings.ShowsRuntime ? [PeerMetrics.MeterName, RuntimeMeter] : [PeerMetrics.MeterName]);

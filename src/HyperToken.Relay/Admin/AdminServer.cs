@@ -37,10 +37,9 @@ public sealed class AdminServer : IAsyncDisposable
     {
         ArgumentNullException.ThrowIfNull(settings);
         settings.Check();
-        var status = await NetworkStatus.StartAsync(peer).ConfigureAwait(false);
 
         // A caller may pass its own queries for the network and the cluster.
-        var aroundPeer = peer.HostQueries.Prepend(new NetworkQuery(status)).ExceptBy(more.Select(each => each.Name), each => each.Name);
+        var aroundPeer = peer.HostQueries.Prepend(new NetworkQuery(peer)).ExceptBy(more.Select(each => each.Name), each => each.Name);
         var metrics = await PeerMetrics.StartAsync(peer).ConfigureAwait(false);
         return await StartAsync(settings, [.. PeerQueries.Of(peer), .. aroundPeer, .. more], metrics).ConfigureAwait(false);
     }

@@ -121,7 +121,7 @@ public sealed class InspectTests : IAsyncLifetime
         var (exitCode, output, error) = await RunAsync(_address, "clients");
 
         Assert.Equal((1, ""), (exitCode, output));
-        Assert.Contains("refuses: 'clients' is not a query; available: peer, table, links, roles, stats, lookup ID, rooms, log, ", error);
+        Assert.Contains("refuses: 'clients' is not a query; available: peer, table, links, roles, stats, lookup ID, network, rooms", error);
     }
 
     [Fact]

@@ -45,7 +45,10 @@ public sealed class AdminServerTests : IAsyncLifetime
         var queries = (await _client.AnswerAsync("/admin")).GetProperty("queries").EnumerateArray().ToArray();
 
         Assert.Equal(
-            ["peer", "table", "links", "roles", "stats", "lookup", "echo", "log", "topics", "subscriptions", "lifecycle"],
+            [
+                "peer", "table", "links", "roles", "stats", "lookup", "network", "echo", "log", "topics", "subscriptions", "lifecycle",
+                "trace",
+            ],
             queries.Select(query => query.GetProperty("name").GetString()));
         Assert.Equal("ID", queries[5].GetProperty("argument").GetString());
         Assert.All(queries, query => Assert.NotEmpty(query.GetProperty("does").GetString()!));
@@ -104,7 +107,7 @@ public sealed class AdminServerTests : IAsyncLifetime
     [InlineData(
         "/admin/clients",
         HttpStatusCode.NotFound,
-        "'clients' is not a query; available: peer, table, links, roles, stats, lookup ID, echo [TEXT]")]
+        "'clients' is not a query; available: peer, table, links, roles, stats, lookup ID, network, echo [TEXT]")]
     [InlineData("/admin/a/b/c", HttpStatusCode.NotFound, "/admin lists what can be asked")]
     [InlineData("/nothing", HttpStatusCode.NotFound, "/admin lists what can be asked")]
     public async Task An_invalid_query_is_rejected_with_a_reason(string path, HttpStatusCode status, string said)

@@ -1,7 +1,7 @@
 namespace HyperToken.Inspection;
 
 /// <summary>The admin endpoint's query for the tree of a broadcast.</summary>
-internal sealed class TraceQuery(NetworkStatus status) : IInspectionQuery
+internal sealed class TraceQuery(NetworkQuery network) : IInspectionQuery
 {
     public const string QueryName = "trace";
     public const string Description = "sends one traced broadcast, and shows its tree";
@@ -12,7 +12,12 @@ internal sealed class TraceQuery(NetworkStatus status) : IInspectionQuery
 
     public bool AsksOthers => true;
 
-    public async Task<object> AnswerAsync(string argument, CancellationToken stop) => argument.Length == 0
-        ? await status.Tracer.TraceAsync(stop).ConfigureAwait(false)
-        : throw new InspectionException($"'{Name}' takes no argument, but '{argument}' was given.");
+    public async Task<object> AnswerAsync(string argument, CancellationToken stop)
+    {
+        if (argument.Length > 0)
+            throw new InspectionException($"'{Name}' takes no argument, but '{argument}' was given.");
+
+        var status = await network.GetStatusAsync().ConfigureAwait(false);
+        return await status.Tracer.TraceAsync(stop).ConfigureAwait(false);
+    }
 }

@@ -8,11 +8,11 @@ internal sealed class KillCommand : ISlashCommand
     private const string Now = "now";
     private const string Silently = "silently";
 
-    public string Usage => "/kill [supernodes|leaves] N% [now] [silently]";
+    public string Usage => "/kill [supernodes|leaves] N% [now]";
 
     public string Description =>
         "crashes N% of the live peers without notifying the others; with 'now', does not wait for broadcasts in flight; "
-        + "with 'silently', their links stay open, as after a power cut";
+        + "add 'silently' to keep their links open, as after a power cut";
 
     public CommandTiming TimingOf(string argument) => Words(argument).Contains(Now) ? CommandTiming.Immediate : CommandTiming.InOrder;
 
