@@ -88,6 +88,13 @@ internal sealed class Congestion(MessageMemory memory, RandomSource random)
     /// <inheritdoc cref="PublishThrottle.HoldsChunks"/>
     public bool HoldsChunks => _throttle?.HoldsChunks == true;
 
+    /// <summary>A queue that was long a moment ago has only moved on to the next hop. But that alone must not hold publishers.</summary>
+    private QueueReport OwnReport =>
+        OwnPeak == TimeSpan.Zero ? default : new QueueReport(Longer(OwnDelay, Shorter(OwnPeak / 2, TargetDelay / 2)), OwnPeak);
+
+    /// <summary>The supernode's own messages wait by this delay too. Otherwise they would take the share of its leaves.</summary>
+    private TimeSpan DelayForLeaves => Longer(_ownWeight * OwnReport.Delay, _network.Delay);
+
     /// <summary>
     /// A few acknowledgements that a stalled link or a paused peer has delayed make the line seem far slower than it is. So they do not
     /// outweigh what a supernode's leaves have really received.
@@ -133,14 +140,8 @@ internal sealed class Congestion(MessageMemory memory, RandomSource random)
     /// A leaf hears only from its supernodes, so they speak for the network too. In a small mesh they are a good part of it, so
     /// each also speaks for itself. The leaf then need not wait for reports that have to cross two full lines, and may be lost there.
     /// </summary>
-    public QueueReport ReportFor(Contact to)
-    {
-        // A queue that was long a moment ago has only moved on to the next hop. But that alone must not hold publishers.
-        var own = OwnPeak == TimeSpan.Zero ? default : new QueueReport(Longer(OwnDelay, Shorter(OwnPeak / 2, TargetDelay / 2)), OwnPeak);
-        return to.Mode == ContactMode.Leaf
-            ? new QueueReport(Longer(_ownWeight * own.Delay, _network.Delay), Longer(own.Peak, _network.Peak))
-            : own;
-    }
+    public QueueReport ReportFor(Contact to) =>
+        to.Mode == ContactMode.Leaf ? new QueueReport(DelayForLeaves, Longer(OwnReport.Peak, _network.Peak)) : OwnReport;
 
     public void OnReport(Contact from, QueueReport report, Turn turn)
     {
@@ -219,7 +220,8 @@ internal sealed class Congestion(MessageMemory memory, RandomSource random)
 
         // A supernode has the same work for every message, so half of a tree's queue keeps its line busy.
         var weight = turn.Neighbours.Role is null ? 1 : 2;
-        _throttle?.Update(weight * _network.Delay, ComingDelay(turn.Now), memory.LastArrivalAt, turn.Now);
+        var delay = _leaves is null ? _network.Delay : DelayForLeaves;
+        _throttle?.Update(weight * delay, ComingDelay(turn.Now), memory.LastArrivalAt, turn.Now);
     }
 
     /// <summary>
