@@ -30,17 +30,19 @@ internal sealed class ReceiverSelector(TopicContext context, SessionTable sessio
     };
 
     /// <summary>Sends a message to one of the nodes with a registration, by round robin. Returns false if there is none.</summary>
-    public bool SendToOne(Registration to, ReadOnlyMemory<byte> payload, bool prefersOwn, DeliverHere deliverHere)
+    /// <remarks>Without <paramref name="deliverHere"/>, only other nodes are chosen.</remarks>
+    public bool SendToOne(Registration to, ReadOnlyMemory<byte> payload, bool prefersOwn, DeliverHere? deliverHere)
     {
         // False sorts first: this node if it is preferred, then responsive nodes, and among those the one chosen longest ago.
         var chosen = registry.FindAll(to.Kind, to.Name, to.Label)
+            .Where(each => deliverHere is not null || each.Node != context.Self)
             .MinBy(each => (!prefersOwn || each.Node != context.Self, each.Node.IsSilent, each.LastChosenRound));
         if (chosen is null)
             return false;
 
         chosen.LastChosenRound = ++_round;
         if (chosen.Node == context.Self)
-            deliverHere(to, isForAll: false);
+            deliverHere!(to, isForAll: false);
         else
             sessions.SendOrDrop(chosen.Node, ItemOf(to, payload, isForAll: false));
 
@@ -59,7 +61,7 @@ internal sealed class ReceiverSelector(TopicContext context, SessionTable sessio
         switch (routed.Route)
         {
             case TopicRoute.OtherNodesActors:
-            case TopicRoute.OwnActorOrAll when registry.Find(context.Self, to) is null:
+            case TopicRoute.OwnActorOrAll when !isForHere || registry.Find(context.Self, to) is null:
                 return isForOthers ? SendToOthers(to, routed.Payload) : 0;
             case TopicRoute.AllActors or TopicRoute.AllOfEachQueue:
                 return (isForOthers ? SendToOthers(to, routed.Payload) : 0) + (isForHere && deliverHere(to, isForAll: true) ? 1 : 0);
@@ -67,7 +69,7 @@ internal sealed class ReceiverSelector(TopicContext context, SessionTable sessio
                 return deliverHere(to, isForAll: false) && routed.Scope!.Served.Add(to) ? 1 : 0;
             default:
                 var prefersOwn = routed.Route is TopicRoute.OwnActorOrOne or TopicRoute.OwnActorOrAll;
-                return SendToOne(to, routed.Payload, prefersOwn, deliverHere) ? 1 : 0;
+                return SendToOne(to, routed.Payload, prefersOwn, isForHere ? deliverHere : null) ? 1 : 0;
         }
     }
 

@@ -185,6 +185,22 @@ public sealed class TopicRouterTests
     }
 
     [Fact]
+    public void A_message_that_has_waited_for_the_join_should_not_go_to_a_local_actor_that_has_registered_meanwhile()
+    {
+        var network = new RouterNetwork();
+        var nodes = network.Start(2);
+        nodes[0].Register(Actor, "worker");
+        nodes[1].Register(Actor, "worker");
+        network.Run(1);
+        var message = new RoutedObject(TopicRoute.OwnActorOrOne, Worker.Name, RouterNode.PayloadOf("worker", "early"), default, false);
+
+        nodes[0].Do(router => router.Send(message with { Scope = new RouteScope(IsThisNode: false) }, static (_, _) => true));
+
+        network.Run(1);
+        Assert.Equal(["early"], nodes[1].Received);
+    }
+
+    [Fact]
     public void A_silent_node_should_hold_up_publishers_only_for_seconds_and_cost_bounded_memory()
     {
         var defaults = new PeerSettings();
