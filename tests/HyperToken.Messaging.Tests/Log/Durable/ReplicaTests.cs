@@ -1,6 +1,7 @@
 using HyperToken.Messaging.Log;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Keepers;
+using HyperToken.Overlay.Wire.Messages;
 using HyperToken.Simulation.Checking;
 using HyperToken.Simulation.Services;
 
@@ -142,7 +143,8 @@ public sealed class ReplicaTests : OrdersTest
         worker.Handler = ParksAll;
         Order(nodes[1], 2);
         Run(TimeSpan.FromHours(26).TotalSeconds);
-        Assert.All(nodes, node => Assert.Single(node.Store!.DurableTopics.ReadStreams()));
+        Assert.All(nodes, node => Assert.Single(
+            node.Store!.DurableTopics.ReadStreams(), row => StoredStream.Parser.ParseFrom(row).Retired is null));
 
         worker.Handler = new SimulatedHandler();
         Restart(nodes[1]);
@@ -154,7 +156,7 @@ public sealed class ReplicaTests : OrdersTest
         nodes[0].ReplaceFile(backup);
         Start(nodes[0]);
         Run(5);
-        Assert.Equal([false, true], worker.Deliveries.Where(each => each.Message == Published.First()).Select(each => each.IsMarked));
+        Assert.Single(worker.Deliveries, each => each.Message == Published.First());
     }
 
     [Fact]
