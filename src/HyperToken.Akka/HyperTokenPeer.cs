@@ -86,7 +86,7 @@ public sealed class HyperTokenPeer : IAsyncDisposable
     internal PeerDrain Drain { get; }
 
     /// <summary>Dials the bootstrap peers without waiting for their back-off; null if the peer has none outside a cluster.</summary>
-    internal Action? DialSeedsNow { get; set; }
+    internal Func<Task>? DialSeedsNow { get; set; }
 
     /// <summary>Proves the peer's id on its connections. Available only if the peer has <see cref="Keys"/>.</summary>
     internal PeerAuthentication Authentication => Memory.Authentication!;

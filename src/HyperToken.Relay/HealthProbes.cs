@@ -19,6 +19,8 @@ internal sealed class HealthProbes
     public static bool Matches(HttpContext context) =>
         (context.Request.Path + context.Request.QueryString.ToString()) is "/health" or "/health/" or "/ready" or "/ready/";
 
+    public static bool AsksForReadiness(HttpContext context) => context.Request.Path.StartsWithSegments("/ready", StringComparison.Ordinal);
+
     /// <param name="context">The request.</param>
     /// <param name="peer">The peer; null until everything has started.</param>
     /// <param name="stopped">Cancelled when the relay or the peer has stopped.</param>
@@ -28,8 +30,8 @@ internal sealed class HealthProbes
         if (peer is null)
             return RefuseAsync(context, $"The {_name} is starting.");
         if (stopped.IsCancellationRequested)
-            return RefuseAsync(context, $"The {_name} has stopped.");
-        if (context.Request.Path.StartsWithSegments("/health", StringComparison.Ordinal))
+            return RefuseAsStoppedAsync(context);
+        if (!AsksForReadiness(context))
             return WriteAsync(context, createHealthBody());
         if ((peer.ExpulsionReason ?? peer.Log.DiskHang) is { } fault)
             return RefuseAsync(context, fault);
@@ -41,6 +43,8 @@ internal sealed class HealthProbes
             ? RefuseAsync(context, $"The {_name} does not hold its share yet. {awaited}")
             : WriteAsync(context, new { ready = true });
     }
+
+    public Task RefuseAsStoppedAsync(HttpContext context) => RefuseAsync(context, $"The {_name} has stopped.");
 
     private static Task RefuseAsync(HttpContext context, string reason) =>
         PlainTextResponse.WriteAsync(context, StatusCodes.Status503ServiceUnavailable, reason);

@@ -1,8 +1,12 @@
+using System.Net.WebSockets;
+
 namespace HyperToken.EndToEnd.Tests;
 
 /// <summary>Two relays are replaced in turn by relays with empty folders, and the operator waits only for <c>/ready</c>.</summary>
 public sealed class RelayReplacementTests : IDisposable
 {
+    private const string HandsOver = "hands over before it stops";
+
     private readonly RelayFleet _relays = new();
 
     [UnixFact]
@@ -26,6 +30,30 @@ public sealed class RelayReplacementTests : IDisposable
     [Trait("Run", "Nightly")]
     public Task A_stopping_relay_should_hand_six_hundred_rooms_to_the_bootstrap_relay_that_has_returned_empty() =>
         ReplaceUnjoinedAsync(new KeptRooms(600));
+
+    [UnixFact]
+    [Trait("Run", "Nightly")]
+    public async Task A_stopping_relay_should_wait_for_a_slow_bootstrap_relay_and_take_no_clients_meanwhile()
+    {
+        var rooms = new KeptRooms(20);
+        var (first, second) = await StartWithAsync(rooms);
+        await first.RetireAsync();
+        second.Process.Signal("STOP");
+        first = await _relays.StartAsync(inPlaceOf: first);
+        first.Process.Signal("STOP");
+        second.Process.Terminate();
+        second.Process.Signal("CONT");
+
+        await second.UntilLogsAsync(HandsOver);
+        Assert.False(await Readiness.PassesAsync(second.Port));
+        await Assert.ThrowsAsync<WebSocketException>(() => RelayClient.ConnectAsync(new Uri(second.Clients)));
+
+        // The relay repeats this line after five seconds.
+        await Poll.UntilAsync(() => second.Process.Error.AsSpan().Count(HandsOver) > 1, () => second.Process.Error);
+        first.Process.Signal("CONT");
+        await second.UntilRetiredAsync();
+        await rooms.AssertWholeAsync(first);
+    }
 
     public void Dispose() => _relays.Dispose();
 
@@ -60,6 +88,7 @@ public sealed class RelayReplacementTests : IDisposable
         second.Process.Terminate();
         second.Process.Signal("CONT");
         await second.UntilRetiredAsync();
+        Assert.True(first.SavedRooms == rooms.Count, $"{first.SavedRooms} rooms were handed over: {second.Process.Error}");
         second = await _relays.StartAsync(join: first, inPlaceOf: second);
 
         await rooms.AssertWholeAsync(second);

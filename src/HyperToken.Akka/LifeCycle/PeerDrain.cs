@@ -12,7 +12,7 @@ internal sealed class PeerDrain(HyperTokenPeer peer, PeerRequester requester)
     private static readonly TimeSpan ProgressInterval = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan LogInterval = TimeSpan.FromSeconds(5);
 
-    /// <summary>Long enough to dial a bootstrap peer, and to hear its relay's heartbeat.</summary>
+    /// <summary>The wait after a dial: long enough to hear a relay's heartbeat, or to dial again.</summary>
     private static readonly TimeSpan RediscoveryTime = TimeSpan.FromSeconds(4);
 
     private readonly PeerLifeCycle _lifeCycle = peer.Memory.LifeCycle;
@@ -36,8 +36,7 @@ internal sealed class PeerDrain(HyperTokenPeer peer, PeerRequester requester)
             || !_lifeCycle.Report().Holdings.Any(each => each is { IsDraining: false, LastCopies: > 0, Successors: Successors.None }))
             return;
 
-        _lifeCycle.ExpectSuccessors(RediscoveryTime);
-        dial();
+        _ = ExpectSuccessorsAsync(dial());
     }
 
     /// <inheritdoc cref="HyperTokenPeer.UndoDrainAsync"/>
@@ -86,6 +85,14 @@ internal sealed class PeerDrain(HyperTokenPeer peer, PeerRequester requester)
             _beforeStop = null;
         _lifeCycle.SetDraining(false);
         peer.Actor.Tell(PeerRequests.FollowDrain.Instance, ActorRefs.NoSender);
+    }
+
+    /// <summary>A dial can take seconds, because a process that has just started is slow.</summary>
+    private async Task ExpectSuccessorsAsync(Task dialling)
+    {
+        _lifeCycle.ExpectSuccessors(NodeLifeCycle.Patience);
+        await dialling.ConfigureAwait(false);
+        _lifeCycle.ExpectSuccessors(RediscoveryTime);
     }
 
     private Task SetDrainingAsync(bool isDraining)

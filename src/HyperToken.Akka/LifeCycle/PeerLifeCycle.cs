@@ -37,7 +37,7 @@ internal sealed class PeerLifeCycle(PeerClock clock, ILoggingAdapter log)
     });
 
     /// <inheritdoc cref="NodeLifeCycle.ExpectSuccessors"/>
-    public void ExpectSuccessors(TimeSpan within) => Use((core, now) => core.ExpectSuccessors(now + within));
+    public void ExpectSuccessors(TimeSpan within) => Use((core, now) => core.ExpectSuccessors(within, now));
 
     public void Watch(DiskWatch disk) => Use((core, _) => core.Watch(disk));
 

@@ -58,7 +58,7 @@ public sealed class SeedKeeper : IAsyncDisposable
     private readonly TaskCompletionSource<JoinCompleted> _tried = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly Task _running;
     private DialBackoff _dialBackoff = NewDialBackoff();
-    private volatile TaskCompletionSource _dialNow = NewSignal();
+    private volatile DialRequest _dialNow = new();
     private Task? _joiningAlone;
     private Instant _nextPollAt;
     private bool _hasJoined;
@@ -74,7 +74,7 @@ public sealed class SeedKeeper : IAsyncDisposable
         _ownAddresses.Add(peer.Contact.Address);
         _peer.NotReadyReason = options.Sources.Count > 0 || saved?.Addresses.Count > 0 ? NotTriedYet : null;
         if (_peer.NotReadyReason is not null && !_addresses.AreClusterMembersOnly)
-            _peer.DialSeedsNow = () => _dialNow.TrySetResult();
+            _peer.DialSeedsNow = () => _dialNow.MakeAsync();
 
         _stop = CancellationTokenSource.CreateLinkedTokenSource(peer.Stopped);
         _stopping = _stop.Token;
@@ -123,16 +123,13 @@ public sealed class SeedKeeper : IAsyncDisposable
             while (true)
             {
                 _nextPollAt = _clock.Now + PollInterval;
+                var request = TakeDialRequest();
                 await PollAsync().ConfigureAwait(false);
+                request?.Complete();
                 if (_nextPollAt - _clock.Now is var pause && pause > TimeSpan.Zero)
-                    await _dialNow.Task.WaitAsync(pause, _stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                    await _dialNow.Made.WaitAsync(pause, _stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
                 _stopping.ThrowIfCancellationRequested();
-                if (_dialNow.Task.IsCompleted)
-                {
-                    _dialNow = NewSignal();
-                    _dialBackoff = NewDialBackoff();
-                }
             }
         }
         catch (OperationCanceledException) when (_stopping.IsCancellationRequested)
@@ -145,6 +142,15 @@ public sealed class SeedKeeper : IAsyncDisposable
             if (_tried.TrySetException(new PeerUnavailableException($"Peer {_peer.Id.ShortId} has stopped before it has joined.")))
                 _ = _tried.Task.Exception;
         }
+    }
+
+    private DialRequest? TakeDialRequest()
+    {
+        if (!_dialNow.Made.IsCompleted)
+            return null;
+
+        _dialBackoff = NewDialBackoff();
+        return Interlocked.Exchange(ref _dialNow, new DialRequest());
     }
 
     private async Task PollAsync()
@@ -300,8 +306,6 @@ public sealed class SeedKeeper : IAsyncDisposable
     }
 
     private static DialBackoff NewDialBackoff() => new(MaxAddresses, NewRandom()) { Limit = MaxDialBackoff };
-
-    private static TaskCompletionSource NewSignal() => new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     private static RandomSource NewRandom() => new((ulong)Random.Shared.NextInt64());
 

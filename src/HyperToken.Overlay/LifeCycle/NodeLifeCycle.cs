@@ -44,7 +44,11 @@ internal sealed class NodeLifeCycle
     }
 
     /// <summary>Keeps a hand-over from failing for lack of successors, while the host dials the nodes that it has lost.</summary>
-    public void ExpectSuccessors(Instant until) => _successorsDueAt = until;
+    public void ExpectSuccessors(TimeSpan within, Instant now)
+    {
+        _successorsDueAt = now + within;
+        RenewPatience(now);
+    }
 
     public void Update(Holding holding, Instant now)
     {

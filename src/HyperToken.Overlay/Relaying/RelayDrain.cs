@@ -21,6 +21,9 @@ internal sealed class RelayDrain(
     public bool HasHandedOver =>
         homes.IsSettled && (IsDraining || Math.Max(relays.Count + 1, homes.Placement.Spread) <= RoomPlacement.HomeCount);
 
+    /// <inheritdoc cref="RoomPlacement.Version"/>
+    public long ViewVersion => homes.Placement.Version;
+
     private bool IsStarting => start.IsJoining || start.IsSynchronizing;
 
     public void SetDraining(bool isDraining)

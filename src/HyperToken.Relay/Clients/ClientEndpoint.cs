@@ -61,8 +61,8 @@ internal sealed class ClientEndpoint
         while (HasOtherRelays(context.Request) == false && IsTooEarly(context.Request) && !context.RequestAborted.IsCancellationRequested)
             await Task.Delay(JoinPollInterval).ConfigureAwait(false);
 
-        // The web server keeps listening while the peer leaves. A load balancer tries another relay only if the handshake fails.
-        if (_shared.Stopped.IsCancellationRequested)
+        // The web server keeps listening during the hand-over. A load balancer tries another relay only if the handshake fails.
+        if (_shared.IsStopping)
         {
             await PlainTextResponse.WriteAsync(context, StatusCodes.Status503ServiceUnavailable, "The relay has stopped.")
                 .ConfigureAwait(false);
@@ -148,7 +148,7 @@ internal sealed class ClientEndpoint
 
     /// <summary>Whether a page may find its room empty or stale, although this relay may join soon, or another may have it.</summary>
     private bool IsTooEarly(HttpRequest request) =>
-        _shared is { IsJoining: true, Stopped.IsCancellationRequested: false }
+        _shared is { IsJoining: true, IsStopping: false }
         && StartOf(request) == "room"
         && (!_shared.HasStoppedWaiting || HasOtherRelays(request) == true);
 

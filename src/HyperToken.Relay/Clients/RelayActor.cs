@@ -38,7 +38,6 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
     private DeadlineTimer _timer = null!;
     private Instant _maintenanceAt = Instant.Zero;
     private Instant _now;
-    private bool _isStopping;
     private bool _isRestarting;
 
     public RelayActor(SharedRelayState shared)
@@ -225,7 +224,7 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
                 break;
         }
 
-        while (_deferred.Count > 0 && (_isStopping || !_writer.NeedsBackPressure(_now)))
+        while (_deferred.Count > 0 && (_shared.IsStopping || !_writer.NeedsBackPressure(_now)))
             Handle(_deferred.Dequeue());
 
         _lifeCycle.Advance(_now);
@@ -309,7 +308,7 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
         _shared.Counters.Connected++;
         _connections.Add(connection);
         connection.Open(_writer);
-        if (_isStopping)
+        if (_shared.IsStopping)
             Close(connection, CloseReason.Stopping);
         else
             _batcher.OnConnected(connection, _now);
@@ -327,13 +326,13 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
 
     private void CloseAll()
     {
-        if (!_isStopping)
+        if (!_shared.IsStopping)
             _log.Info(
                 "The relay of peer {Peer} stops and closes the connections of its {Count} clients",
                 _shared.Peer.Id.ShortId,
                 _connections.Count);
 
-        _isStopping = true;
+        _shared.MarkStopping();
         _batcher.DisconnectNow(_connections, _now);
         foreach (var connection in _connections)
             Close(connection, CloseReason.Stopping);

@@ -14,6 +14,7 @@ internal sealed class RelayLifeCycle(RelayDrain drain, PeerLifeCycle lifeCycle)
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
 
     private Instant _stopAt = Instant.Never;
+    private long _reportedView;
 
     /// <summary>The time of the next report.</summary>
     public Instant NextDeadline { get; private set; }
@@ -36,10 +37,13 @@ internal sealed class RelayLifeCycle(RelayDrain drain, PeerLifeCycle lifeCycle)
     {
         var isStopping = _stopAt != Instant.Never;
         var isDraining = isStopping || lifeCycle.IsDraining;
-        if (now < NextDeadline && isDraining == drain.IsDraining)
+
+        // A stop decides from the latest report whether to look for successors, so that report must not name one that has left.
+        if (now < NextDeadline && isDraining == drain.IsDraining && _reportedView == drain.ViewVersion)
             return;
 
         drain.SetDraining(isDraining);
+        _reportedView = drain.ViewVersion;
         var holdings = drain.Measure(now);
         lifeCycle.Update(holdings);
         MayStop |= isStopping && (now >= _stopAt || lifeCycle.HandOver(RelayDrain.Kinds).Outcome != HandOverOutcome.Running);

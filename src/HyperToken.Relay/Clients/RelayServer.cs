@@ -153,8 +153,11 @@ public sealed class RelayServer : IAsyncDisposable
         return OverlayEndpoint.Matches(context) ? _overlay.HandleAsync(context) : ConnectAsync(context);
     }
 
+    /// <summary>A relay that stops still passes <c>/health</c>, so that an orchestrator does not kill it during its hand-over.</summary>
     private Task HandleProbeAsync(HttpContext context, ClientRelay? relay) =>
-        _probes.HandleAsync(context, relay?.Shared.Peer, relay?.Stopped ?? CancellationToken.None, () => Health(relay!));
+        relay is { Shared.IsStopping: true } && HealthProbes.AsksForReadiness(context)
+            ? _probes.RefuseAsStoppedAsync(context)
+            : _probes.HandleAsync(context, relay?.Shared.Peer, relay?.Stopped ?? CancellationToken.None, () => Health(relay!));
 
     private object Health(ClientRelay relay)
     {

@@ -12,6 +12,7 @@ internal sealed class SharedRelayState
     private volatile RelayReport _report = new(0, 0, 0, new RelayCounters());
     private volatile bool _hadLink;
     private volatile bool _hasStoppedWaiting;
+    private volatile bool _isStopping;
 
     public SharedRelayState(HyperTokenPeer peer, ClientSettings settings) => (Peer, Settings) = (peer, settings);
 
@@ -51,11 +52,20 @@ internal sealed class SharedRelayState
         set => _hasStoppedWaiting = value;
     }
 
+    /// <summary>Whether the relay has begun to stop. It takes no clients then, but may hand its rooms over for a long time.</summary>
+    public bool IsStopping => _isStopping;
+
     /// <summary>Cancelled when the relay has stopped for good.</summary>
     public CancellationToken Stopped => _stopped.Token;
 
     /// <summary>Returns 64 bits from a cryptographic random source.</summary>
     public static ulong GenerateSecret() => BinaryPrimitives.ReadUInt64LittleEndian(RandomNumberGenerator.GetBytes(sizeof(ulong)));
 
-    public void MarkStopped() => _stopped.Cancel();
+    public void MarkStopping() => _isStopping = true;
+
+    public void MarkStopped()
+    {
+        MarkStopping();
+        _stopped.Cancel();
+    }
 }

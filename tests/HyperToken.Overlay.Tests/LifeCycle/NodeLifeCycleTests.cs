@@ -81,7 +81,7 @@ public sealed class NodeLifeCycleTests
         Report(DrainingRooms with { Missing = 1200, Successors = Successors.None });
         Assert.Equal("no other node stays that could take 1,200 rooms", _node.Report(_now).Failure);
 
-        _node.ExpectSuccessors(_now + TimeSpan.FromSeconds(4));
+        _node.ExpectSuccessors(TimeSpan.FromSeconds(4), _now);
 
         Assert.Equal(HandOverOutcome.Running, _node.HandOver(_now).Outcome);
     }

@@ -192,6 +192,18 @@ public sealed class KeptRoomTests
         Assert.All(_network.Relays, relay => Assert.Equal((0, 0L), (relay.Component.Rooms.All.Count, relay.Component.Rooms.Budget.Bytes)));
     }
 
+    [Fact]
+    public void A_new_relay_does_not_take_a_room_for_empty_because_the_heartbeats_of_the_others_are_late()
+    {
+        WriteAndLeave(Lasting);
+        var late = _network.Start(2);
+        late.Side = 1;
+        late.Component.Start(_network.Now, hasNetwork: true);
+        _network.After(TimeSpan.FromSeconds(2.5), () => late.Side = 0);
+
+        Assert.Equal("score=41", Visit(late));
+    }
+
     [Theory]
     [InlineData(true)]
     [InlineData(false)]

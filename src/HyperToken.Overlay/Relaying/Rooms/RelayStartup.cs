@@ -19,7 +19,7 @@ internal sealed class RelayStartup(RelaySettings settings, RemoteRelayList relay
     private readonly HashSet<string> _createdRooms = [];
     private Instant _startedAt;
     private Instant _rediscoveryDeadline;
-    private Instant _discoveryEndsAt = Instant.Never;
+    private Instant _linkedAt = Instant.Never;
     private Instant _joiningSince;
 
     /// <summary>Whether the relay's peer has yet to reach its network.</summary>
@@ -39,7 +39,10 @@ internal sealed class RelayStartup(RelaySettings settings, RemoteRelayList relay
         if (!hasNetwork)
             return;
 
-        (IsSynchronizing, MayFetchSnapshots, NextDeadline, _discoveryEndsAt) = (true, false, now, Instant.Never);
+        IsSynchronizing = true;
+        MayFetchSnapshots = false;
+        NextDeadline = now;
+        _linkedAt = Instant.Never;
         posts.Defer();
     }
 
@@ -64,14 +67,13 @@ internal sealed class RelayStartup(RelaySettings settings, RemoteRelayList relay
         if (!IsSynchronizing)
             return false;
 
-        // After the first link, wait a little longer than one interval, so that every relay's heartbeat can arrive.
-        if (!isAlone && _discoveryEndsAt == Instant.Never)
-            _discoveryEndsAt = now + (1.25 * settings.HeartbeatInterval);
+        if (!isAlone)
+            _linkedAt = Instant.Min(_linkedAt, now);
 
-        MayFetchSnapshots |= now >= _discoveryEndsAt && relays.All.All(relay => relay.IsUpToDate);
+        MayFetchSnapshots |= HasDiscoveredRelays(now) && relays.All.All(relay => relay.IsUpToDate);
         NextDeadline = now + PollInterval;
         var areRoomsCopied = MayFetchSnapshots && sync.IsIdle;
-        if (!areRoomsCopied && now - _startedAt < (_discoveryEndsAt == Instant.Never ? settings.AloneTimeout : SyncTimeout))
+        if (!areRoomsCopied && now - _startedAt < (_linkedAt == Instant.Never ? settings.AloneTimeout : SyncTimeout))
             return false;
 
         (IsSynchronizing, MayFetchSnapshots, NextDeadline) = (false, true, Instant.Never);
@@ -94,4 +96,11 @@ internal sealed class RelayStartup(RelaySettings settings, RemoteRelayList relay
     /// </summary>
     public Instant UnknownRoomDeadline(string code, Instant now) =>
         RoomCode.LooksGenerated(code) && !_createdRooms.Contains(code) ? _rediscoveryDeadline : now;
+
+    /// <summary>
+    /// Every relay's heartbeat should arrive within an interval of the first link, and one of them reveals whether others are missing.
+    /// But on a busy machine all may be late, so it takes longer to conclude that there is no other relay.
+    /// </summary>
+    private bool HasDiscoveredRelays(Instant now) =>
+        _linkedAt != Instant.Never && now - _linkedAt >= (relays.Count > 0 ? 1.25 : 4) * settings.HeartbeatInterval;
 }
