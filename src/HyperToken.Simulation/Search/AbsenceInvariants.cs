@@ -27,7 +27,7 @@ internal static class AbsenceInvariants
             untold.Length == 0, "a peer that misses a message is told", $"{untold.Length} were not: {Findings.DescribePeers(untold)}");
 
         var alarmed = world.Alive
-            .Where(peer => ledger.NoticesOf(peer.Index).Any(notice => notice is AbsenceNoticed) && !HasCauseForAlarm(world, peer))
+            .Where(peer => ledger.NoticesOf(peer.Index).Any(notice => notice is AbsenceNoticed) && !HasCauseForAlarm(world, ledger, peer))
             .ToArray();
         findings.Require(
             alarmed.Length == 0, "nobody is alarmed without a cause", $"{alarmed.Length} were: {Findings.DescribePeers(alarmed)}");
@@ -69,10 +69,11 @@ internal static class AbsenceInvariants
         };
     }
 
-    private static bool HasCauseForAlarm(SimulationWorld world, SimulatedPeer peer) =>
+    private static bool HasCauseForAlarm(SimulationWorld world, PayloadLedger ledger, SimulatedPeer peer) =>
         (world.Options.Sleep?.Length > world.Settings.Broadcast.Repair.Window && world.Links.Sleep!.Includes(peer.Index))
         || MissedBy(world, peer).Any()
         || HasGap(world, peer)
+        || ledger.LacksAnnouncement(peer.Index)
         || world.Claims?.AwaitsNotification(peer.Index) == true;
 
     private static IEnumerable<int> MissedBy(SimulationWorld world, SimulatedPeer peer)

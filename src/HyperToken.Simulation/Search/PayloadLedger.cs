@@ -21,6 +21,7 @@ internal sealed class PayloadLedger : IPayloadObserver
     private readonly HashSet<int>?[] _chunksArrived;
     private readonly List<PeerSignal>?[] _notices;
     private readonly ConcurrentDictionary<(MessageId Id, int Count), Content> _contents = new();
+    private readonly ConcurrentDictionary<(MessageId Id, int Peer), bool> _announcementsArrived = new();
     private int _undelivered;
     private int _corruptDeliveries;
 
@@ -59,6 +60,13 @@ internal sealed class PayloadLedger : IPayloadObserver
     /// <summary>Returns the number of copies that reached a peer, whether it was up or not.</summary>
     public int Arrived(int peer, int number) => _arrived[Cell(peer, number)];
 
+    /// <summary>
+    /// Whether another peer's announcement of a contradiction has not reached a peer. It cannot know that it has had the same news before.
+    /// </summary>
+    public bool LacksAnnouncement(int peer) => _contents.Any(each =>
+        each.Value.Numbers is [] && each.Value.Origin != _world.Contacts[peer].Id
+        && !_announcementsArrived.ContainsKey((each.Key.Id, peer)));
+
     /// <summary>Returns the bootstrap peers that a peer had at its last start.</summary>
     public IReadOnlyList<Contact> BootstrapPeersOf(int peer) => _seeds[peer] ?? [];
 
@@ -74,7 +82,11 @@ internal sealed class PayloadLedger : IPayloadObserver
     void IPayloadObserver.Arrived(int receiver, BroadcastFrame frame, bool isUp, Instant now)
     {
         AddCopy(_arrived, receiver, frame);
-        var (content, log) = (ContentOf(frame), _world.Deliveries!);
+        var content = ContentOf(frame);
+        if (isUp && content.Numbers is [])
+            _announcementsArrived[(frame.Header.Id, receiver)] = true;
+
+        var log = _world.Deliveries!;
         var mustBeDelivered = isUp && RecordArrivalAndCheckComplete(receiver, content);
         if (!mustBeDelivered)
             return;
@@ -101,8 +113,10 @@ internal sealed class PayloadLedger : IPayloadObserver
         Array.Clear(_chunksArrived, Cell(peer, 0), _broadcasts);
     }
 
-    private static Content Read(EnvelopeBody[] messages) =>
-        new([.. messages.Where(message => message.Type != ClaimConflict.MessageType).Select(DeliveryLog.NumberOf)], messages[0].Chunk);
+    private static Content Read(EnvelopeBody[] messages) => new(
+        [.. messages.Where(message => message.Type != ClaimConflict.MessageType).Select(DeliveryLog.NumberOf)],
+        messages[0].Chunk,
+        messages[0].Origin);
 
     /// <summary>Decodes each envelope once. A pack has the id of its last message, so the cache key includes the message count.</summary>
     private Content ContentOf(BroadcastFrame frame) =>
@@ -133,5 +147,6 @@ internal sealed class PayloadLedger : IPayloadObserver
     /// The numbers of the simulation's broadcasts in an envelope. Empty if the envelope announces a contradiction.
     /// </param>
     /// <param name="Chunk">The part of a large message that the envelope carries, or null.</param>
-    private sealed record Content(int[] Numbers, Chunk? Chunk);
+    /// <param name="Origin">The publisher.</param>
+    private sealed record Content(int[] Numbers, Chunk? Chunk, PeerId Origin);
 }
