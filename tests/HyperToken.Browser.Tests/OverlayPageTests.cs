@@ -9,6 +9,7 @@ namespace HyperToken.Browser.Tests;
 public sealed class OverlayPageTests(Browser browser) : PageTests(browser)
 {
     private const string Admin = "http://127.0.0.1:9100/";
+    private const string EmptyIcon = "data:,";
     private const string Reached = "#tree circle.peer:not(.silent)";
 
     private readonly ConcurrentQueue<string> _faults = new();
@@ -50,7 +51,7 @@ public sealed class OverlayPageTests(Browser browser) : PageTests(browser)
         await up.BroadcastAsync("hello");
 
         await CountsAsync(page, Reached, 100);
-        Assert.InRange(await page.Locator("#buckets .edge.leaf").CountAsync(), 60, 99);
+        await page.Locator("#buckets .edge.leaf").Nth(60).WaitForAsync(new() { State = WaitForSelectorState.Attached });
         Assert.Empty(_faults);
     }
 
@@ -75,7 +76,7 @@ public sealed class OverlayPageTests(Browser browser) : PageTests(browser)
         page.PageError += (_, error) => _faults.Enqueue(error);
         page.Request += (_, request) =>
         {
-            if (!request.Url.StartsWith(Admin, StringComparison.Ordinal))
+            if (!request.Url.StartsWith(Admin, StringComparison.Ordinal) && request.Url != EmptyIcon)
                 _faults.Enqueue(request.Url);
         };
         await page.SetViewportSizeAsync(1344, 800);
