@@ -35,6 +35,7 @@ public sealed class RelayReplacementTests : IDisposable
     [Trait("Run", "Nightly")]
     public async Task A_stopping_relay_should_wait_for_a_slow_bootstrap_relay_and_take_no_clients_meanwhile()
     {
+        _relays.Settings = "link.handshake-timeout = 30 s";
         var rooms = new KeptRooms(20);
         var (first, second) = await StartWithAsync(rooms);
         await first.RetireAsync();

@@ -12,12 +12,15 @@ internal sealed class PeerDrain(HyperTokenPeer peer, PeerRequester requester)
     private static readonly TimeSpan ProgressInterval = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan LogInterval = TimeSpan.FromSeconds(5);
 
+    private static readonly TimeSpan MaxDialTime = TimeSpan.FromSeconds(30);
+
     /// <summary>The wait after a dial: long enough to hear a relay's heartbeat, or to dial again.</summary>
     private static readonly TimeSpan RediscoveryTime = TimeSpan.FromSeconds(4);
 
     private readonly PeerLifeCycle _lifeCycle = peer.Memory.LifeCycle;
     private readonly Lock _lock = new();
     private Task<TimeSpan>? _beforeStop;
+    private Task _search = Task.CompletedTask;
 
     /// <summary>Begins to drain, or tries again. The task ends when the peer's actor knows.</summary>
     public Task BeginAsync()
@@ -33,10 +36,14 @@ internal sealed class PeerDrain(HyperTokenPeer peer, PeerRequester requester)
     public void LookForSuccessors()
     {
         if (peer.DialSeedsNow is not { } dial
-            || !_lifeCycle.Report().Holdings.Any(each => each is { IsDraining: false, LastCopies: > 0, Successors: Successors.None }))
+            || !_lifeCycle.Report().Holdings.Any(each => each is { LastCopies: > 0, Successors: Successors.None }))
             return;
 
-        _ = ExpectSuccessorsAsync(dial());
+        lock (_lock)
+        {
+            if (_search.IsCompleted)
+                _search = ExpectSuccessorsAsync(dial());
+        }
     }
 
     /// <inheritdoc cref="HyperTokenPeer.UndoDrainAsync"/>
@@ -90,8 +97,8 @@ internal sealed class PeerDrain(HyperTokenPeer peer, PeerRequester requester)
     /// <summary>A dial can take seconds, because a process that has just started is slow.</summary>
     private async Task ExpectSuccessorsAsync(Task dialling)
     {
-        _lifeCycle.ExpectSuccessors(NodeLifeCycle.Patience);
-        await dialling.ConfigureAwait(false);
+        _lifeCycle.ExpectSuccessors(MaxDialTime);
+        await dialling.WaitAsync(MaxDialTime).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         _lifeCycle.ExpectSuccessors(RediscoveryTime);
     }
 

@@ -44,11 +44,7 @@ internal sealed class NodeLifeCycle
     }
 
     /// <summary>Keeps a hand-over from failing for lack of successors, while the host dials the nodes that it has lost.</summary>
-    public void ExpectSuccessors(TimeSpan within, Instant now)
-    {
-        _successorsDueAt = now + within;
-        RenewPatience(now);
-    }
+    public void ExpectSuccessors(TimeSpan within, Instant now) => _successorsDueAt = now + within;
 
     public void Update(Holding holding, Instant now)
     {
@@ -121,8 +117,12 @@ internal sealed class NodeLifeCycle
     private HandOverState HandOverOf(Holding holding, Instant now)
     {
         var isKnown = holding is { IsDraining: true, IsCounting: false };
-        if (isKnown && holding is { Missing: > 0, Successors: Successors.None } && now >= _successorsDueAt)
-            return Failed(holding.Obstacle ?? $"no other node stays that could take {LifeCycleText.Count(holding.Missing, holding.Kind)}");
+        if (isKnown && holding is { Missing: > 0, Successors: Successors.None })
+        {
+            return now < _successorsDueAt
+                ? Running()
+                : Failed(holding.Obstacle ?? $"no other node stays that could take {LifeCycleText.Count(holding.Missing, holding.Kind)}");
+        }
 
         if (isKnown && holding.Missing == 0)
         {
@@ -131,9 +131,9 @@ internal sealed class NodeLifeCycle
                 : HandOverState.Done;
         }
 
-        return _parts[holding.Kind].IsStalled(now)
-            ? Failed(LifeCycleText.OfStall(holding))
-            : new HandOverState(HandOverOutcome.Running, Detail: "");
+        return _parts[holding.Kind].IsStalled(now) ? Failed(LifeCycleText.OfStall(holding)) : Running();
+
+        static HandOverState Running() => new(HandOverOutcome.Running, Detail: "");
 
         static HandOverState Failed(string why) => new(HandOverOutcome.Failed, why);
     }
@@ -153,9 +153,11 @@ internal sealed class NodeLifeCycle
 
         public void Update(Holding next, Instant now)
         {
+            var hasFoundSuccessors = Holding is { IsDraining: true, Successors: Successors.None } && next.Successors != Successors.None;
+
             // A wait begins anew when there is something to wait for again, as after the crash of a successor.
             if (Holding.IsSettled || next.IsDraining != Holding.IsDraining || next.Missing < Holding.Missing
-                || next.Progress > Holding.Progress)
+                || next.Progress > Holding.Progress || hasFoundSuccessors)
                 ProgressAt = now;
 
             HasHadSuccessors |= next.Successors != Successors.None;

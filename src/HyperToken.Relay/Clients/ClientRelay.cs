@@ -93,7 +93,9 @@ public sealed class ClientRelay : IAsyncDisposable
         if (Stopped.IsCancellationRequested)
             return;
 
-        Shared.Peer.Drain.LookForSuccessors();
+        if (!Shared.Peer.Memory.LifeCycle.IsDraining)
+            Shared.Peer.Drain.LookForSuccessors();
+
         var limit = DrainPhase.HandOverLimitOf(Shared.Peer);
         _actor.Tell(new RelayMessages.Stop(limit > MinHandOverTime ? limit : MinHandOverTime), ActorRefs.NoSender);
         await Task.Delay(limit + StopTimeout, Shared.Stopped).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

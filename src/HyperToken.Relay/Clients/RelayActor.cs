@@ -7,6 +7,7 @@ using HyperToken.Overlay.Relaying;
 using HyperToken.Peers;
 using HyperToken.Relay.Access;
 using HyperToken.Relay.Rooms;
+using HyperToken.Shutdown;
 using static HyperToken.Relay.Clients.RelayMessages;
 
 namespace HyperToken.Relay.Clients;
@@ -86,6 +87,11 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
         var isLinkedOrJoining = !_relay.IsAlone || _shared.IsJoining;
         _relay.SetJoining(_shared.IsJoining, _shared.Clock.Now);
         _relay.Start(_shared.Clock.Now, hasNetwork: isLinkedOrJoining);
+
+        // A crash has interrupted the stop, and whoever has asked for it still waits.
+        if (_shared.IsStopping)
+            _lifeCycle.BeginStop(DrainPhase.HandOverLimitOf(_shared.Peer), _shared.Clock.Now);
+
         _lifeCycle.Advance(_shared.Clock.Now);
         Context.Watch(_shared.Peer.Actor);
         _log.Info("The relay of peer {Peer} takes clients", _shared.Peer.Id.ShortId);

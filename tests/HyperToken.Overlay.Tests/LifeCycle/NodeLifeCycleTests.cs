@@ -87,6 +87,21 @@ public sealed class NodeLifeCycleTests
     }
 
     [Fact]
+    public void A_long_search_for_a_successor_should_not_count_as_a_stall()
+    {
+        var alone = DrainingRooms with { Missing = 1200, Successors = Successors.None };
+        _node.SetDraining(true, _now);
+        _node.ExpectSuccessors(3 * NodeLifeCycle.Patience, _now);
+        Report(alone);
+        _now += 2 * NodeLifeCycle.Patience;
+        Assert.Equal(HandOverOutcome.Running, _node.HandOver(_now).Outcome);
+
+        Report(alone with { Successors = Successors.Some });
+
+        Assert.Equal(HandOverOutcome.Running, _node.HandOver(_now).Outcome);
+    }
+
+    [Fact]
     public void A_drain_should_wait_for_history_and_a_stop_should_not()
     {
         var history = DrainingRooms with { Missing = 5, History = 5 };

@@ -14,6 +14,7 @@ internal sealed class RelayStartup(RelaySettings settings, RemoteRelayList relay
     /// <summary>How long other relays may take to reconnect. They dial a lost bootstrap peer at least every 16 seconds.</summary>
     private static readonly TimeSpan RediscoveryTimeout = TimeSpan.FromSeconds(20);
 
+    private static readonly TimeSpan SilenceTimeout = TimeSpan.FromSeconds(4);
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(100);
 
     private readonly HashSet<string> _createdRooms = [];
@@ -102,5 +103,7 @@ internal sealed class RelayStartup(RelaySettings settings, RemoteRelayList relay
     /// But on a busy machine all may be late, so it takes longer to conclude that there is no other relay.
     /// </summary>
     private bool HasDiscoveredRelays(Instant now) =>
-        _linkedAt != Instant.Never && now - _linkedAt >= (relays.Count > 0 ? 1.25 : 4) * settings.HeartbeatInterval;
+        _linkedAt != Instant.Never
+        && now - _linkedAt >= 1.25 * settings.HeartbeatInterval
+        && (relays.Count > 0 || now - _linkedAt >= SilenceTimeout);
 }
