@@ -16,14 +16,17 @@ internal sealed class MessageArchive(MessageRing window)
 
     private const int BlocksOfBusyPeer = 16;
 
+    /// <summary>The archive shrinks and grows by the young bytes, and a dropped block stays in memory until a full collection.</summary>
+    private const int MaxSpareBlocks = (YoungBytes / BlockBytes) + 1;
+
     /// <summary>Longer envelopes are not archived, because they would leave too much of a block unused.</summary>
     private const int MaxEnvelopeBytes = BlockBytes / 16;
 
     /// <summary>The blocks in use, oldest first. Messages leave the window (the <see cref="MessageRing"/>) in the same order.</summary>
     private readonly Queue<Block> _blocks = [];
+    private readonly Stack<byte[]> _spares = [];
 
     private Block? _last;
-    private byte[]? _spare;
 
     /// <summary>The position of the oldest young message, counted from the first message that was ever in the window.</summary>
     private long _firstYoung;
@@ -43,7 +46,15 @@ internal sealed class MessageArchive(MessageRing window)
             return;
 
         _blocks.Dequeue();
-        (_spare, _last) = _blocks.Count > 0 ? (oldest.Bytes, _last) : (null, null);
+        if (_blocks.Count == 0)
+        {
+            _spares.Clear();
+            _last = null;
+        }
+        else if (_spares.Count < MaxSpareBlocks)
+        {
+            _spares.Push(oldest.Bytes);
+        }
     }
 
     /// <summary>Archives the messages that are no longer young.</summary>
@@ -70,8 +81,8 @@ internal sealed class MessageArchive(MessageRing window)
     {
         if (_last is null || _last.Used + length > BlockBytes)
         {
-            _blocks.Enqueue(_last = new Block(_spare ?? GC.AllocateUninitializedArray<byte>(BlockBytes)));
-            _spare = null;
+            _last = new Block(_spares.TryPop(out var spare) ? spare : GC.AllocateUninitializedArray<byte>(BlockBytes));
+            _blocks.Enqueue(_last);
         }
 
         (_last.Used, _last.End) = (_last.Used + length, _firstYoung);
