@@ -85,6 +85,30 @@ public sealed class MessageArchiveTests
         Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 2 << 20);
     }
 
+    [Fact]
+    public void A_busy_peer_whose_acknowledgements_come_in_bursts_should_need_no_new_blocks()
+    {
+        var memory = new MessageMemory(new RepairSettings { MaxBytes = 24 << 20 });
+        memory.UseArchive();
+        var envelopes = Enumerable.Range(1, 2_000).Select(number => EnvelopeOf(number, 40_000)).ToArray();
+        KeepInBursts(envelopes[..1_000]);
+        var before = GC.GetAllocatedBytesForCurrentThread();
+        KeepInBursts(envelopes[1_000..]);
+
+        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 3 << 20);
+
+        void KeepInBursts(Envelope[] all)
+        {
+            foreach (var burst in all.Chunk(50))
+            {
+                memory.TryHold(burst[0], burst[0].OpenAll(), Instant.Zero, out var unacknowledged);
+                unacknowledged!.ForwardingState = new object();
+                Array.ForEach(burst[1..], envelope => Keep(memory, envelope, Instant.Zero));
+                unacknowledged.ForwardingState = null;
+            }
+        }
+    }
+
     private static MessageMemory NewMemory()
     {
         var memory = new MessageMemory(new RepairSettings { MaxBytes = KeptBytes });
