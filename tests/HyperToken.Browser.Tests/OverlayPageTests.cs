@@ -9,7 +9,6 @@ namespace HyperToken.Browser.Tests;
 public sealed class OverlayPageTests(Browser browser) : PageTests(browser)
 {
     private const string Admin = "http://127.0.0.1:9100/";
-    private const string EmptyIcon = "data:,";
     private const string Reached = "#tree circle.peer:not(.silent)";
 
     private readonly ConcurrentQueue<string> _faults = new();
@@ -76,7 +75,7 @@ public sealed class OverlayPageTests(Browser browser) : PageTests(browser)
         page.PageError += (_, error) => _faults.Enqueue(error);
         page.Request += (_, request) =>
         {
-            if (!request.Url.StartsWith(Admin, StringComparison.Ordinal) && request.Url != EmptyIcon)
+            if (!request.Url.StartsWith(Admin, StringComparison.Ordinal))
                 _faults.Enqueue(request.Url);
         };
         await page.SetViewportSizeAsync(1344, 800);

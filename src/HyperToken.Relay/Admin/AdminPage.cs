@@ -15,7 +15,7 @@ internal static class AdminPage
     private static readonly Dictionary<string, string> Headers = new()
     {
         ["Content-Security-Policy"] = "default-src 'none'; style-src 'self' 'unsafe-inline'; script-src 'self' 'unsafe-inline'; "
-            + "img-src data:; connect-src 'self'; frame-ancestors 'none'",
+            + "img-src 'self'; connect-src 'self'; frame-ancestors 'none'",
     };
 
     /// <summary>The scripts and style sheets that the document loads.</summary>
