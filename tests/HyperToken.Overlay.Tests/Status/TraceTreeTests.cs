@@ -21,7 +21,7 @@ public sealed class TraceTreeTests
     [Fact]
     public void A_leaf_whose_id_is_in_a_dead_delegate_s_subtree_should_not_count_as_its_substitute()
     {
-        var hops = Walk(sentTo: [First], Report(Second, from: Origin, ms: 30) with { Arrival = new HandOver(Origin, Height: 0) });
+        var hops = Walk(sentTo: [First], Report(Second, from: Origin, ms: 30) with { Arrival = new TracedCopy(Origin, Height: 0) });
 
         Assert.Equal(HopKind.Forwarded, hops[^1].Kind);
     }
@@ -56,7 +56,7 @@ public sealed class TraceTreeTests
             var reports = Enumerable.Range(0, random.Next(30)).Select(_ => Report(AnyPeer(), AnyPeer(), ms: 0) with
             {
                 AtMicros = random.NextInt64(long.MinValue, long.MaxValue),
-                Sent = [.. Enumerable.Range(0, random.Next(100)).Select(_ => new HandOver((ulong)random.Next(2000), random.Next(257)))],
+                Sent = [.. Enumerable.Range(0, random.Next(100)).Select(_ => new TracedCopy((ulong)random.Next(2000), random.Next(257)))],
             }).ToArray();
 
             var hops = Walk(sentTo: [AnyPeer()], reports);
@@ -77,17 +77,17 @@ public sealed class TraceTreeTests
         var quarter = new TraceQuestion(StatusQuestion.To(number: Third + 7, networkSize: 3 * StatusQuestion.MaxAnswers));
 
         Assert.True(quarter.IsFor(new HopReport(Third, "inside")));
-        Assert.True(quarter.IsFor(new HopReport(First, "its delegate") { Arrival = new HandOver(Origin, Half) }));
-        Assert.True(quarter.IsFor(new HopReport(Origin, "its supernode") { Sent = [new HandOver(Third, Height: 0)] }));
-        Assert.False(quarter.IsFor(new HopReport(Second, "beside") { Arrival = new HandOver(First, Half - 1) }));
+        Assert.True(quarter.IsFor(new HopReport(First, "its delegate") { Arrival = new TracedCopy(Origin, Half) }));
+        Assert.True(quarter.IsFor(new HopReport(Origin, "its supernode") { Sent = [new TracedCopy(Third, Height: 0)] }));
+        Assert.False(quarter.IsFor(new HopReport(Second, "beside") { Arrival = new TracedCopy(First, Half - 1) }));
     }
 
     private static HopReport Report(ulong peer, ulong from, int ms) =>
-        new(peer, "peer") { Arrival = new HandOver(from, Half), AtMicros = 1000L * ms, AnswerMs = 100 };
+        new(peer, "peer") { Arrival = new TracedCopy(from, Half), AtMicros = 1000L * ms, AnswerMs = 100 };
 
     private static List<TraceHop> Walk(ulong[] sentTo, params HopReport[] reports)
     {
-        var origin = new HopReport(Origin, "origin") { AtMicros = 0, Sent = [.. sentTo.Select(peer => new HandOver(peer, Half))] };
+        var origin = new HopReport(Origin, "origin") { AtMicros = 0, Sent = [.. sentTo.Select(peer => new TracedCopy(peer, Half))] };
         return new TraceTree(origin, reports, expectsReport: _ => true).Walk();
     }
 }

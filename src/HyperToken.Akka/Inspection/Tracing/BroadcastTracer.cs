@@ -29,7 +29,7 @@ internal sealed class BroadcastTracer
         var size = (await _peer.InspectAsync().ConfigureAwait(false)).EstimatedPeers;
         var question = new TraceQuestion(StatusQuestion.To((ulong)Random.Shared.NextInt64(long.MinValue, long.MaxValue), size));
         var payload = question.ToPayload();
-        using var responses = _status.CollectResponses(question.Status, message => HopReport.TryRead(message, out _));
+        using var responses = _status.CollectResponses(question.Status, HopReport.TryRead);
         var calledAt = HopRecorder.WallClockMicros;
         _peer.Memory.Hops.ExpectOwn();
         var receipt = await _peer.BroadcastAsync(StatusQuestion.MessageType, payload).ConfigureAwait(false);

@@ -44,7 +44,7 @@ internal sealed class HopRecorder(PeerId self)
 
         var report = new HopReport(self.Prefix, Name: "")
         {
-            Arrival = new HandOver(from.Id.Prefix, frame.Header.Height),
+            Arrival = new TracedCopy(from.Id.Prefix, frame.Header.Height),
             IsRepair = frame.Header.Plan == BroadcastPlan.Repair,
             Hops = frame.Header.Hops,
             AtMicros = WallClockMicros,
@@ -73,7 +73,7 @@ internal sealed class HopRecorder(PeerId self)
             foreach (var recording in _recordings)
             {
                 if (recording.IsIn(frame.Envelope) && recording.Sent.Count < HopReport.MaxSent)
-                    recording.Sent.Add(new HandOver(to.Id.Prefix, frame.Header.Height));
+                    recording.Sent.Add(new TracedCopy(to.Id.Prefix, frame.Header.Height));
             }
         }
     }
@@ -120,7 +120,7 @@ internal sealed class HopRecorder(PeerId self)
 
     private sealed record Recording(MessageId Id, StreamId Stream, ulong Sequence, HopReport Report)
     {
-        public List<HandOver> Sent { get; } = [];
+        public List<TracedCopy> Sent { get; } = [];
 
         /// <summary>The id of a frame does not tell, because a pack has that of its last message.</summary>
         public bool IsIn(Envelope envelope) =>

@@ -14,7 +14,7 @@ internal sealed record HopReport(ulong Peer, string Name)
     public const int MaxSent = 256;
 
     /// <summary>The sender of its first copy. Null at the origin, and for a version that cannot tell.</summary>
-    public HandOver? Arrival { get; init; }
+    public TracedCopy? Arrival { get; init; }
 
     public bool IsRepair { get; init; }
 
@@ -23,28 +23,27 @@ internal sealed record HopReport(ulong Peer, string Name)
     /// <summary>The time of arrival in microseconds since 1970, by its own clock.</summary>
     public long? AtMicros { get; init; }
 
-    public IReadOnlyList<HandOver> Sent { get; init; } = [];
+    public IReadOnlyList<TracedCopy> Sent { get; init; } = [];
 
     /// <summary>The time from the broadcast's start until the origin had this report; null if it did not travel.</summary>
     public double? AnswerMs { get; init; }
 
     /// <summary>Parses a response to a trace. Returns null for any other message.</summary>
-    public static HopReport? TryRead(EnvelopeBody message, out ulong question)
+    public static HopReport? TryRead(EnvelopeBody message)
     {
         // A version without traces takes the question for a status request.
-        if (NodeStatus.TryRead(message, out question) is { } status)
+        if (NodeStatus.TryRead(message, out _) is { } status)
             return new HopReport(message.Origin.Prefix, status.Name) { Hops = status.Hops };
         if (NodeStatus.TryReadPayload(message)?.Hop is not { } wire)
             return null;
 
-        question = wire.Number;
         return new HopReport(message.Origin.Prefix, NodeStatus.Truncate(wire.Name))
         {
-            Arrival = wire.Arrival is null ? null : HandOver.Of(wire.Arrival),
+            Arrival = wire.Arrival is null ? null : TracedCopy.Of(wire.Arrival),
             IsRepair = wire.IsRepair,
             Hops = byte.CreateSaturating(wire.Hops),
             AtMicros = wire.AtMicros,
-            Sent = [.. wire.Sent.Take(MaxSent).Select(HandOver.Of)],
+            Sent = [.. wire.Sent.Take(MaxSent).Select(TracedCopy.Of)],
         };
     }
 
@@ -67,14 +66,14 @@ internal sealed record HopReport(ulong Peer, string Name)
 /// <summary>One copy of a broadcast, as the peer at one end of its link has seen it.</summary>
 /// <param name="Peer">The peer at the other end.</param>
 /// <param name="Height">The height of the subtree that the receiver should serve, or 0.</param>
-internal readonly record struct HandOver(ulong Peer, int Height)
+internal readonly record struct TracedCopy(ulong Peer, int Height)
 {
     /// <summary>The number of leading bits that all ids in the subtree have in common.</summary>
     public int SubtreeBits => PeerId.Bits - Height;
 
-    public static HandOver Of(StatusHandOver wire) => new(wire.Peer, (int)Math.Min(wire.Height, PeerId.Bits));
+    public static TracedCopy Of(StatusCopy wire) => new(wire.Peer, (int)Math.Min(wire.Height, PeerId.Bits));
 
     public int BitsSharedWith(ulong other) => BitOperations.LeadingZeroCount(Peer ^ other);
 
-    public StatusHandOver ToWire() => new() { Peer = Peer, Height = (uint)Height };
+    public StatusCopy ToWire() => new() { Peer = Peer, Height = (uint)Height };
 }

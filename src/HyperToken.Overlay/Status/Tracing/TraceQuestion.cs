@@ -19,9 +19,9 @@ internal sealed record TraceQuestion(StatusQuestion Status)
         NodeStatus.TryReadPayload(broadcast)?.Asked is { IsTrace: true } ? new(StatusQuestion.TryRead(broadcast)!) : null;
 
     /// <summary>Whether a peer should respond, because it is in the sample or on the way to it.</summary>
-    public bool IsFor(HopReport hop) => LeadsToSample(new HandOver(hop.Peer, hop.Arrival?.Height ?? 0)) || hop.Sent.Any(LeadsToSample);
+    public bool IsFor(HopReport hop) => LeadsToSample(new TracedCopy(hop.Peer, hop.Arrival?.Height ?? 0)) || hop.Sent.Any(LeadsToSample);
 
-    public bool LeadsToSample(HandOver copy) => copy.BitsSharedWith(Status.Number) >= Math.Min(SampleBits, copy.SubtreeBits);
+    public bool LeadsToSample(TracedCopy copy) => copy.BitsSharedWith(Status.Number) >= Math.Min(SampleBits, copy.SubtreeBits);
 
     public byte[] ToPayload() => new StatusPayload { Asked = new StatusAsked(Status.ToWire()) { IsTrace = true } }.ToByteArray();
 }

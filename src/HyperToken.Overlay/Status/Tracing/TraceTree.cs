@@ -17,7 +17,7 @@ internal sealed class TraceTree
     /// <param name="origin">The origin's own report, whose time is that of its call.</param>
     /// <param name="others">The reports of the other peers.</param>
     /// <param name="expectsReport">Whether the receiver of a copy should have reported.</param>
-    public TraceTree(HopReport origin, IEnumerable<HopReport> others, Func<HandOver, bool> expectsReport)
+    public TraceTree(HopReport origin, IEnumerable<HopReport> others, Func<TracedCopy, bool> expectsReport)
     {
         _origin = origin;
         _reports = others.Prepend(origin).DistinctBy(report => report.Peer).ToDictionary(report => report.Peer);
