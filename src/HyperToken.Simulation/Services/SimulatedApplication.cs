@@ -37,11 +37,13 @@ internal sealed class SimulatedApplication(SimulatedService service, SimulatedPr
         RecordAndPublish(topic: "", payloadLength, message => Send(message, "event", new byte[payloadLength], copies));
 
     /// <summary>Publishes an object, and reports when the call has succeeded or failed.</summary>
-    public void Publish(int payloadLength, string topic = SimulatedService.Topic, Action<Publication>? onEnded = null) =>
+    /// <remarks>On a durable topic, the call also waits until <paramref name="files"/> log files have the object.</remarks>
+    public void Publish(int payloadLength, string topic = SimulatedService.Topic, Action<Publication>? onEnded = null, int files = 0) =>
         RecordAndPublish(topic, payloadLength, message =>
         {
             Node.Peer.StartTopics();
             message.OnEnded = onEnded;
+            message.RequiredFiles = files;
             var route = Node.Routes.Of(topic);
             Queue(message, new OwnObject(topic, new ReadObject(message, Sender: null), PayloadOf(message, route)), route);
         });
@@ -152,7 +154,7 @@ internal sealed class SimulatedApplication(SimulatedService service, SimulatedPr
     {
         public DurableDeclaration Declaration => Route.Durable!;
 
-        public (int Copies, TimeSpan Limit)? InFiles => null;
+        public (int Copies, TimeSpan Limit)? InFiles => Message.RequiredFiles > 0 ? (Message.RequiredFiles, DiskTimeout) : null;
 
         public bool IsCancelled => false;
 
@@ -176,6 +178,8 @@ internal sealed class Publication(ProcessHistory publisher, ulong number, string
 
     /// <summary>The objects that handlers of this message have published.</summary>
     public List<Publication> Results => field ??= [];
+
+    public int RequiredFiles { get; set; }
 
     public Action<Publication>? OnEnded { private get; set; }
 

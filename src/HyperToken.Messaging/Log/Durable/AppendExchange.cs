@@ -10,12 +10,19 @@ namespace HyperToken.Messaging.Log;
 internal sealed class AppendExchange(
     LogContext context, StreamCatalog catalog, LocalLog local, DurableMembers members, DurableStorage storage, LogRequests requests)
 {
+    /// <summary>
+    /// A frame and a commit cost about as much for one short message as for dozens, so a spare replica gets its next page only after this
+    /// time. If a faster replica fails meanwhile, callers wait that long once.
+    /// </summary>
+    public static readonly TimeSpan SpareLinger = TimeSpan.FromMilliseconds(50);
+
     private static readonly TimeSpan RetryAfter = TimeSpan.FromMilliseconds(100);
 
     /// <summary>Sends the next pages of this node's stream. Returns false if no receiver waits for anything.</summary>
     /// <param name="stream">This node's stream.</param>
     /// <param name="numbered">Its last message. Readers get only accepted messages, because the others may be lost.</param>
-    public bool Send(DurableStream stream, ulong numbered)
+    /// <param name="lastUrgent">The last message that spare replicas must get at once too.</param>
+    public bool Send(DurableStream stream, ulong numbered, ulong lastUrgent)
     {
         var isBusy = false;
         foreach (var member in members.Listed)
@@ -29,7 +36,8 @@ internal sealed class AppendExchange(
             if (progress.Next > last || !member.IsResponsive)
                 continue;
             isBusy = true;
-            if (!progress.IsInFlight && members.MaySendTo(member) && context.IsDueElseSchedule(progress.RetryAt))
+            var sendAt = progress.Next <= lastUrgent ? progress.RetryAt : Instant.Max(progress.RetryAt, progress.LingersUntil);
+            if (!progress.IsInFlight && members.MaySendTo(member) && context.IsDueElseSchedule(sendAt))
                 SendPage(member, stream, last, isReplica);
         }
 
@@ -100,7 +108,21 @@ internal sealed class AppendExchange(
                 progress.Partial = (entries[0], offset + (uint)page.Entries[0].Content.Length);
             else
                 progress.OnTaken(entries[0].First, entries[page.Entries.Count - 1].Last, isToKeep);
+
+            var hasCaughtUp = progress.HasKept(last);
+            if (hasCaughtUp && IsSpare(to, stream, last))
+                progress.LingersUntil = context.Now + SpareLinger;
         });
+    }
+
+    /// <summary>
+    /// Whether nobody has waited for a replica's copy of a message. Without files no replica is spare, because two crashes would be enough
+    /// to lose the messages that linger.
+    /// </summary>
+    private bool IsSpare(DurableMember replica, DurableStream stream, ulong message)
+    {
+        var wasAcceptedWithoutIt = message <= stream.Last;
+        return wasAcceptedWithoutIt && storage.IsFile && !replica.CopyOf(stream.Topic).Role.IsReading;
     }
 
     private void OnFailed(AppendProgress progress, DurableStream stream)
@@ -161,6 +183,9 @@ internal sealed class AppendProgress
     public bool IsInFlight { get; set; }
 
     public Instant RetryAt { get; set; }
+
+    /// <summary>Until when messages gather for the next page; see <see cref="AppendExchange.SpareLinger"/>.</summary>
+    public Instant LingersUntil { get; set; }
 
     public bool HasKept(ulong number) => Kept.First <= number && number <= Kept.Last;
 

@@ -39,6 +39,7 @@ internal sealed class DurablePublisher(
     private DurableStream? _stream;
     private ulong _incarnation;
     private ulong _numbered;
+    private ulong _lastUrgent;
     private bool _isSending;
     private Instant _pausedUntil;
 
@@ -119,7 +120,7 @@ internal sealed class DurablePublisher(
     {
         if (_stream is null || (!_isSending && _inFlight.Count == 0))
             return;
-        _isSending = appends.Send(_stream, _numbered);
+        _isSending = appends.Send(_stream, _numbered, _lastUrgent);
         if (Accept())
             context.WakeAt(context.Now);
     }
@@ -187,6 +188,7 @@ internal sealed class DurablePublisher(
     {
         _incarnation = Placement.RankOf(topic.Name, context.ClusterAddress) ^ (ulong)context.Now.Micros;
         _numbered = 0;
+        _lastUrgent = 0;
         _stream = catalog.GetDurable(StreamId.Of(context.Self.Id, _incarnation), topic.Name);
         _stream.Publisher = context.Self.Id;
         _stream.IsOwn = true;
@@ -239,6 +241,8 @@ internal sealed class DurablePublisher(
 
         Array.ForEach(entries, entry => local.Cache(_stream!, entry));
         _numbered = calls[^1].Number;
+        if (calls.Exists(call => call.IsUrgent))
+            _lastUrgent = _numbered;
     }
 
     /// <summary>Completes the calls whose messages have enough copies. Returns false if the stream has not grown.</summary>
@@ -300,6 +304,9 @@ internal sealed class DurablePublisher(
         public IDurableCall Request => request;
 
         public ReadOnlyMemory<byte> Payload { get; } = request.Object.Payload;
+
+        /// <summary>Whether the caller, or a group's member that reads its own log, may wait for any of the replicas.</summary>
+        public bool IsUrgent => request.InFiles is not null || Payload.Length >= LongPayload.MinBytes;
 
         public ulong Number { get; set; }
 

@@ -1,6 +1,7 @@
 using Google.Protobuf;
 using HyperToken.Messaging.Handlers;
 using HyperToken.Messaging.Log;
+using HyperToken.Messaging.Payloads;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Topics;
 using HyperToken.Overlay.Wire.Messages;
@@ -22,9 +23,6 @@ internal sealed class GroupTaskAssigner(TopicContext context, SessionTable sessi
 
     /// <summary>The maximum number of attempts at one message whose late confirmation still counts.</summary>
     private const int MaxAssignments = 16;
-
-    /// <summary>A shorter payload costs less on the wire than the member's detour through its log.</summary>
-    private const int MinOmittedBytes = 1 << 10;
 
     private static readonly TimeSpan PayloadsAfterMiss = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan RenewInterval = TimeSpan.FromSeconds(1);
@@ -223,7 +221,7 @@ internal sealed class GroupTaskAssigner(TopicContext context, SessionTable sessi
         var member = assignment.Member;
         var load = assignment.Owner.LoadOf(member);
         var message = job.Broadcast!;
-        var omitsPayload = message.Payload.Length >= MinOmittedBytes && member.Node != context.Self
+        var omitsPayload = message.Payload.Length >= LongPayload.MinBytes && member.Node != context.Self
             && load.ReadsLog && context.Now >= load.NeedsPayloadsUntil && assignment.Owner.SetbacksOf(job)?.NeedsPayload != true;
 
         // A payload has the stamp, unless its publisher runs an earlier version.
