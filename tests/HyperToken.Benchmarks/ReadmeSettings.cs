@@ -6,7 +6,7 @@ internal static class ReadmeSettings
     public const string Topic = "orders";
     public const string Group = "billing";
 
-    /// <summary>What every Akka node of <c>orders</c> and <c>publish</c> has, with or without a durable topic.</summary>
+    /// <summary>Makes ordinary topics write their messages as README's durable topic does.</summary>
     public const string Hocon = "hypertoken.topics.fast-json = on";
 
     public static string DurableWith(string[] otherTopics) => $"hypertoken.topics.durable = [{string.Join(", ", [Topic, .. otherTopics])}]";
