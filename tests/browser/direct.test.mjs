@@ -7,9 +7,10 @@ import { reserveAddress } from './network.mjs';
 import { connectPair, Page, until } from './page.mjs';
 
 const connections = [];
+const closeListeners = [];
 let shouldDrop = () => false;
 
-/** Connects to the one whose description it gets. */
+/** Connects to the one whose description it gets. As in a browser, its channel closes with the other side's. */
 globalThis.RTCPeerConnection = class {
     #channels = [];
     #others = [];
@@ -26,7 +27,8 @@ globalThis.RTCPeerConnection = class {
 
     async setRemoteDescription({ index }) {
         this.#others = connections[index];
-        queueMicrotask(() => this.#channels[0]?.onopen());
+        closeListeners[index] = () => this.#channels[0]?.onclose();
+        queueMicrotask(() => this.#others[0] && this.#channels[0]?.onopen());
     }
 
     async getStats() { return new Map(); }
@@ -34,6 +36,7 @@ globalThis.RTCPeerConnection = class {
     close() {
         this.#others = [];
         this.#channels.length = 0;
+        queueMicrotask(() => closeListeners[this.localDescription.index]?.());
     }
 };
 
