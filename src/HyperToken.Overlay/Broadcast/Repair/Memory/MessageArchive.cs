@@ -77,11 +77,17 @@ internal sealed class MessageArchive(MessageRing window)
         }
     }
 
+    /// <summary>
+    /// Pinning keeps the block off the large object heap. The garbage collector lets about as much garbage pile up in that heap as is alive
+    /// there, and Akka.Remote leaves its receive buffers there as fast as messages arrive.
+    /// </summary>
+    private static byte[] AllocateBlock() => GC.AllocateUninitializedArray<byte>(BlockBytes, pinned: true);
+
     private Memory<byte> Reserve(int length)
     {
         if (_last is null || _last.Used + length > BlockBytes)
         {
-            _last = new Block(_spares.TryPop(out var spare) ? spare : GC.AllocateUninitializedArray<byte>(BlockBytes));
+            _last = new Block(_spares.TryPop(out var spare) ? spare : AllocateBlock());
             _blocks.Enqueue(_last);
         }
 
