@@ -49,7 +49,7 @@ internal sealed class Worker(HandlerRules rules, bool isInGroup, IWorkerOutput o
         if (IsStopping || (rules.NeedsOrder && job.Lease is { IsOrdered: false }))
         {
             const string Refusal = "it asks for an order by key, which the group's dispatcher does not keep. " +
-                "That node runs an earlier version, or its own member has no OrderBy";
+                "That node runs an earlier version (up to 0.2.0-alpha.0.771), or its own member has no OrderBy";
             output.Settle(job, IsStopping ? Outcome.Returned : Outcome.Returned with { Cause = Refusal, RetryDelay = MaxWait });
             return;
         }

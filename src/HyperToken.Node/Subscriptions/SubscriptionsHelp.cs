@@ -11,11 +11,13 @@ internal static class SubscriptionsHelp
           retry NAME ID|all  redelivers one message now, or all parked messages
           skip NAME ID|all   permanently drops one message, or all parked messages
           rewind NAME TIME   moves the cursor to TIME: all, an age such as 10m, or a time in UTC such as 2030-01-31T18:00
-          delete NAME        deletes the cursor of a subscription that has no subscriber; a durable topic keeps its messages
+          delete NAME        deletes the cursor of a subscription that has no subscriber
           purge TOPIC        permanently deletes all messages of a durable topic, for all its subscriptions
 
         If several subscriptions have the same NAME, add --topic or --node, or give the subscription's key instead.
         An ID can be shortened to its first or last digits.
+
+        If you delete a durable topic's only subscription, the topic keeps the backlog for the next one.
 
         In a cluster, any node can manage all subscriptions.
         Outside a cluster, a peer can manage its own subscriptions and the groups of its neighbours.

@@ -96,7 +96,8 @@ internal sealed class GroupMembers(TopicContext context, IRouterOutput output, S
         {
             context.Warn($"failed {lease.Group}",
                 $"A message of {lease.Group} has failed or is unreadable here, and will be redelivered. Its dispatcher " +
-                $"{lease.Dispatcher.Name} runs an earlier version, which neither counts attempts nor parks. {outcome.Cause}");
+                $"{lease.Dispatcher.Name} runs an earlier version (up to 0.2.0-alpha.0.771), which neither counts attempts nor parks. " +
+                outcome.Cause);
             var pause = outcome.Kind == OutcomeKind.Parked ? context.LogSettings.ConfirmTimeout : outcome.RetryDelay;
             _delayed.Enqueue((lease, outcome.Kind == OutcomeKind.Unreadable ? Outcome.Returned : Outcome.Abandoned),
                 context.Now + Worker.MaxWait + pause);
