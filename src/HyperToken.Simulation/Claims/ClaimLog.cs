@@ -26,6 +26,7 @@ internal sealed class ClaimLog
     private readonly ClaimState[] _states;
     private readonly int[] _findMicros;
     private readonly int[] _peersQueried;
+    private readonly bool[] _isPending;
     private readonly Instant[] _contradictedAt;
     private readonly Instant[][] _notifiedAt;
 
@@ -45,6 +46,7 @@ internal sealed class ClaimLog
         _states = new ClaimState[options.Claims];
         _findMicros = new int[options.Claims];
         _peersQueried = new int[options.Claims];
+        _isPending = new bool[options.Claims];
         _contradictedAt = new Instant[options.SecondClaims];
         _contradictions = new Claim?[options.SecondClaims];
         _notifiedAt = new Instant[options.SecondClaims][];
@@ -52,8 +54,8 @@ internal sealed class ClaimLog
             Array.Fill(_notifiedAt[i] = new Instant[options.Peers], Instant.Never);
     }
 
-    /// <summary>The number of pending first claims and searches. Contradicting claims do not count.</summary>
-    public int PendingRequests => _states.Count(state => state is ClaimState.Making or ClaimState.Finding);
+    /// <summary>The number of claims, contradictions and searches that have begun and not ended.</summary>
+    public int PendingRequests => _isPending.Count(isPending => isPending);
 
     /// <summary>The end of the partition during the claim phase, or zero. The broadcast phase has its own partition later.</summary>
     public Instant HealedAt { get; set; }
@@ -74,6 +76,7 @@ internal sealed class ClaimLog
         else
             _states[number] = ClaimState.Making;
 
+        _isPending[number] = true;
         return claim;
     }
 
@@ -83,6 +86,7 @@ internal sealed class ClaimLog
         if (_states[number] is ClaimState.Made or ClaimState.Found or ClaimState.Lost)
             _states[number] = ClaimState.Finding;
 
+        _isPending[number] = true;
         _askedAt[number] = now;
         return KeyOf(_options, number);
     }
@@ -91,6 +95,7 @@ internal sealed class ClaimLog
     public void Completed(ClaimResult result, Instant now)
     {
         var number = _numbers[result.Key];
+        _isPending[number] = false;
         _peersQueried[number] = Math.Max(_peersQueried[number], result.PeersQueried);
 
         // Both claims for a key have the same number, so a contradiction that no keeper accepted is recognized by its claim object.

@@ -97,6 +97,19 @@ public sealed class InvariantTests
             _findings.All.Select(finding => finding.Invariant));
     }
 
+    /// <summary>Searches begin when no request is pending. One that began earlier would take the contradiction's result.</summary>
+    [Fact]
+    public void A_contradiction_is_pending_until_its_request_ends()
+    {
+        var log = new Simulation.Claims.ClaimLog(_options with { Claims = 1, SecondClaims = 1 });
+
+        var claim = log.BeginClaim(0, isContradiction: true, Instant.Zero);
+        Assert.Equal(1, log.PendingRequests);
+
+        log.Completed(new(claim.Key, [claim], Keepers: 1, Answers: 1), Instant.Zero);
+        Assert.Equal(0, log.PendingRequests);
+    }
+
     [Theory]
     [InlineData(0, 1, false)]
     [InlineData(1, 0, false)]
