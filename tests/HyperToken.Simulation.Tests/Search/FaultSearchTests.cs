@@ -37,6 +37,12 @@ public sealed class FaultSearchTests
     public void Frames_of_a_warm_start_have_the_time_of_the_start() =>
         Assert.Empty(new InvariantRun(FaultSearch.ScenarioOf(34), default).Run());
 
+    /// <summary>The publisher falls asleep in the middle of the message, seconds after most peers have started.</summary>
+    [Fact]
+    [Trait("Category", "Slow")]
+    public void New_peers_are_told_of_a_large_message_that_breaks_off() =>
+        Assert.Empty(new InvariantRun(FaultSearch.ScenarioOf(208210196), default).Run());
+
     /// <summary>Few of the peers that have a message survive here, so the last repair takes almost a minute.</summary>
     [Fact]
     public void Repair_gets_a_full_minute_after_a_partition() =>

@@ -45,6 +45,9 @@ internal sealed class PartialMessage
     /// <summary>Whether at least half of the chunks have arrived.</summary>
     public bool IsHalfComplete => 2 * Missing <= Header.Count;
 
+    /// <summary>Whether the message's end has arrived, and all missing chunks precede those that have arrived.</summary>
+    public bool LacksOnlyBeginning => Missing < Header.Count && _chunks.Take(Missing).All(chunk => chunk.IsEmpty);
+
     public Instant FirstArrivalAt { get; }
 
     public Instant LastArrivalAt { get; private set; }

@@ -128,6 +128,25 @@ public sealed class LossDetectorTests : RepairTestKit
         Assert.Equal([new(Publisher, 2, 2, 1)], LostWithin(400));
     }
 
+    [Theory]
+    [InlineData(new[] { 0, 1 }, true)]
+    [InlineData(new[] { 2, 3 }, true)]
+    [InlineData(new[] { 3, 5 }, true)]
+    [InlineData(new[] { 4, 5 }, false)]
+    public void A_new_peer_should_report_a_large_message_unless_it_lacks_only_the_beginning(int[] arrived, bool isReported)
+    {
+        _side = new Side();
+        _side.Memory.Begin(_now);
+        var chunks = Chunk.Split(new EnvelopeBody(Publisher, 1, 2, 0, "file", new byte[6 * Chunk.MaxBytes]), 1);
+        foreach (var index in arrived)
+        {
+            Hold(_side, Envelope.Seal(chunks[index]));
+            _side.Partial.Add(chunks[index], _now, _output);
+        }
+
+        Assert.Equal(isReported ? [new(Publisher, 2, 2, 1)] : [], LostWithin(400));
+    }
+
     private static void Publish(VirtualNetwork network, int count, Func<int, int> lengthOf)
     {
         for (var number = 0; number < count; number++)

@@ -40,7 +40,7 @@ internal sealed class LossDetector(MessageMemory memory)
         var (incarnation, number) = (Chunk.PairedIncarnation(message.Incarnation), message.Header.MessageSequence);
 
         // A peer that joins in the middle of a message is not owed its earlier chunks.
-        if (message.FirstArrivalAt - memory.StartedAt > JoinTime)
+        if (message.FirstArrivalAt - memory.StartedAt > JoinTime || !message.LacksOnlyBeginning)
             Expect(message.Origin, incarnation, new SequenceRange(number, number), now);
     }
 
