@@ -39,7 +39,22 @@ internal sealed record Holding(KeptKind Kind)
     /// <summary>A clause that says why copying may stand still, such as "the replicas are full"; null if no cause is known.</summary>
     public string? Obstacle { get; init; }
 
-    public bool IsSettled => !IsCounting && Missing == 0;
+    /// <summary>
+    /// The name of a node that does not respond, and that this one has to wait for: it may have state that this node lacks, or is the only
+    /// one that could take over. Null if there is none.
+    /// </summary>
+    public string? SilentNode { get; init; }
+
+    /// <summary>The other nodes that keep this kind of state, unless they are all members of the cluster.</summary>
+    public IReadOnlyList<Partner> Partners { get; init; } = [];
+
+    /// <summary>A clause that says why the others need this node even when they have all copies, or null.</summary>
+    public string? NeededBecause { get; init; }
+
+    /// <summary>A sentence that says why the node may lack some of this state although it does not wait for it, or null.</summary>
+    public string? Doubt { get; init; }
+
+    public bool IsSettled => !IsCounting && Missing == 0 && SilentNode is null;
 
     public Holding WithoutHistory() => this with { Missing = Missing - History, History = 0 };
 }

@@ -9,6 +9,19 @@ internal sealed record LifeCycleReport(LifeStage Stage, IReadOnlyList<Holding> H
     /// <summary>The node's log file and its folder for rooms. Other nodes get no such list.</summary>
     public IReadOnlyList<DiskState> Disks { get; init; } = [];
 
+    /// <inheritdoc cref="NodeLifeCycle.Members"/>
+    public IReadOnlyList<Partner> Members { get; init; } = [];
+
+    public IEnumerable<Partner> Partners => Members.Concat(Holdings.SelectMany(each => each.Partners));
+
+    /// <inheritdoc cref="NodeLifeCycle.Doubts"/>
+    public IReadOnlyList<string> Doubts { get; init; } = [];
+
+    /// <summary>A clause that says why this node should keep running even when it is drained, or null.</summary>
+    public string? NeededBecause =>
+        LifeCycleText.OfSilence(Partners.Where(partner => partner.IsSilent).Select(partner => partner.Name))
+        ?? Holdings.Select(each => each.NeededBecause).FirstOrDefault(cause => cause is not null);
+
     /// <summary>
     /// A clause about this node that says why no node should be stopped now, or null. While all nodes report null, everything has a second
     /// copy, and no copy is under way.
@@ -22,6 +35,8 @@ internal sealed record LifeCycleReport(LifeStage Stage, IReadOnlyList<Holding> H
 
             var last = Holdings.Where(each => each.LastCopies > 0).Select(each => LifeCycleText.Count(each.LastCopies, each.Kind));
             return last.Any() ? $"has the last copies of {string.Join(" and ", last)}"
+                : NeededBecause is { } cause ? $"is needed, because {cause}"
+                : Stage == LifeStage.Joining ? "has not joined"
                 : Stage == LifeStage.CatchingUp ? "is catching up"
                 : Stage == LifeStage.Failing ? "cannot write to its disk"
                 : null;

@@ -11,17 +11,35 @@ internal static class LifeCycleText
         string.Create(CultureInfo.InvariantCulture, $"{count:N0} {(count == 1 ? Singular(kind) : Plural(kind))}");
 
     /// <summary>Returns a clause such as "1,200 durable messages and 3 rooms still to copy".</summary>
-    public static string OfCopying(IEnumerable<Holding> holdings)
+    public static string OfCopying(IReadOnlyCollection<Holding> holdings)
     {
-        var missing = holdings.Where(each => each.Missing > 0).Select(each => Count(each.Missing, each.Kind)).ToArray();
-        return missing is [] ? "other nodes have yet to say what they hold" : $"{string.Join(" and ", missing)} still to copy";
+        string[] missing = [.. holdings.Where(each => each.Missing > 0).Select(each => Count(each.Missing, each.Kind))];
+        var copying = $"{string.Join(" and ", missing)} still to copy";
+        return (missing, OfSilence(holdings.Select(each => each.SilentNode).OfType<string>())) switch
+        {
+            ([], null) => "other nodes have yet to say what they hold",
+            ([], var silence) => silence,
+            (_, null) => copying,
+            (_, var silence) => $"{copying}, and {silence}",
+        };
     }
+
+    /// <summary>Returns a clause such as "a and b do not respond", or null if there are no names.</summary>
+    public static string? OfSilence(IEnumerable<string> names) => names.Distinct().Order(StringComparer.Ordinal).ToArray() switch
+    {
+        [] => null,
+        [var only] => $"{only} does not respond",
+        [var first, var second] => $"{first} and {second} do not respond",
+        [var first, .. var others] => $"{first} and {others.Length} others do not respond",
+    };
 
     public static string OfStall(Holding holding)
     {
         var what = holding.Missing > 0 ? Count(holding.Missing, holding.Kind) : $"its {Plural(holding.Kind)}";
-        var cause = holding.Obstacle ?? "the other nodes do not respond, or cannot store them";
-        return $"copying {what} has made no progress for {NodeLifeCycle.Patience.TotalSeconds} s, because {cause}";
+        var cause = holding.SilentNode is { } silent
+            ? OfSilence([silent])
+            : holding.Obstacle ?? "the other nodes do not respond, or cannot store them";
+        return $"copying {what} has made no progress for {NodeLifeCycle.PatienceFor(holding).TotalSeconds} s, because {cause}";
     }
 
     private static string Singular(KeptKind kind) => kind switch

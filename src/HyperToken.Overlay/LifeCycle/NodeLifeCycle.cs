@@ -3,12 +3,15 @@ namespace HyperToken.Overlay.LifeCycle;
 /// <summary>
 /// The life cycle of a node that keeps state for others: joining, catching up, ready, draining, drained. The parts of the node report
 /// their <see cref="Holding"/>s, and readiness, the end of a hand-over and the operator's view all follow from those. Every wait ends
-/// when copying stands still. docs/explanation/life-cycle.md explains the rules. Instances are not thread-safe.
+/// when copying stands still, and then says so. docs/explanation/life-cycle.md explains the rules. Instances are not thread-safe.
 /// </summary>
 internal sealed class NodeLifeCycle
 {
     /// <summary>How long a wait lasts without progress. It exceeds the time in which a holder that has crashed is replaced.</summary>
     public static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
+
+    /// <summary>For this long, a node that has fallen silent is expected back, from a stall, a partition or a restart.</summary>
+    public static readonly TimeSpan PartitionTimeout = TimeSpan.FromMinutes(5);
 
     private readonly SortedList<KeptKind, Part> _parts = [];
     private readonly SortedList<string, DiskWatch> _disks = new(StringComparer.Ordinal);
@@ -21,7 +24,19 @@ internal sealed class NodeLifeCycle
     /// <summary>Whether the parts have to hand their state over, and to take no more.</summary>
     public bool IsDraining { get; private set; }
 
+    /// <summary>The other members of the node's cluster.</summary>
+    public IReadOnlyList<Partner> Members { get; set; } = [];
+
+    /// <summary>Gets a warning when the node stops waiting for a share that it does not hold.</summary>
+    public Action<string>? GaveUp { private get; init; }
+
+    /// <summary>Sentences that say why a node that passes its readiness probes may lack some of its share.</summary>
+    public IEnumerable<string> Doubts => _parts.Values.Select(part => part.Holding.Doubt ?? part.GiveUpWarning).OfType<string>();
+
     private IEnumerable<Holding> Holdings => _parts.Values.Select(part => part.Holding);
+
+    /// <summary>Returns how long a wait for a holding lasts without progress.</summary>
+    public static TimeSpan PatienceFor(Holding holding) => holding.SilentNode is null ? Patience : PartitionTimeout;
 
     public void Watch(DiskWatch disk) => _disks[disk.Content] = disk;
 
@@ -52,6 +67,7 @@ internal sealed class NodeLifeCycle
             _parts.Add(holding.Kind, part = new Part(holding, now));
 
         part.Update(holding, now);
+        EndCatchingUpIfDue(part, now);
     }
 
     /// <summary>Forgets a kind whose part has ended. Returns what the operator has to know about its state, if anything.</summary>
@@ -86,6 +102,8 @@ internal sealed class NodeLifeCycle
         return new LifeCycleReport(isFailing ? LifeStage.Failing : stage, [.. Holdings])
         {
             Disks = disks,
+            Members = Members,
+            Doubts = [.. Doubts],
             Failure = handOver?.Outcome == HandOverOutcome.Failed ? handOver.Detail : null,
         };
     }
@@ -99,9 +117,23 @@ internal sealed class NodeLifeCycle
     private Holding[] CatchingUp(Instant now)
     {
         foreach (var part in _parts.Values)
-            part.HasCaughtUp |= HasJoined && (part.Holding.IsSettled || part.IsStalled(now));
+            EndCatchingUpIfDue(part, now);
 
         return [.. _parts.Values.Where(part => !part.HasCaughtUp).Select(part => part.Holding)];
+    }
+
+    private void EndCatchingUpIfDue(Part part, Instant now)
+    {
+        if (part.HasCaughtUp || !HasJoined || !(part.Holding.IsSettled || part.IsStalled(now)))
+            return;
+
+        part.HasCaughtUp = true;
+        if (part.Holding.IsSettled || IsDraining)
+            return;
+
+        part.GiveUpWarning = $"It has stopped waiting for its share, because {LifeCycleText.OfStall(part.Holding)}. "
+            + "Stop no node until 'hypertoken status' allows it.";
+        GaveUp?.Invoke(part.GiveUpWarning);
     }
 
     private HandOverState HandOverOf(Holding[] holdings, Instant now)
@@ -149,16 +181,22 @@ internal sealed class NodeLifeCycle
 
         public bool HasHadSuccessors { get; private set; }
 
-        public bool IsStalled(Instant now) => now >= ProgressAt + Patience;
+        /// <summary>Set if catching up has ended at the time-out, until the missing copies are made after all.</summary>
+        public string? GiveUpWarning { get; set; }
+
+        public bool IsStalled(Instant now) => now >= ProgressAt + PatienceFor(Holding);
 
         public void Update(Holding next, Instant now)
         {
             var hasFoundSuccessors = Holding is { IsDraining: true, Successors: Successors.None } && next.Successors != Successors.None;
+            var hasSilenceEnded = Holding.SilentNode is not null && next.SilentNode is null;
 
             // A wait begins anew when there is something to wait for again, as after the crash of a successor.
             if (Holding.IsSettled || next.IsDraining != Holding.IsDraining || next.Missing < Holding.Missing
-                || next.Progress > Holding.Progress || hasFoundSuccessors)
+                || next.Progress > Holding.Progress || hasFoundSuccessors || hasSilenceEnded)
                 ProgressAt = now;
+            if (next.IsSettled)
+                GiveUpWarning = null;
 
             HasHadSuccessors |= next.Successors != Successors.None;
             Holding = next;

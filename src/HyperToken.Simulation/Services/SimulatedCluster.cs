@@ -5,8 +5,6 @@ namespace HyperToken.Simulation.Services;
 /// <summary>Stands in for the membership of Akka.Cluster and its default split-brain resolver, which keeps the majority.</summary>
 internal sealed class SimulatedCluster(SimulatedService service)
 {
-    /// <summary>Akka.Cluster removes an unreachable member after about this time.</summary>
-    private static readonly TimeSpan DownAfter = TimeSpan.FromSeconds(25);
     private static readonly TimeSpan GossipInterval = TimeSpan.FromMilliseconds(500);
 
     private readonly List<SimulatedProcess> _joining = [];
@@ -18,6 +16,9 @@ internal sealed class SimulatedCluster(SimulatedService service)
     /// Called for each running process that the cluster has downed. If it is not set, the cluster removes only dead members.
     /// </summary>
     public Action<SimulatedProcess>? Downed { get; set; }
+
+    /// <summary>Akka.Cluster removes an unreachable member after about this time. The default is that of Akka's settings.</summary>
+    public TimeSpan DownAfter { get; set; } = TimeSpan.FromSeconds(25);
 
     public void Join(SimulatedProcess process)
     {

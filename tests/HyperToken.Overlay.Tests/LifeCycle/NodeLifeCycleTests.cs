@@ -27,7 +27,7 @@ public sealed class NodeLifeCycleTests
     }
 
     [Fact]
-    public void A_node_should_become_ready_when_copying_stands_still()
+    public void A_node_should_become_ready_with_a_warning_when_copying_stands_still()
     {
         Report(Rooms with { Missing = 5 });
         Report(Rooms with { Missing = 6 }, secondsLater: 9);
@@ -36,6 +36,33 @@ public sealed class NodeLifeCycleTests
         Report(Rooms with { Missing = 6 }, secondsLater: 1);
 
         Assert.Null(_node.WhyNotReady(_now));
+        Assert.Contains("copying 6 rooms has made no progress for 10 s", Assert.Single(_node.Doubts), StringComparison.Ordinal);
+        Report(Rooms);
+        Assert.Empty(_node.Doubts);
+    }
+
+    [Fact]
+    public void A_node_should_wait_for_a_silent_node_until_the_partition_timeout_and_then_warn()
+    {
+        var waiting = Rooms with { SilentNode = "relay 7" };
+        Report(waiting);
+        Report(waiting, secondsLater: 299);
+        Assert.Equal("It is catching up: relay 7 does not respond.", _node.WhyNotReady(_now));
+
+        Report(waiting, secondsLater: 1);
+
+        Assert.Null(_node.WhyNotReady(_now));
+        Assert.Contains("for 300 s, because relay 7 does not respond", Assert.Single(_node.Doubts), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void The_return_of_a_silent_node_should_give_the_copying_its_whole_time()
+    {
+        Report(Rooms with { SilentNode = "relay 7" });
+
+        Report(Rooms with { Missing = 600 }, secondsLater: 30);
+
+        Assert.Equal(LifeStage.CatchingUp, _node.Report(_now).Stage);
     }
 
     [Fact]
