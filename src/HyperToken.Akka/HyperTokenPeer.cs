@@ -15,6 +15,7 @@ using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Kademlia;
 using HyperToken.Overlay.Peer;
 using HyperToken.Overlay.Records;
+using HyperToken.Overlay.Status;
 using HyperToken.Overlay.Strategy;
 using HyperToken.Peers;
 using HyperToken.Publishing;
@@ -417,6 +418,10 @@ public sealed class HyperTokenPeer : IAsyncDisposable
     internal Task<ListenerInfo[]> ListOwnListenersAsync() => Node.HasTopics
         ? _requester.CallAsync<ListenerInfo[]>(answer => Node.TellTopics(topics => answer(topics.ListOwnListeners())))
         : Task.FromResult<ListenerInfo[]>([]);
+
+    internal Task<UnreadTopics> ListUnreadTopicsAsync() => Node.HasTopics
+        ? _requester.CallAsync<UnreadTopics>(answer => Node.TellTopics(topics => answer(topics.ListUnreadTopics())))
+        : Task.FromResult(UnreadTopics.None);
 
     /// <summary>Makes a claim that its author has signed elsewhere. The caller has verified the signature.</summary>
     internal async Task<ClaimResult> ClaimAsync(Claim claim) =>

@@ -11,6 +11,7 @@ namespace HyperToken.Messaging;
 internal sealed class MessagingNode
 {
     private readonly IPeerHost _host;
+    private readonly PublishedTopics _published = new();
 
     public MessagingNode(NodeSetup setup, IPeerHost host)
     {
@@ -60,7 +61,7 @@ internal sealed class MessagingNode
             ClusterAddress = Setup.ClusterAddress,
         };
         var context = new TopicContext(Setup, self, new TopicOutput(this, LogOutput.ToTopics), host) { Now = now };
-        var topics = new TopicComponent(context, host, Routes);
+        var topics = new TopicComponent(context, host, Routes, _published);
         if (Setup.SelectiveTopics.Count > 0)
         {
             topics.BeginInput(now);
@@ -68,6 +69,14 @@ internal sealed class MessagingNode
         }
 
         return topics;
+    }
+
+    /// <summary>Notes that the application publishes to a topic. Any thread may call it, for every message.</summary>
+    public void OnPublished(string topic)
+    {
+        // Any call gives the topics a turn.
+        if (_published.TryAdd(topic))
+            TellTopics(static _ => { });
     }
 
     public void TellPeer(Action<PeerSide> call) => _host.Mailbox.Post(call);

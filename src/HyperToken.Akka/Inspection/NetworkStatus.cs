@@ -134,8 +134,9 @@ public sealed class NetworkStatus
         var own = await DescribeAsync().ConfigureAwait(false);
         NodeStatus[] statuses = [own, .. inTime.Select(answer => answer.Content)];
         var self = NodeView.Of(_peer.Id, own, answerMs: 0);
+        var isWhole = reach.IsComplete && missing.Length == 0 && isolationReason is null;
         return new NetworkView(
-            _peer.Id.ToString(), reach.Reached + 1, reach.IsComplete && missing.Length == 0 && isolationReason is null, isSample,
+            _peer.Id.ToString(), reach.Reached + 1, isWhole, isSample,
             [self, .. nodes.OrderBy(node => node.Name, StringComparer.Ordinal).ThenBy(node => node.Id, StringComparer.Ordinal)],
             missing)
         {
@@ -143,6 +144,7 @@ public sealed class NetworkStatus
             Left = left,
             Region = report.Region,
             DurableTopics = DurableTopicView.Merge(statuses.Select(status => (status.Name, status.DurableTopics))),
+            WithoutSubscriber = TopicWithoutSubscriber.Merge(statuses, isWhole, haveAllAnswered: inTime.Length >= reach.Reached),
             Stop = StopAdvice.Of(statuses, isSample),
         };
     }
@@ -194,6 +196,7 @@ public sealed class NetworkStatus
     {
         var report = await _peer.InspectAsync().ConfigureAwait(false);
         var listeners = await _peer.ListOwnListenersAsync().ConfigureAwait(false);
+        var unread = await _peer.ListUnreadTopicsAsync().ConfigureAwait(false);
         var topics = listeners.Where(each => each.Registration.Kind != RegistrationKind.Actor)
             .AggregateBy(each => TopicOrPattern.ToDisplayName(each.Registration.Name), 0, (sum, each) => sum + each.Count)
             .OrderByDescending(topic => topic.Value).ToArray();
@@ -222,6 +225,7 @@ public sealed class NetworkStatus
             UnattendedCount = report.Log.Unattended.Count,
             Topics = [.. topics.Take(NodeStatus.MaxTopics)],
             TopicCount = topics.Length,
+            Unread = unread,
             DurableTopics = report.Log.DurableTopics,
             LifeCycle = report.LifeCycle,
             Troubles = [.. new EnvironmentHealth(_peer, report).Problems()],

@@ -1,5 +1,6 @@
 using System.ComponentModel;
 using System.Text.Json.Serialization;
+using HyperToken.Messaging.Topics;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Status;
 
@@ -35,6 +36,10 @@ public sealed record NetworkView(
     [JsonInclude]
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     internal IReadOnlyList<DurableTopicView>? DurableTopics { get; init; }
+
+    /// <summary>The topics that are published to, and that no node is known to read.</summary>
+    [JsonInclude]
+    internal IReadOnlyList<TopicWithoutSubscriber> WithoutSubscriber { get; init; } = [];
 
     /// <summary>Whether any one node may be stopped now. Null in the answer of an earlier release.</summary>
     [JsonInclude]

@@ -3,6 +3,7 @@ using HyperToken.Messaging.Log;
 using HyperToken.Messaging.Payloads;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Identity;
+using HyperToken.Overlay.Status;
 using HyperToken.Overlay.Topics;
 using HyperToken.Overlay.Wire;
 using HyperToken.Overlay.Wire.Messages;
@@ -30,6 +31,7 @@ internal sealed class TopicComponent : INodeComponent, IRouterOutput
     private readonly OpenRequests _requests;
     private readonly TopicDeparture _departure;
     private readonly DiskFence _fence;
+    private readonly UnreadTopicWatch _unread;
 
     /// <summary>The subscriptions that start once the peer has returned its retained messages.</summary>
     private readonly List<(ReceiverRequest Request, Action? OnSubscribed)> _awaitingReplay = [];
@@ -37,7 +39,7 @@ internal sealed class TopicComponent : INodeComponent, IRouterOutput
     private Instant _advanceAt = Instant.Never;
     private Instant _advanceAtBeforeInput;
 
-    public TopicComponent(TopicContext context, ITopicHost host, TopicRoutes routes)
+    public TopicComponent(TopicContext context, ITopicHost host, TopicRoutes routes, PublishedTopics published)
     {
         _context = context;
         _host = host;
@@ -53,6 +55,7 @@ internal sealed class TopicComponent : INodeComponent, IRouterOutput
         _departure = new TopicDeparture(context, _router);
         Consumers = new LocalConsumers(_router, _requests);
         _fence = new DiskFence(context, _router, Consumers);
+        _unread = new UnreadTopicWatch(context, _router, published);
     }
 
     public Instant NextDeadline => Instant.Min(_advanceAt, _receiver.NextDeadline);
@@ -188,6 +191,8 @@ internal sealed class TopicComponent : INodeComponent, IRouterOutput
 
     public ListenerInfo[] ListOwnListeners() => ListenerInfo.Summarize(_router.Registry.Of(_context.Self));
 
+    public UnreadTopics ListUnreadTopics() => _unread.Report();
+
     /// <summary>Lists the subscribers of one topic, or of all, on every node.</summary>
     public void ListListeners(string? topic, Action<ListenerInfo[]> onListed)
     {
@@ -238,6 +243,7 @@ internal sealed class TopicComponent : INodeComponent, IRouterOutput
     {
         _context.Now = now;
         _receiver.Advance();
+        _unread.Advance();
         _opener.Advance();
         _fence.Advance();
         _router.Advance();

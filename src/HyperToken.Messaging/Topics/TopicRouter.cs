@@ -72,6 +72,11 @@ internal sealed class TopicRouter : ISessionHandler
     /// <inheritdoc cref="SessionTable.HasOverflowed"/>
     public bool HasOverflowed => _sessions.HasOverflowed;
 
+    /// <summary>Whether the registry has the subscribers of every node, so that a topic without an entry has none.</summary>
+    public bool KnowsAllSubscribers => IsReady && !HasOverflowed && !_sessions.LacksClusterMember
+        && _sessions.Nodes.All(node => node.LastAnsweredSync > 0 && !node.IsSilent)
+        && !Registry.FindAll(RegistrationKind.OlderPeer, Registry.AllTopics, label: "").Any();
+
     /// <summary>The other nodes that have responded.</summary>
     public IEnumerable<TopicNode> Nodes => _sessions.Nodes.Where(node => node.IsOpen);
 

@@ -39,6 +39,8 @@ internal static class StatusCommand
           oldest      the age of the oldest message that a subscription has yet to confirm
           missing     copies of unconfirmed messages that the replicas have yet to fetch
 
+        A line 'no subscriber' names a topic that was published to in the last hour and that nobody reads.
+
         The problems of each process follow the tables, with their remedies.
         So does advice on preparing a cluster for production. Neither changes the exit code.
         Further lines name the nodes that catch up, drain or wait for copies. The last says whether any one node may be stopped now.

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text.Json;
 using HyperToken.Inspection;
+using HyperToken.Messaging.Topics;
 using HyperToken.Node.Reporting;
 using HyperToken.Relay.Clients;
 
@@ -60,6 +61,7 @@ internal static class StatusText
             .. Secrets(network.Nodes),
             .. Absent(network),
             .. durable.SelectMany(topic => topic.Notes(), (topic, note) => $"durable topic {topic.Topic}: {note}"),
+            .. WithoutSubscriber(network.WithoutSubscriber),
             .. network.Nodes.SelectMany(node => node.Troubles, (node, trouble) => $"trouble at {node.Name}: {trouble}"),
             .. network.Nodes.SelectMany(node => node.Advice, (node, advice) => (node.Name, Advice: advice))
                 .GroupBy(each => each.Advice, each => each.Name, (advice, names) => $"advice for {ListOf([.. names])}: {advice}"),
@@ -101,6 +103,20 @@ internal static class StatusText
         if (network.Missing.Count > 0)
             yield return "Restart what has crashed. If the missing still run, the network is partitioned: "
                 + "restore the connection to them, and they rejoin by themselves.";
+    }
+
+    private static IEnumerable<string> WithoutSubscriber(IReadOnlyList<TopicWithoutSubscriber> topics)
+    {
+        foreach (var topic in topics.Take(MaxNames))
+        {
+            var verdict = topic.IsCertain ? "no subscriber" : "perhaps no subscriber";
+            var doubt = topic.IsCertain ? "" : ", and not all subscribers are known";
+            var hint = topic.Similar is { } similar ? $". Did you mean '{similar}'?" : "";
+            yield return $"{verdict}: '{topic.Topic}' is published to by {ListOf([.. topic.Publishers])}{doubt}{hint}";
+        }
+
+        if (topics.Count > MaxNames)
+            yield return "There are more such topics: 'hypertoken status --json' lists them";
     }
 
     /// <summary>

@@ -96,6 +96,9 @@ public sealed record NodeStatus(string Name, string Version, string Role)
     /// <summary>The number of its topics, which includes those that the answer leaves out.</summary>
     internal int TopicCount { get; init; }
 
+    /// <summary>Null if it runs a release that does not watch the topics that it publishes to.</summary>
+    internal UnreadTopics? Unread { get; init; }
+
     /// <summary>Its view of the durable topics. <see cref="DurableTopicStatus"/> selects those that an answer lists.</summary>
     internal IReadOnlyList<DurableTopicReport> DurableTopics { get; init; } = [];
 
@@ -150,6 +153,7 @@ public sealed record NodeStatus(string Name, string Version, string Role)
                 .DistinctBy(topic => Truncate(topic.Key))
                 .ToDictionary(topic => Truncate(topic.Key), topic => (uint)topic.Value) },
             TopicCount = (uint)TopicCount,
+            Unread = Unread?.ToWire(),
             DurableTopics = { DurableTopicStatus.Write(DurableTopics) },
             LifeCycle = LifeCycle is null ? null : LifeCycleStatus.Write(LifeCycle),
             Troubles = { TruncateTroubles(Troubles) },
@@ -200,6 +204,7 @@ public sealed record NodeStatus(string Name, string Version, string Role)
                 .Take(MaxTopics)
                 .Select(topic => KeyValuePair.Create(topic.Key, Int(topic.Value)))],
             TopicCount = Int(wire.TopicCount),
+            Unread = UnreadTopics.Read(wire.Unread),
             DurableTopics = DurableTopicStatus.Read(wire.DurableTopics),
             LifeCycle = LifeCycleStatus.Read(wire.LifeCycle),
             Troubles = [.. TruncateTroubles(wire.Troubles)],

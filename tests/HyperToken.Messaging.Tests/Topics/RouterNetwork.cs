@@ -34,6 +34,8 @@ internal sealed class RouterNetwork(ulong seed = 1)
 
     public PeerSettings Settings { get; init; } = new();
 
+    public LogSettings LogSettings { get; init; } = new();
+
     /// <summary>Starts a node that is linked to the last one only, so the others have to be introduced.</summary>
     public RouterNode Add(PeerId? id = null, string member = "", bool hasWorkers = true)
     {
@@ -104,8 +106,9 @@ internal sealed class RouterNode : IRouterOutput, ITopicOutput, IComponentHost
     public RouterNode(RouterNetwork network, TopicNode self, TimeSpan clockLead)
     {
         (_network, _clockLead) = (network, clockLead);
-        Context = new TopicContext(new NodeSetup(new Contact(self.Id), network.Settings, new LogSettings()), self, this, this);
+        Context = new TopicContext(new NodeSetup(new Contact(self.Id), network.Settings, network.LogSettings), self, this, this);
         Router = new TopicRouter(Context, this);
+        Unread = new UnreadTopicWatch(Context, Router, Published);
     }
 
     public PeerId Id => Context.Self.Id;
@@ -113,6 +116,10 @@ internal sealed class RouterNode : IRouterOutput, ITopicOutput, IComponentHost
     public TopicContext Context { get; }
 
     public TopicRouter Router { get; }
+
+    public PublishedTopics Published { get; } = new();
+
+    public UnreadTopicWatch Unread { get; }
 
     public bool IsCutOff { get; set; }
 
@@ -142,6 +149,7 @@ internal sealed class RouterNode : IRouterOutput, ITopicOutput, IComponentHost
     {
         Context.Now = _network.Now + _clockLead;
         input(Router);
+        Unread.Advance();
         Router.Advance();
         _due = Instant.Min(Context.TakeDeadline(), Router.NextDeadline);
     }
