@@ -63,6 +63,27 @@ public sealed class StatusPageTests(Browser browser) : PageTests(browser), IDisp
         await ShowsAsync(page, "#tree text", "north", "<b>south</b>");
     }
 
+    [BrowserFact]
+    public async Task An_unfinished_count_and_a_misspelt_topic_should_be_shown()
+    {
+        var page = await OpenAsync();
+        await ShowsAsync(page, ".tile:first-child > *", "1", "peer");
+
+        await page.EvaluateAsync("""
+            const fetchReal = fetch;
+            const withoutSubscriber = [{ topic: 'Orders', similar: 'orders', isCertain: false }];
+            window.fetch = async (query, options) => {
+              const answer = await fetchReal(query, options);
+              if (!`${query}`.endsWith('network')) return answer;
+              return Response.json({ ...await answer.json(), peers: 185, isWhole: false, isCounted: false, withoutSubscriber });
+            };
+            null
+            """);
+
+        await ShowsAsync(page, ".tile:first-child > *", "at least 185", "peers; the count did not finish");
+        await ShowsAsync(page, "#troubles p", "'Orders' is published to, and may have no subscriber. Did you mean 'orders'?");
+    }
+
     private async Task<IPage> OpenAsync(params string[] options)
     {
         await Relays.StartAsync(1, ["--admin", "127.0.0.1:0", "--name", "north", .. options]);

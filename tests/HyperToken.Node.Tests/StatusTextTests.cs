@@ -6,6 +6,28 @@ namespace HyperToken.Node.Tests;
 /// <summary><c>status</c> says only what is known.</summary>
 public sealed class StatusTextTests
 {
+    [Theory]
+    [InlineData("""{"peers":2,"isWhole":true,"isCounted":true""", "2 peers, in one piece")]
+    [InlineData("""{"peers":9,"isWhole":true,"isCounted":true,"isSample":true""", "9 peers, of which 2 were asked and have answered")]
+    [InlineData(
+        """{"peers":2,"isCounted":false,"isSample":true""",
+        "at least 2 peers, of which 2 were asked and have answered; the count did not finish")]
+    [InlineData("""{"peers":3,"isCounted":false""", "at least 3 peers; 1 did not answer; the count did not finish")]
+    [InlineData("""{"peers":2,"isCounted":true,"missing":[{"id":"12345678","name":"c"}]""", "2 peers, 1 missing")]
+    [InlineData(
+        """{"peers":2,"isCounted":false,"missing":[{"id":"12345678","name":"c"}]""",
+        "at least 2 peers, 1 missing; the count did not finish")]
+    public void The_first_line_should_say_whether_the_count_has_finished(string fields, string expected) =>
+        Assert.Equal(expected, FirstLineWithTwoAnswers(fields));
+
+    [Theory]
+    [InlineData("""{"peers":2,"isWhole":true""", "2 peers, in one piece")]
+    [InlineData("""{"peers":1""", "at least 2 peers; the count did not finish")]
+    [InlineData("""{"peers":2,"missing":[{"id":"12345678","name":"c"}]""", "2 peers, 1 missing")]
+    [InlineData("""{"peers":1,"missing":[{"id":"12345678","name":"c"}]""", "at least 2 peers, 1 missing; the count did not finish")]
+    public void The_count_of_an_earlier_release_should_be_corrected(string fields, string expected) =>
+        Assert.Equal(expected, FirstLineWithTwoAnswers(fields));
+
     [Fact]
     public void A_topic_without_a_subscriber_should_be_named_with_the_doubt_that_remains()
     {
@@ -19,4 +41,7 @@ public sealed class StatusTextTests
         Assert.Equal(
             "perhaps no subscriber: 'bils' is published to by a, and not all subscribers are known. Did you mean 'bills'?", lines[^1]);
     }
+
+    private static string FirstLineWithTwoAnswers(string fields) =>
+        StatusText.Of(JsonElement.Parse($$"""{"missing":[],{{fields[1..]}},"nodes":[{"name":"a"},{"name":"b"}]}""")).First();
 }

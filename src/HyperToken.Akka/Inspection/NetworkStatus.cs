@@ -123,28 +123,30 @@ public sealed class NetworkStatus
         var question = StatusQuestion.To((ulong)Random.Shared.NextInt64(), report.EstimatedPeers);
         using var responses = CollectResponses(question, message => NodeStatus.TryRead(message, out _));
         var reach = await BroadcastAndCountAsync(question).ConfigureAwait(false);
-        var inTime = await responses.WaitForAsync(reach.Reached, ResponseTimeout).ConfigureAwait(false);
+        var inTime = await responses.WaitForAsync(reach, ResponseTimeout).ConfigureAwait(false);
+        var others = Math.Max(reach.Reached, inTime.Length);
 
         var nodes = inTime.Select(answer => NodeView.Of(answer.From, answer.Content, answer.AfterMs));
         var isSample = question.Share < 1;
         var (missing, left) = isSample
             ? ([], [])
             : UpdateMissing(inTime.ToDictionary(answer => answer.From, answer => answer.Content), report);
-        var isolationReason = reach.Reached == 0 ? _peer.IsolationReason ?? _peer.NotReadyReason : null;
+        var isolationReason = others == 0 ? _peer.IsolationReason ?? _peer.NotReadyReason : null;
         var own = await DescribeAsync().ConfigureAwait(false);
         NodeStatus[] statuses = [own, .. inTime.Select(answer => answer.Content)];
         var self = NodeView.Of(_peer.Id, own, answerMs: 0);
         var isWhole = reach.IsComplete && missing.Length == 0 && isolationReason is null;
         return new NetworkView(
-            _peer.Id.ToString(), reach.Reached + 1, isWhole, isSample,
+            _peer.Id.ToString(), others + 1, isWhole, isSample,
             [self, .. nodes.OrderBy(node => node.Name, StringComparer.Ordinal).ThenBy(node => node.Id, StringComparer.Ordinal)],
             missing)
         {
+            IsCounted = reach.IsComplete,
             WhyAlone = isolationReason,
             Left = left,
             Region = report.Region,
             DurableTopics = DurableTopicView.Merge(statuses.Select(status => (status.Name, status.DurableTopics))),
-            WithoutSubscriber = TopicWithoutSubscriber.Merge(statuses, isWhole, haveAllAnswered: inTime.Length >= reach.Reached),
+            WithoutSubscriber = TopicWithoutSubscriber.Merge(statuses, isWhole, haveAllAnswered: inTime.Length == others),
             Stop = StopAdvice.Of(statuses, isSample),
         };
     }

@@ -8,7 +8,9 @@ namespace HyperToken.Inspection;
 
 /// <summary>Shows a network as one peer sees it. This is the answer to <c>network</c>.</summary>
 /// <param name="Id">The id of the peer that has asked the others.</param>
-/// <param name="Peers">The number of peers that the request reached, this one included.</param>
+/// <param name="Peers">
+/// The number of peers that the request is known to have reached, this one included. It is never below the number of answers.
+/// </param>
 /// <param name="IsWhole">Whether the request reached every subtree, no peer is missing, and this peer is not isolated.</param>
 /// <param name="IsSample">Whether only some peers were asked to answer, because the network is large.</param>
 /// <param name="Nodes">The answers, this peer's own first. Peers without a <see cref="NetworkStatus"/> do not answer.</param>
@@ -22,6 +24,10 @@ public sealed record NetworkView(
 {
     /// <summary>Why this peer is not in the network that it should join; null if it is, or was given none.</summary>
     public string? WhyAlone { get; init; }
+
+    /// <summary>Whether the count has finished. Otherwise there may be more <see cref="Peers"/>. Null from an earlier release.</summary>
+    [JsonInclude]
+    internal bool? IsCounted { get; init; }
 
     /// <summary>Peers that have shut down gracefully within the last ten minutes, and were not replaced.</summary>
     [JsonInclude]

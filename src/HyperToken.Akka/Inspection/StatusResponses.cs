@@ -3,6 +3,7 @@ using System.Diagnostics;
 using Akka.Actor;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Identity;
+using HyperToken.Overlay.Peer;
 using HyperToken.Overlay.Status;
 
 namespace HyperToken.Inspection;
@@ -26,9 +27,11 @@ internal sealed class StatusResponses<T> : IDisposable
         statusActor.Tell(new StatusActor.AddResponseHandler(_question, message => Add(message.Origin, read(message))));
     }
 
-    /// <summary>Returns the responses as soon as there are enough, or those that have arrived by the time-out.</summary>
-    public async Task<(PeerId From, T Content, double AfterMs)[]> WaitForAsync(long count, TimeSpan timeout)
+    /// <summary>Returns the responses as soon as all reached peers have responded, or those that have arrived by the time-out.</summary>
+    public async Task<(PeerId From, T Content, double AfterMs)[]> WaitForAsync(ReachKnown reach, TimeSpan timeout)
     {
+        // An unfinished count does not tell how many will respond.
+        var count = reach.IsComplete ? reach.Reached : long.MaxValue;
         var since = Stopwatch.GetTimestamp();
         while (_responses.Count < count && timeout - Stopwatch.GetElapsedTime(since) is { Ticks: > 0 } rest)
             await _arrived.WaitAsync(rest).ConfigureAwait(false);

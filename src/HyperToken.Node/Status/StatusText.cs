@@ -195,18 +195,26 @@ internal static class StatusText
 
     private static string Summary(NetworkView network, string ifWhole)
     {
-        var peers = NumberFormatter.Count((int)Math.Min(network.Peers, int.MaxValue), "peer");
+        var count = Math.Max(network.Peers, network.Nodes.Count);
+        var peers = NumberFormatter.Count((int)Math.Min(count, int.MaxValue), "peer");
         if (network.WhyAlone is { } why)
             return $"{peers}, alone. {Printable.Of(why)}";
-        if (network.IsSample)
-            return $"{peers}, of which {network.Nodes.Count} were asked and have answered";
 
-        var silent = network.Peers - network.Nodes.Count;
-        var whole = network.IsWhole ? ifWhole
-            : network.Missing.Count > 0 ? $"{network.Missing.Count} missing"
-            : "and perhaps more: some parts did not report in time";
-        return $"{peers}, {whole}{(silent > 0 ? $"; {silent} did not answer" : "")}";
+        var silent = count - network.Nodes.Count;
+        var silence = silent > 0 && !network.IsSample ? $"; {silent} did not answer" : "";
+        var state = network switch
+        {
+            { IsSample: true } => $", of which {network.Nodes.Count} were asked and have answered",
+            { IsWhole: true } => $", {ifWhole}",
+            { Missing.Count: > 0 } => $", {network.Missing.Count} missing",
+            _ => "",
+        };
+        return IsCounted(network) ? $"{peers}{state}{silence}" : $"at least {peers}{state}{silence}; the count did not finish";
     }
+
+    /// <summary>An earlier release does not say so, but its figures can show that the count did not finish.</summary>
+    private static bool IsCounted(NetworkView network) =>
+        network.IsCounted ?? (network.IsWhole || (network.Missing.Count > 0 && network.Peers >= network.Nodes.Count));
 
     private static IEnumerable<string> Nodes(IReadOnlyList<NodeView> nodes, string[] columns) => Table(
         [columns, .. nodes.Select(node => Array.ConvertAll(columns, column => Cell(node, column)))],

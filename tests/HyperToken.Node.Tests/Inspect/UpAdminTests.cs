@@ -65,6 +65,22 @@ public sealed class UpAdminTests
     }
 
     [Fact]
+    public async Task After_silent_crashes_the_status_counts_no_fewer_peers_than_have_answered()
+    {
+        using var up = NodeProcess.Start("up", "--json", "--peers", "300", "--seed", "1", "--admin", "127.0.0.1:0");
+        await up.ShowsAsync("\"ready\"");
+        var address = up.Events[0].GetProperty("admin").GetString()!;
+        await up.Input.WriteLineAsync("/kill 10% silently");
+        await up.ShowsAsync("\"killed\"");
+
+        var network = await InspectAsync(address, "network");
+
+        Assert.InRange(network.GetProperty("peers").GetInt64(), network.GetProperty("nodes").GetArrayLength(), 300);
+        var isCounted = network.GetProperty("isCounted").GetBoolean();
+        Assert.Equal(!isCounted, StatusText.Of(network).First().StartsWith("at least ", StringComparison.Ordinal));
+    }
+
+    [Fact]
     public async Task A_token_is_read_from_a_file()
     {
         using var file = new TemporaryFile($"{Token}\n");

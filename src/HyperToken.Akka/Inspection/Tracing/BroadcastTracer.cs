@@ -37,7 +37,7 @@ internal sealed class BroadcastTracer
         // Another broadcast counts the peers, because a count would itself hand the traced one to those that the tree misses.
         await Task.Delay(HeadStart).ConfigureAwait(false);
         var reach = await _status.BroadcastAndCountAsync(question.Status with { Share = 0 }).ConfigureAwait(false);
-        var reports = await responses.WaitForAsync(reach.IsComplete ? reach.Reached : long.MaxValue, ResponseTimeout).ConfigureAwait(false);
+        var reports = await responses.WaitForAsync(reach, ResponseTimeout).ConfigureAwait(false);
 
         var tree = new TraceTree(
             _peer.Memory.Hops.ReportOnOwn(receipt.Id, _status.Name, calledAt),

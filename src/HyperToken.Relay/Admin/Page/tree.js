@@ -104,7 +104,7 @@ function describe({ peers, isSample, slowestPath }, subject, nodes) {
   const reached = others.filter(node => node.via !== "silent");
   const last = reached.find(node => node.id === slowestPath.at(-1));
   const count = peers === null
-    ? counted(reached.length, "peer")
+    ? `at least ${counted(reached.length, "peer")}`
     : `${reached.length.toLocaleString("en")} of ${counted(peers - 1, "peer")}`;
   const depth = Math.max(...reached.map(node => node.depth));
   const speed = last ? ` within ${counted(depth, "hop")} and ${arrivalOf(last)}` : "";
