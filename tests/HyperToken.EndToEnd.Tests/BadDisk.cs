@@ -1,10 +1,14 @@
 namespace HyperToken.EndToEnd.Tests;
 
-/// <summary>A preloaded library that makes the flushes of a process hang or fail, and lets days pass for its files.</summary>
+/// <summary>A preloaded library that makes the flushes, locks and listings of a process fail, and lets days pass for its files.</summary>
 internal sealed class BadDisk : IDisposable
 {
     private const string Source = """
+        #include <dirent.h>
         #include <errno.h>
+        #include <fcntl.h>
+        #include <string.h>
+        #include <sys/file.h>
         #include <sys/stat.h>
         #include <sys/syscall.h>
         #include <time.h>
@@ -23,6 +27,24 @@ internal sealed class BadDisk : IDisposable
         }
 
         int fdatasync(int descriptor) { return fsync(descriptor); }
+
+        int flock(int descriptor, int operation) {
+            int unfit = operation & LOCK_EX ? O_RDONLY : operation & LOCK_SH ? O_WRONLY : -1;
+            if (IS_SET("HasNoLocks") || (IS_SET("LocksAsNfs") && (fcntl(descriptor, F_GETFL) & O_ACCMODE) == unfit)) {
+                errno = IS_SET("HasNoLocks") ? ENOLCK : EBADF;
+                return -1;
+            }
+            return syscall(SYS_flock, descriptor, operation);
+        }
+
+        DIR *opendir(const char *path) {
+            if (IS_SET("CannotList") && strstr(path, "/unlistable")) {
+                errno = EIO;
+                return NULL;
+            }
+            int descriptor = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+            return descriptor < 0 ? NULL : fdopendir(descriptor);
+        }
 
         int clock_gettime(clockid_t id, struct timespec *time) {
             struct stat days;
@@ -58,6 +80,13 @@ internal enum DiskFault
     Hangs,
     Fails,
     FailsForFolders,
+
+    /// <summary>An exclusive lock needs a file that is open for writing, and a shared one a file that is open for reading.</summary>
+    LocksAsNfs,
+    HasNoLocks,
+
+    /// <summary>Affects the folders that are called <c>unlistable</c>, and those in them.</summary>
+    CannotList,
 }
 
 /// <summary>A test with a <see cref="BadDisk"/>.</summary>

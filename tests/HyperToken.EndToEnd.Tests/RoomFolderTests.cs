@@ -4,6 +4,8 @@ namespace HyperToken.EndToEnd.Tests;
 public sealed class RoomFolderTests : IDisposable
 {
     private const string Game = "GAME";
+    private const string SharingWarning = "Another relay uses the folder";
+    private const string DoubtWarning = "cannot tell whether another relay uses the folder";
 
     private readonly RelayFleet _relays = new();
 
@@ -41,18 +43,61 @@ public sealed class RoomFolderTests : IDisposable
 
     [UnixFact]
     [Trait("Run", "Nightly")]
-    public async Task Four_relays_with_one_folder_should_warn_and_keep_all_rooms()
-    {
-        var rooms = new KeptRooms(200);
-        List<FleetRelay> relays = [await _relays.StartAsync()];
-        await rooms.WriteAsync(relays[0]);
-        await UntilSavedAsync(relays[0], rooms.Count);
-        while (relays.Count < 4)
-            relays.Add(await _relays.StartAsync(join: relays[0], folder: relays[0].Folder));
+    public Task Four_relays_with_one_folder_should_warn_and_keep_all_rooms() => ShareFolderAsync(new KeptRooms(200), SharingWarning);
 
-        await Task.WhenAll(relays.Select(relay => relay.UntilLogsAsync("Another relay uses the folder")));
-        await Task.WhenAll(relays.Select(relay => relay.StopAsync()));
-        await rooms.AssertWholeAsync(await _relays.StartAsync(folder: relays[0].Folder));
+    [BadDiskFact]
+    public async Task Four_relays_with_one_folder_on_NFS_should_warn_and_keep_all_rooms()
+    {
+        using var disk = UseBadDisk(DiskFault.LocksAsNfs);
+
+        await ShareFolderAsync(new KeptRooms(100), SharingWarning);
+    }
+
+    [BadDiskFact]
+    [Trait("Run", "Nightly")]
+    public async Task Four_relays_with_one_folder_without_locks_should_admit_their_doubt_and_keep_all_rooms()
+    {
+        using var disk = UseBadDisk(DiskFault.HasNoLocks);
+
+        await ShareFolderAsync(new KeptRooms(100), DoubtWarning);
+    }
+
+    [UnixFact]
+    [Trait("Run", "Nightly")]
+    public Task Four_relays_whose_runtime_takes_no_locks_should_admit_their_doubt_and_keep_all_rooms()
+    {
+        _relays.CommandPrefix = ["env", "DOTNET_SYSTEM_IO_DISABLEFILELOCKING=1"];
+
+        return ShareFolderAsync(new KeptRooms(100), DoubtWarning);
+    }
+
+    [BadDiskFact]
+    public async Task A_folder_that_cannot_be_listed_should_not_make_its_rooms_look_new()
+    {
+        var first = await _relays.StartAsync(folder: _relays.PathOf("unlistable"));
+        await WriteAsync(first, Game, "board");
+        await first.StopAsync();
+        using var disk = UseBadDisk(DiskFault.CannotList);
+        var relay = await _relays.StartAsync(folder: first.Folder);
+        await relay.UntilLogsAsync("Input/output error");
+
+        // A relay learns the result of a listing at its next save.
+        await WriteAsync(relay, "NOTES", "address");
+        await UntilSavedAsync(relay, rooms: 2);
+        Assert.Contains("\"board\"", await ReadAsync(relay, Game));
+
+        disk.End(DiskFault.CannotList);
+        await relay.UntilLogsAsync("can be listed again");
+    }
+
+    [BadDiskFact]
+    public async Task A_log_file_that_cannot_be_locked_should_be_warned_of()
+    {
+        using var disk = UseBadDisk(DiskFault.HasNoLocks);
+        var log = _relays.PathOf("log.db");
+        using var peer = NodeProcess.StartOn(disk.CommandPrefix, "peer", "--listen", "127.0.0.1:0", "--message-log", log);
+
+        await Poll.UntilAsync(() => peer.Error.Contains("cannot be locked"), () => $"no warning in {peer.Error}");
     }
 
     [SmallDiskFact]
@@ -100,6 +145,30 @@ public sealed class RoomFolderTests : IDisposable
     }
 
     public void Dispose() => _relays.Dispose();
+
+    private BadDisk UseBadDisk(DiskFault fault)
+    {
+        var disk = new BadDisk();
+        disk.Begin(fault);
+        _relays.CommandPrefix = disk.CommandPrefix;
+        return disk;
+    }
+
+    private async Task ShareFolderAsync(KeptRooms rooms, string warning)
+    {
+        List<FleetRelay> relays = [await _relays.StartAsync()];
+        await rooms.WriteAsync(relays[0]);
+        await UntilSavedAsync(relays[0], rooms.Count);
+        while (relays.Count < 4)
+            relays.Add(await _relays.StartAsync(join: relays[0], folder: relays[0].Folder));
+
+        await Poll.UntilAsync(
+            () => relays[0].SavedRooms < rooms.Count / 2 || relays.All(relay => relay.Process.Error.Contains(warning)),
+            () => $"not all relays say '{warning}', and {relays[0].SavedRooms} rooms are left");
+        await Task.WhenAll(relays.Select(relay => relay.StopAsync()));
+        await rooms.AssertWholeAsync(await _relays.StartAsync(folder: relays[0].Folder));
+        Assert.All(relays, relay => Assert.Contains(warning, relay.Process.Error));
+    }
 
     private static async Task AssertFailureIsReportedAsync(FleetRelay relay, string cause)
     {

@@ -151,6 +151,9 @@ internal sealed class SqliteLog : ILogStore, IDurableStore
             SqliteException.ThrowExceptionForRC(SQLITE_READONLY, db: null);
 
         _lock ??= new WriterLock(Connection);
+        if (_lock.Failure is { } cause)
+            Warn("not locked", $"cannot be locked: {cause}. Make sure that no other peer uses it.");
+
         Connection.Run($"""
             PRAGMA busy_timeout = 1000;
             PRAGMA page_size = {PageBytes};

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using HyperToken.Storage;
 using Microsoft.Data.Sqlite;
 using Microsoft.Win32.SafeHandles;
 
@@ -20,7 +21,11 @@ internal sealed class WriterLock : IDisposable
         // SQLite has resolved symbolic links in this path.
         (_connection, _path) = (connection, connection.DataSource);
         _lock = Acquire();
+        Failure = FileLocks.FailureToLock(_lock);
     }
+
+    /// <summary>Why the lock keeps nobody out, or null if it works.</summary>
+    public string? Failure { get; }
 
     /// <summary>Throws if the file is gone. Unix lets a process keep writing to a deleted file, which nobody will ever read.</summary>
     public void CheckFile()

@@ -28,6 +28,8 @@ public sealed class RoomFileStoreTests : TestKit
         _file = Assert.Single(_folder.GetFiles()).FullName;
     }
 
+    private string Marks => Path.Combine(_folder.FullName, ".relays");
+
     [Theory]
     [InlineData("\n", "\r\n", "line ends were converted")]
     [InlineData("room 1", "room 2", "a later version")]
@@ -78,10 +80,33 @@ public sealed class RoomFileStoreTests : TestKit
     [Fact]
     public void The_mark_of_a_crashed_relay_does_not_make_a_folder_shared()
     {
-        File.WriteAllText(Path.Combine(_folder.FullName, ".relays", "crashed"), "");
+        File.WriteAllText(Path.Combine(Marks, "crashed"), "");
 
         Assert.False(Start().Folder.Disk.IsShared);
     }
+
+    [Fact]
+    public void The_mark_of_a_relay_without_locks_is_not_taken_for_dead()
+    {
+        var mark = Path.Combine(Marks, "other.unlocked");
+        File.WriteAllText(mark, "");
+
+        AssertHandOverKeepsFile(disturb: () => { });
+        Assert.True(File.Exists(mark));
+    }
+
+    [Fact]
+    public void A_check_that_fails_is_not_taken_for_being_alone()
+    {
+        Directory.Delete(Marks);
+        File.WriteAllText(Marks, "");
+
+        AssertHandOverKeepsFile(disturb: () => { });
+    }
+
+    [UnixFact]
+    public void A_relay_whose_mark_is_deleted_suspects_another() =>
+        AssertHandOverKeepsFile(disturb: () => File.Delete(Assert.Single(Directory.GetFiles(Marks))));
 
     [Fact]
     public void A_copy_under_another_name_does_not_bring_back_a_room_that_has_ended()
@@ -146,6 +171,19 @@ public sealed class RoomFileStoreTests : TestKit
         base.AfterAll();
         if (Directory.Exists(_folder.FullName))
             _folder.Delete(recursive: true);
+    }
+
+    private void AssertHandOverKeepsFile(Action disturb)
+    {
+        EventFilter.Warning(contains: "cannot tell whether another relay").ExpectOne(() =>
+        {
+            var (folder, relay) = Start();
+            disturb();
+            relay.Homes.Archive.Delete("PLAN");
+            folder.Close(Instant.Zero);
+            Assert.False(folder.Disk.IsShared);
+        });
+        Assert.True(File.Exists(_file));
     }
 
     private string[] SetAside() => Directory.GetFiles(new RoomFiles(_folder.FullName).SetAsideFolder);

@@ -12,6 +12,9 @@ namespace HyperToken.Relay.Rooms;
 /// </summary>
 internal sealed class RoomFileStore : IRoomFolder
 {
+    /// <summary>The archive remembers each room that it has looked for, until a listing succeeds.</summary>
+    private const int MaxReadsWithoutListing = 100_000;
+
     private static readonly TimeSpan HangCheckInterval = TimeSpan.FromMilliseconds(250);
 
     private readonly RelayComponent _relay;
@@ -25,7 +28,11 @@ internal sealed class RoomFileStore : IRoomFolder
     /// <summary>The files that the listing could not read. The archive asks for them only after the listing has ended.</summary>
     private readonly HashSet<string> _unlisted = [];
     private Task<FailedChanges> _saving = Task.FromResult(FailedChanges.None);
-    private Task<List<ListedRoom>>? _listing;
+
+    /// <summary>Its result is null if the folder could not be listed.</summary>
+    private Task<List<ListedRoom>?>? _listing;
+    private volatile bool _hasListingFailed;
+    private int _readsWithoutListing;
     private bool _isUnreadable;
     private bool _hasReadEnds;
     private volatile bool _isStopped;
@@ -51,12 +58,19 @@ internal sealed class RoomFileStore : IRoomFolder
         _sharing.Check();
         _hasReadEnds = TryRead(_files.EndsPath, RoomFiles.ReadEnds, warnsOfDisk: true, out var ends);
         Archive.Use(this, ends ?? new RoomEndList(), now);
+        DeleteUnfinished();
         var files = FindFiles();
         return _listing = Task.Run(() => List(files, now));
     }
 
     public bool TryRead(string code, out RoomWrites? state)
     {
+        if (_hasListingFailed && !TryCountReadWithoutListing())
+        {
+            state = null;
+            return false;
+        }
+
         _isUnreadable = !TryReadRoom(_files.PathOf(code), warnsOfDisk: !_isUnreadable, out state);
         if (!_isUnreadable && _listing is null)
             _unlisted.Remove(RoomFiles.NameOf(code));
@@ -70,10 +84,7 @@ internal sealed class RoomFileStore : IRoomFolder
     public void SaveSoon(Instant now)
     {
         if (_listing is { IsCompleted: true } listing)
-        {
-            _listing = null;
-            Archive.OnListed(listing.GetAwaiter().GetResult(), now);
-        }
+            EndListing(listing.GetAwaiter().GetResult(), now);
 
         if (!TryEndSave(now))
             return;
@@ -97,6 +108,31 @@ internal sealed class RoomFileStore : IRoomFolder
         WaitForSave();
         TryEndSave(now);
         _sharing.Dispose();
+    }
+
+    /// <summary>A listing that has failed is repeated. Meanwhile the archive looks for the file of each room that is asked for.</summary>
+    private void EndListing(List<ListedRoom>? rooms, Instant now)
+    {
+        if (rooms is null)
+        {
+            _listing = Task.Run(() => List(FindFiles(), now));
+            return;
+        }
+
+        _listing = null;
+        Archive.OnListed(rooms, now);
+    }
+
+    private bool TryCountReadWithoutListing()
+    {
+        if (_readsWithoutListing == MaxReadsWithoutListing)
+            return false;
+
+        _readsWithoutListing++;
+        if (_readsWithoutListing == MaxReadsWithoutListing)
+            _log.Warning("The folder {Folder} still cannot be listed. Until it can, the relay opens no further rooms", _files.Folder);
+
+        return true;
     }
 
     private void ReadEndsAgain(Instant now)
@@ -123,31 +159,47 @@ internal sealed class RoomFileStore : IRoomFolder
             _saving.Wait(HangCheckInterval);
     }
 
-    private string[] FindFiles()
+    private void DeleteUnfinished()
     {
         try
         {
-            if (!_sharing.WasShared)
+            if (!_sharing.MayBeShared)
                 _files.DeleteUnfinished();
         }
         catch (Exception exception) when (RoomFiles.IsFailure(exception))
         {
             _log.Debug("Unfinished files of rooms cannot be deleted: {Cause}", exception.Message);
         }
+    }
 
+    /// <summary>Returns null if it is unknown what the folder holds.</summary>
+    private string[]? FindFiles()
+    {
         try
         {
-            return _files.ListRooms();
+            var files = _files.ListRooms();
+            if (_hasListingFailed)
+                _log.Info("The folder {Folder} for the state of rooms can be listed again", _files.Folder);
+
+            _hasListingFailed = false;
+            return files;
         }
         catch (Exception exception) when (RoomFiles.IsFailure(exception))
         {
-            _log.Warning("The folder {Folder} for the state of rooms cannot be used: {Cause}", _files.Folder, exception.Message);
-            return [];
+            if (!_hasListingFailed)
+                _log.Warning("The folder {Folder} for the state of rooms cannot be used: {Cause}", _files.Folder, exception.Message);
+
+            // A folder that does not exist is known to hold nothing.
+            _hasListingFailed = exception is not DirectoryNotFoundException;
+            return _hasListingFailed ? null : [];
         }
     }
 
-    private List<ListedRoom> List(string[] files, Instant now)
+    private List<ListedRoom>? List(string[]? files, Instant now)
     {
+        if (files is null)
+            return null;
+
         var rooms = new List<ListedRoom>();
         foreach (var file in files.TakeWhile(_ => !_isStopped))
         {

@@ -33,7 +33,7 @@ internal sealed class RoomFileWriter(RoomFiles files, FolderSharing sharing, Dis
     private void Apply(RoomChange change)
     {
         var path = files.PathOf(change.Code);
-        if (change.Removal is { } removal && File.Exists(path) && !(sharing.WasShared && MayBeNeededByOthers(path, removal)))
+        if (change.Removal is { } removal && File.Exists(path) && !(sharing.MayBeShared && MayBeNeededByOthers(path, removal)))
             Remove(path, removal);
 
         if (change.State is { } state)
