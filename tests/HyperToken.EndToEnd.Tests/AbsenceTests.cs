@@ -28,7 +28,7 @@ public sealed partial class AbsenceTests : IDisposable
     [LaptopFact(needsRelease: true)]
     public async Task A_laptop_should_repeat_nothing_to_released_peers()
     {
-        var (left, returned) = await SleepAsync(laptopRelease: Today, othersRelease: ReleasedPrograms.Latest);
+        var (left, returned) = await SleepAsync(laptopRelease: Today, othersRelease: ReleasedPrograms.BeforeLifeCycle);
 
         Assert.Empty(_peers.SelectMany(peer => peer.Duplicates()));
         await AssertOnlyTheAbsentWarnsAsync(left, returned);
@@ -38,7 +38,7 @@ public sealed partial class AbsenceTests : IDisposable
     [LaptopFact(needsRelease: true)]
     public async Task What_a_released_laptop_repeats_should_not_be_delivered()
     {
-        await SleepAsync(laptopRelease: ReleasedPrograms.Latest, othersRelease: Today);
+        await SleepAsync(laptopRelease: ReleasedPrograms.BeforeLifeCycle, othersRelease: Today);
 
         Assert.Empty(_peers[..Absent].SelectMany(peer => peer.Duplicates()));
     }

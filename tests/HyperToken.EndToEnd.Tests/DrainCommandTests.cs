@@ -68,9 +68,21 @@ public sealed class DrainCommandTests : IDisposable
     }
 
     [ReleasedFact]
-    public async Task It_should_say_how_to_replace_a_relay_of_the_latest_release()
+    public async Task It_should_drain_a_relay_of_the_latest_release()
     {
         var released = await _relays.StartAsync(program: ReleasedPrograms.Latest);
+
+        var (exitCode, lines, _) = await CommandProcess.RunAsync("drain", released.Admin);
+
+        Assert.Equal(0, exitCode);
+        Assert.Contains(Drained, lines);
+    }
+
+    [ReleasedFact]
+    [Trait("Run", "Nightly")]
+    public async Task It_should_say_how_to_replace_a_relay_that_cannot_drain()
+    {
+        var released = await _relays.StartAsync(program: ReleasedPrograms.BeforeLifeCycle);
 
         var (exitCode, lines, error) = await CommandProcess.RunAsync("drain", released.Admin);
 

@@ -10,6 +10,7 @@ public enum Libraries
     BeforePacks,
     WithLogs,
     BeforeDurableTopics,
+    BeforeLifeCycle,
     LatestRelease,
     Today,
 }
@@ -156,6 +157,7 @@ internal sealed class MixedService : IAsyncDisposable
             Libraries.BeforePacks => ReleasedPrograms.BeforePacks,
             Libraries.WithLogs => ReleasedPrograms.WithLogs,
             Libraries.BeforeDurableTopics => ReleasedPrograms.BeforeDurableTopics,
+            Libraries.BeforeLifeCycle => ReleasedPrograms.BeforeLifeCycle,
             _ => ReleasedPrograms.Latest,
         };
         foreach (var file in Directory.GetFiles(release, "*", SearchOption.AllDirectories))

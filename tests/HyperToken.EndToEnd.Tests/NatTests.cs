@@ -152,7 +152,8 @@ public sealed class NatTests(ITestOutputHelper output) : IDisposable
         _network.StartAsync(office.On, office.Address, count, settings);
 
     private NodeProcess StartReleased(string[] machine, string host) =>
-        Keep(NodeProcess.Launch(machine, ReleasedPrograms.Latest, ["peer", "--listen", $"{host}:4100", "--join", _network.Bootstrap!]));
+        Keep(NodeProcess.Launch(
+            machine, ReleasedPrograms.BeforeLifeCycle, ["peer", "--listen", $"{host}:4100", "--join", _network.Bootstrap!]));
 
     private Office NewOffice(int router) => Keep(new Office(_machines.Value, MachineCount, router));
 

@@ -20,6 +20,7 @@ public sealed class ReleasedClusterTests : IAsyncLifetime
     [InlineData(Libraries.WithLogs, "on")]
     [InlineData(Libraries.WithLogs, "required")]
     [InlineData(Libraries.BeforeDurableTopics, "on")]
+    [InlineData(Libraries.BeforeLifeCycle, "on")]
     [InlineData(Libraries.LatestRelease, "on")]
     public async Task A_released_node_should_join_while_members_publish_and_share_bursts_with_them(Libraries release, string signatures)
     {

@@ -9,7 +9,8 @@ public sealed class ReleasedLogTests : IAsyncLifetime
 {
     private readonly MixedService _service = new();
 
-    public static TheoryData<Libraries> Releases => [Libraries.WithLogs, Libraries.BeforeDurableTopics, Libraries.LatestRelease];
+    public static TheoryData<Libraries> Releases =>
+        [Libraries.WithLogs, Libraries.BeforeDurableTopics, Libraries.BeforeLifeCycle, Libraries.LatestRelease];
 
     [ReleasedFact]
     public Task Files_of_the_latest_release_should_go_on_where_they_were() => GoOnFromFilesAsync(Libraries.LatestRelease, Libraries.Today);
@@ -18,6 +19,7 @@ public sealed class ReleasedLogTests : IAsyncLifetime
     [Trait("Run", "Nightly")]
     [InlineData(Libraries.WithLogs)]
     [InlineData(Libraries.BeforeDurableTopics)]
+    [InlineData(Libraries.BeforeLifeCycle)]
     public Task Files_of_an_earlier_release_should_go_on_where_they_were(Libraries release) => GoOnFromFilesAsync(release, Libraries.Today);
 
     [ReleasedTheory]
@@ -86,9 +88,9 @@ public sealed class ReleasedLogTests : IAsyncLifetime
         var (released, today) = (_service.Add("released", isMember: true), _service.Add("today", isMember: true));
         await _service.StartAsync(publisher, Libraries.Today, seed: publisher);
 
-        // The dispatchers of today and of the latest release pass messages on only while their own member is busy.
+        // The dispatchers of the releases with durable topics pass messages on only while their own member is busy.
         const string busy = $"{ServiceProgram.Work}.member = 100 ms";
-        var releasedPace = release == Libraries.LatestRelease ? busy : "";
+        var releasedPace = release >= Libraries.BeforeLifeCycle ? busy : "";
         await _service.StartAsync(released, release, seed: publisher, releasedPace);
         await _service.StartAsync(today, Libraries.Today, seed: publisher, $"{second}\n{busy}");
         _service.OnTick = PublishUnlessBehind;

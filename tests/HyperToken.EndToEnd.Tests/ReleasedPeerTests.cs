@@ -36,6 +36,7 @@ public sealed class ReleasedPeerTests(ITestOutputHelper output) : IDisposable
         var second = Start(Today, join);
         Start(ReleasedPrograms.BeforeSignatures, join);
         var earlier = Start(ReleasedPrograms.BeforeDurableTopics, join);
+        var previous = Start(ReleasedPrograms.BeforeLifeCycle, join);
         var latest = Start(ReleasedPrograms.Latest, join);
         var released = Start(ReleasedPrograms.BeforePacks, join);
         await Task.WhenAll(_peers.Skip(1).Select(peer => peer.JoinedAsync()));
@@ -44,7 +45,7 @@ public sealed class ReleasedPeerTests(ITestOutputHelper output) : IDisposable
         await PublishPacksAsync(through: first, released);
         await AllSayAsync(count: 200);
 
-        await AssertNoneRefusedOrHeardAgainAsync(first, second, earlier, latest, released);
+        await AssertNoneRefusedOrHeardAgainAsync(first, second, earlier, previous, latest, released);
     }
 
     [ReleasedFact]

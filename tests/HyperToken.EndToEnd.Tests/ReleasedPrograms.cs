@@ -20,8 +20,11 @@ internal static class ReleasedPrograms
     /// <summary>The last release without durable topics, whose relays hold every room.</summary>
     public static string BeforeDurableTopics => Path.Combine(Folder, "2f6d450c");
 
+    /// <summary>The last release that cannot drain, check whether it can be dialled, report a trace, or notice its own sleep.</summary>
+    public static string BeforeLifeCycle => Path.Combine(Folder, "f8387604");
+
     /// <summary>Only the nightly run builds the others, so a test that needs one of those has the trait <c>Run=Nightly</c>.</summary>
-    public static string Latest => Path.Combine(Folder, "f8387604");
+    public static string Latest => Path.Combine(Folder, "6b3b4bc2");
 }
 
 /// <summary>A test that is skipped unless the environment names the folder of the <see cref="ReleasedPrograms"/>.</summary>

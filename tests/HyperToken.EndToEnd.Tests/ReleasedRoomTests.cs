@@ -18,6 +18,11 @@ public sealed class ReleasedRoomTests : IDisposable
     public Task Rooms_should_open_from_the_folder_of_a_relay_that_holds_all_rooms_and_outlast_its_visit() =>
         ShareRoomsWithAsync(ReleasedPrograms.BeforeDurableTopics);
 
+    [ReleasedFact]
+    [Trait("Run", "Nightly")]
+    public Task Rooms_should_open_from_the_folder_of_a_relay_without_a_life_cycle_and_outlast_its_visit() =>
+        ShareRoomsWithAsync(ReleasedPrograms.BeforeLifeCycle);
+
     public void Dispose()
     {
         _started.ForEach(each => each.Dispose());

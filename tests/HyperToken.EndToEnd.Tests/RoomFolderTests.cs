@@ -71,6 +71,15 @@ public sealed class RoomFolderTests : IDisposable
         return ShareFolderAsync(new KeptRooms(100), DoubtWarning);
     }
 
+    [ReleasedFact]
+    public async Task A_relay_of_the_latest_release_and_one_of_today_should_notice_each_other_in_a_folder()
+    {
+        var today = await _relays.StartAsync();
+        var released = await _relays.StartAsync(join: today, program: ReleasedPrograms.Latest, folder: today.Folder);
+
+        await Task.WhenAll(today.UntilLogsAsync(SharingWarning), released.UntilLogsAsync(SharingWarning));
+    }
+
     [BadDiskFact]
     public async Task A_folder_that_cannot_be_listed_should_not_make_its_rooms_look_new()
     {

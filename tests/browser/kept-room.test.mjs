@@ -173,7 +173,7 @@ for (const [alg, [key, signText]] of Object.entries(signers)) test(`a JWT with $
     await guarded.stop();
 });
 
-for (const commit of ['5c140d6a', 'f8387604']) {
+for (const commit of ['5c140d6a', 'f8387604', '6b3b4bc2']) {
     const program = releasedProgram(commit);
 
     test(`pages of release ${commit} and new ones share state and one host, over both kinds of relay`, { skip: !program }, async () => {
