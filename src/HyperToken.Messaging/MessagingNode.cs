@@ -11,7 +11,6 @@ namespace HyperToken.Messaging;
 internal sealed class MessagingNode
 {
     private readonly IPeerHost _host;
-    private readonly PublishedTopics _published = new();
 
     public MessagingNode(NodeSetup setup, IPeerHost host)
     {
@@ -52,7 +51,8 @@ internal sealed class MessagingNode
     /// <param name="host">Runs the topics.</param>
     /// <param name="incarnation">A number that grows with each start of the node.</param>
     /// <param name="now">The current time.</param>
-    public TopicComponent CreateTopics(ITopicHost host, ulong incarnation, Instant now)
+    /// <param name="published">The topics to check for subscribers, or null for no check.</param>
+    public TopicComponent CreateTopics(ITopicHost host, ulong incarnation, Instant now, IPublishedTopics? published = null)
     {
         var self = new TopicNode(Setup.Self.Id, session: null)
         {
@@ -61,7 +61,7 @@ internal sealed class MessagingNode
             ClusterAddress = Setup.ClusterAddress,
         };
         var context = new TopicContext(Setup, self, new TopicOutput(this, LogOutput.ToTopics), host) { Now = now };
-        var topics = new TopicComponent(context, host, Routes, _published);
+        var topics = new TopicComponent(context, host, Routes, published);
         if (Setup.SelectiveTopics.Count > 0)
         {
             topics.BeginInput(now);
@@ -69,14 +69,6 @@ internal sealed class MessagingNode
         }
 
         return topics;
-    }
-
-    /// <summary>Notes that the application publishes to a topic. Any thread may call it, for every message.</summary>
-    public void OnPublished(string topic)
-    {
-        // Any call gives the topics a turn.
-        if (_published.TryAdd(topic))
-            TellTopics(static _ => { });
     }
 
     public void TellPeer(Action<PeerSide> call) => _host.Mailbox.Post(call);

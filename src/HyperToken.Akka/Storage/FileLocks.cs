@@ -23,7 +23,7 @@ internal static class FileLocks
     public static bool IsConflict(IOException failure) =>
         failure.HResult == (OperatingSystem.IsWindows() ? WindowsSharingViolation : WouldBlock);
 
-    /// <summary>Repeats the exclusive lock of a file that is open for writing. Returns the cause if that fails, and otherwise null.</summary>
+    /// <summary>Repeats the exclusive lock of a file that is open for writing. Returns why that fails, or null.</summary>
     public static string? FailureToLock(SafeFileHandle file)
     {
         if (Flock is null || Flock(file, Exclusive | WithoutWaiting) == 0)

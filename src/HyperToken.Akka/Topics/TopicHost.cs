@@ -29,6 +29,7 @@ internal sealed class TopicHost : ComponentHost, ITopicHost
     private readonly TopicComponent _topics;
     private readonly TopicReader _reader;
     private readonly ActorFeeders _feeders = new();
+    private readonly PublishedTopics _published = new();
     private readonly SlowSubscribers _slowSubscribers;
     private readonly PublishQueue _queue;
     private readonly PublishQueue _broadcasts;
@@ -48,7 +49,7 @@ internal sealed class TopicHost : ComponentHost, ITopicHost
         _broadcasts = broadcasts;
         _slowSubscribers = new SlowSubscribers(extension);
         _reader = new TopicReader((ExtendedActorSystem)extension.System, settings.UsesFastJson);
-        _topics = node.CreateTopics(this, PeerMemory.ClockSequenceNumber, Clock.Now);
+        _topics = node.CreateTopics(this, PeerMemory.ClockSequenceNumber, Clock.Now, _published);
         _queue = new PublishQueue(settings.Publish);
 
         // Advance ends the pause once the subscribers of the other nodes are known.
@@ -71,6 +72,7 @@ internal sealed class TopicHost : ComponentHost, ITopicHost
         var handle = new TopicsHandle(node, actor, host._queue, host._reader, writer)
         {
             Feeders = host._feeders,
+            Published = host._published,
             SlowSubscribers = host._slowSubscribers,
         };
         host._admitted.Topics = handle;

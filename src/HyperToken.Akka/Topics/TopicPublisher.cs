@@ -154,7 +154,7 @@ internal sealed class TopicPublisher(HyperTokenPeer peer, TopicsHandle handle)
         route = handle.Node.Routes.Of(topic);
         var sender = options.Sender ?? ActorCell.GetCurrentSelfOrNoSender();
         var payload = handle.Writer.Write(topic, message, sender, route.IsSelective, options, isDurable: route.Durable is not null);
-        handle.Node.OnPublished(topic);
+        handle.OnPublished(topic);
         return new OwnObject(topic, new ReadObject(message, sender), payload);
     }
 

@@ -23,6 +23,8 @@ internal sealed record TopicsHandle(MessagingNode Node, IActorRef Actor, Publish
 
     public required ActorFeeders Feeders { get; init; }
 
+    public required PublishedTopics Published { private get; init; }
+
     public GroupMessageTypes GroupTypes { get; } = new();
 
     public HandlerSets Handlers { get; } = new();
@@ -41,6 +43,14 @@ internal sealed record TopicsHandle(MessagingNode Node, IActorRef Actor, Publish
 
     /// <summary>Notes for <see cref="DeliverLocally"/> that a plain subscriber is about to subscribe.</summary>
     public void Expect(Registration registration) => _subscribed.Add(registration);
+
+    /// <summary>Notes that the application publishes to a topic. It is cheap enough for every message.</summary>
+    public void OnPublished(string topic)
+    {
+        // Any call gives the topics a turn.
+        if (Published.TryAdd(topic))
+            Node.TellTopics(static _ => { });
+    }
 
     /// <summary>Runs a call that subscribes an actor, which stays subscribed until it stops.</summary>
     public void Subscribe(Registration registration, IActorRef actor, Action<TopicComponent, ReceiverRequest> subscribe)

@@ -31,7 +31,7 @@ internal sealed class TopicComponent : INodeComponent, IRouterOutput
     private readonly OpenRequests _requests;
     private readonly TopicDeparture _departure;
     private readonly DiskFence _fence;
-    private readonly UnreadTopicWatch _unread;
+    private readonly UnreadTopicWatch? _unread;
 
     /// <summary>The subscriptions that start once the peer has returned its retained messages.</summary>
     private readonly List<(ReceiverRequest Request, Action? OnSubscribed)> _awaitingReplay = [];
@@ -39,7 +39,7 @@ internal sealed class TopicComponent : INodeComponent, IRouterOutput
     private Instant _advanceAt = Instant.Never;
     private Instant _advanceAtBeforeInput;
 
-    public TopicComponent(TopicContext context, ITopicHost host, TopicRoutes routes, PublishedTopics published)
+    public TopicComponent(TopicContext context, ITopicHost host, TopicRoutes routes, IPublishedTopics? published)
     {
         _context = context;
         _host = host;
@@ -55,7 +55,7 @@ internal sealed class TopicComponent : INodeComponent, IRouterOutput
         _departure = new TopicDeparture(context, _router);
         Consumers = new LocalConsumers(_router, _requests);
         _fence = new DiskFence(context, _router, Consumers);
-        _unread = new UnreadTopicWatch(context, _router, published);
+        _unread = published is null ? null : new UnreadTopicWatch(context, _router, published);
     }
 
     public Instant NextDeadline => Instant.Min(_advanceAt, _receiver.NextDeadline);
@@ -191,7 +191,7 @@ internal sealed class TopicComponent : INodeComponent, IRouterOutput
 
     public ListenerInfo[] ListOwnListeners() => ListenerInfo.Summarize(_router.Registry.Of(_context.Self));
 
-    public UnreadTopics ListUnreadTopics() => _unread.Report();
+    public UnreadTopics ListUnreadTopics() => _unread?.Report() ?? UnreadTopics.None;
 
     /// <summary>Lists the subscribers of one topic, or of all, on every node.</summary>
     public void ListListeners(string? topic, Action<ListenerInfo[]> onListed)
@@ -243,7 +243,7 @@ internal sealed class TopicComponent : INodeComponent, IRouterOutput
     {
         _context.Now = now;
         _receiver.Advance();
-        _unread.Advance();
+        _unread?.Advance();
         _opener.Advance();
         _fence.Advance();
         _router.Advance();

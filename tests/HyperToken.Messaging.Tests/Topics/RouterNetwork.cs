@@ -117,7 +117,7 @@ internal sealed class RouterNode : IRouterOutput, ITopicOutput, IComponentHost
 
     public TopicRouter Router { get; }
 
-    public PublishedTopics Published { get; } = new();
+    public TopicNames Published { get; } = new();
 
     public UnreadTopicWatch Unread { get; }
 

@@ -92,7 +92,6 @@ public sealed class UnreadTopicWatchTests
         for (var round = 0; round < 4; round++)
         {
             Publish([.. Enumerable.Range(0, 1000).Select(user => $"user.{round}.{user}")]);
-            Assert.InRange(_shop.Published.Names.Count(), 0, PublishedTopics.MaxTopics);
             _network.Run(5);
         }
 
@@ -101,24 +100,9 @@ public sealed class UnreadTopicWatchTests
         Assert.Equal("Orders", _shop.Unread.Report().Topics[0].Name);
     }
 
-    [Fact]
-    public void A_topic_that_is_noted_already_should_cost_no_allocation()
-    {
-        var published = new PublishedTopics();
-        Assert.True(published.TryAdd("orders"));
-
-        var before = GC.GetAllocatedBytesForCurrentThread();
-        var isAdded = published.TryAdd("orders");
-
-        Assert.Equal(before, GC.GetAllocatedBytesForCurrentThread());
-        Assert.False(isAdded);
-    }
-
     private void Publish(params string[] topics)
     {
-        foreach (var topic in topics)
-            _shop.Published.TryAdd(topic);
-
+        _shop.Published.Add(topics);
         _shop.Do(static _ => { });
     }
 }

@@ -7,7 +7,7 @@ namespace HyperToken.Messaging.Topics;
 /// Remembers the topics that this node publishes to and for which it knows no subscriber. That alone is normal, so it warns only of one
 /// that resembles a topic which is read or declared.
 /// </summary>
-internal sealed class UnreadTopicWatch(TopicContext context, TopicRouter router, PublishedTopics published)
+internal sealed class UnreadTopicWatch(TopicContext context, TopicRouter router, IPublishedTopics published)
 {
     private const int MaxWarnings = 16;
 
@@ -90,7 +90,7 @@ internal sealed class UnreadTopicWatch(TopicContext context, TopicRouter router,
 
         // A flood of short-lived topics must not displace a suspect.
         var surplus = _unread.Values.OrderByDescending(entry => entry.Similar is not null).ThenByDescending(entry => entry.LastAt)
-            .Skip(PublishedTopics.MaxTopics);
+            .Skip(IPublishedTopics.MaxTopics);
         foreach (var entry in surplus.ToArray())
             _unread.Remove(entry.Topic);
     }

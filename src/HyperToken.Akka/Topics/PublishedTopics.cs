@@ -1,17 +1,15 @@
 using System.Collections.Concurrent;
+using HyperToken.Messaging.Topics;
 using HyperToken.Overlay.Status;
 
-namespace HyperToken.Messaging.Topics;
+namespace HyperToken.Topics;
 
 /// <summary>
 /// Passes the names of the topics that the application publishes to on to <see cref="UnreadTopicWatch"/>. A name that is waiting costs a
 /// publisher one lookup. Any thread may use it.
 /// </summary>
-internal sealed class PublishedTopics
+internal sealed class PublishedTopics : IPublishedTopics
 {
-    /// <summary>A further topic gets its chance after the next <see cref="TakeAll"/>.</summary>
-    public const int MaxTopics = 256;
-
     private readonly ConcurrentDictionary<string, bool> _names = new();
 
     /// <summary>The dictionary's own count takes all its locks.</summary>
@@ -24,9 +22,9 @@ internal sealed class PublishedTopics
     /// <summary>Returns false if the topic is waiting already, or does not fit.</summary>
     public bool TryAdd(string topic)
     {
-        if (topic.Length > UnreadTopics.MaxNameLength || Volatile.Read(ref _count) >= MaxTopics || _names.ContainsKey(topic))
+        if (topic.Length > UnreadTopics.MaxNameLength || Volatile.Read(ref _count) >= IPublishedTopics.MaxTopics)
             return false;
-        if (!_names.TryAdd(topic, true))
+        if (_names.ContainsKey(topic) || !_names.TryAdd(topic, true))
             return false;
 
         Interlocked.Increment(ref _count);
