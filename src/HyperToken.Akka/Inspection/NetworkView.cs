@@ -1,5 +1,6 @@
 using System.ComponentModel;
 using System.Text.Json.Serialization;
+using HyperToken.Messaging.Topics;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Status;
 
@@ -7,7 +8,9 @@ namespace HyperToken.Inspection;
 
 /// <summary>Shows a network as one peer sees it. This is the answer to <c>network</c>.</summary>
 /// <param name="Id">The id of the peer that has asked the others.</param>
-/// <param name="Peers">The number of peers that the request reached, this one included.</param>
+/// <param name="Peers">
+/// The number of peers that the request is known to have reached, this one included. It is never below the number of answers.
+/// </param>
 /// <param name="IsWhole">Whether the request reached every subtree, no peer is missing, and this peer is not isolated.</param>
 /// <param name="IsSample">Whether only some peers were asked to answer, because the network is large.</param>
 /// <param name="Nodes">The answers, this peer's own first. Peers without a <see cref="NetworkStatus"/> do not answer.</param>
@@ -22,6 +25,10 @@ public sealed record NetworkView(
     /// <summary>Why this peer is not in the network that it should join; null if it is, or was given none.</summary>
     public string? WhyAlone { get; init; }
 
+    /// <summary>Whether the count has finished. Otherwise there may be more <see cref="Peers"/>. Null from an earlier release.</summary>
+    [JsonInclude]
+    internal bool? IsCounted { get; init; }
+
     /// <summary>Peers that have shut down gracefully within the last ten minutes, and were not replaced.</summary>
     [JsonInclude]
     internal IReadOnlyList<MissingNode> Left { get; init; } = [];
@@ -35,6 +42,10 @@ public sealed record NetworkView(
     [JsonInclude]
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     internal IReadOnlyList<DurableTopicView>? DurableTopics { get; init; }
+
+    /// <summary>The topics that are published to, and that no node is known to read.</summary>
+    [JsonInclude]
+    internal IReadOnlyList<TopicWithoutSubscriber> WithoutSubscriber { get; init; } = [];
 
     /// <summary>Whether any one node may be stopped now. Null in the answer of an earlier release.</summary>
     [JsonInclude]

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text.Json;
 using HyperToken.Inspection;
+using HyperToken.Messaging.Topics;
 using HyperToken.Node.Reporting;
 using HyperToken.Relay.Clients;
 
@@ -60,6 +61,7 @@ internal static class StatusText
             .. Secrets(network.Nodes),
             .. Absent(network),
             .. durable.SelectMany(topic => topic.Notes(), (topic, note) => $"durable topic {topic.Topic}: {note}"),
+            .. WithoutSubscriber(network.WithoutSubscriber),
             .. network.Nodes.SelectMany(node => node.Troubles, (node, trouble) => $"trouble at {node.Name}: {trouble}"),
             .. network.Nodes.SelectMany(node => node.Advice, (node, advice) => (node.Name, Advice: advice))
                 .GroupBy(each => each.Advice, each => each.Name, (advice, names) => $"advice for {ListOf([.. names])}: {advice}"),
@@ -101,6 +103,20 @@ internal static class StatusText
         if (network.Missing.Count > 0)
             yield return "Restart what has crashed. If the missing still run, the network is partitioned: "
                 + "restore the connection to them, and they rejoin by themselves.";
+    }
+
+    private static IEnumerable<string> WithoutSubscriber(IReadOnlyList<TopicWithoutSubscriber> topics)
+    {
+        foreach (var topic in topics.Take(MaxNames))
+        {
+            var verdict = topic.IsCertain ? "no subscriber" : "perhaps no subscriber";
+            var doubt = topic.IsCertain ? "" : ", and not all subscribers are known";
+            var hint = topic.Similar is { } similar ? $". Did you mean '{similar}'?" : "";
+            yield return $"{verdict}: '{topic.Topic}' is published to by {ListOf([.. topic.Publishers])}{doubt}{hint}";
+        }
+
+        if (topics.Count > MaxNames)
+            yield return "There are more such topics: 'hypertoken status --json' lists them";
     }
 
     /// <summary>
@@ -179,18 +195,26 @@ internal static class StatusText
 
     private static string Summary(NetworkView network, string ifWhole)
     {
-        var peers = NumberFormatter.Count((int)Math.Min(network.Peers, int.MaxValue), "peer");
+        var count = Math.Max(network.Peers, network.Nodes.Count);
+        var peers = NumberFormatter.Count((int)Math.Min(count, int.MaxValue), "peer");
         if (network.WhyAlone is { } why)
             return $"{peers}, alone. {Printable.Of(why)}";
-        if (network.IsSample)
-            return $"{peers}, of which {network.Nodes.Count} were asked and have answered";
 
-        var silent = network.Peers - network.Nodes.Count;
-        var whole = network.IsWhole ? ifWhole
-            : network.Missing.Count > 0 ? $"{network.Missing.Count} missing"
-            : "and perhaps more: some parts did not report in time";
-        return $"{peers}, {whole}{(silent > 0 ? $"; {silent} did not answer" : "")}";
+        var silent = count - network.Nodes.Count;
+        var silence = silent > 0 && !network.IsSample ? $"; {silent} did not answer" : "";
+        var state = network switch
+        {
+            { IsSample: true } => $", of which {network.Nodes.Count} were asked and have answered",
+            { IsWhole: true } => $", {ifWhole}",
+            { Missing.Count: > 0 } => $", {network.Missing.Count} missing",
+            _ => "",
+        };
+        return IsCounted(network) ? $"{peers}{state}{silence}" : $"at least {peers}{state}{silence}; the count did not finish";
     }
+
+    /// <summary>An earlier release does not say so, but its figures can show that the count did not finish.</summary>
+    private static bool IsCounted(NetworkView network) =>
+        network.IsCounted ?? (network.IsWhole || (network.Missing.Count > 0 && network.Peers >= network.Nodes.Count));
 
     private static IEnumerable<string> Nodes(IReadOnlyList<NodeView> nodes, string[] columns) => Table(
         [columns, .. nodes.Select(node => Array.ConvertAll(columns, column => Cell(node, column)))],
