@@ -55,6 +55,6 @@ public static class HyperTokenHosting
 
         return peer.Memory.LifeCycle.WhyNotReady() is { } awaited
             ? HealthCheckResult.Unhealthy($"The HyperToken peer does not hold its share yet. {awaited}")
-            : HealthCheckResult.Healthy();
+            : HealthCheckResult.Healthy(peer.Memory.LifeCycle.DescribeDoubts());
     }
 }

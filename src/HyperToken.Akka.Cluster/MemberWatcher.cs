@@ -9,8 +9,8 @@ using HyperToken.Messaging;
 namespace HyperToken.Clustering;
 
 /// <summary>
-/// Notifies a peer of every change in the cluster's membership, and stops with that peer. A member that has exited (left gracefully) is
-/// still reported until its link closes, because its peer sends its last messages while the cluster removes it.
+/// Notifies a peer of every change in the cluster's membership and reachability, and stops with that peer. A member that has exited (left
+/// gracefully) is still reported until its link closes, because its peer sends its last messages while the cluster removes it.
 /// </summary>
 /// <param name="peer">The peer's actor.</param>
 /// <param name="linked">Lists the addresses of the peer's neighbours.</param>
@@ -21,6 +21,7 @@ internal sealed class MemberWatcher(IActorRef peer, Func<IEnumerable<string>> li
 
     private readonly Cluster _cluster = Cluster.Get(Context.System);
     private readonly Dictionary<UniqueAddress, Member> _members = [];
+    private readonly HashSet<UniqueAddress> _unreachable = [];
     private string[]? _lastReported;
     private bool _hasLeader;
 
@@ -29,7 +30,12 @@ internal sealed class MemberWatcher(IActorRef peer, Func<IEnumerable<string>> li
     protected override void PreStart()
     {
         Context.Watch(peer);
-        _cluster.Subscribe(Self, ClusterEvent.InitialStateAsEvents, typeof(ClusterEvent.IMemberEvent), typeof(ClusterEvent.LeaderChanged));
+        _cluster.Subscribe(
+            Self,
+            ClusterEvent.InitialStateAsEvents,
+            typeof(ClusterEvent.IMemberEvent),
+            typeof(ClusterEvent.IReachabilityEvent),
+            typeof(ClusterEvent.LeaderChanged));
     }
 
     protected override void PostStop() => _cluster.Unsubscribe(Self);
@@ -38,7 +44,14 @@ internal sealed class MemberWatcher(IActorRef peer, Func<IEnumerable<string>> li
     {
         switch (message)
         {
+            case ClusterEvent.UnreachableMember lost:
+                SetReachable(lost.Member, isReachable: false);
+                break;
+            case ClusterEvent.ReachableMember found:
+                SetReachable(found.Member, isReachable: true);
+                break;
             case ClusterEvent.MemberRemoved removed:
+                SetReachable(removed.Member, isReachable: true);
                 if (removed.HasExited())
                     RemoveWhenUnlinked(new Exited(removed.Member.UniqueAddress, Stopwatch.GetTimestamp()));
                 else
@@ -63,6 +76,16 @@ internal sealed class MemberWatcher(IActorRef peer, Func<IEnumerable<string>> li
         }
 
         NotifyPeer();
+    }
+
+    private void SetReachable(Member member, bool isReachable)
+    {
+        var hasChanged = isReachable ? _unreachable.Remove(member.UniqueAddress) : _unreachable.Add(member.UniqueAddress);
+        if (!hasChanged)
+            return;
+
+        string[] unreachable = [.. _unreachable.Select(each => each.Address.ToString())];
+        new ActorMailbox<PeerSide>(peer).Post(side => side.OnUnreachableMembers(unreachable));
     }
 
     /// <summary>

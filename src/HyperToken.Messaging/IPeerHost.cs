@@ -3,6 +3,7 @@ using HyperToken.Messaging.Log;
 using HyperToken.Messaging.Topics;
 using HyperToken.Overlay.Broadcast.Repair;
 using HyperToken.Overlay.Identity;
+using HyperToken.Overlay.LifeCycle;
 using HyperToken.Overlay.Wire;
 
 namespace HyperToken.Messaging;
@@ -43,6 +44,9 @@ internal interface IPeerHost
 
     /// <inheritdoc cref="ILogOutput.OnDiskWaitEnded"/>
     void OnDiskWaitEnded(DiskWait wait, Exception? failure);
+
+    /// <summary>Reports the <see cref="NodeLifeCycle.Members"/>.</summary>
+    void OnMembersChanged(IReadOnlyList<Partner> members);
 
     /// <inheritdoc cref="ILogOutput.OnHandedOver"/>
     void OnLogHandedOver();

@@ -20,6 +20,7 @@ internal sealed class PeerSide
     private readonly NodeSetup _setup;
     private readonly CallBuffer<LogComponent> _toLog;
     private readonly CallBuffer<TopicComponent> _toTopics;
+    private readonly ClusterPartners _partners = new();
     private volatile IMailbox<LogComponent>? _logMailbox;
     private volatile IMailbox<TopicComponent>? _topicsMailbox;
     private MemberTable _members = MemberTable.Empty;
@@ -103,6 +104,22 @@ internal sealed class PeerSide
     {
         if (_logMailbox is not null || _topicsMailbox is not null)
             UpdateLink(id);
+        if (_setup.ClusterAddress.Length == 0)
+            return;
+
+        if (Host.Describe(id)?.ClusterAddress is { } member)
+            _partners.OnLinkOpened(id, member);
+        else
+            _partners.OnLinkClosed(id);
+
+        Host.OnMembersChanged(_partners.List());
+    }
+
+    /// <summary>A peer has said that it leaves.</summary>
+    public void OnGoodbye(PeerId id)
+    {
+        _partners.OnGoodbye(id);
+        Host.OnMembersChanged(_partners.List());
     }
 
     /// <summary>The routing table has dropped a peer.</summary>
@@ -117,6 +134,15 @@ internal sealed class PeerSide
     {
         var members = _members = _members.WithCluster(others);
         TellBoth(part => part.OnClusterChanged(members));
+        _partners.OnMembers(others);
+        Host.OnMembersChanged(_partners.List());
+    }
+
+    /// <summary>Sets the members that the cluster cannot reach.</summary>
+    public void OnUnreachableMembers(IReadOnlyCollection<string> members)
+    {
+        _partners.OnUnreachable(members);
+        Host.OnMembersChanged(_partners.List());
     }
 
     /// <inheritdoc cref="TopicComponent.SetJoining"/>

@@ -39,8 +39,11 @@ internal sealed class HealthProbes
         if (peer.NotReadyReason is { } reason)
             return RefuseAsync(context, $"The {_name} is alone. {reason}");
 
-        return peer.Memory.LifeCycle.WhyNotReady() is { } awaited
-            ? RefuseAsync(context, $"The {_name} does not hold its share yet. {awaited}")
+        if (peer.Memory.LifeCycle.WhyNotReady() is { } awaited)
+            return RefuseAsync(context, $"The {_name} does not hold its share yet. {awaited}");
+
+        return peer.Memory.LifeCycle.DescribeDoubts() is { } warning
+            ? WriteAsync(context, new { ready = true, warning })
             : WriteAsync(context, new { ready = true });
     }
 

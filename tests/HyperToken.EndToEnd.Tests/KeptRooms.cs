@@ -17,6 +17,20 @@ internal sealed class KeptRooms(int count)
             await page.WriteAsync($"key {index}", text);
     });
 
+    /// <summary>Visits all rooms as a page does that fills in defaults. Returns the number of rooms that have opened empty.</summary>
+    public async Task<int> FillInAsync(FleetRelay relay)
+    {
+        var empty = 0;
+        await VisitEachAsync(relay, (page, texts) =>
+        {
+            if (!page.Received.Contains(texts[0]))
+                Interlocked.Increment(ref empty);
+
+            return page.FillInAsync("key 0", "default");
+        });
+        return empty;
+    }
+
     /// <summary>A page gets the state before it is told that it has joined, so a room that opens empty fails at once.</summary>
     public async Task AssertWholeAsync(FleetRelay relay)
     {

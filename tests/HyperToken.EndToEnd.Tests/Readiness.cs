@@ -5,16 +5,18 @@ internal static class Readiness
 {
     private static readonly HttpClient Http = new(new SocketsHttpHandler { UseProxy = false }) { Timeout = Poll.Timeout };
 
-    public static async Task<bool> PassesAsync(int port)
+    public static async Task<bool> PassesAsync(int port) => (await AskAsync(port)).Passes;
+
+    public static async Task<(bool Passes, string Text)> AskAsync(int port)
     {
         try
         {
             using var response = await Http.GetAsync($"http://127.0.0.1:{port}/ready");
-            return response.IsSuccessStatusCode;
+            return (response.IsSuccessStatusCode, await response.Content.ReadAsStringAsync());
         }
-        catch (HttpRequestException)
+        catch (HttpRequestException failure)
         {
-            return false;
+            return (Passes: false, failure.Message);
         }
     }
 }

@@ -22,6 +22,23 @@ internal sealed class RelayFleet : IDisposable
     public async Task<FleetRelay> StartAsync(
         FleetRelay? join = null, FleetRelay? inPlaceOf = null, string? program = null, string? folder = null)
     {
+        var relay = await LaunchAsync(join, inPlaceOf, program, folder);
+
+        // On a busy machine, thousands of rooms take longer to copy than one wait may last.
+        while (!await Readiness.PassesAsync(relay.Port))
+        {
+            var goal = relay.SavedRooms + RoomsPerWait;
+            await Poll.UntilAsync(
+                async () => await Readiness.PassesAsync(relay.Port) || relay.SavedRooms >= goal,
+                () => $"the relay is not ready: {relay.Process.Error}");
+        }
+
+        return relay;
+    }
+
+    /// <summary>Starts a relay as <see cref="StartAsync"/> does, but waits only until it listens.</summary>
+    public async Task<FleetRelay> LaunchAsync(FleetRelay? join, FleetRelay? inPlaceOf, string? program = null, string? folder = null)
+    {
         var port = inPlaceOf?.Port ?? Ports.Free();
         folder ??= PathOf($"{_started.Count}");
         var config = PathOf($"{_started.Count}.conf");
@@ -31,18 +48,7 @@ internal sealed class RelayFleet : IDisposable
         var process = NodeProcess.StartFrom(program ?? AppContext.BaseDirectory, CommandPrefix, ["relay", .. options, .. seed]);
         _started.Add(process);
         var admin = (await process.ReadyAsync()).GetProperty("admin").GetString()!;
-        var relay = new FleetRelay(process, port, admin, folder);
-
-        // On a busy machine, thousands of rooms take longer to copy than one wait may last.
-        while (!await Readiness.PassesAsync(port))
-        {
-            var goal = relay.SavedRooms + RoomsPerWait;
-            await Poll.UntilAsync(
-                async () => await Readiness.PassesAsync(port) || relay.SavedRooms >= goal,
-                () => $"the relay is not ready: {process.Error}");
-        }
-
-        return relay;
+        return new FleetRelay(process, port, admin, folder);
     }
 
     public string PathOf(string name) => Path.Combine(_folder, name);

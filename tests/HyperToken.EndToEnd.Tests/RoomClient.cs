@@ -29,7 +29,8 @@ internal sealed class RoomClient(string room, bool isMember) : IDisposable
         if (isMember)
         {
             var keepState = KeepState.TotalMilliseconds;
-            var member = new { id = welcome.GetProperty("peerId"), key = welcome.GetProperty("key"), entry = 1, stay = 1, keepState };
+            var id = welcome.GetProperty("peerId");
+            var member = new { id, key = welcome.GetProperty("key"), entry = 1, stay = 1, keepState, knowsProvisional = true };
             await SendAsync(JsonSerializer.Serialize(new { type = "room:join", roomCode = room, create = true, member }));
         }
         else
@@ -48,8 +49,18 @@ internal sealed class RoomClient(string room, bool isMember) : IDisposable
 
     public Task WriteAsync(string key) => SendAsync($$"""{"type":"room:write","entries":[["{{key}}",1,"1"]]}""");
 
-    public Task WriteAsync(string key, string text) => SendAsync(JsonSerializer.Serialize(
-        new { type = "room:write", entries = new object[][] { [key, 1, JsonSerializer.Serialize(text)] } }));
+    public Task WriteAsync(string key, string text) => WriteAsync(key, text, stamp: 1);
+
+    /// <summary>Does what <c>state.key ??= text</c> does in a page that has just entered.</summary>
+    public Task FillInAsync(string key, string text)
+    {
+        if (Received.Contains($"\"{key}\""))
+            return Task.CompletedTask;
+
+        var member = JsonDocument.Parse(_received.First(each => each.Contains("room:joined"))).RootElement.GetProperty("member");
+        var isProvisional = member.TryGetProperty("provisional", out var stamp);
+        return WriteAsync(key, text, isProvisional ? stamp.GetDouble() : DateTimeOffset.UtcNow.ToUnixTimeMilliseconds());
+    }
 
     public Task BroadcastAsync(string type) =>
         SendAsync(isMember ? $$"""{"type":"{{type}}","room:post":[1,{{_posts}},{{++_posts}}]}""" : $$"""{"type":"{{type}}"}""");
@@ -58,6 +69,9 @@ internal sealed class RoomClient(string room, bool isMember) : IDisposable
     public Task ExpectAsync(string text) => Poll.UntilAsync(() => Received.Contains($"\"{text}\""), () => $"no {text} in {Received}");
 
     public void Dispose() => _socket.Dispose();
+
+    private Task WriteAsync(string key, string text, double stamp) => SendAsync(JsonSerializer.Serialize(
+        new { type = "room:write", entries = new object[][] { [key, stamp, JsonSerializer.Serialize(text)] } }));
 
     private Task SendAsync(string json) => _socket.SendAsync(Encoding.UTF8.GetBytes(json), WebSocketMessageType.Text, true, default);
 

@@ -6,6 +6,7 @@ using HyperToken.Overlay.Broadcast.Repair;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.LifeCycle;
 using HyperToken.Overlay.Peer;
+using HyperToken.Overlay.LifeCycle;
 using HyperToken.Overlay.Wire;
 
 namespace HyperToken.Messaging.Tests;
@@ -83,6 +84,8 @@ public sealed class TopicOutputTests
         public void TakeAdmitted() => throw new NotSupportedException();
 
         public void OnDiskWaitEnded(DiskWait wait, Exception? failure) => throw new NotSupportedException();
+
+        public void OnMembersChanged(IReadOnlyList<Partner> members) => throw new NotSupportedException();
 
         public void OnLogHandedOver() => throw new NotSupportedException();
 

@@ -10,6 +10,7 @@ using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Broadcast.Repair;
 using HyperToken.Overlay.Broadcast.Signatures;
 using HyperToken.Overlay.Identity;
+using HyperToken.Overlay.LifeCycle;
 using HyperToken.Overlay.Peer;
 using HyperToken.Overlay.Wire;
 using HyperToken.Peers;
@@ -135,6 +136,8 @@ internal sealed class PeerHost : IPeerHost
     void IPeerHost.TakeAdmitted() => _peer.TakeAdmitted();
 
     void IPeerHost.OnDiskWaitEnded(DiskWait wait, Exception? failure) => CommitWaits.End(wait, failure);
+
+    void IPeerHost.OnMembersChanged(IReadOnlyList<Partner> members) => _blueprint.Memory.LifeCycle.SetMembers(members);
 
     void IPeerHost.OnLogHandedOver() => _peer.OnLogHandedOver();
 

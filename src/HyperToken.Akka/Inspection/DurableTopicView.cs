@@ -32,6 +32,11 @@ internal sealed record DurableTopicView(string Topic)
 
     public string? FullBecause { get; init; }
 
+    /// <summary>The nodes that refuse all messages, because too few members are there.</summary>
+    public IReadOnlyList<string> RefusedOn { get; init; } = [];
+
+    public string? RefusedBecause { get; init; }
+
     /// <summary>Merges the reports of nodes, of which the first is the one that was asked. Returns null if there are no topics.</summary>
     public static DurableTopicView[]? Merge(IEnumerable<(string Name, IReadOnlyList<DurableTopicReport> Reports)> nodes)
     {
@@ -63,7 +68,9 @@ internal sealed record DurableTopicView(string Topic)
                 + "Give all members the same hypertoken.topics.durable.";
         }
 
-        if (State == "alone")
+        if (RefusedBecause is not null)
+            yield return $"It refuses all messages on {Join(RefusedOn)}, because {RefusedBecause}. Start further members, or restore them.";
+        else if (State == "alone")
             yield return "The cluster has only one member, which accepts messages with a single copy.";
     }
 
@@ -72,6 +79,7 @@ internal sealed record DurableTopicView(string Topic)
         var all = Array.ConvertAll(nodes, each => each.Report);
         var replicas = Array.FindAll(all, each => each.IsReplica);
         var full = Array.FindAll(nodes, each => each.Report.FullBecause.Length > 0);
+        var refusing = Array.FindAll(nodes, each => each.Report.RefusesBecause.Length > 0);
         var fullest = replicas.MaxBy(each => (double)each.Bytes / each.KeepBytes);
         string[] lacking = [.. all.SelectMany(each => each.NotDeclaredBy).Distinct().Order(StringComparer.Ordinal)];
         return new DurableTopicView(all[0].Name)
@@ -92,6 +100,8 @@ internal sealed record DurableTopicView(string Topic)
             ConflictsWith = all.Select(each => each.ConflictsWith).Where(names => names.Count > 0).MinBy(names => names.Count) ?? [],
             FullOn = [.. full.Select(each => each.Node).Order(StringComparer.Ordinal)],
             FullBecause = full.FirstOrDefault().Report?.FullBecause,
+            RefusedOn = [.. refusing.Select(each => each.Node).Order(StringComparer.Ordinal)],
+            RefusedBecause = refusing.FirstOrDefault().Report?.RefusesBecause,
         };
     }
 

@@ -32,12 +32,17 @@ internal sealed record LifeCycleView(string Stage, IReadOnlyList<KeptView> Kept)
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Failure { get; init; }
 
+    /// <summary>A sentence that says why the node should not be stopped even when it is drained, or null.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Warning { get; init; }
+
     public static LifeCycleView Of(LifeCycleReport report) => new(
         ViewFormat.Of(report.Stage),
         [.. report.Holdings.Select(each => new KeptView(ViewFormat.Of(each.Kind), each.Missing, each.LastCopies))])
     {
         Copying = report.Holdings.All(each => each.IsSettled) ? null : LifeCycleText.OfCopying(report.Holdings),
         Failure = report.Failure,
+        Warning = report.StopWarning,
     };
 }
 

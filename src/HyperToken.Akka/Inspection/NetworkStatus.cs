@@ -128,9 +128,8 @@ public sealed class NetworkStatus
 
         var nodes = inTime.Select(answer => NodeView.Of(answer.From, answer.Content, answer.AfterMs));
         var isSample = question.Share < 1;
-        var (missing, left) = isSample
-            ? ([], [])
-            : UpdateMissing(inTime.ToDictionary(answer => answer.From, answer => answer.Content), report);
+        var answers = inTime.ToDictionary(answer => answer.From, answer => answer.Content);
+        var (missing, left) = isSample ? ([], []) : UpdateMissing(answers, report);
         var isolationReason = others == 0 ? _peer.IsolationReason ?? _peer.NotReadyReason : null;
         var own = await DescribeAsync().ConfigureAwait(false);
         NodeStatus[] statuses = [own, .. inTime.Select(answer => answer.Content)];
@@ -147,7 +146,7 @@ public sealed class NetworkStatus
             Region = report.Region,
             DurableTopics = DurableTopicView.Merge(statuses.Select(status => (status.Name, status.DurableTopics))),
             WithoutSubscriber = TopicWithoutSubscriber.Merge(statuses, isWhole, haveAllAnswered: inTime.Length == others),
-            Stop = StopAdvice.Of(statuses, isSample),
+            Stop = StopAdvice.Of(new Dictionary<PeerId, NodeStatus>(answers) { [_peer.Id] = own }, isSample),
         };
     }
 

@@ -64,7 +64,13 @@ internal sealed class PeerDrain(HyperTokenPeer peer, PeerRequester requester)
             if (peer.Stopped.IsCancellationRequested)
                 throw new PeerUnavailableException($"Peer {peer.Id.ShortId} has stopped before it was drained.");
             if (report.Stage == LifeStage.Drained)
+            {
+                if (report.StopWarning is { } warning)
+                    peer.Extension.LimitLog.WarnOf(nameof(DrainAsync), $"Peer {peer.Id.ShortId} is drained. {warning}");
+
                 return;
+            }
+
             if (report.Stage != LifeStage.Draining || report.Failure is not null)
                 throw new DrainException($"The node is not drained: {report.Failure ?? "the drain was undone"}.");
             if (clock.Now < reportAt)

@@ -11,7 +11,7 @@ namespace HyperToken.LifeCycle;
 /// </summary>
 internal sealed class PeerLifeCycle(PeerClock clock, ILoggingAdapter log)
 {
-    private readonly NodeLifeCycle _core = new();
+    private readonly NodeLifeCycle _core = new() { GaveUp = warning => log.Warning("This node is ready. {Warning}", warning) };
     private readonly Lock _lock = new();
     private volatile bool _isDraining;
 
@@ -24,10 +24,22 @@ internal sealed class PeerLifeCycle(PeerClock clock, ILoggingAdapter log)
     /// <inheritdoc cref="NodeLifeCycle.WhyNotReady"/>
     public string? WhyNotReady() => Use(static (core, now) => core.WhyNotReady(now));
 
+    /// <summary>Returns the warning that goes with a readiness probe that passes, or null.</summary>
+    public string? DescribeDoubts() => Use(static (core, _) => core.Doubts.Any() ? string.Join(' ', core.Doubts) : null);
+
     public LifeCycleReport Report() => Use(static (core, now) => core.Report(now));
 
     /// <inheritdoc cref="NodeLifeCycle.HandOver"/>
-    public HandOverState HandOver(params KeptKind[] kinds) => Use((core, now) => core.HandOver(now, kinds));
+    public HandOverState HandOver(params KeptKind[] kinds) => Use((core, now) =>
+    {
+        core.NoteRunning(now);
+        return core.HandOver(now, kinds);
+    });
+
+    /// <inheritdoc cref="NodeLifeCycle.NoteRunning"/>
+    public void NoteRunning() => Use(static (core, now) => core.NoteRunning(now));
+
+    public void SetMembers(IReadOnlyList<Partner> members) => Use((core, _) => { core.Members = members; });
 
     /// <summary>Only records the change. <see cref="PeerDrain"/> tells the parts.</summary>
     public void SetDraining(bool isDraining) => Use((core, now) =>
@@ -43,6 +55,7 @@ internal sealed class PeerLifeCycle(PeerClock clock, ILoggingAdapter log)
 
     public void Update(params IReadOnlyList<Holding> holdings) => Use((core, now) =>
     {
+        core.NoteRunning(now);
         foreach (var holding in holdings)
             core.Update(holding, now);
     });
@@ -72,6 +85,7 @@ internal sealed class PeerLifeCycle(PeerClock clock, ILoggingAdapter log)
         lock (_lock)
         {
             var now = clock.Now;
+            _core.DiscountStall(now);
             _core.SetJoined(HasJoined(), now);
             return use(_core, now);
         }

@@ -173,6 +173,7 @@ internal sealed class LogHost : ComponentHost, ILogHost
 
     protected override void Report()
     {
+        _lifeCycle.NoteRunning();
         var report = _log.Report();
         _node.TellPeer(peer => peer.LogReport = report);
     }

@@ -135,6 +135,7 @@ internal sealed class PeerRequestHandler
 
             // Refused means that the contact is certainly gone, and has not merely timed out.
             case ContactFailed { Refused: true } left:
+                _memory.Host.Side.OnGoodbye(left.Contact.Id);
                 _memory.Subscribers.TellCompanions(new NeighbourLeft(left.Contact));
                 break;
         }

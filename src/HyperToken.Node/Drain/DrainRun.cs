@@ -59,10 +59,19 @@ internal sealed class DrainRun(AdminRequestSettings settings, TextWriter output,
 
     private int Conclude(JsonElement answer) => ViewOf(answer) switch
     {
-        { Stage: "drained" } => Show(answer, "drained: the node may be stopped, and its disk deleted"),
+        { Stage: "drained", Warning: var warning } => ShowDrained(answer, warning),
         { Failure: { } failure } => Fail($"the node is not drained: {failure}. Keep its disk. It goes on trying until 'drain --undo'."),
         _ => Fail("the node is not drained: the drain was undone, or the node has restarted."),
     };
+
+    private int ShowDrained(JsonElement answer, string? warning)
+    {
+        var exitCode = Show(answer, "drained: the node may be stopped, and its disk deleted");
+        if (warning is not null)
+            error.WriteLine($"hypertoken: warning: {Printable.Of(warning)} Wait until 'hypertoken status' allows it.");
+
+        return exitCode;
+    }
 
     private int Show(JsonElement answer, string text)
     {

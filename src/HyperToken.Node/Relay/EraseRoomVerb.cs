@@ -12,6 +12,7 @@ internal static class EraseRoomVerb
     private const string Help = """
         This permanently deletes the room's state, the names of its deleted keys, and its recent broadcasts.
         Members stay in the room, and their state becomes empty. A relay that is away erases the room when it returns.
+        The line 'found' says whether any relay had the room: yes, no, or - if some relay cannot tell.
 
         Exit code:
           0  no running relay has the room in its memory or its folder any more

@@ -33,7 +33,7 @@ internal static class StatusCommand
         The table 'unattended' has the subscriptions and groups that have a backlog and run nowhere.
 
         The table 'durable topic' shows the worst figures that a topic's replicas report:
-          state       durable; alone, while a single member accepts with one copy; full;
+          state       durable; alone, while the cluster has a single member; full;
                       broadcast, until all members declare it; starting, until all have been heard from
           size, of    the size of the fullest replica's copy, and its keep-bytes
           oldest      the age of the oldest message that a subscription has yet to confirm
@@ -44,6 +44,7 @@ internal static class StatusCommand
         The problems of each process follow the tables, with their remedies.
         So does advice on preparing a cluster for production. Neither changes the exit code.
         Further lines name the nodes that catch up, drain or wait for copies. The last says whether any one node may be stopped now.
+        No node may while a member of the cluster or a relay with rooms is silent, or if fewer than min-copies nodes would stay.
         Fingerprints of the network secrets are shown while the secrets differ or are being rotated.
 
         With --clients, sends/s and gets/s are messages in the last seconds, waiting is what the client has yet to read,

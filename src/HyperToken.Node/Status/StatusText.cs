@@ -58,7 +58,7 @@ internal static class StatusText
 
         string[] notes =
         [
-            .. Secrets(network.Nodes),
+            .. Secrets(network),
             .. Absent(network),
             .. durable.SelectMany(topic => topic.Notes(), (topic, note) => $"durable topic {topic.Topic}: {note}"),
             .. WithoutSubscriber(network.WithoutSubscriber),
@@ -86,9 +86,15 @@ internal static class StatusText
 
     private static IEnumerable<string> Rooms(ClientsView view)
     {
-        var summary = $"{NumberFormatter.Count(view.RoomCount, "room")} at all relays"
-            + (view.RoomCount > view.Rooms.Count ? $", of which these {view.Rooms.Count} are the largest" : "");
-        return view.RoomCount == 0 ? [] : ["", summary, "", .. Table([RoomColumns, .. view.Rooms.Select(Row)], textColumns: 1)];
+        var rooms = NumberFormatter.Count(view.RoomCount, "room");
+        var largest = view.RoomCount > view.Rooms.Count ? $", of which these {view.Rooms.Count} are the largest" : "";
+        var summary = view.IsRoomCountPartial
+            ? $"at least {rooms}{largest}; relays that have not answered may have more"
+            : $"{rooms} at all relays{largest}";
+        if (view.RoomCount == 0)
+            return view.IsRoomCountPartial ? ["", summary] : [];
+
+        return ["", summary, "", .. Table([RoomColumns, .. view.Rooms.Select(Row)], textColumns: 1)];
     }
 
     private static IEnumerable<string> Absent(NetworkView network)
@@ -123,12 +129,14 @@ internal static class StatusText
     /// Lists which nodes have which network secrets, by fingerprint, while the secrets differ or are being rotated. Earlier releases report
     /// no fingerprints.
     /// </summary>
-    private static IEnumerable<string> Secrets(IReadOnlyList<NodeView> nodes)
+    private static IEnumerable<string> Secrets(NetworkView network)
     {
+        var nodes = network.Nodes;
+        var all = network.IsWhole && nodes.Count >= network.Peers ? "all" : $"the {nodes.Count} that have answered, but not all have";
         var groups = nodes.Where(node => node.Secrets.Count > 0).ToLookup(node => string.Join(", ", node.Secrets), node => node.Name);
         return groups.Count < 2 && nodes.All(node => node.Secrets.Count < 2)
             ? []
-            : groups.Select(names => $"secrets {names.Key}: " + (names.Count() == nodes.Count ? "all" : ListOf([.. names])));
+            : groups.Select(names => $"secrets {names.Key}: " + (names.Count() == nodes.Count ? all : ListOf([.. names])));
     }
 
     private static string ListOf(string[] names) =>

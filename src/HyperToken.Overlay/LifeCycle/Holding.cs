@@ -45,7 +45,7 @@ internal sealed record Holding(KeptKind Kind)
     /// </summary>
     public string? SilentNode { get; init; }
 
-    /// <summary>The other nodes that keep this kind of state, unless they are all members of the cluster.</summary>
+    /// <summary>The other nodes on whose copies these figures rest.</summary>
     public IReadOnlyList<Partner> Partners { get; init; } = [];
 
     /// <summary>A clause that says why the others need this node even when they have all copies, or null.</summary>

@@ -9,7 +9,7 @@ internal sealed record LifeCycleReport(LifeStage Stage, IReadOnlyList<Holding> H
     /// <summary>The node's log file and its folder for rooms. Other nodes get no such list.</summary>
     public IReadOnlyList<DiskState> Disks { get; init; } = [];
 
-    /// <inheritdoc cref="NodeLifeCycle.Members"/>
+    /// <summary>The other members of the node's cluster. A report from another node has some of all its partners here.</summary>
     public IReadOnlyList<Partner> Members { get; init; } = [];
 
     public IEnumerable<Partner> Partners => Members.Concat(Holdings.SelectMany(each => each.Partners));
@@ -21,6 +21,9 @@ internal sealed record LifeCycleReport(LifeStage Stage, IReadOnlyList<Holding> H
     public string? NeededBecause =>
         LifeCycleText.OfSilence(Partners.Where(partner => partner.IsSilent).Select(partner => partner.Name))
         ?? Holdings.Select(each => each.NeededBecause).FirstOrDefault(cause => cause is not null);
+
+    /// <summary>The warning for an operator who drains the node, or null.</summary>
+    public string? StopWarning => NeededBecause is { } cause ? $"It is not safe to stop this node now, because {cause}." : null;
 
     /// <summary>
     /// A clause about this node that says why no node should be stopped now, or null. While all nodes report null, everything has a second

@@ -13,10 +13,14 @@ internal sealed class NodeLifeCycle
     /// <summary>For this long, a node that has fallen silent is expected back, from a stall, a partition or a restart.</summary>
     public static readonly TimeSpan PartitionTimeout = TimeSpan.FromMinutes(5);
 
+    /// <summary>A longer pause between two calls of <see cref="NoteRunning"/> is a stall of this process.</summary>
+    private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(3);
+
     private readonly SortedList<KeptKind, Part> _parts = [];
     private readonly SortedList<string, DiskWatch> _disks = new(StringComparer.Ordinal);
     private bool _hasBeenReady;
     private Instant _successorsDueAt;
+    private Instant _ranAt = Instant.Never;
 
     /// <summary>Whether the node has reached its network. Until then it cannot know its share, and its host fails the probes.</summary>
     public bool HasJoined { get; private set; }
@@ -39,6 +43,31 @@ internal sealed class NodeLifeCycle
     public static TimeSpan PatienceFor(Holding holding) => holding.SilentNode is null ? Patience : PartitionTimeout;
 
     public void Watch(DiskWatch disk) => _disks[disk.Content] = disk;
+
+    /// <summary>
+    /// Call it about once a second while the node waits, before any other method. If this process has stalled, the others have had no
+    /// chance to answer it, so that time does not count against them.
+    /// </summary>
+    public void NoteRunning(Instant now)
+    {
+        DiscountStall(now);
+        _ranAt = now;
+    }
+
+    /// <summary>Call it before any other method if the caller is not regular, as a probe is not.</summary>
+    public void DiscountStall(Instant now)
+    {
+        if (now <= _ranAt + LongestPause)
+            return;
+
+        var stall = now - _ranAt;
+        foreach (var part in _parts.Values)
+            part.ProgressAt += stall;
+        if (_successorsDueAt > _ranAt)
+            _successorsDueAt += stall;
+
+        _ranAt = Instant.Never;
+    }
 
     public void SetJoined(bool hasJoined, Instant now)
     {

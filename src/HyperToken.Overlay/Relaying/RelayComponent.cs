@@ -79,6 +79,7 @@ public sealed class RelayComponent
             self, settings, _presence.Profile, _rooms, _moves, Snapshots, archive, posts, _relays, _letterSender, _start, Counters);
         Drain = new RelayDrain(settings, _presence, _relays, Homes, RemovedUsers, _start, syncs, _letterSender, _clients);
         _presence.Changed = Homes.OnClientChanged;
+        _presence.PreparingHeartbeat = Homes.PrepareHeartbeat;
         _relays.Removed = Homes.OnRelayRemoved;
         _letterReceiver.RoomLetterReceived = Homes.OnLetter;
 
@@ -116,7 +117,11 @@ public sealed class RelayComponent
     /// <summary>
     /// Whether the relay's peer has no link. Heartbeats are skipped then: they have no receiver, and are most of an idle relay's work.
     /// </summary>
-    internal bool IsAlone { get; set; }
+    internal bool IsAlone
+    {
+        get => !Drain.HasLinks;
+        set => Drain.HasLinks = !value;
+    }
 
     internal RoomList Rooms => _rooms;
 
@@ -315,8 +320,11 @@ public sealed class RelayComponent
     /// <param name="closest">The live peers closest to it, closest first. Empty if the lookup failed.</param>
     /// <param name="now">The current time.</param>
     /// <param name="output">Receives the relay's requests to its peer.</param>
-    public void Found(PeerId target, IReadOnlyList<Contact> closest, Instant now, IRelayOutput output) =>
-        _letterSender.OnLookupResult(target, closest, new RelayTurn(now, output));
+    public void Found(PeerId target, IReadOnlyList<Contact> closest, Instant now, IRelayOutput output)
+    {
+        if (!Homes.Unmet.TryHandleLookup(target, closest, now))
+            _letterSender.OnLookupResult(target, closest, new RelayTurn(now, output));
+    }
 
     /// <summary>Processes the result of <see cref="IRelayOutput.TryAskKeepers"/>.</summary>
     /// <param name="number">The number of the request.</param>
@@ -354,6 +362,7 @@ public sealed class RelayComponent
         _router.ResolveRoomRequests(turn);
         _letterSender.Advance(turn);
         _letterReceiver.Advance(now);
+        Homes.Unmet.Advance(turn);
         Homes.Advance(now);
         _presence.Advance(turn, IsAlone);
         _relays.RemoveSilent(now);

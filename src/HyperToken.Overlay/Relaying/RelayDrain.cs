@@ -1,4 +1,5 @@
 using HyperToken.Overlay.LifeCycle;
+using HyperToken.Overlay.Wire.Messages;
 
 namespace HyperToken.Overlay.Relaying;
 
@@ -12,14 +13,21 @@ internal sealed class RelayDrain(
     /// <summary>The time for which a folder has to work again. Each change moves rooms, and a nearly full disk fails on and off.</summary>
     public static readonly TimeSpan Probation = TimeSpan.FromSeconds(30);
 
+    /// <summary>A relay that has been silent for longer is not stalled, so a stop does not wait for it.</summary>
+    private static readonly TimeSpan LongestStall = TimeSpan.FromSeconds(30);
+
     private bool _isFolderFailing;
     private Instant _probationEndsAt;
+
+    /// <summary>Whether the relay's peer has a link.</summary>
+    public bool HasLinks { get; set; } = true;
 
     public bool IsDraining => presence.Profile.IsLeaving;
 
     /// <summary>Whether the relays that stay have all rooms of this one, so that they need not expect it back.</summary>
-    public bool HasHandedOver =>
-        homes.IsSettled && (IsDraining || Math.Max(relays.Count + 1, homes.Placement.Spread) <= RoomPlacement.HomeCount);
+    public bool HasHandedOver => homes.IsSettled
+        && (homes.Placement.Staying.Any() || !homes.Archive.Codes.Any())
+        && (IsDraining || Math.Max(relays.Count + 1, homes.Unmet.Spread) <= RoomPlacement.HomeCount);
 
     /// <inheritdoc cref="RoomPlacement.Version"/>
     public long ViewVersion => homes.Placement.Version;
@@ -49,13 +57,14 @@ internal sealed class RelayDrain(
         relays.OnOwnRoleChanged();
     }
 
-    public Holding[] Measure(Instant now) => settings.HasRooms ? [MeasureRooms(), MeasureRemovedUsers(now)] : [MeasureRemovedUsers(now)];
+    public Holding[] Measure(Instant now) =>
+        settings.HasRooms ? [MeasureRooms(now), MeasureRemovedUsers(now)] : [MeasureRemovedUsers(now)];
 
     /// <summary>A relay whose folder has failed lately saves its rooms too, but one without a folder may outrank it.</summary>
     private static bool SaveEveryRoom(RemoteRelay[] staying) =>
         Array.Exists(staying, relay => relay.Profile!.HasFolder) || Array.TrueForAll(staying, relay => relay.Profile!.HasFailedFolder);
 
-    private Holding MeasureRooms()
+    private Holding MeasureRooms(Instant now)
     {
         RemoteRelay[] staying = [.. homes.Placement.Staying];
         var kept = staying is [] ? homes.Archive.Codes.Count() : homes.HandOver.UnsettledCount;
@@ -66,6 +75,9 @@ internal sealed class RelayDrain(
             LastCopies = staying is [] ? kept : homes.HandOver.UncopiedCount,
             Unsaved = _isFolderFailing ? homes.Archive.UnsavedCount : 0,
             Progress = homes.HandOver.Progress,
+            Partners = [.. ListPartners()],
+            NeededBecause = homes.Unmet.MayExist ? UnmetRelays.Cause : null,
+            Doubt = homes.Missing.DescribeGivenUp() ?? WhyProvisional(),
             Successors = staying is [] ? Successors.None
                 : SaveEveryRoom(staying) || !homes.Archive.Codes.Any() ? Successors.Some
                 : Successors.InMemory,
@@ -75,7 +87,14 @@ internal sealed class RelayDrain(
         if (IsDraining)
         {
             var isMoving = staying is not [] && (!homes.IsSettled || (clients.Count == 0 && !letters.IsIdle));
-            return holding with { Missing = kept, IsCounting = homes.Archive.IsListing || (kept > 0 ? start.IsSynchronizing : isMoving) };
+            var stalled = holding.Successors == Successors.None && kept > 0 ? FindStalled(now) : null;
+            return holding with
+            {
+                Missing = kept,
+                IsCounting = homes.Archive.IsListing || (kept > 0 ? start.IsSynchronizing : isMoving),
+                SilentNode = stalled?.Name,
+                Successors = stalled is null ? holding.Successors : Successors.Some,
+            };
         }
 
         // An orchestrator stops the next relay as soon as this one is ready, so the rooms of all relays count.
@@ -84,7 +103,27 @@ internal sealed class RelayDrain(
         {
             Missing = (staying is [] ? 0 : kept) + unsettled.Sum(relay => relay.Profile!.UnsettledRooms),
             IsCounting = IsStarting || unsettled is not [] || (staying is not [] && homes.Archive.IsListing),
+            SilentNode = homes.Missing.Expected.FirstOrDefault(relay => relay.Rooms == AbsentRooms.Unknown)?.Name
+                ?? (homes.Unmet.IsNetworkSilent && !start.IsSynchronizing ? "the peer through which it has joined" : null),
         };
+    }
+
+    /// <summary>A stalled relay keeps its links open, so a relay without links has nobody to wait for.</summary>
+    private MissingRelay? FindStalled(Instant now) =>
+        HasLinks ? homes.Missing.Expected.FirstOrDefault(relay => relay.HasTimedOut && now < relay.Since + LongestStall) : null;
+
+    /// <summary>If the rooms of a missing relay were copied, the relays that have them now report their own missing copies.</summary>
+    private IEnumerable<Partner> ListPartners() =>
+        homes.Missing.Needed.Select(relay => new Partner(relay.Name, relay.Prefix, IsSilent: true)).Concat(homes.Placement.Others
+            .Where(relay => !relay.Profile!.HasNoRooms).Select(relay => new Partner(relay.Name, relay.Id.Prefix, IsSilent: false)));
+
+    private string? WhyProvisional()
+    {
+        var silence = LifeCycleText.OfSilence(homes.Missing.Expected.Select(relay => relay.Name));
+        return homes.Missing.Needed.Any() ? $"Rooms open provisionally, because {silence}."
+            : homes.Unmet.MayExist ? $"Rooms open provisionally, because {UnmetRelays.Cause}."
+            : homes.Missing.AreHalfOrMore ? $"New rooms open provisionally, because {silence}."
+            : null;
     }
 
     private Holding MeasureRemovedUsers(Instant now)

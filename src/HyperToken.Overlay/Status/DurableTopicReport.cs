@@ -17,7 +17,7 @@ internal sealed record DurableTopicReport(string Name)
 
     public bool IsReplica { get; init; }
 
-    /// <summary>Whether the cluster has no other member, so that one copy is enough to accept a message.</summary>
+    /// <summary>Whether the cluster has no other member, so that a message can get only one copy.</summary>
     public bool IsAlone { get; init; }
 
     /// <summary>The size of this node's copy.</summary>
@@ -36,4 +36,7 @@ internal sealed record DurableTopicReport(string Name)
 
     /// <summary>Why this node's copy is full, as a clause such as "it has no subscription yet"; empty if it is not.</summary>
     public string FullBecause { get; init; } = "";
+
+    /// <summary>Why this node lacks the members to accept any message, as a clause; empty if it does not.</summary>
+    public string RefusesBecause { get; init; } = "";
 }

@@ -36,6 +36,7 @@ internal static class DurableTopicStatus
         OldestUnconfirmedMillis = (ulong)report.OldestUnconfirmed.TotalMilliseconds,
         MissingCopies = (ulong)report.MissingCopies,
         FullBecause = Truncate(report.FullBecause, MaxCauseLength),
+        RefusesBecause = Truncate(report.RefusesBecause, MaxCauseLength),
     };
 
     private static DurableTopicReport Read(StatusDurableTopic wire) => new(Truncate(wire.Name, MaxNameLength))
@@ -52,6 +53,7 @@ internal static class DurableTopicStatus
         OldestUnconfirmed = NodeStatus.ClampToTimeSpan(wire.OldestUnconfirmedMillis),
         MissingCopies = long.CreateSaturating(wire.MissingCopies),
         FullBecause = Truncate(wire.FullBecause, MaxCauseLength),
+        RefusesBecause = Truncate(wire.RefusesBecause, MaxCauseLength),
     };
 
     private static string[] Truncate(IEnumerable<string> names) => [.. names.Take(MaxNames).Select(name => Truncate(name, MaxNameLength))];

@@ -6,13 +6,15 @@ namespace HyperToken.Overlay.Status;
 /// <summary>Writes and reads the life cycle in a <see cref="NodeStatus"/>.</summary>
 internal static class LifeCycleStatus
 {
-    private const int MaxFailureLength = 400;
+    private const int MaxTextLength = 400, MaxPartners = 8;
 
     public static StatusLifeCycle Write(LifeCycleReport report) => new()
     {
         Stage = (uint)report.Stage,
         Holdings = { report.Holdings.Select(Write) },
         Failure = Truncate(report.Failure ?? ""),
+        Partners = { report.Partners.Distinct().OrderByDescending(partner => partner.IsSilent).Take(MaxPartners).Select(Write) },
+        Doubts = { report.Doubts.Select(Truncate) },
     };
 
     /// <summary>Leaves out what a later release may have added. Returns null if the stage is unknown.</summary>
@@ -24,17 +26,24 @@ internal static class LifeCycleStatus
         var holdings = wire.Holdings.Select(Read).Where(each => Enum.IsDefined(each.Kind)).DistinctBy(each => each.Kind);
         return new LifeCycleReport((LifeStage)wire.Stage, [.. holdings])
         {
-            Failure = wire.Failure.Length > 0 ? Truncate(wire.Failure) : null,
+            Failure = TruncateOrNull(wire.Failure),
+            Members = [.. wire.Partners.Take(MaxPartners).Select(each => new Partner(Truncate(each.Name), each.Prefix, each.IsSilent))],
+            Doubts = [.. wire.Doubts.Take(Enum.GetValues<KeptKind>().Length).Select(Truncate)],
         };
     }
+
+    private static StatusPartner Write(Partner partner) =>
+        new() { Name = Truncate(partner.Name), Prefix = partner.Prefix, IsSilent = partner.IsSilent };
 
     private static StatusHolding Write(Holding holding) => new()
     {
         Kind = (uint)holding.Kind,
-        IsCounting = holding.IsCounting,
+        IsCounting = holding.IsCounting || holding.SilentNode is not null,
         Missing = (ulong)holding.Missing,
         LastCopies = (ulong)holding.LastCopies,
         HasSuccessors = holding.Successors != Successors.None,
+        SilentNode = Truncate(holding.SilentNode ?? ""),
+        NeededBecause = Truncate(holding.NeededBecause ?? ""),
     };
 
     private static Holding Read(StatusHolding wire) => new((KeptKind)wire.Kind)
@@ -43,7 +52,11 @@ internal static class LifeCycleStatus
         Missing = long.CreateSaturating(wire.Missing),
         LastCopies = long.CreateSaturating(wire.LastCopies),
         Successors = wire.HasSuccessors ? Successors.Some : Successors.None,
+        SilentNode = TruncateOrNull(wire.SilentNode),
+        NeededBecause = TruncateOrNull(wire.NeededBecause),
     };
 
-    private static string Truncate(string text) => text[..Math.Min(text.Length, MaxFailureLength)];
+    private static string Truncate(string text) => text[..Math.Min(text.Length, MaxTextLength)];
+
+    private static string? TruncateOrNull(string text) => text.Length > 0 ? Truncate(text) : null;
 }

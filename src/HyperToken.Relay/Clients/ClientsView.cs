@@ -11,20 +11,24 @@ internal sealed record ClientsView(int Count, IReadOnlyList<ClientView> Clients)
 {
     private const int MaxListed = 100;
 
-    /// <summary>The number of rooms in the whole network.</summary>
+    /// <summary>The number of rooms at all relays that have responded.</summary>
     public int RoomCount { get; init; }
+
+    /// <summary>Whether relays that have not responded may have further rooms.</summary>
+    public bool IsRoomCountPartial { get; init; }
 
     /// <summary>The largest rooms.</summary>
     public IReadOnlyList<AdminRoomView> Rooms { get; init; } = [];
 
-    public static ClientsView Of(IEnumerable<ClientConnection> connections, RoomList held, int roomCount, CensusRoom[] largest, Instant now)
+    public static ClientsView Of(IEnumerable<ClientConnection> connections, RoomList held, RoomCount rooms, Instant now)
     {
         var open = connections.Where(each => each.Client is not null).ToArray();
         var busiest = open.OrderByDescending(each => each.WaitingBytes + each.Traffic.Rates.Bytes).Take(MaxListed);
         return new ClientsView(open.Length, [.. busiest.Select(each => ClientView.Of(each, now))])
         {
-            RoomCount = roomCount,
-            Rooms = [.. largest.Select(room => AdminRoomView.Of(room, held.Find(room.Code)))],
+            RoomCount = rooms.Count,
+            IsRoomCountPartial = rooms.IsPartial,
+            Rooms = [.. rooms.Largest.Select(room => AdminRoomView.Of(room, held.Find(room.Code)))],
         };
     }
 }

@@ -56,7 +56,7 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
         _batcher = new ConnectionBatcher(_relay, _writer);
         _local = new LocalClients(_relay, _output);
         _roomStore = shared.Settings.RoomFolder is { } folder ? new RoomFileStore(folder, _relay, shared.Clock, _log) : null;
-        _relayCount = shared.Settings.RoomFolder is { } path ? new RelayCountFile(path, _relay.Homes.Placement, _log) : null;
+        _relayCount = shared.Settings.RoomFolder is { } path ? new RelayCountFile(path, _relay.Homes.Unmet, _log) : null;
         _onOverflow = connection => Close(connection, CloseReason.TooSlow);
     }
 
@@ -82,7 +82,7 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
             _shared.Peer.Memory.LifeCycle.Watch(_roomStore.Disk);
 
         _ = _roomStore?.Open(_shared.Clock.Now);
-        _relayCount?.Load(_shared.Clock.Now);
+        _relayCount?.Load();
         _relay.IsAlone = !_shared.Peer.HasLinks;
         var isLinkedOrJoining = !_relay.IsAlone || _shared.IsJoining;
         _relay.SetJoining(_shared.IsJoining, _shared.Clock.Now);
@@ -191,18 +191,19 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
                 break;
             case ListClients:
                 var asker = Sender;
-                _relay.Homes.Census.Take((count, all) => asker.Tell(ClientsView.Of(_connections, _relay.Rooms, count, all, _now)), _now);
+                _relay.Homes.Census.Take(rooms => asker.Tell(ClientsView.Of(_connections, _relay.Rooms, rooms, _now)), _now);
                 break;
             case SettingsReloaded:
                 Reload(_shared.Settings);
                 break;
             case RemoveUser remove:
                 _batcher.Flush(_now);
-                Sender.Tell(_relay.RemovedUsers.TryRemove(remove.User, remove.RefuseFor, new RelayTurn(_now, _output)));
+                var isRefused = _relay.RemovedUsers.TryRemove(remove.User, remove.RefuseFor, new RelayTurn(_now, _output));
+                Sender.Tell(new UserRemoved(isRefused, _relay.Homes.Missing.DescribeSilence()));
                 break;
             case EraseRoom erase:
                 var caller = Sender;
-                _relay.Homes.Eraser.Erase(erase.Code, obstacle => caller.Tell(new ErasureEnded(obstacle)), _now);
+                _relay.Homes.Eraser.Erase(erase.Code, erasure => caller.Tell(new ErasureEnded(erasure)), _now);
                 break;
             case Stop stop:
                 _lifeCycle.BeginStop(stop.HandOverLimit, _now);

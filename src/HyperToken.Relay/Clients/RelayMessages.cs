@@ -12,14 +12,17 @@ internal static class RelayMessages
     /// <summary>Answered with a <see cref="ClientsView"/>.</summary>
     internal sealed record ListClients : IInternalMessage;
 
-    /// <summary>Answered with the result of <see cref="RemovedUsers.TryRemove"/>.</summary>
+    /// <summary>Answered with <see cref="UserRemoved"/>.</summary>
     internal sealed record RemoveUser(string User, TimeSpan RefuseFor) : IInternalMessage;
+
+    /// <param name="IsRefused">False if the list of refused users is full.</param>
+    /// <param name="Silence">A clause that names the relays which cannot be told now, or null.</param>
+    internal sealed record UserRemoved(bool IsRefused, string? Silence) : IInternalMessage;
 
     /// <summary>Answered with <see cref="ErasureEnded"/>.</summary>
     internal sealed record EraseRoom(string Code) : IInternalMessage;
 
-    /// <summary>The obstacle is null if all running relays have erased the room.</summary>
-    internal sealed record ErasureEnded(string? Obstacle) : IInternalMessage;
+    internal sealed record ErasureEnded(Erasure Erasure) : IInternalMessage;
 
     /// <summary>The settings in <see cref="SharedRelayState"/> have changed.</summary>
     internal sealed record SettingsReloaded : IInternalMessage;

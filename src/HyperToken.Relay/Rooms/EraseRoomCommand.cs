@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using HyperToken.Inspection;
 using HyperToken.Overlay.Relaying;
 using HyperToken.Relay.Admin;
@@ -21,14 +22,35 @@ internal sealed class EraseRoomCommand(HyperTokenPeer peer) : IAdminCommand
             || (isExact ? RoomCode.OfExact(room) : RoomCode.Of(room)) is not { } code)
             throw new InspectionException($"name the room as pages do: /admin/{Name}?{Room}=GAME-2345, or ?{ExactRoom}=a long name");
 
-        try
-        {
-            await peer.EraseRoomAsync(room, isExact).ConfigureAwait(false);
-            return new { erased = code };
-        }
-        catch (InvalidOperationException unconfirmed) when (unconfirmed.GetType() == typeof(InvalidOperationException))
-        {
-            throw new InspectionException(unconfirmed.Message);
-        }
+        var erasure = await RoomExtensions.EraseAsync(peer, code).ConfigureAwait(false);
+        if (erasure.Obstacle is { } obstacle)
+            throw new InspectionException(obstacle);
+
+        return new ErasureView(code, erasure.WasFound) { Note = NoteOn(erasure, isExact), Warning = erasure.Warning };
     }
+
+    private static string? NoteOn(Erasure erasure, bool isExact)
+    {
+        var hint = isExact
+            ? $"Check the name, and leave out --exact if pages give it as {Room}."
+            : $"Check the name, and add --exact if pages give it as {ExactRoom}.";
+        return erasure.WasFound switch
+        {
+            true => null,
+            false => $"No relay had this room. {hint}",
+            null => $"It is unknown whether any relay had this room, because some are silent or run an earlier version. {hint}",
+        };
+    }
+}
+
+/// <summary>Shows an <see cref="Erasure"/>.</summary>
+/// <param name="Erased">The room's code.</param>
+/// <param name="Found">Whether any relay had the room, or null if that is unknown.</param>
+internal sealed record ErasureView(string Erased, bool? Found)
+{
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Note { get; init; }
+
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Warning { get; init; }
 }

@@ -19,7 +19,7 @@ internal sealed class RemoveUserCommand(HyperTokenPeer peer) : IAdminCommand
             || !int.TryParse(parameters["seconds"], NumberStyles.None, CultureInfo.InvariantCulture, out var seconds))
             throw new InspectionException($"name the user, and how long to refuse it: /admin/{Name}?user=ann&seconds=3600");
 
-        await peer.RemoveUserAsync(user, TimeSpan.FromSeconds(seconds)).ConfigureAwait(false);
-        return new { user, seconds };
+        var warning = await RoomExtensions.RemoveAsync(peer, user, TimeSpan.FromSeconds(seconds)).ConfigureAwait(false);
+        return warning is null ? new { user, seconds } : new { user, seconds, warning };
     }
 }

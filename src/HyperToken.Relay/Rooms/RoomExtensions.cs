@@ -65,9 +65,8 @@ public static class RoomExtensions
         ArgumentException.ThrowIfNullOrEmpty(user);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(user.Length, RoomMember.MaxUserLength, nameof(user));
         ArgumentOutOfRangeException.ThrowIfLessThan(refuseFor, TimeSpan.Zero);
-        var relay = await ClientRelay.FindOrStartAsync(peer).ConfigureAwait(false);
-        if (!await peer.AskAsync<bool>(relay.Actor, new RelayMessages.RemoveUser(user, refuseFor)).ConfigureAwait(false))
-            throw new InvalidOperationException($"The user can reconnect, because {RemovedUsers.Capacity} others are refused already.");
+        if (await RemoveAsync(peer, user, refuseFor).ConfigureAwait(false) is { } warning)
+            peer.Extension.LimitLog.WarnOf(nameof(RemoveUserAsync), warning);
     }
 
     /// <inheritdoc cref="EraseRoomAsync(HyperTokenPeer, string, bool)"/>
@@ -88,11 +87,33 @@ public static class RoomExtensions
     {
         ArgumentNullException.ThrowIfNull(peer);
         ArgumentException.ThrowIfNullOrWhiteSpace(room);
-        var request = new RelayMessages.EraseRoom(CodeOf(room, isExact));
+        var erasure = await EraseAsync(peer, CodeOf(room, isExact)).ConfigureAwait(false);
+        if (erasure.Obstacle is { } obstacle)
+            throw new InvalidOperationException(obstacle);
+        if (erasure.Warning is { } warning)
+            peer.Extension.LimitLog.WarnOf(nameof(EraseRoomAsync), $"A room was erased at the relays that respond. {warning}");
+    }
+
+    /// <returns>A warning about relays that could not be told, or null.</returns>
+    internal static async Task<string?> RemoveAsync(HyperTokenPeer peer, string user, TimeSpan refuseFor)
+    {
+        var request = new RelayMessages.RemoveUser(user, refuseFor);
+        var relay = await ClientRelay.FindOrStartAsync(peer).ConfigureAwait(false);
+        var removed = await peer.AskAsync<RelayMessages.UserRemoved>(relay.Actor, request).ConfigureAwait(false);
+        if (!removed.IsRefused)
+            throw new InvalidOperationException($"The user can reconnect, because {RemovedUsers.Capacity} others are refused already.");
+
+        return removed.Silence is { } silence
+            ? $"A removed user may still be connected, because {silence}. A relay that is away removes the user when it returns."
+            : null;
+    }
+
+    internal static async Task<Erasure> EraseAsync(HyperTokenPeer peer, string code)
+    {
+        var request = new RelayMessages.EraseRoom(code);
         var relay = await ClientRelay.FindOrStartAsync(peer).ConfigureAwait(false);
         var ended = await peer.AskAsync<RelayMessages.ErasureEnded>(relay.Actor, request, RoomEraser.Timeout).ConfigureAwait(false);
-        if (ended.Obstacle is { } obstacle)
-            throw new InvalidOperationException(obstacle);
+        return ended.Erasure;
     }
 
     private static string CodeOf(string room, bool isExact) =>

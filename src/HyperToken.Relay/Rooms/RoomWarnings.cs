@@ -3,7 +3,7 @@ using HyperToken.Overlay.Relaying;
 
 namespace HyperToken.Relay.Rooms;
 
-/// <summary>Tells the operator before a relay has to refuse rooms, while pages wait for theirs, and about its folder.</summary>
+/// <summary>Tells the operator before a relay has to refuse rooms, while it opens them provisionally, and about its folder.</summary>
 internal static class RoomWarnings
 {
     public static void Check(DiskState folder, LimitLog log)
@@ -22,12 +22,10 @@ internal static class RoomWarnings
         WarnIf(homes.Archive.IsNearlyFull, "Kept states need over 80 % of hypertoken.relay.room.folder-size. Beyond it they fill the "
             + "memory, and then writes are refused. Add relays, or raise the limit.");
         WarnIf(homes.Open.IsNearlyFull, "This relay has over 80 % of the rooms open that it can. It refuses further ones. Add relays.");
-        WarnIf(homes.Admission.WasCutOff, "Pages wait for rooms whose home relays are all missing. Unless one returns within "
-            + $"{RoomPlacement.PartitionTimeout.TotalMinutes} minutes, these rooms begin without their state.");
+        WarnOfMissingRelays(homes, log);
         WarnIf(homes.Obsolete.MayHaveErasedRooms, $"Over {EndTable.Capacity} rooms were erased before this relay started, and the "
             + "earliest erasures are forgotten. If its folder is older than those, it may bring such rooms back.");
         budget.WasScarce = false;
-        homes.Admission.WasCutOff = false;
         homes.Obsolete.MayHaveErasedRooms = false;
 
         void WarnIf(bool holds, string message)
@@ -35,5 +33,22 @@ internal static class RoomWarnings
             if (holds)
                 log.WarnOf(kind: message, message);
         }
+    }
+
+    private static void WarnOfMissingRelays(RoomHomes homes, LimitLog log)
+    {
+        var silence = LifeCycleText.OfSilence(homes.Missing.Expected.Select(relay => relay.Name))
+            ?? (homes.Unmet.AreKnownToExist ? "this relay has not met all others yet" : null);
+        if (homes.Admission.HasOpenedInDoubt && silence is not null)
+        {
+            log.WarnOf("provisional rooms", $"Rooms open provisionally, because {silence}. They may be empty or stale, and their changes "
+                + "yield to the state that the missing relays bring back.");
+        }
+
+        if (homes.Missing.HasGivenUp && homes.Missing.DescribeGivenUp() is { } warning)
+            log.WarnOf("missing relays", warning);
+
+        homes.Admission.HasOpenedInDoubt = false;
+        homes.Missing.HasGivenUp = false;
     }
 }

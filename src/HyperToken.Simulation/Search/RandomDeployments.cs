@@ -15,8 +15,6 @@ internal sealed class RandomDeployments(SimulatedService service, Dice dice, Ran
     public const string BecomesReady = "a node becomes ready";
     public const string DrainSucceeds = "a drain succeeds while other nodes stay";
 
-    private const int MinNodes = 3;
-
     private static readonly TimeSpan ProbeInterval = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan StepTimeout = TimeSpan.FromMinutes(10);
 
@@ -33,6 +31,15 @@ internal sealed class RandomDeployments(SimulatedService service, Dice dice, Ran
 
     /// <summary>Whether nothing else goes wrong meanwhile, so that every step has to succeed.</summary>
     public bool IsUndisturbed { get; init; }
+
+    /// <summary>The size below which the cluster does not shrink.</summary>
+    public int MinNodes { get; init; } = 3;
+
+    /// <summary>Called before the orchestrator asks the nodes, and so before it acts on their answers.</summary>
+    public Action? Probing { get; init; }
+
+    /// <summary>Called when the orchestrator starts, drains or stops nodes.</summary>
+    public Action? Stepping { get; init; }
 
     public void Deploy()
     {
@@ -112,6 +119,7 @@ internal sealed class RandomDeployments(SimulatedService service, Dice dice, Ran
         var node = service.AddNode(isMember: true, hasFile: model.Store is not null);
         node.Start();
         subscribe(node);
+        Stepping?.Invoke();
     }
 
     private void Restart(ServiceNode node, bool keepsDisk)
@@ -124,12 +132,14 @@ internal sealed class RandomDeployments(SimulatedService service, Dice dice, Ran
         if (!keepsDisk && node.Store is not null)
             node.DiscardFile();
         node.Start();
+        Stepping?.Invoke();
     }
 
     /// <summary>Returns false if a drain has failed. The operator then undoes it, and keeps the nodes.</summary>
     private bool TryStop(ServiceNode[] nodes, bool drains)
     {
         var processes = Array.ConvertAll(nodes, node => node.Process);
+        Stepping?.Invoke();
         if (drains && !TryDrain(processes))
             return false;
 
@@ -162,7 +172,11 @@ internal sealed class RandomDeployments(SimulatedService service, Dice dice, Ran
 
     private void RunUntil(Func<bool> condition, TimeSpan limit)
     {
-        for (var end = service.Now + limit; !condition() && service.Now < end;)
-            service.RunFor(ProbeInterval);
+        for (var end = service.Now + limit; service.Now < end; service.RunFor(ProbeInterval))
+        {
+            Probing?.Invoke();
+            if (condition())
+                return;
+        }
     }
 }

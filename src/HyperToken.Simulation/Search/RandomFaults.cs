@@ -72,15 +72,23 @@ internal sealed class RandomFaults
         EndAt = Instant.Max(EndAt, _service.Now + length);
     }
 
-    public override string ToString() => string.Join(", ", _described);
+    /// <summary>Kills a node now, and restarts it later.</summary>
+    public void Crash(ServiceNode node, TimeSpan length)
+    {
+        Record($"{node} killed", length);
+        Kill(node, length);
+    }
 
-    private TimeSpan Skew() => _dice.OneOf(TimeSpan.FromMinutes(10), TimeSpan.FromDays(3)) * _dice.OneOf(1, -1);
-
-    private void Stop(ServiceNode node, TimeSpan length)
+    /// <summary>Stops a node gracefully now, and restarts it later.</summary>
+    public void Stop(ServiceNode node, TimeSpan length)
     {
         node.Stop();
         RestartAfter(node, ShutdownTimeout + length);
     }
+
+    public override string ToString() => string.Join(", ", _described);
+
+    private TimeSpan Skew() => _dice.OneOf(TimeSpan.FromMinutes(10), TimeSpan.FromDays(3)) * _dice.OneOf(1, -1);
 
     private void RestartOthersInTurn(ServiceNode away)
     {

@@ -7,6 +7,9 @@ internal sealed class SimulatedCluster(SimulatedService service)
 {
     private static readonly TimeSpan GossipInterval = TimeSpan.FromMilliseconds(500);
 
+    /// <summary>Akka.Cluster calls a member unreachable after about this much silence.</summary>
+    private static readonly TimeSpan DetectionTime = TimeSpan.FromSeconds(5);
+
     private readonly List<SimulatedProcess> _joining = [];
     private readonly List<SimulatedProcess> _members = [];
     private readonly Dictionary<SimulatedProcess, Instant> _unreachableSince = [];
@@ -19,6 +22,8 @@ internal sealed class SimulatedCluster(SimulatedService service)
 
     /// <summary>Akka.Cluster removes an unreachable member after about this time. The default is that of Akka's settings.</summary>
     public TimeSpan DownAfter { get; set; } = TimeSpan.FromSeconds(25);
+
+    public IReadOnlyList<SimulatedProcess> Members => _members;
 
     public void Join(SimulatedProcess process)
     {
@@ -44,8 +49,10 @@ internal sealed class SimulatedCluster(SimulatedService service)
 
         // Admit the processes that can join now. The others keep waiting, unless they have ended.
         _joining.RemoveAll(process => process.HasEnded || TryAdmit(process));
+        string[] unreachable =
+            [.. _members.Where(member => _unreachableSince[member] + DetectionTime <= service.Now).Select(member => member.Address)];
         foreach (var member in _members.Where(IsReachable))
-            member.OnClusterMembers([.. _members.Where(other => other != member).Select(other => other.Address)]);
+            member.OnClusterMembers([.. _members.Where(other => other != member).Select(other => other.Address)], unreachable);
     }
 
     /// <summary>

@@ -172,6 +172,8 @@ internal sealed class SimulatedComponents : IPeerHost, ILogHost, ITopicHost, IMa
 
     void IPeerHost.OnDiskWaitEnded(DiskWait wait, Exception? failure) => Application.OnDiskWaitEnded(wait, failure);
 
+    void IPeerHost.OnMembersChanged(IReadOnlyList<Partner> members) => _process.LifeCycle.SetMembers(members);
+
     void IPeerHost.OnLogHandedOver() => _process.Stopping.OnLogHandedOver();
 
     void ILogHost.ConnectToMember(string node) => Dial(_service.Processes.Values.Last(each => each.Address == node));

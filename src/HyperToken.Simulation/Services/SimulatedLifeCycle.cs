@@ -11,7 +11,7 @@ internal sealed class SimulatedLifeCycle(SimulatedService service, SimulatedProc
     private readonly NodeLifeCycle _core = new();
 
     /// <summary>Whether a readiness probe would pass now.</summary>
-    public bool IsReady => !process.HasEnded && _core.HasJoined && _core.WhyNotReady(Now) is null;
+    public bool IsReady => process is { HasEnded: false, IsPaused: false } && _core.HasJoined && _core.WhyNotReady(Now) is null;
 
     public bool HasDrainEnded => Report is { Stage: not LifeStage.Draining } or { Failure: not null };
 
@@ -25,6 +25,10 @@ internal sealed class SimulatedLifeCycle(SimulatedService service, SimulatedProc
     private Instant Now => process.LocalNow;
 
     public void OnJoined() => _core.SetJoined(true, Now);
+
+    public void NoteRunning() => _core.NoteRunning(Now);
+
+    public void SetMembers(IReadOnlyList<Partner> members) => _core.Members = members;
 
     public void Update(IEnumerable<Holding> holdings)
     {

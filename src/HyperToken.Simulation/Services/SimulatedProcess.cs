@@ -23,6 +23,7 @@ internal sealed class SimulatedProcess : IPeerOutput
     private (Instant At, int Count) _ticks;
     private TimeSpan _skippedTime;
     private string[]? _members;
+    private string[] _unreachable = [];
     private int _joiningOutageIndex = -1;
 
     public SimulatedProcess(SimulatedService service, ServiceNode node, ProcessHistory history)
@@ -143,7 +144,7 @@ internal sealed class SimulatedProcess : IPeerOutput
 
     public void SkipTime(TimeSpan length) => Do(() => _skippedTime += length);
 
-    public void OnClusterMembers(string[] others)
+    public void OnClusterMembers(string[] others, string[] unreachable)
     {
         if (_members is null)
         {
@@ -154,7 +155,11 @@ internal sealed class SimulatedProcess : IPeerOutput
         if (_members?.SequenceEqual(others) != true)
             Do(() => Components.Node.Peer.OnClusterMembers(others));
 
+        if (!_unreachable.SequenceEqual(unreachable))
+            Do(() => Components.Node.Peer.OnUnreachableMembers(unreachable));
+
         _members = others;
+        _unreachable = unreachable;
     }
 
     /// <summary>Runs an action in this process, and sets the timer for the next deadline. A paused process queues the action.</summary>
@@ -164,6 +169,7 @@ internal sealed class SimulatedProcess : IPeerOutput
         if (HasEnded || IsPaused)
             return;
 
+        LifeCycle.NoteRunning();
         input();
         Components.EndTurn();
         var due = Instant.Max(LocalNow, Instant.EarliestOf(Peer.NextDeadline, Components.NextDeadline, Stopping.NextDeadline));
@@ -186,6 +192,8 @@ internal sealed class SimulatedProcess : IPeerOutput
             Components.Node.TellLog(log => log.OnDirectoryFound(found.Result.Closest));
         else if (signal is ContactEvicted evicted)
             Components.Node.Peer.OnEvicted(evicted.Contact.Id);
+        else if (signal is ContactFailed { Refused: true } left)
+            Components.Node.Peer.OnGoodbye(left.Contact.Id);
     }
 
     void IPeerOutput.Deliver(EnvelopeBody body, int hops)

@@ -49,6 +49,10 @@ public sealed class DurableTopicViewTests
     public void A_single_member_should_say_that_it_keeps_one_copy() => AssertNote("alone", "single copy", Replica with { IsAlone = true });
 
     [Fact]
+    public void A_single_member_that_needs_two_copies_should_say_only_that_it_refuses() =>
+        AssertNote("alone", "refuses all messages", Replica with { IsAlone = true, RefusesBecause = "it needs 2 copies" });
+
+    [Fact]
     public void An_answer_should_list_the_topics_of_a_replica_and_a_few_others_the_troubled_first()
     {
         var full = Other with { FullBecause = "cause", NotDeclaredBy = [.. Enumerable.Repeat("node", 99)] };

@@ -72,7 +72,7 @@ public sealed class RoomLifeCycleTests
         Assert.Equal("has the last copies of 12 rooms and 1 removed user", relay.LifeCycle.Report.StopHazard);
 
         relay.LifeCycle.Stop(TimeSpan.FromMinutes(1));
-        Run(1);
+        Run(5);
 
         Assert.Equal([PartingSeverity.Info, PartingSeverity.Error], relay.LifeCycle.Partings.Select(parting => parting.Severity));
     }
@@ -80,7 +80,7 @@ public sealed class RoomLifeCycleTests
     private RelayMachine Start(VirtualFolder? folder)
     {
         var relay = _network.Start(_started++, folder: folder);
-        relay.Component.Start(_network.Now, hasNetwork: true);
+        relay.Start();
         Run(6);
         return relay;
     }

@@ -199,7 +199,7 @@ public sealed class LoneRelayTests
     public void A_lone_relay_does_not_wait_for_the_relays_that_its_folder_expects()
     {
         var lone = StartAlone();
-        lone.Component.Homes.Placement.Expect(9, _network.Now);
+        lone.Component.Homes.Unmet.Expect(9);
 
         Assert.Equal("", Enter(lone).FirstState);
     }
@@ -248,7 +248,7 @@ public sealed class LoneRelayTests
     private RelayMachine Start(RelayMachine? earlier = null)
     {
         var relay = Create(earlier);
-        relay.Component.Start(_network.Now, hasNetwork: true);
+        relay.Start();
         Run(4);
         return relay;
     }

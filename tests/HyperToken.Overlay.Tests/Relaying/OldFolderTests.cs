@@ -131,7 +131,7 @@ public sealed class OldFolderTests
         present.Broadcast();
         _world.Settle();
 
-        Assert.Null(_world.Erase(Game));
+        Assert.Null(_world.Erase(Game).Obstacle);
         Assert.Empty(_world.StoredKeys);
 
         _world.StartAll(old);
@@ -149,7 +149,7 @@ public sealed class OldFolderTests
         _world.Write(Game, RoomWorld.Long, "address");
         var folder = _world.Relays[0].Folder!;
         folder.Hangs = true;
-        Assert.NotNull(_world.Erase(Game));
+        Assert.NotNull(_world.Erase(Game).Obstacle);
 
         folder.Hangs = false;
         _world.Settle();
@@ -167,7 +167,7 @@ public sealed class OldFolderTests
         _world.Leave(vandal);
         _world.Settle();
         var old = _world.TakeAway(_world.Relays[0]);
-        Assert.Null(_world.Erase(Game));
+        Assert.Null(_world.Erase(Game).Obstacle);
         _world.Write(Game, RoomWorld.Long, "turn");
         _world.StartAll(old);
 

@@ -10,9 +10,15 @@ namespace HyperToken.Overlay.Tests.Relaying;
 /// <summary>One relay in a <see cref="VirtualNetwork"/>. It passes everything it publishes to the network.</summary>
 internal sealed class RelayMachine : IRelayOutput, VirtualNetwork.IPolled
 {
+    /// <summary>The time until the overlay gives up a message or a lookup that gets no response.</summary>
+    private static readonly TimeSpan ResponseTimeout = TimeSpan.FromSeconds(3);
+
+    private static readonly Contact PlainPeer = new(PeerId.Derive(8, 0));
+
     private readonly VirtualNetwork _network;
     private readonly RandomSource _secrets;
     private readonly ulong _incarnation;
+    private Queue<Action>? _stalledInputs;
     private ulong _sequence;
     private Instant _lineFreeAt;
     private ulong _directSequence = EnvelopeBody.FirstDirectSequence - 1;
@@ -47,9 +53,55 @@ internal sealed class RelayMachine : IRelayOutput, VirtualNetwork.IPolled
 
     public Instant Now => _network.Now;
 
-    public Instant NextDeadline => Component.NextDeadline;
+    public bool IsStalled => _stalledInputs is not null;
 
-    public void Advance() => Component.Advance(Now, this);
+    /// <summary>The number of its stalls so far.</summary>
+    public int Stalls { get; private set; }
+
+    public Instant NextDeadline => IsStalled ? Instant.Never : Component.NextDeadline;
+
+    private bool IsAlive => _network.Polled.Contains(this);
+
+    public void Advance()
+    {
+        LifeCycle.NoteRunning();
+        Component.Advance(Now, this);
+    }
+
+    /// <summary>Begins as a bootstrap relay if no other relay runs, and otherwise as one that joins them.</summary>
+    public void Start() => Component.Start(Now, hasNetwork: _network.Relays.Any(other => other != this));
+
+    /// <summary>Stops the process for a while, as SIGSTOP does. Its inputs wait in its sockets, and its timers are overdue afterwards.</summary>
+    public void Stall(TimeSpan length)
+    {
+        var inputs = _stalledInputs = [];
+        Stalls++;
+        _network.After(length, () =>
+        {
+            _stalledInputs = null;
+            WhenRunning(Advance);
+            while (inputs.TryDequeue(out var input))
+                WhenRunning(input);
+        });
+    }
+
+    /// <summary>Runs an input now, after the stall, or never if the relay is dead.</summary>
+    public void WhenRunning(Action input)
+    {
+        if (_stalledInputs is not null)
+            _stalledInputs.Enqueue(input);
+        else if (IsAlive)
+            input();
+    }
+
+    /// <summary>Whether it responds to a relay on the given side of a partition.</summary>
+    public bool Answers(int side) => Side == side && !IsStalled;
+
+    /// <summary>Returns a room's state in the form of <see cref="VirtualPage.State"/>, from the memory or the folder.</summary>
+    public string StateOf(string code) =>
+        VirtualPage.Format(Component.Rooms.Find(code)?.State.Entries ?? [.. Folder?.Files.GetValueOrDefault(code)?.Entries ?? []]);
+
+    public override string ToString() => $"relay {Index}/{_incarnation}";
 
     /// <summary>How long messages from other relays wait before this relay reads them, as on an overloaded machine.</summary>
     public TimeSpan? ReceiveDelay { get; set; }
@@ -66,7 +118,7 @@ internal sealed class RelayMachine : IRelayOutput, VirtualNetwork.IPolled
         else
             Read();
 
-        void Read() => IfAlive(() => Component.Hear(message, Now, this));
+        void Read() => WhenRunning(() => Component.Hear(message, Now, this));
     }
 
     /// <summary>Begins like a relay whose bootstrap peers are down.</summary>
@@ -107,7 +159,7 @@ internal sealed class RelayMachine : IRelayOutput, VirtualNetwork.IPolled
         }
 
         _lineFreeAt = Instant.Max(_lineFreeAt, Now) + TimeSpan.FromSeconds((double)payload.Length / speed);
-        _network.After(_lineFreeAt - Now, () => IfAlive(() => Transmit(to, payload)));
+        _network.After(_lineFreeAt - Now, () => WhenRunning(() => Transmit(to, payload)));
     }
 
     private void Transmit(PeerId to, ReadOnlyMemory<byte> payload)
@@ -118,11 +170,16 @@ internal sealed class RelayMachine : IRelayOutput, VirtualNetwork.IPolled
         if (arrives)
         {
             // A crash takes along what is still in the sender's buffers.
-            _network.Carry(() => IfAlive(() => receiver!.ReceiveBroadcast(message)));
+            _network.Carry(() =>
+            {
+                if (IsAlive)
+                    receiver!.ReceiveBroadcast(message);
+            });
         }
 
-        var isAcknowledged = arrives && !_network.Loses();
-        _network.After(2 * _network.Latency, () => IfAlive(() => Component.Sent(to, isAcknowledged, Now, this)));
+        var isUnanswered = receiver?.IsStalled == true;
+        var isAcknowledged = arrives && !isUnanswered && !_network.Loses();
+        _network.After(isUnanswered ? ResponseTimeout : 2 * _network.Latency, () => WhenRunning(() => Component.Sent(to, isAcknowledged, Now, this)));
     }
 
     public List<string> SentToPeers { get; } = [];
@@ -132,9 +189,9 @@ internal sealed class RelayMachine : IRelayOutput, VirtualNetwork.IPolled
 
     public void Find(PeerId target)
     {
-        var others = _network.Relays.Where(relay => relay != this).Select(relay => new Contact(relay.Id));
-        var closest = others.OrderBy(contact => contact.Id.DistanceTo(target)).ToArray();
-        _network.Carry(() => IfAlive(() => Component.Found(target, closest, Now, this)));
+        var others = _network.Relays.Where(relay => relay != this && relay.Answers(Side)).Select(relay => new Contact(relay.Id));
+        var closest = others.Concat(_network.HasPlainPeer ? [PlainPeer] : []).OrderBy(contact => contact.Id.DistanceTo(target)).ToArray();
+        _network.Carry(() => WhenRunning(() => Component.Found(target, closest, Now, this)));
     }
 
     /// <summary>The requests that the relay has sent to the keepers of claims.</summary>
@@ -144,11 +201,5 @@ internal sealed class RelayMachine : IRelayOutput, VirtualNetwork.IPolled
     {
         AskedKeepers.Add((number, key, claim));
         return true;
-    }
-
-    private void IfAlive(Action action)
-    {
-        if (_network.Polled.Contains(this))
-            action();
     }
 }

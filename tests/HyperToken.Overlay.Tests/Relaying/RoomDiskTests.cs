@@ -76,7 +76,7 @@ public sealed class RoomDiskTests
         {
             var (code, keys) = Any([.. _expected]);
             var member = Any([true, false]) ? Enter(code) : null;
-            Assert.Null(_world.Erase(code));
+            Assert.Null(_world.Erase(code).Obstacle);
             _erasedKeys.UnionWith(keys);
             keys.Clear();
             if (member is not null)

@@ -160,7 +160,7 @@ public sealed class RoomFaultTests
         {
             _started++;
             var relay = Network.Start(earlier?.Index ?? _started, incarnation: _started, earlier?.Folder ?? (_hasFolders ? new() : null));
-            relay.Component.Start(Network.Now, hasNetwork: true);
+            relay.Start();
             return relay;
         }
 

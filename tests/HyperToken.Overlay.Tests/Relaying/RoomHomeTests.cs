@@ -46,34 +46,44 @@ public sealed class RoomHomeTests
     {
         var first = Start(1)[0];
         Keep(Enumerable.Range(0, 30), first);
-        first.ReceiveDelay = TimeSpan.FromSeconds(4);
+        first.ReceiveDelay = TimeSpan.FromSeconds(3);
 
         AssertKept(30, Start(8, seconds: 0)[0]);
     }
 
     [Fact]
-    public void A_page_waits_for_the_state_at_a_relay_that_is_cut_off()
+    public void Defaults_yield_to_an_earlier_holder_that_responds_too_late()
+    {
+        var first = Start(1)[0];
+        Keep(Enumerable.Range(0, 30), first);
+        first.ReceiveDelay = TimeSpan.FromSeconds(20);
+
+        AssertDefaultsYield(30, Start(8, seconds: 0)[0]);
+    }
+
+    [Fact]
+    public void Defaults_at_a_relay_that_is_cut_off_yield_to_the_saved_state()
     {
         Keep(Enumerable.Range(0, 30), Start(5)[0]);
         var relay = Start(1, seconds: 10)[0];
         relay.Side = 1;
         _network.After(TimeSpan.FromMinutes(1), () => relay.Side = 0);
 
-        AssertKept(30, relay);
+        AssertDefaultsYield(30, relay);
     }
 
     [Fact]
-    public void The_first_relay_to_restart_waits_for_the_folders_of_the_others()
+    public void Defaults_at_the_first_relay_to_restart_yield_to_the_folders_of_the_others()
     {
         var relays = Start(9, hasFolders: true);
         Keep(Enumerable.Range(0, 30), relays[0]);
         Array.ForEach(relays, _network.Kill);
         var first = _network.Start(_started++, folder: relays[0].Folder);
-        first.Component.Homes.Placement.Expect(relays[0].Component.Homes.Placement.Spread, _network.Now);
+        first.Component.Homes.Unmet.Expect(relays[0].Component.Homes.Unmet.Spread);
         foreach (var relay in relays[1..])
             _network.After(TimeSpan.FromSeconds(5 * relay.Index), () => _network.Start(_started++, folder: relay.Folder));
 
-        AssertKept(30, first);
+        AssertDefaultsYield(30, first);
     }
 
     [Fact]
@@ -179,7 +189,7 @@ public sealed class RoomHomeTests
 
         var seen = new List<(int, string, int)>();
         foreach (var relay in relays)
-            relay.Component.Homes.Census.Take((count, largest) => seen.Add((count, largest[0].Code, largest[0].Size)), relay.Now);
+            relay.Component.Homes.Census.Take(rooms => seen.Add((rooms.Count, rooms.Largest[0].Code, rooms.Largest[0].Size)), relay.Now);
 
         Run(1);
         Assert.Equal(Enumerable.Repeat((kept + 1, "ROOM-1000", 2), 9), seen);
@@ -192,8 +202,13 @@ public sealed class RoomHomeTests
     private RelayMachine[] Start(int count, bool hasFolders = false, int seconds = 4)
     {
         _network.TimerResolution = TimeSpan.FromMilliseconds(20);
-        var relays = Enumerable.Range(0, count).Select(_ => _network.Start(_started++, folder: hasFolders ? new() : null)).ToArray();
-        Array.ForEach(relays, relay => relay.Component.Start(_network.Now, hasNetwork: true));
+        var relays = new RelayMachine[count];
+        for (var i = 0; i < count; i++)
+        {
+            relays[i] = _network.Start(_started++, folder: hasFolders ? new() : null);
+            relays[i].Start();
+        }
+
         if (seconds > 0)
             Run(seconds);
 
@@ -211,6 +226,18 @@ public sealed class RoomHomeTests
         Run(1);
         pages.ForEach(page => page.Leave());
         Run(7);
+    }
+
+    private void AssertDefaultsYield(int rooms, RelayMachine relay)
+    {
+        var pages = Enumerable.Range(0, rooms).Select(room => Enter(room, relay)).ToList();
+        Run(15);
+        Assert.All(pages, page => Assert.True(page.Client.IsInRoom));
+        Assert.Contains(pages, page => page.FirstState == "");
+
+        pages.ForEach(page => page.FillIn("score", "0"));
+        Run(60);
+        Assert.All(pages, page => Assert.Equal("score=41", page.State));
     }
 
     private void AssertKept(int rooms, RelayMachine relay)

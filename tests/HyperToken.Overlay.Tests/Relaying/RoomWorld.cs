@@ -35,7 +35,7 @@ internal sealed class RoomWorld
     {
         _started++;
         var relay = Network.Start(_started, _started, folder, DateTimeOffset.UnixEpoch + _calendarOffset + ClockError());
-        relay.Component.Start(Network.Now, hasNetwork: true);
+        relay.Start();
         return relay;
     }
 
@@ -96,10 +96,9 @@ internal sealed class RoomWorld
         return page.State;
     }
 
-    /// <summary>Returns why the erasure is not confirmed, or null.</summary>
-    public string? Erase(string code)
+    public Erasure Erase(string code)
     {
-        var outcomes = new List<string?>();
+        var outcomes = new List<Erasure>();
         AnyRelay().Component.Homes.Eraser.Erase(code, outcomes.Add, Network.Now);
         Network.RunUntil(() => outcomes.Count > 0);
         return outcomes[0];

@@ -4,7 +4,7 @@ using HyperToken.Overlay.Wire.Messages;
 
 namespace HyperToken.Overlay.Tests.Relaying;
 
-/// <summary>A relay's folder for rooms. Listing it and each save take a second.</summary>
+/// <summary>A relay's folder for rooms. Listing its files and each save take a second.</summary>
 internal sealed class VirtualFolder : IRoomFolder
 {
     private static readonly TimeSpan Delay = TimeSpan.FromSeconds(1);
@@ -35,14 +35,15 @@ internal sealed class VirtualFolder : IRoomFolder
         var archive = relay.Component.Homes.Archive;
         var listed = Files.Values.Select(file => ListedRoom.Of(file, network.Now)).ToArray();
         archive.Use(this, _ends, network.Now);
-        network.After(Delay, () => archive.OnListed(listed, network.Now));
+        if (listed is [])
+            archive.OnListed(listed, network.Now);
+        else
+            network.After(Delay, () => relay.WhenRunning(() => archive.OnListed(listed, network.Now)));
+
         Save(FolderChanges.None);
 
         void Save(FolderChanges changes)
         {
-            if (!network.Polled.Contains(relay))
-                return;
-
             relay.Component.Drain.SetFolderFailing((IsFull || Hangs) && !changes.IsEmpty, network.Now);
             if (!Hangs || changes.IsEmpty)
             {
@@ -50,7 +51,7 @@ internal sealed class VirtualFolder : IRoomFolder
                 changes = archive.BeginSave(network.Now);
             }
 
-            network.After(Delay, () => Save(changes));
+            network.After(Delay, () => relay.WhenRunning(() => Save(changes)));
         }
     }
 

@@ -8,9 +8,14 @@ internal sealed class VirtualLifeCycle(VirtualNetwork network, RelayMachine rela
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(50);
 
+    /// <summary>How long a live relay that has the last copies listens for others, once it has dialled its bootstrap peers.</summary>
+    private static readonly TimeSpan RediscoveryTime = TimeSpan.FromSeconds(4);
+
     private readonly NodeLifeCycle _core = new();
 
-    public bool IsReady => Measure().WhyNotReady(network.Now) is null;
+    public bool IsReady => WhyNotReady is null && _core.HasJoined;
+
+    public string? WhyNotReady => Measure().WhyNotReady(network.Now);
 
     public bool HasDrainEnded => Measure().HandOver(network.Now).Outcome != HandOverOutcome.Running;
 
@@ -23,6 +28,8 @@ internal sealed class VirtualLifeCycle(VirtualNetwork network, RelayMachine rela
     /// <summary>What the relay has logged about its state when it stopped.</summary>
     public List<Parting> Partings { get; } = [];
 
+    public void NoteRunning() => _core.NoteRunning(network.Now);
+
     public void SetDraining(bool isDraining)
     {
         _core.SetDraining(isDraining, network.Now);
@@ -34,14 +41,19 @@ internal sealed class VirtualLifeCycle(VirtualNetwork network, RelayMachine rela
     {
         var deadline = network.Now + limit;
         IsStopping = true;
+        if (Report.Holdings.Any(each => each is { LastCopies: > 0, Successors: Successors.None }))
+            _core.ExpectSuccessors(RediscoveryTime, network.Now);
+
         SetDraining(true);
-        network.After(PollInterval, Poll);
+        PollSoon();
+
+        void PollSoon() => network.After(PollInterval, () => relay.WhenRunning(Poll));
 
         void Poll()
         {
             if (!HasDrainEnded && network.Now < deadline)
             {
-                network.After(PollInterval, Poll);
+                PollSoon();
                 return;
             }
 
@@ -55,7 +67,7 @@ internal sealed class VirtualLifeCycle(VirtualNetwork network, RelayMachine rela
 
     private NodeLifeCycle Measure()
     {
-        _core.SetJoined(true, network.Now);
+        _core.SetJoined(!relay.Component.IsAlone, network.Now);
         foreach (var holding in relay.Component.Drain.Measure(network.Now))
             _core.Update(holding, network.Now);
         return _core;

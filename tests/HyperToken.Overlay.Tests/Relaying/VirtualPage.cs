@@ -3,6 +3,7 @@ using System.Text.Json;
 using HyperToken.Overlay.Clients;
 using HyperToken.Overlay.Relaying;
 using HyperToken.Overlay.Tests.Support;
+using HyperToken.Overlay.Wire.Messages;
 
 namespace HyperToken.Overlay.Tests.Relaying;
 
@@ -60,16 +61,21 @@ internal sealed class VirtualPage : IRoomClientOutput
 
     public int Broadcasts { get; private set; }
 
-    public string State =>
-        string.Join(' ', View.State.Entries.Where(each => each.Value != "").Select(each => $"{each.Key}={each.Value}").Order());
+    /// <summary>Called each time that it has entered its room.</summary>
+    public Action? Entered { get; set; }
+
+    public string State => Format(View.State.Entries);
+
+    public static string Format(IEnumerable<StateEntry> entries) =>
+        string.Join(' ', entries.Where(each => each.Value != "").Select(each => $"{each.Key}={each.Value}").Order());
 
     public void Connect(RelayMachine relay) => _connection = new Connection(this, relay);
 
     /// <summary>The connection breaks. Its relay may notice that.</summary>
     public void Break(bool isNoticed = false)
     {
-        if (isNoticed)
-            _connection!.Relay.Component.Disconnect(_connection.Client, _network.Now);
+        if (isNoticed && _connection is { Relay: var relay, Client: var client })
+            relay.WhenRunning(() => relay.Component.Disconnect(client, _network.Now));
 
         _connection?.Socket?.Close();
         _connection = null;
@@ -108,7 +114,11 @@ internal sealed class VirtualPage : IRoomClientOutput
         _connection!.Carry(Permit is null ? read! : read!.With(Permit));
     }
 
-    void IRoomClientOutput.Entered() => FirstState ??= State;
+    void IRoomClientOutput.Entered()
+    {
+        FirstState ??= State;
+        Entered?.Invoke();
+    }
 
     void IRoomClientOutput.Refused(string reason) => Events.Add($"refused: {reason}");
 
@@ -148,7 +158,8 @@ internal sealed class VirtualPage : IRoomClientOutput
 
         public ClientTraits Traits => _page.Traits;
 
-        public void Carry(ClientMessage message) => Later(() => Relay.Component.Receive(Client, message, Relay.Now, Relay));
+        public void Carry(ClientMessage message) =>
+            Later(() => Relay.WhenRunning(() => Relay.Component.Receive(Client, message, Relay.Now, Relay)));
 
         public void Send(ReadOnlyMemory<byte> message, MessageFormat format, Urgency urgency) => Later(() =>
         {

@@ -18,6 +18,9 @@ internal sealed partial class VirtualNetwork
 
     public IEnumerable<RelayMachine> Relays => Polled.OfType<RelayMachine>();
 
+    /// <summary>Whether the relays also reach a peer that is no relay, and that always responds.</summary>
+    public bool HasPlainPeer { get; set; } = true;
+
     public List<VirtualNode> Nodes { get; } = [];
 
     public IEnumerable<VirtualNode> Alive => Nodes.Where(node => node.IsAlive);

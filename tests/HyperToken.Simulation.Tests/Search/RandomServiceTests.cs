@@ -66,6 +66,15 @@ public sealed class RandomServiceTests
 
     [Fact]
     [Trait("Category", "Slow")]
+    public void No_stall_in_a_small_cluster_makes_a_node_say_what_is_not_so() => AssertNoSeedViolates(seed =>
+    {
+        var run = new RandomStalledService(seed);
+        run.Run();
+        return run.Service;
+    });
+
+    [Fact]
+    [Trait("Category", "Slow")]
     public void A_plain_subscriber_gets_nothing_twice_when_its_session_begins_anew() => Assert.Empty(Run(1811).History.Violations);
 
     [Fact]

@@ -9,6 +9,8 @@ internal sealed class DurableHolding(LogContext context, StreamCatalog catalog, 
 
     private IEnumerable<DurableStream> Streams => Topics.SelectMany(topic => topic.Streams);
 
+    private string? SilentMember => members.Partners.FirstOrDefault(member => member.IsSilent)?.Name;
+
     /// <summary>Counts the messages that this node lacks as a replica, has room for, and can fetch.</summary>
     public long LackingOf(DurableTopic topic) =>
         topic is { IsReplica: true, TakesCopies: true } ? topic.Streams.Sum(stream => members.LackingOf(stream).Count) : 0;
@@ -23,7 +25,8 @@ internal sealed class DurableHolding(LogContext context, StreamCatalog catalog, 
     /// </summary>
     public Holding OfStayingNode() => Measure(LastReportedOf) with
     {
-        IsCounting = !members.IsKnown || members is { Count: > 1, ResponsiveCount: 1 } || Topics.Any(IsCounting),
+        IsCounting = !members.IsKnown || Topics.Any(IsCounting),
+        SilentNode = SilentMember,
         Missing = Topics.Sum(topic => LackingOf(topic) + topic.OtherReplicas.Sum(member => member.CopyOf(topic).Role.Lacking)),
     };
 
@@ -39,6 +42,8 @@ internal sealed class DurableHolding(LogContext context, StreamCatalog catalog, 
             IsDraining = true,
             IsCounting = (!members.IsKnown && holding.LastCopies > 0) || Topics.Any(HasUnsentRetiredStreams),
             Missing = missing,
+            SilentNode = missing > 0 && !members.Listed.Any(member => member.IsStaying) ? SilentMember : null,
+            NeededBecause = WhyNeeded(othersStaying: members.Listed.Count(member => member.IsStaying)),
             History = missing - unplaced.Sum(each => each.Key.Unconfirmed(each.Value).Count),
             Obstacle = Topics.SelectMany(topic => SuccessorsOf(topic).Where(each => each.CopyOf(topic).IsFull), (topic, member) =>
                 $"'{topic.Name}' is full on {member.Name}").FirstOrDefault(),
@@ -86,8 +91,17 @@ internal sealed class DurableHolding(LogContext context, StreamCatalog catalog, 
             Path = storage.IsFile ? context.FilePath : null,
             LastCopies = streams.Sum(stream => WithoutOtherCopy(stream, stream.Unconfirmed(Own(stream, lastOf))).Count),
             Successors = FindSuccessors(hasMessages: streams is not []),
+            Partners = [.. members.Partners],
+            NeededBecause = WhyNeeded(othersStaying: members.Count - 1),
         };
     }
+
+    /// <summary>A topic that needs only one copy has nobody left to refuse when its last node stops.</summary>
+    private string? WhyNeeded(int othersStaying) =>
+        catalog.DurableTopics.MaxBy(topic => topic.Declaration.MinCopies)?.Declaration is { MinCopies: > 1 } topic
+        && othersStaying < topic.MinCopies
+            ? $"'{topic.Name}' refuses all messages with fewer than {topic.MinCopies} nodes (min-copies), and {othersStaying} would stay"
+            : null;
 
     private RangeSet WithoutOtherCopy(DurableStream stream, RangeSet messages) => members.Listed.Where(member => member.IsStaying)
         .Aggregate(messages, (last, member) => last.IsEmpty ? last : last.Except(CopiesAt(member, stream)).Except(member.HeldOf(stream)));

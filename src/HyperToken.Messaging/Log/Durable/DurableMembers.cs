@@ -1,4 +1,6 @@
+using HyperToken.Messaging.Hosting;
 using HyperToken.Overlay.Identity;
+using HyperToken.Overlay.LifeCycle;
 using HyperToken.Overlay.Wire.Messages;
 
 namespace HyperToken.Messaging.Log;
@@ -34,6 +36,11 @@ internal sealed class DurableMembers(LogContext context, LogPartners partners, L
 
     /// <summary>The longest message that all members take.</summary>
     public int MaxPayloadBytes { get; private set; }
+
+    /// <summary>The other members that could keep a copy, for the node's life cycle.</summary>
+    public IEnumerable<Partner> Partners => Listed
+        .Select(each => new Partner(ClusterPartners.NameOf(each.Peer.ClusterAddress!), each.Peer.Contact.Id.Prefix, !each.IsResponsive))
+        .Concat(partners.UnlinkedMembers.Select(address => new Partner(ClusterPartners.NameOf(address), Prefix: 0, IsSilent: true)));
 
     public bool AllRespond => IsKnown && ResponsiveCount == Count;
 

@@ -64,6 +64,18 @@ internal sealed class DurablePublisher(
             _waiting.Enqueue(call);
     }
 
+    /// <summary>Returns why too few members are there for any message, or null.</summary>
+    public string? FindLackOfMembers()
+    {
+        if (members.Count < topic.Declaration.MinCopies)
+            return $"it needs {topic.Declaration.MinCopies} copies (min-copies), and this node's cluster has fewer members";
+
+        // The cluster is about to expel the smaller side of a partition, with all copies that were made there.
+        return 2 * members.ResponsiveCount <= members.Count || 1 + topic.OtherReplicas.Length < NeededCopies
+            ? $"only {members.ResponsiveCount} of {members.Count} members respond, or the others take no copies"
+            : null;
+    }
+
     /// <summary>Hands the waiting messages back, because the topic is not durable yet.</summary>
     public void Decline()
     {
@@ -161,13 +173,8 @@ internal sealed class DurablePublisher(
     {
         if (!members.IsKnown || !topic.IsActive)
             return "this node has not joined its cluster yet, or has not heard from all members";
-
-        if (members.Count < topic.Declaration.MinCopies)
-            return $"it needs {topic.Declaration.MinCopies} copies (min-copies), and this node's cluster has fewer members";
-
-        // The cluster is about to expel the smaller side of a partition, with all copies that were made there.
-        if (2 * members.ResponsiveCount <= members.Count || 1 + topic.OtherReplicas.Length < NeededCopies)
-            return $"only {members.ResponsiveCount} of {members.Count} members respond, or the others take no copies";
+        if (FindLackOfMembers() is { } lack)
+            return lack;
 
         var causes = topic.OtherReplicas.Select(WhyFull).Concat(topic.IsReplica ? [topic.FullBecause] : []).ToArray();
         var cause = causes.Count(each => each.Length == 0) < NeededCopies ? causes.FirstOrDefault(each => each.Length > 0, "")

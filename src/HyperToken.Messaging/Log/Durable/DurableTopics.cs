@@ -252,7 +252,11 @@ internal sealed class DurableTopics
             copy.HasListedAll = false;
     }
 
-    private DurableTopicReport ReportOf(DurableTopic topic) => _figures.Complete(topic, _placement.ReportOf(topic));
+    private DurableTopicReport ReportOf(DurableTopic topic)
+    {
+        var lack = topic.IsActive && Members.IsKnown ? _publishers.GetValueOrDefault(topic.Name)?.FindLackOfMembers() : null;
+        return _figures.Complete(topic, _placement.ReportOf(topic)) with { RefusesBecause = lack ?? "" };
+    }
 
     private IEnumerable<DurableTopic> ReadBy(CursorName name) =>
         _catalog.DurableTopics.Where(topic => topic.Declaration.IsReadBy(name.Topic));

@@ -7,7 +7,7 @@ namespace HyperToken.Overlay.Relaying;
 /// room was erased or has expired since, or has forgotten deletions that the copy lacks. docs/explanation/old-state.md gives the reasons.
 /// </summary>
 internal sealed class ObsoleteStates(
-    RoomEnds ends, RoomList rooms, RoomArchive archive, RoomPlacement placement, RoomHandOver handOver, RelayStartup start)
+    RoomEnds ends, RoomList rooms, RoomArchive archive, RoomPlacement placement, RoomHandOver handOver, RoomAdmission admission)
     : IRoomEndListener
 {
     public const string ErasedNotice = "The room was erased.";
@@ -17,20 +17,26 @@ internal sealed class ObsoleteStates(
     /// <summary>The homes of a room let it expire within this time of each other.</summary>
     private static readonly TimeSpan ExpirySpread = TimeSpan.FromSeconds(30);
 
+    /// <summary>The rooms that their latest erasure has found here.</summary>
+    private readonly HashSet<ulong> _erasedHere = [];
     private long _expiriesMissedUntil;
 
     /// <summary>Whether this relay's folder may have rooms whose erasure nobody remembers. The host warns, and resets this.</summary>
     public bool MayHaveErasedRooms { get; set; }
 
     /// <summary>Only a home has seen all visits of a room, so the timer of any other relay proves nothing.</summary>
+    /// <remarks>Nor does that of a home which may be cut off from the visitors.</remarks>
     public void OnRetentionEnded(string code, StampRange stamps, Instant now)
     {
-        if (start.IsJoining || !placement.HomesOf(code).IncludesSelf)
+        if (admission.IsInDoubt || !placement.HomesOf(code).IncludesSelf)
             return;
 
         archive.RemoveFile(code, FileRemoval.Expired);
         ends.AddExpiry(RoomEnds.IdOf(code), stamps, now);
     }
+
+    /// <summary>Whether this relay had anything of a room when it heard of the room's latest erasure.</summary>
+    public bool HasErased(ulong room) => _erasedHere.Contains(room);
 
     /// <summary>Adds what the receiver needs to tell whether its copy of the room is obsolete.</summary>
     public void AddProof(RoomMessage message)
@@ -49,9 +55,11 @@ internal sealed class ObsoleteStates(
 
         var id = RoomEnds.IdOf(file.Code);
         var stamps = file.State.Stamps;
-        return PrecedesErasure(id, file.KnownEnds, stamps.First) ? FileRemoval.Erased
-            : PrecedesExpiry(id, file.KnownEnds, stamps) || HasExpiredUnnoticed(file.State) ? FileRemoval.Obsolete
-            : null;
+        if (!PrecedesErasure(id, file.KnownEnds, stamps.First))
+            return PrecedesExpiry(id, file.KnownEnds, stamps) || HasExpiredUnnoticed(file.State) ? FileRemoval.Obsolete : null;
+
+        NoteErased(id);
+        return FileRemoval.Erased;
     }
 
     /// <summary>Whether another relay's entries may be merged. If they prove this relay's own copy obsolete, it is dropped first.</summary>
@@ -84,9 +92,11 @@ internal sealed class ObsoleteStates(
     public void OnErased(RoomEnd erasure, Instant now)
     {
         archive.EraseSetAside(erasure.Room);
+        _erasedHere.Remove(erasure.Room);
         if (archive.CodeOf(erasure.Room) is not { } code)
             return;
 
+        NoteErased(erasure.Room);
         var room = rooms.Find(code);
         ends.ExtendErasure(erasure, archive.Find(code)?.Stamps.Last ?? room!.State.LastStamp);
         room?.History.DropPosts();
@@ -101,6 +111,14 @@ internal sealed class ObsoleteStates(
     }
 
     public void OnErasuresMissed() => MayHaveErasedRooms = archive.IsListing || archive.Stored.Count > 0;
+
+    private void NoteErased(ulong room)
+    {
+        if (_erasedHere.Count >= 2 * EndTable.Capacity)
+            _erasedHere.RemoveWhere(each => ends.Erasures.Find(each) is null);
+
+        _erasedHere.Add(room);
+    }
 
     private void ApplyProof(string code, RoomEndList? theirEnds, StampRange theirs, Instant now)
     {

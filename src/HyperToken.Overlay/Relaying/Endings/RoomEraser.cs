@@ -3,7 +3,9 @@ using HyperToken.Overlay.Wire.Messages;
 namespace HyperToken.Overlay.Relaying;
 
 /// <summary>Carries out requests to erase a room, and waits until all running relays have removed it from their folders.</summary>
-internal sealed class RoomEraser(RoomEnds ends, RoomArchive archive, RemoteRelayList relays, RoomChannel channel, RelayStartup start)
+internal sealed class RoomEraser(
+    RoomEnds ends, ObsoleteStates obsolete, RoomArchive archive, RemoteRelayList relays, MissingRelays missing, UnmetRelays unmet,
+    RoomChannel channel, RelayStartup start)
 {
     private const int MaxRequests = 1000;
 
@@ -15,13 +17,10 @@ internal sealed class RoomEraser(RoomEnds ends, RoomArchive archive, RemoteRelay
 
     public bool HasRequests => _requests.Count > 0;
 
-    /// <param name="code">The room.</param>
-    /// <param name="onEnded">Gets null, or a sentence that says what is left to do.</param>
-    /// <param name="now">The current time.</param>
-    public void Erase(string code, Action<string?> onEnded, Instant now)
+    public void Erase(string code, Action<Erasure> onEnded, Instant now)
     {
         if (_requests.Count == MaxRequests)
-            onEnded($"The room was not erased, because {MaxRequests} others are being erased. Try again.");
+            onEnded(new Erasure { Obstacle = $"The room was not erased, because {MaxRequests} others are being erased. Try again." });
         else
             _requests.Add(channel.NextNumber(now), new Request(code, onEnded, now + Timeout));
     }
@@ -39,14 +38,20 @@ internal sealed class RoomEraser(RoomEnds ends, RoomArchive archive, RemoteRelay
                 continue;
 
             _requests.Remove(number);
-            request.OnEnded(obstacle);
+            request.OnEnded(obstacle is null ? Conclude(request) : new Erasure { Obstacle = obstacle });
         }
     }
 
-    public void OnRequest(RemoteRelay from, RoomMessage message, Instant now) => archive.AfterErasure(
-        message.Room, at => channel.Send(from, new RoomMessage { Room = message.Room, Number = message.Number, Erased = true }, at), now);
+    public void OnRequest(RemoteRelay from, RoomMessage message, Instant now)
+    {
+        var response = new RoomMessage { Room = message.Room, Number = message.Number, Erased = true };
+        archive.AfterErasure(message.Room, at => channel.Send(from, new RoomMessage(response) { HadRoom = HadRoom(message.Room) }, at), now);
+    }
 
-    public void OnResponse(RemoteRelay from, RoomMessage message) => _requests.GetValueOrDefault(message.Number)?.ConfirmedBy.Add(from);
+    public void OnResponse(RemoteRelay from, RoomMessage message) =>
+        _requests.GetValueOrDefault(message.Number)?.Responses.TryAdd(from, message.HasHadRoom ? message.HadRoom : null);
+
+    private bool HadRoom(string code) => obsolete.HasErased(RoomEnds.IdOf(code));
 
     private void Ask(ulong number, Request request, Instant now)
     {
@@ -56,21 +61,36 @@ internal sealed class RoomEraser(RoomEnds ends, RoomArchive archive, RemoteRelay
         request.AskAt = now + RetryInterval;
         archive.AfterErasure(request.Code, _ => request.IsSaved = true, now);
         var message = new RoomMessage { Room = request.Code, Number = number, Erase = true };
-        channel.Send(relays.All.Except(request.ConfirmedBy).Where(relay => relay.PlacesRooms == true), message, now);
+        channel.Send(Unconfirmed(request).Where(relay => relay.PlacesRooms == true), message, now);
     }
+
+    private IEnumerable<RemoteRelay> Unconfirmed(Request request) => relays.All.Except(request.Responses.Keys);
 
     private string? FindObstacle(Request request) =>
         !request.HasBegun ? "The room was not erased, because this relay is still starting. Try again."
         : start.IsJoining ? "The room is erased only here so far, because this relay has not joined its network. Try again when it has."
         : !request.IsSaved ? "The room is erased in memory, but this relay cannot write to its folder. It keeps trying."
-        : relays.All.Except(request.ConfirmedBy).Count() is > 0 and var silent
+        : Unconfirmed(request).Count() is > 0 and var silent
             ? $"The room is erased here, but {silent} of {relays.Count} other relays have not confirmed that. "
                 + "They may run a version up to 0.2.0-alpha.0.1262, or their disks may fail. Try again when that is mended."
         : null;
 
-    private sealed record Request(string Code, Action<string?> OnEnded, Instant Deadline)
+    private Erasure Conclude(Request request)
     {
-        public HashSet<RemoteRelay> ConfirmedBy { get; } = [];
+        var silence = missing.DescribeSilence() ?? (unmet.MayExist ? UnmetRelays.Cause : null);
+        var wasFound = HadRoom(request.Code) || request.Responses.ContainsValue(true);
+        var isKnown = wasFound || (silence is null && !request.Responses.ContainsValue(null));
+        return new Erasure
+        {
+            WasFound = isKnown ? wasFound : null,
+            Warning = silence is null ? null : $"A copy may be left, because {silence}. A relay that is away erases it when it returns.",
+        };
+    }
+
+    private sealed record Request(string Code, Action<Erasure> OnEnded, Instant Deadline)
+    {
+        /// <summary>The relays that have confirmed, and whether each had the room. An earlier release does not say.</summary>
+        public Dictionary<RemoteRelay, bool?> Responses { get; } = [];
 
         public Instant AskAt { get; set; }
 
@@ -78,4 +98,17 @@ internal sealed class RoomEraser(RoomEnds ends, RoomArchive archive, RemoteRelay
 
         public bool IsSaved { get; set; }
     }
+}
+
+/// <summary>The outcome of a request to erase a room.</summary>
+internal sealed record Erasure
+{
+    /// <summary>A sentence that says what is left to do, or null if all running relays have confirmed the erasure.</summary>
+    public string? Obstacle { get; init; }
+
+    /// <summary>Whether any relay had the room. Null if none of those that can tell had it, but others may.</summary>
+    public bool? WasFound { get; init; }
+
+    /// <summary>A sentence about relays that could not be asked, or null.</summary>
+    public string? Warning { get; init; }
 }

@@ -1,45 +1,60 @@
 namespace HyperToken.Overlay.Relaying;
 
 /// <summary>
-/// Decides when a client may enter a room: once this relay has the room's content, or knows that there is none. A page that took a room for
-/// new by mistake would overwrite its state with defaults. A relay that has not joined cannot know, so its rooms are provisional.
+/// Decides when a client may enter a room, and whether that room is provisional. A page that took a room for new by mistake would overwrite
+/// its state with defaults. So a room opens for good only when the relays that can have it have responded. If they stay silent, it opens
+/// provisionally.
 /// </summary>
 internal sealed class RoomAdmission(
-    OpenRooms openRooms, RoomList rooms, RoomPlacement placement, RoomExchange exchange, Seats seats, RelayStartup start)
+    OpenRooms openRooms, RoomList rooms, RoomPlacement placement, MissingRelays missing, UnmetRelays unmet, RoomExchange exchange,
+    Seats seats, RelayStartup start)
 {
     /// <summary>How long a client waits for a holder whose content others have too. It may have crashed.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromMilliseconds(750);
 
-    /// <summary>A relay that is alive and has not responded by then cannot open the room. One that has crashed is gone earlier.</summary>
+    /// <summary>How long a client waits for a relay that may have the only copy. Pages give up a change of rooms after 10 s.</summary>
     private static readonly TimeSpan LongPatience = TimeSpan.FromSeconds(8);
 
-    /// <summary>Whether a page had to wait for a room whose homes are all silent. The host warns, and resets this.</summary>
-    public bool WasCutOff { get; set; }
+    /// <summary>Whether a room has opened provisionally although this relay has joined. The host warns, and resets this.</summary>
+    public bool HasOpenedInDoubt { get; set; }
+
+    /// <summary>Whether relays that this one does not hear may have rooms that it knows nothing of.</summary>
+    public bool IsInDoubt => MayLackLatestStates || missing.AreHalfOrMore;
+
+    /// <summary>Whether even the rooms that this relay can get may be older than those of relays which it does not hear.</summary>
+    private bool MayLackLatestStates => start.IsJoining || missing.Needed.Any() || unmet.MayExist;
 
     /// <summary>Opens the room, and asks other relays for it. Call it again until the result is not to wait.</summary>
-    public Admission Check(RoomRequest request, Instant since, Instant now)
+    /// <param name="request">The client's request.</param>
+    /// <param name="askedAt">The time at which the client has made it.</param>
+    /// <param name="fetchedSince">The time of the first call, which is later if the relay was starting.</param>
+    /// <param name="now">The current time.</param>
+    public Admission Check(RoomRequest request, Instant askedAt, Instant fetchedSince, Instant now)
     {
         if (openRooms.TryOpen(request.Code, now) is not { } open || open.Holders.Exists(each => each.TruncatedCopy > each.LastCopy))
             return Admission.NoMemory;
 
         var room = rooms.Find(open.Code);
-
-        // Only the first member makes a room provisional, because all members must stamp alike.
-        var isFirstMember = request is { IsNew: false, Entry: not null } && room is not { News.RecipientCount: > 0 };
-        open.IsProvisional |= start.IsJoining && isFirstMember;
         open.IsLive &= room?.IsEmpty == false;
         exchange.Greet(open, openRooms.HomesOf(open).Others, now);
-
-        // A room with members here has its content, unless they entered before the relay had joined. Then it is about to arrive.
-        var awaitsRealState = open.IsProvisional && !start.IsJoining && now - since < Patience;
-        if (request.IsNew || (room?.HasOwnClients == true && !awaitsRealState))
+        if (request.IsNew)
             return Admission.Granted;
-        if (!HasHeardEnough(open, waited: now - since, now))
+
+        // A room with clients here has its content, unless it is provisional. Then the content may be about to arrive.
+        var isFetching = now - fetchedSince < Patience;
+        var needsCopy = room?.HasOwnClients != true || (open.IsProvisional && !MayLackLatestStates && isFetching);
+        var isOverdue = now - askedAt >= LongPatience && !isFetching;
+        if (needsCopy && !isOverdue && ShouldWait(open, isFetching, now))
             return Admission.Waits;
 
-        var isCutOff = request.Entry is not null && !open.IsProvisional && room?.Exists != true && placement.IsCutOff(open.Code);
-        WasCutOff |= isCutOff;
-        return isCutOff ? Admission.Waits : Admission.Granted;
+        // Only the first member makes a room provisional, because all members must stamp alike.
+        if (room is not { News.RecipientCount: > 0 } && (start.IsJoining || !(open.IsLive || IsCertain(open, now))))
+        {
+            open.IsProvisional = true;
+            HasOpenedInDoubt |= request.Entry is not null && !start.IsJoining;
+        }
+
+        return Admission.Granted;
     }
 
     /// <summary>Asks for a member's seat, once <see cref="Check"/> has granted the room.</summary>
@@ -58,16 +73,16 @@ internal sealed class RoomAdmission(
 
     public bool IsProvisional(string code) => openRooms.Find(code) is { IsProvisional: true };
 
-    /// <summary>Ends the provisional time of the rooms whose holders have all responded.</summary>
+    /// <summary>Ends the provisional time of the rooms whose holders have responded.</summary>
     public void Tick(Instant now)
     {
-        if (start.IsJoining || start.IsSynchronizing)
+        if (start.IsSynchronizing || MayLackLatestStates)
             return;
 
         foreach (var open in openRooms.All.Where(open => open.IsProvisional))
         {
             exchange.Greet(open, openRooms.HomesOf(open).Others, now);
-            if (!HasHeardEnough(open, waited: TimeSpan.Zero, now) || placement.IsCutOff(open.Code))
+            if (!IsCertain(open, now))
                 continue;
 
             open.IsProvisional = false;
@@ -80,21 +95,42 @@ internal sealed class RoomAdmission(
         }
     }
 
-    private bool HasHeardEnough(OpenRoom open, TimeSpan waited, Instant now)
+    /// <summary>A holder sends its roster at once, and then its copy, which takes a while on a slow line.</summary>
+    private static bool IsCopyComing(OpenRoom open) => open.Holders.Exists(holder => !holder.HasResponded && holder.NextEvent is not null);
+
+    private static int CountResponses(OpenRoom open) =>
+        open.Homes.Others.Count(home => open.Find(home)!.HasResponded) + (open.Homes.IncludesSelf ? 1 : 0);
+
+    private bool ShouldWait(OpenRoom open, bool isFetching, Instant now)
     {
-        if (waited < Patience && !open.Holders.TrueForAll(holder => holder.HasResponded))
-            return false;
-        if (open.IsLive)
+        if (isFetching && !open.Holders.TrueForAll(holder => holder.HasResponded))
             return true;
+        if (open.IsLive)
+            return false;
 
-        // The homes may be new, and the room still with its earlier ones.
-        var earlier = placement.Unsettled.Except(open.Strangers).ToArray();
+        var mayArriveSoon = unmet.AreKnownToExist && start.MayLackRelays(now) && !start.IsJoining && !rooms.HasState(open.Code);
+        return !AskEarlierHomes(open, now) || CountResponses(open) == 0 || IsCopyComing(open) || mayArriveSoon;
+    }
+
+    /// <summary>Whether this relay has the latest state of a room without clients, or knows that there is none.</summary>
+    private bool IsCertain(OpenRoom open, Instant now)
+    {
+        if (MayLackLatestStates || !AskEarlierHomes(open, now) || IsCopyComing(open))
+            return false;
+
+        // Both sides of a partition may change a room that they know, and the last writer wins. But only a majority can tell that a room
+        // is new, because two majorities share a home. A state with only provisional stamps may consist of defaults.
+        var isEstablished = rooms.Find(open.Code)?.State.LastStamp >= RoomState.MinClockStamp;
+        var homeCount = open.Homes.Others.Length + (open.Homes.IncludesSelf ? 1 : 0);
+        return isEstablished ? CountResponses(open) > 0 : !missing.AreHalfOrMore && 2 * CountResponses(open) > homeCount;
+    }
+
+    /// <summary>The homes may be new, and the room still with its earlier ones. Returns true when all those have responded.</summary>
+    private bool AskEarlierHomes(OpenRoom open, Instant now)
+    {
+        RemoteRelay[] earlier = [.. placement.Unsettled.Except(open.Strangers)];
         exchange.Greet(open, earlier, now);
-        return (earlier.All(HasResponded) || (waited >= LongPatience && rooms.HasState(open.Code)))
-            && (open.Homes.IncludesSelf || open.Homes.Others.Any(HasResponded))
-            && open.Holders.TrueForAll(holder => holder.HasResponded || holder.NextEvent is null);
-
-        bool HasResponded(RemoteRelay relay) => open.Find(relay)!.HasResponded;
+        return Array.TrueForAll(earlier, relay => open.Find(relay)!.HasResponded);
     }
 }
 

@@ -3,22 +3,21 @@ using HyperToken.Overlay.Wire.Messages;
 namespace HyperToken.Overlay.Relaying;
 
 /// <summary>Lists the rooms of the whole network for an operator, by asking all relays.</summary>
-internal sealed class RoomCensus(RoomPlacement placement, OpenRooms openRooms, RoomList rooms, RoomArchive archive, RoomChannel channel)
+internal sealed class RoomCensus(
+    RoomPlacement placement, MissingRelays missing, UnmetRelays unmet, OpenRooms openRooms, RoomList rooms, RoomArchive archive,
+    RoomChannel channel)
 {
     private const int MaxListed = 100;
 
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(1);
 
-    private readonly List<Action<int, CensusRoom[]>> _callers = [];
+    private readonly List<Action<RoomCount>> _callers = [];
     private readonly List<Census> _responses = [];
     private readonly HashSet<RemoteRelay> _awaited = [];
 
     public Instant NextDeadline { get; private set; } = Instant.Never;
 
-    /// <summary>
-    /// Reports the number of rooms, and the largest. Above a hundred, the number is an estimate while rooms change homes.
-    /// </summary>
-    public void Take(Action<int, CensusRoom[]> report, Instant now)
+    public void Take(Action<RoomCount> report, Instant now)
     {
         _callers.Add(report);
         if (_callers.Count > 1)
@@ -52,10 +51,11 @@ internal sealed class RoomCensus(RoomPlacement placement, OpenRooms openRooms, R
 
         Census[] all = [OfThisRelay(), .. _responses];
         var listed = all.SelectMany(each => each.Largest).OrderByDescending(room => room.Size).DistinctBy(room => room.Code).ToArray();
-        var relayCount = all.Length + _awaited.Count;
-        var estimate = all.Average(each => each.HomeCount) * relayCount / Math.Min(RoomPlacement.HomeCount, relayCount);
+        var estimate = (double)all.Sum(each => (long)each.HomeCount) / Math.Min(RoomPlacement.HomeCount, all.Length);
         var count = all.All(each => each.Largest.Count >= each.HomeCount) && listed.Length < MaxListed ? 0 : (int)Math.Round(estimate);
-        _callers.ForEach(report => report(Math.Max(count, listed.Length), [.. listed.Take(MaxListed)]));
+        var isPartial = _awaited.Count > 0 || missing.Expected.Any() || unmet.MayExist || archive.IsListing;
+        var result = new RoomCount(Math.Max(count, listed.Length), [.. listed.Take(MaxListed)], isPartial);
+        _callers.ForEach(report => report(result));
         _callers.Clear();
         _responses.Clear();
         _awaited.Clear();
@@ -76,3 +76,9 @@ internal sealed class RoomCensus(RoomPlacement placement, OpenRooms openRooms, R
             (openRooms.Find(room.Code) is { } open ? openRooms.HomesOf(open) : placement.HomesOf(room.Code)).IncludesSelf;
     }
 }
+
+/// <summary>The result of a <see cref="RoomCensus"/>.</summary>
+/// <param name="Count">The number of rooms at the relays that have responded. Above a hundred, it is an estimate while rooms move.</param>
+/// <param name="Largest">The largest of those rooms.</param>
+/// <param name="IsPartial">Whether relays that have not responded, or are not known yet, may have further rooms.</param>
+internal sealed record RoomCount(int Count, CensusRoom[] Largest, bool IsPartial);

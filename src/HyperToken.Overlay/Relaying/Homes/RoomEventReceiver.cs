@@ -114,7 +114,8 @@ internal sealed class RoomEventReceiver(
             var hasEntered = client.Member?.Entry != holder.Clients.GetValueOrDefault(client.Id)?.Member?.Entry;
             holder.IsStale |= hasEntered && client.Member is { } member && member.FoundState != rooms.HasState(open.Code);
             Apply(open, holder, client, now);
-            open.IsLive |= !client.HasLeft && open.Holders.TrueForAll(each => each is { HasResponded: true, IsStale: false });
+            open.IsLive |= !client.HasLeft && !message.IsProvisional
+                && open.Holders.TrueForAll(each => each is { HasResponded: true, IsStale: false });
             if (holder.IsStale && holder.LastCopy == holder.LastFetch)
                 exchange.Refresh(open, holder, now);
         }

@@ -20,7 +20,7 @@ internal sealed class RoomEventSender(RelaySettings settings, OpenRooms openRoom
 
         client.AnnouncedRoom = room;
         if (room is not null)
-            Send(new RoomMessage { Room = room, Client = state }, now);
+            Send(new RoomMessage { Room = room, Client = state, IsProvisional = openRooms.Find(room)?.IsProvisional == true }, now);
     }
 
     /// <summary>Sends an event in letters, so that no letter of a client overtakes it.</summary>

@@ -32,6 +32,8 @@ internal sealed class RoomHomes
     {
         (_self, _profile, _rooms, Archive, _counters) = (self, profile, rooms, archive, counters);
         Placement = new RoomPlacement(self, profile, relays);
+        Missing = new MissingRelays(self, profile, relays, Placement);
+        Unmet = new UnmetRelays(self, settings, relays, Placement, Missing, start);
         _channel = new RoomChannel(settings, letters);
         Open = new OpenRooms(settings, Placement, archive, counters);
         Events = new RoomEventSender(settings, Open, relays, _channel);
@@ -40,10 +42,11 @@ internal sealed class RoomHomes
         _receiver = new RoomEventReceiver(settings, rooms, moves, snapshots, posts, _exchange, _seats, counters);
         HandOver = new RoomHandOver(Placement, Open, archive, snapshots, relays, Events, _channel);
         _upkeep = new RoomUpkeep(Open, rooms, _exchange, _receiver, HandOver, _channel);
-        Admission = new RoomAdmission(Open, rooms, Placement, _exchange, _seats, start);
-        Census = new RoomCensus(Placement, Open, rooms, archive, _channel);
-        Eraser = new RoomEraser(rooms.Ends, archive, relays, _channel, start);
-        Obsolete = new ObsoleteStates(rooms.Ends, rooms, archive, Placement, HandOver, start);
+        Admission = new RoomAdmission(Open, rooms, Placement, Missing, Unmet, _exchange, _seats, start);
+        Census = new RoomCensus(Placement, Missing, Unmet, Open, rooms, archive, _channel);
+        Obsolete = new ObsoleteStates(rooms.Ends, rooms, archive, Placement, HandOver, Admission);
+        Eraser = new RoomEraser(rooms.Ends, Obsolete, archive, relays, Missing, Unmet, _channel, start);
+        relays.ProfileReceived = Missing.OnHeartbeat;
         rooms.Ends.Listener = Obsolete;
         rooms.RetentionEnded = Obsolete.OnRetentionEnded;
         rooms.MayHaveMissedEnd = (code, now) => Admission.IsProvisional(code) || start.MayLackRelays(now);
@@ -53,6 +56,10 @@ internal sealed class RoomHomes
     }
 
     public RoomPlacement Placement { get; }
+
+    public MissingRelays Missing { get; }
+
+    public UnmetRelays Unmet { get; }
 
     public OpenRooms Open { get; }
 
@@ -98,10 +105,18 @@ internal sealed class RoomHomes
         _seats.Tick(now);
         Eraser.Tick(now);
         HandOver.Tick(now);
-        Placement.Tick(now);
         Archive.Unload(code => Open.Find(code) is not null, now);
         _profile.SettledView = IsSettled ? Placement.ViewHash : 0;
         _profile.UnsettledRooms = (uint)HandOver.UnsettledCount;
+        Missing.Tick(now);
+    }
+
+    /// <summary>Brings the parts of the relay's profile up to date that must not lag behind, because others rely on them.</summary>
+    public void PrepareHeartbeat()
+    {
+        _profile.HasNoRooms = !Archive.IsListing && _rooms.All.Count + Archive.Stored.Count == 0;
+        _profile.IsNew = Unmet.IsNew;
+        _profile.RelayCount = (uint)Unmet.Spread;
     }
 
     /// <summary>Sends what this turn has queued.</summary>
@@ -124,7 +139,7 @@ internal sealed class RoomHomes
 
     public void OnRelayRemoved(RemoteRelay relay, Departure departure, Instant now)
     {
-        Placement.OnRemoved(relay, now);
+        Missing.OnRemoved(relay, departure, now);
         _upkeep.OnRelayRemoved(relay, departure, now);
         _channel.Forget(relay);
     }

@@ -17,6 +17,9 @@ internal sealed class RemoteRelay
 
     public PeerId Id { get; }
 
+    /// <summary>Its name for the operator.</summary>
+    public string Name => Address is null ? $"relay {Id.ShortId}" : $"relay {Id.ShortId} ({Address})";
+
     /// <summary>The relay's incarnation, a number that grows with every start.</summary>
     public ulong Incarnation { get; }
 
@@ -42,6 +45,9 @@ internal sealed class RemoteRelay
 
     /// <summary>Whether it has left, and said that others have all its rooms.</summary>
     public bool HasHandedOver { get; set; }
+
+    /// <summary>Whether it is known to have no room that the room's other homes lack, apart from the latest changes.</summary>
+    public bool HasSharedRooms { get; set; }
 
     public int ClientsInOpenRooms { get; set; }
 

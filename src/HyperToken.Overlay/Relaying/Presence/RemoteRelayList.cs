@@ -16,6 +16,8 @@ internal sealed class RemoteRelayList(
 
     public Action<RemoteRelay, Departure, Instant>? Removed { get; set; }
 
+    public Action<RemoteRelay, RelayProfile, Instant>? ProfileReceived { get; set; }
+
     /// <summary>The number of relays.</summary>
     public int Count => _relays.Count;
 
@@ -88,7 +90,6 @@ internal sealed class RemoteRelayList(
     {
         letters.DeliverReady(relay, now, isGone: true);
         clients.RemoveAll(relay, departure, now);
-        SetAddress(relay, address: null);
         _relays.Remove(relay.Id.Prefix);
 
         // A draining relay was no home. Starting all hand-overs anew at each farewell would hold up the relays that stop together.
@@ -96,6 +97,7 @@ internal sealed class RemoteRelayList(
         var legacy = _relays.Values.Where(other => other.PlacesRooms == false).ToArray();
         publisher.ListEverything(HasLegacy = legacy.Length > 0, now);
         Removed?.Invoke(relay, departure, now);
+        SetAddress(relay, address: null);
 
         // The relay's last writes may have reached only some legacy relays. So all synchronize with the one whose id follows the removed
         // one; the subtraction wraps around.
@@ -118,7 +120,7 @@ internal sealed class RemoteRelayList(
     {
         relay.AnnouncedVersion = Math.Max(relay.AnnouncedVersion ?? 0, presence.Version);
         if (presence.Profile is { } profile)
-            Apply(profile, relay);
+            Apply(profile, relay, now);
         else if (presence.Place is { } end)
             sync.TrackPosition(relay, end, isNext: false);
 
@@ -161,7 +163,7 @@ internal sealed class RemoteRelayList(
     private static bool IsWebSocketAddress(string address) =>
         address.Length <= Contact.MaxAddressLength && address.StartsWith("ws", StringComparison.Ordinal);
 
-    private void Apply(RelayProfile profile, RemoteRelay relay)
+    private void Apply(RelayProfile profile, RemoteRelay relay, Instant now)
     {
         if (profile.Removals != (relay.Profile?.Removals ?? 0) && profile.Removals != publisher.Profile.Removals)
             sync.Schedule(relay, offers: false);
@@ -178,6 +180,7 @@ internal sealed class RemoteRelayList(
             && (profile.Start, profile.IsLeaving, profile.HasFolder) == (known.Start, known.IsLeaving, known.HasFolder);
         ViewVersion += hasSameRole ? 0 : 1;
         relay.Profile = profile;
+        ProfileReceived?.Invoke(relay, profile, now);
     }
 
     private void SetAddress(RemoteRelay relay, string? address)

@@ -20,13 +20,15 @@ internal sealed class RelayStartup(RelaySettings settings, RemoteRelayList relay
     private readonly HashSet<string> _createdRooms = [];
     private Instant _startedAt;
     private Instant _rediscoveryDeadline;
-    private Instant _linkedAt = Instant.Never;
     private Instant _joiningSince;
 
     /// <summary>Whether the relay's peer has yet to reach its network.</summary>
     public bool IsJoining { get; private set; }
 
     public bool IsSynchronizing { get; private set; }
+
+    /// <summary>The time of the first link of a relay that has started with a network, or never.</summary>
+    public Instant LinkedAt { get; private set; } = Instant.Never;
 
     /// <summary>Whether the relay knows which clients are in which room. Snapshots of rooms are useless before that.</summary>
     public bool MayFetchSnapshots { get; private set; } = true;
@@ -43,7 +45,7 @@ internal sealed class RelayStartup(RelaySettings settings, RemoteRelayList relay
         IsSynchronizing = true;
         MayFetchSnapshots = false;
         NextDeadline = now;
-        _linkedAt = Instant.Never;
+        LinkedAt = Instant.Never;
         posts.Defer();
     }
 
@@ -69,12 +71,12 @@ internal sealed class RelayStartup(RelaySettings settings, RemoteRelayList relay
             return false;
 
         if (!isAlone)
-            _linkedAt = Instant.Min(_linkedAt, now);
+            LinkedAt = Instant.Min(LinkedAt, now);
 
         MayFetchSnapshots |= HasDiscoveredRelays(now) && relays.All.All(relay => relay.IsUpToDate);
         NextDeadline = now + PollInterval;
         var areRoomsCopied = MayFetchSnapshots && sync.IsIdle;
-        if (!areRoomsCopied && now - _startedAt < (_linkedAt == Instant.Never ? settings.AloneTimeout : SyncTimeout))
+        if (!areRoomsCopied && now - _startedAt < (LinkedAt == Instant.Never ? settings.AloneTimeout : SyncTimeout))
             return false;
 
         (IsSynchronizing, MayFetchSnapshots, NextDeadline) = (false, true, Instant.Never);
@@ -103,7 +105,7 @@ internal sealed class RelayStartup(RelaySettings settings, RemoteRelayList relay
     /// But on a busy machine all may be late, so it takes longer to conclude that there is no other relay.
     /// </summary>
     private bool HasDiscoveredRelays(Instant now) =>
-        _linkedAt != Instant.Never
-        && now - _linkedAt >= 1.25 * settings.HeartbeatInterval
-        && (relays.Count > 0 || now - _linkedAt >= SilenceTimeout);
+        LinkedAt != Instant.Never
+        && now - LinkedAt >= 1.25 * settings.HeartbeatInterval
+        && (relays.Count > 0 || now - LinkedAt >= SilenceTimeout);
 }

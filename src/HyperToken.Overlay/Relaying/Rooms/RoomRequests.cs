@@ -143,7 +143,8 @@ internal sealed class RoomRequests(
         if (!request.IsNew && (start.IsSynchronizing || waitsForNetwork))
             return false;
 
-        var result = admission.Check(request, pending.FetchedSince ??= now, now);
+        pending.FetchedSince ??= now;
+        var result = admission.Check(request, pending.Since, pending.FetchedSince.Value, now);
         if (result == Admission.Granted && !CanEnter(request) && now < pending.Deadline)
             return false;
         if (result == Admission.Granted && CanEnter(request) && !members.Refuses(client, request))

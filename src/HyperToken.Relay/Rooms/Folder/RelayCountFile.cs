@@ -1,7 +1,6 @@
 using System.Globalization;
 using System.Text;
 using Akka.Event;
-using HyperToken.Overlay;
 using HyperToken.Overlay.Relaying;
 using HyperToken.Storage;
 
@@ -10,25 +9,28 @@ namespace HyperToken.Relay.Rooms;
 /// <summary>
 /// Remembers over how many relays the rooms are spread, so that a restarted relay does not take its folder for all rooms.
 /// </summary>
-internal sealed class RelayCountFile(string folder, RoomPlacement placement, ILoggingAdapter log)
+internal sealed class RelayCountFile(string folder, UnmetRelays relays, ILoggingAdapter log)
 {
     private readonly string _path = Path.Combine(folder, "relay-count.txt");
 
-    /// <summary>With this many relays, each has all rooms, and needs no file.</summary>
-    private int _saved = RoomPlacement.HomeCount;
+    private int? _saved;
     private Task _saving = Task.CompletedTask;
 
-    public void Load(Instant now) => Try(() =>
+    public void Load() => Try(() =>
     {
-        if (File.Exists(_path))
-            placement.Expect(_saved = ushort.Parse(File.ReadAllText(_path), CultureInfo.InvariantCulture), now);
+        if (!File.Exists(_path))
+            return;
+
+        _saved = ushort.Parse(File.ReadAllText(_path), CultureInfo.InvariantCulture);
+        relays.Expect(_saved.Value);
     });
 
     /// <summary>Saves in the background, because the disk may hang.</summary>
     public void SaveSoon()
     {
-        var count = Math.Max(placement.Spread, RoomPlacement.HomeCount);
-        if (count == _saved || !_saving.IsCompleted)
+        // The next start would take a new relay's guess for evidence.
+        var count = relays.Spread;
+        if (count == _saved || relays.IsNew || !_saving.IsCompleted)
             return;
 
         _saved = count;

@@ -60,7 +60,12 @@ internal sealed class RoomFileStore : IRoomFolder
         Archive.Use(this, ends ?? new RoomEndList(), now);
         DeleteUnfinished();
         var files = FindFiles();
-        return _listing = Task.Run(() => List(files, now));
+        if (files is not [])
+            return _listing = Task.Run(() => List(files, now));
+
+        // The relay's first heartbeat can then say that it has no rooms, so that the others need not wait for it if it crashes.
+        Archive.OnListed([], now);
+        return Task.CompletedTask;
     }
 
     public bool TryRead(string code, out RoomWrites? state)

@@ -1,0 +1,156 @@
+using HyperToken.Overlay.Identity;
+using HyperToken.Overlay.LifeCycle;
+using HyperToken.Overlay.Wire.Messages;
+
+namespace HyperToken.Overlay.Relaying;
+
+/// <summary>
+/// Remembers the relays that have fallen silent or have stopped, and what is known of their rooms. Heartbeats carry the list, because a
+/// relay that joins later has never met them. An entry counts for <see cref="NodeLifeCycle.PartitionTimeout"/>.
+/// </summary>
+internal sealed class MissingRelays(PeerId self, RelayProfile own, RemoteRelayList relays, RoomPlacement placement)
+{
+    /// <summary>The most entries that a relay keeps. It drops those first whose rooms are known to be safe.</summary>
+    public const int Capacity = 16;
+
+    private const int MaxNameLength = 128;
+
+    /// <summary>How long the operator is told of a relay that has not returned with its rooms.</summary>
+    private static readonly TimeSpan WarningTime = TimeSpan.FromHours(1);
+
+    private readonly List<MissingRelay> _missing = [];
+
+    /// <summary>The missing relays that have not been replaced as homes yet.</summary>
+    public IEnumerable<MissingRelay> Expected => _missing.Where(each => each is { IsGivenUp: false, Rooms: < AbsentRooms.Replaced });
+
+    /// <summary>The expected relays that may have rooms which no other relay has.</summary>
+    public IEnumerable<MissingRelay> Needed =>
+        Expected.Count() >= RoomPlacement.HomeCount ? Expected : Expected.Where(each => each.Rooms == AbsentRooms.Unknown);
+
+    /// <summary>Whether a relay was still needed at the time-out. The host warns, and resets this.</summary>
+    public bool HasGivenUp { get; set; }
+
+    /// <summary>The number of relays with rooms that this one hears, including itself.</summary>
+    public int HeardCount => 1 + placement.Others.Count();
+
+    /// <summary>Whether the relays that this one hears are no majority. The others may be creating rooms behind a partition.</summary>
+    public bool AreHalfOrMore => Expected.Count() >= HeardCount;
+
+    /// <summary>Returns a clause that names the relays which may still run or return with their folders, or null if there are none.</summary>
+    public string? DescribeSilence() =>
+        LifeCycleText.OfSilence(_missing.Where(each => each.Rooms != AbsentRooms.HandedOver).Select(each => each.Name));
+
+    /// <summary>Returns the warning about the relays that were still needed at the time-out, or null if there are none.</summary>
+    public string? DescribeGivenUp() =>
+        LifeCycleText.OfSilence(_missing.Where(each => each.IsGivenUp).Select(each => each.Name)) is { } silence
+            ? $"This relay has stopped waiting after {NodeLifeCycle.PartitionTimeout.TotalMinutes} minutes, although {silence}. Rooms that "
+                + "were only there now open as new ones. Start a relay with that folder before pages overwrite them."
+            : null;
+
+    public void OnHeartbeat(RemoteRelay relay, RelayProfile profile, Instant now)
+    {
+        // While a relay has missed this one, or this one drains, rooms can come to it that this one knows nothing of.
+        var hasBeenLeftOut = own.IsLeaving || profile.Missing.Any(each => each.Prefix == self.Prefix);
+        var isSettled = profile.SettledView == placement.ViewHash;
+        relay.HasSharedRooms = profile.HasNoRooms || (!hasBeenLeftOut && (relay.HasSharedRooms || isSettled));
+
+        _missing.RemoveAll(each => each.Prefix == relay.Id.Prefix);
+        foreach (var absence in profile.Missing.Take(Capacity))
+            Adopt(absence, now);
+    }
+
+    public void OnRemoved(RemoteRelay relay, Departure departure, Instant now)
+    {
+        if (relay.Profile is not { HasRooms: true } && !relay.HasHandedOver)
+            return;
+
+        // An entry for a relay that has handed over outweighs the older entries that others may still have.
+        var isDrained = relay.Profile is { IsLeaving: true } profile && profile.SettledView == placement.ViewHash;
+        _missing.RemoveAll(each => each.Prefix == relay.Id.Prefix);
+        Add(new MissingRelay(relay.Id.Prefix, relay.Name, now)
+        {
+            Rooms = relay.HasHandedOver || isDrained ? AbsentRooms.HandedOver
+                : relay.HasSharedRooms ? AbsentRooms.Copied
+                : AbsentRooms.Unknown,
+            HasTimedOut = departure == Departure.RelayTimedOut,
+        });
+    }
+
+    /// <summary>Stops expecting relays once their rooms have new homes, or at the time-out, and updates the list in the heartbeat.</summary>
+    public void Tick(Instant now)
+    {
+        own.Missing.Clear();
+        if (_missing.Count == 0)
+            return;
+
+        foreach (var relay in Needed.Where(each => each.IsOverdue(now)).ToArray())
+        {
+            relay.IsGivenUp = true;
+            HasGivenUp = true;
+        }
+
+        _missing.RemoveAll(each => each.IsGivenUp ? now >= each.Since + WarningTime : each.IsOverdue(now));
+        var isSettled = !own.IsLeaving && own.SettledView == placement.ViewHash && !placement.Unsettled.Any();
+        if (isSettled && !Needed.Any() && !AreHalfOrMore)
+        {
+            foreach (var relay in Expected.ToArray())
+                relay.Rooms = AbsentRooms.Replaced;
+        }
+
+        own.Missing.AddRange(_missing.Where(each => !each.IsGivenUp).Select(each => each.ToMessage(now)));
+    }
+
+    private MissingRelay? Find(ulong prefix) => _missing.Find(each => each.Prefix == prefix);
+
+    /// <summary>Evidence about a relay's rooms only grows, so the better of two entries counts.</summary>
+    private void Adopt(RelayAbsence absence, Instant now)
+    {
+        var silence = TimeSpan.FromMilliseconds(absence.SilentMs);
+        var isHeard = absence.Prefix == self.Prefix || relays.Find(absence.Prefix)?.Profile is not null;
+        if (isHeard || silence >= NodeLifeCycle.PartitionTimeout || !Enum.IsDefined(absence.Rooms))
+            return;
+
+        if (Find(absence.Prefix) is not { } known)
+        {
+            var name = absence.Name[..Math.Min(absence.Name.Length, MaxNameLength)];
+            Add(new MissingRelay(absence.Prefix, name, now + silence.Negate()) { Rooms = absence.Rooms });
+        }
+        else if (absence.Rooms > known.Rooms)
+        {
+            known.Rooms = absence.Rooms;
+            known.IsGivenUp = false;
+        }
+    }
+
+    private void Add(MissingRelay relay)
+    {
+        _missing.Add(relay);
+        if (_missing.Count > Capacity)
+            _missing.Remove(_missing.MaxBy(each => (each.IsGivenUp, each.Rooms))!);
+    }
+}
+
+/// <summary>An entry of <see cref="MissingRelays"/>.</summary>
+/// <param name="prefix">The first 64 bits of its id.</param>
+/// <param name="name">Its name for the operator.</param>
+/// <param name="since">The time at which a relay has noticed that it is missing.</param>
+internal sealed class MissingRelay(ulong prefix, string name, Instant since)
+{
+    public ulong Prefix => prefix;
+
+    public string Name => name;
+
+    public Instant Since => since;
+
+    public AbsentRooms Rooms { get; set; }
+
+    /// <summary>Whether this relay has seen it fall silent. It may then only be stalled.</summary>
+    public bool HasTimedOut { get; init; }
+
+    public bool IsGivenUp { get; set; }
+
+    public bool IsOverdue(Instant now) => now >= since + NodeLifeCycle.PartitionTimeout;
+
+    public RelayAbsence ToMessage(Instant now) =>
+        new() { Prefix = prefix, Name = name, SilentMs = (uint)(now - since).TotalMilliseconds, Rooms = Rooms };
+}

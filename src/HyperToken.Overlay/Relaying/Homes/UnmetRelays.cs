@@ -1,0 +1,94 @@
+using HyperToken.Overlay.Identity;
+using HyperToken.Overlay.LifeCycle;
+
+namespace HyperToken.Overlay.Relaying;
+
+/// <summary>
+/// Tells a relay that has just started whether there may be relays which it has yet to meet. A stalled relay sends no heartbeat, so hearing
+/// none proves nothing. The evidence is the number of relays in its folder, or the heartbeat of a relay that is not new itself.
+/// </summary>
+internal sealed class UnmetRelays(
+    PeerId self, RelaySettings settings, RemoteRelayList relays, RoomPlacement placement, MissingRelays missing, RelayStartup start)
+{
+    /// <summary>A clause that describes <see cref="MayExist"/> to the operator.</summary>
+    public const string Cause = "the relay has just started, and may not have met all others";
+
+    /// <summary>New relays that hear only each other for this long take themselves for a new network. It outlasts a stall.</summary>
+    public static readonly TimeSpan FoundingTime = TimeSpan.FromMinutes(1);
+
+    /// <summary>The number of relays before this one's restart. Null if its folder does not say.</summary>
+    private int? _expectedCount;
+    private bool _hasHeardRelay;
+    private bool _isFounded;
+    private bool _hasMetAll;
+    private bool _isLookingUp;
+    private Instant _lookUpAt;
+    private Instant _networkAnsweredAt = Instant.Never;
+    private Instant _startedAt = Instant.Never;
+
+    /// <summary>The number of relays over which the rooms are spread, including those that are expected back.</summary>
+    public int Spread => Math.Max(_hasMetAll ? 0 : _expectedCount ?? 0, KnownCount);
+
+    /// <summary>Whether this relay was told to join a network, and has no evidence yet of the relays that it has.</summary>
+    public bool IsNew => !_isFounded && _expectedCount is null && (start.IsJoining || start.IsSynchronizing || HasLinked);
+
+    /// <summary>Whether this relay's folder, or another relay, counts more relays than this one knows.</summary>
+    public bool AreKnownToExist => !_hasMetAll && CountElsewhere > KnownCount;
+
+    /// <summary>Whether this relay has a reason to think that it does not know all others.</summary>
+    public bool MayExist => IsNew || AreKnownToExist;
+
+    /// <summary>
+    /// Whether this relay has heard nothing since its first link opened. The peer at the other end may be a relay that has stalled.
+    /// </summary>
+    public bool IsNetworkSilent { get; private set; }
+
+    private bool HasLinked => start.LinkedAt != Instant.Never;
+
+    private int KnownCount => missing.HeardCount + missing.Expected.Count();
+
+    private long CountElsewhere => placement.Others.Select(relay => (long)relay.Profile!.RelayCount).Append(_expectedCount ?? 0).Max();
+
+    /// <summary>Expects the <see cref="Spread"/> from before a restart. A bootstrap relay has no other hint that it is not alone.</summary>
+    public void Expect(int relayCount) => _expectedCount = relayCount;
+
+    public void Advance(RelayTurn turn)
+    {
+        if (_hasMetAll)
+            return;
+
+        _startedAt = start.IsJoining ? turn.Now : Instant.Min(_startedAt, turn.Now);
+        _hasHeardRelay |= relays.HasLegacy || relays.All.Any(relay => relay.Profile is not null);
+
+        // A peer that responds has sent its heartbeat an interval later, if it is a relay.
+        var hasListened = _networkAnsweredAt + (1.25 * settings.HeartbeatInterval) <= turn.Now;
+        var isOverdue = turn.Now >= _startedAt + NodeLifeCycle.PartitionTimeout;
+        IsNetworkSilent = HasLinked && !_hasHeardRelay && !hasListened && !isOverdue;
+        _isFounded |= relays.HasLegacy || relays.All.Any(relay => relay.Profile is { IsNew: false })
+            || (!IsNetworkSilent && turn.Now >= _startedAt + FoundingTime);
+        _hasMetAll = isOverdue || (_hasHeardRelay && !start.IsSynchronizing && !MayExist);
+        if (IsNetworkSilent && IsLookupDue(turn.Now))
+        {
+            _isLookingUp = true;
+            turn.Output.Find(self);
+        }
+    }
+
+    /// <summary>Returns false if the lookup was not this class's.</summary>
+    public bool TryHandleLookup(in PeerId target, IReadOnlyList<Contact> responders, Instant now)
+    {
+        if (!_isLookingUp || target != self)
+            return false;
+
+        _isLookingUp = false;
+        _lookUpAt = now + settings.HeartbeatInterval;
+        if (responders.Count > 0)
+            _networkAnsweredAt = now;
+
+        return true;
+    }
+
+    /// <summary>Most relays hear another one within two heartbeats, and need no lookup.</summary>
+    private bool IsLookupDue(Instant now) => !_isLookingUp && _networkAnsweredAt == Instant.Never && now >= _lookUpAt
+        && now >= start.LinkedAt + (2 * settings.HeartbeatInterval);
+}
