@@ -7,7 +7,7 @@ namespace HyperToken.EndToEnd.Tests;
 public sealed class NullifierTests
 {
     [Fact]
-    public async Task A_coin_spent_on_both_sides_of_a_partition_should_be_reported_to_all_shops_afterwards()
+    public async Task A_coin_spent_on_both_sides_of_a_partition_should_be_refused_and_reported_to_all_shops_afterwards()
     {
         // Libraries that belong to ASP.NET Core are not copied into this folder, because the other programs in it use ASP.NET Core.
         string[] command = ["exec", "--runtimeconfig", PathOf("Shop.runtimeconfig.json"), PathOf("Nullifier.dll")];
@@ -21,8 +21,8 @@ public sealed class NullifierTests
             var chapters = told.Split("The cable ");
             Assert.Contains("north 1 takes the coin.", chapters[0]);
             Assert.Contains("south 1 refuses the coin.", chapters[0]);
-            Assert.Contains("north 1 takes the coin.", chapters[1]);
-            Assert.Contains("south 1 takes the coin.", chapters[1]);
+            Assert.Contains("north 1 refuses the coin.", chapters[1]);
+            Assert.Contains("south 1 refuses the coin.", chapters[1]);
             Assert.All(["north 1", "north 2", "south 1", "south 2"], shop => Assert.Contains($"{shop} is told: ", chapters[2]));
         }
         finally

@@ -120,6 +120,25 @@ public sealed class ClaimVerbTests
         Assert.Equal("find coin17: CONTRADICTION: \"to Bob\" by two authors, kept by 3 of 3 peers", Assert.Single(claims.ToLines()));
     }
 
+    [Theory]
+    [InlineData(1, 0, "nothing was claimed, 1 peer answered")]
+    [InlineData(1, 2, "unknown whether it was claimed, 1 peer answered; 2 others did not answer")]
+    [InlineData(19, 1, "nothing was claimed, 19 peers answered; 1 other did not answer")]
+    public void A_search_without_a_claim_should_say_whether_keepers_were_silent(int answers, int silent, string text)
+    {
+        var result = new ClaimResult(Claim.KeyOf("coin17"), [], Keepers: 0, answers) { SilentKeepers = silent };
+
+        Assert.Equal($"find coin17: {text}", Assert.Single(ClaimsEvent.Of("find", "coin17", result).ToLines()));
+    }
+
+    [Fact]
+    public void A_claim_should_say_how_many_keepers_were_silent()
+    {
+        var claims = new ClaimsEvent("claim", "coin17", ["to Eve"], 1, 1) { SilentKeepers = 2 };
+
+        Assert.Equal("claim coin17: \"to Eve\", kept by 1 of 1 peer; 2 others did not answer", Assert.Single(claims.ToLines()));
+    }
+
     [Fact]
     public void A_claim_that_nobody_keeps_should_be_reported_with_the_reason()
     {

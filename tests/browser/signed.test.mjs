@@ -181,7 +181,7 @@ describe('claims', () => {
         const until = new Date(Math.floor(tomorrow() / 1000) * 1000);
         const spent = await one.client.claim('coin 1', 'to Bob', until);
         const claim = { key: await keyOf('coin 1'), author, value: 'to Bob', bytes: new TextEncoder().encode('to Bob'), until };
-        assert.deepEqual(spent, { claims: [claim], keepers: 2, answers: 2, refusal: null, isConflict: false });
+        assert.deepEqual(spent, { claims: [claim], keepers: 2, answers: 2, silentKeepers: 0, refusal: null, isConflict: false });
         assert.deepEqual((await other.client.findClaim('coin 1')).claims, [claim]);
 
         assert.ok((await other.client.claim('coin 1', 'to Carol', until)).isConflict);

@@ -17,6 +17,9 @@ namespace HyperToken.Node.Claims;
 internal sealed record ClaimsEvent(
     [property: JsonIgnore] string Name, string Key, IReadOnlyList<string> Values, int Keepers, int Answers) : ProgramEvent(Name)
 {
+    /// <summary>How many keepers did not respond.</summary>
+    public int SilentKeepers { get; init; }
+
     /// <summary>Why every keeper rejected the new claim, or null.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Refusal { get; init; }
@@ -24,13 +27,20 @@ internal sealed record ClaimsEvent(
     public static ClaimsEvent Of(string name, string key, ClaimResult result) =>
         new(name, key, [.. result.Claims.Select(claim => Encoding.UTF8.GetString(claim.Value.Span))], result.Keepers, result.Answers)
         {
+            SilentKeepers = result.SilentKeepers,
             Refusal = result is { Keepers: 0, Refusal: { } refusal } ? ReasonOf(refusal) : null,
         };
 
     public override IEnumerable<string> ToLines()
     {
+        var silence = SilentKeepers == 0 ? "" : $"; {NumberFormatter.Count(SilentKeepers, "other")} did not answer";
         if (Values.Count == 0)
-            return [$"{Name} {Key}: nothing was claimed, {NumberFormatter.Count(Answers, "peer")} answered"];
+        {
+            // Half of a full set of keepers would know of a claim, so a straggler in a large network is no cause for doubt.
+            var isKnown = SilentKeepers == 0 || Answers >= ClaimResult.MaxKeepers / 2;
+            var verdict = isKnown ? "nothing was claimed" : "unknown whether it was claimed";
+            return [$"{Name} {Key}: {verdict}, {NumberFormatter.Count(Answers, "peer")} answered{silence}"];
+        }
 
         var values = Values switch
         {
@@ -41,7 +51,7 @@ internal sealed record ClaimsEvent(
         var reason = Refusal is null ? "" : $": {Refusal}";
         return [string.Create(
             CultureInfo.InvariantCulture,
-            $"{Name} {Key}: {values}, kept by {Keepers} of {NumberFormatter.Count(Answers, "peer")}{reason}")];
+            $"{Name} {Key}: {values}, kept by {Keepers} of {NumberFormatter.Count(Answers, "peer")}{reason}{silence}")];
     }
 
     private static string ReasonOf(ClaimOutcome refusal) => refusal switch

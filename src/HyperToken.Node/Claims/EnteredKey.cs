@@ -49,6 +49,7 @@ internal sealed class EnteredKey(string entered, TextWriter error)
         Claims = [.. results.SelectMany(result => result.Claims)
             .DistinctBy(claim => (claim.Author, Convert.ToHexString(claim.Value.Span)))
             .Take(2)],
+        SilentKeepers = results.Max(result => result.SilentKeepers),
     };
 
     /// <summary>Quotes a key with JSON escapes, which make the difference between two spellings visible.</summary>

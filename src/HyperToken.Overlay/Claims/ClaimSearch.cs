@@ -43,6 +43,11 @@ internal sealed class ClaimSearch(uint number, PeerId key, Claim? claim, ulong r
     public int PeersQueried { get; set; }
 
     /// <summary>
+    /// The peers that can keep claims, but did not answer the lookup. A lookup that has not finished has missed at least one.
+    /// </summary>
+    public int MissedByLookup { get; set; } = 1;
+
+    /// <summary>
     /// The peers that get the request along with the lookup's queries, so that the search waits for the slowest keeper only once.
     /// </summary>
     public override LookupRange Range =>
@@ -57,7 +62,11 @@ internal sealed class ClaimSearch(uint number, PeerId key, Claim? claim, ulong r
         get
         {
             // If the lookup has timed out, the keepers are unknown, so all responses count.
-            var responses = (_keepers ?? [.. _responses.Keys]).Where(_responses.ContainsKey).Select(keeper => _responses[keeper]).ToList();
+            var keepers = _keepers ?? [.. _responses.Keys];
+            var responses = keepers.Where(_responses.ContainsKey).Select(keeper => _responses[keeper]).ToList();
+
+            // In a full set of keepers, the next closest peers have replaced those that the lookup missed.
+            var vacancies = Math.Max(0, ClaimResult.MaxKeepers - keepers.Length);
             var withClaim = responses.Count(response => response.Claims.Any(IsWanted));
             var cappedKeepers = Math.Min(withClaim, ClaimResult.MaxKeepers);
             var refusals = responses.Where(response => response.Outcome != ClaimOutcome.Kept)
@@ -65,6 +74,7 @@ internal sealed class ClaimSearch(uint number, PeerId key, Claim? claim, ulong r
                 .ToList();
             return new ClaimResult(Key, _claims, cappedKeepers, cappedKeepers + responses.Count - withClaim)
             {
+                SilentKeepers = keepers.Length - responses.Count + Math.Min(MissedByLookup, vacancies),
                 PeersQueried = PeersQueried,
                 ClockSkew = _clockSkew,
                 Refusal = Claim is not null && refusals.Count > 0 ? refusals.MaxBy(reason => reason.Value).Key : null,
@@ -151,6 +161,12 @@ public sealed record ClaimResult(PeerId Key, IReadOnlyList<Claim> Claims, int Ke
 {
     /// <summary>The target number of keepers for a key. Every network with at least this many peers reaches it.</summary>
     public const int MaxKeepers = 20;
+
+    /// <summary>
+    /// The number of keepers that did not respond, and so may have a claim that <see cref="Claims"/> lacks. A peer that stays silent is
+    /// evicted from the routing table and no longer asked, so 0 does not prove that all keepers have responded.
+    /// </summary>
+    public int SilentKeepers { get; init; }
 
     /// <summary>The most frequent reason why keepers rejected the new claim, or null if none rejected it.</summary>
     public ClaimOutcome? Refusal { get; init; }

@@ -29,6 +29,7 @@ internal sealed class ClaimSearches(
         else
         {
             counters.ClaimQueriesRefused++;
+            search.MissedByLookup = 0;
             OnEnded(search, turn);
         }
 
@@ -64,6 +65,8 @@ internal sealed class ClaimSearches(
         }
         else
         {
+            var missed = lookup.Unanswered.Count(contact => contact.Plans.HasFlag(PlanSet.Claims));
+            search.MissedByLookup = lookup.Exhausted ? Math.Max(1, missed) : missed;
             AskKeepers(search, capable, turn);
         }
     }

@@ -26,6 +26,11 @@ public sealed record LookupResult(
     /// <summary>Whether a contact answered after its query had timed out.</summary>
     internal bool HasLateAnswers { get; init; }
 
+    /// <summary>
+    /// The queried contacts that failed or are late. They are listed only if a caller waits for the lookup, and it found too few others.
+    /// </summary>
+    internal IReadOnlyList<Contact> Unanswered { get; init; } = [];
+
     /// <summary>The queries in the order of sending; null unless an application has asked for the lookup.</summary>
     internal IReadOnlyList<LookupStep>? Steps { get; init; }
 }

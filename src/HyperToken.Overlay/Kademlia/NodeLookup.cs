@@ -218,6 +218,9 @@ public sealed class NodeLookup
         {
             RetriedQueries = _retriedQueries,
             HasLateAnswers = _lateResponseAt != Instant.Never,
+            Unanswered = Timing is not null && closest.Count < _width
+                ? [.. _candidates.ContactsIn(CandidateState.Failed), .. _candidates.ContactsIn(CandidateState.Late)]
+                : [],
         };
     }
 

@@ -36,6 +36,9 @@ export interface ClaimResult {
     keepers: number;
     answers: number;
 
+    /** How many keepers have not responded, and so may have a claim that `claims` lacks. */
+    silentKeepers: number;
+
     /** The most frequent reason for which peers rejected the claim, or null. */
     refusal: "conflict" | "ended" | "tooLongLived" | "tooLarge" | "badSignature" | "full" | "busy" | null;
 

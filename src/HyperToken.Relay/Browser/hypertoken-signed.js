@@ -249,9 +249,9 @@ export class HyperToken extends Client {
   }
 
   async #queryKeepers(key, message) {
-    const { keepers, answers, refusal = null, claims } = await this.#requests.ask(message);
+    const { keepers, answers, silentKeepers = 0, refusal = null, claims } = await this.#requests.ask(message);
     const verified = await verifyClaims(claims, key);
-    return { claims: verified, keepers, answers, refusal, isConflict: verified.length > 1 };
+    return { claims: verified, keepers, answers, silentKeepers, refusal, isConflict: verified.length > 1 };
   }
 
   async #receiveContradiction({ claims }) {

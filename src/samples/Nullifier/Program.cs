@@ -4,7 +4,7 @@ using Nullifier;
 await using var islands = new Islands();
 await islands.ConnectAsync();
 string[] names = ["north 1", "north 2", "south 1", "south 2"];
-Shop[] shops = [.. names.Zip(islands.Peers, (name, peer) => new Shop(name, peer))];
+Shop[] shops = [.. names.Zip(islands.Peers, (name, peer) => new Shop(name, peer, networkSize: names.Length))];
 await Task.WhenAll(shops.Select(shop => shop.OpenAsync()));
 using var alice = KeyPair.Generate();
 
@@ -20,7 +20,7 @@ var second = new Coin();
 await shops[0].SellAsync(second, alice);
 await shops[2].SellAsync(second, alice);
 
-Console.WriteLine("Both shops have taken the same coin. The cable is mended:");
+Console.WriteLine("Neither shop has reached a majority of the peers. The cable is mended:");
 await islands.RepairCableAsync();
 return await WaitUntilAllShopsAreNotifiedAsync() ? 0 : 1;
 

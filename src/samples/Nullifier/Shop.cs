@@ -7,7 +7,10 @@ using HyperToken.Peers;
 namespace Nullifier;
 
 /// <summary>Accepts each coin once, and is notified of double spending.</summary>
-internal sealed class Shop(string name, HyperTokenPeer peer)
+/// <param name="name">The shop's name, which a customer claims as the coin's value.</param>
+/// <param name="peer">The shop's peer.</param>
+/// <param name="networkSize">The number of peers that the network should have.</param>
+internal sealed class Shop(string name, HyperTokenPeer peer, int networkSize)
 {
     private readonly SemaphoreSlim _notifications = new(0);
 
@@ -34,7 +37,7 @@ internal sealed class Shop(string name, HyperTokenPeer peer)
 
     /// <summary>
     /// Takes a customer's payment. The coin is valid if no peer knows another claim for it, and enough peers store this claim for the
-    /// lifetime of the coin: half of a full set of keepers, or all that responded in a small network.
+    /// lifetime of the coin.
     /// </summary>
     public async Task SellAsync(Coin coin, KeyPair customer)
     {
@@ -43,11 +46,21 @@ internal sealed class Shop(string name, HyperTokenPeer peer)
         // The minute allows for the time since the claim was made. A coin that passes the other checks is recorded as accepted.
         var isValid = found.Claims is [var claim] && PayeeOf(claim) == name
             && claim.Until >= DateTimeOffset.UtcNow + Coin.Lifetime - TimeSpan.FromMinutes(1)
-            && (found.Keepers >= ClaimResult.MaxKeepers / 2 || found.Keepers == found.Answers)
+            && HasEnoughKeepers(found)
             && _accepted.Add(claim.Key);
         Console.WriteLine(
             $"  {name} {(isValid ? "takes" : "refuses")} the coin. {found.Answers} peers know: "
             + $"spent at {string.Join(" and at ", found.Claims.Select(PayeeOf).Order())}.");
+    }
+
+    /// <summary>
+    /// Requires half of a full set of keepers, or a majority in a small network, because the others may have another claim. Peers that
+    /// stay silent are no longer asked, so the result alone cannot say how many there should be.
+    /// </summary>
+    private bool HasEnoughKeepers(ClaimResult found)
+    {
+        var peers = Math.Max(networkSize, found.Answers + found.SilentKeepers);
+        return found.Keepers >= ClaimResult.MaxKeepers / 2 || found.Keepers > peers / 2;
     }
 
     private static string PayeeOf(Claim claim) => Encoding.UTF8.GetString(claim.Value.Span);

@@ -1,8 +1,10 @@
 using HyperToken.Overlay.Claims;
+using HyperToken.Overlay.Clients;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Peer;
 using HyperToken.Overlay.Strategy;
 using HyperToken.Overlay.Supernode;
+using HyperToken.Overlay.Tests.Clients;
 using HyperToken.Overlay.Tests.Support;
 using HyperToken.Overlay.Wire;
 
@@ -29,6 +31,54 @@ public sealed class ClaimNetworkTests
         var found = Find(network, network.Nodes[55]);
         Assert.Equal((20, 20), (found.Keepers, found.Answers));
         Assert.True(Assert.Single(found.Claims).HasSameStatement(claim));
+    }
+
+    [Theory]
+    [InlineData(3, false)]
+    [InlineData(3, true)]
+    [InlineData(18, false)]
+    [InlineData(18, true)]
+    public void A_result_should_count_the_keepers_that_did_not_answer(int peers, bool isMade)
+    {
+        var network = Network(peers);
+        var asker = network.Nodes[0];
+        Assert.Equal(0, Find(network, asker).SilentKeepers);
+
+        network.Nodes[1].Drops = network.Nodes[2].Drops = _ => true;
+        var result = isMade ? Do(network, asker, Make.Claim(Make.Alice, Key, 1, Until)) : Find(network, asker);
+
+        Assert.Equal((peers - 2, 2), (result.Answers, result.SilentKeepers));
+        var response = ClaimMessage.Response("relay:find", requestNumber: 1, result);
+        Assert.Contains("\"silentKeepers\":2,", response.Json());
+    }
+
+    [Fact]
+    public void A_keeper_that_answers_only_the_lookup_should_count_as_silent()
+    {
+        var network = Network(3);
+        network.Nodes[1].Drops = frame => frame is FindClaimsFrame;
+
+        var result = Find(network, network.Nodes[0]);
+
+        Assert.Equal((2, 1), (result.Answers, result.SilentKeepers));
+    }
+
+    [Fact]
+    public void A_silent_peer_should_not_count_if_others_replace_it_or_if_it_keeps_no_claims()
+    {
+        var large = Network(100);
+        var byDistance = large.Nodes.OrderBy(node => Key.DistanceTo(node.Id)).ToList();
+        byDistance[0].Drops = _ => true;
+        var made = Do(large, byDistance[^1], Make.Claim(Make.Alice, Key, 1, Until));
+        Assert.Equal((20, 0), (made.Keepers, made.SilentKeepers));
+
+        var small = Network(2);
+        var old = small.Add(abilities: PlanSet.All & ~PlanSet.Claims);
+        old.Do(peer => peer.Join([small.Nodes[0].Contact], small.Now));
+        small.RunUntil(old.Has<JoinCompleted>);
+        old.Drops = _ => true;
+        var found = Find(small, small.Nodes[0]);
+        Assert.Equal((2, 0), (found.Answers, found.SilentKeepers));
     }
 
     [Fact]

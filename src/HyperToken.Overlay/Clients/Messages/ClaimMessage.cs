@@ -49,6 +49,12 @@ internal static class ClaimMessage
         writer.Number(result.Keepers);
         writer.Raw(",\"answers\":"u8);
         writer.Number(result.Answers);
+        if (result.SilentKeepers > 0)
+        {
+            writer.Raw(",\"silentKeepers\":"u8);
+            writer.Number(result.SilentKeepers);
+        }
+
         if (result.Refusal is { } refusal)
         {
             writer.Raw(",\"refusal\":"u8);
