@@ -78,7 +78,7 @@ internal sealed class ClaimExchange : IPeerFeature
     public Holding Measure(PeerNeighbours neighbours)
     {
         var hasSuccessors = _handOver?.HasSuccessors ?? _rounds.NearbyKeepers(neighbours) is not [];
-        return new Holding(KeptKind.Claims)
+        var holding = new Holding(KeptKind.Claims)
         {
             IsDraining = _handOver is not null,
             IsCounting = _handOver is null && _catchUp.IsRunning,
@@ -87,6 +87,7 @@ internal sealed class ClaimExchange : IPeerFeature
             Progress = _handOver is null ? _store.Count : _fetchesServed,
             Successors = hasSuccessors ? Successors.Some : Successors.None,
         };
+        return _handOver?.Explain(holding) ?? _catchUp.Explain(holding);
     }
 
     /// <summary>Asks the keepers of a key to keep a claim. A <see cref="ClaimCompleted"/> signal follows.</summary>
@@ -108,6 +109,9 @@ internal sealed class ClaimExchange : IPeerFeature
 
     public void OnSignal(PeerSignal signal, Turn turn)
     {
+        if (signal is ContactAdded added)
+            _handOver?.OnContactAdded(added.Contact.Id);
+
         switch (signal)
         {
             case ContactAdded or ContactEvicted or ContactReturned or RolePublished:
@@ -151,6 +155,9 @@ internal sealed class ClaimExchange : IPeerFeature
             case KeptClaimsFrame { Request: ClaimHandOver.RequestNumber } response:
                 _handOver?.OnResponse(from.Id, response.Outcome, turn.Now);
                 return true;
+            case KeptClaimsFrame response when ClaimHandOver.IsProbe(response.Request):
+                _handOver?.OnProbeAnswered(from.Id, response.Request, turn.Now);
+                return true;
             case KeptClaimsFrame { Request: ClaimCatchUp.RequestNumber }:
                 _catchUp.OnAnswered(from.Id);
                 return true;
@@ -177,10 +184,11 @@ internal sealed class ClaimExchange : IPeerFeature
         };
         if (request == ClaimFetcher.RequestNumber)
             _fetcher.GiveUp(contact.Id);
-        else if (request == ClaimHandOver.RequestNumber)
+
+        if (request is ClaimFetcher.RequestNumber or ClaimCatchUp.RequestNumber)
+            _catchUp.OnUnreachable(contact.Id, turn.Now);
+        else if (request == ClaimHandOver.RequestNumber || ClaimHandOver.IsProbe(request))
             _handOver?.OnUnreachable(contact.Id, turn.Now);
-        else if (request == ClaimCatchUp.RequestNumber)
-            _catchUp.OnAnswered(contact.Id);
         else
             _searches.OnSendFailed(contact, request, turn);
     }
@@ -234,7 +242,9 @@ internal sealed class ClaimExchange : IPeerFeature
         ReportChanges(turn.Output);
         _rounds.Advance(_store, turn);
         _announcer.Advance(DateOf(turn.Now), turn);
-        _fetcher.Advance(turn.Now);
+        foreach (var keeper in _fetcher.Advance(turn.Now))
+            _catchUp.OnFetchTimedOut(keeper, turn.Now);
+
         _catchUp.Advance(turn);
         _handOver?.Advance(turn);
         _searches.Advance(turn);

@@ -91,14 +91,17 @@ internal sealed class ClaimFetcher(ClaimStore store, PeerCounters counters)
     /// <summary>Stops fetching from a keeper that is unreachable or has sent a forged claim.</summary>
     public void GiveUp(in PeerId keeper) => counters.ClaimDigestsDropped += _keepers.Remove(keeper) ? 1 : 0;
 
-    /// <summary>Stops fetching from keepers that have timed out.</summary>
-    public void Advance(Instant now)
+    /// <summary>Stops fetching from keepers that have timed out, and returns them.</summary>
+    public Contact[] Advance(Instant now)
     {
         if (NextDeadline > now)
-            return;
+            return [];
 
-        foreach (var keeper in _keepers.Values.Where(keeper => keeper.Deadline <= now).ToArray())
-            GiveUp(keeper.Contact.Id);
+        Contact[] silent = [.. _keepers.Values.Where(keeper => keeper.Deadline <= now).Select(keeper => keeper.Contact)];
+        foreach (var keeper in silent)
+            GiveUp(keeper.Id);
+
+        return silent;
     }
 
     private void SendRequests(KeeperBacklog keeper, Turn turn)

@@ -142,6 +142,10 @@ internal sealed class KeeperRounds(PeerId self, PeerCounters counters)
         return _nearby;
     }
 
+    /// <summary>Returns the nearby keepers that <see cref="NearbyKeepers"/> leaves out, because their last exchange failed.</summary>
+    public IEnumerable<Contact> SuspectKeepers(PeerNeighbours neighbours) => neighbours.Table.Closest(self, NeighbourCount)
+        .Where(contact => contact.Plans.HasFlag(PlanSet.Claims) && !neighbours.Table.Trusts(contact.Id));
+
     /// <summary>
     /// When many keepers crash or become leaves, known neighbours take their places. All neighbours then count as newcomers again.
     /// </summary>

@@ -1,8 +1,10 @@
 using HyperToken.Overlay.Claims;
 using HyperToken.Overlay.LifeCycle;
 using HyperToken.Overlay.Peer;
+using HyperToken.Overlay.Strategy;
 using HyperToken.Overlay.Tests.Claims;
 using HyperToken.Overlay.Tests.Support;
+using HyperToken.Overlay.Wire;
 
 namespace HyperToken.Overlay.Tests.LifeCycle;
 
@@ -11,6 +13,7 @@ public sealed class ClaimLifeCycleTests
     private const int Claims = 30;
 
     private readonly VirtualNetwork _network = new();
+    private readonly List<string> _warnings = [];
 
     [Fact]
     public void A_peer_that_has_caught_up_should_have_all_its_claims()
@@ -23,6 +26,181 @@ public sealed class ClaimLifeCycleTests
         _network.RunUntil(() => HoldingOf(newcomer).IsSettled);
 
         Assert.Equal(Claims, newcomer.Peer.Peer.ClaimKeysKept);
+    }
+
+    [Theory]
+    [InlineData(5, ClaimCatchUp.RequestNumber)]
+    [InlineData(30, ClaimCatchUp.RequestNumber)]
+    [InlineData(5, ClaimFetcher.RequestNumber)]
+    [InlineData(30, ClaimFetcher.RequestNumber)]
+    public void A_peer_whose_only_neighbour_stalls_should_be_ready_only_when_it_has_its_claims(int seconds, ulong stallsAt)
+    {
+        var old = StartWithClaims(1)[0];
+        var newcomer = Join();
+        var stall = new Stall(_network, old, frame => frame is FindClaimsFrame find && find.Request == stallsAt);
+        var lifeCycle = CatchUp(newcomer);
+
+        Assert.False(Follow(lifeCycle, newcomer, seconds, IsReady));
+        Assert.Contains($"{old.Contact} does not respond", lifeCycle.WhyNotReady(_network.Now));
+        stall.End();
+
+        Assert.True(Follow(lifeCycle, newcomer, seconds: 15, IsReady));
+        Assert.Equal(Claims, newcomer.Peer.Peer.ClaimKeysKept);
+        Assert.Empty(_warnings);
+    }
+
+    [Fact]
+    public void A_peer_should_also_wait_for_a_neighbour_that_has_stalled_during_the_join()
+    {
+        var old = StartWithClaims(1)[0];
+        var newcomer = Join();
+        var stall = new Stall(_network, old, _ => true);
+        Suspect(newcomer, old);
+        var lifeCycle = CatchUp(newcomer);
+
+        Assert.False(Follow(lifeCycle, newcomer, seconds: 5, IsReady));
+        stall.End();
+
+        Assert.True(Follow(lifeCycle, newcomer, seconds: 15, IsReady));
+        Assert.Equal(Claims, newcomer.Peer.Peer.ClaimKeysKept);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_peer_whose_only_neighbour_stays_silent_should_become_ready_with_a_warning(bool doDialsTimeOut)
+    {
+        var old = StartWithClaims(1)[0];
+        var newcomer = Join();
+        old.Drops = _ => true;
+        var lifeCycle = CatchUp(newcomer);
+        var failure = new SendFailed(old.Contact, new FindClaimsFrame(ClaimCatchUp.RequestNumber, newcomer.Id));
+        if (doDialsTimeOut)
+            _network.After(TimeSpan.FromSeconds(5), () => newcomer.Do(peer => peer.Handle(failure, _network.Now)));
+
+        Assert.True(Follow(lifeCycle, newcomer, seconds: 45, IsReady));
+        Assert.Contains($"{old.Contact} does not respond", Assert.Single(_warnings));
+
+        _network.RunFor(2 * NodeLifeCycle.PartitionTimeout);
+        Assert.True(HoldingOf(newcomer).IsSettled);
+    }
+
+    [Fact]
+    public void A_silent_minority_should_not_keep_a_peer_from_being_ready()
+    {
+        var old = StartWithClaims(3);
+        var newcomer = Join();
+        old[1].Drops = _ => true;
+
+        Assert.True(Follow(CatchUp(newcomer), newcomer, seconds: 4, IsReady));
+        Assert.Equal(Claims, newcomer.Peer.Peer.ClaimKeysKept);
+        Assert.Empty(_warnings);
+    }
+
+    [Theory]
+    [InlineData(0, 1)]
+    [InlineData(1, 4)]
+    public void A_neighbour_that_has_left_should_not_be_waited_for(int leavesAfter, int seconds)
+    {
+        var old = StartWithClaims(1)[0];
+        var newcomer = Join();
+        old.Drops = _ => true;
+        _network.After(TimeSpan.FromSeconds(leavesAfter), () =>
+        {
+            old.Drops = null;
+            old.Crash();
+        });
+
+        Assert.True(Follow(CatchUp(newcomer), newcomer, seconds, IsReady));
+        Assert.Empty(_warnings);
+    }
+
+    [Fact]
+    public void A_neighbour_that_keeps_no_claims_or_sends_no_digest_should_not_be_waited_for()
+    {
+        _network.JoinAll(2, TimeSpan.FromMilliseconds(5), index => index == 0 ? PlanSet.All : PlanSet.All & ~PlanSet.Claims);
+        var newcomer = Join();
+        _network.Nodes[0].Lie = frame => frame is FindClaimsFrame find ? new KeptClaimsFrame(find.Request, ClaimOutcome.Kept, []) : null;
+        _network.Nodes[1].Drops = _ => true;
+
+        Assert.True(Follow(CatchUp(newcomer), newcomer, seconds: 1, IsReady));
+        Assert.Empty(_warnings);
+    }
+
+    [Theory]
+    [InlineData(4, false)]
+    [InlineData(30, false)]
+    [InlineData(4, true)]
+    public void A_hand_over_should_wait_for_its_only_successor_while_that_stalls(int seconds, bool isSuspect)
+    {
+        var old = StartWithClaims(1)[0];
+        var successor = Join();
+        var stall = new Stall(_network, successor, _ => true);
+        if (isSuspect)
+            Suspect(old, successor);
+        var lifeCycle = BeginDrain(old);
+
+        Assert.False(Follow(lifeCycle, old, seconds, HasHandOverEnded));
+        stall.End();
+
+        Assert.True(Follow(lifeCycle, old, seconds: 5, HasHandOverEnded));
+        Assert.Equal(HandOverState.Done, lifeCycle.HandOver(_network.Now));
+        Assert.Equal(Claims, successor.Peer.Peer.ClaimKeysKept);
+    }
+
+    [Fact]
+    public void Late_responses_should_not_confirm_the_claims_of_a_later_digest()
+    {
+        const int ThreeDigests = 600;
+        _network.JoinAll(2, TimeSpan.FromMilliseconds(5));
+        var old = _network.Nodes[0];
+        var successor = _network.Nodes[1];
+        var claims = Enumerable.Range(0, ThreeDigests)
+            .Select(key => Make.Claim(Make.Alice, Claim.KeyOf($"coin {key}"), value: 1, until: 3600))
+            .ToList();
+        Do(old, peer => peer.RestoreClaims(claims, _network.Now));
+        Do(successor, peer => peer.RestoreClaims([.. old.Peer.Peer.KeptClaims.Take(256)], _network.Now));
+        var stall = new Stall(_network, successor, _ => true);
+        var lifeCycle = BeginDrain(old);
+        Follow(lifeCycle, old, seconds: 20, HasHandOverEnded);
+
+        // This peer gets the responses before the successor can fetch anything.
+        old.Drops = frame => frame is FindClaimsFrame { Request: ClaimFetcher.RequestNumber };
+        stall.End();
+        _network.RunFor(TimeSpan.FromSeconds(1));
+
+        Assert.Equal(ThreeDigests - 256, HoldingOf(old).Missing);
+    }
+
+    [Fact]
+    public void A_hand_over_should_fail_if_its_only_successor_stays_silent_and_say_so()
+    {
+        var old = StartWithClaims(1)[0];
+        var successor = Join();
+        successor.Drops = _ => true;
+        var lifeCycle = BeginDrain(old);
+
+        Assert.True(Follow(lifeCycle, old, seconds: 45, HasHandOverEnded));
+
+        Assert.Equal(HandOverOutcome.Failed, lifeCycle.HandOver(_network.Now).Outcome);
+        Assert.EndsWith($"{successor.Contact} does not respond", lifeCycle.HandOver(_network.Now).Detail);
+    }
+
+    [Fact]
+    public void A_hand_over_should_not_wait_for_a_successor_that_is_down_but_use_it_when_it_returns()
+    {
+        var old = StartWithClaims(1)[0];
+        var successor = Join();
+        successor.IsAlive = false;
+        var lifeCycle = BeginDrain(old);
+        Assert.True(Follow(lifeCycle, old, seconds: 1, HasHandOverEnded));
+        Assert.StartsWith("no other node stays", lifeCycle.HandOver(_network.Now).Detail);
+
+        successor.Restart(keepsMemory: false);
+        successor.Do(peer => peer.Join([old.Contact], _network.Now));
+        _network.RunUntil(() => HoldingOf(old).IsSettled);
+
+        Assert.Equal(Claims, successor.Peer.Peer.ClaimKeysKept);
     }
 
     [Fact]
@@ -64,6 +242,48 @@ public sealed class ClaimLifeCycleTests
     }
 
     private static Holding HoldingOf(VirtualNode node) => node.Peer.Peer.MeasureClaims();
+
+    private bool IsReady(NodeLifeCycle lifeCycle) => lifeCycle.WhyNotReady(_network.Now) is null;
+
+    private bool HasHandOverEnded(NodeLifeCycle lifeCycle) => lifeCycle.HandOver(_network.Now).Outcome != HandOverOutcome.Running;
+
+    private NodeLifeCycle CatchUp(VirtualNode node)
+    {
+        var lifeCycle = new NodeLifeCycle { GaveUp = _warnings.Add };
+        Do(node, peer => peer.CatchUpOnClaims(_network.Now, node));
+        lifeCycle.SetJoined(true, _network.Now);
+        return lifeCycle;
+    }
+
+    private NodeLifeCycle BeginDrain(VirtualNode node)
+    {
+        var lifeCycle = new NodeLifeCycle();
+        lifeCycle.SetDraining(true, _network.Now);
+        Do(node, peer => peer.SetDraining(true, _network.Now, node));
+        return lifeCycle;
+    }
+
+    /// <summary>Reports a node's claims to its life cycle, as a host does. Returns whether a condition came true in time.</summary>
+    private bool Follow(NodeLifeCycle lifeCycle, VirtualNode node, int seconds, Func<NodeLifeCycle, bool> condition)
+    {
+        var end = _network.Now + TimeSpan.FromSeconds(seconds);
+        while (_network.Now < end)
+        {
+            lifeCycle.Update(HoldingOf(node), _network.Now);
+            if (condition(lifeCycle))
+                return true;
+
+            _network.RunFor(TimeSpan.FromMilliseconds(20));
+        }
+
+        return false;
+    }
+
+    private void Suspect(VirtualNode node, VirtualNode suspect)
+    {
+        node.Do(peer => peer.Handle(new ContactSuspected(suspect.Contact), _network.Now));
+        _network.RunUntil(() => !node.Peer.Peer.Neighbours.Table.Trusts(suspect.Id));
+    }
 
     private VirtualNode[] StartWithClaims(int peers)
     {
