@@ -44,6 +44,8 @@ export async function startRelayWith({ program = hypertoken, variables }, ...opt
 
     return {
         ready,
+        stall: () => child.kill('SIGSTOP'),
+        wake: () => child.kill('SIGCONT'),
         async stop(signal = 'SIGTERM') {
             child.kill(signal);
             await ended;

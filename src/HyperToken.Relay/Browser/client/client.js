@@ -188,6 +188,8 @@ export class Client {
     return this.outbox.add({ text, ...more });
   }
 
+  restartSession() { this.#relay.restartSession(); }
+
   scheduleSend(peer) {
     this.#peersToFlush.add(peer);
     this.flushSoon();

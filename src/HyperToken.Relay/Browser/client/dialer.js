@@ -14,6 +14,8 @@ const ATTEMPT_DELAY = 1000;
 const BUSY_ATTEMPT_DELAY = 4000;
 const CONNECT_TIMEOUT = 20_000;
 
+const renewSession = url => url.searchParams.set("hypertoken-session", randomText());
+
 /**
  * Finds a relay that responds. Each round starts with the last relay, which has this client's session. Then come the configured relays, and
  * then the advertised ones. An unresponsive address delays the next attempt by seconds only.
@@ -61,6 +63,9 @@ export class Dialer {
   /** Calls the page's function for tokens. A failure is reported, and yields no token. */
   fetchToken() { return Promise.resolve().then(this.#tokenProvider).catch(error => this.#client.emit("error", error)); }
 
+  /** Makes the next connection a new one for every relay, instead of resuming an earlier one. */
+  renewSessions() { this.#relays.forEach(({ url }) => renewSession(url)); }
+
   resetBackOff() { this.#backOff = MIN_BACK_OFF; }
 
   stop() {
@@ -82,7 +87,7 @@ export class Dialer {
     if (this.#relays.some(relay => relay.href === href))
       return;
 
-    url.searchParams.set("hypertoken-session", randomText());
+    renewSession(url);
 
     // The most recently advertised relays are the most likely to be alive.
     const given = this.#relays.filter(relay => relay.isGiven).length;

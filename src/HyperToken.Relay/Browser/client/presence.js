@@ -23,6 +23,9 @@ export class Presence {
   /** The client's seniority; the lowest rank is the host's. A newcomer has none until it knows those of the others. */
   #rank = null;
   #sync = null;
+
+  /** A sync that has timed out before any member had shared its state. */
+  #unansweredSync = null;
   #isUpdateScheduled = false;
   #count = 1;
   #hosts = "";
@@ -52,6 +55,9 @@ export class Presence {
 
   /** Whether this client has a profile or state to share. It then greets every member, even in a large room. */
   get hasDataToShare() { return this.#client.room && (this.#me !== null || !this.#client.state.isEmpty); }
+
+  /** The stamp for new keys while only silent members have the room's state, otherwise 0. Earlier newcomers get higher ones. */
+  get newKeyStamp() { return this.#unansweredSync ? 1 / this.#unansweredSync.since : 0; }
 
   /** Makes the client the youngest when it next enters a room. The others have seen it leave, and may have a new host. */
   resetRank() {
@@ -112,8 +118,12 @@ export class Presence {
     if (hasSynced) {
       const highest = Math.max(0, ...this.#members.map(({ member }) => member.rank));
       this.#rank = kept.isInUse && kept.rank > highest ? kept.rank : stampAfter(highest);
+      this.#unansweredSync = this.#sync;
       this.end();
     }
+
+    if (this.#unansweredSync && !this.#lacksState(this.#unansweredSync))
+      this.#unansweredSync = null;
 
     const wasHost = this.isHost;
     this.isHost = this.#rank !== null && this.#isOldest(this.#rank, id) && (!kept.isInUse || kept.list.oldest?.id === id);
@@ -152,6 +162,14 @@ export class Presence {
     return this.#client.state.isLoading
       ? waited > DEFAULT_TIMEOUT
       : responses === present.length || waited > (responses > 0 ? ALL_RESPONSES_TIMEOUT : FIRST_RESPONSE_TIMEOUT);
+  }
+
+  /** Whether no relay keeps the room, and the client has yet to get the state from any of the members that it has asked. */
+  #lacksState({ asked, since }) {
+    const { kept, room, state } = this.#client;
+    const present = asked.filter(peer => peer.isPresent);
+    const hasShared = ({ member }) => member.lastSeenAt >= since && !member.digest;
+    return room && !kept.isInUse && present.length > 0 && (state.isLoading || !present.some(hasShared));
   }
 
   #publish() {

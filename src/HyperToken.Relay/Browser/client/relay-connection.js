@@ -70,6 +70,18 @@ export class RelayConnection {
     this.#dialer.dialNow();
   }
 
+  /** Ends the session, so that nothing of it reaches the client any more, and begins a new one. */
+  restartSession() {
+    this.#dialer.renewSessions();
+    if (this.#finalMessages)
+      return;
+
+    if (this.isOpen)
+      this.reopen();
+    else
+      this.#dialer.dialNow();
+  }
+
   /** Browsers may not notice a dead connection, so this asks for an echo after a silence. */
   check() {
     const now = Date.now();

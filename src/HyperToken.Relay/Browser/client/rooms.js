@@ -109,8 +109,13 @@ export class Rooms {
 
   /** Times out the page's own requests only. The automatic request after a new connection keeps waiting. */
   tick(now) {
-    if (this.#request?.isManual && now - this.#request.sentAt > DEFAULT_TIMEOUT)
-      this.#handleResponse({ type: "room:error" });
+    if (!this.#request?.isManual || now - this.#request.sentAt <= DEFAULT_TIMEOUT)
+      return;
+
+    this.#handleResponse({ type: "room:error" });
+
+    // The relay may still move this session to the other room. A new session enters the client's room before it sends anything else.
+    this.#client.restartSession();
   }
 
   end(error) {

@@ -165,9 +165,13 @@ export class SharedState {
     return true;
   }
 
-  /** In a provisional room, a write comes just after the entry that it replaces. So it loses against any that the relay has missed. */
+  /**
+   * While the client may lack the real state, a write comes just after the entry that it replaces. So it loses against any that a
+   * provisional room has missed, or that only a silent member has.
+   */
   #stampFor(key) {
-    const { newKeyStamp } = this.#client.kept;
+    const { kept, presence } = this.#client;
+    const newKeyStamp = kept.newKeyStamp || presence.newKeyStamp;
     if (!newKeyStamp)
       return stampAfter(this.#lastStamp);
 
