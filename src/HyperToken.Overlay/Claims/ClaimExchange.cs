@@ -170,7 +170,10 @@ internal sealed class ClaimExchange : IPeerFeature
     public KeptClaimsFrame Respond(in PeerId requester, ulong request, in PeerId key, Claim? claim, Turn turn)
     {
         var outcome = claim is null ? ClaimOutcome.Kept : Keep([claim], requester, turn);
-        return new KeptClaimsFrame(request, outcome, _store.Find(key, DateOf(turn.Now)));
+        return new KeptClaimsFrame(request, outcome, _store.Find(key, DateOf(turn.Now)))
+        {
+            KnownKeepers = _rounds.CountKeepersIfAnyIsSuspect(turn.Neighbours),
+        };
     }
 
     /// <summary>Handles a peer that cannot be reached.</summary>

@@ -47,6 +47,9 @@ internal sealed class ClaimSearch(uint number, PeerId key, Claim? claim, ulong r
     /// </summary>
     public int MissedByLookup { get; set; } = 1;
 
+    /// <summary>The most keepers that a response has counted. That includes suspects, of which the lookup does not learn.</summary>
+    public int KnownKeepers { get; set; }
+
     /// <summary>
     /// The peers that get the request along with the lookup's queries, so that the search waits for the slowest keeper only once.
     /// </summary>
@@ -67,6 +70,7 @@ internal sealed class ClaimSearch(uint number, PeerId key, Claim? claim, ulong r
 
             // In a full set of keepers, the next closest peers have replaced those that the lookup missed.
             var vacancies = Math.Max(0, ClaimResult.MaxKeepers - keepers.Length);
+            var missed = Math.Max(MissedByLookup, KnownKeepers - keepers.Length);
             var withClaim = responses.Count(response => response.Claims.Any(IsWanted));
             var cappedKeepers = Math.Min(withClaim, ClaimResult.MaxKeepers);
             var refusals = responses.Where(response => response.Outcome != ClaimOutcome.Kept)
@@ -74,7 +78,7 @@ internal sealed class ClaimSearch(uint number, PeerId key, Claim? claim, ulong r
                 .ToList();
             return new ClaimResult(Key, _claims, cappedKeepers, cappedKeepers + responses.Count - withClaim)
             {
-                SilentKeepers = keepers.Length - responses.Count + Math.Min(MissedByLookup, vacancies),
+                SilentKeepers = keepers.Length - responses.Count + Math.Min(missed, vacancies),
                 PeersQueried = PeersQueried,
                 ClockSkew = _clockSkew,
                 Refusal = Claim is not null && refusals.Count > 0 ? refusals.MaxBy(reason => reason.Value).Key : null,

@@ -45,6 +45,7 @@ internal sealed class ClaimSearches(
             return true;
         }
 
+        search.KnownKeepers = Math.Max(search.KnownKeepers, reply.KnownKeepers);
         var isValid = search.OnResponse(from.Id, reply.Outcome, reply.Claims, exchange.DateOf(turn.Now));
         counters.ClaimsRejected += isValid ? 0 : 1;
         Continue(search, turn);

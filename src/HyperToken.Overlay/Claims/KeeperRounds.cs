@@ -146,6 +146,14 @@ internal sealed class KeeperRounds(PeerId self, PeerCounters counters)
     public IEnumerable<Contact> SuspectKeepers(PeerNeighbours neighbours) => neighbours.Table.Closest(self, NeighbourCount)
         .Where(contact => contact.Plans.HasFlag(PlanSet.Claims) && !neighbours.Table.Trusts(contact.Id));
 
+    /// <summary>Counts the keepers of a small network, including this peer, if any is a suspect. Otherwise it returns 0.</summary>
+    public int CountKeepersIfAnyIsSuspect(PeerNeighbours neighbours)
+    {
+        var trusted = 1 + NearbyKeepers(neighbours).Length;
+        var suspects = trusted < ClaimResult.MaxKeepers ? SuspectKeepers(neighbours).Count() : 0;
+        return suspects == 0 ? 0 : Math.Min(trusted + suspects, ClaimResult.MaxKeepers);
+    }
+
     /// <summary>
     /// When many keepers crash or become leaves, known neighbours take their places. All neighbours then count as newcomers again.
     /// </summary>

@@ -28,6 +28,9 @@ internal sealed record FindClaimsFrame(ulong Request, PeerId Key) : Frame
 internal sealed record KeptClaimsFrame(ulong Request, ClaimOutcome Outcome, IReadOnlyList<Claim> Claims) : Frame
 {
     public override FrameKind Kind => FrameKind.KeptClaims;
+
+    /// <summary>The keepers that the sender knows, itself included, or 0. It lists no suspects to a lookup, but counts them here.</summary>
+    public int KnownKeepers { get; init; }
 }
 
 /// <summary>Lists claims that the sender keeps and the receiver should keep, too.</summary>
@@ -115,8 +118,13 @@ internal static class ClaimFrameCodec
 
     public static Messages.KeepClaim ToMessage(KeepClaimFrame keep) => new() { Request = keep.Request, Claim = ToMessage(keep.Claim) };
 
-    public static Messages.KeptClaims ToMessage(KeptClaimsFrame kept) =>
-        new() { Request = kept.Request, Outcome = (uint)kept.Outcome, Claims = { kept.Claims.Select(ToMessage) } };
+    public static Messages.KeptClaims ToMessage(KeptClaimsFrame kept) => new()
+    {
+        Request = kept.Request,
+        Outcome = (uint)kept.Outcome,
+        Claims = { kept.Claims.Select(ToMessage) },
+        KnownKeepers = (uint)kept.KnownKeepers,
+    };
 
     public static KeepClaimFrame? FromMessage(Messages.KeepClaim message) =>
         message.Claim is not null && TryRead(message.Claim) is { } claim ? new KeepClaimFrame(message.Request, claim) : null;
@@ -126,6 +134,9 @@ internal static class ClaimFrameCodec
         && message.Claims.Count <= 2
         && TryReadAll(message.Claims) is { } claims
             ? new KeptClaimsFrame(message.Request, (ClaimOutcome)message.Outcome, claims)
+            {
+                KnownKeepers = (int)Math.Min(message.KnownKeepers, int.MaxValue),
+            }
             : null;
 
     public static Messages.Claim ToMessage(Claim claim) => new()

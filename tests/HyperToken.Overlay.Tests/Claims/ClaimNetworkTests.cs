@@ -64,6 +64,21 @@ public sealed class ClaimNetworkTests
     }
 
     [Fact]
+    public void A_newcomer_should_count_a_silent_keeper_that_its_neighbour_no_longer_lists()
+    {
+        var network = Network(2);
+        var neighbour = network.Nodes[0];
+        var silent = network.Nodes[1];
+        silent.Drops = _ => true;
+        neighbour.Do(peer => peer.Handle(new ContactSuspected(silent.Contact), network.Now));
+        network.RunUntil(() => !neighbour.Peer.Peer.Neighbours.Table.Trusts(silent.Id));
+
+        var result = Find(network, Join(network));
+
+        Assert.Equal((2, 1), (result.Answers, result.SilentKeepers));
+    }
+
+    [Fact]
     public void A_silent_peer_should_not_count_if_others_replace_it_or_if_it_keeps_no_claims()
     {
         var large = Network(100);
