@@ -29,6 +29,7 @@ internal sealed class ClaimSearches(
         else
         {
             counters.ClaimQueriesRefused++;
+            search.MissedByLookup = 0;
             OnEnded(search, turn);
         }
 
@@ -44,6 +45,7 @@ internal sealed class ClaimSearches(
             return true;
         }
 
+        search.KnownKeepers = Math.Max(search.KnownKeepers, reply.KnownKeepers);
         var isValid = search.OnResponse(from.Id, reply.Outcome, reply.Claims, exchange.DateOf(turn.Now));
         counters.ClaimsRejected += isValid ? 0 : 1;
         Continue(search, turn);
@@ -64,6 +66,8 @@ internal sealed class ClaimSearches(
         }
         else
         {
+            var missed = lookup.Unanswered.Count(contact => contact.Plans.HasFlag(PlanSet.Claims));
+            search.MissedByLookup = lookup.Exhausted ? Math.Max(1, missed) : missed;
             AskKeepers(search, capable, turn);
         }
     }
