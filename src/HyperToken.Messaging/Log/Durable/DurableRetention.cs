@@ -1,3 +1,5 @@
+using HyperToken.Overlay.LifeCycle;
+
 namespace HyperToken.Messaging.Log;
 
 /// <summary>
@@ -21,6 +23,7 @@ internal sealed class DurableRetention(
 
     private static readonly TimeSpan ExpiryInterval = TimeSpan.FromSeconds(10);
 
+    private readonly UnheardMembers _unheard = new(context, topic, partners, members);
     private DurableBacklog _backlog = new(topic, []);
     private (CursorCopy[] Cursors, int Streams) _backlogOf = ([], 0);
     private Instant _expireAt;
@@ -38,6 +41,7 @@ internal sealed class DurableRetention(
 
     public void Review(bool isDraining, bool isLeaving)
     {
+        _unheard.Update();
         if (topic.IsReplica || isDraining || storage.IsFailing)
             FollowCursors();
 
@@ -151,7 +155,10 @@ internal sealed class DurableRetention(
         var excess = Math.Max(sharedExcess, topic.IsNearlyFull ? topic.Bytes - (topic.KeepBytes * 3 / 4) : 0);
         if (excess <= 0 && context.Now < _expireAt)
             return false;
-        if (Release(stream => stream.Confirmed, excess, expiredBefore: context.Now + -KeepFor))
+
+        // Age alone is no reason to hurry, so it waits for every member's cursors.
+        var expiredBefore = _unheard.Addresses is [] ? context.Now + -KeepFor : Instant.Zero;
+        if (Release(stream => stream.Confirmed, excess, expiredBefore))
             return true;
 
         _expireAt = context.Now + ExpiryInterval;
@@ -164,6 +171,7 @@ internal sealed class DurableRetention(
     private bool Release(Func<DurableStream, RangeSet> confirmedOf, long bytes, Instant expiredBefore)
     {
         var budget = StepBytes;
+        var hasReleased = false;
         foreach (var (stream, header) in OldestFirst(stream => confirmedOf(stream).Except(stream.Unclaimed)))
         {
             var entry = header.Entry;
@@ -182,8 +190,17 @@ internal sealed class DurableRetention(
 
             bytes -= DurableStorage.SizeOf(header);
             storage.Remove(stream, header);
-            if (!IsLeftToFiles(stream, entry))
-                stream.Released.Add(entry.First, entry.Last);
+            if (isReleased || IsLeftToFiles(stream, entry))
+                continue;
+
+            stream.Released.Add(entry.First, entry.Last);
+            hasReleased = true;
+        }
+
+        if (hasReleased && context.Now >= _unheard.Since + CursorWait)
+        {
+            context.Warn($"unheard {topic.Name}", $"This node deletes confirmed messages of '{topic.Name}' to make room, although "
+                + $"{LifeCycleText.OfSilence(_unheard.Addresses)}. A subscription that is known only there may miss them.");
         }
 
         storage.Commit();
