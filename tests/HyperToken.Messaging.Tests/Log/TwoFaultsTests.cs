@@ -304,6 +304,36 @@ public sealed class TwoFaultsTests : ServiceTest
         Assert.Equal(isCutOff ? [old] : [], subscriber.Gaps);
     }
 
+    [Theory]
+    [InlineData(false, false)]
+    [InlineData(true, false)]
+    [InlineData(true, true)]
+    public void A_publisher_that_is_downed_early_should_leave_a_gap_unless_its_link_has_shown_a_crash(bool isCutOff, bool restarts)
+    {
+        // The operating system closes the links of a killed process at once. In a partition they stay open.
+        Service.LinkTimeout = TimeSpan.FromSeconds(isCutOff ? 40 : 0.1);
+        Service.Cluster.DownAfter = TimeSpan.FromSeconds(13);
+        Service.Cluster.Downed = process => process.End(isGraceful: false);
+        var (publisher, node, _) = (Member(), Member(), Member());
+        var subscriber = Subscribe(node);
+        Publish(publisher, 2);
+        Run(3);
+        var unknown = GapOf(publisher, first: 0, last: 0);
+        if (isCutOff)
+        {
+            publisher.CutOff(TimeSpan.FromSeconds(15));
+            Publish(publisher, 100);
+            Run(5);
+        }
+
+        publisher.Crash();
+        if (restarts)
+            publisher.Start();
+        Run(120);
+
+        Assert.Equal(isCutOff ? [unknown] : [], subscriber.Gaps);
+    }
+
     private SimulatedSubscriber Join(ServiceNode node)
     {
         var member = node.Subscribe(SubscriptionKind.Group, SimulatedService.Topic);

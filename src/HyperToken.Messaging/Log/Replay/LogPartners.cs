@@ -94,6 +94,7 @@ internal sealed class LogPartners(LogContext context)
         var peer = GetOrAdd(neighbour.Contact);
         peer.LatestLink = neighbour;
         peer.IsLinked = true;
+        peer.HasHungUp = false;
         peer.SilentSince = Instant.Never;
         peer.HasListedStreams = false;
         peer.NextListingAt = Instant.Zero;
@@ -106,6 +107,7 @@ internal sealed class LogPartners(LogContext context)
         if (Find(id) is { } peer)
         {
             peer.IsLinked = false;
+            peer.HasHungUp = !peer.IsSilent;
             peer.SilentSince = Instant.Min(peer.SilentSince, context.Now);
             IsStale = true;
         }
@@ -269,6 +271,11 @@ internal sealed class LogPeer(Contact contact)
     public Instant SilentSince { get; set; }
 
     public bool IsSilent => SilentSince != Instant.Never;
+
+    /// <summary>
+    /// Whether its link has closed before any request timed out, as when its process ends. A partition leaves the link open for longer.
+    /// </summary>
+    public bool HasHungUp { get; set; }
 
     /// <summary>Whether it has listed all its streams since its link opened.</summary>
     public bool HasListedStreams { get; set; }

@@ -10,7 +10,7 @@ namespace HyperToken.Messaging.Log;
 internal sealed class StreamEnds
 {
     /// <summary>
-    /// A process that disappears this soon after its last response has crashed. A cluster takes longer to down a partitioned node.
+    /// A process that disappears this soon after its last response has crashed, unless <see cref="IsDownedInSilence"/> holds.
     /// </summary>
     private static readonly TimeSpan CrashThreshold = TimeSpan.FromSeconds(20);
 
@@ -18,7 +18,9 @@ internal sealed class StreamEnds
     private readonly StreamCatalog _catalog;
     private readonly LogPartners _partners;
 
-    /// <summary>The watched streams. The publisher is null if it has not responded since the log started.</summary>
+    /// <summary>
+    /// The watched streams. The publisher is null if it has not responded since the log started, or was downed in silence.
+    /// </summary>
     private readonly Dictionary<LogStream, (LogPeer? Publisher, Instant HeardAt)> _watched = [];
     private Instant _connectedSince = Instant.Never;
 
@@ -82,9 +84,20 @@ internal sealed class StreamEnds
             ? !_partners.LacksMembers && _partners.All.All(peer => !peer.IsSilent)
             : _partners.All.Any(peer => !peer.IsSilent));
         _connectedSince = isConnected ? Instant.Min(_connectedSince, _context.Now) : Instant.Never;
+
+        // Forget such a publisher, so that its restart does not pass for a crash later.
+        foreach (var (stream, watch) in _watched.Where(each => IsDownedInSilence(each.Value.Publisher)).ToArray())
+            _watched[stream] = (null, watch.HeardAt);
         foreach (var (stream, (publisher, lastSeenAt)) in _watched.ToArray())
             _catalog.SetEnd(stream, ClassifyEnd(stream, publisher, lastSeenAt));
     }
+
+    /// <summary>
+    /// Whether the cluster has removed a publisher without a sign that its process had ended: a closed link, or a new process at its
+    /// address. It may have been publishing behind a partition, however soon the cluster downs an unreachable member.
+    /// </summary>
+    private bool IsDownedInSilence(LogPeer? publisher) => _context.IsClusterMember
+        && publisher is { IsSilent: true, HasHungUp: false } && !_partners.IsMember(publisher) && !_partners.IsReplaced(publisher);
 
     private StreamEnd ClassifyEnd(LogStream stream, LogPeer? publisher, Instant lastSeenAt)
     {
