@@ -61,7 +61,7 @@ internal sealed class MemoryStore : ILogStore
 
     public byte[]? ReadMemberCursor(MemberCursorKey key) => _memberCursors.GetValueOrDefault(key);
 
-    public IReadOnlyList<(MemberCursorKey Key, byte[] Cursor)> ReadAllCursors() =>
+    public IReadOnlyList<(MemberCursorKey Key, byte[] Cursor)> ReadAllCursors() => IsUnreadable ? throw new IOException("Disk error.") :
     [
         .. _cursors.Select(each => (new MemberCursorKey(Node: "", each.Key.Topic, each.Key.Name), each.Value)),
         .. _memberCursors.Select(each => (each.Key, each.Value)),

@@ -23,6 +23,9 @@ internal sealed class LogDrain(
     private bool _isHandedOver;
     private bool _isAskedToDrain;
 
+    /// <summary>Whether the file's cursors could not be read, so that no round has handed them over.</summary>
+    private bool _lacksStoredCursors;
+
     public bool IsDraining => _isAskedToDrain || IsLeaving;
 
     /// <summary>Whether the peer has given the log its last broadcast.</summary>
@@ -53,7 +56,7 @@ internal sealed class LogDrain(
     {
         // Each round has its own sender, so that a late response to one offer does not count for the next.
         if (_round is null && context.IsDueElseSchedule(_nextRoundAt))
-            _round = newSender();
+            BeginRound();
 
         _round?.Advance();
         if (_round is { HasEnded: true })
@@ -86,11 +89,20 @@ internal sealed class LogDrain(
         return [messages, MeasureCursors() with { Missing = hasFailed ? Kept.Length : 0, LastCopies = 0 }];
     }
 
+    private void BeginRound()
+    {
+        if (_lacksStoredCursors && cursors.TryLoadStored())
+        {
+            _lacksStoredCursors = false;
+            _result = null;
+        }
+
+        _round = newSender();
+    }
+
     private void Restart()
     {
-        if (IsDraining)
-            cursors.LoadStored();
-
+        _lacksStoredCursors = IsDraining && !cursors.TryLoadStored();
         _round = null;
         _result = IsLeaving ? _result : null;
         _nextRoundAt = IsDraining ? context.Now : Instant.Never;
@@ -123,11 +135,14 @@ internal sealed class LogDrain(
         return holding with
         {
             IsDraining = true,
+            IsCounting = _lacksStoredCursors,
             Missing = missing,
             LastCopies = missing,
             Progress = context.Counters.BytesSent,
             Successors = _result is null || kept is [] ? Successors.Some : stranded > 0 ? Successors.None : _result.Successors,
-            Obstacle = stranded > 0 ? "outside a cluster, no other node takes the cursors of named subscriptions" : null,
+            Obstacle = _lacksStoredCursors ? $"{context.FilePath} cannot be read"
+                : stranded > 0 ? "outside a cluster, no other node takes the cursors of named subscriptions"
+                : null,
         };
     }
 }

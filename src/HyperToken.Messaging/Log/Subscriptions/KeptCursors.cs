@@ -40,10 +40,12 @@ internal sealed class KeptCursors(LogContext context, StreamCatalog catalog, Log
     }
 
     /// <summary>Brings the cursors that are only in the file into memory, from where they are handed to other nodes.</summary>
-    public void LoadStored()
+    /// <returns>False if the file cannot be read.</returns>
+    public bool TryLoadStored()
     {
         foreach (var copy in Known.Where(each => !_copies.ContainsKey(each.Cursor.Name)).ToArray())
             KeepStored(new Cursor(copy.Cursor));
+        return AreAllKnown;
     }
 
     /// <summary>Adds the local copies of one of this node's cursors to a search. Returns false if the file cannot be read.</summary>
