@@ -264,6 +264,33 @@ public sealed class TopicRouterTests
         Assert.Equal("new", Assert.Single(first.Router.Registry.All).Registration.Name);
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_node_that_stops_should_report_the_messages_that_a_silent_node_has_not_acknowledged(bool isSilent)
+    {
+        var network = new RouterNetwork();
+        var nodes = network.Start(2);
+        var stopping = nodes[0];
+        nodes[1].Register(Topic, "tea");
+        network.Run(1);
+        nodes[1].IsCutOff = isSilent;
+        stopping.Publish("tea", "sent");
+        network.Run(5);
+        stopping.Publish("tea", "unsent");
+
+        var departure = new TopicDeparture(stopping.Context, stopping.Router);
+        departure.Begin(Instant.Never, onLeft: static () => { });
+        network.RunUntil(() =>
+        {
+            stopping.Do(_ => departure.Advance(hasPendingObjects: false));
+            return departure.HasLeft;
+        });
+
+        Assert.Equal(isSilent ? 2 : 0, stopping.Context.Counters.Dropped);
+        Assert.Equal(isSilent, stopping.Warnings.Exists(warning => warning.Contains("may miss 2 messages", StringComparison.Ordinal)));
+    }
+
     [Fact]
     public void A_node_that_has_left_should_be_greeted_when_it_is_back_with_the_same_key()
     {

@@ -1,3 +1,5 @@
+using HyperToken.Overlay.Wire.Messages;
+
 namespace HyperToken.Messaging.Topics;
 
 /// <summary>
@@ -59,6 +61,7 @@ internal sealed class TopicDeparture(TopicContext context, TopicRouter router)
 
         if (_phase == Phase.AwaitingAcknowledgements && (router.IsAllAcknowledged || isOverdue))
         {
+            ReportUndelivered();
             router.Leave();
             _phase = Phase.Left;
         }
@@ -68,6 +71,24 @@ internal sealed class TopicDeparture(TopicContext context, TopicRouter router)
 
         _leaveTopicsCallers.ForEach(onLeft => onLeft());
         _leaveTopicsCallers.Clear();
+    }
+
+    /// <summary>Only this node could resend these messages. A group's tasks do not count, because the group redelivers them.</summary>
+    private void ReportUndelivered()
+    {
+        foreach (var node in router.Nodes)
+        {
+            // What is in flight to a node that responds still arrives.
+            var session = node.Session!;
+            var items = node.IsSilent ? session.MissingFrom(receipt: null) : session.Unsent;
+            var count = items.Select(item => SessionItem.Parser.ParseFrom(item).SaysCase)
+                .Count(kind => kind is SessionItem.SaysOneofCase.Message or SessionItem.SaysOneofCase.Sent);
+            if (count == 0)
+                continue;
+
+            var cause = node.IsSilent ? "does not respond" : "is too slow";
+            context.ReportDropped(count, $"left {node.Name}", $"This node stops. Node {node.Name} {cause}, and may miss {count} messages.");
+        }
     }
 
     private void CompleteLeaveGroupsRequests()
