@@ -4,10 +4,16 @@ namespace HyperToken.Topics;
 /// Lists and manages the named subscriptions and groups of a whole cluster, from any of its nodes. Outside a cluster it reaches this peer's
 /// named subscriptions, and the groups that its neighbours run. Thread-safe.
 /// </summary>
-/// <remarks>A request that cannot be carried out fails with an <see cref="InvalidOperationException"/> that says why.</remarks>
+/// <remarks>
+/// A request that cannot be carried out fails with an <see cref="InvalidOperationException"/> that says why. If a node does not respond,
+/// requests rely on what the other nodes know. Where that may be incomplete, this node logs a warning that names the silent node.
+/// </remarks>
 public interface ISubscriptionAdmin
 {
-    /// <summary>Lists all subscriptions and groups, including those without a subscriber.</summary>
+    /// <summary>
+    /// Lists the subscriptions and groups that the responding nodes know, including those without a subscriber. One that runs on a silent
+    /// node may be missing, or may seem to have no subscriber.
+    /// </summary>
     Task<IReadOnlyList<SubscriptionStatus>> ListAsync();
 
     /// <summary>Lists the messages of a subscription that are parked, or that have failed and will be redelivered.</summary>
@@ -39,7 +45,7 @@ public interface ISubscriptionAdmin
 
     /// <summary>
     /// Deletes all messages of a durable topic for good, on all nodes and for all subscriptions, whether they are waiting, parked or
-    /// confirmed. Returns how many there were.
+    /// confirmed. Returns how many there were. Messages that only a silent node knows are neither deleted nor counted.
     /// </summary>
     /// <param name="topic">The topic or the pattern, as it is declared.</param>
     Task<long> PurgeAsync(string topic) => throw new NotSupportedException($"{GetType()} does not implement {nameof(PurgeAsync)}.");

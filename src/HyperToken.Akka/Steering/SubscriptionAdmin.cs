@@ -1,5 +1,6 @@
 using HyperToken.Messaging.Log;
 using HyperToken.Messaging.Payloads;
+using HyperToken.Overlay.LifeCycle;
 using HyperToken.Overlay.Topics;
 using HyperToken.Overlay.Wire.Messages;
 using HyperToken.Topics;
@@ -20,8 +21,18 @@ internal sealed class SubscriptionAdmin : ISubscriptionAdmin
         _reader = reader;
     }
 
-    public async Task<IReadOnlyList<SubscriptionStatus>> ListAsync() =>
-        (await ListWithSilentNodesAsync().ConfigureAwait(false)).Subscriptions;
+    public async Task<IReadOnlyList<SubscriptionStatus>> ListAsync()
+    {
+        var (subscriptions, silentNodes) = await ListWithSilentNodesAsync().ConfigureAwait(false);
+        if (LifeCycleText.OfSilence(silentNodes) is { } silence)
+        {
+            _peer.Extension.LimitLog.WarnOf(
+                $"{nameof(SubscriptionAdmin)} {nameof(ListAsync)}",
+                $"The list of subscriptions may be incomplete or out of date, because {silence}.");
+        }
+
+        return subscriptions;
+    }
 
     public async Task<IReadOnlyList<FailedDelivery>> FailedAsync(SubscriptionId subscription) =>
         [.. (await AskAsync<FailedMessage[]>(new ListFailedMessages(NameOf(subscription))).ConfigureAwait(false))
@@ -43,10 +54,14 @@ internal sealed class SubscriptionAdmin : ISubscriptionAdmin
     public Task<long> PurgeAsync(string topic)
     {
         ArgumentException.ThrowIfNullOrEmpty(topic);
-        return AskAsync<long>(new PurgeTopic(topic));
+        return CountAsync();
+
+        async Task<long> CountAsync() => (await PurgeWithSilentNodesAsync(topic).ConfigureAwait(false)).Count;
     }
 
-    /// <summary>Lists the subscriptions, and the cluster members that have not responded.</summary>
+    public Task<PurgeResult> PurgeWithSilentNodesAsync(string topic) => AskAsync<PurgeResult>(new PurgeTopic(topic));
+
+    /// <summary>Lists the subscriptions, and the nodes that have not responded.</summary>
     public async Task<(IReadOnlyList<SubscriptionStatus> Subscriptions, IReadOnlyList<string> SilentNodes)> ListWithSilentNodesAsync()
     {
         var result = await AskAsync<SurveyResult>(new SurveySubscriptions()).ConfigureAwait(false);

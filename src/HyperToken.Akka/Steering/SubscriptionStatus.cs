@@ -10,7 +10,7 @@ public sealed record SubscriptionStatus
     /// <summary>Identifies the subscription.</summary>
     public required SubscriptionId Id { get; init; }
 
-    /// <summary>Whether it has a subscriber, or a member.</summary>
+    /// <summary>Whether it has a subscriber, or a member. It may be false for one on a node that does not respond.</summary>
     public bool HasSubscriber { get; init; }
 
     /// <summary>The node that runs it, or null if none does or if the node is unreachable.</summary>
@@ -40,6 +40,9 @@ public sealed record SubscriptionStatus
     /// </summary>
     public bool IsStuck { get; init; }
 
+    /// <inheritdoc cref="SurveyedSubscription.Doubt"/>
+    internal string? Doubt { get; init; }
+
     internal static SubscriptionStatus Of(SurveyedSubscription found)
     {
         var (info, name, topic) = (found.Info, found.Info.Name, TopicOrPattern.ToDisplayName(found.Info.Name.Topic));
@@ -56,6 +59,7 @@ public sealed record SubscriptionStatus
             Parked = info.Parked,
             IsStalled = info.IsStalled,
             IsStuck = info.IsStuck,
+            Doubt = found.Doubt,
         };
     }
 }

@@ -54,6 +54,9 @@ internal sealed record SubscriptionReport(
 
     /// <summary>The oldest of the messages that are <see cref="Failing"/>, or else the oldest parked one, or null.</summary>
     public Failure? OldestFailure { get; init; }
+
+    /// <summary>A clause that names the silent nodes on which it may run, or null. Only the node that reports it knows this.</summary>
+    public string? Doubt { get; init; }
 }
 
 /// <summary>A message for which a subscription waits.</summary>

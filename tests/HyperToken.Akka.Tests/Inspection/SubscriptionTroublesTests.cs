@@ -40,6 +40,16 @@ public sealed class SubscriptionTroublesTests
     }
 
     [Fact]
+    public void A_subscription_that_may_run_on_a_silent_node_should_not_be_proposed_for_deletion()
+    {
+        var doubtful = Billing with { State = SubscriptionState.NoSubscriber, Doubt = "shop-2 does not respond, and may run it" };
+
+        var trouble = Assert.Single(TroublesOf(doubtful));
+        Assert.Contains("unknown: shop-2 does not respond", trouble);
+        Assert.DoesNotContain("delete", trouble);
+    }
+
+    [Fact]
     public void Many_troubles_with_long_names_should_fit_into_a_status_the_worst_first()
     {
         var parked = Billing with { Parked = 1 };

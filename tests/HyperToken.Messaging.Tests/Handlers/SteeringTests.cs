@@ -103,6 +103,7 @@ public sealed class SteeringTests : HandlerTest
         PublishObjects(others[0], 7);
         Run(30);
         Assert.Equal([(SubscriptionState.NoSubscriber, 7L)], Unattended().Select(each => (each.State, each.Behind)));
+        Assert.Null(Unattended().Single().Doubt);
         Assert.Equal(name, Assert.Single(Assert.IsType<SurveyResult>(Ask(others[1], new SurveySubscriptions())).Subscriptions).Info.Name);
 
         Assert.Null(Ask(others[0], new DeleteSubscription(name)));
@@ -130,6 +131,77 @@ public sealed class SteeringTests : HandlerTest
         Stop(node);
         Run(30);
         Assert.Equal(1, Assert.Single(ReportOf(other).Unattended).Parked);
+    }
+
+    [Theory]
+    [InlineData("delete", true)]
+    [InlineData("delete", false)]
+    [InlineData("rewind", false)]
+    [InlineData("failed", false)]
+    public void A_request_should_warn_that_the_subscription_may_run_on_a_silent_member(string verb, bool isGroup)
+    {
+        var (other, node) = SilenceCaughtUpSubscriber(isGroup);
+        var name = NameOf(node, isGroup);
+        var answer = Ask(other, verb switch
+        {
+            "delete" => new DeleteSubscription(name),
+            "rewind" => new RewindSubscription(name, TimeSpan.Zero),
+            _ => new ListFailedMessages(name),
+        });
+
+        Assert.IsNotType<SteeringRefused>(answer);
+        Assert.Contains(Warnings, each => each.Contains($"{node.Address} does not respond") && each.Contains("may run"));
+    }
+
+    [Fact]
+    public void A_refused_retry_should_not_claim_that_a_silent_member_has_no_subscriber()
+    {
+        var (other, node) = SilenceCaughtUpSubscriber(isGroup: false);
+        var answer = Ask(other, new RetryOrSkipMessages(NameOf(node, isGroup: false), Id: null, IsRetry: true));
+
+        Assert.Contains($"{node.Address} does not respond", Assert.IsType<SteeringRefused>(answer).Reason);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_silent_member_should_cast_no_doubt_on_a_subscription_whose_node_responds(bool isRunning)
+    {
+        var (other, node, silent) = (Member(), Member(), Member());
+        Handle(node, isGroup: false);
+        Run(5);
+        if (!isRunning)
+        {
+            Stop(node);
+            var withoutSubscriber = Service.AddNode(isMember: true, hasFile: false);
+            withoutSubscriber.Name = node.Name;
+            Start(withoutSubscriber);
+        }
+
+        Silence(silent, isLinked: false, seconds: 60);
+
+        var result = Assert.IsType<SurveyResult>(Ask(other, new SurveySubscriptions()));
+        Assert.Equal([silent.Address], result.Unresponsive);
+        Assert.Null(Assert.Single(result.Subscriptions).Doubt);
+    }
+
+    [Fact]
+    public void A_backlog_should_be_reported_with_the_silent_member_that_may_run_it()
+    {
+        var (other, node) = SilenceCaughtUpSubscriber(isGroup: false);
+        PublishObjects(other, 3);
+        Run(20);
+
+        Assert.Contains($"{node.Address} does not respond", Assert.Single(ReportOf(other).Unattended).Doubt);
+    }
+
+    [Fact]
+    public void A_survey_outside_a_cluster_should_name_a_silent_neighbour()
+    {
+        var (node, silent) = (FreePeer(), FreePeer());
+        Silence(silent, isLinked: true, seconds: 20);
+
+        Assert.Equal([silent.Process.Contact.Id.ShortId], Assert.IsType<SurveyResult>(Ask(node, new SurveySubscriptions())).Unresponsive);
     }
 
     [Fact]
@@ -166,5 +238,17 @@ public sealed class SteeringTests : HandlerTest
         Assert.Single(ConfirmedBy(subscribers));
         Ask(node, new RetryOrSkipMessages(name, Id: null, IsRetry: true));
         Assert.Equal((149, 0), (ConfirmedBy(subscribers).Count(), Report.Parked));
+    }
+
+    /// <summary>A subscription that has caught up saves no cursor, so no recent save shows that it runs.</summary>
+    private (ServiceNode Other, ServiceNode Silent) SilenceCaughtUpSubscriber(bool isGroup)
+    {
+        var (other, node) = (Member(), Member());
+        Handle(node, isGroup);
+        PublishObjects(other, 1);
+        Run(180);
+        Silence(node, isLinked: false, seconds: 60);
+        Run(8);
+        return (other, node);
     }
 }

@@ -22,6 +22,15 @@ public abstract class ServiceTest
     private protected static void Send(ServiceNode from, ServiceNode to, LogMessage message) =>
         from.Process.Do(() => from.Process.Links.Send(to.Process.Contact, new LogFrame(message)));
 
+    /// <summary>Makes a node silent. Its links stay open in a pause, and close in a partition.</summary>
+    private protected static void Silence(ServiceNode node, bool isLinked, double seconds)
+    {
+        if (isLinked)
+            node.Pause(TimeSpan.FromSeconds(seconds));
+        else
+            node.CutOff(TimeSpan.FromSeconds(seconds));
+    }
+
     private protected ServiceNode Member(bool hasFile = false, bool knowsLog = true)
     {
         var node = Service.AddNode(isMember: true, hasFile);

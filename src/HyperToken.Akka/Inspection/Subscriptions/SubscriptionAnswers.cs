@@ -9,7 +9,7 @@ namespace HyperToken.Inspection;
 /// <param name="Id">The peer that answers.</param>
 /// <param name="Subscriptions">The subscriptions and groups, by topic and name.</param>
 /// <param name="More">The number of rows that are left out.</param>
-/// <param name="SilentNodes">The members of the cluster that have not answered, or run an earlier version.</param>
+/// <param name="SilentNodes">The nodes that have not answered, and the members of the cluster that run an earlier version.</param>
 internal sealed record SubscriptionsView(
     string Id, IReadOnlyList<SubscriptionLine> Subscriptions, int More, IReadOnlyList<string> SilentNodes);
 
@@ -25,8 +25,22 @@ internal sealed record SubscriptionLine(
         status.Behind, Math.Round(status.Delay.TotalMilliseconds), status.Failing, status.Parked);
 }
 
+/// <summary>The answer to a verb other than <c>list</c>. Its two fields appear only if a node has not answered.</summary>
+internal abstract record VerbView
+{
+    /// <summary>Says what is unknown because of the <see cref="SilentNodes"/>.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Warning { get; init; }
+
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<string>? SilentNodes { get; init; }
+
+    public VerbView WithWarning(string? warning, IReadOnlyList<string> silentNodes) =>
+        warning is null ? this : this with { Warning = warning, SilentNodes = silentNodes };
+}
+
 /// <summary>The answer to <c>failed</c>.</summary>
-internal sealed record FailedView(string Subscription, IReadOnlyList<FailedLine> Messages);
+internal sealed record FailedView(string Subscription, IReadOnlyList<FailedLine> Messages) : VerbView;
 
 /// <summary>Shows a failed message without its content. <see cref="FailedDelivery"/> explains the fields.</summary>
 internal sealed record FailedLine(string Id, string State, int Attempts, string? PublishedAt, string? Type, string Cause)
@@ -39,7 +53,7 @@ internal sealed record FailedLine(string Id, string State, int Attempts, string?
 /// <summary>The answer to <c>show</c>.</summary>
 internal sealed record FailedMessageView(
     string Subscription,
-    string Id, string State, int Attempts, string Cause, string? PublishedAt, string? Topic, string? Type, int? Bytes)
+    string Id, string State, int Attempts, string Cause, string? PublishedAt, string? Topic, string? Type, int? Bytes) : VerbView
 {
     /// <summary>Says why content is missing, if any is.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
@@ -86,7 +100,7 @@ internal sealed record FailedMessageView(
 }
 
 /// <summary>The answer to <c>retry</c>, <c>skip</c>, <c>rewind</c> or <c>delete</c>. Each sets only its own fields.</summary>
-internal sealed record ChangeView(string Subscription)
+internal sealed record ChangeView(string Subscription) : VerbView
 {
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public int? Retried { get; init; }
@@ -110,4 +124,4 @@ internal sealed record ChangeView(string Subscription)
 }
 
 /// <summary>The answer to <c>purge</c>.</summary>
-internal sealed record PurgeView(string Topic, long Purged);
+internal sealed record PurgeView(string Topic, long Purged) : VerbView;

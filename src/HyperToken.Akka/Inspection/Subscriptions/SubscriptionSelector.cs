@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using System.Text.Json;
+using HyperToken.Overlay.LifeCycle;
 using HyperToken.Topics;
 
 namespace HyperToken.Inspection;
@@ -33,14 +34,14 @@ internal static class SubscriptionSelector
     ];
 
     /// <exception cref="InspectionException">No subscription matches, or several do.</exception>
-    public static SubscriptionId Choose(
+    public static SubscriptionStatus Choose(
         IReadOnlyList<SubscriptionStatus> all, IReadOnlyList<string> silentNodes, SubscriptionCommand command)
     {
         SubscriptionStatus[] named = [.. all.Where(each => each.Id.Name == command.Name || ShortHashOf(each.Id) == command.Name)];
         var silence = silentNodes.Count == 0 ? "" : $" These nodes have not answered: {FormatList(silentNodes)}.";
         return Filter(named, command) switch
         {
-            [var only] => only.Id,
+            [var only] => only,
             [] when named.Length == 0 => throw new InspectionException(
                 $"No subscription or group is named '{command.Name}'. 'hypertoken subscriptions' lists them.{silence}"),
             [] => throw new InspectionException($"No '{command.Name}' has that topic and node. There is: {FormatList(named)}.{silence}"),
@@ -48,6 +49,18 @@ internal static class SubscriptionSelector
                 $"{several.Length} subscriptions are named '{command.Name}'. Type one of these keys in place of the name, " +
                 $"or name the topic or the node too: {FormatList(several)}."),
         };
+    }
+
+    /// <summary>Says what silent nodes leave unknown about the chosen subscription. Returns null if they do not matter.</summary>
+    public static string? WarningAbout(SubscriptionStatus chosen, IReadOnlyList<string> silentNodes, SubscriptionCommand command)
+    {
+        if (chosen.Doubt is { } doubt)
+            return $"The state of the {Describe(chosen.Id)} is unknown: {doubt}. This answer relies on an older copy of its cursor.";
+
+        var isChosenByKey = command.Name != chosen.Id.Name;
+        return !isChosenByKey && LifeCycleText.OfSilence(silentNodes) is { } silence
+            ? $"There may be another subscription named '{command.Name}', because {silence}."
+            : null;
     }
 
     /// <summary>Finds a message by a prefix or a suffix of its id. One publisher's ids are consecutive, so they share a prefix.</summary>

@@ -46,7 +46,11 @@ internal static partial class SubscriptionTroubles
     {
         var subject = $"Subscription '{Truncate(report.Name)}'{(report.Topic.Length == 0 ? "" : $" of '{Truncate(report.Topic)}'")}";
         var name = ShellSafeName(report.Name);
-        if (IsUnattended(report))
+        if (IsUnattended(report) && report.Doubt is { } doubt)
+        {
+            yield return $"{subject} may be {Count(report.Behind, "broadcast")} behind. Whether it has a subscriber is unknown: {doubt}.";
+        }
+        else if (IsUnattended(report))
         {
             yield return $"{subject} has no subscriber, and is {Count(report.Behind, "broadcast")} behind. " +
                 $"Start one, or forget it with 'hypertoken subscriptions delete {name}'.";

@@ -38,11 +38,14 @@ internal sealed class SubscriptionsQuery(HyperTokenPeer peer) : IInspectionQuery
         try
         {
             if (command.Verb == SubscriptionVerb.Purge)
-                return new PurgeView(command.Name, await _admin.PurgeAsync(command.Name).ConfigureAwait(false));
+            {
+                var purged = await _admin.PurgeWithSilentNodesAsync(command.Name).ConfigureAwait(false);
+                return new PurgeView(command.Name, purged.Count).WithWarning(purged.Warning, purged.SilentNodes);
+            }
 
             var (all, silentNodes) = await _admin.ListWithSilentNodesAsync().ConfigureAwait(false);
             if (command.Verb != SubscriptionVerb.List)
-                return await RunOnAsync(SubscriptionSelector.Choose(all, silentNodes, command), command, now, stop).ConfigureAwait(false);
+                return await ChooseAndRunAsync(all, silentNodes, command, now, stop).ConfigureAwait(false);
 
             var listed = SubscriptionSelector.Filter(all, command);
             return new SubscriptionsView(
@@ -58,7 +61,24 @@ internal sealed class SubscriptionsQuery(HyperTokenPeer peer) : IInspectionQuery
         }
     }
 
-    private async Task<object> RunOnAsync(
+    private async Task<VerbView> ChooseAndRunAsync(
+        IReadOnlyList<SubscriptionStatus> all, IReadOnlyList<string> silentNodes, SubscriptionCommand command, DateTimeOffset now,
+        CancellationToken stop)
+    {
+        var chosen = SubscriptionSelector.Choose(all, silentNodes, command);
+        var warning = SubscriptionSelector.WarningAbout(chosen, silentNodes, command);
+        try
+        {
+            var view = await RunOnAsync(chosen.Id, command, now, stop).ConfigureAwait(false);
+            return view.WithWarning(warning, silentNodes);
+        }
+        catch (InspectionException notFound) when (warning is not null)
+        {
+            throw new InspectionException($"{notFound.Message} {warning}");
+        }
+    }
+
+    private async Task<VerbView> RunOnAsync(
         SubscriptionId subscription, SubscriptionCommand command, DateTimeOffset now, CancellationToken stop)
     {
         var (verb, name) = (command.Verb, SubscriptionSelector.Describe(subscription));

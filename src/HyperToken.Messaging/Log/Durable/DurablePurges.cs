@@ -4,7 +4,8 @@ namespace HyperToken.Messaging.Log;
 /// Carries out operators' requests to purge a topic. This node reads the topic for a moment, so that the members list their messages to it.
 /// It marks those as obsolete, and its inventories tell the others. So a purge that arrives late never takes a later message.
 /// </summary>
-internal sealed class DurablePurges(LogContext context, StreamCatalog catalog, DurableMembers members, DurableStorage storage)
+internal sealed class DurablePurges(
+    LogContext context, StreamCatalog catalog, LogPartners partners, DurableMembers members, DurableStorage storage)
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(20);
 
@@ -36,16 +37,29 @@ internal sealed class DurablePurges(LogContext context, StreamCatalog catalog, D
         var topic = purge.Topic;
         var responsive = Array.FindAll(members.Listed, member => member.IsResponsive);
         if (purge.Count is null && members.IsKnown && topic.IsRead && responsive.All(member => member.CopyOf(topic).HasListedAll))
+        {
             purge.Count = topic.Streams.Sum(MarkObsolete);
+            purge.SilentAtCount = [.. SilentBeside(responsive)];
+        }
 
         if (purge.Count is { } count && topic.Streams.All(stream => members.AvailableOf(stream).Intersect(stream.Obsolete).IsEmpty))
-            purge.Request.Answer(count);
+            Succeed(purge, new PurgeResult(count, [.. purge.SilentAtCount.Union(SilentBeside(responsive))]));
         else if (context.Now >= purge.Deadline)
             purge.Request.Answer(new SteeringRefused(DescribeTimeout(purge)));
         else
             return false;
 
         return true;
+    }
+
+    private IEnumerable<string> SilentBeside(DurableMember[] responsive) =>
+        partners.MembersWithPeers.Except(members.Outdated).Except(responsive.Select(member => member.Peer.ClusterAddress!));
+
+    private void Succeed(Purge purge, PurgeResult result)
+    {
+        if (result.Warning is { } warning)
+            context.Warn($"purge {purge.Topic.Name}", $"The purge of '{purge.Topic.Name}' may be incomplete. {warning}");
+        purge.Request.Answer(result);
     }
 
     private static string DescribeTimeout(Purge purge) => purge.Count is null
@@ -65,5 +79,8 @@ internal sealed class DurablePurges(LogContext context, StreamCatalog catalog, D
     {
         /// <summary>The number of purged messages, or null while the members list them.</summary>
         public long? Count { get; set; }
+
+        /// <summary>The members whose messages the purge may have missed, even if they respond again before it ends.</summary>
+        public string[] SilentAtCount { get; set; } = [];
     }
 }

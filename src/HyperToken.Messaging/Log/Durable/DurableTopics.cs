@@ -44,7 +44,7 @@ internal sealed class DurableTopics
         _requests = requests;
         Members = new DurableMembers(context, partners, requests);
         Fetcher = new DurableFetcher(context, Members, pages);
-        Purges = new DurablePurges(context, catalog, Members, storage);
+        Purges = new DurablePurges(context, catalog, partners, Members, storage);
         pages.Lacking = Fetcher.OnLacking;
         storage.TryMakeRoom = TryMakeRoom;
         _placement = new DurablePlacement(context, catalog, Members, storage);

@@ -1,3 +1,4 @@
+using HyperToken.Overlay.LifeCycle;
 using HyperToken.Overlay.Wire.Messages;
 
 namespace HyperToken.Messaging.Log;
@@ -27,17 +28,35 @@ internal sealed record RewindSubscription(CursorName Name, TimeSpan Lookback) : 
 
 internal sealed record DeleteSubscription(CursorName Name) : SubscriptionRequest(Name);
 
-/// <summary>Deletes all messages of a durable topic. Answered with their number.</summary>
+/// <summary>Deletes all messages of a durable topic. Answered with a <see cref="PurgeResult"/>.</summary>
 internal sealed record PurgeTopic(string Topic) : SteeringRequest;
+
+/// <summary>The outcome of a purge.</summary>
+/// <param name="Count">The number of purged messages.</param>
+/// <param name="SilentNodes">The members that have not responded. Messages that only they know of are not purged.</param>
+internal sealed record PurgeResult(long Count, IReadOnlyList<string> SilentNodes)
+{
+    /// <summary>Says why messages may be left, or is null if all members have responded.</summary>
+    public string? Warning => LifeCycleText.OfSilence(SilentNodes) is { } silence
+        ? $"The topic had at least {Count} messages, and those are purged. But {silence}, and messages that are known only there stay. "
+            + "Run the purge again when all members respond."
+        : null;
+}
 
 internal sealed record SteeringRefused(string Reason);
 
 /// <summary>The subscriptions that the nodes run or keep a cursor of.</summary>
 /// <param name="Subscriptions">For each subscription, the report of the node that runs it, or else the newest cursor.</param>
-/// <param name="Unresponsive">The members of the cluster that have not responded, or run an earlier version.</param>
+/// <param name="Unresponsive">
+/// The members of the cluster that have not responded or run an earlier version. Outside a cluster, the neighbours that have not responded.
+/// </param>
 internal sealed record SurveyResult(IReadOnlyList<SurveyedSubscription> Subscriptions, IReadOnlyList<string> Unresponsive);
 
 /// <param name="Info">The subscription.</param>
 /// <param name="Source">The peer that has described it, or null for this peer.</param>
 /// <param name="SourceName">That peer's display name.</param>
-internal sealed record SurveyedSubscription(SubscriptionInfo Info, Overlay.Identity.PeerId? Source, string SourceName);
+internal sealed record SurveyedSubscription(SubscriptionInfo Info, Overlay.Identity.PeerId? Source, string SourceName)
+{
+    /// <summary>A clause that names the silent nodes on which the subscription may run, or null if it cannot run on one.</summary>
+    public string? Doubt { get; init; }
+}

@@ -1,3 +1,4 @@
+using HyperToken.Overlay.LifeCycle;
 using HyperToken.Overlay.Status;
 using HyperToken.Overlay.Topics;
 using HyperToken.Overlay.Wire.Messages;
@@ -49,6 +50,8 @@ internal sealed class SubscriptionSteering(
             request.Answer(result);
         else if (result.Subscriptions.FirstOrDefault(each => each.Info.Name.Equals(name)) is { } found)
             CarryOut(about, found);
+        else if (LifeCycleText.OfSilence(result.Unresponsive) is { } silence)
+            Refuse(request, $"No reachable node knows the {name.Describe()}, but {silence}.");
         else
             Refuse(request, $"No reachable node knows the {name.Describe()}.");
     });
@@ -64,10 +67,14 @@ internal sealed class SubscriptionSteering(
                 Refuse(request, NoAnswer);
                 break;
             case ListFailedMessages:
+                WarnOfDoubt(found, "The list of its failed messages may be out of date.");
                 ReadFailed(request, source, request.Answer);
                 break;
             case var _ when info.SeemsToRun:
                 Refuse(request, $"The {info.Name.Describe()} seems to run on a node that is unreachable or runs an earlier version.");
+                break;
+            case RetryOrSkipMessages when found.Doubt is { } doubt:
+                Refuse(request, $"No reachable node runs the {info.Name.Describe()}, but {doubt}. Try again when all nodes respond.");
                 break;
             case RetryOrSkipMessages when !info.RunsHere:
                 Refuse(request, $"The {info.Name.Describe()} has no subscriber. Start one, and try again.");
@@ -79,10 +86,10 @@ internal sealed class SubscriptionSteering(
                 Refuse(request, $"The {info.Name.Describe()} has a subscriber on {found.SourceName}. Stop the subscriber first.");
                 break;
             case DeleteSubscription:
-                Replace(request, info, since: context.Now);
+                Replace(request, found, since: context.Now);
                 break;
             case RewindSubscription rewind:
-                ReadFailed(request, source, messages => Rewind(rewind, info, messages));
+                ReadFailed(request, source, messages => Rewind(rewind, found, messages));
                 break;
         }
     }
@@ -116,17 +123,19 @@ internal sealed class SubscriptionSteering(
         });
     }
 
-    private void Rewind(RewindSubscription request, SubscriptionInfo info, FailedMessage[] failed)
+    private void Rewind(RewindSubscription request, SurveyedSubscription found, FailedMessage[] failed)
     {
         var since = Instant.Max(Instant.Zero, Instant.Min(context.Now, context.Now + -request.Lookback));
         if (failed.Count(message => message.IsParked && message.PublishedAt < since.Micros) is > 0 and var parked)
-            Refuse(request, $"That could drop {parked} parked messages of the {info.Name.Describe()}. Retry or skip them first.");
+            Refuse(request, $"That could drop {parked} parked messages of the {request.Name.Describe()}. Retry or skip them first.");
         else
-            Replace(request, info, since);
+            Replace(request, found, since);
     }
 
-    private void Replace(SubscriptionRequest request, SubscriptionInfo info, Instant since)
+    private void Replace(SubscriptionRequest request, SurveyedSubscription found, Instant since)
     {
+        WarnOfDoubt(found, "Its cursor is replaced all the same, so it may lose messages that it has not confirmed.");
+        var info = found.Info;
         var cursor = new Cursor
         {
             Name = info.Name,
@@ -144,6 +153,15 @@ internal sealed class SubscriptionSteering(
         };
         keepers.Replace(cursor, [.. survey.Peers], allAccepted => request.Answer(allAccepted ? null : new SteeringRefused(
             "Not every node has accepted the new cursor. List the subscriptions to check the result, or try again.")));
+    }
+
+    private void WarnOfDoubt(SurveyedSubscription found, string consequence)
+    {
+        if (found.Doubt is { } doubt)
+        {
+            var name = found.Info.Name.Describe();
+            context.Warn($"{name} {consequence}", $"The state of the {name} is unknown: {doubt}. {consequence}");
+        }
     }
 
     private static void Refuse(SteeringRequest request, string reason) => request.Answer(new SteeringRefused(reason));

@@ -1,3 +1,4 @@
+using HyperToken.Overlay.LifeCycle;
 using HyperToken.Overlay.Wire.Messages;
 
 namespace HyperToken.Messaging.Log;
@@ -76,10 +77,25 @@ internal sealed class SubscriptionSurvey(LogContext context, LocalSubscriptions 
         return best;
     }
 
+    /// <summary>
+    /// A subscription that has caught up saves nothing, so an old cursor does not show that it has stopped. Only an answer does: from the
+    /// node of a named subscription, and for a group from all nodes.
+    /// </summary>
+    private SurveyedSubscription WithDoubt(SurveyedSubscription found, List<LogPeer> responders, IEnumerable<string> unresponsive)
+    {
+        var name = found.Info.Name;
+        var hasOwnerAnswered = !name.IsGroup && (name.Node == context.Settings.NodeName
+            || responders.Exists(peer => name.Node == (peer.ReportedName?.Name ?? peer.ClusterAddress)));
+        return found.Info.RunsHere || hasOwnerAnswered || LifeCycleText.OfSilence(unresponsive) is not { } silence
+            ? found
+            : found with { Doubt = $"{silence}, and may run it" };
+    }
+
     private void AskAll(Action<SurveyResult> onDone)
     {
         LogPeer?[] asked = [null, .. Peers];
         var found = new List<SurveyedSubscription>();
+        var responders = new List<LogPeer>();
         var pendingCount = asked.Length;
         var unresponsive = partners.MembersWithPeers.ToHashSet();
         foreach (var peer in asked)
@@ -89,8 +105,12 @@ internal sealed class SubscriptionSurvey(LogContext context, LocalSubscriptions 
                 var name = peer?.ClusterAddress ?? (peer is null && context.IsClusterMember
                     ? context.Settings.NodeName : (peer?.Contact ?? context.Self).Id.ShortId);
                 found.AddRange(list?.Subscriptions.Select(info => new SurveyedSubscription(info, peer?.Contact.Id, name)) ?? []);
-                if (list is not null)
+                if (list is null)
+                    unresponsive.Add(name);
+                else
                     unresponsive.Remove(name);
+                if (list is not null && peer is not null)
+                    responders.Add(peer);
                 if (--pendingCount > 0)
                     return;
 
@@ -98,7 +118,8 @@ internal sealed class SubscriptionSurvey(LogContext context, LocalSubscriptions 
                 var merged = found.GroupBy(
                     each => each.Info.Name,
                     (name, copies) => Merge(copies, allResponded: context.IsClusterMember ? unresponsive.Count == 0 : !name.IsGroup));
-                onDone(new SurveyResult([.. merged.Where(each => !each.Info.IsDeleted)], [.. unresponsive]));
+                var existing = merged.Where(each => !each.Info.IsDeleted).Select(each => WithDoubt(each, responders, unresponsive));
+                onDone(new SurveyResult([.. existing], [.. unresponsive]));
             });
         }
     }

@@ -52,13 +52,13 @@ internal sealed class UnattendedSubscriptionMonitor(
     /// </summary>
     private void OnSurveyed(SurveyResult result) => Reports =
     [
-        .. result.Subscriptions.Select(each => each.Info)
-            .Where(info => IsUnattended(info) && (IsReportingNode || !info.Name.IsGroup))
-            .OrderBy(info => info.DelayMillis).Take(MaxReported).Select(Describe),
+        .. result.Subscriptions.Where(each => IsUnattended(each.Info) && (IsReportingNode || !each.Info.Name.IsGroup))
+            .OrderBy(each => each.Info.DelayMillis).Take(MaxReported).Select(Describe),
     ];
 
-    private SubscriptionReport Describe(SubscriptionInfo info)
+    private SubscriptionReport Describe(SurveyedSubscription found)
     {
+        var info = found.Info;
         var key = info.Name.ToKey();
         var name = key.IsGroup || info.Name.Node == context.Settings.NodeName ? key.DisplayName : $"{key.Name} (of {info.Name.Node})";
         return new SubscriptionReport(
@@ -67,6 +67,7 @@ internal sealed class UnattendedSubscriptionMonitor(
         {
             Failing = info.Failing,
             Parked = info.Parked,
+            Doubt = found.Doubt,
         };
     }
 }

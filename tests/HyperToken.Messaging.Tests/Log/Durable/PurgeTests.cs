@@ -21,7 +21,7 @@ public sealed class PurgeTests : OrdersTest
         Steer(nodes[0], name => new DeleteSubscription(name));
         Assert.NotEmpty(TopicOf(nodes[0]).FullBecause);
 
-        Assert.Equal(Published.LongCount(each => each.IsAccepted), Purge(nodes[asked], Orders));
+        AssertPurges(Published.LongCount(each => each.IsAccepted), nodes[asked]);
         Assert.All(nodes[..4], node => Assert.Equal(0, TopicOf(node).Bytes));
 
         nodes[1].Subscribe(SubscriptionKind.Named, Orders);
@@ -35,7 +35,7 @@ public sealed class PurgeTests : OrdersTest
         var worker = Bill(ParksAll, nodes[0])[0];
         Order(nodes[1], 5);
         Stop(nodes[2]);
-        Assert.Equal(5L, Purge(nodes[1], Orders));
+        AssertPurges(5, nodes[1]);
         Assert.Equal(0, ReportOf(nodes[0]).Subscriptions[0].Parked);
 
         Start(nodes[2]);
@@ -44,6 +44,23 @@ public sealed class PurgeTests : OrdersTest
 
         worker.Handler = new SimulatedHandler();
         AssertOnlyNextOrderIsBilled(nodes[1]);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_purge_should_name_a_silent_member(bool isLinked)
+    {
+        var nodes = Cluster(3, files: 3);
+        Bill(ParksAll, nodes[0]);
+        Order(nodes[0], 5);
+        Silence(nodes[2], isLinked, seconds: 20);
+        Run(8);
+
+        var result = Assert.IsType<PurgeResult>(Purge(nodes[0], Orders));
+        Assert.Equal(5, result.Count);
+        Assert.Equal([nodes[2].Address], result.SilentNodes);
+        Assert.Contains(nodes[0].Process.Application.Warnings, each => each.Contains("at least 5") && each.Contains(nodes[2].Address));
     }
 
     [Fact]
@@ -55,6 +72,13 @@ public sealed class PurgeTests : OrdersTest
         object? answer = null;
         Steer(node, _ => new PurgeTopic(topic) { Answer = result => answer = result });
         return answer;
+    }
+
+    private void AssertPurges(long count, ServiceNode node)
+    {
+        var result = Assert.IsType<PurgeResult>(Purge(node, Orders));
+        Assert.Equal(count, result.Count);
+        Assert.Empty(result.SilentNodes);
     }
 
     private void AssertOnlyNextOrderIsBilled(ServiceNode publisher)
