@@ -51,7 +51,8 @@ internal sealed class MessagingNode
     /// <param name="host">Runs the topics.</param>
     /// <param name="incarnation">A number that grows with each start of the node.</param>
     /// <param name="now">The current time.</param>
-    public TopicComponent CreateTopics(ITopicHost host, ulong incarnation, Instant now)
+    /// <param name="published">The topics to check for subscribers, or null for no check.</param>
+    public TopicComponent CreateTopics(ITopicHost host, ulong incarnation, Instant now, IPublishedTopics? published = null)
     {
         var self = new TopicNode(Setup.Self.Id, session: null)
         {
@@ -60,7 +61,7 @@ internal sealed class MessagingNode
             ClusterAddress = Setup.ClusterAddress,
         };
         var context = new TopicContext(Setup, self, new TopicOutput(this, LogOutput.ToTopics), host) { Now = now };
-        var topics = new TopicComponent(context, host, Routes);
+        var topics = new TopicComponent(context, host, Routes, published);
         if (Setup.SelectiveTopics.Count > 0)
         {
             topics.BeginInput(now);
