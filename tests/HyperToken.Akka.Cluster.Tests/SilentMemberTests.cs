@@ -7,7 +7,8 @@ namespace HyperToken.Clustering.Tests;
 [Trait("Category", "Slow")]
 public sealed class SilentMemberTests
 {
-    private const string Config = "hypertoken.topics.durable = [orders]\nakka.cluster.downing-provider-class = \"\"";
+    private const string NoDowning = "akka.cluster.downing-provider-class = \"\"";
+    private const string Config = $"{NoDowning}\nhypertoken.topics.durable = [orders]";
 
     [Fact]
     public async Task Answers_about_subscriptions_should_name_a_silent_member()
@@ -30,6 +31,27 @@ public sealed class SilentMemberTests
         var purged = await RunAsync(node, SubscriptionVerb.Purge, "orders");
         Assert.Contains("at least", purged.GetProperty("warning").GetString());
         Assert.Equal($"{silent.Address}", Assert.Single(purged.GetProperty("silentNodes").EnumerateArray()).GetString());
+
+        // Nodes that cannot reach each other take long to leave.
+        await node.PassThroughAsync(silent);
+    }
+
+    [Fact]
+    public async Task Lists_of_subscribers_should_name_a_silent_member()
+    {
+        await using var node = await ClusterNode.StartAsync(config: NoDowning);
+        await using var silent = await ClusterNode.StartAsync(node, config: NoDowning);
+        await Poll.UntilAsync(async () => await InspectTopicsAsync() is { Subscribers.Count: 2, SilentNodes: [] }, "both respond");
+        await node.BlackholeAsync(silent);
+
+        Assert.Equal([$"{silent.Address}"], (await InspectTopicsAsync()).SilentNodes);
+        await node.Peer.Topics.SubscribersAsync("topic");
+        await node.Log.WaitForTextAsync($"list of subscribers may be incomplete or out of date, because {silent.Address}");
+
+        await node.PassThroughAsync(silent);
+
+        async Task<TopicsView> InspectTopicsAsync() =>
+            (TopicsView)await new TopicsQuery(node.Peer.Peer).AnswerAsync("topic", CancellationToken.None);
     }
 
     private static async Task<JsonElement> RunAsync(ClusterNode node, SubscriptionVerb verb, string name)

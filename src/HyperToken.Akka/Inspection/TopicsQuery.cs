@@ -30,9 +30,10 @@ internal sealed class TopicsQuery(HyperTokenPeer peer) : IInspectionQuery
                 + "'hypertoken status' shows a sample.");
 
         var topics = await HyperTokenTopics.StartAsync(peer).ConfigureAwait(false);
-        var listeners = await topics.ListenersAsync(argument.Length > 0 ? argument : null).ConfigureAwait(false);
+        var topic = argument.Length > 0 ? argument : null;
+        var (listeners, silentNodes) = await topics.ListenersWithSilentNodesAsync(topic).ConfigureAwait(false);
         return new TopicsView(
-            peer.Id.ToString(), [.. listeners.Take(MaxRows).Select(ListenerView.Of)], Math.Max(0, listeners.Length - MaxRows))
+            peer.Id.ToString(), [.. listeners.Take(MaxRows).Select(ListenerView.Of)], Math.Max(0, listeners.Length - MaxRows), silentNodes)
         {
             DurableTopics = report.Log.DurableTopics.Any(each => Selects(argument, each.Name))
                 ? await AskReplicasAsync(argument, stop).ConfigureAwait(false)
@@ -54,7 +55,8 @@ internal sealed class TopicsQuery(HyperTokenPeer peer) : IInspectionQuery
 /// <param name="Id">The peer that answers.</param>
 /// <param name="Subscribers">The subscribers, by topic and node.</param>
 /// <param name="More">The number of rows that are left out.</param>
-internal sealed record TopicsView(string Id, IReadOnlyList<ListenerView> Subscribers, int More)
+/// <param name="SilentNodes">The nodes that have not answered. Their subscribers may be missing or out of date.</param>
+internal sealed record TopicsView(string Id, IReadOnlyList<ListenerView> Subscribers, int More, IReadOnlyList<string> SilentNodes)
 {
     /// <summary>The durable topics, or null if there are none.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]

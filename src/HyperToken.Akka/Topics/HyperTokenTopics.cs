@@ -3,6 +3,7 @@ using Akka.Actor;
 using HyperToken.Handlers;
 using HyperToken.Messaging.Payloads;
 using HyperToken.Messaging.Topics;
+using HyperToken.Overlay.LifeCycle;
 using HyperToken.Overlay.Peer;
 using HyperToken.Peers;
 using HyperToken.Steering;
@@ -127,8 +128,8 @@ public sealed class HyperTokenTopics : ITopics
     public Task UnsubscribePatternAsync(string pattern, IActorRef subscriber) => RemoveAsync(Pattern(pattern), subscriber);
 
     /// <summary>
-    /// Lists a topic's subscribers on all nodes. The first call on a node is slower: it asks all nodes to share their subscriptions from
-    /// then on.
+    /// Lists a topic's subscribers on all nodes that respond. Those of a silent node may be missing or out of date, and the call then logs
+    /// a warning. The first call on a node is slower: it asks all nodes to share their subscriptions from then on.
     /// </summary>
     [EditorBrowsable(EditorBrowsableState.Never)]
     public async Task<IReadOnlyList<TopicSubscribers>> SubscribersAsync(string topic) =>
@@ -330,9 +331,22 @@ public sealed class HyperTokenTopics : ITopics
 
     internal void WarnIfPattern(string topic, string call) => _durable.WarnIfPattern(topic, call);
 
+    /// <summary>Lists the subscribers for a caller whose result cannot name the silent nodes, so it warns of them.</summary>
+    internal async Task<ListenerInfo[]> ListenersAsync(string? topic)
+    {
+        var (listeners, silentNodes) = await ListenersWithSilentNodesAsync(topic).ConfigureAwait(false);
+        if (LifeCycleText.OfSilence(silentNodes) is { } silence)
+        {
+            Peer.Extension.LimitLog.WarnOf(
+                nameof(ListenersAsync), $"The list of subscribers may be incomplete or out of date, because {silence}.");
+        }
+
+        return listeners;
+    }
+
     /// <inheritdoc cref="TopicComponent.ListListeners"/>
-    internal Task<ListenerInfo[]> ListenersAsync(string? topic) =>
-        Peer.Requester.CallAsync<ListenerInfo[]>(answer => Peer.Node.TellTopics(topics => topics.ListListeners(topic, answer)));
+    internal Task<ListenerList> ListenersWithSilentNodesAsync(string? topic) =>
+        Peer.Requester.CallAsync<ListenerList>(answer => Peer.Node.TellTopics(topics => topics.ListListeners(topic, answer)));
 
     internal Task RemoveAsync(Registration registration, IActorRef subscriber)
     {

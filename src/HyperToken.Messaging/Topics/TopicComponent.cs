@@ -193,12 +193,15 @@ internal sealed class TopicComponent : INodeComponent, IRouterOutput
 
     public UnreadTopics ListUnreadTopics() => _unread?.Report() ?? UnreadTopics.None;
 
-    /// <summary>Lists the subscribers of one topic, or of all, on every node.</summary>
-    public void ListListeners(string? topic, Action<ListenerInfo[]> onListed)
+    /// <summary>Lists the subscribers of one topic, or of all, once every node has answered or fallen silent.</summary>
+    public void ListListeners(string? topic, Action<ListenerList> onListed)
     {
         _router.Start();
         _requests.AfterNodesKnown(() =>
-            onListed(ListenerInfo.Summarize(topic is null ? _router.Registry.All : _router.Registry.SubscribersOf(topic))));
+        {
+            var listeners = ListenerInfo.Summarize(topic is null ? _router.Registry.All : _router.Registry.SubscribersOf(topic));
+            onListed(new ListenerList(listeners, [.. _router.SilentNames]));
+        });
     }
 
     /// <summary>Calls back when this node's members have finished their messages, and other nodes can take over its groups.</summary>

@@ -77,6 +77,9 @@ internal sealed class TopicRouter : ISessionHandler
         && _sessions.Nodes.All(node => node.LastAnsweredSync > 0 && !node.IsSilent)
         && !Registry.FindAll(RegistrationKind.OlderPeer, Registry.AllTopics, label: "").Any();
 
+    /// <inheritdoc cref="SessionTable.SilentNames"/>
+    public IEnumerable<string> SilentNames => _sessions.SilentNames;
+
     /// <summary>The other nodes that have responded.</summary>
     public IEnumerable<TopicNode> Nodes => _sessions.Nodes.Where(node => node.IsOpen);
 

@@ -17,3 +17,8 @@ internal sealed record ListenerInfo(PeerId Peer, string Node, Registration Regis
             .OrderBy(each => each.Registration.Name, StringComparer.Ordinal).ThenBy(each => each.Node, StringComparer.Ordinal),
     ];
 }
+
+/// <summary>The listeners of all nodes, as far as this node knows them.</summary>
+/// <param name="Listeners">The listeners.</param>
+/// <param name="SilentNodes">The nodes that have not answered. Their listeners are missing, or are those that they reported last.</param>
+internal sealed record ListenerList(ListenerInfo[] Listeners, IReadOnlyList<string> SilentNodes);

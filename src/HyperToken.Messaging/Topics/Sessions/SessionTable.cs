@@ -64,6 +64,14 @@ internal sealed class SessionTable(TopicContext context, IRouterOutput output, I
     public bool LacksClusterMember =>
         _clusterMembers.Except(Nodes.Where(node => node.LastAnsweredSync > 0).Select(node => node.ClusterAddress)).Any();
 
+    /// <summary>
+    /// The addresses or names of the nodes that do not respond. If all members of the cluster have answered, a node that never has is dead,
+    /// or a leaf outside the cluster.
+    /// </summary>
+    public IEnumerable<string> SilentNames =>
+        Nodes.Where(node => node.IsSilent && (node.IsOpen || context.Self.ClusterAddress.Length == 0 || LacksClusterMember))
+            .Select(node => node.ClusterAddress.Length > 0 ? node.ClusterAddress : node.Name);
+
     public bool Contains(PeerId id) => _nodes.ContainsKey(id);
 
     /// <summary>Returns the receipt for the last ended session with a node, while its messages may be retained. Otherwise null.</summary>
