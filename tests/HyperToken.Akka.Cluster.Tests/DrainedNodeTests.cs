@@ -1,5 +1,5 @@
 using System.Collections.Concurrent;
-using HyperToken.Inspection;
+using HyperToken.Overlay.Status;
 
 namespace HyperToken.Clustering.Tests;
 

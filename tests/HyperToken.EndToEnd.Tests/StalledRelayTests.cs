@@ -69,7 +69,7 @@ public sealed class StalledRelayTests : IDisposable
         Assert.True(await Readiness.PassesAsync(next.Port));
     }
 
-    /// <summary>Stalls the old relays once the new one has met them. A busy machine may be too late for that, and then tries again.</summary>
+    /// <summary>Stalls the old relays once the new one has met them. A busy machine may be too late, and tries again.</summary>
     private async Task<FleetRelay> ReplaceAndStallAsync(FleetRelay replaced, List<FleetRelay> staying, int maxCopied)
     {
         await CommandProcess.SucceedAsync("drain", replaced.Admin);

@@ -6,7 +6,6 @@ using HyperToken.Overlay.Broadcast.Repair;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.LifeCycle;
 using HyperToken.Overlay.Peer;
-using HyperToken.Overlay.LifeCycle;
 using HyperToken.Overlay.Wire;
 
 namespace HyperToken.Messaging.Tests;

@@ -31,7 +31,7 @@ internal sealed class OperatorStatements(SimulatedService service, DurableDeclar
     private IEnumerable<MessageHistory> Backlog =>
         service.History.Messages.Where(message => message is { IsAccepted: true, Copies: not null } && message.At + CopyTime < service.Now);
 
-    /// <summary>Checks each node at the moment at which it becomes ready or drained, because its share may change right afterwards.</summary>
+    /// <summary>Checks each node as soon as it is ready or drained, because its share may change right afterwards.</summary>
     public void KeepWatching() => service.After(WatchInterval, () =>
     {
         CheckNodes();

@@ -71,7 +71,7 @@ internal sealed class RelayMachine : IRelayOutput, VirtualNetwork.IPolled
     /// <summary>Begins as a bootstrap relay if no other relay runs, and otherwise as one that joins them.</summary>
     public void Start() => Component.Start(Now, hasNetwork: _network.Relays.Any(other => other != this));
 
-    /// <summary>Stops the process for a while, as SIGSTOP does. Its inputs wait in its sockets, and its timers are overdue afterwards.</summary>
+    /// <summary>Stops the process for a while, as SIGSTOP does. Its inputs wait, and its timers are overdue afterwards.</summary>
     public void Stall(TimeSpan length)
     {
         var inputs = _stalledInputs = [];
@@ -179,7 +179,8 @@ internal sealed class RelayMachine : IRelayOutput, VirtualNetwork.IPolled
 
         var isUnanswered = receiver?.IsStalled == true;
         var isAcknowledged = arrives && !isUnanswered && !_network.Loses();
-        _network.After(isUnanswered ? ResponseTimeout : 2 * _network.Latency, () => WhenRunning(() => Component.Sent(to, isAcknowledged, Now, this)));
+        var responseTime = isUnanswered ? ResponseTimeout : 2 * _network.Latency;
+        _network.After(responseTime, () => WhenRunning(() => Component.Sent(to, isAcknowledged, Now, this)));
     }
 
     public List<string> SentToPeers { get; } = [];

@@ -62,7 +62,7 @@ internal sealed class RelayStatements(VirtualNetwork network, IReadOnlyDictionar
             // Nobody knows of a relay that has yet to join. It erases the room when it does.
             var isLeft = network.Relays.Any(each => !each.Component.IsAlone && each.StateOf(code) != "");
             Expect(erasure is not { Obstacle: null, Warning: null } || !isLeft, $"{relay} has erased {code}, but a copy is left");
-            Expect(erasure.WasFound is null || erasure.WasFound == existed, $"{relay} says of {code} that it was found: {erasure.WasFound}");
+            Expect(erasure.WasFound is null || erasure.WasFound == existed, $"{relay} has found {code}: {erasure.WasFound}");
         }
     }
 

@@ -9,7 +9,9 @@ namespace HyperToken.Overlay.Tests.Relaying;
 /// </summary>
 public sealed class RoomStallTests
 {
-    public static TheoryData<int> Seeds => [.. RoomFaultTests.SearchedSeeds];
+    private const int ClosedBeforeItsCopy = 350;
+
+    public static TheoryData<int> Seeds => [.. RoomFaultTests.SearchedSeeds.Union([ClosedBeforeItsCopy])];
 
     [Theory]
     [Trait("Category", "Slow")]

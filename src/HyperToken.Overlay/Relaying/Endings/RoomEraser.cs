@@ -44,8 +44,11 @@ internal sealed class RoomEraser(
 
     public void OnRequest(RemoteRelay from, RoomMessage message, Instant now)
     {
-        var response = new RoomMessage { Room = message.Room, Number = message.Number, Erased = true };
-        archive.AfterErasure(message.Room, at => channel.Send(from, new RoomMessage(response) { HadRoom = HadRoom(message.Room) }, at), now);
+        var code = message.Room;
+        archive.AfterErasure(code, Confirm, now);
+
+        void Confirm(Instant at) =>
+            channel.Send(from, new RoomMessage { Room = code, Number = message.Number, Erased = true, HadRoom = HadRoom(code) }, at);
     }
 
     public void OnResponse(RemoteRelay from, RoomMessage message) =>

@@ -36,7 +36,7 @@ internal sealed class MissingRelays(PeerId self, RelayProfile own, RemoteRelayLi
     /// <summary>Whether the relays that this one hears are no majority. The others may be creating rooms behind a partition.</summary>
     public bool AreHalfOrMore => Expected.Count() >= HeardCount;
 
-    /// <summary>Returns a clause that names the relays which may still run or return with their folders, or null if there are none.</summary>
+    /// <summary>Returns a clause that names the relays which may still run, or return with their folders. Null if none may.</summary>
     public string? DescribeSilence() =>
         LifeCycleText.OfSilence(_missing.Where(each => each.Rooms != AbsentRooms.HandedOver).Select(each => each.Name));
 
@@ -76,7 +76,7 @@ internal sealed class MissingRelays(PeerId self, RelayProfile own, RemoteRelayLi
         });
     }
 
-    /// <summary>Stops expecting relays once their rooms have new homes, or at the time-out, and updates the list in the heartbeat.</summary>
+    /// <summary>Stops expecting relays once their rooms have new homes, or at the time-out. Updates the heartbeat's list.</summary>
     public void Tick(Instant now)
     {
         own.Missing.Clear();

@@ -28,7 +28,7 @@ internal sealed class OpenRoom(string code, Instant now)
     /// <summary>The prefixes of holders that this relay does not know, or no longer. They are greeted if they turn up.</summary>
     public List<ulong> Absent { get; } = [];
 
-    /// <summary>The relays that have said that they do not hold the room, since it was last in use.</summary>
+    /// <summary>The relays that are known to have nothing more of the room, since it was last in use.</summary>
     public List<RemoteRelay> Strangers { get; } = [];
 
     /// <summary>The number of this relay's last event. It begins at the time, so that a room that is opened again reuses none.</summary>
@@ -41,7 +41,7 @@ internal sealed class OpenRoom(string code, Instant now)
         set;
     }
 
-    /// <summary>Whether this relay has admitted members while it was alone, and has yet to hear what the others have of the room.</summary>
+    /// <summary>Whether this relay has admitted clients without knowing what the others have of the room, and has yet to hear that.</summary>
     public bool IsProvisional { get; set; }
 
     public Instant ClosesAt { get; private set; } = now + Linger;

@@ -197,7 +197,7 @@ internal sealed class RoomHomes
     private void OnFetch(RemoteRelay from, RoomMessage message, bool isOpen, Instant now)
     {
         if (!isOpen && !message.Fetch.IsForHome && (message.Fetch.IsResponse || !Archive.MayHave(message.Room, now)))
-            _channel.Send(from, new RoomMessage { Room = message.Room, Close = true }, now);
+            _channel.Send(from, new RoomMessage { Room = message.Room, Number = message.Number, Close = true }, now);
         else if (Open.TryOpen(message.Room, now) is { } open)
             _exchange.OnFetch(open, from, message, now);
     }
@@ -212,7 +212,7 @@ internal sealed class RoomHomes
         else if (message.Copy is { Page: not null } copy)
             _exchange.OnCopy(open, holder, message.Number, copy, now);
         else if (message.Close)
-            _upkeep.OnClosedAt(open, holder, now);
+            _upkeep.OnClosedAt(open, holder, isDenial: message.Number >= holder.Greeting, now);
         else if (message.SeatRequest is { } request)
             _seats.OnRequest(open, holder.Relay, request, now);
         else if (message.Seat is { } seat)

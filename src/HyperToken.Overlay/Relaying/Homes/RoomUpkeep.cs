@@ -23,10 +23,13 @@ internal sealed class RoomUpkeep(
             exchange.Restart(open, holder, now);
     }
 
-    public void OnClosedAt(OpenRoom open, Holder holder, Instant now)
+    /// <summary>A holder has closed the room, or has responded to a fetch with the denial that it has anything of it.</summary>
+    public void OnClosedAt(OpenRoom open, Holder holder, bool isDenial, Instant now)
     {
+        // A relay that closes a room may keep its state, and is asked again unless its copy has come. Earlier releases mark no denials.
+        var hasNothingMore = isDenial || holder.HasResponded || holder.Relay.Profile is not { RelayCount: > 0 };
         events.Remove(open, holder, Departure.ConnectionLost, now);
-        if (!open.Strangers.Contains(holder.Relay))
+        if (hasNothingMore && !open.Strangers.Contains(holder.Relay))
             open.Strangers.Add(holder.Relay);
 
         exchange.RemoveUnconfirmedMembers(open, now);

@@ -43,6 +43,12 @@ internal sealed class UnmetRelays(
     /// </summary>
     public bool IsNetworkSilent { get; private set; }
 
+    /// <summary>
+    /// Whether the <see cref="Spread"/> may count as evidence at the next start. A new relay only guesses, and a bootstrap relay that has
+    /// heard no other may have been replaced a moment ago.
+    /// </summary>
+    public bool IsSpreadKnown => !IsNew && (_expectedCount is not null || _hasHeardRelay || HasLinked);
+
     private bool HasLinked => start.LinkedAt != Instant.Never;
 
     private int KnownCount => missing.HeardCount + missing.Expected.Count();

@@ -10,7 +10,7 @@ namespace HyperToken.Overlay.Relaying;
 /// </summary>
 internal sealed class ProvisionalStay(EnterRequest enter, DateTimeOffset enteredAt)
 {
-    private const string Correction = "The relay has not joined its network, so this change is provisional.";
+    private const string Correction = "The relay may lack the room's state, so this change is provisional.";
 
     private readonly bool _hasReconnected = enter.Positions is not null;
     private readonly double _enteredAtStamp = enteredAt.ToUnixTimeMilliseconds();

@@ -28,9 +28,8 @@ internal sealed class RelayCountFile(string folder, UnmetRelays relays, ILogging
     /// <summary>Saves in the background, because the disk may hang.</summary>
     public void SaveSoon()
     {
-        // The next start would take a new relay's guess for evidence.
         var count = relays.Spread;
-        if (count == _saved || relays.IsNew || !_saving.IsCompleted)
+        if (count == _saved || !relays.IsSpreadKnown || !_saving.IsCompleted)
             return;
 
         _saved = count;
