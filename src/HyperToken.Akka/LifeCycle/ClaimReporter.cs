@@ -9,7 +9,7 @@ namespace HyperToken.LifeCycle;
 internal sealed class ClaimReporter(PeerBlueprint blueprint, PeerComponent peer, IPeerOutput output)
 {
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(20);
-    private static readonly TimeSpan IntervalWithoutSuccessors = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan IntervalWhileWaiting = TimeSpan.FromSeconds(1);
 
     private bool _hasCaughtUp;
 
@@ -38,8 +38,8 @@ internal sealed class ClaimReporter(PeerBlueprint blueprint, PeerComponent peer,
     {
         var holding = Measure();
         LifeCycle.Update(holding);
-        NextDeadline = holding.IsSettled ? Instant.Never
-            : now + (holding.Successors == Successors.None ? IntervalWithoutSuccessors : Interval);
+        var isWaiting = holding.Successors == Successors.None || holding.Obstacle is not null;
+        NextDeadline = holding.IsSettled ? Instant.Never : now + (isWaiting ? IntervalWhileWaiting : Interval);
     }
 
     /// <summary>Without a drain, the peer does not know which claims its neighbours have.</summary>

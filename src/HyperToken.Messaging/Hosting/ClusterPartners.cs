@@ -38,11 +38,14 @@ internal sealed class ClusterPartners
 
     private void Update(PeerId id, Func<MemberPeer, MemberPeer> change)
     {
-        if (_peers.FirstOrDefault(each => each.Value.Id == id) is not { Key: { } member, Value: var peer })
+        var member = _peers.Keys.FirstOrDefault(address => _peers[address].Id == id);
+        if (member is null)
             return;
 
-        var changed = _peers[member] = change(peer);
-        if (!changed.IsLinked && (changed.HasSaidGoodbye || !_members.Contains(member)))
+        var peer = change(_peers[member]);
+        if (peer.IsLinked || (!peer.HasSaidGoodbye && _members.Contains(member)))
+            _peers[member] = peer;
+        else
             _peers.Remove(member);
     }
 

@@ -3,6 +3,7 @@ using System.Text.Json;
 using HyperToken.Inspection;
 using HyperToken.Node.Inspect;
 using HyperToken.Node.Reporting;
+using HyperToken.Overlay.LifeCycle;
 using HyperToken.Relay.Admin;
 
 namespace HyperToken.Node.Drain;
@@ -26,7 +27,7 @@ internal sealed class DrainRun(AdminRequestSettings settings, TextWriter output,
         try
         {
             var answer = await command.AskAsync(stop);
-            return isUndo ? Show(answer, "undone: the node keeps its share again") : Conclude(await FollowAsync(stop));
+            return isUndo ? Show(answer, "undone: the node keeps its share again") : await ConcludeAsync(await FollowAsync(stop), stop);
         }
         catch (AdminRequestException failed)
         {
@@ -57,20 +58,35 @@ internal sealed class DrainRun(AdminRequestSettings settings, TextWriter output,
         }
     }
 
-    private int Conclude(JsonElement answer) => ViewOf(answer) switch
+    private async Task<int> ConcludeAsync(JsonElement answer, CancellationToken stop)
     {
-        { Stage: "drained", Warning: var warning } => ShowDrained(answer, warning),
-        { Failure: { } failure } => Fail($"the node is not drained: {failure}. Keep its disk. It goes on trying until 'drain --undo'."),
-        _ => Fail("the node is not drained: the drain was undone, or the node has restarted."),
-    };
+        var view = ViewOf(answer);
+        if (view.Stage != "drained")
+        {
+            return Fail(view.Failure is { } failure
+                ? $"the node is not drained: {failure}. Keep its disk. It goes on trying until 'drain --undo'."
+                : "the node is not drained: the drain was undone, or the node has restarted.");
+        }
 
-    private int ShowDrained(JsonElement answer, string? warning)
+        if ((view.Warning ?? await AskForSilenceAsync(stop)) is { } warning)
+            error.WriteLine($"hypertoken: warning: {Printable.Of(warning)}");
+
+        return Show(answer, "drained: the node may be stopped, and its disk deleted");
+    }
+
+    /// <summary>A node takes seconds to notice that another has crashed or stalled, but a status request shows it at once.</summary>
+    private async Task<string?> AskForSilenceAsync(CancellationToken stop)
     {
-        var exitCode = Show(answer, "drained: the node may be stopped, and its disk deleted");
-        if (warning is not null)
-            error.WriteLine($"hypertoken: warning: {Printable.Of(warning)} Wait until 'hypertoken status' allows it.");
-
-        return exitCode;
+        using var query = new AdminHttpClient(settings with { Query = "network" });
+        try
+        {
+            var network = (await query.AskAsync(stop)).Deserialize<NetworkView>(JsonSerializerOptions.Web)!;
+            return network.Stop?.Silence is { } silence ? LifeCycleText.OfUnsafeStop(silence) : null;
+        }
+        catch (AdminRequestException failed)
+        {
+            return $"It is unknown whether the other nodes respond: {failed.Message.ReplaceLineEndings(" ")}";
+        }
     }
 
     private int Show(JsonElement answer, string text)

@@ -118,7 +118,7 @@ internal sealed class ClaimHandOver(ClaimStore store, KeeperRounds rounds)
     private static int CountKeys(IEnumerable<(PeerId Key, ClaimTag Tag)> entries) => entries.DistinctBy(entry => entry.Key).Count();
 
     /// <summary>Returns null unless a keeper is silent. Each silence has its own number, so no earlier probe can end it.</summary>
-    private ulong? ProbeNumberOf(in PeerId keeper) => FirstProbeNumber + (ulong?)_silence.Since(keeper)?.Micros;
+    private ulong? ProbeNumberOf(in PeerId keeper) => _silence.Since(keeper) is { } since ? FirstProbeNumber + (ulong)since.Micros : null;
 
     private bool MayRespond(Contact keeper) => !_excluded.Contains(keeper.Id) && _silence.Since(keeper.Id) is null;
 

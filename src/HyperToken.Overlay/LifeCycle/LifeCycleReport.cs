@@ -23,7 +23,7 @@ internal sealed record LifeCycleReport(LifeStage Stage, IReadOnlyList<Holding> H
         ?? Holdings.Select(each => each.NeededBecause).FirstOrDefault(cause => cause is not null);
 
     /// <summary>The warning for an operator who drains the node, or null.</summary>
-    public string? StopWarning => NeededBecause is { } cause ? $"It is not safe to stop this node now, because {cause}." : null;
+    public string? StopWarning => NeededBecause is { } cause ? LifeCycleText.OfUnsafeStop(cause) : null;
 
     /// <summary>
     /// A clause about this node that says why no node should be stopped now, or null. While all nodes report null, everything has a second

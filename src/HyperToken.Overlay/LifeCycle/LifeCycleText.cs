@@ -33,6 +33,8 @@ internal static class LifeCycleText
         [var first, .. var others] => $"{first} and {others.Length} others do not respond",
     };
 
+    public static string OfUnsafeStop(string cause) => $"It is not safe to stop this node now, because {cause}.";
+
     public static string OfStall(Holding holding)
     {
         var what = holding.Missing > 0 ? Count(holding.Missing, holding.Kind) : $"its {Plural(holding.Kind)}";

@@ -119,8 +119,14 @@ public sealed class RelayComponent
     /// </summary>
     internal bool IsAlone
     {
-        get => !Drain.HasLinks;
-        set => Drain.HasLinks = !value;
+        get => _start.IsAlone;
+        set => _start.IsAlone = value;
+    }
+
+    /// <summary>Whether the relay's peer responds to status requests. Only then does a missing response mean that it is silent.</summary>
+    internal bool AnswersStatus
+    {
+        set => _presence.Profile.AnswersStatus = value;
     }
 
     internal RoomList Rooms => _rooms;
@@ -404,7 +410,7 @@ public sealed class RelayComponent
     private void Synchronize(RelayTurn turn)
     {
         _sync.Advance(turn);
-        var hasStartupJustEnded = _start.Advance(turn.Now, IsAlone);
+        var hasStartupJustEnded = _start.Advance(turn.Now);
         if (hasStartupJustEnded || Homes.HasProgress)
             _router.ResolveRoomRequests(turn);
 

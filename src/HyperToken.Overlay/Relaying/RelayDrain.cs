@@ -19,9 +19,6 @@ internal sealed class RelayDrain(
     private bool _isFolderFailing;
     private Instant _probationEndsAt;
 
-    /// <summary>Whether the relay's peer has a link.</summary>
-    public bool HasLinks { get; set; } = true;
-
     public bool IsDraining => presence.Profile.IsLeaving;
 
     /// <summary>Whether the relays that stay have all rooms of this one, so that they need not expect it back.</summary>
@@ -77,7 +74,7 @@ internal sealed class RelayDrain(
             Progress = homes.HandOver.Progress,
             Partners = [.. ListPartners()],
             NeededBecause = homes.Unmet.MayExist ? UnmetRelays.Cause : null,
-            Doubt = homes.Missing.DescribeGivenUp() ?? WhyProvisional(),
+            Doubt = homes.Missing.DescribeGivenUp() ?? homes.Admission.DescribeDoubt(),
             Successors = staying is [] ? Successors.None
                 : SaveEveryRoom(staying) || !homes.Archive.Codes.Any() ? Successors.Some
                 : Successors.InMemory,
@@ -110,20 +107,14 @@ internal sealed class RelayDrain(
 
     /// <summary>A stalled relay keeps its links open, so a relay without links has nobody to wait for.</summary>
     private MissingRelay? FindStalled(Instant now) =>
-        HasLinks ? homes.Missing.Expected.FirstOrDefault(relay => relay.HasTimedOut && now < relay.Since + LongestStall) : null;
+        start.IsAlone ? null : homes.Missing.Expected.FirstOrDefault(relay => relay.HasTimedOut && now < relay.Since + LongestStall);
 
     /// <summary>If the rooms of a missing relay were copied, the relays that have them now report their own missing copies.</summary>
-    private IEnumerable<Partner> ListPartners() =>
-        homes.Missing.Needed.Select(relay => new Partner(relay.Name, relay.Prefix, IsSilent: true)).Concat(homes.Placement.Others
-            .Where(relay => !relay.Profile!.HasNoRooms).Select(relay => new Partner(relay.Name, relay.Id.Prefix, IsSilent: false)));
-
-    private string? WhyProvisional()
+    private IEnumerable<Partner> ListPartners()
     {
-        var silence = LifeCycleText.OfSilence(homes.Missing.Expected.Select(relay => relay.Name));
-        return homes.Missing.Needed.Any() ? $"Rooms open provisionally, because {silence}."
-            : homes.Unmet.MayExist ? $"Rooms open provisionally, because {UnmetRelays.Cause}."
-            : homes.Missing.AreHalfOrMore ? $"New rooms open provisionally, because {silence}."
-            : null;
+        var silent = homes.Missing.Needed.Select(relay => new Partner(relay.Name, relay.Prefix, IsSilent: true));
+        var heard = homes.Placement.Others.Where(relay => relay.Profile is { HasNoRooms: false, AnswersStatus: true });
+        return silent.Concat(heard.Select(relay => new Partner(relay.Name, relay.Id.Prefix, IsSilent: false)));
     }
 
     private Holding MeasureRemovedUsers(Instant now)

@@ -9,6 +9,9 @@ namespace HyperToken.Overlay.Status;
 /// <param name="Notes">A line for each node that drains, has copies to wait for, or may lack some of its share.</param>
 internal sealed record StopAdvice(bool IsSafe, string Summary, IReadOnlyList<string> Notes)
 {
+    /// <summary>A clause that names the silent members and relays, or null.</summary>
+    public string? Silence { get; init; }
+
     /// <param name="answers">The nodes that have answered, including the one that has asked.</param>
     /// <param name="isSample">Whether only some nodes were asked.</param>
     public static StopAdvice Of(IReadOnlyDictionary<PeerId, NodeStatus> answers, bool isSample)
@@ -20,7 +23,7 @@ internal sealed record StopAdvice(bool IsSafe, string Summary, IReadOnlyList<str
             ? $"any one node may be stopped now{LimitOf(nodes, isSample)}"
             : $"not every node may be stopped now: {hazard}";
         var notes = nodes.Select(node => NoteOf(node, silence)).OfType<string>().Concat(nodes.SelectMany(DoubtsOf));
-        return new StopAdvice(hazard is null, summary, [.. notes.Order(StringComparer.Ordinal)]);
+        return new StopAdvice(hazard is null, summary, [.. notes.Order(StringComparer.Ordinal)]) { Silence = silence };
     }
 
     /// <summary>A partner that has just stalled or crashed is known only by its missing answer.</summary>

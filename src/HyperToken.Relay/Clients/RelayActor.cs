@@ -396,6 +396,7 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
             RoomWarnings.Check(_roomStore.Disk.StateAt(_now), _shared.Peer.Extension.LimitLog);
 
         RoomWarnings.Check(_relay, _shared.Peer.Extension.LimitLog);
+        _relay.AnswersStatus = _shared.Peer.Status is not null;
         _relay.TimeOrigin = _shared.Clock.TimeOrigin;
         _shared.Report = new RelayReport(_relay.Clients, _relay.Relays, _relay.RemoteClients, _relay.Counters.Copy())
         {

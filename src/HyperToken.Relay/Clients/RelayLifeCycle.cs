@@ -47,7 +47,8 @@ internal sealed class RelayLifeCycle(RelayDrain drain, PeerLifeCycle lifeCycle)
         var holdings = drain.Measure(now);
         lifeCycle.Update(holdings);
         MayStop |= isStopping && (now >= _stopAt || lifeCycle.HandOver(RelayDrain.Kinds).Outcome != HandOverOutcome.Running);
-        var isCopying = Array.Exists(holdings, each => each is { IsSettled: false, Successors: not Successors.None });
+        var isCopying = Array.Exists(
+            holdings, each => each is { IsSettled: false, SilentNode: null, Successors: not Successors.None });
         NextDeadline = now + (isStopping || isCopying ? IntervalWhileCopying : Interval);
     }
 

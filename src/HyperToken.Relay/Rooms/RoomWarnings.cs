@@ -37,14 +37,10 @@ internal static class RoomWarnings
 
     private static void WarnOfMissingRelays(RoomHomes homes, LimitLog log)
     {
-        var silence = LifeCycleText.OfSilence(homes.Missing.Expected.Select(relay => relay.Name))
-            ?? (homes.Unmet.AreKnownToExist ? "this relay has not met all others yet" : null);
-        if (homes.Admission.HasOpenedInDoubt && silence is not null)
-        {
-            log.WarnOf("provisional rooms", $"Rooms open provisionally, because {silence}. They may be empty or stale, and their changes "
-                + "yield to the state that the missing relays bring back.");
-        }
-
+        // The first minute of a new network is no cause for alarm.
+        var areRelaysMissing = homes.Missing.Expected.Any() || homes.Unmet.AreKnownToExist;
+        if (homes.Admission.HasOpenedInDoubt && areRelaysMissing && homes.Admission.DescribeDoubt() is { } doubt)
+            log.WarnOf("provisional rooms", $"{doubt} They may be empty or stale, and their changes yield to what the others have.");
         if (homes.Missing.HasGivenUp && homes.Missing.DescribeGivenUp() is { } warning)
             log.WarnOf("missing relays", warning);
 

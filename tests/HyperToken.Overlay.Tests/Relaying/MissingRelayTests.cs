@@ -1,5 +1,7 @@
+using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.LifeCycle;
 using HyperToken.Overlay.Relaying;
+using HyperToken.Overlay.Status;
 using HyperToken.Overlay.Tests.Support;
 
 namespace HyperToken.Overlay.Tests.Relaying;
@@ -8,6 +10,7 @@ namespace HyperToken.Overlay.Tests.Relaying;
 public sealed class MissingRelayTests
 {
     private const int Rooms = 12;
+    private const string OldAddress = "ws://old.example";
 
     private static readonly TimeSpan Hour = TimeSpan.FromHours(1);
 
@@ -23,7 +26,7 @@ public sealed class MissingRelayTests
         var pages = Visit(next);
         Run(15);
         Assert.All(pages, page => Assert.Equal("", page.FirstState));
-        Assert.Equal($"It is catching up: relay {old.Id.ShortId} does not respond.", next.LifeCycle.WhyNotReady);
+        Assert.Equal($"It is catching up: relay {old.Id.ShortId} ({OldAddress}) does not respond.", next.LifeCycle.WhyNotReady);
 
         Run(25);
 
@@ -42,7 +45,7 @@ public sealed class MissingRelayTests
         Run(10);
 
         Assert.True(next.LifeCycle.IsReady);
-        Assert.Contains($"relay {old.Id.ShortId} does not respond", Assert.Single(next.LifeCycle.Report.Doubts), StringComparison.Ordinal);
+        Assert.Contains($"relay {old.Id.ShortId} ({OldAddress}) does not respond", Assert.Single(next.LifeCycle.Report.Doubts));
     }
 
     [Fact]
@@ -53,7 +56,7 @@ public sealed class MissingRelayTests
         var late = Start();
         var pages = Visit(late);
         Run(20);
-        Assert.Contains($"relay {old.Id.ShortId} does not respond", late.LifeCycle.WhyNotReady, StringComparison.Ordinal);
+        Assert.Contains($"relay {old.Id.ShortId} ({OldAddress}) does not respond", late.LifeCycle.WhyNotReady);
 
         Run(40);
 
@@ -77,6 +80,52 @@ public sealed class MissingRelayTests
         Run(25);
 
         Assert.All(pages, page => Assert.Equal("score=41", page.State));
+    }
+
+    [Fact]
+    public void A_relay_that_restarts_should_not_take_a_new_relay_for_the_stalled_one()
+    {
+        var (_, next) = StallDuringHandOver(TimeSpan.FromSeconds(40));
+        Run(3);
+        _network.Kill(next);
+        var restarted = _network.Start(next.Index, incarnation: 2, next.Folder);
+        restarted.Start();
+        Start();
+        var pages = Visit(restarted);
+        Run(15);
+        Assert.All(pages, page => Assert.Equal("", page.FirstState));
+
+        Run(35);
+
+        Assert.All(pages, page => Assert.Equal("score=41", page.State));
+    }
+
+    [Fact]
+    public void A_relay_that_returns_with_its_folder_and_a_new_id_should_not_be_awaited_any_longer()
+    {
+        var (old, next) = StallDuringHandOver(Hour);
+        _network.Kill(old);
+        Run(10);
+
+        var returned = _network.Start(_started++, folder: old.Folder);
+        returned.Component.Reload(new RelaySettings { Address = OldAddress });
+        returned.Start();
+        Run(10);
+
+        AssertNoDoubt(next);
+        AssertNoDoubt(returned);
+    }
+
+    [Fact]
+    public void A_relay_that_never_answers_status_requests_should_not_count_as_silent()
+    {
+        var relays = StartWithRooms(2);
+        relays[1].Component.AnswersStatus = false;
+        Run(2);
+
+        var status = new NodeStatus("asked", Version: "", Role: "") { LifeCycle = relays[0].LifeCycle.Report };
+
+        Assert.True(StopAdvice.Of(new Dictionary<PeerId, NodeStatus> { [relays[0].Id] = status }, isSample: false).IsSafe);
     }
 
     [Fact]
@@ -173,7 +222,7 @@ public sealed class MissingRelayTests
         Run(5);
 
         Assert.Null(Assert.Single(erasures).WasFound);
-        Assert.Contains($"relay {old.Id.ShortId} does not respond", erasures[0].Warning, StringComparison.Ordinal);
+        Assert.Contains($"relay {old.Id.ShortId} ({OldAddress}) does not respond", erasures[0].Warning);
         Assert.True(Assert.Single(counts).IsPartial);
     }
 
@@ -189,6 +238,7 @@ public sealed class MissingRelayTests
     private (RelayMachine Old, RelayMachine Next) StallDuringHandOver(TimeSpan length)
     {
         var old = StartWithRooms(1)[0];
+        old.Component.Reload(new RelaySettings { Address = OldAddress });
         old.ReceiveDelay = TimeSpan.FromSeconds(2);
         var next = Start();
         _network.RunUntil(() => next.Component.Homes.Missing.HeardCount == 2);

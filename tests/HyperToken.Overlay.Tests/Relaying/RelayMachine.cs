@@ -29,7 +29,7 @@ internal sealed class RelayMachine : IRelayOutput, VirtualNetwork.IPolled
         _incarnation = incarnation;
         _secrets = new RandomSource(id.Prefix + incarnation);
         Id = id;
-        Component = new RelayComponent(id, settings, _secrets.NextBits);
+        Component = new RelayComponent(id, settings, _secrets.NextBits) { AnswersStatus = true };
         LifeCycle = new VirtualLifeCycle(network, this);
     }
 

@@ -79,7 +79,6 @@ public sealed class RoomHomeTests
         Keep(Enumerable.Range(0, 30), relays[0]);
         Array.ForEach(relays, _network.Kill);
         var first = _network.Start(_started++, folder: relays[0].Folder);
-        first.Component.Homes.Unmet.Expect(relays[0].Component.Homes.Unmet.Spread);
         foreach (var relay in relays[1..])
             _network.After(TimeSpan.FromSeconds(5 * relay.Index), () => _network.Start(_started++, folder: relay.Folder));
 

@@ -15,6 +15,9 @@ internal sealed class VirtualFolder : IRoomFolder
 
     public List<RoomWrites> SetAside { get; } = [];
 
+    /// <summary>The content of <c>relay-count.txt</c>.</summary>
+    public int? RelayCount { get; private set; }
+
     public bool Hangs { get; set; }
 
     public bool IsFull { get; set; }
@@ -28,12 +31,16 @@ internal sealed class VirtualFolder : IRoomFolder
     public bool IsUnlisted(string code) => false;
 
     /// <summary>Returns a backup.</summary>
-    public VirtualFolder Copy() => new() { Files = new(Files), _ends = _ends };
+    public VirtualFolder Copy() => new() { Files = new(Files), _ends = _ends, RelayCount = RelayCount };
 
     public void Attach(RelayMachine relay, VirtualNetwork network)
     {
         var archive = relay.Component.Homes.Archive;
         var listed = Files.Values.Select(file => ListedRoom.Of(file, network.Now)).ToArray();
+        var unmet = relay.Component.Homes.Unmet;
+        if (RelayCount is { } count)
+            unmet.Expect(count);
+
         archive.Use(this, _ends, network.Now);
         if (listed is [])
             archive.OnListed(listed, network.Now);
@@ -44,6 +51,7 @@ internal sealed class VirtualFolder : IRoomFolder
 
         void Save(FolderChanges changes)
         {
+            RelayCount = unmet.IsSpreadKnown ? unmet.Spread : RelayCount;
             relay.Component.Drain.SetFolderFailing((IsFull || Hangs) && !changes.IsEmpty, network.Now);
             if (!Hangs || changes.IsEmpty)
             {

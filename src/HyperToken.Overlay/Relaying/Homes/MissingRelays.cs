@@ -13,8 +13,6 @@ internal sealed class MissingRelays(PeerId self, RelayProfile own, RemoteRelayLi
     /// <summary>The most entries that a relay keeps. It drops those first whose rooms are known to be safe.</summary>
     public const int Capacity = 16;
 
-    private const int MaxNameLength = 128;
-
     /// <summary>How long the operator is told of a relay that has not returned with its rooms.</summary>
     private static readonly TimeSpan WarningTime = TimeSpan.FromHours(1);
 
@@ -44,7 +42,7 @@ internal sealed class MissingRelays(PeerId self, RelayProfile own, RemoteRelayLi
     public string? DescribeGivenUp() =>
         LifeCycleText.OfSilence(_missing.Where(each => each.IsGivenUp).Select(each => each.Name)) is { } silence
             ? $"This relay has stopped waiting after {NodeLifeCycle.PartitionTimeout.TotalMinutes} minutes, although {silence}. Rooms that "
-                + "were only there now open as new ones. Start a relay with that folder before pages overwrite them."
+                + "were only there now open as new ones. Restart what is missing, with its folder, before pages overwrite them."
             : null;
 
     public void OnHeartbeat(RemoteRelay relay, RelayProfile profile, Instant now)
@@ -67,13 +65,22 @@ internal sealed class MissingRelays(PeerId self, RelayProfile own, RemoteRelayLi
         // An entry for a relay that has handed over outweighs the older entries that others may still have.
         var isDrained = relay.Profile is { IsLeaving: true } profile && profile.SettledView == placement.ViewHash;
         _missing.RemoveAll(each => each.Prefix == relay.Id.Prefix);
-        Add(new MissingRelay(relay.Id.Prefix, relay.Name, now)
+        Add(new MissingRelay(relay.Id.Prefix, relay.Address ?? "", now)
         {
             Rooms = relay.HasHandedOver || isDrained ? AbsentRooms.HandedOver
                 : relay.HasSharedRooms ? AbsentRooms.Copied
                 : AbsentRooms.Unknown,
             HasTimedOut = departure == Departure.RelayTimedOut,
         });
+    }
+
+    /// <summary>
+    /// Takes a missing relay at this one's address for its predecessor, whose folder it has. Without a key file, each start has a new id.
+    /// </summary>
+    public void OnRestartedAt(string address)
+    {
+        foreach (var predecessor in _missing.Where(each => address.Length > 0 && each.Address == address))
+            predecessor.Rooms = AbsentRooms.HandedOver;
     }
 
     /// <summary>Stops expecting relays once their rooms have new homes, or at the time-out. Updates the heartbeat's list.</summary>
@@ -107,13 +114,13 @@ internal sealed class MissingRelays(PeerId self, RelayProfile own, RemoteRelayLi
     {
         var silence = TimeSpan.FromMilliseconds(absence.SilentMs);
         var isHeard = absence.Prefix == self.Prefix || relays.Find(absence.Prefix)?.Profile is not null;
-        if (isHeard || silence >= NodeLifeCycle.PartitionTimeout || !Enum.IsDefined(absence.Rooms))
+        var isValid = Enum.IsDefined(absence.Rooms) && absence.Address.Length <= Contact.MaxAddressLength;
+        if (isHeard || !isValid || silence >= NodeLifeCycle.PartitionTimeout)
             return;
 
         if (Find(absence.Prefix) is not { } known)
         {
-            var name = absence.Name[..Math.Min(absence.Name.Length, MaxNameLength)];
-            Add(new MissingRelay(absence.Prefix, name, now + silence.Negate()) { Rooms = absence.Rooms });
+            Add(new MissingRelay(absence.Prefix, absence.Address, now + silence.Negate()) { Rooms = absence.Rooms });
         }
         else if (absence.Rooms > known.Rooms)
         {
@@ -132,13 +139,15 @@ internal sealed class MissingRelays(PeerId self, RelayProfile own, RemoteRelayLi
 
 /// <summary>An entry of <see cref="MissingRelays"/>.</summary>
 /// <param name="prefix">The first 64 bits of its id.</param>
-/// <param name="name">Its name for the operator.</param>
+/// <param name="address">The address at which its clients connected, or empty.</param>
 /// <param name="since">The time at which a relay has noticed that it is missing.</param>
-internal sealed class MissingRelay(ulong prefix, string name, Instant since)
+internal sealed class MissingRelay(ulong prefix, string address, Instant since)
 {
     public ulong Prefix => prefix;
 
-    public string Name => name;
+    public string Address => address;
+
+    public string Name => RemoteRelay.NameOf(prefix, address);
 
     public Instant Since => since;
 
@@ -152,5 +161,5 @@ internal sealed class MissingRelay(ulong prefix, string name, Instant since)
     public bool IsOverdue(Instant now) => now >= since + NodeLifeCycle.PartitionTimeout;
 
     public RelayAbsence ToMessage(Instant now) =>
-        new() { Prefix = prefix, Name = name, SilentMs = (uint)(now - since).TotalMilliseconds, Rooms = Rooms };
+        new() { Prefix = prefix, Address = address, SilentMs = (uint)(now - since).TotalMilliseconds, Rooms = Rooms };
 }

@@ -41,7 +41,7 @@ internal sealed class OpenRoom(string code, Instant now)
         set;
     }
 
-    /// <summary>Whether this relay has admitted clients without knowing what the others have of the room, and has yet to hear that.</summary>
+    /// <summary>Whether this relay has admitted clients, and has yet to hear what the others have of the room.</summary>
     public bool IsProvisional { get; set; }
 
     public Instant ClosesAt { get; private set; } = now + Linger;

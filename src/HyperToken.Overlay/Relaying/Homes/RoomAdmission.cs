@@ -1,3 +1,5 @@
+using HyperToken.Overlay.LifeCycle;
+
 namespace HyperToken.Overlay.Relaying;
 
 /// <summary>
@@ -72,6 +74,16 @@ internal sealed class RoomAdmission(
     }
 
     public bool IsProvisional(string code) => openRooms.Find(code) is { IsProvisional: true };
+
+    /// <summary>Returns a sentence that says which rooms open provisionally, and why. Null if none does for lack of relays.</summary>
+    public string? DescribeDoubt()
+    {
+        var silence = LifeCycleText.OfSilence(missing.Expected.Select(relay => relay.Name));
+        return missing.Needed.Any() ? $"Rooms open provisionally, because {silence}."
+            : unmet.MayExist ? $"Rooms open provisionally, because {UnmetRelays.Cause}."
+            : missing.AreHalfOrMore ? $"New rooms open provisionally, because {silence}."
+            : null;
+    }
 
     /// <summary>Ends the provisional time of the rooms whose holders have responded.</summary>
     public void Tick(Instant now)

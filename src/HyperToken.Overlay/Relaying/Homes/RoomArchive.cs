@@ -31,6 +31,9 @@ internal sealed class RoomArchive(RoomSettings settings, RoomList rooms, RoomSna
 
     public bool IsListing => _listed is not null;
 
+    /// <summary>Whether the folder had rooms at the relay's start.</summary>
+    public bool HasFoundRooms { get; private set; }
+
     public bool IsNearlyFull => _storedBytes > RoomBudget.WarningShare * settings.MaxFolderBytes;
 
     public IReadOnlyDictionary<string, KeptState> Stored => _stored;
@@ -47,8 +50,9 @@ internal sealed class RoomArchive(RoomSettings settings, RoomList rooms, RoomSna
         rooms.UnsavedCodes = _saves.Changed;
     }
 
-    public void OnListed(IEnumerable<ListedRoom> files, Instant now)
+    public void OnListed(IReadOnlyCollection<ListedRoom> files, Instant now)
     {
+        HasFoundRooms = files.Count > 0;
         foreach (var file in files.Where(each => !_listed!.Contains(each.Code)))
             AddUnlessObsolete(file, now);
 

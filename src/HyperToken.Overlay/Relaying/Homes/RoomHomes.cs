@@ -112,10 +112,14 @@ internal sealed class RoomHomes
     }
 
     /// <summary>Brings the parts of the relay's profile up to date that must not lag behind, because others rely on them.</summary>
-    public void PrepareHeartbeat()
+    public void PrepareHeartbeat(string ownAddress)
     {
+        if (Unmet.HasRestarted || Archive.HasFoundRooms)
+            Missing.OnRestartedAt(ownAddress);
+
         _profile.HasNoRooms = !Archive.IsListing && _rooms.All.Count + Archive.Stored.Count == 0;
         _profile.IsNew = Unmet.IsNew;
+        _profile.ExpectsRelays = Unmet.ExpectsRelays;
         _profile.RelayCount = (uint)Unmet.Spread;
     }
 

@@ -5,7 +5,7 @@ namespace HyperToken.Overlay.Relaying;
 
 /// <summary>
 /// Tells a relay that has just started whether there may be relays which it has yet to meet. A stalled relay sends no heartbeat, so hearing
-/// none proves nothing. The evidence is the number of relays in its folder, or the heartbeat of a relay that is not new itself.
+/// none proves nothing. The evidence is the number of relays in its folder, or the heartbeat of a relay that has such evidence.
 /// </summary>
 internal sealed class UnmetRelays(
     PeerId self, RelaySettings settings, RemoteRelayList relays, RoomPlacement placement, MissingRelays missing, RelayStartup start)
@@ -30,13 +30,19 @@ internal sealed class UnmetRelays(
     public int Spread => Math.Max(_hasMetAll ? 0 : _expectedCount ?? 0, KnownCount);
 
     /// <summary>Whether this relay was told to join a network, and has no evidence yet of the relays that it has.</summary>
-    public bool IsNew => !_isFounded && _expectedCount is null && (start.IsJoining || start.IsSynchronizing || HasLinked);
+    public bool IsNew => !_isFounded && !HasRestarted && (start.IsJoining || start.IsSynchronizing || HasLinked);
+
+    /// <summary>Whether this relay has started with a folder that an earlier one has used.</summary>
+    public bool HasRestarted => _expectedCount is not null;
+
+    /// <summary>Whether this relay's folder counts more relays than it knows. A new relay cannot be one of those.</summary>
+    public bool ExpectsRelays => !_hasMetAll && _expectedCount > KnownCount - placement.Others.Count(relay => relay.Profile!.IsNew);
 
     /// <summary>Whether this relay's folder, or another relay, counts more relays than this one knows.</summary>
-    public bool AreKnownToExist => !_hasMetAll && CountElsewhere > KnownCount;
+    public bool AreKnownToExist => ExpectsRelays || (!_hasMetAll && placement.Others.Any(relay => relay.Profile!.RelayCount > KnownCount));
 
     /// <summary>Whether this relay has a reason to think that it does not know all others.</summary>
-    public bool MayExist => IsNew || AreKnownToExist;
+    public bool MayExist => IsNew || AreKnownToExist || IsNetworkSilent;
 
     /// <summary>
     /// Whether this relay has heard nothing since its first link opened. The peer at the other end may be a relay that has stalled.
@@ -47,13 +53,11 @@ internal sealed class UnmetRelays(
     /// Whether the <see cref="Spread"/> may count as evidence at the next start. A new relay only guesses, and a bootstrap relay that has
     /// heard no other may have been replaced a moment ago.
     /// </summary>
-    public bool IsSpreadKnown => !IsNew && (_expectedCount is not null || _hasHeardRelay || HasLinked);
+    public bool IsSpreadKnown => !IsNew && (HasRestarted || _hasHeardRelay || HasLinked);
 
     private bool HasLinked => start.LinkedAt != Instant.Never;
 
     private int KnownCount => missing.HeardCount + missing.Expected.Count();
-
-    private long CountElsewhere => placement.Others.Select(relay => (long)relay.Profile!.RelayCount).Append(_expectedCount ?? 0).Max();
 
     /// <summary>Expects the <see cref="Spread"/> from before a restart. A bootstrap relay has no other hint that it is not alone.</summary>
     public void Expect(int relayCount) => _expectedCount = relayCount;
@@ -70,7 +74,7 @@ internal sealed class UnmetRelays(
         var hasListened = _networkAnsweredAt + (1.25 * settings.HeartbeatInterval) <= turn.Now;
         var isOverdue = turn.Now >= _startedAt + NodeLifeCycle.PartitionTimeout;
         IsNetworkSilent = HasLinked && !_hasHeardRelay && !hasListened && !isOverdue;
-        _isFounded |= relays.HasLegacy || relays.All.Any(relay => relay.Profile is { IsNew: false })
+        _isFounded |= relays.HasLegacy || relays.All.Any(relay => relay.Profile is { IsNew: false, ExpectsRelays: false })
             || (!IsNetworkSilent && turn.Now >= _startedAt + FoundingTime);
         _hasMetAll = isOverdue || (_hasHeardRelay && !start.IsSynchronizing && !MayExist);
         if (IsNetworkSilent && IsLookupDue(turn.Now))

@@ -28,8 +28,8 @@ internal sealed class PresencePublisher(RelaySettings settings, ClientList clien
     /// <summary>Reports each change of a client, listed or not.</summary>
     public Action<RelayClient, ClientState, Instant>? Changed { get; set; }
 
-    /// <summary>Lets the rooms fill in their part of the <see cref="Profile"/>.</summary>
-    public Action? PreparingHeartbeat { get; set; }
+    /// <summary>Lets the rooms fill in their part of the <see cref="Profile"/>. It gets the <see cref="Address"/>.</summary>
+    public Action<string>? PreparingHeartbeat { get; set; }
 
     /// <summary>Goes with each heartbeat.</summary>
     public RelayProfile Profile { get; } = new()
@@ -111,7 +111,7 @@ internal sealed class PresencePublisher(RelaySettings settings, ClientList clien
         HeartbeatCount++;
         _heartbeatAt = turn.Now + settings.HeartbeatInterval;
         Profile.UnlistedClients = clients.Count - _listedCount;
-        PreparingHeartbeat?.Invoke();
+        PreparingHeartbeat?.Invoke(Address);
         if (!isAlone)
             turn.Publish(new() { Presence = new() { Version = Version, Address = Address, Place = sequencer.End, Profile = Profile } });
     }

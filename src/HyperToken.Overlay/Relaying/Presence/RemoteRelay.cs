@@ -18,7 +18,7 @@ internal sealed class RemoteRelay
     public PeerId Id { get; }
 
     /// <summary>Its name for the operator.</summary>
-    public string Name => Address is null ? $"relay {Id.ShortId}" : $"relay {Id.ShortId} ({Address})";
+    public string Name => NameOf(Id.Prefix, Address ?? "");
 
     /// <summary>The relay's incarnation, a number that grows with every start.</summary>
     public ulong Incarnation { get; }
@@ -92,6 +92,12 @@ internal sealed class RemoteRelay
 
     /// <summary>The id and the remaining pages of the snapshot that the remote relay is fetching from this relay.</summary>
     public (ulong Number, IEnumerator<SyncPage> Pages)? OutgoingSync { get; set; }
+
+    public static string NameOf(ulong prefix, string address)
+    {
+        var name = $"relay {PeerId.FromPrefix(prefix).ShortId}";
+        return address.Length == 0 ? name : $"{name} ({address})";
+    }
 
     /// <summary>Validates a client's record. A relay may report only on its own clients.</summary>
     public bool MayReport(ClientState state) => ClientId.TryReadHome(state.Id, out var home) && home == Id.Prefix

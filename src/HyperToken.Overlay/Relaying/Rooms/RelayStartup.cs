@@ -25,6 +25,9 @@ internal sealed class RelayStartup(RelaySettings settings, RemoteRelayList relay
     /// <summary>Whether the relay's peer has yet to reach its network.</summary>
     public bool IsJoining { get; private set; }
 
+    /// <summary>Whether the relay's peer has no link now.</summary>
+    public bool IsAlone { get; set; }
+
     public bool IsSynchronizing { get; private set; }
 
     /// <summary>The time of the first link of a relay that has started with a network, or never.</summary>
@@ -65,12 +68,12 @@ internal sealed class RelayStartup(RelaySettings settings, RemoteRelayList relay
 
     /// <summary>Ends the start-up phase once the rooms are copied, or at the time-out.</summary>
     /// <returns>Whether this call ended the phase.</returns>
-    public bool Advance(Instant now, bool isAlone)
+    public bool Advance(Instant now)
     {
         if (!IsSynchronizing)
             return false;
 
-        if (!isAlone)
+        if (!IsAlone)
             LinkedAt = Instant.Min(LinkedAt, now);
 
         MayFetchSnapshots |= HasDiscoveredRelays(now) && relays.All.All(relay => relay.IsUpToDate);
