@@ -19,6 +19,8 @@ internal sealed class AkkaCluster(ActorSystem system) : ICluster
 
     public bool HasMembers => !_cluster.State.Members.IsEmpty;
 
+    public int MemberCount => _cluster.State.Members.Count;
+
     public bool IsSingleProcess => SingleProcess.Is(system);
 
     public string? ExpulsionReason { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }

@@ -14,6 +14,9 @@ internal interface ICluster
     /// <summary>Whether this node has found its cluster, or has formed one.</summary>
     bool HasMembers { get; }
 
+    /// <summary>The number of members, including this node and those that are unreachable.</summary>
+    int MemberCount { get; }
+
     /// <summary>Whether the node has no cluster settings, and so will never have other members.</summary>
     bool IsSingleProcess { get; }
 

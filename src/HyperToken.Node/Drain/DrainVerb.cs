@@ -13,8 +13,8 @@ internal static class DrainVerb
         It keeps running, and serves its clients and subscriptions as before. Stop it afterwards, or undo the drain.
         The command waits as long as copying makes progress. The node keeps draining if the command fails or is interrupted.
         A node that restarts is not draining.
-        A warning on standard error says if the node should keep running for now: while another node is silent,
-        or if fewer nodes would stay than a durable topic's min-copies.
+        The command warns on standard error if another node is silent, or if fewer nodes than min-copies would stay.
+        Keep the node running in that case.
 
         Exit code:
           0  the node is drained, so its disk may be deleted; or the drain was undone

@@ -44,7 +44,7 @@ internal static class StatusCommand
         The problems of each process follow the tables, with their remedies.
         So does advice on preparing a cluster for production. Neither changes the exit code.
         Further lines name the nodes that catch up, drain or wait for copies. The last says whether any one node may be stopped now.
-        No node may while a member is silent, or a relay whose rooms may lack copies, or if fewer than min-copies nodes would stay.
+        It allows no stop if a member is silent, if a silent relay's rooms may lack copies, or if fewer nodes than min-copies would stay.
         Fingerprints of the network secrets are shown while the secrets differ or are being rotated.
 
         With --clients, sends/s and gets/s are messages in the last seconds, waiting is what the client has yet to read,

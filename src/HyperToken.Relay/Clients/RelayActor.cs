@@ -185,6 +185,7 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
                 _batcher.FlushIfDue(_now);
                 _relay.IsAlone = !_shared.Peer.HasLinks;
                 _relay.SetJoining(_shared.IsJoining, _now);
+                _relay.Homes.Unmet.ClusterSize = _shared.ClusterSize;
                 _relay.Advance(_now, _output);
                 StopWaitingIfDue();
                 RunMaintenance();

@@ -45,6 +45,9 @@ internal sealed class SharedRelayState
         }
     }
 
+    /// <summary>The number of members of the peer's cluster. Null if it is in none, or also has bootstrap peers outside of it.</summary>
+    public int? ClusterSize => Peer is { DialSeedsNow: null, Log.Cluster: { IsJoining: false } cluster } ? cluster.MemberCount : null;
+
     /// <summary>Whether the relay has waited long enough for its network, and takes pages even while it <see cref="IsJoining"/>.</summary>
     public bool HasStoppedWaiting
     {

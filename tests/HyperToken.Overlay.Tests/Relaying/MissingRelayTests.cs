@@ -145,6 +145,23 @@ public sealed class MissingRelayTests
         Assert.All(relays, relay => Assert.Empty(relay.LifeCycle.Report.Doubts));
     }
 
+    [Theory]
+    [InlineData(2, false)]
+    [InlineData(3, true)]
+    public void New_relays_should_be_in_doubt_only_if_their_cluster_has_further_members(int clusterSize, bool isInDoubt)
+    {
+        RelayMachine[] relays = [Create(), Create()];
+        foreach (var relay in relays)
+        {
+            relay.Start();
+            relay.Component.Homes.Unmet.ClusterSize = clusterSize;
+        }
+
+        Run(5);
+
+        Assert.All(relays, relay => Assert.Equal(isInDoubt, relay.LifeCycle.Report.Doubts.Any()));
+    }
+
     [Fact]
     public void The_crash_of_an_old_relay_should_not_hold_up_a_new_one_if_another_has_its_rooms()
     {

@@ -7,7 +7,7 @@ namespace HyperToken.Overlay.Relaying;
 /// room was erased or has expired since, or has forgotten deletions that the copy lacks. docs/explanation/old-state.md gives the reasons.
 /// </summary>
 internal sealed class ObsoleteStates(
-    RoomEnds ends, RoomList rooms, RoomArchive archive, RoomPlacement placement, RoomHandOver handOver, RoomAdmission admission)
+    RoomEnds ends, RoomList rooms, RoomArchive archive, RoomPlacement placement, RoomHandOver handOver, RelayStartup start)
     : IRoomEndListener
 {
     public const string ErasedNotice = "The room was erased.";
@@ -25,10 +25,10 @@ internal sealed class ObsoleteStates(
     public bool MayHaveErasedRooms { get; set; }
 
     /// <summary>Only a home has seen all visits of a room, so the timer of any other relay proves nothing.</summary>
-    /// <remarks>Nor does that of a home which may be cut off from the visitors.</remarks>
+    /// <remarks>A relay that is missing may have seen later visits. It then ignores the expiry, or at worst sets its file aside.</remarks>
     public void OnRetentionEnded(string code, StampRange stamps, Instant now)
     {
-        if (admission.IsInDoubt || !placement.HomesOf(code).IncludesSelf)
+        if (start.IsJoining || !placement.HomesOf(code).IncludesSelf)
             return;
 
         archive.RemoveFile(code, FileRemoval.Expired);

@@ -20,9 +20,6 @@ internal sealed class RoomAdmission(
     /// <summary>Whether a room has opened provisionally although this relay has joined. The host warns, and resets this.</summary>
     public bool HasOpenedInDoubt { get; set; }
 
-    /// <summary>Whether relays that this one does not hear may have rooms that it knows nothing of.</summary>
-    public bool IsInDoubt => MayLackLatestStates || missing.AreHalfOrMore;
-
     /// <summary>Whether even the rooms that this relay can get may be older than those of relays which it does not hear.</summary>
     private bool MayLackLatestStates => start.IsJoining || missing.Needed.Any() || unmet.MayExist;
 

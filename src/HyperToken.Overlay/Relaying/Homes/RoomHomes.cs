@@ -44,7 +44,7 @@ internal sealed class RoomHomes
         _upkeep = new RoomUpkeep(Open, rooms, _exchange, _receiver, HandOver, _channel);
         Admission = new RoomAdmission(Open, rooms, Placement, Missing, Unmet, _exchange, _seats, start);
         Census = new RoomCensus(Placement, Missing, Unmet, Open, rooms, archive, _channel);
-        Obsolete = new ObsoleteStates(rooms.Ends, rooms, archive, Placement, HandOver, Admission);
+        Obsolete = new ObsoleteStates(rooms.Ends, rooms, archive, Placement, HandOver, start);
         Eraser = new RoomEraser(rooms.Ends, Obsolete, archive, relays, Missing, Unmet, _channel, start);
         relays.ProfileReceived = Missing.OnHeartbeat;
         rooms.Ends.Listener = Obsolete;

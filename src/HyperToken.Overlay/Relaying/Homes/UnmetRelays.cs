@@ -5,7 +5,8 @@ namespace HyperToken.Overlay.Relaying;
 
 /// <summary>
 /// Tells a relay that has just started whether there may be relays which it has yet to meet. A stalled relay sends no heartbeat, so hearing
-/// none proves nothing. The evidence is the number of relays in its folder, or the heartbeat of a relay that has such evidence.
+/// none proves nothing. The evidence is the number of relays in its folder, the size of its cluster, or the heartbeat of a relay that has
+/// such evidence.
 /// </summary>
 internal sealed class UnmetRelays(
     PeerId self, RelaySettings settings, RemoteRelayList relays, RoomPlacement placement, MissingRelays missing, RelayStartup start)
@@ -25,6 +26,9 @@ internal sealed class UnmetRelays(
     private Instant _lookUpAt;
     private Instant _networkAnsweredAt = Instant.Never;
     private Instant _startedAt = Instant.Never;
+
+    /// <summary>The number of members, if the network consists of the members of a cluster.</summary>
+    public int? ClusterSize { private get; set; }
 
     /// <summary>The number of relays over which the rooms are spread, including those that are expected back.</summary>
     public int Spread => Math.Max(_hasMetAll ? 0 : _expectedCount ?? 0, KnownCount);
@@ -75,6 +79,7 @@ internal sealed class UnmetRelays(
         var isOverdue = turn.Now >= _startedAt + NodeLifeCycle.PartitionTimeout;
         IsNetworkSilent = HasLinked && !_hasHeardRelay && !hasListened && !isOverdue;
         _isFounded |= relays.HasLegacy || relays.All.Any(relay => relay.Profile is { IsNew: false, ExpectsRelays: false })
+            || (!start.IsJoining && missing.HeardCount >= ClusterSize)
             || (!IsNetworkSilent && turn.Now >= _startedAt + FoundingTime);
         _hasMetAll = isOverdue || (_hasHeardRelay && !start.IsSynchronizing && !MayExist);
         if (IsNetworkSilent && IsLookupDue(turn.Now))
