@@ -77,7 +77,7 @@ internal sealed class OverlayReceiver(
         if (RelayComponent.IsBetweenRelays(message))
         {
             if (TryParse(message, out var parsed) && SenderOf(message, parsed, turn.Now) is { } relay)
-                OnRelayMessage(parsed, relay, turn);
+                OnRelayMessage(parsed, message.Sequence, relay, turn);
         }
         else if (message.Type is TopicMessage.MessageType or StatusQuestion.MessageType or ClaimConflict.MessageType)
         {
@@ -97,11 +97,14 @@ internal sealed class OverlayReceiver(
         }
     }
 
-    private void OnRelayMessage(RelayMessage message, RemoteRelay relay, RelayTurn turn)
+    private void OnRelayMessage(RelayMessage message, ulong sequence, RemoteRelay relay, RelayTurn turn)
     {
         switch (message.SaysCase)
         {
             case RelayMessage.SaysOneofCase.Presence:
+                if (message.Presence.Profile is not null)
+                    relay.ProfileSequence = sequence;
+
                 relays.Receive(message.Presence, relay, turn.Now);
                 if (message.Presence.Version > relay.RosterVersion)
                     letterSender.RequestRoster(relay, turn);

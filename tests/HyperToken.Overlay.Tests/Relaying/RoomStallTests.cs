@@ -1,3 +1,4 @@
+using HyperToken.Overlay.LifeCycle;
 using HyperToken.Overlay.Relaying;
 using HyperToken.Overlay.Tests.Support;
 
@@ -9,9 +10,10 @@ namespace HyperToken.Overlay.Tests.Relaying;
 /// </summary>
 public sealed class RoomStallTests
 {
-    private const int ClosedBeforeItsCopy = 350;
+    private const int MissingAgain = 32, ClosedBeforeItsCopy = 350, StoppedDuringAnErasure = 524, CountedByAStalledRelay = 722;
 
-    public static TheoryData<int> Seeds => [.. RoomFaultTests.SearchedSeeds.Union([ClosedBeforeItsCopy])];
+    public static TheoryData<int> Seeds =>
+        [.. RoomFaultTests.SearchedSeeds.Union([MissingAgain, ClosedBeforeItsCopy, StoppedDuringAnErasure, CountedByAStalledRelay])];
 
     [Theory]
     [Trait("Category", "Slow")]
@@ -88,11 +90,13 @@ public sealed class RoomStallTests
 
             var lost = visitors.Count(visit => visit.Value.FirstState != _saved[visit.Key]);
             Assert.True(lost == 0, $"{lost} of {_saved.Count} rooms are lost in: {_deployment}");
-            Assert.True(_statements.Untruths is [], $"{_statements.Untruths.FirstOrDefault()} in: {_deployment}");
 
-            // The others rightly expect a relay back that has stopped before its hand-over was confirmed.
+            // A relay that has restarted while another was missing expects that one until the time-out.
+            var end = _network.Now + NodeLifeCycle.PartitionTimeout;
+            _deployment.Probe(() => _statements.MayStopAnyRelay() || _network.Now >= end);
+            Assert.True(_statements.Untruths is [], $"{_statements.Untruths.FirstOrDefault()} in: {_deployment}");
             var advice = _statements.Advise();
-            Assert.True(advice.IsSafe || _deployment.Errors is not [], $"All is well, but {advice.Summary} after: {_deployment}");
+            Assert.True(advice.IsSafe, $"All is well, but {advice.Summary} after: {_deployment}");
         }
 
         private void SaveRooms(string text)

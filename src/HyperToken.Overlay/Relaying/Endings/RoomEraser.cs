@@ -83,10 +83,11 @@ internal sealed class RoomEraser(
         var silence = missing.DescribeSilence() ?? (unmet.MayExist ? UnmetRelays.Cause : null);
         var wasFound = HadRoom(request.Code) || request.Responses.ContainsValue(true);
         var isKnown = wasFound || (silence is null && !request.Responses.ContainsValue(null));
+        var cause = silence ?? (archive.HasFolder && missing.HasAnyStopped ? "a relay has stopped in the last minutes" : null);
         return new Erasure
         {
             WasFound = isKnown ? wasFound : null,
-            Warning = silence is null ? null : $"A copy may be left, because {silence}. A relay that is away erases it when it returns.",
+            Warning = cause is null ? null : $"A copy may be left, because {cause}. A relay that is away erases it when it returns.",
         };
     }
 

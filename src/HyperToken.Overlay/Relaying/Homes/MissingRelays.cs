@@ -34,6 +34,9 @@ internal sealed class MissingRelays(PeerId self, RelayProfile own, RemoteRelayLi
     /// <summary>Whether the relays that this one hears are no majority. The others may be creating rooms behind a partition.</summary>
     public bool AreHalfOrMore => Expected.Count() >= HeardCount;
 
+    /// <summary>Whether a relay has stopped lately after its hand-over. It keeps its files, because it may return.</summary>
+    public bool HasAnyStopped => _missing.Exists(each => each.Rooms == AbsentRooms.HandedOver);
+
     /// <summary>Returns a clause that names the relays which may still run, or return with their folders. Null if none may.</summary>
     public string? DescribeSilence() =>
         LifeCycleText.OfSilence(_missing.Where(each => each.Rooms != AbsentRooms.HandedOver).Select(each => each.Name));
@@ -70,6 +73,7 @@ internal sealed class MissingRelays(PeerId self, RelayProfile own, RemoteRelayLi
             Rooms = relay.HasHandedOver || isDrained ? AbsentRooms.HandedOver
                 : relay.HasSharedRooms ? AbsentRooms.Copied
                 : AbsentRooms.Unknown,
+            LastHeartbeat = (relay.Incarnation, relay.ProfileSequence),
             HasTimedOut = departure == Departure.RelayTimedOut,
         });
     }
@@ -109,7 +113,10 @@ internal sealed class MissingRelays(PeerId self, RelayProfile own, RemoteRelayLi
 
     private MissingRelay? Find(ulong prefix) => _missing.Find(each => each.Prefix == prefix);
 
-    /// <summary>Evidence about a relay's rooms only grows, so the better of two entries counts.</summary>
+    /// <summary>
+    /// While a relay is missing, the evidence about its rooms only grows, so the better of two entries counts. But an entry about an
+    /// earlier absence proves nothing, because the relay has taken rooms again since.
+    /// </summary>
     private void Adopt(RelayAbsence absence, Instant now)
     {
         var silence = TimeSpan.FromMilliseconds(absence.SilentMs);
@@ -118,11 +125,19 @@ internal sealed class MissingRelays(PeerId self, RelayProfile own, RemoteRelayLi
         if (isHeard || !isValid || silence >= NodeLifeCycle.PartitionTimeout)
             return;
 
-        if (Find(absence.Prefix) is not { } known)
+        var lastHeartbeat = (absence.Incarnation, absence.Sequence);
+        var known = Find(absence.Prefix);
+        if (known is null || lastHeartbeat.CompareTo(known.LastHeartbeat) > 0)
         {
-            Add(new MissingRelay(absence.Prefix, absence.Address, now + silence.Negate()) { Rooms = absence.Rooms });
+            _missing.RemoveAll(each => each == known);
+            Add(new MissingRelay(absence.Prefix, absence.Address, now + silence.Negate())
+            {
+                Rooms = absence.Rooms,
+                LastHeartbeat = lastHeartbeat,
+                HasTimedOut = known?.HasTimedOut == true,
+            });
         }
-        else if (absence.Rooms > known.Rooms)
+        else if (lastHeartbeat == known.LastHeartbeat && absence.Rooms > known.Rooms)
         {
             known.Rooms = absence.Rooms;
             known.IsGivenUp = false;
@@ -153,6 +168,9 @@ internal sealed class MissingRelay(ulong prefix, string address, Instant since)
 
     public AbsentRooms Rooms { get; set; }
 
+    /// <summary>Tells this absence from other absences of the same relay.</summary>
+    public (ulong Incarnation, ulong Sequence) LastHeartbeat { get; init; }
+
     /// <summary>Whether this relay has seen it fall silent. It may then only be stalled.</summary>
     public bool HasTimedOut { get; init; }
 
@@ -160,6 +178,13 @@ internal sealed class MissingRelay(ulong prefix, string address, Instant since)
 
     public bool IsOverdue(Instant now) => now >= since + NodeLifeCycle.PartitionTimeout;
 
-    public RelayAbsence ToMessage(Instant now) =>
-        new() { Prefix = prefix, Address = address, SilentMs = (uint)(now - since).TotalMilliseconds, Rooms = Rooms };
+    public RelayAbsence ToMessage(Instant now) => new()
+    {
+        Prefix = prefix,
+        Address = address,
+        SilentMs = (uint)(now - since).TotalMilliseconds,
+        Rooms = Rooms,
+        Incarnation = LastHeartbeat.Incarnation,
+        Sequence = LastHeartbeat.Sequence,
+    };
 }

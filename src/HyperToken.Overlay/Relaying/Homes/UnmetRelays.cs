@@ -19,6 +19,9 @@ internal sealed class UnmetRelays(
 
     /// <summary>The number of relays before this one's restart. Null if its folder does not say.</summary>
     private int? _expectedCount;
+
+    /// <summary>The <see cref="ReportedCount"/> stays true when the relay that has reported it falls silent.</summary>
+    private long _countBeforeSilence;
     private bool _hasHeardRelay;
     private bool _isFounded;
     private bool _hasMetAll;
@@ -43,7 +46,7 @@ internal sealed class UnmetRelays(
     public bool ExpectsRelays => !_hasMetAll && _expectedCount > KnownCount - placement.Others.Count(relay => relay.Profile!.IsNew);
 
     /// <summary>Whether this relay's folder, or another relay, counts more relays than this one knows.</summary>
-    public bool AreKnownToExist => ExpectsRelays || (!_hasMetAll && placement.Others.Any(relay => relay.Profile!.RelayCount > KnownCount));
+    public bool AreKnownToExist => ExpectsRelays || (!_hasMetAll && Math.Max(_countBeforeSilence, ReportedCount) > KnownCount);
 
     /// <summary>Whether this relay has a reason to think that it does not know all others.</summary>
     public bool MayExist => IsNew || AreKnownToExist || IsNetworkSilent;
@@ -63,6 +66,8 @@ internal sealed class UnmetRelays(
 
     private int KnownCount => missing.HeardCount + missing.Expected.Count();
 
+    private long ReportedCount => placement.Others.Select(relay => relay.Profile!.RelayCount).DefaultIfEmpty().Max();
+
     /// <summary>Expects the <see cref="Spread"/> from before a restart. A bootstrap relay has no other hint that it is not alone.</summary>
     public void Expect(int relayCount) => _expectedCount = relayCount;
 
@@ -73,6 +78,7 @@ internal sealed class UnmetRelays(
 
         _startedAt = start.IsJoining ? turn.Now : Instant.Min(_startedAt, turn.Now);
         _hasHeardRelay |= relays.HasLegacy || relays.All.Any(relay => relay.Profile is not null);
+        _countBeforeSilence = Math.Max(missing.Expected.Any() ? _countBeforeSilence : 0, ReportedCount);
 
         // A peer that responds has sent its heartbeat an interval later, if it is a relay.
         var hasListened = _networkAnsweredAt + (1.25 * settings.HeartbeatInterval) <= turn.Now;

@@ -23,6 +23,9 @@ internal sealed class RemoteRelay
     /// <summary>The relay's incarnation, a number that grows with every start.</summary>
     public ulong Incarnation { get; }
 
+    /// <summary>The sequence number of the broadcast that has brought its <see cref="Profile"/>.</summary>
+    public ulong ProfileSequence { get; set; }
+
     /// <summary>The local heartbeat count when the last message from the remote relay arrived.</summary>
     public long LastSeenHeartbeat { get; set; }
 
