@@ -10,10 +10,10 @@ namespace HyperToken.Overlay.Tests.Relaying;
 /// </summary>
 public sealed class RoomStallTests
 {
-    private const int MissingAgain = 32, ClosedBeforeItsCopy = 350, StoppedDuringAnErasure = 524, CountedByAStalledRelay = 722;
+    /// <summary>Each of these has found a fault that only one seed in a thousand finds.</summary>
+    private static readonly int[] RareSeeds = [32, 350, 524, 722, 1134, 1154, 1616];
 
-    public static TheoryData<int> Seeds =>
-        [.. RoomFaultTests.SearchedSeeds.Union([MissingAgain, ClosedBeforeItsCopy, StoppedDuringAnErasure, CountedByAStalledRelay])];
+    public static TheoryData<int> Seeds => [.. RoomFaultTests.SearchedSeeds.Union(RareSeeds)];
 
     [Theory]
     [Trait("Category", "Slow")]

@@ -80,7 +80,7 @@ internal sealed class RoomEraser(
 
     private Erasure Conclude(Request request)
     {
-        var silence = missing.DescribeSilence() ?? (unmet.MayExist ? UnmetRelays.Cause : null);
+        var silence = missing.DescribeSilence() ?? (unmet.MayExist || unmet.IsViewUnconfirmed ? UnmetRelays.Cause : null);
         var wasFound = HadRoom(request.Code) || request.Responses.ContainsValue(true);
         var isKnown = wasFound || (silence is null && !request.Responses.ContainsValue(null));
         var cause = silence ?? (archive.HasFolder && missing.HasAnyStopped ? "a relay has stopped in the last minutes" : null);

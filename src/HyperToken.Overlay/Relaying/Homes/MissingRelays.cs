@@ -67,14 +67,16 @@ internal sealed class MissingRelays(PeerId self, RelayProfile own, RemoteRelayLi
 
         // An entry for a relay that has handed over outweighs the older entries that others may still have.
         var isDrained = relay.Profile is { IsLeaving: true } profile && profile.SettledView == placement.ViewHash;
+        var hasTimedOut = departure == Departure.RelayTimedOut;
         _missing.RemoveAll(each => each.Prefix == relay.Id.Prefix);
         Add(new MissingRelay(relay.Id.Prefix, relay.Address ?? "", now)
         {
-            Rooms = relay.HasHandedOver || isDrained ? AbsentRooms.HandedOver
+            Rooms = isDrained && hasTimedOut ? AbsentRooms.Replaced
+                : isDrained || relay.HasHandedOver ? AbsentRooms.HandedOver
                 : relay.HasSharedRooms ? AbsentRooms.Copied
                 : AbsentRooms.Unknown,
             LastHeartbeat = (relay.Incarnation, relay.ProfileSequence),
-            HasTimedOut = departure == Departure.RelayTimedOut,
+            HasTimedOut = hasTimedOut,
         });
     }
 

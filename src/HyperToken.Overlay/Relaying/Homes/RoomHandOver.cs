@@ -90,6 +90,7 @@ internal sealed class RoomHandOver(
     {
         var (code, offer) = (message.Room, message.Offer);
         var response = new RoomMessage { Room = code, Number = message.Number };
+        _offers.GetValueOrDefault(code)?.IsTakenForHome = true;
         if (offer.Part is null && archive.Describe(code, now)?.Fingerprint != offer.Fingerprint)
             channel.Send(from, new RoomMessage(response) { WantsState = true }, now);
         else if (offer.Part is null || (TryMerge(from, message, now) && offer.IsLast))
@@ -189,7 +190,8 @@ internal sealed class RoomHandOver(
         if (archive.HasFolder && !placement.OffersFolder)
             return;
 
-        if (archive.Describe(code, now)?.Fingerprint == offer.State.Fingerprint)
+        // The relay that takes this one for a home may have lost the others. So they have to send their receipts again.
+        if (!offer.IsTakenForHome && archive.Describe(code, now)?.Fingerprint == offer.State.Fingerprint)
             archive.Delete(code);
         else
             Unsettle(code);
@@ -200,5 +202,8 @@ internal sealed class RoomHandOver(
     private sealed record Offer(ulong Number, KeptState State, bool IsHome, List<RemoteRelay> Awaited)
     {
         public Instant EndsAt { get; set; }
+
+        /// <summary>Whether another relay has offered the room to this one meanwhile.</summary>
+        public bool IsTakenForHome { get; set; }
     }
 }

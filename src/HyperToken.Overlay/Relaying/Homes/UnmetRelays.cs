@@ -52,6 +52,11 @@ internal sealed class UnmetRelays(
     public bool MayExist => IsNew || AreKnownToExist || IsNetworkSilent;
 
     /// <summary>
+    /// Whether no other relay has confirmed yet that it knows the same relays. Its count may be from before it has heard this one.
+    /// </summary>
+    public bool IsViewUnconfirmed => !_hasMetAll && placement.Others.Any() && !placement.Others.Except(placement.Unsettled).Any();
+
+    /// <summary>
     /// Whether this relay has heard nothing since its first link opened. The peer at the other end may be a relay that has stalled.
     /// </summary>
     public bool IsNetworkSilent { get; private set; }
@@ -87,7 +92,7 @@ internal sealed class UnmetRelays(
         _isFounded |= relays.HasLegacy || relays.All.Any(relay => relay.Profile is { IsNew: false, ExpectsRelays: false })
             || (!start.IsJoining && missing.HeardCount >= ClusterSize)
             || (!IsNetworkSilent && turn.Now >= _startedAt + FoundingTime);
-        _hasMetAll = isOverdue || (_hasHeardRelay && !start.IsSynchronizing && !MayExist);
+        _hasMetAll = isOverdue || (_hasHeardRelay && !start.IsSynchronizing && !MayExist && !IsViewUnconfirmed);
         if (IsNetworkSilent && IsLookupDue(turn.Now))
         {
             _isLookingUp = true;
