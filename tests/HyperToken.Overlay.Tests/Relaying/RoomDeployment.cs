@@ -31,7 +31,7 @@ internal sealed class RoomDeployment(VirtualNetwork network, bool hasFolders)
     /// <summary>Called before the orchestrator asks the relays, and so before it acts on their answers.</summary>
     public Action? Probing { get; init; }
 
-    /// <summary>What the relays have logged about their state when they stopped.</summary>
+    /// <summary>The errors that relays have logged about their state when they stopped.</summary>
     public List<string> Errors { get; } = [];
 
     public RelayMachine[] Relays => [.. network.Relays];

@@ -78,7 +78,7 @@ internal sealed class TopicDeparture(TopicContext context, TopicRouter router)
     {
         foreach (var node in router.Nodes)
         {
-            // What is in flight to a node that responds still arrives.
+            // A node that responds still receives the messages in flight, so they do not count.
             var session = node.Session!;
             var items = node.IsSilent ? session.MissingFrom(receipt: null) : session.Unsent;
             var count = items.Select(item => SessionItem.Parser.ParseFrom(item).SaysCase)
