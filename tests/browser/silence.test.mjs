@@ -5,7 +5,7 @@ import { WebSocket } from 'ws';
 import { startRelay } from '../compat/relay.mjs';
 import { mockClock, Page, until } from './page.mjs';
 
-const skip = process.platform === 'win32';
+const skip = process.platform !== 'linux';
 let relay;
 
 before(async () => relay = await startRelay());
@@ -22,8 +22,8 @@ const closeAll = pages => pages.forEach(({ client }) => client.close());
 /** Lets a page ask for a room while the relay stalls. The relay goes on only after the page has given up. */
 async function joinTooLate(t, { client }, room) {
     const advance = mockClock(t);
-    relay.stall();
     t.after(relay.wake);
+    await relay.stall();
     const send = t.mock.method(WebSocket.prototype, 'send');
     const joined = client.joinRoom(room);
     await until(() => send.mock.calls.some(({ arguments: [text] }) => text.includes('"room:join"')));

@@ -1,8 +1,9 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { createInterface } from 'node:readline';
 import { after } from 'node:test';
+import { setImmediate } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 
 const built = fileURLToPath(new URL('../../src/HyperToken.Node/bin/Release/net10.0/hypertoken', import.meta.url));
@@ -28,6 +29,19 @@ const env = {
 const children = [];
 after(() => children.forEach(child => child.kill('SIGKILL')));
 
+/** Whether all threads of a process have stopped. Works on Linux only. */
+function hasStopped(pid) {
+    try {
+        return readdirSync(`/proc/${pid}/task`).every(thread => readFileSync(`/proc/${pid}/task/${thread}/stat`, 'utf8').includes(') T '));
+    } catch (error) {
+        // A thread has ended since the folder was listed.
+        if (existsSync(`/proc/${pid}`))
+            return false;
+
+        throw error;
+    }
+}
+
 /** Starts `hypertoken relay` on a free port, and waits until it says that it is there. */
 export const startRelay = (...options) => startRelayWith({}, ...options);
 
@@ -44,7 +58,13 @@ export async function startRelayWith({ program = hypertoken, variables }, ...opt
 
     return {
         ready,
-        stall: () => child.kill('SIGSTOP'),
+        async stall() {
+            child.kill('SIGSTOP');
+
+            // On a busy machine, threads run for some milliseconds after the signal, which is enough to answer a page.
+            while (!hasStopped(child.pid))
+                await setImmediate();
+        },
         wake: () => child.kill('SIGCONT'),
         async stop(signal = 'SIGTERM') {
             child.kill(signal);
