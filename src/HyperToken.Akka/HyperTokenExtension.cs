@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.Net;
 using System.Security.Cryptography;
 using Akka.Actor;
 using Akka.Event;
@@ -13,6 +14,7 @@ using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Broadcast.Signatures;
 using HyperToken.Overlay.Claims;
 using HyperToken.Overlay.Identity;
+using HyperToken.Overlay.Kademlia;
 using HyperToken.Overlay.Strategy;
 using HyperToken.Peers;
 using HyperToken.Seeds;
@@ -264,11 +266,17 @@ public sealed class HyperTokenExtension : IExtension
                 DelaysAcks = options.DelaysAcks && AckPolicy.AllowsDelay(settings.Publish),
                 HasLogFile = settings.Log.Path is not null,
                 IsInClosedCluster = isInClosedCluster,
-                ChecksReachability = listensOnNetwork && settings.Link.ChecksReachability,
+                ChecksReachability = (listensOnNetwork || !self.IsDialable) && settings.Link.ChecksReachability,
+                LocalAddress = options.LearnsAddress && CanLearn(self.Address) ? self.Address : null,
                 MaxCostlyLinks = listensOnNetwork ? settings.MaxLinks : 0,
             },
         };
     }
+
+    /// <summary>A certificate, a name or a cluster's address would not fit another IP address, and no outsider reaches loopback.</summary>
+    private static bool CanLearn(string address) =>
+        address.StartsWith("ws://", StringComparison.Ordinal) && !address.Contains('#')
+        && AddressNetwork.IpOf(address) is { } ip && !IPAddress.IsLoopback(ip);
 
     /// <summary>
     /// Returns the features that the peer advertises. A peer that does not sign must not advertise signatures, or other peers would reject

@@ -32,6 +32,7 @@ namespace HyperToken;
 /// <remarks>The peer leaves its network by itself when its actor system shuts down: see <see cref="HyperTokenExtension"/>.</remarks>
 public sealed class HyperTokenPeer : IAsyncDisposable
 {
+    private readonly Contact _firstContact;
     private readonly PeerRequester _requester;
     private readonly PeerSubscriptions _subscriptions;
     private readonly PeerConnections _connections;
@@ -41,7 +42,7 @@ public sealed class HyperTokenPeer : IAsyncDisposable
         Contact contact, KeyPair? keys, IActorRef actor, HyperTokenExtension extension, HyperTokenSettings settings,
         PeerMemory memory, LogHandle log)
     {
-        Contact = contact;
+        _firstContact = contact;
         Keys = keys;
         Actor = actor;
         Extension = extension;
@@ -58,10 +59,11 @@ public sealed class HyperTokenPeer : IAsyncDisposable
     }
 
     /// <summary>The peer's id.</summary>
-    public PeerId Id => Contact.Id;
+    public PeerId Id => _firstContact.Id;
 
-    /// <summary>The record that other peers need to join a network through this one.</summary>
-    public Contact Contact { get; }
+    /// <summary>The record that other peers need to join a network through this one. It follows a learned address.</summary>
+    public Contact Contact =>
+        Memory.Self is { IsDialable: true } latest && latest.Address != _firstContact.Address ? latest : _firstContact;
 
     /// <summary>The peer's actor. Watch it to learn when the peer stops.</summary>
     public IActorRef Actor { get; }

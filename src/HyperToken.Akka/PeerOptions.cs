@@ -29,6 +29,13 @@ public sealed record PeerOptions
     /// </summary>
     public string? Address { get; init; }
 
+    /// <summary>
+    /// Whether <see cref="Address"/> is only where the peer listens: <c>ws://</c> with an IP address of this machine, or 0.0.0.0. The peer
+    /// then advertises the address at which its neighbours see it and can dial it, as on a cloud VM or behind a forwarded port. It also
+    /// follows a new address from DHCP, for which the listener has to be bound to 0.0.0.0. By default, the address stays as it is given.
+    /// </summary>
+    public bool LearnsAddress { get; init; }
+
     /// <summary>The settings of this peer. By default, those of the actor system's configuration.</summary>
     public HyperTokenSettings? Settings { get; init; }
 

@@ -114,9 +114,7 @@ public static class RelayMiddleware
         {
             // Peers are served even if the settings turn out to be invalid.
             AccessRules.GuardLinks(peer, ClientSettings.IsStrictIn(config));
-            var given = settings(config);
-            var relay = given.Relay with { Address = RelayAddress.Of(given.Relay, peer.Contact, path) };
-            return await ClientRelay.StartAsync(peer, given with { Relay = relay }).ConfigureAwait(false);
+            return await ClientRelay.StartAsync(peer, settings(config) with { ClientPath = path }).ConfigureAwait(false);
         }
 
         private (OverlayEndpoint? Overlay, Task<ClientRelay>? Relay) EnsureStarted()

@@ -46,7 +46,8 @@ public sealed class EventShapeTests
             + "recordsRefused recordsExpired "
             + "recordsDisplaced recordsPublished recordsRejected storesFailed claimsKept claimsRefused claimsEnded claimsDisplaced "
             + "claimsRejected "
-            + "claimQueriesRefused claimDigestsSent claimDigestsDropped claimConflicts claimConflictsUntold dialBacksDeclined} "
+            + "claimQueriesRefused claimDigestsSent claimDigestsDropped claimConflicts claimConflictsUntold dialBacksDeclined "
+            + "privateDialsSkipped} "
             + "links:{framesIn framesOut bytesIn bytesOut dropped queued waitingBroadcasts} frameErrors memoryMiB gcPauseSeconds"
         },
         { "help", "commands:[{usage does}]" },

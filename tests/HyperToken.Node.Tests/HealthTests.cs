@@ -66,11 +66,12 @@ public sealed class HealthTests
     [InlineData("127.0.0.1 172.18.0.3 10.0.0.4", null)]
     [InlineData("127.0.0.1 ::1", null)]
     public void A_machine_should_advertise_its_own_address_only_if_it_has_just_one(string addresses, string? own) =>
-        Assert.Equal(own, OwnAddress.FindSingleIn(addresses.Split(' ').Select(IPAddress.Parse))?.ToString());
+        Assert.Equal(own, ListenerAddress.FindSingleIn(addresses.Split(' ').Select(IPAddress.Parse))?.ToString());
 
     [Fact]
     public void A_sandbox_that_hides_the_addresses_should_not_crash_the_program() =>
-        Assert.Null(OwnAddress.FindSingleIn(Enumerable.Range(0, 1).Select<int, IPAddress>(_ => throw new NetworkInformationException())));
+        Assert.Null(ListenerAddress.FindSingleIn(
+            Enumerable.Range(0, 1).Select<int, IPAddress>(_ => throw new NetworkInformationException())));
 
     [Fact]
     public void The_unit_for_systemd_should_let_the_relay_find_its_address() =>

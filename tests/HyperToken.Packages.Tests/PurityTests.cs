@@ -45,6 +45,8 @@ public sealed class PurityTests
 
         // Addresses are compared, not contacted.
         "System.Net.IPAddress",
+        "System.Net.IPEndPoint",
+        "System.Net.IPNetwork",
         "System.Net.Sockets.AddressFamily",
 
         // The MessagePack package throws it where a message is cut short.

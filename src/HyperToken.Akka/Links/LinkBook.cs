@@ -1,6 +1,7 @@
 using System.Collections;
 using System.Collections.Concurrent;
 using HyperToken.Overlay;
+using HyperToken.Overlay.Handshake;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Peer;
 using HyperToken.Overlay.Wire;
@@ -61,6 +62,8 @@ internal sealed class LinkBook : ILinkedContacts
     Contact? ILinkedContacts.Find(in PeerId id) => Find(id)?.Remote;
 
     LinkAbilities ILinkedContacts.AbilitiesOf(in PeerId id) => Find(id)?.Abilities ?? LinkAbilities.None;
+
+    LinkEnds? ILinkedContacts.EndsOf(in PeerId id) => (Find(id) as StreamLink)?.Ends;
 
     public IEnumerator<Contact> GetEnumerator()
     {

@@ -134,7 +134,8 @@ internal sealed class PeerAuthentication(KeyPair keys, HyperTokenSettings settin
             : throw Failure(channel, error, isTwin: error == HandshakeError.Self && !_sentChallenges.Contains(frame));
     }
 
-    private static async Task WriteAsync(PipeWriter output, ReadOnlyMemory<byte> frame, CancellationToken cancellation)
+    /// <summary>Writes a frame to a connection that has no link.</summary>
+    public static async Task WriteAsync(PipeWriter output, ReadOnlyMemory<byte> frame, CancellationToken cancellation)
     {
         BinaryPrimitives.WriteInt32BigEndian(output.GetSpan(FrameWriter.LengthBytes), frame.Length);
         output.Advance(FrameWriter.LengthBytes);

@@ -21,7 +21,7 @@ namespace HyperToken.Links;
 /// </summary>
 /// <param name="blueprint">The peer's settings and dependencies.</param>
 /// <param name="book">The links in use.</param>
-/// <param name="neighbours">Knows which links are needed.</param>
+/// <param name="peer">Knows which links are needed, and which addresses may be dialled.</param>
 /// <param name="self">The peer's side of direct links.</param>
 /// <param name="transport">The transport's actor.</param>
 /// <param name="output">Is notified of opened and closed links, and of frames that could not be sent.</param>
@@ -30,7 +30,7 @@ namespace HyperToken.Links;
 internal sealed class PeerLinks(
     PeerBlueprint blueprint,
     LinkBook book,
-    PeerNeighbours neighbours,
+    PeerComponent peer,
     InProcessEndpoint self,
     IActorRef transport,
     IPeerOutput output,
@@ -64,6 +64,12 @@ internal sealed class PeerLinks(
                 break;
             case DialBackWanted wanted:
                 _reachability.DialBack(wanted, book.Find(wanted.Asker.Id));
+                break;
+            case AddressFound found:
+                _reachability.OnAddressFound(found);
+                break;
+            case LocalAddressLost:
+                Array.ForEach(NetworkLinks(), link => Close(link, LinkCloseReason.Gone));
                 break;
             case ReachabilityMeasured measured:
                 _reachability.OnMeasured(measured);
@@ -110,7 +116,7 @@ internal sealed class PeerLinks(
     /// <summary>Closes all network links after a long sleep. A frame may have waited in their sockets all that time.</summary>
     public void CloseAfterSleep()
     {
-        foreach (var link in book.Select(contact => book.Find(contact.Id)).OfType<StreamLink>().Where(link => !link.IsInProcess).ToArray())
+        foreach (var link in NetworkLinks())
         {
             (_sleptThrough ??= []).AddOrUpdate(link, null);
             Close(link, LinkCloseReason.Normal);
@@ -127,12 +133,21 @@ internal sealed class PeerLinks(
         OnLinkDown(link, reason);
     }
 
+    private StreamLink[] NetworkLinks() =>
+        [.. book.Select(contact => book.Find(contact.Id)).OfType<StreamLink>().Where(link => !link.IsInProcess)];
+
     /// <summary>Counts what waits in buffers too. Only leaves need that, because other peers acknowledge payloads.</summary>
     private SendQueue? SampleLeafQueue(Contact contact) =>
         contact.Mode == ContactMode.Leaf && book.Find(contact.Id) is StreamLink link ? link.SampleQueue() : null;
 
     private void Open(Contact to, Frame? frame, Instant now)
     {
+        if (!peer.MayDial(to))
+        {
+            output.Signal(new SendFailed(to, frame));
+            return;
+        }
+
         if (blueprint.Settings.Link.Kind != LinkKind.Direct || PeerAddress.IsNetworkAddress(to.Address))
         {
             transport.Tell(new TransportActor.SendOverNewLink(to, frame));
@@ -205,7 +220,7 @@ internal sealed class PeerLinks(
     /// <summary>Closes links that exceed the link limit, but never <paramref name="newest"/>.</summary>
     private void CloseExcessLinks(ILink newest, Instant now)
     {
-        foreach (var contact in LinkBudget.ExcessBeside(newest.Remote.Id, book.LastUses, blueprint.Settings.MaxLinks, neighbours))
+        foreach (var contact in LinkBudget.ExcessBeside(newest.Remote.Id, book.LastUses, blueprint.Settings.MaxLinks, peer.Neighbours))
             Handle(new LinkUnwanted(contact), now);
     }
 }

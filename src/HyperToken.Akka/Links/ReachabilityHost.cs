@@ -1,15 +1,17 @@
 using Akka.Actor;
 using Akka.Event;
 using HyperToken.Links.Sockets;
+using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Peer;
 using HyperToken.Overlay.Wire;
 using HyperToken.Peers;
 
 namespace HyperToken.Links;
 
-/// <summary>Dials back the neighbours that ask for it, and tells the operator whether this peer can be dialled.</summary>
+/// <summary>Dials back the neighbours that ask for it, and tells the operator where this peer can be dialled.</summary>
 internal sealed class ReachabilityHost(PeerBlueprint blueprint, IActorRef peer, ILoggingAdapter log)
 {
+    private AddressFound _address = new(blueprint.Memory.Self.ListeningAddress, IsProvisional: false);
     private OwnReachability _logged = OwnReachability.Dialable;
     private bool _hasWarned;
 
@@ -17,7 +19,7 @@ internal sealed class ReachabilityHost(PeerBlueprint blueprint, IActorRef peer, 
     {
         var outcome = link is StreamLink { IsInProcess: false } stream && blueprint.Memory.Authentication is { } authentication
             ? new DialBacks(authentication, blueprint.Settings.Link, blueprint.Self.Address)
-                .TryAsync(wanted.Asker.Id, stream.RemoteName, wanted.Request.Address)
+                .TryAsync(wanted.Asker.Id, stream.RemoteName, wanted.Request)
             : Task.FromResult(DialBackOutcome.Declined);
         _ = outcome.PipeTo(peer, success: Ended, failure: cause =>
         {
@@ -28,6 +30,19 @@ internal sealed class ReachabilityHost(PeerBlueprint blueprint, IActorRef peer, 
         object Ended(DialBackOutcome result) => new SignalMessage(new DialBackEnded(wanted, result));
     }
 
+    public void OnAddressFound(AddressFound found)
+    {
+        if (found.Address == _address.Address && found.IsProvisional == _address.IsProvisional)
+            return;
+
+        _address = found;
+        log.Info(
+            "Peer {Peer} advertises {Address} now{Reservation}",
+            blueprint.Self.Id.ShortId, found.Address, found.IsProvisional ? ", which only one other machine has confirmed so far" : "");
+        blueprint.Memory.AddressForClients = found.IsProvisional ? Contact.NoAddress : found.Address;
+        blueprint.Memory.Subscribers.TellCompanions(new OwnAddressChanged());
+    }
+
     /// <summary>Warns once. A laptop may change its network many times, so later changes are only information.</summary>
     public void OnMeasured(ReachabilityMeasured measured)
     {
@@ -36,21 +51,30 @@ internal sealed class ReachabilityHost(PeerBlueprint blueprint, IActorRef peer, 
 
         _logged = measured.Reachability;
         var id = blueprint.Self.Id.ShortId;
-        var address = blueprint.Self.Address;
+        var address = _address.Address;
         if (_logged == OwnReachability.Dialable)
         {
             log.Info("Peer {Peer} can be dialled at {Address} again", id, address);
             return;
         }
 
+        if (_logged == OwnReachability.PartlyDialable)
+        {
+            log.Info(
+                "At least half of its neighbours can dial peer {Peer} at {Address}, so it stays a server. "
+                + "The others reach it over the links that it opens",
+                id, address);
+            return;
+        }
+
         var consequence = _logged == OwnReachability.Leaf
             ? "It works as a leaf until they can"
-            : "It keeps state for others, so it stays a server, and they reach it over the links that it opens";
+            : "Others depend on it, so it stays a server, and they reach it over the links that it opens";
         log.Log(
             _hasWarned ? LogLevel.InfoLevel : LogLevel.WarningLevel,
             cause: null,
             "Other peers cannot dial peer {Peer} at {Address}: it is behind NAT or a firewall. {Consequence}. "
-            + "To change that, forward the port and advertise the public address",
+            + "To change that, forward its port. If the outer port is another one, or belongs to a proxy, use --advertise too",
             id, address, consequence);
         _hasWarned = true;
     }

@@ -1,10 +1,14 @@
+using System.Net;
 using Akka.Actor;
 using HyperToken.Configuration;
 using HyperToken.Links.Channels;
 using HyperToken.Overlay;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Broadcast.Packs;
+using HyperToken.Overlay.Handshake;
 using HyperToken.Overlay.Identity;
+using HyperToken.Overlay.Kademlia;
+using HyperToken.Overlay.Peer;
 using HyperToken.Overlay.Supernode;
 using HyperToken.Overlay.Wire;
 using HyperToken.Peers;
@@ -66,7 +70,8 @@ internal sealed class StreamLink : ILink, IThreadPoolWorkItem
         _ackDelay = channel.Trust == LinkTrust.Cluster ? new AckDelay(WakeWriter, TimeProvider.System) : null;
         _keepAlive = channel.BytesReceived is null ? null : new KeepAlive();
         var abilities = LinkAbilities.All | (settings.IsInClosedCluster ? LinkAbilities.ClosedCluster : LinkAbilities.None);
-        _queue.Add(FrameCodec.Encode(new HelloFrame(_announcedContact) { Abilities = abilities }));
+        var seenAt = RemoteIp is { } ip ? new IPEndPoint(ip, IsOutbound ? channel.RemoteEndPoint!.Port : 0) : null;
+        _queue.Add(FrameCodec.Encode(new HelloFrame(_announcedContact) { Abilities = abilities, SeenAt = seenAt }));
     }
 
     public bool IsOutbound { get; }
@@ -111,6 +116,9 @@ internal sealed class StreamLink : ILink, IThreadPoolWorkItem
 
     public LinkAbilities Abilities { get; private set; }
 
+    /// <summary>Null within a process, and until the other side's hello arrives.</summary>
+    public LinkEnds? Ends { get; private set; }
+
     public Instant LastUsed => new(Volatile.Read(ref _lastUsed));
 
     /// <summary>Completes when the last byte has been written.</summary>
@@ -124,6 +132,8 @@ internal sealed class StreamLink : ILink, IThreadPoolWorkItem
 
     /// <inheritdoc cref="LinkQueue.OwnPayloads"/>
     public (long PendingBytes, long ConfirmedBytes) OwnPayloads => _queue.OwnPayloads;
+
+    private IPAddress? RemoteIp => _channel.RemoteEndPoint is { } endPoint ? AddressNetwork.Unmapped(endPoint.Address) : null;
 
     public bool TrySend(in EncodedFrame frame, Instant now)
     {
@@ -187,7 +197,7 @@ internal sealed class StreamLink : ILink, IThreadPoolWorkItem
     public void OnRemoteContactChanged(Contact contact)
     {
         if (contact.Sequence >= Remote.Sequence)
-            Volatile.Write(ref _remote, contact);
+            Volatile.Write(ref _remote, Ends?.WithSite(contact) ?? contact);
 
         UpdateEnds();
     }
@@ -391,12 +401,20 @@ internal sealed class StreamLink : ILink, IThreadPoolWorkItem
             WakeWriter();
     }
 
-    /// <summary>Accepts the other side's hello and returns null, or returns the fault that ends the stream.</summary>
+    /// <summary>Accepts the other side's hello and returns null, or returns the reason to end the stream.</summary>
     private StreamEnd? OnHello(EncodedFrame first)
     {
         var error = FrameCodec.TryDecode(first, _maxFrameBytes, out var frame);
         if (error != FrameError.None)
             return StreamEnd.Faulty(error);
+
+        // A witness opens such a connection only to bring the nonce, so it never becomes a link.
+        if (frame is DialBackFrame dialBack && !IsOutbound && _proven is { } witness)
+        {
+            _self.Peer.Tell(new SignalMessage(new DialBackReceived(witness, dialBack.Nonce)), ActorRefs.NoSender);
+            return new StreamEnd(LinkCloseReason.Normal);
+        }
+
         if (frame is not HelloFrame hello
             || hello.Contact.Id == _self.Contact.Id
             || (IsOutbound && hello.Contact.Id != Remote.Id)
@@ -406,7 +424,8 @@ internal sealed class StreamLink : ILink, IThreadPoolWorkItem
             return StreamEnd.Faulty(FrameError.Forged);
 
         Abilities = hello.Abilities;
-        Volatile.Write(ref _remote, hello.Contact);
+        Ends = IsInProcess ? null : new LinkEnds(RemoteIp, IsInbound: !IsOutbound, hello.SeenAt);
+        Volatile.Write(ref _remote, Ends?.WithSite(hello.Contact) ?? hello.Contact);
         UpdateEnds();
         _sentBeforeHello = null;
         _self.Peer.Tell(new PeerActor.LinkUp(this), ActorRefs.NoSender);

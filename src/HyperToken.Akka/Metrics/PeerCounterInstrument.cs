@@ -393,6 +393,12 @@ internal sealed record PeerCounterInstrument(string Counter, Func<PeerCounters, 
             "hypertoken.dial_back.declined",
             "{request}",
             "Requests to dial a neighbour back that this peer declined, because of its limits or the address."),
+        new(
+            nameof(PeerCounters.PrivateDialsSkipped),
+            c => c.PrivateDialsSkipped,
+            "hypertoken.dial.private_skipped",
+            "{dial}",
+            "Dials that this peer did not make, because the private address belongs to another network."),
     ];
 
     /// <summary>Sums each counter over the given peers. The keys are the counters' JSON names.</summary>

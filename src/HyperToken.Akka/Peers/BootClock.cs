@@ -3,8 +3,8 @@ using System.Runtime.InteropServices;
 namespace HyperToken.Peers;
 
 /// <summary>
-/// Reads a clock that keeps running while the machine is suspended, and that nobody can set. Windows needs none, because its
-/// <see cref="System.Diagnostics.Stopwatch"/> keeps running.
+/// Reads a clock that keeps running while the machine is suspended, and that nobody can set. On Windows,
+/// <see cref="System.Diagnostics.Stopwatch"/> keeps running itself, and a peer notices a sleep by its late timer.
 /// </summary>
 internal static class BootClock
 {

@@ -21,6 +21,9 @@ internal sealed class DeadlineTimer
         _clock = clock;
     }
 
+    /// <summary>The deadline of the running timer, or <see cref="Instant.Never"/>.</summary>
+    public Instant DueAt => _armed;
+
     public void OnFired() => _armed = Instant.Never;
 
     public void Arm(Instant deadline)

@@ -48,6 +48,7 @@ internal sealed class PeerActor : UntypedActor, IWithTimers, IPeerOutput
     private SignalRouter _signals = null!;
     private FrameReceiver _frames = null!;
     private PeerLinks _links = null!;
+    private MachineWatcher? _machine;
     private bool _isRestarting;
     private Instant _now;
 
@@ -127,7 +128,7 @@ internal sealed class PeerActor : UntypedActor, IWithTimers, IPeerOutput
         endpoint.OnOwnContactChanged(_peer.Self);
         _children = new PeerChildren(Context, _blueprint, _book, endpoint);
         var limitLog = HyperTokenExtension.For(Context.System).LimitLog;
-        _links = new PeerLinks(_blueprint, _book, _peer.Neighbours, endpoint, _children.Transport, this, limitLog, _log);
+        _links = new PeerLinks(_blueprint, _book, _peer, endpoint, _children.Transport, this, limitLog, _log);
         _frames = new FrameReceiver(_blueprint, _peer, _links, this);
         _signals = new SignalRouter(
             _blueprint, _peer, _children, _links, endpoint, _requestHandler, _publisher, _claims, this, limitLog, _log);
@@ -136,6 +137,11 @@ internal sealed class PeerActor : UntypedActor, IWithTimers, IPeerOutput
             OnLogStarted: () => _peer.OnLogStarted(_blueprint.Clock.Now, this),
             OnLogHandedOver: _departure.OnHandedOver,
             TakeAdmitted: _publisher.StopAdmittingAndDrain));
+        if (_blueprint.Settings.Peer.ChecksReachability)
+        {
+            _machine = new MachineWatcher(Self, _log);
+            _peer.Handle(new MachineChanged(_machine.Read()), _blueprint.Clock.Now, this);
+        }
     }
 
     protected override void PreRestart(Exception reason, object message)
@@ -175,6 +181,7 @@ internal sealed class PeerActor : UntypedActor, IWithTimers, IPeerOutput
     /// <summary>Fails the pending calls and releases the peer's id, unless the actor restarts.</summary>
     protected override void PostStop()
     {
+        _machine?.Dispose();
         if (_isRestarting)
             return;
 
@@ -195,7 +202,7 @@ internal sealed class PeerActor : UntypedActor, IWithTimers, IPeerOutput
     protected override void OnReceive(object message)
     {
         _now = _blueprint.Clock.Read(out var slept);
-        _signals.NoticeSleep(slept, _now);
+        _signals.NoticeSleep(slept, _timer.DueAt, _now);
         _publisher.TakeAdmitted();
         switch (message)
         {

@@ -26,6 +26,7 @@ internal sealed class PeerMemory
     private volatile NeighbourSnapshot _table;
     private volatile IReadOnlyList<Contact>? _seeds;
     private volatile Contact _self;
+    private volatile string _addressForClients;
     private volatile RoleSnapshot? _role;
     private volatile RoleMetrics? _roleMetrics;
     private volatile RoutingStrategy _strategy;
@@ -37,6 +38,7 @@ internal sealed class PeerMemory
     public PeerMemory(Contact self, HyperTokenSettings settings, PeerHost host)
     {
         _self = self;
+        _addressForClients = self.Address;
         _strategy = settings.Peer.Strategy;
         _isStrategyAutomatic = _strategy == RoutingStrategy.Auto;
         _table = NeighbourSnapshot.Empty(self.Id, settings.Peer.Kademlia.K);
@@ -68,6 +70,13 @@ internal sealed class PeerMemory
     {
         get => _self;
         set => _self = value;
+    }
+
+    /// <summary>The peer's address, or none while that is provisional: clients would send their tokens there.</summary>
+    public string AddressForClients
+    {
+        get => _addressForClients;
+        set => _addressForClients = value;
     }
 
     /// <summary>

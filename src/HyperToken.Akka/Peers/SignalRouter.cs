@@ -21,6 +21,7 @@ internal sealed class SignalRouter(
 {
     private readonly Queue<PeerSignal> _signals = [];
     private TimeSpan _slept = blueprint.Clock.Slept;
+    private Instant _ranAt = blueprint.Clock.Now;
 
     // A date, because the peer's clock misses the pause of a virtual machine.
     private DateTimeOffset _absencesReportedUntil = blueprint.Memory.FirstStartedAt.ToDate(blueprint.Clock.TimeOrigin);
@@ -37,16 +38,18 @@ internal sealed class SignalRouter(
     }
 
     /// <summary>Tells the core if the machine has slept since the last call. Call it before any other input.</summary>
-    /// <param name="slept">How long the machine has slept in all.</param>
-    /// <param name="now">The current time, which includes that.</param>
-    public void NoticeSleep(TimeSpan slept, Instant now)
+    /// <param name="slept">How long the machine has slept in all, as far as its clocks show that.</param>
+    /// <param name="dueAt">When the peer's timer is due.</param>
+    /// <param name="now">The current time, which includes the sleep.</param>
+    public void NoticeSleep(TimeSpan slept, Instant dueAt, Instant now)
     {
-        if (slept <= _slept)
+        var length = slept > _slept ? slept - _slept : SleepRule.Standstill(dueAt > _ranAt ? dueAt : _ranAt, now);
+        (_slept, _ranAt) = (slept, now);
+        if (length == TimeSpan.Zero)
             return;
 
-        log.Info("Peer {0} was suspended for {1:0} s", peer.Self.Id.ShortId, (slept - _slept).TotalSeconds);
-        var woke = new PeerWoke(slept - _slept);
-        _slept = slept;
+        log.Info("Peer {0} was suspended for {1:0} s", peer.Self.Id.ShortId, length.TotalSeconds);
+        var woke = new PeerWoke(length);
         peer.Handle(woke, now, output);
         if (woke.Slept >= blueprint.Settings.Peer.Broadcast.Repair.Window)
             links.CloseAfterSleep();
@@ -102,6 +105,10 @@ internal sealed class SignalRouter(
             case SelfChanged changed:
                 // Update the endpoint at once, so that the following frames are sent under the new contact record.
                 endpoint.OnOwnContactChanged(changed.Self);
+
+                // The role's actor saves its own changes, and starts from the saved record.
+                if (children.RoleActor.IsNobody())
+                    blueprint.Memory.Self = changed.Self;
                 break;
             case SendFailed { Frame: BroadcastFrame lost }:
                 blueprint.Observer?.ReportLost(lost);

@@ -32,8 +32,8 @@ internal sealed class NetworkOptions
     private readonly JoinOptions _join = new();
     private readonly Option<string?> _advertise = new("--advertise")
     {
-        Description = $"Address at which other peers reach this peer, if it differs from --listen, for example behind a proxy or in a "
-            + $"container [default: the environment variable {AdvertiseVariable}]",
+        Description = "Address at which other peers reach this peer, such as a name or a proxy. Without it, the peer finds its own IP "
+            + $"address [default: the environment variable {AdvertiseVariable}]",
         HelpName = "URL",
         DefaultValueFactory = static _ => Environment.GetEnvironmentVariable(AdvertiseVariable) is { Length: > 0 } given ? given : null,
     };

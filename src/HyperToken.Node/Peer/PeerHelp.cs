@@ -19,8 +19,7 @@ internal static class PeerHelp
             hypertoken peer
             hypertoken peer --listen 127.0.0.1:4101 --join ws://127.0.0.1:4100
           A peer that is reachable from other machines and has a stable id:
-            hypertoken peer --key peer.key --listen 0.0.0.0:4100 \
-              --advertise ws://peer1.example:4100/overlay
+            hypertoken peer --key peer.key --listen 0.0.0.0:4100
           A peer behind a firewall:
             hypertoken peer --leaf --join wss://relay.example
           A peer that broadcasts a file, and one that saves received files:

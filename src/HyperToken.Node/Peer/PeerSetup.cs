@@ -9,6 +9,7 @@ using HyperToken.Node.Reload;
 using HyperToken.Node.Reporting;
 using HyperToken.Node.Scheduling;
 using HyperToken.Overlay.Identity;
+using HyperToken.Overlay.Kademlia;
 using HyperToken.Relay.Admin;
 using HyperToken.Relay.Overlay;
 using HyperToken.Seeds;
@@ -36,6 +37,7 @@ internal static class PeerSetup
                 "This node knows no other seed node, so after a restart it begins a second cluster. "
                 + "Give every node the same --cluster-seed options: this node first, then one or two others.");
 
+        options = options with { LearnsAddress = settings.Advertise is null && !settings.IsInCluster };
         var peer = await (settings.IsInCluster ? ClusterPeer.StartPeerAsync(system, options) : system.HyperToken().StartPeerAsync(options));
         _ = IdleGarbageCollector.RunAsync(peer.Stopped);
 
@@ -109,18 +111,20 @@ internal static class PeerSetup
         }
     }
 
-    /// <summary>The address advertised to other peers.</summary>
+    /// <summary>The address that the peer advertises at its start.</summary>
     /// <param name="settings">The options. An explicit advertised address takes precedence.</param>
     /// <param name="listener">Where the peer listens.</param>
     /// <param name="scheme">How others connect: ws or wss.</param>
     public static string AdvertisedAddress(PeerSettings settings, IPEndPoint listener, string scheme)
     {
-        var reachable = IsWildcard(listener.Address) && OwnAddress.FindSingle() is { } own ? new IPEndPoint(own, listener.Port) : listener;
+        var reachable = AddressNetwork.IsWildcard(listener.Address) && ListenerAddress.FindSingle() is { } own
+            ? new IPEndPoint(own, listener.Port)
+            : listener;
         return settings.Advertise ?? $"{scheme}://{reachable}{OverlayListener.Path}";
     }
 
     /// <summary>
-    /// Warns if anyone can join the network, or if the peer listens on all interfaces and has no reachable address to advertise.
+    /// Warns if anyone can join the network, or if the peer listens on all interfaces and cannot find an address to advertise.
     /// </summary>
     public static void WarnAboutListenAddress(PeerSettings settings, HyperTokenPeer peer, EventWriter output)
     {
@@ -130,7 +134,9 @@ internal static class PeerSetup
                     $"anybody who reaches {settings.Listen} can join this network, read all broadcasts and publish; "
                     + "--secret-file keeps others out."));
 
-        if (settings.Advertise is null && IsWildcard(settings.Listen.Address) && OwnAddress.FindSingle() is null)
+        var learnsAddress = peer.Settings.Peer is { LocalAddress: not null, ChecksReachability: true };
+        var lacksAddress = AddressNetwork.IsWildcard(settings.Listen.Address) && ListenerAddress.FindSingle() is null;
+        if (settings.Advertise is null && !learnsAddress && lacksAddress)
             output.Report(
                 new PeerWarningEvent(
                     $"other machines cannot connect to {settings.Listen.Address}; "
@@ -190,8 +196,6 @@ internal static class PeerSetup
         output.Report(failure is null ? new PeerLeftEvent() : new ErrorEvent(failure));
         return failure is null ? ExitCode.Success : ExitCode.Failure;
     }
-
-    private static bool IsWildcard(IPAddress address) => address.Equals(IPAddress.Any) || address.Equals(IPAddress.IPv6Any);
 
     private static ProgramEvent EventOf(ISeedEvent seedEvent) => seedEvent switch
     {

@@ -178,7 +178,7 @@ internal sealed class BroadcastPublisher(
         if (reachLimit is { } limit && (turn.Neighbours.IsLeaf || Forwarder.UsesTree(plan)))
             tree.Counts.BeginOwn(held, limit, turn.Now);
 
-        if (turn.Neighbours.IsLeaf)
+        if (uplink.IsInUse(turn.Neighbours))
             return uplink.Publish(held, turn);
 
         var sentTo = forwarder.SendToLeaves(held, origin, from: origin, turn);

@@ -123,9 +123,6 @@ public sealed class BroadcastRouter : IPeerFeature
     /// <summary>The messages of leaves that this peer has yet to forward, plus those that it has yet to count.</summary>
     internal int PendingFromLeaves => _tree.Own.PendingFromLeaves + _tree.Counts.OwedToLeaves;
 
-    /// <inheritdoc cref="LeafUplink.Unacknowledged"/>
-    internal IReadOnlySet<HeldMessage> InUplink => _uplink.Unacknowledged;
-
     /// <summary>The large messages of other peers that still lack chunks.</summary>
     internal PartialMessages PartialMessages => _large.PartialMessages;
 
@@ -252,13 +249,17 @@ public sealed class BroadcastRouter : IPeerFeature
             _memory.Congestion.OnQueuesSampled(sample, turn);
         else if (signal is ContactAdded added)
             _tree.Counts.RollCall.OnContactAdded(added.Contact, turn);
+        else if (signal is RolePublished { Snapshot: { Role: PeerRole.Leaf, Supernodes.Count: > 0 } })
+            _uplink.OnSupernodeFound();
+        else if (signal is PeerWoke)
+            _uplink.OnWoke(turn.Now);
     }
 
     void IPeerFeature.Advance(Turn turn)
     {
         _memory.Congestion.Advance(turn);
         _subtrees.Advance(turn);
-        if (turn.Neighbours.IsLeaf)
+        if (_uplink.IsInUse(turn.Neighbours))
             _uplink.Advance(turn);
         else
             Publisher.PublishUplinkBacklog(turn);

@@ -99,6 +99,12 @@ public sealed class Contact
     internal RegionId Region { get; private init; }
 
     /// <summary>
+    /// The site in which the peer's private address is valid. It is a hint, and not signed: a neighbour adds it if the peer's link comes
+    /// from the internet, and older peers pass records on without it.
+    /// </summary>
+    internal SiteId Site { get; private init; }
+
+    /// <summary>
     /// The address at which the peer listens, while it leaves that out of its record because nobody can dial it. Only the peer itself
     /// knows it.
     /// </summary>
@@ -111,17 +117,24 @@ public sealed class Contact
     private static ReadOnlySpan<byte> Domain => "hypertoken contact v1\0"u8;
 
     /// <summary>Creates the next version of the record with another mode. Only the peer itself may call this.</summary>
-    internal Contact With(ContactMode mode) => Next(mode == ContactMode.Server ? ListeningAddress : Address, mode);
+    internal Contact With(ContactMode mode) => Next(ListeningAddress, mode, isWithheld: mode == ContactMode.Leaf && !IsDialable);
 
     /// <summary>Creates the next version of a leaf's record, with or without its address. Only the peer itself may call this.</summary>
-    internal Contact WithAddress(bool isWithheld) => Next(isWithheld ? NoAddress : ListeningAddress, Mode);
+    internal Contact WithAddress(bool isWithheld) => Next(ListeningAddress, Mode, isWithheld);
+
+    /// <summary>Creates the next version of the record with another address. Only the peer itself may call this.</summary>
+    internal Contact MovedTo(string address) => Next(address, Mode, isWithheld: !IsDialable);
 
     /// <summary>Returns the same version of the record with a region.</summary>
     internal Contact With(RegionId region) => region == Region ? this : new Contact(this, Proof)
     {
         Region = region,
+        Site = Site,
         WithheldAddress = WithheldAddress,
     };
+
+    /// <summary>Returns the same version of another peer's record with a site.</summary>
+    internal Contact With(SiteId site) => site == Site ? this : new Contact(this, Proof) { Region = Region, Site = site };
 
     /// <summary>Creates a contact as it was received, together with its signature, which has not been checked yet.</summary>
     internal static Contact FromWire(Contact source, ReadOnlyMemory<byte> publicKey, ReadOnlyMemory<byte> signature) =>
@@ -167,7 +180,7 @@ public sealed class Contact
         return !IsSigned || told.Verify() ? told : null;
     }
 
-    /// <summary>Whether both have the same fields, region aside, and the same signature, if any. Verifying one is then enough.</summary>
+    /// <summary>Whether both have the same signed fields, and the same signature, if any. Verifying one is then enough.</summary>
     internal bool IsSameAs(Contact other) =>
         ReferenceEquals(this, other)
         || (Id == other.Id
@@ -194,12 +207,13 @@ public sealed class Contact
     /// <inheritdoc />
     public override string ToString() => IsDialable ? $"{Id.ShortId}@{Address}" : Id.ShortId;
 
-    private Contact Next(string address, ContactMode mode)
+    private Contact Next(string listeningAddress, ContactMode mode, bool isWithheld)
     {
+        var address = isWithheld ? NoAddress : listeningAddress;
         var next = Proof?.Signer is { } keys
             ? Sign(keys, address, mode, Plans, Sequence + 1)
             : new Contact(Id, address, mode, Plans, Sequence + 1);
-        return new Contact(next, next.Proof) { Region = Region, WithheldAddress = address == ListeningAddress ? null : ListeningAddress };
+        return new Contact(next, next.Proof) { Region = Region, WithheldAddress = address == listeningAddress ? null : listeningAddress };
     }
 }
 

@@ -27,13 +27,23 @@ internal static class AddressNetwork
         if (uri.HostNameType is not (UriHostNameType.IPv4 or UriHostNameType.IPv6))
             return OfName(uri.Host.TrimEnd('.'));
 
-        var ip = IPAddress.Parse(uri.Host);
-        if (ip.IsIPv4MappedToIPv6)
-            ip = ip.MapToIPv4();
-
+        var ip = Unmapped(IPAddress.Parse(uri.Host));
         var subnetBytes = ip.AddressFamily == AddressFamily.InterNetwork ? Ipv4SubnetBytes : Ipv6SubnetBytes;
         return IsPrivate(ip) ? null : Convert.ToHexString(ip.GetAddressBytes(), 0, subnetBytes);
     }
+
+    /// <summary>Returns the IP address in a peer's address, or null if that has a name or no host.</summary>
+    public static IPAddress? IpOf(string address) =>
+        Uri.TryCreate(address, UriKind.Absolute, out var uri) && IPAddress.TryParse(uri.IdnHost, out var ip) ? Unmapped(ip) : null;
+
+    /// <summary>Sockets that serve both families report IPv4 addresses as mapped to IPv6.</summary>
+    public static IPAddress Unmapped(IPAddress ip) => ip.IsIPv4MappedToIPv6 ? ip.MapToIPv4() : ip;
+
+    /// <summary>Whether an address is 0.0.0.0 or ::, which stand for all addresses of a machine.</summary>
+    public static bool IsWildcard(IPAddress? ip) => IPAddress.Any.Equals(ip) || IPAddress.IPv6Any.Equals(ip);
+
+    /// <summary>Whether an address is valid only on one cable. A machine takes such an address if DHCP fails.</summary>
+    public static bool IsLinkLocal(IPAddress ip) => ip.IsIPv6LinkLocal || ip.GetAddressBytes() is [169, 254, _, _];
 
     /// <summary>Whether an address is not routed on the internet. An IPv4 address must not be mapped to IPv6.</summary>
     public static bool IsPrivate(IPAddress ip) => ip.AddressFamily == AddressFamily.InterNetwork

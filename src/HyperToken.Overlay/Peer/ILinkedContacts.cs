@@ -1,3 +1,4 @@
+using HyperToken.Overlay.Handshake;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Wire;
 
@@ -11,4 +12,7 @@ internal interface ILinkedContacts : IReadOnlyCollection<Contact>
 
     /// <summary>Returns what the link to a peer accepts. Unless the host knows better, all peers run this version.</summary>
     LinkAbilities AbilitiesOf(in PeerId id) => Find(id) is null ? LinkAbilities.None : LinkAbilities.All;
+
+    /// <summary>Returns the IP addresses of the link to a peer, or null if there is no link or it has none.</summary>
+    LinkEnds? EndsOf(in PeerId id) => null;
 }

@@ -176,6 +176,7 @@ public sealed class PeerComponent
     {
         var turn = _features.BeginTurn(now, output);
         _features.Repair.OnStarted(now);
+        _features.DialFilter?.BootstrapPeers = seeds;
 
         // With the automatic strategy, a peer starts as a server (a peer that is in routing tables) and may have become a leaf since.
         var isServer = !_features.Strategy.StartsAsLeaf && !_neighbours.IsLeaf;
@@ -305,6 +306,9 @@ public sealed class PeerComponent
 
     /// <summary>Keeps the peer from becoming a leaf if nobody can dial it, because it keeps state for others.</summary>
     internal void StayServer() => _features.Reachability?.MayBecomeLeaf = false;
+
+    /// <summary>Whether the host may open a link to a contact; see <see cref="Reachability.DialFilter"/>.</summary>
+    internal bool MayDial(Contact contact) => _features.DialFilter?.Admits(contact) != false;
 
     /// <inheritdoc cref="ClaimCatchUp"/>
     internal void CatchUpOnClaims(Instant now, IPeerOutput output) => _features.Claims.CatchUp(_features.BeginTurn(now, output));

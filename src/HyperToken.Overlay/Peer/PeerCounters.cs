@@ -226,6 +226,9 @@ public sealed class PeerCounters
     /// <summary>Requests to dial a neighbour back that this peer has declined, because of its limits or the address.</summary>
     public long DialBacksDeclined { get; internal set; }
 
+    /// <summary>Dials that this peer has not made, because the private address belongs to another network.</summary>
+    public long PrivateDialsSkipped { get; internal set; }
+
     /// <summary>Counts messages that the <see cref="MessageMemory"/> has refused.</summary>
     internal void CountRefused(MemoryVerdict verdict, int count = 1)
     {

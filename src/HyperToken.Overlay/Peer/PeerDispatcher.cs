@@ -136,9 +136,8 @@ internal sealed class PeerDispatcher(
             case AnnounceFrame or HelloFrame when from.Mode == ContactMode.Leaf && !from.IsDialable:
                 turn.Signal(new ContactFailed(from, Refused: true));
                 break;
-            // A second hello on an open link is a cluster member's request that this peer sign its messages from now on.
             case HelloFrame:
-                _signatures?.Cluster?.OnSigningRequested();
+                OnHello(from, turn);
                 break;
             case GoodbyeFrame:
                 OnGoodbye(from, turn);
@@ -148,6 +147,20 @@ internal sealed class PeerDispatcher(
         }
 
         return FrameVerdict.Accepted;
+    }
+
+    /// <summary>
+    /// Handles a second hello on an open link. It brings the sender's new record. From a cluster member, it is also the request that this
+    /// peer sign its messages from now on.
+    /// </summary>
+    private void OnHello(Contact from, Turn turn)
+    {
+        _signatures?.Cluster?.OnSigningRequested();
+        _verifier?.AddAuthenticated(from);
+
+        // The table names its contacts to others, so a new address must not wait for the next batch of seen contacts.
+        if (neighbours.Table.Find(from.Id) is { } known && known.Address != from.Address)
+            turn.Signal(new ContactSeen(from));
     }
 
     private void StartRole(Turn turn)
@@ -230,6 +243,11 @@ internal sealed class PeerDispatcher(
                 break;
             case SelfChanged changed:
                 Self = changed.Self;
+                break;
+            // A peer with a role leaves all changes of its record to that component.
+            case AddressFound found when !_strategy.HasRole && found.Outdates(Self):
+                Self = Self.MovedTo(found.Address);
+                turn.Signal(new SelfChanged(Self));
                 break;
             // The asker will want to attach while its record still has its address.
             case DialBackEnded { Outcome: DialBackOutcome.Unreachable }:

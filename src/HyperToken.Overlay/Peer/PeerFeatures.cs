@@ -66,7 +66,11 @@ internal sealed class PeerFeatures
         };
         _features = [Broadcasts, Repair, DirectRouter, Records];
         if (settings.ChecksReachability && self.IsDialable)
-            Reachability = Start(new ReachabilityCheck(self.Address, random) { MayBecomeLeaf = !settings.Supernode.IsPermanent });
+        {
+            var address = new OwnAddress(self.Address, settings.LocalAddress);
+            Reachability = Start(new ReachabilityCheck(address, random) { MayBecomeLeaf = !settings.Supernode.IsPermanent });
+        }
+
         if (settings.MaxCostlyLinks > 0)
         {
             neighbours.TreeLinks = Start(
@@ -88,6 +92,9 @@ internal sealed class PeerFeatures
 
     /// <summary>Null if the peer has no address, or does not check it.</summary>
     public ReachabilityCheck? Reachability { get; }
+
+    /// <summary>Null unless the host has reported its <see cref="Machine"/>.</summary>
+    public DialFilter? DialFilter { get; private set; }
 
     public ActiveStrategy Strategy { get; }
 
@@ -141,7 +148,7 @@ internal sealed class PeerFeatures
         RouteFrame or RouteResultFrame => DirectRouter,
         StoreFrame or StoreReplyFrame or FindRecordFrame or FindRecordReplyFrame => Records,
         KeepClaimFrame or FindClaimsFrame or KeptClaimsFrame or ClaimDigestFrame => Claims,
-        DialBackFrame => _witness ??= Start(new Witness(_settings.ChecksReachability, _lookups.Counters)),
+        DialBackFrame => _witness ??= Start(new Witness(_settings.ChecksReachability, _lookups.Counters) { Filter = DialFilter }),
         DialBackResultFrame => Reachability,
         _ => null,
     };
@@ -154,8 +161,8 @@ internal sealed class PeerFeatures
         _deadline = null;
         if (signal is SendFailed { Frame: { } frame } failed)
             FeatureOf(frame)?.OnSendFailed(failed.Contact, frame, turn);
-        if (signal is PeerWoke woke)
-            Repair.OnWoke(woke.Slept, Broadcasts.InUplink, turn);
+        if (signal is MachineChanged)
+            DialFilter ??= Start(new DialFilter(_lookups.Counters));
 
         foreach (var feature in _features)
             feature.OnSignal(signal, turn);
@@ -217,7 +224,7 @@ internal sealed class PeerFeatures
     private bool IsRelevant(PeerSignal signal) => signal switch
     {
         SnapshotPublished or TableSettled or LookupCompleted { Purpose: LookupPurpose.Maintenance } => false,
-        LinkOpened => _claims is not null || Reachability is not null,
+        LinkOpened => _claims is not null || Reachability is not null || DialFilter is not null,
         _ => true,
     };
 

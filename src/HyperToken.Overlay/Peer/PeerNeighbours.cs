@@ -1,3 +1,4 @@
+using HyperToken.Overlay.Handshake;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Kademlia;
 using HyperToken.Overlay.Supernode;
@@ -43,6 +44,9 @@ public sealed class PeerNeighbours
 
     /// <inheritdoc cref="ILinkedContacts.AbilitiesOf"/>
     internal LinkAbilities AbilitiesOf(in PeerId id) => _linked.AbilitiesOf(id);
+
+    /// <inheritdoc cref="ILinkedContacts.EndsOf"/>
+    internal LinkEnds? EndsOf(in PeerId id) => _linked.EndsOf(id);
 
     /// <summary>
     /// Reads the host's set of links from now on, instead of building one from <see cref="LinkOpened"/> and <see cref="LinkClosed"/>.

@@ -78,6 +78,9 @@ public sealed record PeerSettings
     /// <summary>Whether the peer asks others to dial it, and dials those that ask. The host turns this on for peers on a network.</summary>
     internal bool ChecksReachability { get; init; }
 
+    /// <summary>The address of the peer's listener, if the peer may advertise another one that it finds. Otherwise null.</summary>
+    internal string? LocalAddress { get; init; }
+
     /// <summary>The host's limit on links if opening one takes time, and otherwise 0; see <see cref="Broadcast.Tree.TreeLinks"/>.</summary>
     internal int MaxCostlyLinks { get; init; }
 

@@ -50,10 +50,10 @@ public static class PeerWiring
         SelfChanged => PeerPart.Peer | PeerPart.Table | PeerPart.Links,
         RoleChanged => PeerPart.Application,
 
-        // A peer that its neighbours cannot dial becomes a leaf.
-        DialBackWanted => PeerPart.Links,
-        DialBackEnded => PeerPart.Peer,
-        ReachabilityMeasured => PeerPart.Peer | PeerPart.Role | PeerPart.Links,
+        // A peer finds the address at which its neighbours can dial it. If there is none, it becomes a leaf.
+        DialBackWanted or LocalAddressLost => PeerPart.Links,
+        DialBackEnded or DialBackReceived or MachineChanged => PeerPart.Peer,
+        AddressFound or ReachabilityMeasured => PeerPart.Peer | PeerPart.Role | PeerPart.Links,
 
         JoinCompleted => PeerPart.Peer | PeerPart.Role | PeerPart.Application,
 

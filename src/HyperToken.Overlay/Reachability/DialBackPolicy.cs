@@ -28,7 +28,7 @@ internal static class DialBackPolicy
 
     /// <summary>Link-local addresses include the metadata services of clouds.</summary>
     private static bool IsOnlyForOwnMachine(IPAddress address) =>
-        IPAddress.IsLoopback(address) || address.IsIPv6LinkLocal || address.GetAddressBytes() is [169, 254, _, _] or [0, _, _, _];
+        IPAddress.IsLoopback(address) || AddressNetwork.IsLinkLocal(address) || address.GetAddressBytes() is [0, _, _, _];
 }
 
 /// <summary>A witness's reaction to a request, in ascending order of preference if a name has several addresses.</summary>

@@ -1,3 +1,4 @@
+using System.Net;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Peer;
 using HyperToken.Overlay.Wire;
@@ -6,153 +7,244 @@ using static HyperToken.Overlay.Durations;
 namespace HyperToken.Overlay.Reachability;
 
 /// <summary>
-/// Finds out whether other peers can dial this one, as libp2p's AutoNAT does (docs/explanation/nat.md). The peer asks one neighbour, a
-/// witness, to dial it. Only if that fails does it ask several. It cannot be dialled if most of them say so, and none has reached it.
+/// Finds the address at which other peers can dial this one, as libp2p's identify and AutoNAT do (docs/explanation/nat.md). A check asks
+/// neighbours, the witnesses, to dial the peer, in rounds: see <see cref="Step"/>.
 /// </summary>
-internal sealed class ReachabilityCheck(string address, RandomSource random) : IPeerFeature
+internal sealed class ReachabilityCheck(OwnAddress address, RandomSource random) : IPeerFeature
 {
-    private const int MaxWitnesses = 7;
+    private const int MaxWitnessesPerVantage = 7;
 
-    /// <summary>The wait after joining. It lets the first lookups open links, so that there are witnesses to choose from.</summary>
+    /// <summary>The wait after a change. It lets the first lookups open links, so that there are witnesses to choose from.</summary>
     private static readonly TimeSpan FirstDelay = TimeSpan.FromSeconds(1);
 
-    /// <summary>The wait after the single witness has failed. The peer's listener may only be starting.</summary>
-    private static readonly TimeSpan ConfirmationDelay = TimeSpan.FromSeconds(3);
-
-    /// <summary>Longer than a witness waits for a connection.</summary>
-    private static readonly TimeSpan RoundTimeout = TimeSpan.FromSeconds(8);
+    /// <summary>The full round begins at least this long after the check. The peer's listener may only be starting.</summary>
+    private static readonly TimeSpan FullRoundDelay = TimeSpan.FromSeconds(3);
 
     private static readonly TimeSpan FirstRetry = TimeSpan.FromSeconds(15);
     private static readonly TimeSpan MaxInterval = TimeSpan.FromMinutes(5);
 
-    private readonly Vantage _vantage = new(address);
-    private Round? _round;
-    private ulong _lastRequest;
+    private readonly AddressAnnouncer _announcer = new(address);
+    private Step _step;
+    private DialBackRound? _round;
+    private Instant _nextRoundAt = Instant.Never;
+    private Instant _beganAt;
     private TimeSpan _retryAfter = FirstRetry;
-    private bool _isConfirmationDue;
+    private ulong _lastRequest;
 
-    /// <summary>The witnesses of the verdict that the peer cannot be dialled. Null without that verdict.</summary>
-    private Contact[]? _failedWitnesses;
+    /// <summary>What the latest check had to go on. A new link that adds to it makes another check worthwhile.</summary>
+    private (Vantage[] Vantages, string[] Candidates) _covered = ([], []);
 
-    /// <summary>The rank of the latest witnesses; see <see cref="Vantage.RankOf"/>.</summary>
-    private int _rank = Vantage.Useless;
+    private Queue<string> _untried = [];
+    private IReadOnlyList<Contact> _siteMates = [];
+    private bool _isAnotherCheckDue;
+    private ReachabilityMeasured? _verdict;
+
+    /// <summary>The number of failing neighbours that has made the peer a leaf.</summary>
+    private int _failingAtVerdict;
+
+    private enum Step
+    {
+        None,
+
+        /// <summary>Two witnesses try each candidate for the peer's address, until one is confirmed.</summary>
+        Candidates,
+
+        /// <summary>
+        /// One witness of each vantage tries the peer's address. That is enough if they reach it, or if nothing has changed.
+        /// </summary>
+        Quick,
+
+        /// <summary>Several witnesses of each vantage try it.</summary>
+        Full,
+    }
 
     /// <summary>Whether the peer may become a leaf. Otherwise it only warns.</summary>
     public bool MayBecomeLeaf { get; set; } = true;
 
-    public Instant NextDeadline { get; private set; } = Instant.Never;
+    public Instant NextDeadline => _round?.NextDeadline ?? _nextRoundAt;
+
+    private bool IsLeafByVerdict => _verdict is { Reachability: OwnReachability.Leaf };
 
     public void OnSignal(PeerSignal signal, Turn turn)
     {
         switch (signal)
         {
-            case LinkOpened { Contact: var contact } when _rank < Vantage.Best && _vantage.RankOf(contact) > _rank:
+            case LinkOpened opened when !IsCheckComing(turn.Now) && IsNewEvidence(opened.Contact, turn.Neighbours):
+            case LinkClosed when IsLeafByVerdict && _verdict!.Witnesses.Count > 0 && HaveWitnessesGone(turn.Neighbours):
                 CheckSoon(turn.Now);
                 break;
+            case DialBackReceived received:
+                _round?.OnNonce(received);
+                break;
+            case MachineChanged changed when address.Follow(changed.Machine):
+                _announcer.OnLocalAddressLost(turn);
+                StartOver(turn.Now);
+                break;
+            case SelfChanged { Self: var self }:
+                _announcer.OnRecordChanged(self, turn);
 
-            // A leaf that has lost all supernodes is a server again. The witnesses of the old verdict may be gone too.
-            case SelfChanged { Self.Mode: ContactMode.Server } when _failedWitnesses is not null && turn.Neighbours.IsLeaf:
-                _failedWitnesses = null;
-                _rank = Vantage.Useless;
-                CheckSoon(turn.Now);
+                // A leaf that has lost all supernodes is a server again. The witnesses of the old verdict may be gone too.
+                if (self.Mode == ContactMode.Server && IsLeafByVerdict && turn.Neighbours.IsLeaf)
+                    StartOver(turn.Now);
                 break;
         }
     }
 
     public bool OnFrame(Contact from, Frame frame, Turn turn)
     {
-        var result = (DialBackResultFrame)frame;
-        if (_round is not { } round || result.Request != _lastRequest || !round.Awaited.Remove(from.Id))
-            return true;
-
-        if (result.Outcome == DialBackOutcome.Unreachable)
-            round.Failed.Add(from);
-
-        if (result.Outcome == DialBackOutcome.Reached)
-            OnReached(turn);
-        else if (round.Awaited.Count == 0)
-            OnNotReached(round, turn);
-
+        _round?.OnResult(from, (DialBackResultFrame)frame);
+        Advance(turn);
         return true;
     }
 
     public void Advance(Turn turn)
     {
-        if (turn.Now < NextDeadline)
-            return;
-
-        if (_round is { } round)
-            OnNotReached(round, turn);
-        else
+        if (_round is null && turn.Now >= _nextRoundAt)
             BeginRound(turn);
+
+        // A round ends at once if none of its witnesses can answer.
+        while (_round is { } round && round.HasEnded(turn.Now))
+        {
+            _round = null;
+            EndRound(round, turn);
+        }
     }
+
+    private bool IsCheckComing(Instant now) => _step == Step.None ? _nextRoundAt <= now + FirstDelay : _isAnotherCheckDue;
+
+    private bool IsNewEvidence(Contact linked, PeerNeighbours neighbours)
+    {
+        if (Neighbour.Of(linked, neighbours, address) is not { } neighbour)
+            return false;
+
+        return !_covered.Vantages.Contains(neighbour.Vantage)
+            || (IsLeafByVerdict && neighbour.HasDialled)
+            || (address.IsProvisional && address.CanConfirm(neighbour, address.Current))
+            || (address.IsDisputedBy(neighbour) && HasNewCandidates());
+
+        bool HasNewCandidates() => address.Candidates(Neighbour.AllOf(neighbours, address)).Except(_covered.Candidates).Any();
+    }
+
+    private bool HaveWitnessesGone(PeerNeighbours neighbours) => !_verdict!.Witnesses.Any(witness => neighbours.HasLink(witness.Id));
 
     private void CheckSoon(Instant now)
     {
-        if (_round is null && !_isConfirmationDue)
-            NextDeadline = Instant.Min(NextDeadline, now + FirstDelay);
+        if (_step == Step.None)
+            _nextRoundAt = Instant.Min(_nextRoundAt, now + FirstDelay);
+        else
+            _isAnotherCheckDue = true;
+    }
+
+    private void StartOver(Instant now)
+    {
+        (_step, _round, _verdict, _covered) = (Step.None, null, null, ([], []));
+        _nextRoundAt = now + FirstDelay;
     }
 
     private void BeginRound(Turn turn)
     {
-        // Only a witness as far away as those of the verdict can revoke it.
-        var (rank, candidates) = _vantage.BestOf(turn.Neighbours.Linked);
-        if (rank == Vantage.Useless || (_failedWitnesses is not null && rank < _rank))
+        var neighbours = Neighbour.AllOf(turn.Neighbours, address);
+        random.Shuffle(neighbours.AsSpan());
+        if (_step == Step.None)
+            BeginCheck(neighbours, turn);
+
+        var linkedByVantage = neighbours.Where(neighbour => neighbour.IsLinked).GroupBy(neighbour => neighbour.Vantage);
+        if (_step == Step.Candidates && _untried.TryDequeue(out var candidate))
         {
-            _rank = _failedWitnesses is null ? Vantage.Useless : _rank;
-            _isConfirmationDue = false;
-            NextDeadline = _failedWitnesses is null ? Instant.Never : turn.Now + MaxInterval;
+            var confirmers = neighbours.Where(each => address.CanConfirm(each, candidate)).DistinctBy(each => each.Ends!.Remote);
+            Ask(candidate, needsNonce: true, confirmers.Take(OwnAddress.ConfirmationsNeeded), siteMates: [], turn);
+        }
+        else if (_step != Step.Full)
+        {
+            _step = Step.Quick;
+            var witnesses = linkedByVantage.SelectMany(group => group.Where(neighbour => neighbour.CanAnswer).Take(1));
+            Ask(address.Current, address.IsLearned, witnesses, siteMates: [], turn);
+        }
+        else
+        {
+            // Earlier releases cannot answer, but count among those asked. Otherwise a few liars among them would be the majority.
+            Neighbour[] witnesses = [.. linkedByVantage.SelectMany(group => group.Take(MaxWitnessesPerVantage))];
+            var mates = _siteMates.ExceptBy(witnesses.Select(witness => witness.Contact.Id), mate => mate.Id);
+            Ask(address.Current, address.IsLearned, witnesses, mates.Where(mate => mate.Id != turn.Neighbours.Table.Self), turn);
+        }
+    }
+
+    private void BeginCheck(Neighbour[] neighbours, Turn turn)
+    {
+        address.DropIfOutvoted(neighbours);
+        _announcer.Announce(turn);
+        _covered = ([.. neighbours.Where(each => each.IsLinked).Select(each => each.Vantage).Distinct()], address.Candidates(neighbours));
+        _untried = new Queue<string>(_covered.Candidates);
+        (_step, _beganAt, _isAnotherCheckDue) = (Step.Candidates, turn.Now, false);
+    }
+
+    private void Ask(string dialled, bool needsNonce, IEnumerable<Neighbour> witnesses, IEnumerable<Contact> siteMates, Turn turn)
+    {
+        var request = new DialBackFrame(++_lastRequest, dialled, needsNonce ? random.NextBits() | 1 : 0);
+        _round = new DialBackRound(request, [.. witnesses], [.. siteMates], turn);
+    }
+
+    private void EndRound(DialBackRound round, Turn turn)
+    {
+        if (round.Confirmers.Any())
+        {
+            address.Confirm(round.Request.Address, round.Confirmers.Select(witness => witness.Ends?.Remote).OfType<IPAddress>());
+            _announcer.Announce(turn);
+            _untried.Clear();
+        }
+
+        if (_step == Step.Candidates)
+            BeginRound(turn);
+        else
+            Judge(round, turn);
+    }
+
+    private void Judge(DialBackRound round, Turn turn)
+    {
+        var neighbours = Neighbour.AllOf(turn.Neighbours, address);
+        var tally = new Tally(neighbours, round);
+
+        // A witness names the mates only if they outnumber the servers outside, so the old figure is outdated then.
+        if (IsLeafByVerdict && round.SiteMates is [])
+            tally.AssumeFailing(_failingAtVerdict);
+
+        var verdict = tally.Verdict(MayBecomeLeaf);
+        var isAsExpected = verdict == OwnReachability.Dialable || (verdict is not null && verdict == _verdict?.Reachability);
+        if (_step == Step.Quick && round.Witnesses.Count > 0 && (!isAsExpected || (IsLeafByVerdict && round.NamedSiteMates.Count > 0)))
+        {
+            (_step, _siteMates) = (Step.Full, round.NamedSiteMates);
+            _nextRoundAt = Instant.Max(turn.Now, _beganAt + FullRoundDelay);
             return;
         }
 
-        // Earlier releases cannot answer, but count among those asked. Otherwise a few liars among them would be the majority.
-        random.Shuffle(candidates.AsSpan());
-        var sample = _isConfirmationDue ? candidates.Take(MaxWitnesses).ToArray() : [.. candidates.Where(CanAnswer).Take(1)];
-        _rank = rank;
-        _round = new Round(sample.Length, [.. sample.Where(CanAnswer).Select(witness => witness.Id)]);
-        NextDeadline = turn.Now + RoundTimeout;
-        var request = new DialBackFrame(++_lastRequest, address);
-        foreach (var witness in sample.Where(CanAnswer))
-            turn.Send(witness, request);
-
-        bool CanAnswer(Contact contact) => turn.Neighbours.AbilitiesOf(contact.Id).HasFlag(LinkAbilities.DialBack);
-    }
-
-    private void OnReached(Turn turn)
-    {
-        _failedWitnesses = null;
-        _retryAfter = FirstRetry;
-        EndRound(turn.Now + MaxInterval);
-        turn.Signal(new ReachabilityMeasured(OwnReachability.Dialable, Witnesses: []));
-    }
-
-    private void OnNotReached(Round round, Turn turn)
-    {
-        if (_failedWitnesses is null && !_isConfirmationDue)
+        if (verdict is OwnReachability.Leaf or OwnReachability.UndialableServer && address.IsLearned)
         {
-            EndRound(turn.Now + ConfirmationDelay);
-            _isConfirmationDue = true;
-            return;
+            address.Drop();
+            _announcer.Announce(turn);
         }
 
-        if (2 * round.Failed.Count > round.Asked)
-            _failedWitnesses = [.. round.Failed];
-
-        EndRound(turn.Now + _retryAfter);
-        _retryAfter = Shorter(2 * _retryAfter, MaxInterval);
-        if (_failedWitnesses is { } witnesses)
-            turn.Signal(new ReachabilityMeasured(MayBecomeLeaf ? OwnReachability.Leaf : OwnReachability.UndialableServer, witnesses));
+        _failingAtVerdict = verdict == OwnReachability.Leaf ? tally.Failing : _failingAtVerdict;
+        EndCheck(verdict ?? VerdictWithoutAnswers(neighbours), tally.PossibleSupernodes, hasNeighbours: neighbours.Length > 0, turn);
     }
 
-    private void EndRound(Instant next)
-    {
-        _round = null;
-        _isConfirmationDue = false;
-        NextDeadline = next;
-    }
+    /// <summary>
+    /// Silence changes nothing, unless nobody is left who could revoke the verdict, or the peer has no address to begin with.
+    /// </summary>
+    private OwnReachability? VerdictWithoutAnswers(Neighbour[] neighbours) =>
+        neighbours is [] ? null
+        : IsLeafByVerdict ? (neighbours.Any(neighbour => neighbour.CanAnswer) ? null : OwnReachability.Dialable)
+        : address.IsUnknown ? OwnReachability.UndialableServer
+        : null;
 
-    private sealed record Round(int Asked, HashSet<PeerId> Awaited)
+    private void EndCheck(OwnReachability? verdict, IReadOnlyList<Contact> witnesses, bool hasNeighbours, Turn turn)
     {
-        public List<Contact> Failed { get; } = [];
+        var isDialable = verdict == OwnReachability.Dialable;
+        var pause = _isAnotherCheckDue ? FirstDelay : isDialable ? MaxInterval : _retryAfter;
+        _nextRoundAt = hasNeighbours || _isAnotherCheckDue ? turn.Now + pause : Instant.Never;
+        _retryAfter = isDialable ? FirstRetry : _isAnotherCheckDue ? _retryAfter : Shorter(2 * _retryAfter, MaxInterval);
+        (_step, _siteMates) = (Step.None, []);
+        _covered = hasNeighbours ? _covered : ([], []);
+        if (verdict is { } reachability)
+            turn.Signal(_verdict = new ReachabilityMeasured(reachability, witnesses));
     }
 }

@@ -11,12 +11,24 @@ namespace HyperToken.Overlay.Supernode;
 internal sealed class LeafDuties(
     SupernodeSettings settings, OwnRole own, PeerNeighbours neighbours, SupernodeDirectory directory, RandomSource random)
 {
+    /// <summary>More announcements than a new supernode sends before the others know it.</summary>
+    private const int CallsForBridgeNeeded = 6;
+
+    private const int MaxHeartbeatsBetweenRequests = 16;
+
     private readonly Election _election = new();
     private Candidacy? _candidacy;
     private Instant? _leavingMeshSince;
     private HashSet<PeerId>? _expectedLeaves;
     private Instant _expectedLeavesDeadline = Instant.Never;
     private bool _isJoinReported;
+
+    private int _heartbeatsWithTooFewSupernodes;
+
+    /// <summary>The number of announcements without a long pause that speak for <see cref="BridgeSupernodes"/>.</summary>
+    private int _callsForBridge;
+
+    private Instant _lastCallForBridge;
 
     /// <summary>The supernodes that the peer relies on.</summary>
     public ChosenSupernodes Supernodes { get; } = new(settings, random);
@@ -47,14 +59,17 @@ internal sealed class LeafDuties(
         _election.SetWithoutSupernode(
             Supernodes.Count == 0 && directory.Count == 0 && own.Phase is RolePhase.Leaf or RolePhase.Applying, turn.Now);
         if (_election.WithoutSupernodeSince is not { } withoutSupernodeSince)
+        {
+            AskForMoreSupernodes(turn);
             return;
+        }
 
         RegisterWith(directory.Fallbacks, turn);
         if (turn.Now - withoutSupernodeSince < settings.ElectionDelay)
             return;
 
         // An office that has lost the internet can still run a network of its own.
-        if (own.IsUndialable)
+        if (own.IsUndialable && !_election.HasRivals(RivalsValidSince(turn.Now)))
             ReturnToMesh(turn.Output);
         else if (own.Self.IsDialable && BestRival(turn.Now).Contact.Id == own.Self.Id)
             EnterMesh(turn.Output);
@@ -121,6 +136,8 @@ internal sealed class LeafDuties(
         turn.Send(from, NotSupernodeResponse(Supernodes.NetworkSize, [.. Supernodes.Loads], rival: null));
         if (own.Phase != RolePhase.Entering)
             Supernodes.RegisterUntilEnough(directory, turn);
+
+        BridgeSupernodes(from, announce, turn);
     }
 
     /// <summary>
@@ -135,7 +152,9 @@ internal sealed class LeafDuties(
                 .DistinctBy(load => load.Contact.Id)
                 .Where(load => load.Contact.Id != from.Id),
         ];
-        if (known.Length == 0 && from.IsDialable)
+        if (!from.IsDialable)
+            _election.Remove(from.Id);
+        else if (known.Length == 0)
             _election.AddRival(new Rival(from, register.Score), turn.Now);
 
         var rival = known.Length == 0 && own.Self.IsDialable ? BestRival(turn.Now) : null;
@@ -258,6 +277,37 @@ internal sealed class LeafDuties(
         output.Signal(new MeshWanted([.. through.DistinctBy(contact => contact.Id)]));
     }
 
+    /// <summary>
+    /// Asks the bootstrap peers again, at growing intervals, while this leaf has too few supernodes. The peers around them may have elected
+    /// others, of which its own would never hear.
+    /// </summary>
+    private void AskForMoreSupernodes(Turn turn)
+    {
+        var heartbeats = directory.Count < settings.MinSupernodes ? _heartbeatsWithTooFewSupernodes + 1 : 0;
+        _heartbeatsWithTooFewSupernodes = heartbeats;
+        if (heartbeats > 0 && (int.IsPow2(heartbeats) || heartbeats % MaxHeartbeatsBetweenRequests == 0))
+            RegisterWith(directory.BootstrapPeers, turn);
+    }
+
+    /// <summary>
+    /// Becomes a supernode if the few that there are need a bridge: they are behind NAT, or they do not find each other although this leaf
+    /// names them to each other. All of them can reach this peer.
+    /// </summary>
+    private void BridgeSupernodes(Contact from, AnnounceFrame announce, Turn turn)
+    {
+        var isIsolated = announce.Supernodes < Math.Min(settings.MinSupernodes, directory.Fresh.Count());
+        if (!from.Site.IsSet && !isIsolated)
+            return;
+
+        _callsForBridge = turn.Now < _lastCallForBridge + (3 * settings.HeartbeatInterval) ? _callsForBridge + 1 : 1;
+        _lastCallForBridge = turn.Now;
+        if (_callsForBridge < CallsForBridgeNeeded || own is not { Phase: RolePhase.Leaf, Self.IsDialable: true })
+            return;
+
+        _callsForBridge = 0;
+        EnterMesh(turn.Output);
+    }
+
     /// <summary>Becomes a server again, until the next witnesses say otherwise.</summary>
     private void ReturnToMesh(IPeerOutput output)
     {
@@ -271,11 +321,13 @@ internal sealed class LeafDuties(
             Supernodes.RegisterWith(contact, turn);
     }
 
+    /// <summary>Returns the best peer to become a supernode.</summary>
+    private Rival BestRival(Instant now) => _election.Best(own.AsCandidate, RivalsValidSince(now));
+
     /// <summary>
-    /// Returns the best peer to become a supernode. A rival's entry is refreshed with each heartbeat. It stays valid for three intervals,
-    /// because heartbeats may get lost.
+    /// A rival's entry is refreshed with each heartbeat. It stays valid for three intervals, because heartbeats may get lost.
     /// </summary>
-    private Rival BestRival(Instant now) => _election.Best(own.AsCandidate, now + (-3 * settings.HeartbeatInterval));
+    private Instant RivalsValidSince(Instant now) => now + (-3 * settings.HeartbeatInterval);
 
     /// <summary>
     /// Records a supernode that another peer has named. If this peer is a supernode too, it pings an unknown one that fits into the routing
@@ -286,6 +338,10 @@ internal sealed class LeafDuties(
         var (table, id) = (neighbours.Table, load.Contact.Id);
         if (own.Role == PeerRole.Supernode && !table.Contains(id) && table.HasRoomFor(id) && !directory.Contains(id))
             turn.Send(load.Contact, PingFrame.Untracked);
+
+        // Outsiders could not reach this leaf through a supernode that is behind NAT itself.
+        if (own.IsUndialable && load.Contact.Site.IsSet)
+            return;
 
         // A referral reports no leaves if its sender does not know the load. That must not replace what this leaf has seen itself.
         if (load is { PrimaryLeaves: 0, StandbyLeaves: 0 } && !own.Self.IsDialable)

@@ -30,6 +30,9 @@ public sealed class SupernodeComponent
 
     // After a change of strategy, unused links are not closed before this time.
     private Instant _linksStayUntil;
+
+    // A peer that steps down accepts no leaves, so it gives that up if no supernode has accepted it by this time.
+    private Instant _stepsDownUntil;
     private RoutingStrategy _strategy;
     private AutomaticStrategy? _automatic;
 
@@ -126,10 +129,13 @@ public sealed class SupernodeComponent
                 _strategy = changed.To;
                 _linksStayUntil = changed.LinksStayUntil;
                 break;
+            case AddressFound found when found.Outdates(Self):
+                _own.MoveTo(found.Address, output);
+                break;
             case ReachabilityMeasured measured:
                 _own.IsUndialable = measured.Reachability == OwnReachability.Leaf;
                 if (_own.IsUndialable)
-                    _directory.AddUnlessKnown(measured.Witnesses, now);
+                    _directory.AddUnlessKnown(measured.Witnesses.Where(witness => witness.Mode == ContactMode.Server), now);
                 break;
             case MeshEntered when _own.Phase == RolePhase.Entering:
                 _supernode.Begin(turn);
@@ -290,10 +296,7 @@ public sealed class SupernodeComponent
 
         var shouldStepDown = _supernode.Evaluate(turn);
         if (shouldStepDown)
-        {
-            _own.Enter(RolePhase.SteppingDown, turn.Output);
-            _leaf.SeekSupernodes(turn);
-        }
+            BeginSteppingDown(turn);
 
         if (turn.Now >= _linksStayUntil)
             _supernode.CloseIdleLinks(turn);
@@ -307,6 +310,8 @@ public sealed class SupernodeComponent
 
     private void RunHeartbeatDuties(Turn turn)
     {
+        if (_own.Phase == RolePhase.SteppingDown && turn.Now >= _stepsDownUntil)
+            StaySupernode(turn.Output);
         if (Role == PeerRole.Supernode)
             _supernode.Heartbeat(turn);
         if (_own.Phase != RolePhase.Supernode)
@@ -347,20 +352,31 @@ public sealed class SupernodeComponent
     private void BecomeLeaf(Turn turn)
     {
         if (_own.Phase == RolePhase.Supernode)
-        {
-            _own.Enter(RolePhase.SteppingDown, turn.Output);
-            _leaf.SeekSupernodes(turn);
-        }
+            BeginSteppingDown(turn);
         else if (_own.Phase == RolePhase.Leaf)
-        {
             _own.SetAddress(isWithheld: true, turn.Output);
-        }
+    }
+
+    private void BeginSteppingDown(Turn turn)
+    {
+        _stepsDownUntil = turn.Now + _settings.ElectionDelay;
+        _own.Enter(RolePhase.SteppingDown, turn.Output);
+        _leaf.SeekSupernodes(turn);
+    }
+
+    /// <summary>The next check or evaluation may try again.</summary>
+    private void StaySupernode(IPeerOutput output)
+    {
+        _own.IsUndialable = false;
+        _own.Enter(RolePhase.Supernode, output);
+        _own.HasChanged = true;
+        _leaf.Supernodes.DetachAll(output);
     }
 
     private void BecomeServer(IPeerOutput output)
     {
         if (_own.Phase == RolePhase.SteppingDown)
-            _own.Enter(RolePhase.Supernode, output);
+            StaySupernode(output);
         else if (_own.Phase is RolePhase.Leaf or RolePhase.Applying)
             _leaf.EnterMesh(output);
     }

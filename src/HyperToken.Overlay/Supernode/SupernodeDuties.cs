@@ -36,6 +36,9 @@ internal sealed class SupernodeDuties(
 
     private readonly StepDownRule _stepDown = new(settings);
     private Instant _enteredAt;
+
+    /// <summary>The leaves that <see cref="InviteUpToMinimum"/> has invited since the latest heartbeat.</summary>
+    private HashSet<PeerId>? _invited;
     private Instant _neighboursDue = Instant.Never;
 
     /// <summary>The leaves that rely on this supernode.</summary>
@@ -101,12 +104,15 @@ internal sealed class SupernodeDuties(
             directory.CountReferral(others[0].Contact.Id);
 
         turn.Send(from, new RegisteredFrame(outcome, Leaves.PrimaryCount, Leaves.StandbyCount, (int)Census().Peers, others, Rival: null));
+        if (hasRoles)
+            InviteUpToMinimum(turn);
     }
 
     /// <summary>Expires unresponsive leaves, and announces this supernode to other supernodes.</summary>
     public void Heartbeat(Turn turn)
     {
         own.HasChanged |= Leaves.Expire(turn.Now);
+        _invited = null;
         Gossip(turn.Output);
 
         // Sample the send queues to measure the uplink, unless its bandwidth is configured or cannot affect the role.
@@ -182,6 +188,35 @@ internal sealed class SupernodeDuties(
             share = share > ToleratedShortage ? Math.Min(share, MaxGrowthShare) : 0;
 
         return random.Next(1 << 20) < share * (1 << 20);
+    }
+
+    /// <summary>
+    /// Invites as many leaves as the minimum number of supernodes lacks, without waiting for an evaluation or for leaves that qualify.
+    /// Until then, too few peers keep the network's claims.
+    /// </summary>
+    private void InviteUpToMinimum(Turn turn)
+    {
+        var table = neighbours.Table;
+        var pending = _invited?.Count(id => !table.Contains(id)) ?? 0;
+        var missing = settings.MinSupernodes - (1 + table.Count + pending);
+
+        // The supernode that has just invited this one has invited the others too.
+        var isNewlyInvited = table.Count > 0 && _invited is null && turn.Now < _enteredAt + settings.HeartbeatInterval;
+
+        // In a smaller network, most peers would end as supernodes.
+        if (missing <= 0 || isNewlyInvited || Census().Peers <= 2 * settings.MinSupernodes)
+            return;
+
+        // A leaf that is known to be behind NAT would soon have to step down.
+        var candidates = Leaves.All
+            .Where(leaf => leaf.Contact is { IsDialable: true, Site.IsSet: false } && _invited?.Contains(leaf.Contact.Id) != true)
+            .ToArray();
+        random.Shuffle(candidates.AsSpan());
+        foreach (var leaf in candidates.OrderByDescending(leaf => leaf.Score).Take(missing))
+        {
+            (_invited ??= []).Add(leaf.Contact.Id);
+            turn.Send(leaf.Contact, new InviteFrame(IsUrgent: true));
+        }
     }
 
     private void Invite(bool isUrgent, IPeerOutput output)

@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using System.Net;
 using System.Text;
 using Google.Protobuf;
 using HyperToken.Overlay.Identity;
@@ -18,6 +19,7 @@ internal static class ContactCodec
         + ProtobufWriter.LengthOfField((ulong)contact.Plans)
         + ProtobufWriter.LengthOfField(contact.Sequence)
         + ProtobufWriter.LengthOfField(contact.Region.Hash)
+        + ProtobufWriter.LengthOfField(contact.Site.Hash)
         + (contact.Proof is { } proof
             ? ProtobufWriter.LengthOfDelimitedField(proof.PublicKey.Length) + ProtobufWriter.LengthOfDelimitedField(proof.Signature.Length)
             : 0);
@@ -44,6 +46,7 @@ internal static class ContactCodec
         }
 
         writer.WriteField(ContactRecord.RegionFieldNumber, contact.Region.Hash);
+        writer.WriteField(ContactRecord.SiteFieldNumber, contact.Site.Hash);
     }
 
     /// <summary>Reads an encoded record. Returns null if it is malformed.</summary>
@@ -78,7 +81,7 @@ internal static class ContactCodec
         if (!record.PublicKey.IsEmpty || !record.Signature.IsEmpty)
             contact = Contact.FromWire(contact, record.PublicKey.Memory, record.Signature.Memory);
 
-        contact = contact.With(new RegionId(record.Region));
+        contact = contact.With(new RegionId(record.Region)).With(new SiteId(record.Site));
         return true;
     }
 
@@ -106,8 +109,14 @@ internal static class ContactCodec
 /// </summary>
 internal static class ContactFrameCodec
 {
-    public static Hello ToMessage(HelloFrame hello) =>
-        new() { Contact = ContactCodec.ToRecord(hello.Contact), Versions = { FrameCodec.Version }, Abilities = (ulong)hello.Abilities };
+    public static Hello ToMessage(HelloFrame hello) => new()
+    {
+        Contact = ContactCodec.ToRecord(hello.Contact),
+        Versions = { FrameCodec.Version },
+        Abilities = (ulong)hello.Abilities,
+        SeenIp = UnsafeByteOperations.UnsafeWrap(hello.SeenAt?.Address.GetAddressBytes() ?? []),
+        DialledPort = (uint)(hello.SeenAt?.Port ?? 0),
+    };
 
     public static FindNode ToMessage(FindNodeFrame find) => new()
     {
@@ -146,6 +155,10 @@ internal static class ContactFrameCodec
 
     public static HelloFrame? FromMessage(Hello message) =>
         message.Versions.Contains(FrameCodec.Version) && ContactCodec.TryRead(message.Contact, out var contact)
-            ? new HelloFrame(contact) { Abilities = (LinkAbilities)message.Abilities }
+            ? new HelloFrame(contact) { Abilities = (LinkAbilities)message.Abilities, SeenAt = SeenAtOf(message) }
             : null;
+
+    private static IPEndPoint? SeenAtOf(Hello message) => message is { SeenIp.Length: 4 or 16, DialledPort: <= IPEndPoint.MaxPort }
+        ? new IPEndPoint(new IPAddress(message.SeenIp.Span), (int)message.DialledPort)
+        : null;
 }

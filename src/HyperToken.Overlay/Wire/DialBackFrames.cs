@@ -1,3 +1,4 @@
+using Google.Protobuf;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Wire.Messages;
 
@@ -5,31 +6,50 @@ namespace HyperToken.Overlay.Wire;
 
 /// <summary>Asks the receiver whether it can dial the sender. It requires <see cref="LinkAbilities.DialBack"/>.</summary>
 /// <param name="Request">The request number, which the response repeats.</param>
-/// <param name="Address">Where the sender listens. Its contact record lacks that while it works as a leaf.</param>
-internal sealed record DialBackFrame(ulong Request, string Address) : Frame
+/// <param name="Address">The address to dial. The sender's contact record may have another one, or none.</param>
+/// <param name="Nonce">If it is not 0, the receiver sends this frame back over the new connection. Earlier releases ignore it.</param>
+internal sealed record DialBackFrame(ulong Request, string Address, ulong Nonce = 0) : Frame
 {
     public override FrameKind Kind => FrameKind.DialBack;
 
     /// <summary>Returns null if the message is invalid.</summary>
-    public static Frame? FromMessage(DialBack message) =>
-        message.Address.Length is > 0 and <= Contact.MaxAddressLength ? new DialBackFrame(message.Request, message.Address) : null;
+    public static Frame? FromMessage(DialBack message) => message.Address.Length is > 0 and <= Contact.MaxAddressLength
+        ? new DialBackFrame(message.Request, message.Address, message.Nonce)
+        : null;
 
-    public DialBack ToMessage() => new() { Request = Request, Address = Address };
+    public DialBack ToMessage() => new() { Request = Request, Address = Address, Nonce = Nonce };
 }
 
 /// <summary>Answers a <see cref="DialBackFrame"/>.</summary>
 internal sealed record DialBackResultFrame(ulong Request, DialBackOutcome Outcome) : Frame
 {
+    public const int MaxSiteMates = 20;
+
     public override FrameKind Kind => FrameKind.DialBackResult;
 
-    /// <summary>An outcome of a later release counts as <see cref="DialBackOutcome.Declined"/>.</summary>
-    public static Frame FromMessage(DialBackResult message)
+    /// <summary>The sender's other neighbours behind the receiver's NAT, with the addresses at which they listen.</summary>
+    public IReadOnlyList<Contact> SiteMates { get; init; } = [];
+
+    /// <summary>Returns null if the message is invalid. An outcome of a later release counts as declined.</summary>
+    public static Frame? FromMessage(DialBackResult message)
     {
+        if (message.SiteMates.Count > MaxSiteMates
+            || !message.SiteMates.All(mate => mate is { Id.Length: PeerId.Size, Address.Length: > 0 and <= Contact.MaxAddressLength }))
+            return null;
+
         var outcome = (DialBackOutcome)message.Outcome;
-        return new DialBackResultFrame(message.Request, Enum.IsDefined(outcome) ? outcome : DialBackOutcome.Declined);
+        return new DialBackResultFrame(message.Request, Enum.IsDefined(outcome) ? outcome : DialBackOutcome.Declined)
+        {
+            SiteMates = [.. message.SiteMates.Select(mate => new Contact(new PeerId(mate.Id.Span), mate.Address))],
+        };
     }
 
-    public DialBackResult ToMessage() => new() { Request = Request, Outcome = (uint)Outcome };
+    public DialBackResult ToMessage() => new()
+    {
+        Request = Request,
+        Outcome = (uint)Outcome,
+        SiteMates = { SiteMates.Select(mate => new SiteMate { Id = ByteString.CopyFrom(mate.Id.ToByteArray()), Address = mate.Address }) },
+    };
 }
 
 /// <summary>The values are on the wire.</summary>

@@ -1,3 +1,4 @@
+using System.Net;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Strategy;
@@ -26,6 +27,9 @@ public sealed record HelloFrame(Contact Contact) : Frame
 
     /// <summary>The extensions to protocol version 1 that the sender accepts over this link.</summary>
     internal LinkAbilities Abilities { get; init; }
+
+    /// <summary>Where the sender sees the receiver, if it knows. The port is the one that the sender has dialled, or else 0.</summary>
+    internal IPEndPoint? SeenAt { get; init; }
 }
 
 /// <summary>

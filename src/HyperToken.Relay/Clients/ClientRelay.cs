@@ -78,6 +78,7 @@ public sealed class ClientRelay : IAsyncDisposable
         {
             MaxMessageBytes = running.MaxMessageBytes,
             RoomFolder = running.RoomFolder,
+            ClientPath = running.ClientPath,
             Authorize = running.Authorize,
             Authenticator = settings.Authenticator ?? running.Authenticator,
             Relay = running.Relay with { Ice = settings.Relay.Ice },

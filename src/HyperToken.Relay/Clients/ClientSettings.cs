@@ -76,6 +76,9 @@ public sealed record ClientSettings
     /// <summary>How long a client may be silent before the relay pings it, and how long it may take to answer.</summary>
     public TimeSpan KeepAlive { get; init; } = TimeSpan.FromSeconds(20);
 
+    /// <summary>The path at which a web server takes this relay's clients, or null if none does. See <see cref="RelayAddress"/>.</summary>
+    internal string? ClientPath { get; init; }
+
     internal SettingWarnings Warnings { get; init; } = SettingWarnings.None;
 
     /// <summary>The defaults from <c>reference.conf</c>.</summary>

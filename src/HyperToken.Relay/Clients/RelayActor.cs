@@ -64,6 +64,7 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
 
     private RelaySettings CoreSettings => _shared.Settings.Relay with
     {
+        Address = RelayAddress.Of(_shared.Settings.Relay, _shared.Peer, _shared.Settings.ClientPath),
         MaxPayloadBytes = _shared.Peer.Settings.Peer.Broadcast.MaxPayloadBytes,
         MaxUnpackedBytes = Math.Max(_shared.Settings.Relay.MaxUnpackedBytes, _shared.Settings.MaxMessageBytes),
         RateLimit = _shared.Settings.MessageLimit is { } limit ? (limit.MaxMessages, limit.Window) : null,
@@ -223,6 +224,9 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
                 break;
             case RelayOutput.PeerSendFailed:
                 _shared.Counters.ForwardFailures++;
+                break;
+            case OwnAddressChanged:
+                _relay.Reload(CoreSettings);
                 break;
             case IPeerEvent:
                 // The peer sends all its events to the relay. The remaining ones do not concern clients.

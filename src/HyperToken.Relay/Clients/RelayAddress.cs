@@ -1,5 +1,4 @@
-using System.Net;
-using HyperToken.Overlay.Identity;
+using HyperToken.Overlay.Kademlia;
 using HyperToken.Overlay.Relaying;
 using HyperToken.Relay.Overlay;
 
@@ -9,23 +8,22 @@ namespace HyperToken.Relay.Clients;
 internal static class RelayAddress
 {
     /// <summary>
-    /// Returns the configured address. The default is the peer's address, with the client path in place of the overlay path. Returns an
-    /// empty string if that address is unusable for clients.
+    /// Returns the configured address. The default is the peer's current address, with the client path in place of the overlay path.
+    /// Returns an empty string if that address is unusable for clients.
     /// </summary>
-    public static string Of(RelaySettings settings, Contact peer, string path = "")
+    /// <param name="settings">The relay's settings.</param>
+    /// <param name="peer">The relay's peer.</param>
+    /// <param name="path">The client path, or null while no web server takes clients.</param>
+    public static string Of(RelaySettings settings, HyperTokenPeer peer, string? path)
     {
-        if (settings.Address.Length > 0)
+        if (settings.Address.Length > 0 || path is null)
             return settings.Address;
 
         // The part after a # is for members of the same Akka cluster.
-        var address = peer.Address.Split('#')[0];
+        var address = peer.Memory.AddressForClients.Split('#')[0];
         if (address.EndsWith(OverlayListener.Path, StringComparison.Ordinal))
             address = address[..^OverlayListener.Path.Length] + path;
 
-        return Uri.TryCreate(address, UriKind.Absolute, out var uri) && !IsAny(uri) ? address : "";
+        return Uri.TryCreate(address, UriKind.Absolute, out _) && !AddressNetwork.IsWildcard(AddressNetwork.IpOf(address)) ? address : "";
     }
-
-    /// <summary>Whether the host is a wildcard address, such as 0.0.0.0.</summary>
-    private static bool IsAny(Uri address) =>
-        IPAddress.TryParse(address.IdnHost, out var ip) && (ip.Equals(IPAddress.Any) || ip.Equals(IPAddress.IPv6Any));
 }

@@ -86,10 +86,9 @@ public sealed class RelayServer : IAsyncDisposable
         settings = (settings ?? new ClientSettings()).WithAccessOf(peer.Extension.System.Settings.Config);
         AccessRules.GuardLinks(peer, settings.Relay.IsStrict);
         _overlay.Attach(peer);
-        var advertised = settings.Relay with { Address = RelayAddress.Of(settings.Relay, peer.Contact) };
-        var relay = await ClientRelay.StartAsync(peer, settings with { Relay = advertised }).ConfigureAwait(false);
+        var relay = await ClientRelay.StartAsync(peer, settings with { ClientPath = "" }).ConfigureAwait(false);
         if (peer.NotReadyReason == SeedKeeper.NotTriedYet)
-            _relaysDiscovered = DiscoverRelaysAsync(peer, relay, advertised.HeartbeatInterval);
+            _relaysDiscovered = DiscoverRelaysAsync(peer, relay, settings.Relay.HeartbeatInterval);
 
         _relay.SetResult(relay);
         return relay;

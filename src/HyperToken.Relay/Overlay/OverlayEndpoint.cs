@@ -164,8 +164,8 @@ internal sealed class OverlayEndpoint
                 KeepAliveTimeout = link.KeepAlive,
             }).ConfigureAwait(false);
         var connection = context.Connection;
-        var channel = new WebSocketChannel(
-            socket, $"{connection.RemoteIpAddress}:{connection.RemotePort}", link.PipeBytes, context.Request.IsHttps);
+        var remote = new IPEndPoint(connection.RemoteIpAddress ?? IPAddress.Loopback, connection.RemotePort);
+        var channel = new WebSocketChannel(socket, $"{remote}", link.PipeBytes, context.Request.IsHttps);
         return new AcceptedLink(channel, (await _peer.AcceptAsync(channel, timeout.Token).ConfigureAwait(false))?.Channel ?? channel);
     }
 

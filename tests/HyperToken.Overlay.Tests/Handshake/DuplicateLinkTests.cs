@@ -28,4 +28,16 @@ public sealed class DuplicateLinkTests
         Assert.Equal(DuplicateLink.Verdict.Replaces, DuplicateLink.Decide(Ids[0], (here, false), (here, false)));
         Assert.Equal(DuplicateLink.Verdict.DuplicateIdentity, DuplicateLink.Decide(Ids[0], (here, false), (elsewhere, false)));
     }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_process_that_has_moved_should_replace_its_link_whoever_has_dialled_that(bool wasOutbound)
+    {
+        var before = new Contact(Ids[1], "ws://192.168.1.2:1");
+
+        var verdict = DuplicateLink.Decide(Ids[0], (before, wasOutbound), (before.MovedTo("ws://192.168.1.7:1"), false));
+
+        Assert.Equal(DuplicateLink.Verdict.Replaces, verdict);
+    }
 }

@@ -31,12 +31,23 @@ public sealed class BecomingALeafTests
     {
         Assert.Equal(Witness, Assert.Single(_output.TakeSent<RegisterFrame>()).To);
         Answer(RegisterOutcome.Full);
-        RunFor(seconds: 60);
+        RunFor(seconds: 9);
         Assert.Equal((ContactMode.Server, Address), Self);
 
         Answer(RegisterOutcome.Primary);
 
         Assert.Equal((ContactMode.Leaf, Contact.NoAddress), Self);
+    }
+
+    [Fact]
+    public void It_should_accept_leaves_again_if_nobody_accepts_it()
+    {
+        Answer(RegisterOutcome.Full);
+        RunFor(seconds: 20);
+
+        _peer.Receive(Ids.Peer(2), new RegisterFrame(IsPrimary: true, Score: 0, IsEligible: false), _now);
+
+        Assert.Equal(RegisterOutcome.Primary, Assert.Single(_output.TakeSent<RegisteredFrame>()).Frame.Outcome);
     }
 
     [Fact]

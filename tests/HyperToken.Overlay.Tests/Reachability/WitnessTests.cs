@@ -64,6 +64,23 @@ public sealed class WitnessTests
         Assert.Equal(100 - dials, _counters.DialBacksDeclined);
     }
 
+    [Theory]
+    [InlineData(1, nameof(DialBackOutcome.Unreachable))]
+    [InlineData(5, nameof(DialBackOutcome.Declined))]
+    public void A_time_out_should_count_only_if_the_timers_of_the_witness_ran_on_time(int secondsBetweenTurns, string outcome)
+    {
+        var witness = new Witness(isEnabled: true, _counters);
+        var turn = LinkedTo(1);
+        witness.OnFrame(Ids.Peer(0), Request, turn);
+
+        for (var second = secondsBetweenTurns; second <= 5; second += secondsBetweenTurns)
+            witness.Advance(turn = new Turn(turn.Neighbours, Instant.Zero + TimeSpan.FromSeconds(second), _output));
+
+        witness.OnSignal(new DialBackEnded(Assert.Single(_output.Take<DialBackWanted>()), DialBackOutcome.Unreachable), turn);
+
+        Assert.Equal(outcome, Assert.Single(Outcomes()).ToString());
+    }
+
     private Turn LinkedTo(int count)
     {
         var turn = Turns.Of(Instant.Zero, _output);

@@ -1,4 +1,7 @@
+using System.Net;
 using HyperToken.Overlay.Broadcast;
+using HyperToken.Overlay.Identity;
+using HyperToken.Overlay.Tests.Support;
 using HyperToken.Overlay.Wire;
 
 namespace HyperToken.Overlay.Tests.Wire;
@@ -33,6 +36,26 @@ public sealed class FrameCodecTests
         Assert.Equal(hex, Convert.ToHexStringLower(Join(FrameCodec.Encode(frame))));
         Assert.Equal(FrameError.None, Decode(GoldenFrames.Bytes(kind), out var decoded));
         Assert.Equal(FrameComparison.Describe(frame), FrameComparison.Describe(decoded!));
+    }
+
+    [Fact]
+    public void The_fields_with_which_a_peer_finds_its_address_should_arrive()
+    {
+        var mate = new Contact(Ids.Of(1), "ws://192.168.1.2:4100/overlay");
+        Frame[] frames =
+        [
+            new HelloFrame(mate) { SeenAt = IPEndPoint.Parse("203.0.113.1:4100") },
+            new HelloFrame(mate) { SeenAt = IPEndPoint.Parse("[2001:db8::1]:0") },
+            new FindNodeReplyFrame(1, [mate.With(SiteId.Of(IPAddress.Parse("203.0.113.1")))]),
+            new DialBackFrame(1, mate.Address, Nonce: ulong.MaxValue),
+            new DialBackResultFrame(1, DialBackOutcome.Unreachable) { SiteMates = [mate] },
+        ];
+
+        Assert.All(frames, frame =>
+        {
+            Assert.Equal(FrameError.None, Decode(Join(FrameCodec.Encode(frame)), out var decoded));
+            Assert.Equal(FrameComparison.Describe(frame), FrameComparison.Describe(decoded!));
+        });
     }
 
     [Theory]

@@ -10,7 +10,7 @@ internal static class FrameComparison
 {
     public static string Describe(Frame frame) => frame switch
     {
-        HelloFrame hello => $"hello {Describe(hello.Contact)}",
+        HelloFrame hello => $"hello {Describe(hello.Contact)} {hello.SeenAt}",
         FindNodeReplyFrame reply => $"reply {reply.Request} {string.Join(", ", reply.Contacts.Select(Describe))}",
         BroadcastFrame broadcast => $"{broadcast.Header} {Convert.ToHexString(broadcast.Envelope.Bytes.Span)}",
         RouteFrame route => $"route {route.Id} {route.Target} {route.TimeToLive} {Convert.ToHexString(route.Envelope.Bytes.Span)}",
@@ -26,6 +26,7 @@ internal static class FrameComparison
         RegisteredFrame registered =>
             $"{registered with { Others = [] }} "
             + string.Join(", ", registered.Others.Select(each => $"{Describe(each.Contact)} {each.PrimaryLeaves} {each.StandbyLeaves}")),
+        DialBackResultFrame result => $"dialled {result.Request} {result.Outcome} {string.Join(", ", result.SiteMates.Select(Describe))}",
         _ => frame.ToString(),
     };
 
@@ -43,5 +44,5 @@ internal static class FrameComparison
         + $"{Convert.ToHexString(claim.Signature.Span)}";
 
     private static string Describe(Contact contact) =>
-        $"{contact.Id} {contact.Address} {contact.Mode} {contact.Plans} {contact.Sequence}";
+        $"{contact.Id} {contact.Address} {contact.Mode} {contact.Plans} {contact.Sequence} {contact.Site}";
 }

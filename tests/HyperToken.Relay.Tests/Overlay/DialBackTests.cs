@@ -27,7 +27,8 @@ public sealed class DialBackTests
                 : Task.FromException<IPAddress[]>(new SocketException((int)SocketError.HostNotFound)),
         };
 
-        var result = await dialBacks.TryAsync(default, source, $"{claimed}:{((IPEndPoint)service.LocalEndpoint).Port}/overlay");
+        var request = new DialBackFrame(Request: 1, $"{claimed}:{((IPEndPoint)service.LocalEndpoint).Port}/overlay");
+        var result = await dialBacks.TryAsync(default, source, request);
 
         Assert.Equal(outcome, result.ToString());
         Assert.False(service.Pending());

@@ -1,4 +1,5 @@
 using System.IO.Pipelines;
+using System.Net;
 using HyperToken.Overlay.Broadcast;
 
 namespace HyperToken.Links.Channels;
@@ -11,6 +12,9 @@ internal interface IByteChannel : IPeerConnection
 {
     /// <summary>A name for the other side before its id is known, such as its address. For actors and logs.</summary>
     string RemoteName { get; }
+
+    /// <summary>The IP address and port of the other side, if they are known.</summary>
+    IPEndPoint? RemoteEndPoint => null;
 
     LinkTrust Trust => LinkTrust.None;
 

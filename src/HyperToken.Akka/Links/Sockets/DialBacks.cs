@@ -1,7 +1,9 @@
 using System.Net;
 using System.Net.Sockets;
 using HyperToken.Configuration;
+using HyperToken.Links.Channels;
 using HyperToken.Overlay.Identity;
+using HyperToken.Overlay.Kademlia;
 using HyperToken.Overlay.Reachability;
 using HyperToken.Overlay.Wire;
 
@@ -20,17 +22,17 @@ internal sealed class DialBacks(PeerAuthentication authentication, LinkSettings 
 
     /// <param name="asker">The neighbour's id.</param>
     /// <param name="source">The host and port at the other end of the link to the neighbour.</param>
-    /// <param name="address">The address that the neighbour claims.</param>
-    public async Task<DialBackOutcome> TryAsync(PeerId asker, string source, string address)
+    /// <param name="request">Has the address that the neighbour claims.</param>
+    public async Task<DialBackOutcome> TryAsync(PeerId asker, string source, DialBackFrame request)
     {
-        if (!UrlDialler.CanDial(address) || !Uri.TryCreate(address, UriKind.Absolute, out var uri))
+        if (!UrlDialler.CanDial(request.Address) || !Uri.TryCreate(request.Address, UriKind.Absolute, out var uri))
             return DialBackOutcome.Declined;
 
         var (action, targets) = await DecideAsync(HostOf(source), uri.IdnHost).ConfigureAwait(false);
         return action switch
         {
-            DialBackAction.Connect => await ConnectAsync(targets, uri.Port).ConfigureAwait(false),
-            DialBackAction.Handshake => await ShakeHandsAsync(targets, address, asker).ConfigureAwait(false),
+            DialBackAction.Connect when request.Nonce == 0 => await ConnectAsync(targets, uri.Port).ConfigureAwait(false),
+            DialBackAction.Connect or DialBackAction.Handshake => await ShakeHandsAsync(targets, request, asker).ConfigureAwait(false),
             DialBackAction.ReportUnreachable => DialBackOutcome.Unreachable,
             _ => DialBackOutcome.Declined,
         };
@@ -65,7 +67,7 @@ internal sealed class DialBacks(PeerAuthentication authentication, LinkSettings 
             IPAddress[] addresses = IPAddress.TryParse(host, out var ip) ? [ip]
                 : host.Length == 0 ? []
                 : await Resolve(host, deadline.Token).WaitAsync(deadline.Token).ConfigureAwait(false);
-            return Array.ConvertAll(addresses, address => address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : address);
+            return Array.ConvertAll(addresses, AddressNetwork.Unmapped);
         }
         catch (Exception failure) when (failure is SocketException or OperationCanceledException or ArgumentException)
         {
@@ -88,7 +90,14 @@ internal sealed class DialBacks(PeerAuthentication authentication, LinkSettings 
         }
     }
 
-    private async Task<DialBackOutcome> ShakeHandsAsync(IPAddress[] targets, string address, PeerId asker)
+    /// <summary>Waits until the asker has closed the connection, so that it has the nonce before it gets the answer.</summary>
+    private static async Task ReturnNonceAsync(IByteChannel channel, DialBackFrame request, CancellationToken deadline)
+    {
+        await PeerAuthentication.WriteAsync(channel.Output, FrameCodec.Encode(request).Head, deadline).ConfigureAwait(false);
+        await channel.Input.CopyToAsync(Stream.Null, deadline).ConfigureAwait(false);
+    }
+
+    private async Task<DialBackOutcome> ShakeHandsAsync(IPAddress[] targets, DialBackFrame request, PeerId asker)
     {
         // The dialler must not resolve the name again, because it could then lead somewhere else.
         var tcp = new TcpDialler(TimeLimit) { Resolve = (_, _) => Task.FromResult(targets) };
@@ -96,8 +105,17 @@ internal sealed class DialBacks(PeerAuthentication authentication, LinkSettings 
         using var deadline = new CancellationTokenSource(TimeLimit);
         try
         {
-            var (channel, _) = await dialler.DialAsync(address, asker, deadline.Token).ConfigureAwait(false);
-            channel.Close(LinkCloseReason.Normal);
+            var (channel, _) = await dialler.DialAsync(request.Address, asker, deadline.Token).ConfigureAwait(false);
+            try
+            {
+                if (request.Nonce != 0)
+                    await ReturnNonceAsync(channel, request, deadline.Token).ConfigureAwait(false);
+            }
+            finally
+            {
+                channel.Close(LinkCloseReason.Normal);
+            }
+
             return DialBackOutcome.Reached;
         }
         catch (DialException)

@@ -1,4 +1,5 @@
 using System.IO.Pipelines;
+using System.Net;
 using HyperToken.Links.Channels;
 
 namespace HyperToken.Links.Sockets;
@@ -26,6 +27,7 @@ internal abstract class SocketChannel : IByteChannel
     protected SocketChannel(string remoteName, int bufferBytes, int pieceBytes)
     {
         (RemoteName, _pieceBytes) = (remoteName, pieceBytes);
+        RemoteEndPoint = IPEndPoint.TryParse(remoteName, out var endPoint) ? endPoint : null;
 
         // The readers of both pipes run inline: they only hand bytes on, which takes less time than waking another thread.
         var options = new PipeOptions(
@@ -36,6 +38,9 @@ internal abstract class SocketChannel : IByteChannel
     }
 
     public string RemoteName { get; }
+
+    /// <summary>By default the one in <see cref="RemoteName"/>. A dialler that has resolved a name sets it.</summary>
+    public IPEndPoint? RemoteEndPoint { get; set; }
 
     public PipeReader Input => _in.Reader;
 

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Net;
+using System.Net.Sockets;
 using System.Security.Authentication;
 using HyperToken.Configuration;
 using HyperToken.Links.Channels;
@@ -75,7 +76,11 @@ internal sealed class UrlDialler(PeerAuthentication authentication, LinkSettings
         tlsDeadline.CancelAfter(settings.HandshakeTimeout / 2);
         try
         {
-            return await authentication.Tls.OpenAsync(connection, uri.Authority, isDialler: true, tlsDeadline.Token).ConfigureAwait(false);
+            var endPoint = (connection as NetworkStream)?.Socket.RemoteEndPoint as IPEndPoint;
+            var channel = await authentication.Tls.OpenAsync(connection, uri.Authority, isDialler: true, tlsDeadline.Token)
+                .ConfigureAwait(false);
+            channel.RemoteEndPoint = endPoint;
+            return channel;
         }
         catch (Exception refused)
             when (refused is AuthenticationException or OperationCanceledException && !deadline.IsCancellationRequested)

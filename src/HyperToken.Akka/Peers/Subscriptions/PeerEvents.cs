@@ -100,5 +100,8 @@ internal sealed record LinkBroken(Contact Contact) : IPeerEvent;
 /// <summary>The peer has begun or undone a drain. Only the peer's companions receive this event.</summary>
 internal sealed record DrainChanged : IPeerEvent;
 
+/// <summary><see cref="PeerMemory.AddressForClients"/> has changed.</summary>
+internal sealed record OwnAddressChanged : IPeerEvent;
+
 /// <summary>A neighbour has left, or has stepped down as a supernode. Only the peer's companions receive this event.</summary>
 internal sealed record NeighbourLeft(Contact Contact) : IPeerEvent;

@@ -10,15 +10,18 @@ namespace HyperToken.Overlay.Broadcast.Leaves;
 
 /// <summary>
 /// Sends a leaf's own messages to a supernode: first to its primary (main) supernode, and to the others in turn until one acknowledges.
-/// Messages wait while the leaf has no supernode.
+/// Messages wait while the leaf has no supernode. The application's do not age meanwhile, because no other peer has them.
 /// </summary>
 internal sealed class LeafUplink
 {
     /// <summary>The maximum number of waiting messages. Beyond it, the oldest is left to repair.</summary>
     private const int MaxWaiting = 1024;
 
-    /// <summary>The number of attempts after which a message is left to repair.</summary>
+    /// <summary>The number of attempts after which a chunk or a message of the overlay's own is left to repair.</summary>
     private const int MaxTries = 8;
+
+    /// <summary>The number of contacts that take the place of supernodes for a peer that was cut off.</summary>
+    private const int MaxStandIns = 3;
 
     /// <summary>A payload behind more than this may wait for seconds on a line that has seemed fast so far.</summary>
     private const int LongBacklogBytes = 64 << 10;
@@ -42,6 +45,11 @@ internal sealed class LeafUplink
 
     private readonly PublishWindow _window;
     private readonly OwnChunks _chunks;
+
+    /// <summary>Whether the peer has been a leaf with a supernode, and has not had a neighbour as a server since.</summary>
+    private bool _hadSupernode;
+
+    private bool _isCutOff;
 
     public LeafUplink(ResponseTimeouts timeouts, Congestion congestion, PeerCounters counters, PublishWindow window, OwnChunks chunks)
     {
@@ -67,8 +75,27 @@ internal sealed class LeafUplink
     /// </summary>
     public int InFlight => _waiting.Count(pending => pending is { To: not null, Tries: <= 2, Held.IsChunk: false });
 
-    /// <summary>A copy of the messages that no supernode has acknowledged.</summary>
-    public IReadOnlySet<HeldMessage> Unacknowledged => _waiting.Select(pending => pending.Held).ToHashSet();
+    /// <summary>
+    /// Returns whether the peer's messages take this way. A leaf with an address becomes a server when it loses its supernodes. If that
+    /// is because it is offline, its messages still wait here, and go to the first contacts that it gets.
+    /// </summary>
+    public bool IsInUse(PeerNeighbours neighbours)
+    {
+        if (neighbours.IsLeaf || !_hadSupernode)
+            return neighbours.IsLeaf;
+
+        var isAlone = neighbours is { Table.Count: 0, Role.PrimaryLeaves.Count: 0 };
+        _isCutOff |= isAlone;
+        if (!isAlone && !(_isCutOff && neighbours.Table.Count > 0 && _waiting.Count > 0))
+            _hadSupernode = _isCutOff = false;
+
+        return _hadSupernode;
+    }
+
+    public void OnSupernodeFound() => _hadSupernode = true;
+
+    /// <summary>Restarts the waiting messages' ages, because the machine has slept.</summary>
+    public void OnWoke(Instant now) => _waiting.ForEach(pending => pending.Restart(now));
 
     /// <summary>Sends a message to a supernode.</summary>
     /// <returns>The number of supernodes that the message was sent to: 1, or 0 if the leaf has none.</returns>
@@ -81,6 +108,7 @@ internal sealed class LeafUplink
 
         var pending = new PendingMessage(held);
         _waiting.Add(pending);
+        held.IsInUplink = true;
         Count += held.Count;
         if (pending.IsUnconfirmed && !held.IsChunk)
             _congestion.Unconfirmed.Add(held.Count, held.Length);
@@ -146,7 +174,7 @@ internal sealed class LeafUplink
     {
         foreach (var pending in _waiting)
         {
-            if (pending.To?.Id != supernode.Id || pending.Tries == MaxTries)
+            if (pending.To?.Id != supernode.Id || pending.Tries >= MaxTries)
                 continue;
 
             Send(pending, turn);
@@ -164,6 +192,7 @@ internal sealed class LeafUplink
 
         HeldMessage[] taken = [.. _waiting.Select(pending => pending.Held)];
         _waiting.ForEach(LeaveBacklog);
+        Array.ForEach(taken, held => held.IsInUplink = false);
         foreach (var pending in _waiting.Where(pending => pending is { IsUnconfirmed: true, Held.IsChunk: false }))
             _congestion.Unconfirmed.Remove(pending.Held.Count, pending.Held.Length);
 
@@ -208,6 +237,7 @@ internal sealed class LeafUplink
     private void Remove(PendingMessage pending, Instant now)
     {
         LeaveBacklog(pending);
+        pending.Held.IsInUplink = false;
         Count -= _waiting.Remove(pending) ? pending.Held.Count : 0;
         _chunks.OnHandedOver(pending.Held, isGivenUp: pending.IsUnconfirmed, now);
         Settle(pending, isConfirmed: false);
@@ -254,10 +284,12 @@ internal sealed class LeafUplink
     private void Send(PendingMessage pending, Turn turn)
     {
         LeaveBacklog(pending);
-        var supernodes = turn.Neighbours.Role?.Supernodes ?? [];
+        var table = turn.Neighbours.Table;
+        var supernodes = turn.Neighbours.IsLeaf ? turn.Neighbours.Role!.Supernodes : table.Closest(table.Self, MaxStandIns);
         pending.To = supernodes.Count == 0 ? null : supernodes[pending.Tries % supernodes.Count];
         if (pending.To is not { } to)
         {
+            pending.Restart(turn.Now);
             pending.DueAt = turn.Now + SupernodePollInterval;
             return;
         }
@@ -273,7 +305,7 @@ internal sealed class LeafUplink
             Hops: 1,
             Height: PeerId.Bits,
             WantsReach: pending.Held.Reach?.TryExpect(to, PeerId.Bits, turn.Now) == true,
-            pending.Held.AgeForHeader(turn.Now));
+            pending.Held.AgeForHeader(turn.Now + -pending.Uncounted));
         turn.Send(to, new BroadcastFrame(header, pending.Held.Envelope));
     }
 
@@ -299,6 +331,16 @@ internal sealed class LeafUplink
         /// <summary>When the latest copy was sent, or its supernode last acknowledged a payload that was ahead of it.</summary>
         public Instant AdvancedAt { get; set; }
 
+        /// <summary>The time that does not count towards the message's age.</summary>
+        public TimeSpan Uncounted { get; private set; }
+
+        /// <summary>
+        /// Whether the message outlasts an outage. A large message reports its own failure, and housekeeping is soon outdated.
+        /// </summary>
+        private bool IsKept => IsUnconfirmed && !Held.IsChunk;
+
+        public void Restart(Instant now) => Uncounted = IsKept ? now - Held.ReceivedAt : TimeSpan.Zero;
+
         public void RecordAttempt(Contact supernode, Instant now)
         {
             _attempts.Add((supernode.Id, now));
@@ -314,6 +356,7 @@ internal sealed class LeafUplink
                 : null;
         }
 
-        public bool IsExhausted(Instant now) => DueAt <= now && (Tries == MaxTries || now - Held.ReceivedAt >= GiveUpAfter);
+        public bool IsExhausted(Instant now) =>
+            DueAt <= now && ((Tries == MaxTries && !IsKept) || now - Held.ReceivedAt - Uncounted >= GiveUpAfter);
     }
 }

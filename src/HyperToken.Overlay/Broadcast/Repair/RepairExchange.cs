@@ -93,23 +93,22 @@ internal sealed class RepairExchange : IPeerFeature
             OnContactReconnected(returned.Contact, turn.Now);
         else if (signal is ContactEvicted evicted)
             Absence.OnEvicted(evicted.Contact, turn.Neighbours);
+        else if (signal is PeerWoke woke)
+            OnWoke(woke.Slept, turn);
     }
 
     /// <summary>
     /// Lets the kept messages expire that have become too old during a sleep, except for this peer's own that others may lack: those that
     /// are unacknowledged, and those that it has published since it last heard anybody.
     /// </summary>
-    /// <param name="slept">The length of the sleep.</param>
-    /// <param name="inUplink">The messages that no supernode has acknowledged.</param>
-    /// <param name="turn">The current turn.</param>
-    public void OnWoke(TimeSpan slept, IReadOnlySet<HeldMessage> inUplink, Turn turn)
+    public void OnWoke(TimeSpan slept, Turn turn)
     {
         Absence.OnWoke(slept, turn);
         for (var index = 0; index < _memory.Window.Count; index++)
         {
             var message = _memory.Window[index];
             if (message.ForwardingState is TreeMessage { IsOwnUnacknowledged: true }
-                || inUplink.Contains(message)
+                || message.IsInUplink
                 || (message.Hops == 0 && message.Form != MessageForm.Reassembled && message.ReceivedAt >= Absence.LastHeardAt))
                 _memory.Reprieve(message, slept);
         }

@@ -57,7 +57,8 @@ internal sealed class TreeLinks(
             case JoinCompleted or ContactAdded or ContactEvicted or RolePublished when !turn.Neighbours.IsLeaf:
                 NextDeadline = Instant.Min(NextDeadline, turn.Now + ChoiceDelay);
                 break;
-            case ReachabilityMeasured measured when _isUndialable != (measured.Reachability == OwnReachability.UndialableServer):
+            case ReachabilityMeasured { Reachability: var reachability }
+                when _isUndialable != (reachability is OwnReachability.UndialableServer or OwnReachability.PartlyDialable):
                 _isUndialable = !_isUndialable;
                 NextDeadline = turn.Now;
                 break;

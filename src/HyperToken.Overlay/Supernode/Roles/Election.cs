@@ -5,8 +5,8 @@ namespace HyperToken.Overlay.Supernode;
 
 /// <summary>
 /// Elects a supernode among peers that know none. The peer with the best <see cref="SupernodeScore"/> becomes one, even if it does not meet
-/// the minimum requirements. Each peer reports the best rival (a peer in the election) that it knows to its contacts. So even peers that
-/// only share a bootstrap peer agree.
+/// the minimum requirements. Peers behind NAT come last. Each peer reports the best rival (a peer in the election) that it knows to its
+/// contacts. So even peers that only share a bootstrap peer agree.
 /// </summary>
 internal sealed class Election
 {
@@ -46,13 +46,17 @@ internal sealed class Election
     /// <summary>Removes a peer that is gone or has become a supernode.</summary>
     public void Remove(in PeerId id) => _rivals.Remove(id);
 
+    /// <summary>Whether another peer may win, counting only the rivals that were reported since a time.</summary>
+    public bool HasRivals(Instant since) => _rivals.Values.Any(known => known.At >= since);
+
     /// <summary>Returns the best peer, which may be this one.</summary>
     /// <param name="self">This peer.</param>
     /// <param name="since">Rivals that were last reported before this time are ignored.</param>
     public Rival Best(Rival self, Instant since) =>
         _rivals.Values.Where(known => known.At >= since).Select(known => known.Rival).Append(self).MinBy(Rank)!;
 
-    private static (float Score, PeerId Id) Rank(Rival rival) => (-rival.Score, rival.Contact.Id);
+    private static (bool IsBehindNat, float Score, PeerId Id) Rank(Rival rival) =>
+        (rival.Contact.Site.IsSet, -rival.Score, rival.Contact.Id);
 }
 
 /// <summary>The vote on a leaf that a supernode has invited. The leaf becomes a supernode if more supernodes agree than disagree.</summary>

@@ -58,6 +58,12 @@ internal sealed class OwnRole(Contact self)
         output.Signal(new SelfChanged(Self));
     }
 
+    public void MoveTo(string address, IPeerOutput output)
+    {
+        Self = Self.MovedTo(address);
+        output.Signal(new SelfChanged(Self));
+    }
+
     /// <summary>Leaves the address out of a leaf's record, or puts it back. No peer of any release promotes a leaf without one.</summary>
     public void SetAddress(bool isWithheld, IPeerOutput output)
     {

@@ -37,7 +37,9 @@ public sealed class UnconfirmedMessagesTests
     }
 
     [Theory]
-    [MemberData(nameof(Cases))]
+    [InlineData(true, 200_000)]
+    [InlineData(false, 100)]
+    [InlineData(false, 200_000)]
     public void A_message_that_is_given_up_should_be_no_progress_and_be_remembered(bool isLeaf, int length)
     {
         var publisher = Publisher(isLeaf);
@@ -47,6 +49,22 @@ public sealed class UnconfirmedMessagesTests
         _network.RunFor(TimeSpan.FromMinutes(3));
 
         Assert.Equal((0, 0, 0, 1), (unconfirmed.Count, unconfirmed.Bytes, unconfirmed.ConfirmedBytes, unconfirmed.GivenUp));
+    }
+
+    [Fact]
+    public void The_message_of_a_leaf_should_count_while_the_leaf_is_offline_and_arrive_when_it_returns()
+    {
+        var publisher = Publisher(isLeaf: true);
+        _network.CanReach = (from, to) => from != publisher && to != publisher;
+        var unconfirmed = Publish(publisher, length: 100);
+        _network.RunFor(TimeSpan.FromMinutes(10));
+        Assert.Equal(1, unconfirmed.Count);
+
+        _network.CanReach = (_, _) => true;
+        _network.RunFor(TimeSpan.FromMinutes(10));
+
+        Assert.Equal((0, 0), (unconfirmed.Count, unconfirmed.GivenUp));
+        Assert.All(_network.Alive.Where(node => node != publisher), node => Assert.Single(node.Delivered));
     }
 
     [Theory]

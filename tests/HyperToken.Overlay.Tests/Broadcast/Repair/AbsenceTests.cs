@@ -209,6 +209,13 @@ public sealed class AbsenceTests
         Assert.Equal(TimeSpan.FromMilliseconds(expected), total);
     }
 
+    [Theory]
+    [InlineData(9, 0)]
+    [InlineData(10, 10)]
+    [InlineData(600, 600)]
+    public void Only_a_timer_that_is_very_late_should_count_as_sleep(int secondsLate, int expected) => Assert.Equal(
+        TimeSpan.FromSeconds(expected), SleepRule.Standstill(dueAt: Instant.Zero, Instant.Zero + TimeSpan.FromSeconds(secondsLate)));
+
     private static bool IsLeaf(VirtualNode node) => !RoleNetwork.IsSupernode(node);
 
     /// <summary>Starts a network, and returns the peer that will be away.</summary>

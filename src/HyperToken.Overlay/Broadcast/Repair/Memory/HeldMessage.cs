@@ -45,6 +45,9 @@ public sealed class HeldMessage
     /// <summary>Whether this peer has published it, and it matters only to the overlay, such as a relay's heartbeat.</summary>
     internal bool IsOwnHousekeeping { get; set; }
 
+    /// <summary>Whether this peer has published it as a leaf, and no supernode has acknowledged it yet.</summary>
+    internal bool IsInUplink { get; set; }
+
     /// <summary>The age on arrival in tenths of a second.</summary>
     internal ushort ArrivalAgeTenths { get; }
 
@@ -120,7 +123,7 @@ public sealed class HeldMessage
     /// </summary>
     internal void LeaveArchive()
     {
-        var isInUse = ForwardingState is not null || Reach is { IsReported: false };
+        var isInUse = ForwardingState is not null || IsInUplink || Reach is { IsReported: false };
         if (_envelope.IsArchived)
             _envelope = isInUse ? RestoreFromArchive() : _envelope.WithBuffer(default, isArchived: false);
     }

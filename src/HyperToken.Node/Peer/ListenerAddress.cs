@@ -1,0 +1,42 @@
+using System.Net;
+using System.Net.NetworkInformation;
+using System.Net.Sockets;
+using HyperToken.Links;
+using HyperToken.Overlay.Kademlia;
+
+namespace HyperToken.Node.Peer;
+
+/// <summary>
+/// Finds the address that a peer advertises first when it listens on all interfaces. A container usually has exactly one address, which
+/// changes at each start and therefore cannot be given on the command line.
+/// </summary>
+internal static class ListenerAddress
+{
+    /// <summary>The only IPv4 address that other machines may reach; null if there are none or several.</summary>
+    public static IPAddress? FindSingle() => FindSingleIn(All());
+
+    /// <inheritdoc cref="FindSingle"/>
+    /// <param name="addresses">All addresses of the machine.</param>
+    public static IPAddress? FindSingleIn(IEnumerable<IPAddress> addresses)
+    {
+        try
+        {
+            return addresses.Where(IsReachable).Take(2).ToArray() is [var only] ? only : null;
+        }
+        catch (NetworkInformationException)
+        {
+            // A sandbox may forbid listing interfaces, as systemd does without AF_NETLINK.
+            return null;
+        }
+    }
+
+    /// <summary>An iterator, so that a refusal is thrown where the addresses are read.</summary>
+    private static IEnumerable<IPAddress> All()
+    {
+        foreach (var (address, _) in MachineWatcher.List().Addresses)
+            yield return address;
+    }
+
+    private static bool IsReachable(IPAddress address) =>
+        address.AddressFamily == AddressFamily.InterNetwork && !IPAddress.IsLoopback(address) && !AddressNetwork.IsLinkLocal(address);
+}
