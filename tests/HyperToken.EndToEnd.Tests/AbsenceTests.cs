@@ -25,6 +25,15 @@ public sealed partial class AbsenceTests : IDisposable
         await AssertOnlyTheAbsentWarnsAsync(left, returned);
     }
 
+    [LaptopFact]
+    public async Task A_laptop_whose_clock_runs_during_its_sleep_as_on_Windows_should_do_the_same()
+    {
+        var (left, returned) = await SleepAsync(laptopRelease: Today, othersRelease: Today, doesClockStop: false);
+
+        Assert.Empty(_peers.SelectMany(peer => peer.Duplicates()));
+        await AssertOnlyTheAbsentWarnsAsync(left, returned);
+    }
+
     [LaptopFact(needsRelease: true)]
     public async Task A_laptop_should_repeat_nothing_to_released_peers()
     {
@@ -44,7 +53,15 @@ public sealed partial class AbsenceTests : IDisposable
     }
 
     [MachinesFact]
-    public Task A_leaf_that_was_offline_should_learn_for_which_time() => GoOfflineAsync(["--leaf"]);
+    public async Task A_leaf_that_was_offline_should_learn_for_which_time_and_lose_nothing_of_its_own()
+    {
+        await GoOfflineAsync(["--leaf"]);
+
+        for (var round = 0; round < 10; round++)
+            await HeardAsync($"unsent {round}", _peers[..Absent]);
+
+        Assert.Empty(_peers.SelectMany(peer => peer.Duplicates()));
+    }
 
     [MachinesFact]
     public Task A_listening_peer_that_was_offline_should_learn_for_which_time() => GoOfflineAsync(Listen(Absent));
@@ -60,10 +77,11 @@ public sealed partial class AbsenceTests : IDisposable
     [GeneratedRegex(Warning + " some between (?<from>.{20}) and (?<to>.{20})")]
     private static partial Regex Times();
 
-    private async Task<(DateTimeOffset Left, DateTimeOffset Returned)> SleepAsync(string laptopRelease, string othersRelease)
+    private async Task<(DateTimeOffset Left, DateTimeOffset Returned)> SleepAsync(
+        string laptopRelease, string othersRelease, bool doesClockStop = true)
     {
         using var laptop = new Laptop();
-        await StartAsync(othersRelease, laptopRelease, laptop.CommandPrefix, Listen(Absent));
+        await StartAsync(othersRelease, laptopRelease, doesClockStop ? laptop.CommandPrefix : [], Listen(Absent));
 
         // Four publishers fill a new table of streams, so that a fifth makes the peers evict the silent ones.
         await SayAsync("before", speakers: [0, 1, 2, Absent], hearers: _peers);
@@ -98,7 +116,10 @@ public sealed partial class AbsenceTests : IDisposable
         var left = DateTimeOffset.UtcNow;
         await Task.Delay(2 * Margin);
         for (var round = 0; round < 10; round++)
+        {
             await SayAsync($"offline {round}", speakers: [0, 1, 2], hearers: _peers[..Absent]);
+            await _peers[Absent].BroadcastAsync($"unsent {round}");
+        }
 
         await Task.Delay((2 * Window) + Margin);
         var returned = DateTimeOffset.UtcNow;

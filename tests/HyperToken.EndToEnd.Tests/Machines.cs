@@ -80,21 +80,23 @@ internal sealed class Machines : IDisposable
         Ip($"netns del {_name}");
     }
 
-    /// <summary>Runs a program of this machine.</summary>
-    public static void Run(string program, string arguments)
-    {
-        if (Try(program, arguments) is { } failure)
-            throw new InvalidOperationException($"{program} {arguments}: {failure}");
-    }
+    /// <summary>Runs a program of this machine, and returns its output.</summary>
+    public static string Run(string program, string arguments) => Try(program, arguments, out var output) is { } failure
+        ? throw new InvalidOperationException($"{program} {arguments}: {failure}")
+        : output;
 
     private static void Ip(string arguments) => Run("ip", arguments);
 
-    private static string? Try(string program, string arguments)
+    private static string? Try(string program, string arguments) => Try(program, arguments, out _);
+
+    private static string? Try(string program, string arguments, out string output)
     {
+        output = "";
         try
         {
             using var process = Process.Start(
                 new ProcessStartInfo(program, arguments) { RedirectStandardError = true, RedirectStandardOutput = true })!;
+            output = process.StandardOutput.ReadToEnd();
             var error = process.StandardError.ReadToEnd();
             process.WaitForExit();
             return process.ExitCode == 0 ? null : error.Trim();

@@ -34,6 +34,26 @@ public sealed class NatTests(ITestOutputHelper output) : IDisposable
     }
 
     [MachinesFact]
+    public async Task A_network_of_supernodes_should_get_five_that_can_be_dialled()
+    {
+        const string Settings = "hypertoken.strategy = supernode";
+        List<PeerGroup> servers = [];
+        foreach (var machine in (int[])[0, 1])
+            servers.Add(await _network.StartAsync(_machines.Value.On(machine), Machines.AddressOf(machine), count: 3, Settings));
+
+        List<PeerGroup> offices = [];
+        foreach (var router in (int[])[2, 3, 4])
+            offices.Add(await StartInAsync(NewOffice(router), count: 8, Settings));
+
+        var clock = Stopwatch.StartNew();
+        await PeerGroups.UntilRolesAsync(servers, roles => roles.Count(role => role is not ("leaf" or "alone")) >= 5);
+        output.WriteLine($"Five are supernodes {clock.Elapsed.TotalSeconds:0} s after the last peer has started.");
+
+        await PeerGroups.UntilRolesAsync(offices, roles => roles.All(role => role == "leaf"));
+        await AssertAllSendsArriveAsync();
+    }
+
+    [MachinesFact]
     public async Task A_leaf_should_become_a_server_again_once_it_can_be_dialled()
     {
         await StartPublicAsync(0, count: 3);
