@@ -42,7 +42,11 @@ spec:
             - { name: overlay, containerPort: 3000 }
             - { name: admin, containerPort: 9100 }
           startupProbe: { httpGet: { path: /health, port: overlay }, periodSeconds: 2, failureThreshold: 60 }
-          livenessProbe: { httpGet: { path: /health, port: overlay }, periodSeconds: 10, timeoutSeconds: 5 }
+          livenessProbe:
+            httpGet: { path: /health, port: overlay }
+            periodSeconds: 10
+            timeoutSeconds: 5
+            terminationGracePeriodSeconds: 30
           readinessProbe: { httpGet: { path: /ready, port: overlay }, periodSeconds: 2, timeoutSeconds: 2 }
           lifecycle:
             preStop: { exec: { command: [hypertoken, drain, --at-least, "5"] } }

@@ -51,7 +51,11 @@ spec:
           ports:
             - { name: http, containerPort: 8080 }
           startupProbe: { httpGet: { path: /health, port: http }, periodSeconds: 2, timeoutSeconds: 2, failureThreshold: 60 }
-          livenessProbe: { httpGet: { path: /health, port: http }, periodSeconds: 10, timeoutSeconds: 5 }
+          livenessProbe:
+            httpGet: { path: /health, port: http }
+            periodSeconds: 10
+            timeoutSeconds: 5
+            terminationGracePeriodSeconds: 30
           readinessProbe: { httpGet: { path: /ready, port: http }, periodSeconds: 2, timeoutSeconds: 2 }
           lifecycle:
             preStop: { exec: { command: [hypertoken, drain, --at-least, "3"] } }

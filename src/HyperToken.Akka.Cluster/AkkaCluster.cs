@@ -2,7 +2,7 @@ using Akka.Actor;
 using Akka.Cluster;
 using HyperToken.Clustering.Hosting;
 using HyperToken.Clustering.Links;
-using HyperToken.Log;
+using HyperToken.LifeCycle;
 
 namespace HyperToken.Clustering;
 

@@ -1,5 +1,6 @@
 using Akka.Actor;
 using Akka.Cluster;
+using HyperToken.Bootstrap;
 using HyperToken.Seeds;
 
 namespace HyperToken.Clustering;

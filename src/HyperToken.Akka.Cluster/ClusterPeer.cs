@@ -182,12 +182,12 @@ public sealed class ClusterPeer : IAsyncDisposable
                 .ConfigureAwait(false);
             var metrics = await PeerMetrics.StartAsync(peer).ConfigureAwait(false);
             peer.Stopped.Register(metrics.Dispose);
-            peer.HostQueries = [new ClusterQuery(system)];
+            peer.Companions.Add(new ClusterQuery(system));
             var keeper = await SeedKeeper.StartAsync(peer, new SeedOptions { Sources = [new ClusterMembers(system, options.Role)] })
                 .ConfigureAwait(false);
 
             // A message published before the join would reach other nodes only by repair and out of order, and new nodes would skip it.
-            _ = peer.HoldBroadcastsAsync(keeper.Tried);
+            _ = peer.Sender.HoldBroadcastsAsync(keeper.Tried);
             return holder.Peer = new ClusterPeer(peer, topics, status, keeper);
         }
         catch

@@ -2,6 +2,7 @@ using Akka.Actor;
 using Akka.Cluster;
 using HyperToken.Clustering.Links;
 using HyperToken.Inspection;
+using HyperToken.Operations;
 
 namespace HyperToken.Clustering;
 

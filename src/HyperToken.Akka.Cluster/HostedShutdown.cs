@@ -3,7 +3,8 @@ using Akka.Actor;
 using Akka.Configuration;
 using Akka.DependencyInjection;
 using Akka.Hosting;
-using HyperToken.Shutdown;
+using HyperToken.Common;
+using HyperToken.Stopping;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Options;
 
@@ -23,7 +24,7 @@ internal static class HostedShutdown
     public static AkkaConfigurationBuilder WithHostedShutdown(this AkkaConfigurationBuilder akka)
     {
         var config = akka.Configuration.GetOrElse(Config.Empty);
-        akka.AddHocon(LeavePhase.TimeoutConfigFor(config), HoconAddMode.Append);
+        akka.AddHocon(StopPhase.TimeoutConfigFor(config), HoconAddMode.Append);
         akka.AddHocon(DrainPhase.ConfigFor(config), HoconAddMode.Prepend).AddSetup(DrainSetup);
         return config.HasPath(Hook)
             ? akka

@@ -1,5 +1,4 @@
 using Akka.Actor;
-using Akka.Cluster;
 using Akka.Hosting;
 using HyperToken.Clustering.Hosting;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
@@ -13,7 +12,7 @@ public static class HyperTokenHosting
     /// Starts the peer of this node together with the actor system. <see cref="ClusterPeer.Of"/> returns it, and the registry has its actor
     /// under <see cref="HyperTokenPeer"/>. Actors that subscribe on start belong in a later <c>WithActors</c> call. The health check
     /// <c>hypertoken</c>, tagged <c>ready</c>, reports whether the peer has reached other peers, and has copied its share. On SIGTERM the
-    /// web server answers its last requests before the peer leaves.
+    /// peer drains while the web server answers its last requests, and stops afterwards.
     /// </summary>
     /// <remarks><c>AddHyperToken</c> does this too, registers <c>ITopics</c>, and reads the host's configuration.</remarks>
     /// <param name="akka">The actor system. It must be a cluster node.</param>
@@ -34,6 +33,9 @@ public static class HyperTokenHosting
         {
             var node = await ClusterPeer.StartHostedAsync(system).ConfigureAwait(false);
             registry.TryRegister<HyperTokenPeer>(node.Peer.Actor);
+
+            // The web server may use up the host's whole time-out before Akka.NET's phases begin.
+            HostedShutdown.HostOf(system)?.ApplicationStopping.Register(node.Peer.Stop.BeginDrain);
         })
         .WithHealthCheck("hypertoken", (system, _, _) => Task.FromResult(Check(system)), tags: ["ready", "hypertoken"]);
 
@@ -43,18 +45,8 @@ public static class HyperTokenHosting
             return HealthCheckResult.Unhealthy("The HyperToken peer has not started yet.");
         if (peer.Stopped.IsCancellationRequested)
             return HealthCheckResult.Unhealthy("The HyperToken peer has stopped.");
-        if (peer.ExpulsionReason is { } expulsion)
-            return HealthCheckResult.Unhealthy(expulsion);
-        if (Cluster.Get(system).State.Members.IsEmpty)
-            return HealthCheckResult.Unhealthy("This node has not joined its cluster.");
 
-        if (peer.Log.DiskHang is { } hang)
-            return HealthCheckResult.Unhealthy(hang);
-        if (peer.NotReadyReason is { } obstacle)
-            return HealthCheckResult.Unhealthy($"The HyperToken peer is alone. {obstacle}");
-
-        return peer.Memory.LifeCycle.WhyNotReady() is { } awaited
-            ? HealthCheckResult.Unhealthy($"The HyperToken peer does not hold its share yet. {awaited}")
-            : HealthCheckResult.Healthy(peer.Memory.LifeCycle.DescribeDoubts());
+        var (obstacle, warning) = peer.LifeCycle.Probe();
+        return obstacle is null ? HealthCheckResult.Healthy(warning) : HealthCheckResult.Unhealthy(obstacle.Describe("HyperToken peer"));
     }
 }

@@ -1,5 +1,6 @@
 using System.Text;
 using HyperToken.Inspection;
+using HyperToken.Operations;
 using HyperToken.Overlay.Strategy;
 
 namespace HyperToken.Commands;
@@ -89,7 +90,7 @@ internal static class HyperTokenPalette
         var peer = invocation.Peer;
 
         // "line" is the message type under which the command-line tool broadcasts a line of text.
-        var reach = await peer.BroadcastAcknowledgedAsync("line", Encoding.UTF8.GetBytes(text), peer.CapReachTimeout(ReachTimeout))
+        var reach = await peer.BroadcastAcknowledgedAsync("line", Encoding.UTF8.GetBytes(text), peer.Sender.CapReachTimeout(ReachTimeout))
             .ConfigureAwait(false);
         return new Reach(reach.Reached, reach.IsComplete);
     }

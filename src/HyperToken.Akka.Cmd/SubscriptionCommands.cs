@@ -1,5 +1,5 @@
-using HyperToken.Inspection;
-using HyperToken.UserInput;
+using HyperToken.Common.UserInput;
+using HyperToken.Operations;
 
 namespace HyperToken.Commands;
 

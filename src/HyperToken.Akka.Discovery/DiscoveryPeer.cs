@@ -29,7 +29,8 @@ internal sealed class DiscoveryPeer
     public Task Started => _dedicated ?? Task.CompletedTask;
 
     /// <summary>Why the dedicated peer has not joined its network; null if it has.</summary>
-    public string? NotReadyReason => _dedicated is { IsCompletedSuccessfully: true } ? _dedicated.Result.Peer.NotReadyReason : null;
+    public string? NotReadyReason =>
+        _dedicated is { IsCompletedSuccessfully: true } ? _dedicated.Result.Peer.LifeCycle.WhyNotJoined : null;
 
     /// <summary>Returns the peer. For a dedicated peer, waits for its first attempt to join.</summary>
     /// <exception cref="InvalidOperationException">The application has started no peer, or several.</exception>
@@ -59,11 +60,14 @@ internal sealed class DiscoveryPeer
                     "akka.discovery.hypertoken.peer.address has no effect without peer.listen, because nobody could connect there.");
 
             var address = listener is null ? null : _settings.Address ?? AddressOf(listener);
-            var peer =
-                await _extension.StartPeerAsync(
-                    new PeerOptions { Keys = keys, Address = address, Settings = _extension.Settings.WithoutLogFile })
-                        .ConfigureAwait(false);
-            peer.IsAuxiliary = true;
+            var options = new PeerOptions
+            {
+                Keys = keys,
+                Address = address,
+                Settings = _extension.Settings.WithoutLogFile,
+                IsAuxiliary = true,
+            };
+            var peer = await _extension.StartPeerAsync(options).ConfigureAwait(false);
             listener?.Serve(peer);
             var keeper = await SeedKeeper.StartAsync(peer, new SeedOptions
             {

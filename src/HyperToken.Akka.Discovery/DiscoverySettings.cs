@@ -2,10 +2,11 @@ using System.Net;
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.Event;
+using HyperToken.Common.UserInput;
 using HyperToken.Configuration;
 using HyperToken.Overlay.Handshake;
 using HyperToken.Seeds;
-using HyperToken.UserInput;
+using HyperToken.Transport;
 
 namespace HyperToken.Discovery;
 

@@ -4,7 +4,7 @@ using Akka.Event;
 using HyperToken.Clustering;
 using HyperToken.Configuration;
 using HyperToken.Overlay.Claims;
-using HyperToken.Shutdown;
+using HyperToken.Stopping;
 
 namespace HyperToken.Discovery;
 

@@ -5,7 +5,7 @@ using System.Runtime.Serialization;
 using Akka.Actor;
 using Akka.Util;
 using Hyperion;
-using HyperToken.Topics;
+using HyperToken.Serialization;
 
 namespace HyperToken.Serializers;
 

@@ -5,7 +5,7 @@ using System.Text;
 using Akka.Event;
 using Hyperion;
 using Hyperion.ValueSerializers;
-using HyperToken.Topics;
+using HyperToken.Serialization;
 
 namespace HyperToken.Serializers;
 

@@ -4,7 +4,7 @@ using System.Text.RegularExpressions;
 using Hyperion;
 using Hyperion.SerializerFactories;
 using Hyperion.ValueSerializers;
-using HyperToken.Topics;
+using HyperToken.Serialization;
 
 namespace HyperToken.Serializers;
 

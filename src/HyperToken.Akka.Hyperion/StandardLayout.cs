@@ -3,7 +3,7 @@ using System.Collections.Concurrent;
 using System.Collections.ObjectModel;
 using System.Dynamic;
 using System.Numerics;
-using HyperToken.Topics;
+using HyperToken.Serialization;
 
 namespace HyperToken.Serializers;
 

@@ -5,7 +5,7 @@ using System.Collections.ObjectModel;
 using System.Dynamic;
 using System.Numerics;
 using Akka.Actor;
-using HyperToken.Topics;
+using HyperToken.Serialization;
 
 namespace HyperToken.Serializers;
 

@@ -6,7 +6,7 @@ using Akka.Util;
 using Hyperion;
 using Hyperion.SerializerFactories;
 using Hyperion.ValueSerializers;
-using HyperToken.Topics;
+using HyperToken.Serialization;
 
 namespace HyperToken.Serializers;
 

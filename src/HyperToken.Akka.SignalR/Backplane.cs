@@ -1,5 +1,5 @@
 using Akka.Actor;
-using HyperToken.Metrics;
+using HyperToken.Components;
 using HyperToken.Topics;
 
 namespace HyperToken.SignalR;

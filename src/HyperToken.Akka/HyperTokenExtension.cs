@@ -4,22 +4,20 @@ using System.Security.Cryptography;
 using Akka.Actor;
 using Akka.Event;
 using Akka.Streams;
-using HyperToken.Components;
+using HyperToken.Actors;
+using HyperToken.Common;
 using HyperToken.Configuration;
-using HyperToken.LifeCycle;
-using HyperToken.Links;
-using HyperToken.Links.Sockets;
-using HyperToken.Log;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Broadcast.Signatures;
 using HyperToken.Overlay.Claims;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Kademlia;
 using HyperToken.Overlay.Strategy;
-using HyperToken.Peers;
-using HyperToken.Seeds;
-using HyperToken.Shutdown;
+using HyperToken.Runtime;
+using HyperToken.Stopping;
 using HyperToken.Storage;
+using HyperToken.Transport;
+using HyperToken.Transport.Sockets;
 
 namespace HyperToken;
 
@@ -40,14 +38,14 @@ namespace HyperToken;
 /// </code></example>
 public sealed class HyperTokenExtension : IExtension
 {
-    private readonly ShutdownTask _subscriptionShutdownTask;
-    private readonly ShutdownTask _memberShutdownTask;
-    private readonly ILoggingAdapter _lifeCycleLog;
+    private readonly ShutdownTask _drainTask;
+    private readonly ShutdownTask _peerStopTask;
+    private readonly ShutdownTask _memberStopTask;
+    private readonly PeerRuntime _runtime;
 
     internal HyperTokenExtension(ExtendedActorSystem system)
     {
-        system.Settings.InjectTopLevelFallback(HyperTokenSettings.DefaultConfig);
-        Settings = HyperTokenSettings.Create(system.Settings.Config);
+        _runtime = PeerRuntime.For(system);
         var log = Logging.GetLogger(system, typeof(HyperTokenExtension));
         AkkaVersions.WarnIfMixed(log);
         if (Settings.HasObsoleteSettings)
@@ -57,12 +55,9 @@ public sealed class HyperTokenExtension : IExtension
         // Akka.NET starts its scheduler on the thread pool when the first timer is set, and blocks the caller until the scheduler runs.
         // Hundreds of peers starting together would starve the thread pool, so start the scheduler here with a single timer.
         system.Scheduler.ScheduleTellOnce(TimeSpan.Zero, ActorRefs.Nobody, PeerRequests.Done.Instance, ActorRefs.NoSender);
-        System = system;
 
         // Not the system's default materializer, which the application may shut down.
         Materializer = ActorMaterializer.Create(system, namePrefix: "hypertoken-packs");
-        LimitLog = new LimitLog(log);
-        _lifeCycleLog = Logging.GetLogger(system, typeof(PeerLifeCycle));
         Guardian = system.ActorOf(Props.Create<HyperTokenGuardian>().WithDeploy(Deploy.Local), "hypertoken");
 
         ClaimFiles = new ClaimFiles(props =>
@@ -71,10 +66,10 @@ public sealed class HyperTokenExtension : IExtension
         // Relays close first: they need a running peer to publish that their clients have disconnected.
         RelayShutdownTask =
             new ShutdownTask(system, CoordinatedShutdown.PhaseServiceUnbind, DrainPhase.NameIn(system), "hypertoken-close-relays");
-        _subscriptionShutdownTask =
+        _drainTask =
             new ShutdownTask(system, CoordinatedShutdown.PhaseServiceRequestsDone, DrainPhase.NameIn(system), "hypertoken-save-cursors");
-        PeerShutdownTask = new ShutdownTask(system, LeavePhase.OfPeers.Name, "hypertoken-leave");
-        _memberShutdownTask = new ShutdownTask(system, LeavePhase.OfMembers.Name, "hypertoken-leave-cluster");
+        _peerStopTask = new ShutdownTask(system, StopPhase.OfPeers.Name, "hypertoken-leave");
+        _memberStopTask = new ShutdownTask(system, StopPhase.OfMembers.Name, "hypertoken-leave-cluster");
         CoordinatedShutdown.Get(system).AddTask(
             CoordinatedShutdown.PhaseBeforeActorSystemTerminate,
             "hypertoken-close-claims",
@@ -82,19 +77,19 @@ public sealed class HyperTokenExtension : IExtension
     }
 
     /// <summary>The settings of every peer that is started without settings of its own.</summary>
-    public HyperTokenSettings Settings { get; }
+    public HyperTokenSettings Settings => _runtime.Settings;
 
     /// <summary>The actor system that the peers run in.</summary>
-    internal ActorSystem System { get; }
+    internal ActorSystem System => _runtime.System;
 
     /// <summary>Runs the streams of all peers.</summary>
     internal IMaterializer Materializer { get; }
 
     /// <summary>The clock of all peers.</summary>
-    internal PeerClock Clock { get; } = new();
+    internal PeerClock Clock => _runtime.Clock;
 
     /// <summary>Warns of limits that any peer or relay of this system has reached.</summary>
-    internal LimitLog LimitLog { get; }
+    internal LimitLog LimitLog => _runtime.LimitLog;
 
     internal ClaimFiles ClaimFiles { get; }
 
@@ -103,14 +98,8 @@ public sealed class HyperTokenExtension : IExtension
 
     internal ShutdownTask RelayShutdownTask { get; }
 
-    /// <summary>
-    /// Lists all running peers, and makes them leave when the actor system shuts down, after the relays. It skips the peers of cluster
-    /// members that leave in a later phase.
-    /// </summary>
-    internal ShutdownTask PeerShutdownTask { get; }
-
     /// <summary>The running peers, in no particular order.</summary>
-    internal IEnumerable<HyperTokenPeer> RunningPeers => PeerShutdownTask.Owners.Cast<HyperTokenPeer>();
+    internal IEnumerable<HyperTokenPeer> RunningPeers => _drainTask.Owners.Cast<HyperTokenPeer>();
 
     /// <summary>Connects the peers of this actor system with each other.</summary>
     internal InProcessNetwork InProcessNetwork { get; } = new();
@@ -155,59 +144,58 @@ public sealed class HyperTokenExtension : IExtension
 
         contact = contact.With(settings.Peer.Region);
         settings = SettingsOf(contact, settings, options);
-        var lifeCycle = new PeerLifeCycle(Clock, _lifeCycleLog);
-        var log = new LogHandle(this, contact, keys, settings, options.Cluster, lifeCycle);
-        var memory = new PeerMemory(contact, settings, new PeerHost(this, log))
+        var blueprint = await CreateBlueprintAsync(contact, keys, settings, options).ConfigureAwait(false);
+        var actor = await StartActorAsync(blueprint).ConfigureAwait(false);
+        blueprint.Host.Attach(actor);
+        options.Cluster?.ReportMembersTo(actor, () => LinkedAddressesOf(contact.Id), StopPhase.MaxStopTime(settings));
+        await actor.Ask<PeerRequests.Done>(PeerRequests.AwaitStart.Instance, settings.AskTimeout).ConfigureAwait(false);
+        var peer = new HyperTokenPeer(this, blueprint, actor) { IsAuxiliary = options.IsAuxiliary };
+        StopAtShutdown(peer, options.Cluster is null ? StopPhase.OfPeers : StopPhase.ForMember(blueprint));
+        return peer;
+    }
+
+    private async Task<PeerBlueprint> CreateBlueprintAsync(Contact self, KeyPair? keys, HyperTokenSettings settings, PeerOptions options)
+    {
+        var (claimFile, claims) = await OpenClaimFileAsync(self, settings, options).ConfigureAwait(false);
+        var authentication = keys is null ? null : new PeerAuthentication(keys, settings);
+        var blueprint = new PeerBlueprint(_runtime, self, keys, settings, options.Cluster)
         {
-            Authentication = keys is null ? null : new PeerAuthentication(keys, settings),
-            LifeCycle = lifeCycle,
-            MustStayServer = options.Cluster is not null || settings.ClaimsFile is not null,
+            Network = InProcessNetwork,
+            Materializer = Materializer,
+            Authentication = authentication,
+            Diallers = Diallers(options, authentication, settings.Link),
+            RandomSeed = options.RandomSeed ?? BinaryPrimitives.ReadUInt64LittleEndian(RandomNumberGenerator.GetBytes(8)),
+            Observer = options.Observer,
+            ClaimFile = claimFile,
+            Memory = { InitialClaims = claims },
         };
-        if (memory.Authentication?.Tls.Certificate is { } certificate)
+        if (authentication?.Tls.Certificate is { } certificate)
         {
             certificate.Warn = problem => LimitLog.WarnOf(nameof(certificate), problem);
-            memory.Stopped.Register(certificate.Dispose);
+            blueprint.Stopped.Register(certificate.Dispose);
         }
 
-        var randomSeed = options.RandomSeed ?? BinaryPrimitives.ReadUInt64LittleEndian(RandomNumberGenerator.GetBytes(8));
-        var blueprint = new PeerBlueprint(
-            contact,
-            keys,
-            Diallers(options, memory.Authentication, settings.Link),
-            settings,
-            randomSeed,
-            options.Observer,
-            InProcessNetwork,
-            Clock,
-            Materializer,
-            memory)
-        {
-            ClaimFile = await OpenClaimFileAndLoadAsync(options, settings, memory).ConfigureAwait(false),
-        };
-        var actor = await StartActorAsync(blueprint, log).ConfigureAwait(false);
-        memory.Host.Attach(actor);
-        options.Cluster?.ReportMembersTo(actor, () => LinkedAddressesOf(contact.Id), LeavePhase.MaxLeaveDuration(settings));
-        await actor.Ask<PeerRequests.Done>(PeerRequests.AwaitStart.Instance, settings.AskTimeout).ConfigureAwait(false);
-        var peer = new HyperTokenPeer(contact, keys, actor, this, settings, memory, log);
-        var phase = options.Cluster is null ? LeavePhase.OfPeers : LeavePhase.ForMember(peer);
-        PeerShutdownTask.Add(peer, () => phase == LeavePhase.OfPeers ? peer.LeaveAtShutdownAsync(phase) : Task.CompletedTask, peer.Stopped);
-        if (phase == LeavePhase.OfMembers)
-            _memberShutdownTask.Add(peer, () => peer.LeaveAtShutdownAsync(phase), peer.Stopped);
+        return blueprint;
+    }
 
-        _subscriptionShutdownTask.Add(peer, () => DrainPhase.DrainAsync(peer), peer.Stopped);
-        return peer;
+    private void StopAtShutdown(HyperTokenPeer peer, StopPhase phase)
+    {
+        _drainTask.Add(peer, peer.Stop.DrainAtShutdownAsync, peer.Stopped);
+        var task = phase == StopPhase.OfPeers ? _peerStopTask : _memberStopTask;
+        task.Add(peer, () => peer.Stop.StopAtShutdownAsync(phase), peer.Stopped);
     }
 
     private IEnumerable<string> LinkedAddressesOf(PeerId peer) => InProcessNetwork.TryFind(peer, out var endpoint)
         ? endpoint.OpenConnections.OfType<StreamLink>().Select(link => link.KnownRemote?.Address).OfType<string>()
         : [];
 
-    private async Task<IActorRef> StartActorAsync(PeerBlueprint blueprint, LogHandle log)
+    private async Task<IActorRef> StartActorAsync(PeerBlueprint blueprint)
     {
+        var log = blueprint.Log;
         try
         {
             if (log.HasFile)
-                await Task.Run(() => log.OpenFile(blueprint.Memory.Host.Node)).ConfigureAwait(false);
+                await Task.Run(() => log.OpenFile(blueprint.Host.Node)).ConfigureAwait(false);
 
             return await Guardian.Ask<IActorRef>(new HyperTokenGuardian.StartPeer(blueprint), blueprint.Settings.AskTimeout)
                 .ConfigureAwait(false);
@@ -219,29 +207,26 @@ public sealed class HyperTokenExtension : IExtension
         }
     }
 
-    /// <summary>Loads the peer's stored claims. Returns the actor that writes the claim file, or null if the peer uses none.</summary>
-    private async Task<IActorRef?> OpenClaimFileAndLoadAsync(PeerOptions options, HyperTokenSettings settings, PeerMemory memory)
+    /// <summary>Returns the actor that writes the peer's file of claims, or null if it uses none, and the claims in that file.</summary>
+    private async Task<(IActorRef? File, Claim[] Claims)> OpenClaimFileAsync(Contact self, HyperTokenSettings settings, PeerOptions options)
     {
         // A peer that nobody can dial stays a leaf, and leaves keep no claims.
-        if (settings.ClaimsFile is not { } path || !memory.Self.IsDialable)
-            return null;
+        if (settings.ClaimsFile is not { } path || !self.IsDialable)
+            return (null, []);
         if (options.Id is null && options.Keys is null)
             LimitLog.WarnOf(
                 nameof(settings.ClaimsFile),
                 $"A peer keeps claims in {path}, but has a new id after each start, and so will not find them. Give it a key.");
 
         var file = await ClaimFiles.OpenAsync(path).ConfigureAwait(false);
-        memory.InitialClaims = await file.Ask<Claim[]>(new ClaimFileActor.Read(memory.Self.Id), settings.AskTimeout).ConfigureAwait(false);
-        return file;
+        return (file, await file.Ask<Claim[]>(new ClaimFileActor.Read(self.Id), settings.AskTimeout).ConfigureAwait(false));
     }
 
     /// <summary>Returns the application's peer that has a key, and so can link over a network; null if none runs.</summary>
     /// <exception cref="InvalidOperationException">Several such peers are running.</exception>
     internal HyperTokenPeer? FindPeer()
     {
-        var reachable = PeerShutdownTask.Owners.OfType<HyperTokenPeer>()
-            .Where(peer => peer is { Keys: not null, IsAuxiliary: false })
-            .ToArray();
+        var reachable = RunningPeers.Where(peer => peer is { Keys: not null, IsAuxiliary: false }).ToArray();
         return reachable.Length < 2 ? reachable.FirstOrDefault()
             : throw new InvalidOperationException(
                 $"{System.Name} runs {reachable.Length} peers, so the web application has to name the one it serves: "

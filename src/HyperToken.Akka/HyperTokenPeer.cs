@@ -1,26 +1,22 @@
 using Akka.Actor;
+using Akka.Event;
+using HyperToken.Actors;
+using HyperToken.Components;
 using HyperToken.Configuration;
-using HyperToken.Inspection;
+using HyperToken.FanOut;
 using HyperToken.LifeCycle;
-using HyperToken.Links;
-using HyperToken.Links.Channels;
-using HyperToken.Links.Tls;
-using HyperToken.Log;
 using HyperToken.Messaging;
-using HyperToken.Messaging.Log;
-using HyperToken.Messaging.Topics;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Claims;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Kademlia;
 using HyperToken.Overlay.Peer;
 using HyperToken.Overlay.Records;
-using HyperToken.Overlay.Status;
 using HyperToken.Overlay.Strategy;
 using HyperToken.Peers;
-using HyperToken.Publishing;
-using HyperToken.Seeds;
-using HyperToken.Shutdown;
+using HyperToken.Runtime;
+using HyperToken.Stopping;
+using HyperToken.Transport;
 
 namespace HyperToken;
 
@@ -32,116 +28,71 @@ namespace HyperToken;
 /// <remarks>The peer leaves its network by itself when its actor system shuts down: see <see cref="HyperTokenExtension"/>.</remarks>
 public sealed class HyperTokenPeer : IAsyncDisposable
 {
-    private readonly Contact _firstContact;
-    private readonly PeerRequester _requester;
-    private readonly PeerSubscriptions _subscriptions;
-    private readonly PeerConnections _connections;
-    private readonly PeerShutdown _shutdown;
+    private readonly PeerBlueprint _blueprint;
 
-    internal HyperTokenPeer(
-        Contact contact, KeyPair? keys, IActorRef actor, HyperTokenExtension extension, HyperTokenSettings settings,
-        PeerMemory memory, LogHandle log)
+    internal HyperTokenPeer(HyperTokenExtension extension, PeerBlueprint blueprint, IActorRef actor)
     {
-        _firstContact = contact;
-        Keys = keys;
-        Actor = actor;
+        _blueprint = blueprint;
         Extension = extension;
-        Settings = settings;
-        Memory = memory;
-        Log = log;
-        _requester = new PeerRequester(contact.Id, actor, settings.AskTimeout, memory.Stopped);
-        _subscriptions = new PeerSubscriptions(this, _requester);
-        _connections = new PeerConnections(this);
-        _shutdown = new PeerShutdown(this, _requester);
-        Sender = new PeerSender(this, _requester);
-        Drain = new PeerDrain(this, _requester);
-        memory.LifeCycle.HasJoined = () => NotReadyReason is null && log.Cluster?.HasMembers != false;
+        Actor = actor;
+        Requester = new PeerRequester(blueprint.Self.Id, actor, blueprint.Settings.AskTimeout, blueprint.Stopped);
+        Sender = new PeerSender(blueprint, Requester, CreateLog);
+        Subscriptions = new PeerSubscriptions(blueprint, Requester, extension.Guardian);
+        Connections = new PeerConnections(blueprint, actor, CreateLog);
+        Drain = new PeerDrain(blueprint, Requester, Companions);
+        var steps = new StopSteps(blueprint, Requester, Subscriptions, Drain, Companions);
+        Stop = new PeerStop(blueprint, Requester, Connections, Drain, steps);
+
+        ILoggingAdapter CreateLog() => Logging.GetLogger(extension.System, typeof(HyperTokenPeer));
     }
 
     /// <summary>The peer's id.</summary>
-    public PeerId Id => _firstContact.Id;
+    public PeerId Id => _blueprint.Self.Id;
 
     /// <summary>The record that other peers need to join a network through this one. It follows a learned address.</summary>
     public Contact Contact =>
-        Memory.Self is { IsDialable: true } latest && latest.Address != _firstContact.Address ? latest : _firstContact;
+        Memory.Self is { IsDialable: true } latest && latest.Address != _blueprint.Self.Address ? latest : _blueprint.Self;
 
     /// <summary>The peer's actor. Watch it to learn when the peer stops.</summary>
     public IActorRef Actor { get; }
 
     /// <summary>Cancelled when the peer has stopped, because somebody stopped it or because it crashed too often.</summary>
-    public CancellationToken Stopped => Memory.Stopped;
+    public CancellationToken Stopped => _blueprint.Stopped;
+
+    /// <summary>Whether <see cref="HyperTokenExtension.FindPeer"/> skips the peer, because a library started it for its own use.</summary>
+    internal bool IsAuxiliary { get; init; }
 
     /// <summary>The key with which the peer proves its id; null if only peers of the same process can reach it.</summary>
-    internal KeyPair? Keys { get; }
+    internal KeyPair? Keys => _blueprint.Keys;
 
-    internal HyperTokenSettings Settings { get; }
+    internal HyperTokenSettings Settings => _blueprint.Settings;
 
     internal HyperTokenExtension Extension { get; }
 
-    internal LogHandle Log { get; }
-
-    internal MessagingNode Node => Memory.Host.Node;
-
-    internal PeerRequester Requester => _requester;
+    internal PeerRequester Requester { get; }
 
     internal PeerSender Sender { get; }
 
+    internal PeerSubscriptions Subscriptions { get; }
+
+    internal PeerConnections Connections { get; }
+
     internal PeerDrain Drain { get; }
 
-    /// <summary>Dials the bootstrap peers without waiting for their back-off; null if the peer has none outside a cluster.</summary>
-    internal Func<Task>? DialSeedsNow { get; set; }
+    internal PeerStop Stop { get; }
 
-    /// <summary>Proves the peer's id on its connections. Available only if the peer has <see cref="Keys"/>.</summary>
-    internal PeerAuthentication Authentication => Memory.Authentication!;
+    internal Companions Companions { get; } = new();
 
-    /// <summary>Why the peer has not reached the network it should join; null if it has, or was given none.</summary>
-    internal string? NotReadyReason { get; set; }
+    internal PeerLifeCycle LifeCycle => _blueprint.LifeCycle;
 
-    /// <inheritdoc cref="ICluster.ExpulsionReason"/>
-    internal string? ExpulsionReason => Log.Cluster?.ExpulsionReason;
+    internal LogHandle Log => _blueprint.Log;
 
-    /// <summary>
-    /// Why the peer is isolated now. Unlike <see cref="NotReadyReason"/>, it is set again when the peer loses all contacts.
-    /// </summary>
-    internal string? IsolationReason { get; set; }
+    internal MessagingNode Node => _blueprint.Host.Node;
 
-    /// <summary>Whether <see cref="HyperTokenExtension.FindPeer"/> skips the peer, because a library started it for its own use.</summary>
-    internal bool IsAuxiliary { get; set; }
+    internal HopRecorder Hops => _blueprint.Hops;
 
-    /// <summary>Whether a graceful shutdown was requested, so that the peer's stop is not a crash.</summary>
-    internal bool IsLeaveRequested => _shutdown.IsRequested;
-
-    /// <inheritdoc cref="PeerShutdown.LeavesAtShutdown"/>
-    internal bool LeavesAtShutdown => _shutdown.LeavesAtShutdown;
-
-    /// <summary>Exchanges status requests with other peers; null if it was not started.</summary>
-    internal NetworkStatus? Status { get; set; }
-
-    /// <summary>Further queries for the admin endpoint, such as the query about the peer's cluster.</summary>
-    internal IReadOnlyList<IInspectionQuery> HostQueries { get; set; } = [];
-
-    /// <summary>Counts the clients of the peer's relay; null if it has none.</summary>
-    internal Func<int>? CountClients { get; set; }
-
-    /// <summary>Describes the ways past the access check of the peer's relay; null if there are none.</summary>
-    internal string? OpenAccess { get; set; }
-
-    /// <summary>Names the topics that a migration has left on Akka.NET's mediator; null if there are none.</summary>
-    internal string? MigrationTrouble { get; set; }
-
-    /// <summary>Returns the validity of the HTTPS certificate of the peer's server; null without one.</summary>
-    internal Func<CertificateDates>? GetCertificateDates { get; set; }
-
-    /// <summary>Returns why the peer's subscription may be stuck, and the remedy. Set by programs that know their subscriber.</summary>
-    internal Func<string?>? StallReason { get; set; }
-
-    /// <summary>The current strategy, read without asking the actor; <see cref="RoutingStrategy.Auto"/> until one is chosen.</summary>
-    internal RoutingStrategy Strategy => Memory.Strategy;
-
-    /// <summary>The state that outlives the peer's actors. Some parts are for the peer's actor alone, and say so.</summary>
-    internal PeerMemory Memory { get; }
-
-    internal bool HasLinks => Extension.InProcessNetwork.TryFind(Id, out var endpoint) && endpoint.OpenConnections.Any();
+    /// <summary>The state from which the peer's actors restart. Some parts are for the peer's actor alone, and say so.</summary>
+    internal PeerMemory Memory => _blueprint.Memory;
 
     /// <summary>Joins a network.</summary>
     /// <param name="seeds">The bootstrap peers to join through; none, if this is the first peer of its network.</param>
@@ -157,7 +108,7 @@ public sealed class HyperTokenPeer : IAsyncDisposable
             ArgumentNullException.ThrowIfNull(seed, nameof(seeds));
 
         return seeds.Count > 0 || Contact.IsDialable
-            ? _requester.AskAsync<JoinCompleted>(new PeerRequests.Join(seeds))
+            ? Requester.AskAsync<JoinCompleted>(new PeerRequests.Join(seeds))
             : JoinWithoutSeedsAsync();
     }
 
@@ -169,7 +120,7 @@ public sealed class HyperTokenPeer : IAsyncDisposable
     public Task<Contact> IntroduceAsync(string address)
     {
         ArgumentException.ThrowIfNullOrEmpty(address);
-        return _requester.AskAsync<Contact>(new TransportActor.Introduce(PeerAddress.Parse(address) ?? address));
+        return Requester.AskAsync<Contact>(new TransportActor.Introduce(PeerAddress.Parse(address) ?? address));
     }
 
     /// <summary>
@@ -237,7 +188,7 @@ public sealed class HyperTokenPeer : IAsyncDisposable
     /// </returns>
     /// <exception cref="ArgumentException">Type or payload is too long.</exception>
     public Task<SendOutcome> SendAsync(PeerId target, string type, ReadOnlyMemory<byte> payload) =>
-        SendAsync(target, type, payload, clientId: null);
+        Sender.SendAsync(target, type, payload);
 
     /// <summary>
     /// Sends a message to a client of a relay, such as a browser. The client gets <c>{"type":…,"payload":…,"fromPeerId":…}</c> and can
@@ -255,17 +206,17 @@ public sealed class HyperTokenPeer : IAsyncDisposable
     /// <remarks>
     /// While its mailbox holds more than <c>hypertoken.subscriber-backlog</c>, it gets no messages, and then <see cref="MessagesMissed"/>.
     /// </remarks>
-    public Task SubscribeAsync(IActorRef subscriber) => _subscriptions.SubscribeAsync(subscriber);
+    public Task SubscribeAsync(IActorRef subscriber) => Subscriptions.SubscribeAsync(subscriber);
 
     /// <summary>Ends a subscription.</summary>
-    public Task UnsubscribeAsync(IActorRef subscriber) => _subscriptions.UnsubscribeAsync(subscriber);
+    public Task UnsubscribeAsync(IActorRef subscriber) => Subscriptions.UnsubscribeAsync(subscriber);
 
     /// <summary>Calls a method for every <see cref="IPeerEvent"/>, one at a time. It may be slow; its exceptions are logged.</summary>
     /// <remarks>
     /// If more than <c>hypertoken.subscriber-backlog</c> waits for it, it gets <see cref="MessagesMissed"/> for the oldest messages.
     /// </remarks>
     /// <returns>The subscription; dispose it to end it.</returns>
-    public Task<IAsyncDisposable> SubscribeAsync(Action<IPeerEvent> handler) => _subscriptions.SubscribeAsync(handler);
+    public Task<IAsyncDisposable> SubscribeAsync(Action<IPeerEvent> handler) => Subscriptions.SubscribeAsync(handler);
 
     /// <summary>
     /// Calls a method for every broadcast since the last one that it has handled, the peer's own included: at least once, one at a time,
@@ -278,7 +229,7 @@ public sealed class HyperTokenPeer : IAsyncDisposable
     /// <returns>The subscription, once it has begun. Dispose it to end it; its cursor stays.</returns>
     public Task<IAsyncDisposable> SubscribeNamedAsync(
         string name, SubscriptionStart start, Func<Confirmable<EnvelopeBody>, Task> handler, Action<SubscriptionGap> onGap) =>
-        _subscriptions.SubscribeNamedAsync(name, start, handler, onGap);
+        Subscriptions.SubscribeNamedAsync(name, start, handler, onGap);
 
     /// <summary>
     /// Claims a value for a key, and stores the claim on the peers closest to the key. A claim of another value for the key, or of the same
@@ -312,11 +263,11 @@ public sealed class HyperTokenPeer : IAsyncDisposable
 
     /// <summary>Looks up the live peers closest to an id.</summary>
     public async Task<LookupResult> FindNodeAsync(PeerId target) =>
-        (await _requester.AskAsync<LookupCompleted>(new PeerRequests.FindNode(target)).ConfigureAwait(false)).Result;
+        (await Requester.AskAsync<LookupCompleted>(new PeerRequests.FindNode(target)).ConfigureAwait(false)).Result;
 
     /// <summary>Finds the supernodes of a leaf from the record that the leaf has published.</summary>
     public async Task<LocateResult> LocateAsync(PeerId leaf) =>
-        (await _requester.AskAsync<LocateCompleted>(new PeerRequests.Locate(leaf)).ConfigureAwait(false)).Result;
+        (await Requester.AskAsync<LocateCompleted>(new PeerRequests.Locate(leaf)).ConfigureAwait(false)).Result;
 
     /// <summary>
     /// Switches to another strategy without losing or repeating a message. With <see cref="RoutingStrategy.Auto"/> the peer keeps adapting
@@ -325,15 +276,15 @@ public sealed class HyperTokenPeer : IAsyncDisposable
     /// <exception cref="InvalidOperationException">The peer has no address, so it is a leaf and follows its supernodes.</exception>
     public Task SwitchStrategyAsync(RoutingStrategy strategy) =>
         Contact.IsDialable
-            ? _requester.AskAsync<PeerRequests.Done>(new PeerRequests.SwitchStrategy(strategy))
+            ? Requester.AskAsync<PeerRequests.Done>(new PeerRequests.SwitchStrategy(strategy))
             : throw new InvalidOperationException(
                 "A peer that nobody can dial is a leaf, and follows its supernodes: its strategy cannot be switched.");
 
     /// <summary>Runs a round of maintenance now: the peer pings every contact and looks for more where its table is thin.</summary>
-    public Task<MaintenanceCompleted> MaintainAsync() => _requester.AskAsync<MaintenanceCompleted>(PeerRequests.Maintain.Instance);
+    public Task<MaintenanceCompleted> MaintainAsync() => Requester.AskAsync<MaintenanceCompleted>(PeerRequests.Maintain.Instance);
 
     /// <summary>Reports the peer's state: its table, links, role and counters.</summary>
-    public Task<PeerReport> InspectAsync() => _requester.AskAsync<PeerReport>(PeerRequests.GetReport.Instance);
+    public Task<PeerReport> InspectAsync() => Requester.AskAsync<PeerReport>(PeerRequests.GetReport.Instance);
 
     /// <summary>
     /// Hands what this node keeps for others to the nodes that stay: durable messages, cursors, rooms, removed users and claims. The task
@@ -362,75 +313,23 @@ public sealed class HyperTokenPeer : IAsyncDisposable
     /// It then waits until others have its last messages, while they make progress and for five minutes at most. It warns of what it could
     /// not send, and says goodbye to its neighbours. If you set <c>hypertoken.publish.leave-wait</c>, that limits both steps together.
     /// </summary>
-    public Task LeaveAsync() => _shutdown.LeaveAsync(Settings.Publish.LeaveWait, DrainPhase.HandOverLimitOf(this));
+    public Task LeaveAsync() => Stop.StopAsync(Settings.Publish.LeaveWait, Stop.DrainLimit);
 
     /// <summary>
     /// Hands buffered messages to the links and stops the peer, without awaiting acknowledgements or saying goodbye. It warns of messages
     /// that a slow line has not carried yet.
     /// </summary>
-    public Task KillAsync() => _shutdown.KillAsync();
+    public Task KillAsync() => Stop.KillAsync();
 
     /// <summary>Calls <see cref="KillAsync"/>. Prefer <see cref="LeaveAsync()"/>, which notifies the neighbours.</summary>
     public async ValueTask DisposeAsync() => await KillAsync().ConfigureAwait(false);
 
-    internal void Publish(Publication publication) => Memory.Publications.Add(publication);
-
-    internal Task<SendOutcome> SendAsync(PeerId target, string type, ReadOnlyMemory<byte> payload, string? clientId) =>
-        Sender.SendAsync(target, type, payload, clientId);
-
-    internal Task HoldBroadcastsAsync(Task until) => Sender.HoldBroadcastsAsync(until);
-
-    internal TimeSpan CapReachTimeout(TimeSpan wanted) => Sender.CapReachTimeout(wanted);
-
-    internal Task<IActorRef> StartCompanionAsync(Props companion, string name, Interest interest = default) =>
-        _subscriptions.StartCompanionAsync(companion, name, interest);
-
-    internal Task StopSubscriptionsAsync() => _subscriptions.StopAllAsync();
-
-    internal Task StopSubscriptionAsync(SubscriptionKey key) => _subscriptions.StopAsync(key);
-
-    internal Task<TlsChannel?> AcceptTlsAsync(Stream connection, string remoteName, CancellationToken cancellation) =>
-        _connections.AcceptTlsAsync(connection, remoteName, cancellation);
-
-    internal Task<(IByteChannel Channel, PeerId Remote)?> AcceptAsync(IByteChannel connection, CancellationToken cancellation) =>
-        _connections.AcceptAsync(connection, cancellation);
-
-    internal void MoveLink(IByteChannel channel, PeerId proven) => _connections.MoveLink(channel, proven);
-
-    internal void HangUp(IByteChannel channel) => _connections.HangUp(channel);
-
-    internal void ReloadAdmission(HyperTokenSettings settings) => _connections.ReloadAdmission(settings);
-
-    internal void RefuseStrangers(bool evenIfDialled) => _connections.RefuseStrangers(evenIfDialled);
-
-    internal Task LeaveAsync(TimeSpan wait) => _shutdown.LeaveAsync(wait, handOverLimit: wait);
-
-    /// <inheritdoc cref="PeerDrain.HandOverBeforeStopAsync"/>
-    internal Task HandOverBeforeStopAsync() => Drain.HandOverBeforeStopAsync(DrainPhase.HandOverLimitOf(this));
-
-    /// <inheritdoc cref="PeerShutdown.SendBacklogAsync"/>
-    internal Task SendBacklogAsync(TimeSpan limit) => _shutdown.SendBacklogAsync(limit);
-
-    internal Task LeaveAtShutdownAsync(LeavePhase phase) => _shutdown.LeaveAtShutdownAsync(phase);
-
-    internal Task<TResponse> AskAsync<TResponse>(IActorRef actor, object request, TimeSpan extraWait = default) =>
-        _requester.AskAsync<TResponse>(actor, request, extraWait);
-
-    /// <summary>Lists the subscribers of this node, without starting its topics.</summary>
-    internal Task<ListenerInfo[]> ListOwnListenersAsync() => Node.HasTopics
-        ? _requester.CallAsync<ListenerInfo[]>(answer => Node.TellTopics(topics => answer(topics.ListOwnListeners())))
-        : Task.FromResult<ListenerInfo[]>([]);
-
-    internal Task<UnreadTopics> ListUnreadTopicsAsync() => Node.HasTopics
-        ? _requester.CallAsync<UnreadTopics>(answer => Node.TellTopics(topics => answer(topics.ListUnreadTopics())))
-        : Task.FromResult(UnreadTopics.None);
-
     /// <summary>Makes a claim that its author has signed elsewhere. The caller has verified the signature.</summary>
     internal async Task<ClaimResult> ClaimAsync(Claim claim) =>
-        (await _requester.AskAsync<ClaimCompleted>(new PeerRequests.MakeClaim(claim)).ConfigureAwait(false)).Result;
+        (await Requester.AskAsync<ClaimCompleted>(new PeerRequests.MakeClaim(claim)).ConfigureAwait(false)).Result;
 
     internal async Task<ClaimResult> FindClaimAsync(PeerId key) =>
-        (await _requester.AskAsync<ClaimCompleted>(new PeerRequests.FindClaims(key)).ConfigureAwait(false)).Result;
+        (await Requester.AskAsync<ClaimCompleted>(new PeerRequests.FindClaims(key)).ConfigureAwait(false)).Result;
 
     private async Task<ClaimResult> ClaimAsync(PeerId key, ReadOnlyMemory<byte> value, DateTimeOffset until, KeyPair? author)
     {

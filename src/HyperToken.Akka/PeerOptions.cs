@@ -1,8 +1,8 @@
 using HyperToken.Configuration;
-using HyperToken.Links;
-using HyperToken.Log;
+using HyperToken.LifeCycle;
 using HyperToken.Overlay.Identity;
 using HyperToken.Peers;
+using HyperToken.Transport;
 
 namespace HyperToken;
 
@@ -35,6 +35,9 @@ public sealed record PeerOptions
     /// follows a new address from DHCP, for which the listener has to be bound to 0.0.0.0. By default, the address stays as it is given.
     /// </summary>
     public bool LearnsAddress { get; init; }
+
+    /// <inheritdoc cref="HyperTokenPeer.IsAuxiliary"/>
+    internal bool IsAuxiliary { get; init; }
 
     /// <summary>The settings of this peer. By default, those of the actor system's configuration.</summary>
     public HyperTokenSettings? Settings { get; init; }

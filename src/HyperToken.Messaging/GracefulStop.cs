@@ -1,24 +1,47 @@
 using HyperToken.Messaging.Topics;
+using HyperToken.Overlay.Broadcast;
+using HyperToken.Overlay.LifeCycle;
 using static HyperToken.Overlay.Durations;
 
 namespace HyperToken.Messaging;
 
-/// <summary>The order in which a node stops, and how its steps share the time.</summary>
+/// <summary>
+/// The order in which a node stops, and how its steps share the time. It first <i>drains</i>: other nodes take over what it keeps, while
+/// it still works. Then it <i>stops</i>: it refuses messages, sends its last ones, and says goodbye.
+/// </summary>
 internal static class GracefulStop
 {
     /// <summary>The longest wait for messages that make progress. The largest message takes half of it at 1 Mbit/s.</summary>
     public static readonly TimeSpan MaxSendTime = TimeSpan.FromMinutes(5);
 
-    /// <summary>Stops a node gracefully. The host waits for each step before it takes the next.</summary>
+    /// <summary>
+    /// Does all that takes long ahead of <see cref="Stop"/>, for a host whose time to stop is short. The application may go on
+    /// publishing. The steps run side by side, and the host waits for all of them.
+    /// </summary>
+    /// <param name="node">The node.</param>
+    /// <param name="host">Carries out the steps.</param>
+    /// <param name="limit">How long the drain and the backlog may take.</param>
+    public static IEnumerable<TWait> Drain<TWait>(MessagingNode node, IStopHost<TWait> host, TimeSpan limit)
+    {
+        yield return host.Drain(limit);
+
+        // A time that the user has set fits into the stop itself.
+        if (node.Setup.Publish.ConfiguredLeaveWait is null)
+            yield return host.SendBacklog(Shorter(limit, MaxSendTime));
+
+        yield return host.StopSubscriptions();
+    }
+
+    /// <summary>Stops a node, and first drains it unless it has. The host waits for each step before it takes the next.</summary>
     /// <param name="node">The node.</param>
     /// <param name="host">Carries out the steps.</param>
     /// <param name="wait">About how long the peer waits for the acknowledgements of its last messages.</param>
-    /// <param name="handOverLimit">How long it may hand over before that. It may use the rest for messages that make progress.</param>
-    public static IEnumerable<TWait> StepsOf<TWait>(MessagingNode node, IStopHost<TWait> host, TimeSpan wait, TimeSpan handOverLimit)
+    /// <param name="drainLimit">How long it may drain before that. It may use the rest for messages that make progress.</param>
+    public static IEnumerable<TWait> Stop<TWait>(MessagingNode node, IStopHost<TWait> host, TimeSpan wait, TimeSpan drainLimit)
     {
         var began = host.Now;
         var configuredWait = node.Setup.Publish.ConfiguredLeaveWait;
-        var handingOver = host.HandOver(handOverLimit);
+        var draining = host.Drain(drainLimit);
 
         // First, because subscribers may publish while they handle their last messages.
         yield return host.StopSubscriptions();
@@ -27,9 +50,9 @@ internal static class GracefulStop
         if (!node.HasTopics && !host.HasRelay)
             host.RefuseMessages();
 
-        yield return handingOver;
-        if (configuredWait - host.HandOverTime is { } rest && rest < wait)
-            wait = PeerDeparture.TimeLeft(wait, used: wait - rest);
+        yield return draining;
+        if (configuredWait - host.DrainTime is { } rest && rest < wait)
+            wait = StopWait.TimeLeft(wait, used: wait - rest);
 
         if (node.HasTopics)
         {
@@ -42,14 +65,14 @@ internal static class GracefulStop
 
             // The topics may use up the time that further broadcasts would need.
             host.RefuseMessages();
-            yield return host.LeaveTopics(deadline: topicsBegan + wait);
-            wait = PeerDeparture.TimeLeft(wait, used: host.Now - topicsBegan);
+            yield return host.StopTopics(deadline: topicsBegan + wait);
+            wait = StopWait.TimeLeft(wait, used: host.Now - topicsBegan);
         }
 
         yield return host.NotifyOperators();
         host.RefuseMessages();
-        var timeLeft = handOverLimit - Longer(host.HandOverTime, host.Now - began);
-        yield return host.LeaveNetwork(wait, sendLimit: configuredWait is null ? Longer(wait, Shorter(timeLeft, MaxSendTime)) : wait);
+        var timeLeft = drainLimit - Longer(host.DrainTime, host.Now - began);
+        yield return host.StopPeer(wait, sendLimit: configuredWait is null ? Longer(wait, Shorter(timeLeft, MaxSendTime)) : wait);
     }
 }
 
@@ -61,11 +84,14 @@ internal interface IStopHost<out TWait>
 
     bool HasRelay { get; }
 
-    /// <summary>How long the hand-over took, once it has ended. It may have begun before the stop.</summary>
-    TimeSpan HandOverTime { get; }
+    /// <summary>How long the drain took, once it has ended. It may have begun before the stop.</summary>
+    TimeSpan DrainTime { get; }
 
-    /// <summary>Drains the node: other nodes take over what it keeps for them.</summary>
-    TWait HandOver(TimeSpan limit);
+    /// <summary>Begins a <see cref="SuccessorSearch"/> and a <see cref="DrainWait"/>. A second call waits for the first.</summary>
+    TWait Drain(TimeSpan limit);
+
+    /// <summary>Waits while <see cref="SendWait.HasBacklog"/> holds.</summary>
+    TWait SendBacklog(TimeSpan limit);
 
     /// <inheritdoc cref="MessagingNode.StopSubscriptions"/>
     TWait StopSubscriptions();
@@ -80,11 +106,11 @@ internal interface IStopHost<out TWait>
     TWait FinishDurableCalls(TimeSpan limit);
 
     /// <inheritdoc cref="TopicComponent.Leave"/>
-    TWait LeaveTopics(Instant deadline);
+    TWait StopTopics(Instant deadline);
 
     /// <summary>Tells those who watch the network that this node stops on purpose.</summary>
     TWait NotifyOperators();
 
-    /// <summary>Runs the <see cref="PeerDeparture"/>. Beyond its wait, the peer stays only while its messages make progress.</summary>
-    TWait LeaveNetwork(TimeSpan wait, TimeSpan sendLimit);
+    /// <summary>Runs the <see cref="StopWait"/>, and then says goodbye to the neighbours.</summary>
+    TWait StopPeer(TimeSpan wait, TimeSpan sendLimit);
 }

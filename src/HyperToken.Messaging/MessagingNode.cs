@@ -102,8 +102,4 @@ internal sealed class MessagingNode
                 onStopped();
         });
     }
-
-    /// <inheritdoc cref="GracefulStop.StepsOf"/>
-    public IEnumerable<TWait> Stop<TWait>(IStopHost<TWait> host, TimeSpan wait, TimeSpan handOverLimit) =>
-        GracefulStop.StepsOf(this, host, wait, handOverLimit);
 }

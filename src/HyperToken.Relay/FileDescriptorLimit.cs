@@ -1,4 +1,4 @@
-using HyperToken.Inspection;
+using HyperToken.Operations;
 using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Http.Features;
 

@@ -33,18 +33,13 @@ internal sealed class HealthProbes
             return RefuseAsStoppedAsync(context);
         if (!AsksForReadiness(context))
             return WriteAsync(context, createHealthBody());
-        if ((peer.ExpulsionReason ?? peer.Log.DiskHang) is { } fault)
-            return RefuseAsync(context, fault);
 
-        if (peer.NotReadyReason is { } reason)
-            return RefuseAsync(context, $"The {_name} is alone. {reason}");
-
-        if (peer.Memory.LifeCycle.WhyNotReady() is { } awaited)
-            return RefuseAsync(context, $"The {_name} does not hold its share yet. {awaited}");
-
-        return peer.Memory.LifeCycle.DescribeDoubts() is { } warning
-            ? WriteAsync(context, new { ready = true, warning })
-            : WriteAsync(context, new { ready = true });
+        return peer.LifeCycle.Probe() switch
+        {
+            { Obstacle: { } obstacle } => RefuseAsync(context, obstacle.Describe(_name)),
+            { Warning: { } warning } => WriteAsync(context, new { ready = true, warning }),
+            _ => WriteAsync(context, new { ready = true }),
+        };
     }
 
     public Task RefuseAsStoppedAsync(HttpContext context) => RefuseAsync(context, $"The {_name} has stopped.");

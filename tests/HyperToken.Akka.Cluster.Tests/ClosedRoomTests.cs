@@ -1,6 +1,7 @@
 using System.Net;
 using Akka.Actor;
 using HyperToken.Inspection;
+using HyperToken.Operations;
 using HyperToken.Overlay.Identity;
 using HyperToken.Relay.Clients;
 using HyperToken.Relay.Overlay;

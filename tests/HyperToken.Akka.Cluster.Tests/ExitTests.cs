@@ -85,7 +85,7 @@ public sealed class ExitTests
         var (shutdown, hasLeft) = (CoordinatedShutdown.Get(node.System), false);
         shutdown.AddTask(CoordinatedShutdown.PhaseBeforeClusterShutdown, "look", () =>
         {
-            hasLeft = node.Peer.Peer.IsLeaveRequested;
+            hasLeft = node.Peer.Peer.Stop.IsRequested;
             return Task.FromResult(Done.Instance);
         });
 

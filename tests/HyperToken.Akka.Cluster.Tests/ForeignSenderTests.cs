@@ -1,6 +1,6 @@
 using Akka.Actor;
+using HyperToken.Components;
 using HyperToken.Overlay.Topics;
-using HyperToken.Topics;
 
 namespace HyperToken.Clustering.Tests;
 

@@ -3,6 +3,7 @@ using System.Threading.Channels;
 using Akka.Actor;
 using Akka.Cluster;
 using HyperToken.Metrics;
+using HyperToken.Serialization;
 using HyperToken.Topics;
 
 namespace HyperToken.Clustering.Tests;

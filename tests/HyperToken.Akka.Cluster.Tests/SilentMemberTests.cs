@@ -1,5 +1,5 @@
 using System.Text.Json;
-using HyperToken.Inspection;
+using HyperToken.Operations;
 
 namespace HyperToken.Clustering.Tests;
 

@@ -3,6 +3,7 @@ using Akka.Actor;
 using Akka.Cluster;
 using Akka.Hosting;
 using HyperToken.Overlay.Identity;
+using HyperToken.Overlay.LifeCycle;
 using HyperToken.Peers;
 using HyperToken.Relay;
 using Microsoft.AspNetCore.Builder;
@@ -82,11 +83,11 @@ public sealed class StartAndStopTests
         await other.JoinAsync(first.Contact);
         await using var keeper = await Seeds.SeedKeeper.StartAsync(first, new Seeds.SeedOptions());
         await keeper.Tried.WaitAsync(Poll.Timeout);
-        Assert.Null(first.IsolationReason);
+        Assert.Null(first.LifeCycle.Find(ConditionSource.Bootstrap)?.Text);
 
         await other.LeaveAsync();
-        await Poll.UntilAsync(() => first.IsolationReason == "It has lost every other peer.", "it says why it is alone");
-        Assert.Null(first.NotReadyReason);
+        await Poll.UntilAsync(() => first.LifeCycle.Find(ConditionSource.Bootstrap)?.Text == "It has lost every other peer.", "it says why it is alone");
+        Assert.Null(first.LifeCycle.WhyNotJoined);
     }
 
     [Fact]
@@ -139,7 +140,7 @@ public sealed class StartAndStopTests
         await using var other = await ClusterNode.StartAsync();
         await using var node = await ClusterNode.StartAsync(other, config: "hypertoken.network-secret = a-secret-of-its-own");
         await node.Log.WaitForTextAsync("cannot use a bootstrap peer");
-        Assert.NotNull(node.Peer.Peer.NotReadyReason);
+        Assert.NotNull(node.Peer.Peer.LifeCycle.WhyNotJoined);
     }
 
     [Fact]

@@ -3,6 +3,7 @@ using HyperToken.Overlay;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Wire;
 using HyperToken.Peers;
+using HyperToken.Transport;
 
 namespace HyperToken.Tests;
 
@@ -36,7 +37,7 @@ public sealed class CrashTests : LiveTestKit
 
         var number = (await peers[1].InspectAsync()).Counters.Lookups + 1;
         var lookup = peers[1].FindNodeAsync(silent.Contact.Id);
-        await FishForMessageAsync(message => message is PeerActor.FrameArrived, WaitTimeout);
+        await FishForMessageAsync(message => message is FrameArrived, WaitTimeout);
         (await ChildOf(peers[1], $"lookup-{number}")).Tell(Kill.Instance);
 
         var result = await lookup;

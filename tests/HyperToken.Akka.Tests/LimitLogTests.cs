@@ -1,4 +1,5 @@
 using Akka.Event;
+using HyperToken.Common;
 
 namespace HyperToken.Tests;
 

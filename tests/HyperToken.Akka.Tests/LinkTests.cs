@@ -1,8 +1,7 @@
-using HyperToken.Links;
 using HyperToken.Overlay;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Wire;
-using HyperToken.Peers;
+using HyperToken.Transport;
 
 namespace HyperToken.Tests;
 
@@ -26,7 +25,7 @@ public sealed class LinkTests : LiveTestKit
         Assert.True(Extension.InProcessNetwork.TryDial(stranger, peer.Id, Extension.Settings.Link, null, Instant.Zero, out var link));
         Assert.True(link.TrySend(new EncodedFrame(bytes, default), Instant.Zero));
 
-        await ExpectMsgAsync<PeerActor.LinkDown>(closed => closed.Reason == LinkCloseReason.Faulty, WaitTimeout);
+        await ExpectMsgAsync<LinkDown>(closed => closed.Reason == LinkCloseReason.Faulty, WaitTimeout);
         Assert.False(link.TrySend(FrameCodec.Encode(new PingFrame(1)), Instant.Zero));
         Assert.Equal(1, (await peer.InspectAsync()).FrameErrors[error]);
         await AwaitAssertAsync(async () => Assert.Empty((await peer.InspectAsync()).Links), WaitTimeout);
@@ -39,7 +38,7 @@ public sealed class LinkTests : LiveTestKit
         Assert.True(Extension.InProcessNetwork.TryDial(Stranger(1), peer.Id, Extension.Settings.Link, null, Instant.Zero, out var link));
         link.TrySend(new EncodedFrame(new byte[] { 1, 6 }, new byte[64 << 10]), Instant.Zero);
 
-        await ExpectMsgAsync<PeerActor.LinkDown>(WaitTimeout);
+        await ExpectMsgAsync<LinkDown>(WaitTimeout);
         Assert.Equal(1, (await peer.InspectAsync()).FrameErrors[FrameError.Oversized]);
     }
 
@@ -50,7 +49,7 @@ public sealed class LinkTests : LiveTestKit
         Assert.True(Extension.InProcessNetwork.TryDial(Stranger(1), peer.Id, Extension.Settings.Link, null, Instant.Zero, out var link));
         link.TrySend(FrameCodec.Encode(new PingFrame(7)), Instant.Zero);
 
-        var arrived = await ExpectMsgAsync<PeerActor.FrameArrived>(WaitTimeout);
+        var arrived = await ExpectMsgAsync<FrameArrived>(WaitTimeout);
         Assert.Equal(FrameError.None, FrameCodec.TryDecode(arrived.Bytes, 1 << 20, out var frame));
         Assert.Equal(new PongFrame(7), frame);
     }

@@ -1,8 +1,8 @@
 using Akka.Actor;
+using HyperToken.Common;
 using HyperToken.Messaging.Handlers;
 using HyperToken.Messaging.Topics;
 using HyperToken.Overlay;
-using HyperToken.Peers;
 using HyperToken.Tests.Shared;
 
 namespace HyperToken.Tests;

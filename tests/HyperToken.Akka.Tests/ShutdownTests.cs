@@ -1,6 +1,7 @@
 using Akka.Actor;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Strategy;
+using HyperToken.Stopping;
 
 namespace HyperToken.Tests;
 
@@ -11,11 +12,11 @@ public sealed class ShutdownTests : LiveTestKit
     public async Task Peers_that_have_stopped_should_leave_nothing_for_the_shutdown_to_do()
     {
         var peers = await StartNetworkAsync(20);
-        Assert.Equal(20, Extension.PeerShutdownTask.Owners.Count);
+        Assert.Equal(20, Extension.RunningPeers.Count());
 
         await Task.WhenAll(peers.Select((peer, index) => index % 2 == 0 ? peer.KillAsync() : peer.LeaveAsync()));
 
-        await AwaitAssertAsync(() => Assert.Empty(Extension.PeerShutdownTask.Owners), WaitTimeout);
+        await AwaitAssertAsync(() => Assert.Empty(Extension.RunningPeers), WaitTimeout);
     }
 
     [Fact]
@@ -24,9 +25,9 @@ public sealed class ShutdownTests : LiveTestKit
         var settings = Extension.Settings with { Peer = Extension.Settings.Peer with { Strategy = RoutingStrategy.Supernode } };
         var leaf = await Extension.StartPeerAsync(new PeerOptions { Keys = KeyPair.Generate(), Settings = settings });
 
-        await Extension.PeerShutdownTask.StopAllAsync().WaitAsync(WaitTimeout);
+        await leaf.Stop.StopAtShutdownAsync(StopPhase.OfPeers).WaitAsync(WaitTimeout);
 
-        Assert.True(leaf.IsLeaveRequested);
+        Assert.True(leaf.Stop.IsRequested);
     }
 
     [Fact]

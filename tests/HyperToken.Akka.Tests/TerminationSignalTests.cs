@@ -1,5 +1,5 @@
 using System.Runtime.InteropServices;
-using HyperToken.Shutdown;
+using HyperToken.Common;
 
 namespace HyperToken.Tests;
 

@@ -55,16 +55,18 @@ public sealed partial class AbsenceTests : IDisposable
     [MachinesFact]
     public async Task A_leaf_that_was_offline_should_learn_for_which_time_and_lose_nothing_of_its_own()
     {
-        await GoOfflineAsync(["--leaf"]);
+        string[] unsent = [.. Enumerable.Range(0, 10).Select(number => $"unsent {number}")];
 
-        for (var round = 0; round < 10; round++)
-            await HeardAsync($"unsent {round}", _peers[..Absent]);
+        await GoOfflineAsync(["--leaf"], unsent);
+
+        foreach (var line in unsent)
+            await HeardAsync(line, _peers[..Absent]);
 
         Assert.Empty(_peers.SelectMany(peer => peer.Duplicates()));
     }
 
     [MachinesFact]
-    public Task A_listening_peer_that_was_offline_should_learn_for_which_time() => GoOfflineAsync(Listen(Absent));
+    public Task A_listening_peer_that_was_offline_should_learn_for_which_time() => GoOfflineAsync(Listen(Absent), unsent: []);
 
     public void Dispose()
     {
@@ -106,7 +108,7 @@ public sealed partial class AbsenceTests : IDisposable
         return (left, returned);
     }
 
-    private async Task GoOfflineAsync(string[] options)
+    private async Task GoOfflineAsync(string[] options, string[] unsent)
     {
         await StartAsync(Today, Today, prefix: [], options);
         await SayAsync("before", speakers: [0], hearers: _peers);
@@ -116,10 +118,9 @@ public sealed partial class AbsenceTests : IDisposable
         var left = DateTimeOffset.UtcNow;
         await Task.Delay(2 * Margin);
         for (var round = 0; round < 10; round++)
-        {
             await SayAsync($"offline {round}", speakers: [0, 1, 2], hearers: _peers[..Absent]);
-            await _peers[Absent].BroadcastAsync($"unsent {round}");
-        }
+        foreach (var line in unsent)
+            await _peers[Absent].BroadcastAsync(line);
 
         await Task.Delay((2 * Window) + Margin);
         var returned = DateTimeOffset.UtcNow;

@@ -42,6 +42,8 @@ internal sealed class HostedOrders : IAsyncDisposable
 
     public string AdminOf(ServiceNode node) => $"127.0.0.1:{_ports[node].Admin}";
 
+    public string EventsOf(ServiceNode node) => $"http://127.0.0.1:{_ports[node].Web}{HostedProgram.Events}";
+
     public string FileOf(ServiceNode node) => _service.FileOf(node);
 
     public Task<bool> IsReadyAsync(ServiceNode node) => Readiness.PassesAsync(_ports[node].Web);

@@ -1,10 +1,10 @@
 using System.Text.Json;
 using HyperToken.Inspection;
-using HyperToken.Metrics;
 using HyperToken.Node.Claims;
 using HyperToken.Node.Reporting;
 using HyperToken.Node.Up.Commands;
 using HyperToken.Node.Up.Events;
+using HyperToken.Operations;
 using HyperToken.Overlay.Peer;
 
 namespace HyperToken.Node.Tests;

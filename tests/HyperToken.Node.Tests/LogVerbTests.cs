@@ -4,13 +4,13 @@ using System.Text;
 using System.Text.Json;
 using System.Threading.Channels;
 using Akka.Actor;
+using HyperToken.Common.UserInput;
 using HyperToken.Node.MessageLog;
 using HyperToken.Node.Reporting;
 using HyperToken.Node.Tests.Simulate;
 using HyperToken.Overlay.Topics;
 using HyperToken.Relay.Overlay;
 using HyperToken.Topics;
-using HyperToken.UserInput;
 
 namespace HyperToken.Node.Tests;
 

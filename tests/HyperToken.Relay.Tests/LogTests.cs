@@ -3,6 +3,7 @@ using System.Text.RegularExpressions;
 using Akka.Event;
 using Akka.TestKit.Xunit2;
 using HyperToken.Overlay.Identity;
+using HyperToken.Overlay.LifeCycle;
 using HyperToken.Relay.Clients;
 using HyperToken.Relay.Rooms;
 using HyperToken.Relay.Tests.Clients;
@@ -56,7 +57,7 @@ public sealed class LogTests : TestKit
     public async Task A_relay_that_serves_alone_should_say_once_what_it_waits_for()
     {
         await using var peer = await StartPeerAsync();
-        peer.NotReadyReason = "Its bootstrap peer is down.";
+        peer.LifeCycle.SetCondition(ConditionSource.Bootstrap, "Its bootstrap peer is down.", blocksReadiness: true);
         var settings = new ClientSettings { Relay = new() { AloneTimeout = TimeSpan.FromMilliseconds(1) } };
 
         await EventFilter.Warning(new Regex("now serves pages alone.*Its bootstrap peer is down")).ExpectOneAsync(async () =>

@@ -1,9 +1,10 @@
 using System.Net;
-using HyperToken.Links;
-using HyperToken.Links.Sockets;
+using HyperToken.Actors;
 using HyperToken.Relay.Clients;
 using HyperToken.Relay.Tests.Clients;
 using HyperToken.Relay.Tests.Overlay;
+using HyperToken.Transport;
+using HyperToken.Transport.Sockets;
 
 namespace HyperToken.Relay.Tests;
 

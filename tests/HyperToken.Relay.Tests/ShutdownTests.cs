@@ -1,10 +1,10 @@
 using System.Net;
-using HyperToken.Links;
 using HyperToken.Overlay.Wire;
 using HyperToken.Relay.Clients;
 using HyperToken.Relay.Overlay;
 using HyperToken.Relay.Tests.Clients;
 using HyperToken.Relay.Tests.Overlay;
+using HyperToken.Transport;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.Extensions.DependencyInjection;

@@ -1,6 +1,6 @@
 using Akka.Actor;
-using HyperToken.Inspection;
 using HyperToken.Messaging.Log;
+using HyperToken.Operations;
 using HyperToken.Overlay.Status;
 using HyperToken.Overlay.Topics;
 using Microsoft.Extensions.Diagnostics.HealthChecks;

@@ -3,8 +3,8 @@ using System.Reflection;
 using System.Text.Json;
 using Akka.Configuration;
 using Akka.Configuration.Hocon;
+using HyperToken.Common.UserInput;
 using HyperToken.Configuration;
-using HyperToken.UserInput;
 using Microsoft.Extensions.Configuration;
 
 namespace HyperToken.Clustering.Hosting;

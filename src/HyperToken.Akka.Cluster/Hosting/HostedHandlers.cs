@@ -3,7 +3,8 @@ using Akka.Actor;
 using Akka.DependencyInjection;
 using Akka.Event;
 using Akka.Hosting;
-using HyperToken.Handlers;
+using HyperToken.Components;
+using HyperToken.Topics;
 
 namespace HyperToken.Clustering.Hosting;
 

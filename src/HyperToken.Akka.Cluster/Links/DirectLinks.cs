@@ -4,10 +4,10 @@ using System.Security.Authentication;
 using Akka.Actor;
 using Akka.Event;
 using Akka.Remote.Transport;
-using HyperToken.Links;
-using HyperToken.Links.Sockets;
-using HyperToken.Links.Tls;
 using HyperToken.Overlay.Identity;
+using HyperToken.Transport;
+using HyperToken.Transport.Sockets;
+using HyperToken.Transport.Tls;
 
 namespace HyperToken.Clustering.Links;
 
@@ -147,16 +147,16 @@ internal sealed class DirectLinks(ActorSystem system)
             var connection = await new TcpDialler(timeout)
                 .OpenAsync(new DnsEndPoint(remote.Node.Host!.Trim('[', ']'), port), deadline)
                 .ConfigureAwait(false);
-            var channel = await _peer.Authentication.Tls
+            var channel = await _peer.Connections.Authentication.Tls
                 .OpenAsync(new BufferedConnection(connection), remote.RemoteName, isDialler: true, deadline.Token).ConfigureAwait(false);
 
             // The handshake fails unless the other side has the member's key. It must not refuse the member as a stranger.
             channel.IsClusterMember = true;
-            await _peer.Authentication.RunAsync(channel, isDialler: true, key, deadline.Token).ConfigureAwait(false);
+            await _peer.Connections.Authentication.RunAsync(channel, isDialler: true, key, deadline.Token).ConfigureAwait(false);
             if (!RegisterOrClose(channel, remote.Node))
                 return "it is no longer a member.";
 
-            _peer.MoveLink(channel, key);
+            _peer.Connections.MoveLink(channel, key);
             return null;
         }
         catch (OperationCanceledException) when (!remote.Ended.IsCancellationRequested)
@@ -174,12 +174,12 @@ internal sealed class DirectLinks(ActorSystem system)
     {
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(_peer.Stopped);
         deadline.CancelAfter(_peer.Settings.Link.HandshakeTimeout);
-        var channel = await _peer.AcceptTlsAsync(new BufferedConnection(connection), remoteName, deadline.Token).ConfigureAwait(false);
+        var channel = await _peer.Connections.AcceptTlsAsync(new BufferedConnection(connection), remoteName, deadline.Token).ConfigureAwait(false);
         if (channel is null)
             return;
 
         if (RegisterOrClose(channel, address: null))
-            await _peer.AcceptAsync(channel, deadline.Token).ConfigureAwait(false);
+            await _peer.Connections.AcceptAsync(channel, deadline.Token).ConfigureAwait(false);
         else
             _log.Debug(
                 "{Remote} is refused at the port for direct links: no member has announced its key {Peer}",

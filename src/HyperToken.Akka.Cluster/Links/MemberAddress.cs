@@ -1,6 +1,6 @@
 using Akka.Actor;
 using Akka.Cluster;
-using HyperToken.Seeds;
+using HyperToken.Transport;
 
 namespace HyperToken.Clustering.Links;
 

@@ -2,9 +2,9 @@ using System.Buffers;
 using System.IO.Pipelines;
 using System.Threading.Channels;
 using Akka.Actor;
-using HyperToken.Links;
-using HyperToken.Links.Channels;
 using HyperToken.Overlay.Broadcast;
+using HyperToken.Transport;
+using HyperToken.Transport.Channels;
 
 namespace HyperToken.Clustering.Links;
 

@@ -1,4 +1,5 @@
 using Akka.Actor;
+using HyperToken.Common;
 
 namespace HyperToken.Clustering.Links;
 

@@ -1,9 +1,9 @@
 using Akka.Actor;
 using HyperToken.Configuration;
-using HyperToken.Links;
-using HyperToken.Links.Channels;
 using HyperToken.Overlay.Identity;
-using HyperToken.Shutdown;
+using HyperToken.Stopping;
+using HyperToken.Transport;
+using HyperToken.Transport.Channels;
 
 namespace HyperToken.Clustering.Links;
 

@@ -1,6 +1,6 @@
 using Akka.Actor;
 using Akka.Cluster;
-using HyperToken.Shutdown;
+using HyperToken.Stopping;
 
 namespace HyperToken.Clustering.Links;
 
@@ -55,7 +55,7 @@ internal sealed class RemoteListener : UntypedActor
                     _direct?.LogNoDirectPort(channel.Node);
                 break;
             case ClusterEvent.MemberRemoved removed:
-                var grace = removed.HasExited() ? LeavePhase.MaxLeaveDuration(_peer.Settings) : TimeSpan.Zero;
+                var grace = removed.HasExited() ? StopPhase.MaxStopTime(_peer.Settings) : TimeSpan.Zero;
 
                 // When this node exits, it sees all members as removed. It keeps its links, so that its peer can announce that it leaves.
                 if (!Cluster.Get(Context.System).IsTerminated)
@@ -74,7 +74,7 @@ internal sealed class RemoteListener : UntypedActor
     {
         using var timeout = CancellationTokenSource.CreateLinkedTokenSource(_peer.Stopped);
         timeout.CancelAfter(_peer.Settings.Link.HandshakeTimeout);
-        if (await _peer.AcceptAsync(channel, timeout.Token).ConfigureAwait(false) is (_, var remote) && linksDirectly)
+        if (await _peer.Connections.AcceptAsync(channel, timeout.Token).ConfigureAwait(false) is (_, var remote) && linksDirectly)
             await _direct!.InviteAsync(channel, remote).ConfigureAwait(false);
     }
 }

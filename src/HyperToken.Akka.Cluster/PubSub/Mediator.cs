@@ -6,6 +6,7 @@ using Akka.Cluster.Tools.PublishSubscribe.Internal;
 using Akka.Dispatch;
 using Akka.Event;
 using Akka.Routing;
+using HyperToken.Components;
 using HyperToken.Configuration;
 using HyperToken.Messaging.Topics;
 using HyperToken.Topics;
@@ -109,7 +110,7 @@ internal sealed partial class Mediator(Task<ClusterPeer> starting, DistributedPu
     {
         if (CommandOf(message, sender) is { } command)
             Send(command);
-        else if (_pendingSends.Count > 0 && message is Subscribe or Unsubscribe or Put or Remove or TopicsHandle.DrainMediator)
+        else if (_pendingSends.Count > 0 && message is Subscribe or Unsubscribe or Put or Remove or TopicsHandle.FlushMediator)
             ActorTaskScheduler.RunTask(() => TranslateAfterPendingAsync(message, sender));
         else
             Manage(message, sender);
@@ -196,7 +197,7 @@ internal sealed partial class Mediator(Task<ClusterPeer> starting, DistributedPu
             case CountSubscribers count:
                 _ = CountAsync(count.Topic).PipeTo(sender, Self);
                 break;
-            case TopicsHandle.DrainMediator:
+            case TopicsHandle.FlushMediator:
                 sender.Tell(Akka.Done.Instance);
                 break;
             default:
@@ -232,7 +233,7 @@ internal sealed partial class Mediator(Task<ClusterPeer> starting, DistributedPu
 
     private async Task<CurrentTopics> ListTopicsAsync()
     {
-        var listing = _routes.IsOutsideCluster ? _topics.Peer.ListOwnListenersAsync() : _topics.ListenersAsync(topic: null);
+        var listing = _routes.IsOutsideCluster ? _topics.Peer.Subscriptions.ListOwnListenersAsync() : _topics.ListenersAsync(topic: null);
         var registrations = (await listing.ConfigureAwait(false)).Select(each => each.Registration);
         return new(registrations.Where(each => each.Kind is RegistrationKind.Topic or RegistrationKind.Queue)
             .Select(each => each.Name).ToImmutableHashSet());
@@ -240,7 +241,7 @@ internal sealed partial class Mediator(Task<ClusterPeer> starting, DistributedPu
 
     /// <summary>Counts a topic's subscribers as Akka.NET does: only those of this node, and none in groups.</summary>
     private async Task<int> CountAsync(string topic) =>
-        (await _topics.Peer.ListOwnListenersAsync().ConfigureAwait(false))
+        (await _topics.Peer.Subscriptions.ListOwnListenersAsync().ConfigureAwait(false))
         .Where(each => each.Registration == RegistrationOf(topic, group: null)).Sum(each => each.Count);
 
     private sealed record Start : INoSerializationVerificationNeeded;

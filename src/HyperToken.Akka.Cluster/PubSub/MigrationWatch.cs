@@ -4,6 +4,7 @@ using Akka.Cluster.Tools.PublishSubscribe.Internal;
 using Akka.Event;
 using HyperToken.Configuration;
 using HyperToken.Messaging.Topics;
+using HyperToken.Overlay.LifeCycle;
 
 namespace HyperToken.Clustering.PubSub;
 
@@ -82,7 +83,7 @@ internal sealed class MigrationWatch : ReceiveActor, IWithTimers
     /// </summary>
     private async Task<List<string>> FindSubscribedAsync(ActorRefWithCell mediator)
     {
-        var bridged = (_isBridged ? await _peer.ListOwnListenersAsync() : [])
+        var bridged = (_isBridged ? await _peer.Subscriptions.ListOwnListenersAsync() : [])
             .Where(each => each.Registration.Kind == RegistrationKind.Topic)
             .ToLookup(each => each.Registration.Name, each => each.Count);
         List<string> topics = [];
@@ -106,7 +107,7 @@ internal sealed class MigrationWatch : ReceiveActor, IWithTimers
         if (trouble is not null && trouble != _lastWarning && _peer.Extension.LimitLog.WarnOf(nameof(MigrationWatch), trouble))
             _lastWarning = trouble;
 
-        _peer.MigrationTrouble = trouble;
+        _peer.LifeCycle.SetCondition(ConditionSource.Migration, trouble);
     }
 
     private sealed record Check : INoSerializationVerificationNeeded, IDeadLetterSuppression;

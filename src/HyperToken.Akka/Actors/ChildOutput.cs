@@ -1,11 +1,13 @@
 using Akka.Actor;
-using HyperToken.Links;
+using HyperToken.Common;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Peer;
 using HyperToken.Overlay.Wire;
+using HyperToken.Runtime;
+using HyperToken.Transport;
 
-namespace HyperToken.Peers;
+namespace HyperToken.Actors;
 
 /// <summary>
 /// The output of a component that runs in a child of the peer's actor. Frames and signals go through the peer's actor, unless

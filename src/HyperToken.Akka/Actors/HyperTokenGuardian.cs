@@ -1,7 +1,9 @@
 using Akka.Actor;
+using HyperToken.Common;
 using HyperToken.Peers;
+using HyperToken.Runtime;
 
-namespace HyperToken;
+namespace HyperToken.Actors;
 
 /// <summary>Starts the peers of an actor system and the actors that work with them, and restarts those that crash.</summary>
 internal sealed class HyperTokenGuardian : UntypedActor

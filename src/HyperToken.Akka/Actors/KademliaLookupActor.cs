@@ -1,8 +1,10 @@
 using Akka.Actor;
-using HyperToken.Links;
+using HyperToken.Common;
 using HyperToken.Overlay.Peer;
+using HyperToken.Runtime;
+using HyperToken.Transport;
 
-namespace HyperToken.Peers;
+namespace HyperToken.Actors;
 
 /// <summary>Runs one lookup and then stops. After a crash it stops too, and its peer counts the lookup as failed.</summary>
 internal sealed class KademliaLookupActor : UntypedActor, IWithTimers

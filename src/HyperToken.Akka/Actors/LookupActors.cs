@@ -1,8 +1,9 @@
 using Akka.Actor;
 using HyperToken.Overlay.Kademlia;
 using HyperToken.Overlay.Peer;
+using HyperToken.Runtime;
 
-namespace HyperToken.Peers;
+namespace HyperToken.Actors;
 
 /// <summary>The actors that run the lookups of one peer.</summary>
 internal sealed class LookupActors

@@ -1,10 +1,9 @@
 using Akka.Actor;
 using Akka.Event;
+using HyperToken.Common;
 using HyperToken.Components;
-using HyperToken.LifeCycle;
-using HyperToken.Links;
+using HyperToken.FanOut;
 using HyperToken.Messaging;
-using HyperToken.Metrics;
 using HyperToken.Overlay;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Identity;
@@ -13,10 +12,11 @@ using HyperToken.Overlay.LifeCycle;
 using HyperToken.Overlay.Peer;
 using HyperToken.Overlay.Strategy;
 using HyperToken.Overlay.Wire;
-using HyperToken.Publishing;
-using HyperToken.Shutdown;
+using HyperToken.Peers;
+using HyperToken.Runtime;
+using HyperToken.Transport;
 
-namespace HyperToken.Peers;
+namespace HyperToken.Actors;
 
 /// <summary>
 /// One peer: hosts its <see cref="PeerComponent"/>, dispatches its mailbox, and supervises the <see cref="PeerChildren"/>. Frames pass
@@ -41,7 +41,7 @@ internal sealed class PeerActor : UntypedActor, IWithTimers, IPeerOutput
     private readonly PeerRequestHandler _requestHandler;
     private readonly Publisher _publisher;
     private readonly UnsentMessages _unsent;
-    private readonly Departure _departure;
+    private readonly StopWaitHost _stopWait;
     private readonly ClaimReporter _claims;
     private DeadlineTimer _timer = null!;
     private PeerChildren _children = null!;
@@ -74,17 +74,15 @@ internal sealed class PeerActor : UntypedActor, IWithTimers, IPeerOutput
         _peer.RestoreClaims(memory.InitialClaims, blueprint.Clock.Now);
         memory.InitialClaims = [];
         _publisher = new Publisher(blueprint, _peer, _book, Self, this, _log);
-        _unsent = new UnsentMessages(memory, _book);
-        _departure = new Departure(memory.Self.Id.ShortId, _publisher, memory.Host, _unsent, _log);
+        _unsent = new UnsentMessages(_peer, blueprint.Publications, _book);
+        _stopWait = new StopWaitHost(memory.Self.Id.ShortId, _publisher, _blueprint.Host, _unsent, _log);
         _claims = new ClaimReporter(blueprint, _peer, this);
-        _requestHandler = new PeerRequestHandler(_peer, _publisher, memory, Report);
+        _requestHandler = new PeerRequestHandler(_peer, _publisher, memory, blueprint.Subscribers, blueprint.Host, Report);
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
 
-    private PeerHost Host => _blueprint.Memory.Host;
-
-    private TimeSpan LineDelay => _blueprint.Memory.Messages.Congestion.OwnPeak;
+    private PeerHost Host => _blueprint.Host;
 
     private RoutingStrategy Strategy => _blueprint.Memory.IsStrategyAutomatic ? RoutingStrategy.Auto : _blueprint.Memory.Strategy;
 
@@ -95,7 +93,7 @@ internal sealed class PeerActor : UntypedActor, IWithTimers, IPeerOutput
         if (frame is BroadcastFrame payload)
         {
             _blueprint.Observer?.ReportSent(payload);
-            _blueprint.Memory.Hops.OnSent(to, payload);
+            _blueprint.Hops.OnSent(to, payload);
             _publisher.WatchFailoverLink(to, payload);
         }
 
@@ -106,7 +104,7 @@ internal sealed class PeerActor : UntypedActor, IWithTimers, IPeerOutput
     {
         _blueprint.Observer?.Delivered(body, hops);
         if (_frames.Current is (var from, BroadcastFrame frame))
-            _blueprint.Memory.Hops.OnDelivered(body, from, frame);
+            _blueprint.Hops.OnDelivered(body, from, frame);
         if (MessageTraces.IsEnabled)
             MessageTraces.RecordReceive(body, hops, _peer.Self.Id.ShortId);
 
@@ -127,16 +125,16 @@ internal sealed class PeerActor : UntypedActor, IWithTimers, IPeerOutput
         var endpoint = _blueprint.Network.Listen(_peer.Self, Self, _blueprint.Observer);
         endpoint.OnOwnContactChanged(_peer.Self);
         _children = new PeerChildren(Context, _blueprint, _book, endpoint);
-        var limitLog = HyperTokenExtension.For(Context.System).LimitLog;
+        var limitLog = _blueprint.Runtime.LimitLog;
         _links = new PeerLinks(_blueprint, _book, _peer, endpoint, _children.Transport, this, limitLog, _log);
         _frames = new FrameReceiver(_blueprint, _peer, _links, this);
         _signals = new SignalRouter(
             _blueprint, _peer, _children, _links, endpoint, _requestHandler, _publisher, _claims, this, limitLog, _log);
-        Host.OnPeerStarted(_blueprint, Self, _book, new PeerCallbacks(
+        Host.OnPeerStarted(Self, _book, new PeerCallbacks(
             Output: this,
             OnLogStarted: () => _peer.OnLogStarted(_blueprint.Clock.Now, this),
-            OnLogHandedOver: _departure.OnHandedOver,
-            TakeAdmitted: _publisher.StopAdmittingAndDrain));
+            OnLogHandedOver: _stopWait.OnHandedOver,
+            TakeAdmitted: _publisher.StopAdmittingAndTakeAll));
         if (_blueprint.Settings.Peer.ChecksReachability)
         {
             _machine = new MachineWatcher(Self, _log);
@@ -148,10 +146,10 @@ internal sealed class PeerActor : UntypedActor, IWithTimers, IPeerOutput
     {
         _isRestarting = true;
         _blueprint.Memory.InitialClaims = _peer.KeptClaims;
-        _blueprint.Memory.Subscribers.Flush();
+        _blueprint.Subscribers.Flush();
         _requestHandler.FailAll(reason);
         Host.Side.OnPeerCrashed(PeerRequestHandler.CrashResponse(reason).Cause);
-        _departure.Fail(PeerRequestHandler.CrashResponse(reason));
+        _stopWait.Fail(PeerRequestHandler.CrashResponse(reason));
         if (_blueprint.Network.TryFind(_blueprint.Self.Id, out var self))
             self.BeginRestart();
 
@@ -163,18 +161,18 @@ internal sealed class PeerActor : UntypedActor, IWithTimers, IPeerOutput
     {
         base.PostRestart(reason);
         var memory = _blueprint.Memory;
-        foreach (var subscriber in memory.Subscribers.Actors)
+        foreach (var subscriber in _blueprint.Subscribers.Actors)
             Context.Watch(subscriber);
 
         _now = _blueprint.Clock.Now;
         _peer.Handle(new SnapshotPublished(memory.Table), _now, this);
         if (_rejoin.Contacts is { } contacts)
             _peer.Join(contacts, _now, this);
-        if (memory.LifeCycle.IsDraining)
+        if (_blueprint.LifeCycle.IsDraining)
             _claims.FollowDrain(_now);
 
         _signals.Dispatch(_now);
-        memory.Subscribers.Flush();
+        _blueprint.Subscribers.Flush();
         _timer.Arm(_peer.NextDeadline);
     }
 
@@ -186,17 +184,17 @@ internal sealed class PeerActor : UntypedActor, IWithTimers, IPeerOutput
             return;
 
         var reason = $"Peer {_blueprint.Self.Id.ShortId} has stopped.";
-        _blueprint.Memory.Publications.Close(reason);
+        _blueprint.Publications.Close(reason);
         _publisher.Stop(new PeerUnavailableException(reason));
         if (!_links.HasLeft && _unsent.DescribeAtStop() is { } unsent)
             _log.Warning("Peer {0} has stopped without leaving, and {1}", _peer.Self.Id.ShortId, unsent);
 
         Host.CommitWaits.FailAll(new PeerUnavailableException($"The message may or may not arrive. {reason}"));
         _requestHandler.Stop();
-        _blueprint.Memory.Subscribers.End();
+        _blueprint.Subscribers.End();
         _claims.End();
         _blueprint.Network.Release(_blueprint.Self.Id);
-        _blueprint.Memory.Stop();
+        _blueprint.MarkStopped();
     }
 
     protected override void OnReceive(object message)
@@ -263,7 +261,7 @@ internal sealed class PeerActor : UntypedActor, IWithTimers, IPeerOutput
                 if (_children.Lookups.ResultOfCrashed(stopped) is { } crashed)
                     Signal(crashed);
 
-                _blueprint.Memory.Subscribers.Remove(stopped);
+                _blueprint.Subscribers.Remove(stopped);
                 break;
             case PeerRequests.Send when _links.HasLeft:
                 Sender.Tell(new Status.Failure(new PeerUnavailableException(HasLeftMessage)));
@@ -271,8 +269,8 @@ internal sealed class PeerActor : UntypedActor, IWithTimers, IPeerOutput
             case PeerRequests.FollowDrain:
                 FollowDrain();
                 break;
-            case PeerRequests.Leave leave:
-                _departure.Request(Sender, leave, _now);
+            case PeerRequests.Stop stop:
+                _stopWait.Begin(Sender, stop, _now);
                 break;
             case PeerRequests.GetSendProgress:
                 Sender.Tell(_unsent.Measure());
@@ -284,12 +282,12 @@ internal sealed class PeerActor : UntypedActor, IWithTimers, IPeerOutput
                 break;
             case PeerRequests.Subscribe subscribe:
                 Context.Watch(subscribe.Subscriber);
-                _blueprint.Memory.Subscribers.Add(subscribe.Subscriber, subscribe.Interest, subscribe.Recipient);
+                _blueprint.Subscribers.Add(subscribe.Subscriber, subscribe.Interest, subscribe.Recipient);
                 Sender.Tell(PeerRequests.Done.Instance);
                 break;
             case PeerRequests.Unsubscribe unsubscribe:
                 Context.Unwatch(unsubscribe.Subscriber);
-                _blueprint.Memory.Subscribers.Unsubscribe(unsubscribe.Subscriber);
+                _blueprint.Subscribers.Unsubscribe(unsubscribe.Subscriber);
                 Sender.Tell(PeerRequests.Done.Instance);
                 break;
             default:
@@ -316,42 +314,42 @@ internal sealed class PeerActor : UntypedActor, IWithTimers, IPeerOutput
     private void EndTurn()
     {
         _signals.Dispatch(_now);
-        _blueprint.Memory.Subscribers.Flush();
+        _blueprint.Subscribers.Flush();
         Host.Side.Flush();
         _publisher.Pump(_now);
         _signals.Dispatch(_now);
-        _blueprint.Memory.Subscribers.Flush();
-        if (_departure.TryFinish(_now, out var leaver))
-            Leave(leaver);
+        _blueprint.Subscribers.Flush();
+        if (_stopWait.TryFinish(_now, out var caller))
+            SayGoodbye(caller);
 
-        if (LineDelay >= FullLine.WarningDelay)
-            HyperTokenExtension.For(Context.System).LimitLog.WarnOf(nameof(FullLine), FullLine.Describe(_peer.Neighbours.Role));
+        if (_peer.LineDelay >= FullLine.WarningDelay)
+            _blueprint.Runtime.LimitLog.WarnOf(nameof(FullLine), FullLine.Describe(_peer.Neighbours.Role));
 
         Host.EndTurn(_peer.LastRecipientCount);
         if (_claims.NextDeadline <= _now)
             _claims.Report(_now);
 
-        _timer.Arm(Instant.EarliestOf(_peer.NextDeadline, _publisher.NextDeadline, _departure.NextDeadline, _claims.NextDeadline));
+        _timer.Arm(Instant.EarliestOf(_peer.NextDeadline, _publisher.NextDeadline, _stopWait.NextDeadline, _claims.NextDeadline));
     }
 
     private void FollowDrain()
     {
-        Host.Side.SetDraining(_blueprint.Memory.LifeCycle.IsDraining);
+        Host.Side.SetDraining(_blueprint.LifeCycle.IsDraining);
         _claims.FollowDrain(_now);
-        _blueprint.Memory.Subscribers.TellCompanions(new DrainChanged());
+        _blueprint.Subscribers.TellCompanions(new DrainChanged());
         if (!Sender.IsNobody())
             Sender.Tell(PeerRequests.Done.Instance);
     }
 
-    private void Leave(IActorRef caller)
+    private void SayGoodbye(IActorRef caller)
     {
-        _blueprint.Memory.Publications.Close(HasLeftMessage);
+        _blueprint.Publications.Close(HasLeftMessage);
         _publisher.TakeAdmitted();
         Host.Side.OnPeerLeft();
         _peer.Leave(_now, this);
         _links.HasLeft = true;
         _publisher.Stop(new PeerUnavailableException(HasLeftMessage));
-        _children.Transport.Tell(new TransportActor.Drain(caller));
+        _children.Transport.Tell(new TransportActor.CloseForGood(caller));
     }
 
     private PeerReport Report() => new(
@@ -364,15 +362,15 @@ internal sealed class PeerActor : UntypedActor, IWithTimers, IPeerOutput
         _peer.Neighbours.Role is null ? NetworkSize.Estimate(_peer.Neighbours.Table) : _blueprint.Memory.RoleMetrics?.EstimatedPeers ?? 0,
         _book.TotalTraffic(),
         _book.Report(),
-        _blueprint.Memory.Publications.Count,
+        _blueprint.Publications.Count,
         _peer.Strategy,
         _peer.Neighbours.Role is { } role ? new RoleReport(role, _blueprint.Memory.RoleMetrics?.Score ?? 0) : null)
     {
         Time = _now,
-        LineDelay = LineDelay,
+        LineDelay = _peer.LineDelay,
         LatestLoss = _signals.LatestLoss,
-        SubscriberBacklogBytes = _blueprint.Memory.Subscribers.LongestBacklogBytes,
-        DroppedForSubscribers = _blueprint.Memory.Subscribers.Dropped,
+        SubscriberBacklogBytes = _blueprint.Subscribers.LongestBacklogBytes,
+        DroppedForSubscribers = _blueprint.Subscribers.Dropped,
         Region = _blueprint.Settings.RegionName,
         Log = Host.Side.LogReport,
         Topics = Host.TopicReport,
@@ -383,27 +381,9 @@ internal sealed class PeerActor : UntypedActor, IWithTimers, IPeerOutput
     private LifeCycleReport ReportLifeCycle()
     {
         _claims.Report(_now);
-        return _blueprint.Memory.LifeCycle.Report();
+        return _blueprint.LifeCycle.Report();
     }
-
-    /// <summary>Bytes that came over a link.</summary>
-    internal sealed record FrameArrived(ILink Link, EncodedFrame Bytes) : IInternalMessage;
-
-    /// <summary>The frames from one read of a byte stream.</summary>
-    internal sealed record FramesArrived(ILink Link, EncodedFrame[] Frames) : IInternalMessage;
-
-    /// <summary>Asks the peer to resend a frame, because the <see cref="PackStream"/> found its link closed.</summary>
-    internal sealed record SendAgain(Contact To, Frame Frame) : IDeadLetterSuppression, INoSerializationVerificationNeeded;
-
-    /// <summary>A byte stream has delivered a malformed frame, or the wrong first frame.</summary>
-    internal sealed record FrameRefused(ILink Link, FrameError Error) : IInternalMessage;
 
     /// <summary>A child's request to send a frame.</summary>
     internal sealed record SendFrame(Contact To, Frame Frame) : IInternalMessage;
-
-    /// <summary>A link is open, and its other side is known. This arrives ahead of the link's frames.</summary>
-    internal sealed record LinkUp(ILink Link) : IDeadLetterSuppression, INoSerializationVerificationNeeded;
-
-    /// <summary>A link has closed. Frames that were in flight may still follow.</summary>
-    internal sealed record LinkDown(ILink Link, LinkCloseReason Reason) : IDeadLetterSuppression, INoSerializationVerificationNeeded;
 }

@@ -1,24 +1,84 @@
 using Akka.Actor;
 using Akka.Streams;
+using HyperToken.Common;
+using HyperToken.Components;
 using HyperToken.Configuration;
-using HyperToken.Links;
+using HyperToken.FanOut;
+using HyperToken.LifeCycle;
 using HyperToken.Overlay.Identity;
+using HyperToken.Peers;
+using HyperToken.Runtime;
+using HyperToken.Transport;
 
-namespace HyperToken.Peers;
+namespace HyperToken.Actors;
 
-/// <summary>The constructor arguments of a peer's actors, including the state that survives their restarts.</summary>
-internal sealed record PeerBlueprint(
-    Contact Self,
-    KeyPair? Keys,
-    IReadOnlyList<IDialler> Diallers,
-    HyperTokenSettings Settings,
-    ulong RandomSeed,
-    IPeerObserver? Observer,
-    InProcessNetwork Network,
-    PeerClock Clock,
-    IMaterializer Materializer,
-    PeerMemory Memory)
+/// <summary>The constructor arguments of a peer's actors. They stay the same when an actor restarts.</summary>
+internal sealed class PeerBlueprint
 {
+    private readonly CancellationTokenSource _stopped = new();
+
+    public PeerBlueprint(PeerRuntime runtime, Contact self, KeyPair? keys, HyperTokenSettings settings, ICluster? cluster)
+    {
+        Runtime = runtime;
+        Self = self;
+        Keys = keys;
+        Settings = settings;
+        Memory = new PeerMemory(self, settings) { MustStayServer = cluster is not null || settings.ClaimsFile is not null };
+        LifeCycle = new PeerLifeCycle(runtime, cluster);
+        Log = new LogHandle(runtime, self, keys, settings, cluster, LifeCycle);
+        Publications = new PublishQueue(settings.Publish);
+        Host = new PeerHost(runtime, settings, Log, Memory, Publications, LifeCycle);
+        Hops = new HopRecorder(self.Id);
+    }
+
+    public PeerRuntime Runtime { get; }
+
+    public PeerClock Clock => Runtime.Clock;
+
+    /// <summary>The contact record with which the peer has started.</summary>
+    public Contact Self { get; }
+
+    public KeyPair? Keys { get; }
+
+    public HyperTokenSettings Settings { get; }
+
+    public PeerMemory Memory { get; }
+
+    public PeerLifeCycle LifeCycle { get; }
+
+    public LogHandle Log { get; }
+
+    /// <summary>The messages that wait to be broadcast.</summary>
+    public PublishQueue Publications { get; }
+
+    /// <summary>The connection to the peer's log and topics.</summary>
+    public PeerHost Host { get; }
+
+    public HopRecorder Hops { get; }
+
+    /// <summary>The actors that receive the peer's events. For the peer's actor alone.</summary>
+    public Subscribers Subscribers { get; } = new();
+
+    public required InProcessNetwork Network { get; init; }
+
+    public required IMaterializer Materializer { get; init; }
+
+    /// <summary>Proves the peer's id on its connections; null if it has no key.</summary>
+    public PeerAuthentication? Authentication { get; init; }
+
+    public IReadOnlyList<IDialler> Diallers { get; init; } = [];
+
+    public ulong RandomSeed { get; init; }
+
+    public IPeerObserver? Observer { get; init; }
+
     /// <summary>Persists the peer's claims across restarts of the process; null if they are not persisted.</summary>
     public IActorRef? ClaimFile { get; init; }
+
+    /// <summary>Cancelled when the peer has stopped permanently, which ends all pending requests.</summary>
+    public CancellationToken Stopped => _stopped.Token;
+
+    public TransportSetup TransportSetup => new(Settings, Memory, Network, Diallers, Authentication, RandomSeed);
+
+    public void MarkStopped() => _stopped.Cancel();
 }

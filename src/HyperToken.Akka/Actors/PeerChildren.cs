@@ -1,10 +1,11 @@
 using Akka.Actor;
 using HyperToken.Configuration;
-using HyperToken.Links;
 using HyperToken.Overlay.Kademlia;
 using HyperToken.Overlay.Peer;
+using HyperToken.Runtime;
+using HyperToken.Transport;
 
-namespace HyperToken.Peers;
+namespace HyperToken.Actors;
 
 /// <summary>Starts and watches the children of one incarnation of a <see cref="PeerActor"/>.</summary>
 internal sealed class PeerChildren
@@ -17,7 +18,7 @@ internal sealed class PeerChildren
     {
         (_context, _blueprint, _book) = (context, blueprint, book);
         TableActor = Start<RoutingTableActor>("routing-table", blueprint, book);
-        Transport = Start<TransportActor>("transport", blueprint, endpoint, book);
+        Transport = Start<TransportActor>("transport", blueprint.TransportSetup, endpoint, book);
     }
 
     public IActorRef TableActor { get; }

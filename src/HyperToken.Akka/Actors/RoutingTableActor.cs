@@ -1,8 +1,10 @@
 using Akka.Actor;
-using HyperToken.Links;
+using HyperToken.Common;
 using HyperToken.Overlay.Peer;
+using HyperToken.Runtime;
+using HyperToken.Transport;
 
-namespace HyperToken.Peers;
+namespace HyperToken.Actors;
 
 /// <summary>Hosts the routing table. After a restart it begins with the last snapshot.</summary>
 internal sealed class RoutingTableActor : UntypedActor, IWithTimers

@@ -1,9 +1,11 @@
 using Akka.Actor;
-using HyperToken.Links;
+using HyperToken.Common;
 using HyperToken.Overlay;
 using HyperToken.Overlay.Supernode;
+using HyperToken.Runtime;
+using HyperToken.Transport;
 
-namespace HyperToken.Peers;
+namespace HyperToken.Actors;
 
 /// <summary>
 /// Hosts the peer's role in a network of supernodes and leaves. After a restart it goes on with the role it had.

@@ -1,8 +1,9 @@
 using System.Text;
+using HyperToken.Common.UserInput;
 using HyperToken.Storage;
-using HyperToken.UserInput;
+using HyperToken.Transport;
 
-namespace HyperToken.Seeds;
+namespace HyperToken.Bootstrap;
 
 /// <summary>Reads and writes text files with the address of a peer in each line.</summary>
 internal static class AddressFile

@@ -1,4 +1,6 @@
-namespace HyperToken.Seeds;
+using HyperToken.Seeds;
+
+namespace HyperToken.Bootstrap;
 
 /// <summary>Names bootstrap peers by their addresses.</summary>
 internal sealed class AddressSeed(params string[] addresses) : ISeedSource

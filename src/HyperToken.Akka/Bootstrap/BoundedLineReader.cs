@@ -1,7 +1,7 @@
 using System.Text;
-using HyperToken.UserInput;
+using HyperToken.Common.UserInput;
 
-namespace HyperToken.Seeds;
+namespace HyperToken.Bootstrap;
 
 /// <summary>
 /// Reads lines in UTF-8, or in UTF-16 with a byte-order mark, with any line endings. It truncates a line that is too long and returns it at

@@ -1,4 +1,6 @@
-namespace HyperToken.Seeds;
+using HyperToken.Seeds;
+
+namespace HyperToken.Bootstrap;
 
 /// <summary>A request to a <see cref="SeedKeeper"/> to dial now. Callers share it until the keeper takes it. Thread-safe.</summary>
 internal sealed class DialRequest

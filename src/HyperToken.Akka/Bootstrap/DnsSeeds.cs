@@ -1,7 +1,9 @@
 using System.Net;
 using System.Net.Sockets;
+using HyperToken.Seeds;
+using HyperToken.Transport;
 
-namespace HyperToken.Seeds;
+namespace HyperToken.Bootstrap;
 
 /// <summary>
 /// Finds the peers behind a DNS name. It resolves the name every time, because the addresses change, as in a Kubernetes service.

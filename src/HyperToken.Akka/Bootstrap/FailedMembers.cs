@@ -1,4 +1,4 @@
-namespace HyperToken.Seeds;
+namespace HyperToken.Bootstrap;
 
 /// <summary>Tracks the cluster members whose last dial failed, to distinguish a starting or stopping member from a faulty one.</summary>
 internal sealed class FailedMembers

@@ -1,4 +1,6 @@
-namespace HyperToken.Seeds;
+using HyperToken.Seeds;
+
+namespace HyperToken.Bootstrap;
 
 /// <summary>
 /// Names the bootstrap peers that a file lists, one address a line. It reads the file every time, and skips comments that begin with #.

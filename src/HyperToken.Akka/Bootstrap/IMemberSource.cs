@@ -1,4 +1,6 @@
-namespace HyperToken.Seeds;
+using HyperToken.Seeds;
+
+namespace HyperToken.Bootstrap;
 
 /// <summary>
 /// Lists the members of a cluster from memory, so the peer can poll it in every round of its <see cref="SeedKeeper"/>. Membership changes

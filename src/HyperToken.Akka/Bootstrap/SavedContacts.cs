@@ -1,9 +1,10 @@
-using HyperToken.Links.Sockets;
 using HyperToken.Overlay;
 using HyperToken.Overlay.Identity;
 using HyperToken.Peers;
+using HyperToken.Seeds;
+using HyperToken.Transport.Sockets;
 
-namespace HyperToken.Seeds;
+namespace HyperToken.Bootstrap;
 
 /// <summary>
 /// Saves the addresses of a peer's contacts, so that it finds its network after a restart even if every bootstrap peer is gone. New

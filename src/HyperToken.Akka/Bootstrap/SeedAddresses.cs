@@ -1,6 +1,7 @@
 using HyperToken.Overlay;
+using HyperToken.Seeds;
 
-namespace HyperToken.Seeds;
+namespace HyperToken.Bootstrap;
 
 /// <summary>
 /// Collects the addresses from all sources. It asks the sources once a minute, and on every call while the peer knows nobody. A source of

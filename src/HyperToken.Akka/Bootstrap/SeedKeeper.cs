@@ -1,10 +1,14 @@
 using Akka.Actor;
 using Akka.Event;
+using HyperToken.Bootstrap;
+using HyperToken.Common;
 using HyperToken.Overlay;
 using HyperToken.Overlay.Handshake;
 using HyperToken.Overlay.Identity;
+using HyperToken.Overlay.LifeCycle;
 using HyperToken.Overlay.Peer;
 using HyperToken.Peers;
+using HyperToken.Runtime;
 
 namespace HyperToken.Seeds;
 
@@ -17,7 +21,7 @@ namespace HyperToken.Seeds;
 /// The keeper keeps running after the peer has joined. A bootstrap peer may restart with a new id and no contacts, and only the peers that
 /// have its address can reconnect it. In the same way, two networks that share a bootstrap address merge.
 /// </remarks>
-public sealed class SeedKeeper : IAsyncDisposable
+public sealed class SeedKeeper : IAsyncDisposable, IBootstrapCompanion
 {
     /// <summary>Why a peer is not ready before its first attempt to join.</summary>
     internal const string NotTriedYet = "It has not joined its network yet.";
@@ -72,9 +76,10 @@ public sealed class SeedKeeper : IAsyncDisposable
         _addresses = new SeedAddresses(options.Sources);
         _saved = saved;
         _ownAddresses.Add(peer.Contact.Address);
-        _peer.NotReadyReason = options.Sources.Count > 0 || saved?.Addresses.Count > 0 ? NotTriedYet : null;
-        if (_peer.NotReadyReason is not null && !_addresses.AreClusterMembersOnly)
-            _peer.DialSeedsNow = () => _dialNow.MakeAsync();
+        var hasSeeds = options.Sources.Count > 0 || saved?.Addresses.Count > 0;
+        peer.LifeCycle.SetCondition(ConditionSource.Bootstrap, hasSeeds ? NotTriedYet : null, blocksReadiness: true);
+        if (hasSeeds && !_addresses.AreClusterMembersOnly)
+            peer.Companions.Add(this);
 
         _stop = CancellationTokenSource.CreateLinkedTokenSource(peer.Stopped);
         _stopping = _stop.Token;
@@ -109,12 +114,14 @@ public sealed class SeedKeeper : IAsyncDisposable
             return;
 
         _isDisposed = true;
-        _peer.DialSeedsNow = null;
+        _peer.Companions.Remove(this);
         await _stop.CancelAsync().ConfigureAwait(false);
         await (_joiningAlone ?? Task.CompletedTask).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await _running.ConfigureAwait(false);
         _stop.Dispose();
     }
+
+    Task IBootstrapCompanion.DialNowAsync() => _dialNow.MakeAsync();
 
     private async Task RunAsync()
     {

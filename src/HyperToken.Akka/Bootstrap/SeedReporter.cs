@@ -1,8 +1,10 @@
 using Akka.Event;
+using HyperToken.Overlay.LifeCycle;
+using HyperToken.Seeds;
 
-namespace HyperToken.Seeds;
+namespace HyperToken.Bootstrap;
 
-/// <summary>Reports a <see cref="SeedKeeper"/>'s progress to the log and the application, and sets the peer's readiness.</summary>
+/// <summary>Reports a <see cref="SeedKeeper"/>'s progress to the log and the application, and to the peer's conditions.</summary>
 internal sealed class SeedReporter(HyperTokenPeer peer, SeedOptions options, SavedContacts? saved, ILoggingAdapter log)
 {
     private const int MaxWarnings = 4096;
@@ -20,7 +22,7 @@ internal sealed class SeedReporter(HyperTokenPeer peer, SeedOptions options, Sav
     public void OnConnected()
     {
         IsInNetwork = _wasInNetwork = true;
-        peer.NotReadyReason = peer.IsolationReason = null;
+        peer.LifeCycle.SetCondition(ConditionSource.Bootstrap, text: null);
     }
 
     public void OnContactsLost() => IsInNetwork = false;
@@ -30,11 +32,11 @@ internal sealed class SeedReporter(HyperTokenPeer peer, SeedOptions options, Sav
     {
         var what = _wasInNetwork ? "It has lost every other peer." : "It has reached none of the peers through which it should join.";
         var why = $"{what} {_lastFailure}".TrimEnd();
-        peer.IsolationReason = isFirst && !_wasInNetwork && saved is not { Addresses.Count: > 0 } ? null : why;
+        var isFounder = isFirst && !_wasInNetwork && saved is not { Addresses.Count: > 0 };
 
         // A ready peer stays ready: if all others are gone, load balancers must not drop the last running relay.
-        if (peer.NotReadyReason is not null)
-            peer.NotReadyReason = isFirst ? null : why;
+        var blocksReadiness = !isFirst && peer.LifeCycle.WhyNotJoined is not null;
+        peer.LifeCycle.SetCondition(ConditionSource.Bootstrap, isFounder ? null : why, blocksReadiness);
     }
 
     public void OnJoined(string address, int contacts)

@@ -1,4 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
+using HyperToken.Bootstrap;
+using HyperToken.Transport;
 
 namespace HyperToken.Seeds;
 

@@ -1,6 +1,6 @@
 using System.Runtime.InteropServices;
 
-namespace HyperToken.Peers;
+namespace HyperToken.Common;
 
 /// <summary>
 /// Reads a clock that keeps running while the machine is suspended, and that nobody can set. On Windows,

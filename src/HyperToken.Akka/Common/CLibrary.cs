@@ -1,6 +1,6 @@
 using System.Runtime.InteropServices;
 
-namespace HyperToken.Peers;
+namespace HyperToken.Common;
 
 /// <summary>
 /// Finds the function that a C program would call. An import from <c>libc</c> would bypass preloaded libraries, which the runtime

@@ -1,7 +1,7 @@
 using Akka.Actor;
 using HyperToken.Overlay;
 
-namespace HyperToken.Peers;
+namespace HyperToken.Common;
 
 /// <summary>
 /// Sends a <see cref="Tick"/> to an actor at its component's next deadline. A later deadline does not reschedule the timer: one spurious

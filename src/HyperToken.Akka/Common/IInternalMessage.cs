@@ -1,7 +1,7 @@
 using Akka.Actor;
 using Akka.Event;
 
-namespace HyperToken;
+namespace HyperToken.Common;
 
 /// <summary>
 /// Marks a message between HyperToken's actors that never leaves the process. Timers, responses and frames are routinely in flight when a

@@ -1,6 +1,6 @@
 using Akka.Event;
 
-namespace HyperToken;
+namespace HyperToken.Common;
 
 /// <summary>
 /// Logs each kind of frequent warning at most once a minute, mainly when a configured limit is reached.

@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using HyperToken.Overlay;
 
-namespace HyperToken.Peers;
+namespace HyperToken.Common;
 
 /// <summary>
 /// The protocol's clock: monotonic microseconds since this instance was created, including the time for which the machine was suspended.

@@ -1,6 +1,6 @@
 using System.Runtime.InteropServices;
 
-namespace HyperToken.Shutdown;
+namespace HyperToken.Common;
 
 /// <summary>
 /// Handles SIGTERM or SIGHUP so that a graceful shutdown can follow. On Windows, they stand for a container that stops and a console that

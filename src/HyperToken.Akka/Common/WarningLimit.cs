@@ -1,7 +1,7 @@
 using System.Runtime.InteropServices;
 using HyperToken.Overlay;
 
-namespace HyperToken;
+namespace HyperToken.Common;
 
 /// <summary>Allows a burst of warnings of each kind, and then one a minute, so that a flood cannot fill the log. Thread-safe.</summary>
 internal sealed class WarningLimit(TimeProvider clock, int burst)

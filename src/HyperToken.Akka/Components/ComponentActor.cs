@@ -1,6 +1,6 @@
 using Akka.Actor;
 using Akka.Event;
-using HyperToken.Peers;
+using HyperToken.Common;
 
 namespace HyperToken.Components;
 

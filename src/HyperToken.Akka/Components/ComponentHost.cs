@@ -1,14 +1,15 @@
 using Akka.Actor;
+using HyperToken.Common;
 using HyperToken.Messaging.Hosting;
 using HyperToken.Overlay;
-using HyperToken.Peers;
+using HyperToken.Runtime;
 
 namespace HyperToken.Components;
 
 /// <summary>Owns a protocol component and performs its I/O. Only its <see cref="ComponentActor"/> calls it.</summary>
-/// <param name="extension">The extension that started the peer.</param>
+/// <param name="runtime">Has the clock and the log of limits.</param>
 /// <param name="name">The component's name. Its warnings are rate-limited separately from those of other components.</param>
-internal abstract class ComponentHost(HyperTokenExtension extension, string name) : IComponentHost
+internal abstract class ComponentHost(PeerRuntime runtime, string name) : IComponentHost
 {
     /// <summary>The minimum interval between two reports to the peer.</summary>
     private static readonly TimeSpan ReportInterval = TimeSpan.FromMilliseconds(100);
@@ -16,7 +17,7 @@ internal abstract class ComponentHost(HyperTokenExtension extension, string name
     private Instant _reportedAt;
     private Instant _reportAt = Instant.Never;
 
-    public PeerClock Clock => extension.Clock;
+    public PeerClock Clock => runtime.Clock;
 
     public IActorRef Peer { get; set; } = ActorRefs.Nobody;
 
@@ -26,7 +27,7 @@ internal abstract class ComponentHost(HyperTokenExtension extension, string name
     /// <summary>Whether a turn waits behind the thread pool's work, which has the callers and frames that can share it.</summary>
     public bool YieldsToThreadPool { get; protected init; }
 
-    protected HyperTokenExtension Extension => extension;
+    protected PeerRuntime Runtime => runtime;
 
     protected IActorContext Actor { get; private set; } = null!;
 
@@ -59,7 +60,7 @@ internal abstract class ComponentHost(HyperTokenExtension extension, string name
     /// <summary>Called when the actor has stopped permanently.</summary>
     public abstract void Close();
 
-    public void Warn(string subject, string message) => extension.LimitLog.WarnOf($"{name} {subject}", message);
+    public void Warn(string subject, string message) => runtime.LimitLog.WarnOf($"{name} {subject}", message);
 
     /// <summary>
     /// Sends the peer a status report. The peer caches it, so that queries need not wait for this actor, which may be blocked.

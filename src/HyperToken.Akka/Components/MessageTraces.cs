@@ -1,12 +1,13 @@
 using System.Buffers.Binary;
 using System.Diagnostics;
 using HyperToken.Messaging.Log;
+using HyperToken.Metrics;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Topics;
-using HyperToken.Topics;
+using HyperToken.Serialization;
 
-namespace HyperToken.Metrics;
+namespace HyperToken.Components;
 
 /// <summary>
 /// Traces broadcasts, with one span at the publisher and one at each receiver. The message id serves as the trace id, so the spans form one
@@ -17,6 +18,9 @@ namespace HyperToken.Metrics;
 /// </remarks>
 internal static class MessageTraces
 {
+    /// <summary>Names the peer in spans and in metrics.</summary>
+    public const string PeerTag = "hypertoken.peer.id";
+
     /// <summary>Begins the names of SignalR's backplane, which continue with <c>HUB/all</c> or <c>HUB/KIND/ID</c>.</summary>
     public const string HubPrefix = "hypertoken.signalr/";
 
@@ -134,7 +138,7 @@ internal static class MessageTraces
             : null;
         span.DisplayName = $"{span.OperationName} {template ?? topic}";
         return DescribeOperation(span).SetTag("messaging.destination.name", topic).SetTag("messaging.destination.template", template)
-            .SetTag("messaging.message.type", TopicMessage.MessageType).SetTag(PeerMetrics.PeerTag, peer.ShortId);
+            .SetTag("messaging.message.type", TopicMessage.MessageType).SetTag(PeerTag, peer.ShortId);
     }
 
     /// <summary>Aspire's dashboard labels a span by <c>messaging.operation</c>, which the conventions have since split in two.</summary>
@@ -166,7 +170,7 @@ internal static class MessageTraces
         DescribeOperation(span)
             .SetTag("messaging.message.id", id.ToString())
             .SetTag("messaging.message.type", type)
-            .SetTag(PeerMetrics.PeerTag, peer)
+            .SetTag(PeerTag, peer)
             .SetTag("hypertoken.hops", hops);
     }
 }

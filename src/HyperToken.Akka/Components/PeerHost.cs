@@ -1,6 +1,8 @@
 using Akka.Actor;
-using HyperToken.Links;
-using HyperToken.Log;
+using HyperToken.Common;
+using HyperToken.Configuration;
+using HyperToken.FanOut;
+using HyperToken.LifeCycle;
 using HyperToken.Messaging;
 using HyperToken.Messaging.Hosting;
 using HyperToken.Messaging.Log;
@@ -13,8 +15,8 @@ using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.LifeCycle;
 using HyperToken.Overlay.Peer;
 using HyperToken.Overlay.Wire;
-using HyperToken.Peers;
-using HyperToken.Topics;
+using HyperToken.Runtime;
+using HyperToken.Transport;
 
 namespace HyperToken.Components;
 
@@ -24,18 +26,27 @@ namespace HyperToken.Components;
 /// </summary>
 internal sealed class PeerHost : IPeerHost
 {
-    private readonly HyperTokenExtension _extension;
+    private readonly PeerRuntime _runtime;
+    private readonly HyperTokenSettings _settings;
     private readonly LogHandle _log;
-    private PeerBlueprint _blueprint = null!;
+    private readonly PeerMemory _memory;
+    private readonly PublishQueue _publications;
+    private readonly PeerLifeCycle _lifeCycle;
     private IActorRef _self = ActorRefs.Nobody;
     private LinkBook _links = null!;
     private PeerCallbacks _peer = null!;
     private TopicsHandle? _topics;
 
-    public PeerHost(HyperTokenExtension extension, LogHandle log)
+    public PeerHost(
+        PeerRuntime runtime, HyperTokenSettings settings, LogHandle log, PeerMemory memory, PublishQueue publications,
+        PeerLifeCycle lifeCycle)
     {
-        _extension = extension;
+        _runtime = runtime;
+        _settings = settings;
         _log = log;
+        _memory = memory;
+        _publications = publications;
+        _lifeCycle = lifeCycle;
         Node = new MessagingNode(log.CreateSetup(), this);
     }
 
@@ -56,9 +67,9 @@ internal sealed class PeerHost : IPeerHost
 
     public IMailbox<PeerSide> Mailbox { get; private set; } = null!;
 
-    Instant IPeerHost.Now => _extension.Clock.Now;
+    Instant IPeerHost.Now => _runtime.Clock.Now;
 
-    MessageMemory IPeerHost.Messages => _blueprint.Memory.Messages;
+    MessageMemory IPeerHost.Messages => _memory.Messages;
 
     IEnumerable<PeerId> IPeerHost.Linked => _links.Select(contact => contact.Id);
 
@@ -70,9 +81,8 @@ internal sealed class PeerHost : IPeerHost
     }
 
     /// <summary>Connects the node to a new incarnation of the peer's actor.</summary>
-    public void OnPeerStarted(PeerBlueprint blueprint, IActorRef self, LinkBook links, PeerCallbacks peer)
+    public void OnPeerStarted(IActorRef self, LinkBook links, PeerCallbacks peer)
     {
-        _blueprint = blueprint;
         _links = links;
         _peer = peer;
         Attach(self);
@@ -94,7 +104,7 @@ internal sealed class PeerHost : IPeerHost
         CommitWaits.EndTurn(recipientCount);
 
         // Publications are paused while the peer makes its first attempt to join.
-        Side.SetJoining(_blueprint.Memory.Publications.IsPaused);
+        Side.SetJoining(_publications.IsPaused);
         Side.EndTurn();
     }
 
@@ -110,11 +120,11 @@ internal sealed class PeerHost : IPeerHost
             return null;
 
         var clusterAddress = link.Trust == LinkTrust.Cluster ? _log.Cluster?.NodeIn(link.Remote.Address) : null;
-        var direct = new DirectLink(link, _extension.Clock, IsUsable: link.SupportsSessions && MayCarryPackets(link));
+        var direct = new DirectLink(link, _runtime.Clock, IsUsable: link.SupportsSessions && MayCarryPackets(link));
         return new Neighbour(link.Remote, clusterAddress, link.Abilities, direct);
     }
 
-    bool IPeerHost.IsInRoutingTable(PeerId id) => _blueprint.Memory.Table.Contains(id);
+    bool IPeerHost.IsInRoutingTable(PeerId id) => _memory.Table.Contains(id);
 
     IMailbox<LogComponent> IPeerHost.StartLog()
     {
@@ -125,11 +135,11 @@ internal sealed class PeerHost : IPeerHost
 
     IMailbox<TopicComponent> IPeerHost.StartTopics()
     {
-        _topics = TopicHost.Start(_extension, Node, _blueprint.Settings, _self, _blueprint.Memory.Publications);
+        _topics = TopicHost.Start(_runtime, Node, _settings, _self, _publications);
         return new ActorMailbox<TopicComponent>(_topics.Actor);
     }
 
-    void IPeerHost.Send(PeerId to, LogFrame frame) => _links.TrySendReusingEncoding(to, frame, _extension.Clock.Now);
+    void IPeerHost.Send(PeerId to, LogFrame frame) => _links.TrySendReusingEncoding(to, frame, _runtime.Clock.Now);
 
     void IPeerHost.Connect(Contact to) => _peer.Output.Signal(new LinkWanted(to));
 
@@ -137,7 +147,7 @@ internal sealed class PeerHost : IPeerHost
 
     void IPeerHost.OnDiskWaitEnded(DiskWait wait, Exception? failure) => CommitWaits.End(wait, failure);
 
-    void IPeerHost.OnMembersChanged(IReadOnlyList<Partner> members) => _blueprint.Memory.LifeCycle.SetMembers(members);
+    void IPeerHost.OnMembersChanged(IReadOnlyList<Partner> members) => _lifeCycle.SetMembers(members);
 
     void IPeerHost.OnLogHandedOver() => _peer.OnLogHandedOver();
 
@@ -146,7 +156,7 @@ internal sealed class PeerHost : IPeerHost
     /// </summary>
     private bool MayCarryPackets(ILink link) =>
         link.Trust != LinkTrust.None || link is InProcessLink or StreamLink { IsInProcess: true }
-        || _blueprint.Settings.Peer.Signatures == SignaturePolicy.Off;
+        || _settings.Peer.Signatures == SignaturePolicy.Off;
 
     private sealed record DirectLink(ILink Link, PeerClock Clock, bool IsUsable) : IDirectLink
     {

@@ -1,3 +1,5 @@
+using HyperToken.Common;
+
 namespace HyperToken.Configuration;
 
 /// <summary>

@@ -1,7 +1,7 @@
 using System.Globalization;
 using Akka.Configuration;
+using HyperToken.Common.UserInput;
 using HyperToken.Messaging.Payloads;
-using HyperToken.UserInput;
 
 namespace HyperToken.Configuration;
 

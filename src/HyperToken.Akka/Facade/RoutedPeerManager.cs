@@ -1,5 +1,6 @@
 using Akka.Actor;
 using Akka.Event;
+using HyperToken.Bootstrap;
 using HyperToken.Configuration;
 using HyperToken.Facade;
 using HyperToken.Overlay.Identity;
@@ -7,6 +8,7 @@ using HyperToken.Overlay.Peer;
 using HyperToken.Overlay.Strategy;
 using HyperToken.Peers;
 using HyperToken.Seeds;
+using HyperToken.Transport;
 
 namespace HyperToken;
 
@@ -106,7 +108,7 @@ public sealed class RoutedPeerManager : IAsyncDisposable
     /// The strategy that the peer follows. On <see cref="RoutingStrategy.Auto"/> this is the one it has chosen, or Auto if it has not yet.
     /// While disconnected, it is the strategy that the peer would start with.
     /// </summary>
-    public RoutingStrategy CurrentStrategy => Peer?.Strategy ?? _options.RoutingStrategy;
+    public RoutingStrategy CurrentStrategy => Peer?.Memory.Strategy ?? _options.RoutingStrategy;
 
     /// <summary>
     /// Starts the peer and joins a network through the <see cref="RoutedPeerManagerOptions.Url"/> or through bootstrap peers. With neither,

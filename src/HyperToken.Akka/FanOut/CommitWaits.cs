@@ -1,9 +1,8 @@
 using HyperToken.Messaging.Log;
 using HyperToken.Overlay.Broadcast;
-using HyperToken.Publishing;
 using HyperToken.Storage;
 
-namespace HyperToken.Log;
+namespace HyperToken.FanOut;
 
 /// <summary>The publishers that wait until their broadcasts are on disk. Only the peer's actor uses it.</summary>
 internal sealed class CommitWaits

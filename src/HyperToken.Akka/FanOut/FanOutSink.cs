@@ -1,11 +1,11 @@
 using Akka.Streams;
 using Akka.Streams.Stage;
-using HyperToken.Links;
+using HyperToken.Common;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Wire;
-using HyperToken.Peers;
+using HyperToken.Transport;
 
-namespace HyperToken.Publishing;
+namespace HyperToken.FanOut;
 
 /// <summary>
 /// Writes packs to their links, and signals demand while at least half of those links have capacity. A <c>BroadcastHub</c> would run at the

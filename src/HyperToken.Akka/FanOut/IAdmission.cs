@@ -1,4 +1,4 @@
-namespace HyperToken.Publishing;
+namespace HyperToken.FanOut;
 
 /// <summary>Lets a publish call complete on the caller's thread, before an actor has seen the message.</summary>
 internal interface IAdmission

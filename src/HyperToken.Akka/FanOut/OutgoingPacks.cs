@@ -1,9 +1,9 @@
-using HyperToken.Links;
 using HyperToken.Overlay;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Wire;
+using HyperToken.Transport;
 
-namespace HyperToken.Publishing;
+namespace HyperToken.FanOut;
 
 /// <summary>
 /// An element of a <see cref="PackStream"/>: the packs that were ready, each with the links that the peer has chosen for it.

@@ -3,11 +3,11 @@ using Akka.Event;
 using Akka.Streams;
 using Akka.Streams.Dsl;
 using Akka.Streams.Stage;
+using HyperToken.Common;
 using HyperToken.Configuration;
-using HyperToken.Links;
-using HyperToken.Peers;
+using HyperToken.Transport;
 
-namespace HyperToken.Publishing;
+namespace HyperToken.FanOut;
 
 /// <summary>
 /// The stream that carries a peer's own packs to its links: the peer's actor is its source, and a <see cref="FanOutSink"/> its sink. It has
@@ -24,7 +24,7 @@ internal sealed class PackStream
         _peer = peer;
         _switch = Source.FromGraph(new DemandSource(this))
             .ViaMaterialized(KillSwitches.Single<OutgoingPacks>(), Keep.Right)
-            .To(new FanOutSink(clock, add => Tell(new LinksFull(this, add)), (to, frame) => Tell(new PeerActor.SendAgain(to, frame))))
+            .To(new FanOutSink(clock, add => Tell(new LinksFull(this, add)), (to, frame) => Tell(new SendAgain(to, frame))))
             .WithAttributes(ActorAttributes.CreateDispatcher(HyperTokenSettings.Dispatcher))
             .Run(materializer);
     }

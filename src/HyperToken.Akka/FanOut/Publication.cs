@@ -4,7 +4,7 @@ using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Peer;
 using HyperToken.Peers;
 
-namespace HyperToken.Publishing;
+namespace HyperToken.FanOut;
 
 /// <summary>A message to broadcast, and the means to report the outcome to the caller.</summary>
 internal abstract class Publication(string type, ReadOnlyMemory<byte> payload)

@@ -4,7 +4,7 @@ using Akka.Actor;
 using Akka.Event;
 using HyperToken.Overlay.Broadcast;
 
-namespace HyperToken.Publishing;
+namespace HyperToken.FanOut;
 
 /// <summary>
 /// Holds publications until the peer's actor, or the topics' actor, takes them. While that actor has capacity, a publication is
@@ -145,7 +145,7 @@ internal sealed class PublishQueue(PublishSettings settings)
     }
 
     /// <summary>Records whether the peer has been asked to leave. It still sends its queued messages, and accepts nothing new.</summary>
-    public void SetLeaving(bool isLeaving)
+    public void SetStopping(bool isLeaving)
     {
         lock (_lock)
             _isLeaving = isLeaving;

@@ -1,6 +1,6 @@
 using Akka.Actor;
 
-namespace HyperToken.Log;
+namespace HyperToken.LifeCycle;
 
 /// <summary>The cluster around a peer, whose members keep each other's cursors. Thread-safe.</summary>
 internal interface ICluster
@@ -23,7 +23,7 @@ internal interface ICluster
     /// <summary>Why this node knows that the others have expelled it, or null.</summary>
     string? ExpulsionReason { get; }
 
-    /// <summary>Calls <see cref="Messaging.PeerSide.OnClusterMembers"/> in a peer's actor until that actor stops.</summary>
+    /// <summary>Calls <see cref="HyperToken.Messaging.PeerSide.OnClusterMembers"/> in a peer's actor until that actor stops.</summary>
     /// <param name="peer">The actor.</param>
     /// <param name="linked">Lists the addresses of the peer's neighbours.</param>
     /// <param name="grace">How long an exited member is still reported while it remains a neighbour.</param>

@@ -1,7 +1,8 @@
 using Akka.Event;
+using HyperToken.Common;
 using HyperToken.Overlay;
 using HyperToken.Overlay.LifeCycle;
-using HyperToken.Peers;
+using HyperToken.Runtime;
 
 namespace HyperToken.LifeCycle;
 
@@ -9,31 +10,61 @@ namespace HyperToken.LifeCycle;
 /// Gives a peer's <see cref="NodeLifeCycle"/> a clock and a logger. The peer, its log and its relay report to it from their actors, and
 /// probes read it without waiting for any of them. Thread-safe.
 /// </summary>
-internal sealed class PeerLifeCycle(PeerClock clock, ILoggingAdapter log)
+internal sealed class PeerLifeCycle
 {
-    private readonly NodeLifeCycle _core = new() { GaveUp = warning => log.Warning("This node is ready. {Warning}", warning) };
+    private readonly PeerClock _clock;
+    private readonly ICluster? _cluster;
+    private readonly ILoggingAdapter _log;
+    private readonly NodeLifeCycle _core;
+    private readonly SuccessorSearch _search;
+    private readonly Dictionary<ConditionSource, Func<string?>> _watched = [];
     private readonly Lock _lock = new();
     private volatile bool _isDraining;
 
-    /// <summary>Whether the peer has reached its network, and its cluster if it has one.</summary>
-    public Func<bool> HasJoined { private get; set; } = static () => false;
+    public PeerLifeCycle(PeerRuntime runtime, ICluster? cluster)
+    {
+        _clock = runtime.Clock;
+        _cluster = cluster;
+        _log = Logging.GetLogger(runtime.System, typeof(PeerLifeCycle));
+        _core = new NodeLifeCycle { GaveUp = warning => _log.Warning("This node is ready. {Warning}", warning) };
+        _search = new SuccessorSearch(_core);
+    }
 
     /// <inheritdoc cref="NodeLifeCycle.IsDraining"/>
     public bool IsDraining => _isDraining;
 
-    /// <inheritdoc cref="NodeLifeCycle.WhyNotReady"/>
-    public string? WhyNotReady() => Use(static (core, now) => core.WhyNotReady(now));
+    /// <inheritdoc cref="ICluster.ExpulsionReason"/>
+    public string? ExpulsionReason => _cluster?.ExpulsionReason;
 
-    /// <summary>Returns the warning that goes with a readiness probe that passes, or null.</summary>
-    public string? DescribeDoubts() => Use(static (core, _) => core.Doubts.Any() ? string.Join(' ', core.Doubts) : null);
+    /// <summary>Why the peer has not reached the network that it should join; null if it has, or was given none.</summary>
+    public string? WhyNotJoined => Find(ConditionSource.Bootstrap) is { BlocksReadiness: true } condition ? condition.Text : null;
 
-    public LifeCycleReport Report() => Use(static (core, now) => core.Report(now));
+    /// <summary>Replaces a part's condition. A text of null means that nothing is wrong with the part.</summary>
+    public void SetCondition(ConditionSource source, string? text, bool blocksReadiness = false) =>
+        Use((core, now) => core.Set(source, ConditionOf(source, text, blocksReadiness), now));
 
-    /// <inheritdoc cref="NodeLifeCycle.HandOver"/>
-    public HandOverState HandOver(params KeptKind[] kinds) => Use((core, now) =>
+    /// <summary>Has a part asked for its condition before each <see cref="Report"/>, because it changes unnoticed or very often.</summary>
+    public void WatchCondition(ConditionSource source, Func<string?> read) => Use((_, _) => { _watched[source] = read; });
+
+    /// <inheritdoc cref="NodeLifeCycle.Find"/>
+    public Condition? Find(ConditionSource source) => Use((core, _) => core.Find(source));
+
+    /// <inheritdoc cref="NodeLifeCycle.Probe"/>
+    public Readiness Probe() => Use(static (core, now) => core.Probe(now));
+
+    public LifeCycleReport Report() => Use((core, now) =>
+    {
+        foreach (var (source, read) in _watched)
+            core.Set(source, ConditionOf(source, read(), blocksReadiness: false), now);
+
+        return core.Report(now);
+    });
+
+    /// <inheritdoc cref="DrainWait.Remaining"/>
+    public string? Remaining(DrainWait wait) => Use((core, now) =>
     {
         core.NoteRunning(now);
-        return core.HandOver(now, kinds);
+        return wait.Remaining(core, now);
     });
 
     /// <inheritdoc cref="NodeLifeCycle.NoteRunning"/>
@@ -41,15 +72,17 @@ internal sealed class PeerLifeCycle(PeerClock clock, ILoggingAdapter log)
 
     public void SetMembers(IReadOnlyList<Partner> members) => Use((core, _) => { core.Members = members; });
 
-    /// <summary>Only records the change. <see cref="PeerDrain"/> tells the parts.</summary>
+    /// <summary>Only records the change. The caller tells the parts.</summary>
     public void SetDraining(bool isDraining) => Use((core, now) =>
     {
         core.SetDraining(isDraining, now);
         _isDraining = isDraining;
     });
 
-    /// <inheritdoc cref="NodeLifeCycle.ExpectSuccessors"/>
-    public void ExpectSuccessors(TimeSpan within) => Use((core, now) => core.ExpectSuccessors(within, now));
+    /// <inheritdoc cref="SuccessorSearch.TryBegin"/>
+    public bool TryBeginSearch() => Use((_, now) => _search.TryBegin(now));
+
+    public void EndSearch() => Use((_, now) => _search.OnDialled(now));
 
     public void Watch(DiskWatch disk) => Use((core, _) => core.Watch(disk));
 
@@ -63,14 +96,17 @@ internal sealed class PeerLifeCycle(PeerClock clock, ILoggingAdapter log)
     /// <summary>Logs what a part takes with it as it ends.</summary>
     public void End(params IReadOnlyList<Holding> holdings)
     {
-        foreach (var parting in Use((core, _) => holdings.Select(core.End).OfType<Parting>().ToArray()))
-            log.Log(LevelOf(parting.Severity), cause: null, "{Message}", parting.Message);
+        foreach (var notice in Use((core, _) => holdings.Select(core.End).OfType<StopNotice>().ToArray()))
+            _log.Log(LevelOf(notice.Severity), cause: null, "{Message}", notice.Message);
     }
 
-    private static LogLevel LevelOf(PartingSeverity severity) => severity switch
+    private static Condition? ConditionOf(ConditionSource source, string? text, bool blocksReadiness) =>
+        text is null ? null : new Condition(source, text, blocksReadiness);
+
+    private static LogLevel LevelOf(StopNoticeSeverity severity) => severity switch
     {
-        PartingSeverity.Error => LogLevel.ErrorLevel,
-        PartingSeverity.Warning => LogLevel.WarningLevel,
+        StopNoticeSeverity.Error => LogLevel.ErrorLevel,
+        StopNoticeSeverity.Warning => LogLevel.WarningLevel,
         _ => LogLevel.InfoLevel,
     };
 
@@ -84,9 +120,10 @@ internal sealed class PeerLifeCycle(PeerClock clock, ILoggingAdapter log)
     {
         lock (_lock)
         {
-            var now = clock.Now;
+            var now = _clock.Now;
             _core.DiscountStall(now);
-            _core.SetJoined(HasJoined(), now);
+            _core.SetJoined(_cluster?.HasMembers != false, now);
+            _core.Set(ConditionSource.Expulsion, ConditionOf(ConditionSource.Expulsion, ExpulsionReason, blocksReadiness: true), now);
             return use(_core, now);
         }
     }

@@ -1,8 +1,4 @@
-using HyperToken.Components;
 using HyperToken.Configuration;
-using HyperToken.Inspection;
-using HyperToken.LifeCycle;
-using HyperToken.Links;
 using HyperToken.Overlay;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Broadcast.Repair;
@@ -11,18 +7,15 @@ using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Kademlia;
 using HyperToken.Overlay.Strategy;
 using HyperToken.Overlay.Supernode;
-using HyperToken.Publishing;
-using HyperToken.Topics;
 
-namespace HyperToken.Peers;
+namespace HyperToken.Runtime;
 
 /// <summary>
-/// The state that outlives a peer's actors. The routing table restarts from its last snapshot, and the role from its leaves or supernodes.
-/// The peer restarts with its bootstrap peers, its subscribers, the messages it has seen, and a new incarnation number.
+/// The state from which a peer's actors restart after a crash. The routing table restarts from its last snapshot, and the role from its
+/// leaves or supernodes. The peer restarts with its bootstrap peers, the messages it has seen, and a new incarnation number.
 /// </summary>
 internal sealed class PeerMemory
 {
-    private readonly CancellationTokenSource _stopped = new();
     private volatile NeighbourSnapshot _table;
     private volatile IReadOnlyList<Contact>? _seeds;
     private volatile Contact _self;
@@ -35,7 +28,7 @@ internal sealed class PeerMemory
     private ulong _roleIncarnation;
     private ulong _incarnation = ClockSequenceNumber;
 
-    public PeerMemory(Contact self, HyperTokenSettings settings, PeerHost host)
+    public PeerMemory(Contact self, HyperTokenSettings settings)
     {
         _self = self;
         _addressForClients = self.Address;
@@ -48,10 +41,6 @@ internal sealed class PeerMemory
         // A peer with an unsigned contact shares its envelopes with the other peers of its process, so an archive would save no memory.
         if (self.IsSigned)
             Messages.UseArchive();
-
-        Publications = new PublishQueue(settings.Publish);
-        Host = host;
-        Hops = new HopRecorder(self.Id);
     }
 
     /// <summary>
@@ -59,11 +48,6 @@ internal sealed class PeerMemory
     /// this clock.
     /// </summary>
     public static ulong ClockSequenceNumber => (ulong)(DateTimeOffset.UtcNow.Ticks / TimeSpan.TicksPerMicrosecond);
-
-    /// <summary>Proves the peer's id on its connections; null if it has no key.</summary>
-    public PeerAuthentication? Authentication { get; init; }
-
-    public required PeerLifeCycle LifeCycle { get; init; }
 
     /// <summary>The peer's latest contact record.</summary>
     public Contact Self
@@ -143,23 +127,6 @@ internal sealed class PeerMemory
     /// </summary>
     public IReadOnlyCollection<Claim> InitialClaims { get; set; } = [];
 
-    /// <summary>The actors that receive the peer's events. For the peer's actor alone.</summary>
-    public Subscribers Subscribers { get; } = new();
-
-    /// <summary>The messages that wait to be broadcast.</summary>
-    public PublishQueue Publications { get; }
-
-    /// <summary>The connection to the peer's log and topics.</summary>
-    public PeerHost Host { get; }
-
-    public HopRecorder Hops { get; }
-
-    /// <inheritdoc cref="PeerHost.Topics"/>
-    public TopicsHandle? Topics => Host.Topics;
-
-    /// <summary>Cancelled when the peer has stopped permanently, which ends all pending requests.</summary>
-    public CancellationToken Stopped => _stopped.Token;
-
     /// <summary>When the peer started for the first time. For the peer's actor alone.</summary>
     public Instant FirstStartedAt { get; private set; } = Instant.Never;
 
@@ -175,6 +142,4 @@ internal sealed class PeerMemory
 
     /// <summary>Counts the starts of the role's actor from 1, so that each gets a different random seed.</summary>
     public ulong NextRoleIncarnation() => Interlocked.Increment(ref _roleIncarnation);
-
-    public void Stop() => _stopped.Cancel();
 }

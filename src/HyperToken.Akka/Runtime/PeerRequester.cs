@@ -1,11 +1,16 @@
 using Akka.Actor;
 using HyperToken.Overlay.Identity;
 
-namespace HyperToken.Peers;
+namespace HyperToken.Runtime;
 
 /// <summary>Sends requests to a peer's actors. A request fails when it times out or the peer stops. Any thread may call it.</summary>
 internal sealed class PeerRequester(PeerId id, IActorRef peerActor, TimeSpan timeout, CancellationToken stopped)
 {
+    public IActorRef Actor => peerActor;
+
+    /// <summary>Cancelled when the peer has stopped permanently.</summary>
+    public CancellationToken Stopped => stopped;
+
     /// <param name="request">The request.</param>
     /// <param name="extraWait">Extends the time-out by how long the actor itself may wait for other peers.</param>
     public Task<TResponse> AskAsync<TResponse>(object request, TimeSpan extraWait = default) =>

@@ -1,10 +1,12 @@
 using Akka.Actor;
 using Akka.Event;
+using HyperToken.Common;
 using HyperToken.Overlay.Claims;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Strategy;
+using HyperToken.Peers;
 
-namespace HyperToken.Peers;
+namespace HyperToken.Runtime;
 
 /// <summary>The application's requests to a peer's actor.</summary>
 internal static class PeerRequests
@@ -30,7 +32,7 @@ internal static class PeerRequests
         public static readonly SendLastMessages Instance = new();
     }
 
-    /// <summary>Answered with <see cref="Topics.TopicsHandle"/>.</summary>
+    /// <summary>Answered with a <c>TopicsHandle</c>.</summary>
     internal sealed record StartTopics : IInternalMessage
     {
         public static readonly StartTopics Instance = new();
@@ -72,7 +74,7 @@ internal static class PeerRequests
     /// </summary>
     /// <param name="Wait">The wait for the acknowledgements.</param>
     /// <param name="Limit">The longest wait, while the messages make progress.</param>
-    internal sealed record Leave(TimeSpan Wait, TimeSpan Limit) : IInternalMessage;
+    internal sealed record Stop(TimeSpan Wait, TimeSpan Limit) : IInternalMessage;
 
     /// <summary>Answered with <see cref="Overlay.Broadcast.SendProgress"/>.</summary>
     internal sealed record GetSendProgress : IInternalMessage

@@ -1,4 +1,4 @@
-namespace HyperToken.Peers;
+namespace HyperToken.Runtime;
 
 /// <summary>A peer's score and its estimate of the network's size, as last computed.</summary>
 /// <param name="Score">The peer's fitness as a supernode, 0 to 1.</param>

@@ -1,6 +1,7 @@
+using HyperToken.Common;
 using HyperToken.Overlay.Peer;
 
-namespace HyperToken.Peers;
+namespace HyperToken.Runtime;
 
 /// <summary>
 /// Carries a signal between the actors of a peer. The protocol does not reference Akka.NET, so signals cannot implement the marker

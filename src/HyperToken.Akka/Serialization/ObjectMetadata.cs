@@ -3,8 +3,9 @@ using System.Text;
 using Google.Protobuf;
 using HyperToken.Overlay.Wire;
 using HyperToken.Overlay.Wire.Messages;
+using HyperToken.Topics;
 
-namespace HyperToken.Topics;
+namespace HyperToken.Serialization;
 
 /// <summary>Writes and reads what only some objects have: a caller's id, headers, <c>tracestate</c> and baggage.</summary>
 internal static class ObjectMetadata

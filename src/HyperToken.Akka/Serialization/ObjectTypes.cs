@@ -4,7 +4,7 @@ using System.Text;
 using System.Text.RegularExpressions;
 using HyperToken.Overlay.Topics;
 
-namespace HyperToken.Topics;
+namespace HyperToken.Serialization;
 
 /// <summary>Finds a display name for an object's type without deserializing the object. It accepts any bytes.</summary>
 internal static partial class ObjectTypes

@@ -2,7 +2,7 @@ using System.Collections.Concurrent;
 using Akka.Actor;
 using Akka.Serialization;
 
-namespace HyperToken.Topics;
+namespace HyperToken.Serialization;
 
 /// <summary>
 /// Finds an object's serializer regardless of earlier messages. Akka.NET caches its choice for each type and treats the cache as bindings.

@@ -4,7 +4,7 @@ using System.Reflection.PortableExecutable;
 using System.Runtime.CompilerServices;
 using System.Runtime.Loader;
 
-namespace HyperToken.Topics;
+namespace HyperToken.Serialization;
 
 /// <summary>
 /// Finds the types with a <see cref="StableNameAttribute"/> in this process. It scans assemblies, because the JSON serializer has no list

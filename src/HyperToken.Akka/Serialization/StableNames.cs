@@ -3,7 +3,7 @@ using System.Reflection;
 using System.Reflection.Metadata;
 using System.Runtime.Serialization;
 
-namespace HyperToken.Topics;
+namespace HyperToken.Serialization;
 
 /// <summary>
 /// Translates between the .NET names of types and the names in their <c>[StableName]</c> attributes, also inside the names of arrays and

@@ -2,7 +2,7 @@ using System.Net;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 
-namespace HyperToken.Topics;
+namespace HyperToken.Serialization;
 
 /// <summary>A .NET type that travels as text, because neither its properties nor its fields can be copied.</summary>
 /// <param name="Type">The public type. Its subclasses inside .NET travel under its name.</param>

@@ -2,10 +2,11 @@ using System.Text.Json;
 using Akka.Actor;
 using Akka.Actor.Setup;
 using Akka.Configuration;
+using HyperToken.Common;
 using HyperToken.Configuration;
 using HyperToken.Messaging.Log;
 
-namespace HyperToken.Shutdown;
+namespace HyperToken.Stopping;
 
 /// <summary>
 /// The phase of <see cref="CoordinatedShutdown"/> that waits for running handlers, for a backlog of broadcasts, and for the hand-over of
@@ -14,8 +15,6 @@ namespace HyperToken.Shutdown;
 /// </summary>
 internal static class DrainPhase
 {
-    public static readonly TimeSpan MaxDrainTimeout = TimeSpan.FromHours(1);
-
     private const string OwnName = "hypertoken-drain";
     private const string Phases = "akka.coordinated-shutdown.phases";
     private const string BeforeServiceStop = $"{Phases}.{CoordinatedShutdown.PhaseServiceStop}.depends-on";
@@ -23,6 +22,7 @@ internal static class DrainPhase
     /// <summary>The part of the host's time that is kept free to save the cursors and to leave the cluster.</summary>
     private static readonly TimeSpan Reserve = TimeSpan.FromSeconds(5);
 
+    private static readonly TimeSpan MaxDrainTimeout = LogSection.MaxDrainTimeout;
     private static readonly LogSettings Defaults = new();
 
     /// <summary>The part of the phase that is kept free to save the cursors.</summary>
@@ -42,7 +42,7 @@ internal static class DrainPhase
     public static string NameIn(ActorSystem system) =>
         system.Settings.Config.GetStringList(BeforeServiceStop).Contains(OwnName) ? OwnName : CoordinatedShutdown.PhaseServiceRequestsDone;
 
-    /// <summary>Returns a peer's time to drain. It has to fit into the phase, or the peer would have no time left to leave.</summary>
+    /// <summary>Returns the time for a peer's handlers. It has to fit into the phase, or the peer would have no time left to stop.</summary>
     public static TimeSpan DrainTimeoutFor(HyperTokenSettings settings, ActorSystem system, LimitLog log)
     {
         var wanted = settings.Log.WantedDrainTimeout ?? AllowedByHost(settings, system) ?? Defaults.DrainTimeout;
@@ -57,33 +57,19 @@ internal static class DrainPhase
         return allowed;
     }
 
-    /// <summary>Returns how long a peer that stops now may hand over. Without a host, only a lack of progress ends that earlier.</summary>
-    public static TimeSpan HandOverLimitOf(HyperTokenPeer peer)
+    /// <summary>Returns how long a peer that stops now may drain. Without a host, only a lack of progress ends that earlier.</summary>
+    public static TimeSpan LimitFor(HyperTokenSettings settings, ActorSystem system)
     {
-        var system = peer.Extension.System;
-        var wanted = peer.Settings.Publish.ConfiguredLeaveWait ?? AllowedByHost(peer.Settings, system) ?? MaxDrainTimeout;
+        var wanted = settings.Publish.ConfiguredLeaveWait ?? AllowedByHost(settings, system) ?? MaxDrainTimeout;
         var allowed = CoordinatedShutdown.Get(system).ShutdownReason is null ? MaxDrainTimeout : AllowedByPhase(system);
         return wanted < allowed ? wanted : allowed;
-    }
-
-    public static Task DrainAsync(HyperTokenPeer peer) => peer.LeavesAtShutdown
-        ? Task.WhenAll(peer.HandOverBeforeStopAsync(), peer.SendBacklogAsync(HandOverLimitOf(peer)), StopSubscriptionsAsync(peer))
-        : StopSubscriptionsAsync(peer);
-
-    /// <summary>A node that its cluster has expelled waits briefly, because others redo its work.</summary>
-    private static async Task StopSubscriptionsAsync(HyperTokenPeer peer)
-    {
-        var stopping = peer.StopSubscriptionsAsync();
-        await stopping.WaitAsync(Defaults.StopTimeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        if (peer.ExpulsionReason is null || stopping.IsCompleted)
-            await stopping.ConfigureAwait(false);
     }
 
     /// <summary>Returns null if there is no host.</summary>
     private static TimeSpan? AllowedByHost(HyperTokenSettings settings, ActorSystem system) =>
         system.Settings.Setup.Get<HostSetup>().GetOrElse(null!)?.ShutdownTimeoutOf(system) is not { } timeout ? null
         : timeout == Timeout.InfiniteTimeSpan ? MaxDrainTimeout
-        : Clamp(timeout - LeavePhase.MaxLeaveDuration(settings) - Reserve);
+        : Clamp(timeout - StopPhase.MaxStopTime(settings) - Reserve);
 
     private static TimeSpan AllowedByPhase(ActorSystem system) => Clamp(CoordinatedShutdown.Get(system).Timeout(NameIn(system)) - SaveTime);
 

@@ -1,26 +1,21 @@
 using Akka.Actor;
 using Akka.Event;
+using HyperToken.Actors;
+using HyperToken.LifeCycle;
 using HyperToken.Overlay.LifeCycle;
-using HyperToken.Peers;
+using HyperToken.Runtime;
 
-namespace HyperToken.LifeCycle;
+namespace HyperToken.Stopping;
 
-/// <summary>Drains a peer, for an operator or because it stops, and waits for the hand-over. Any thread may call it.</summary>
-internal sealed class PeerDrain(HyperTokenPeer peer, PeerRequester requester)
+/// <summary>Drains a peer, for an operator or because it stops. Any thread may call it.</summary>
+internal sealed class PeerDrain(PeerBlueprint peer, PeerRequester requester, Companions companions)
 {
-    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(20);
     private static readonly TimeSpan ProgressInterval = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan LogInterval = TimeSpan.FromSeconds(5);
 
-    private static readonly TimeSpan MaxDialTime = TimeSpan.FromSeconds(30);
-
-    /// <summary>The wait after a dial: long enough to hear a relay's heartbeat, or to dial again.</summary>
-    private static readonly TimeSpan RediscoveryTime = TimeSpan.FromSeconds(4);
-
-    private readonly PeerLifeCycle _lifeCycle = peer.Memory.LifeCycle;
+    private readonly PeerLifeCycle _lifeCycle = peer.LifeCycle;
     private readonly Lock _lock = new();
     private Task<TimeSpan>? _beforeStop;
-    private Task _search = Task.CompletedTask;
 
     /// <summary>Begins to drain, or tries again. The task ends when the peer's actor knows.</summary>
     public Task BeginAsync()
@@ -29,21 +24,11 @@ internal sealed class PeerDrain(HyperTokenPeer peer, PeerRequester requester)
         return SetDrainingAsync(true);
     }
 
-    /// <summary>
-    /// Dials the bootstrap peers now, if this node knows nobody who could take its last copies. One that has just been replaced knows
-    /// nobody, and the back-off may delay the next dial for many seconds.
-    /// </summary>
+    /// <summary>Begins a <see cref="SuccessorSearch"/> if the peer needs one, and has bootstrap peers.</summary>
     public void LookForSuccessors()
     {
-        if (peer.DialSeedsNow is not { } dial
-            || !_lifeCycle.Report().Holdings.Any(each => each is { LastCopies: > 0, Successors: Successors.None }))
-            return;
-
-        lock (_lock)
-        {
-            if (_search.IsCompleted)
-                _search = ExpectSuccessorsAsync(dial());
-        }
+        if (companions.Find<IBootstrapCompanion>() is { } bootstrap && _lifeCycle.TryBeginSearch())
+            _ = DialAsync(bootstrap);
     }
 
     /// <inheritdoc cref="HyperTokenPeer.UndoDrainAsync"/>
@@ -57,16 +42,16 @@ internal sealed class PeerDrain(HyperTokenPeer peer, PeerRequester requester)
     public async Task DrainAsync(IProgress<DrainProgress>? progress, CancellationToken stop)
     {
         await BeginAsync().ConfigureAwait(false);
-        var clock = peer.Extension.Clock;
-        for (var reportAt = clock.Now; ; await Task.Delay(PollInterval, stop).ConfigureAwait(false))
+        var clock = peer.Clock;
+        for (var reportAt = clock.Now; ; await Task.Delay(DrainWait.PollInterval, stop).ConfigureAwait(false))
         {
             var report = _lifeCycle.Report();
             if (peer.Stopped.IsCancellationRequested)
-                throw new PeerUnavailableException($"Peer {peer.Id.ShortId} has stopped before it was drained.");
+                throw new PeerUnavailableException($"Peer {peer.Self.Id.ShortId} has stopped before it was drained.");
             if (report.Stage == LifeStage.Drained)
             {
                 if (report.StopWarning is { } warning)
-                    peer.Extension.LimitLog.WarnOf(nameof(DrainAsync), $"Peer {peer.Id.ShortId} is drained. {warning}");
+                    peer.Runtime.LimitLog.WarnOf(nameof(DrainAsync), $"Peer {peer.Self.Id.ShortId} is drained. {warning}");
 
                 return;
             }
@@ -82,13 +67,13 @@ internal sealed class PeerDrain(HyperTokenPeer peer, PeerRequester requester)
     }
 
     /// <summary>
-    /// Hands over because the peer stops. It never fails: each part logs what is left when it ends. Later calls share the first one's task.
+    /// Drains because the peer stops. It never fails: each part logs what is left when it ends. Later calls share the first one's task.
     /// </summary>
     /// <returns>The time that it has taken.</returns>
-    public Task<TimeSpan> HandOverBeforeStopAsync(TimeSpan limit)
+    public Task<TimeSpan> DrainBeforeStopAsync(TimeSpan limit)
     {
         lock (_lock)
-            return _beforeStop ??= HandOverAsync(limit);
+            return _beforeStop ??= WaitAsync(limit);
     }
 
     /// <summary>Makes the peer a holder again, because a crash has ended its attempt to stop.</summary>
@@ -97,15 +82,13 @@ internal sealed class PeerDrain(HyperTokenPeer peer, PeerRequester requester)
         lock (_lock)
             _beforeStop = null;
         _lifeCycle.SetDraining(false);
-        peer.Actor.Tell(PeerRequests.FollowDrain.Instance, ActorRefs.NoSender);
+        requester.Actor.Tell(PeerRequests.FollowDrain.Instance, ActorRefs.NoSender);
     }
 
-    /// <summary>A dial can take seconds, because a process that has just started is slow.</summary>
-    private async Task ExpectSuccessorsAsync(Task dialling)
+    private async Task DialAsync(IBootstrapCompanion bootstrap)
     {
-        _lifeCycle.ExpectSuccessors(MaxDialTime);
-        await dialling.WaitAsync(MaxDialTime).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        _lifeCycle.ExpectSuccessors(RediscoveryTime);
+        await bootstrap.DialNowAsync().WaitAsync(SuccessorSearch.MaxDialTime).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        _lifeCycle.EndSearch();
     }
 
     private Task SetDrainingAsync(bool isDraining)
@@ -114,30 +97,27 @@ internal sealed class PeerDrain(HyperTokenPeer peer, PeerRequester requester)
         return requester.AskAsync<PeerRequests.Done>(PeerRequests.FollowDrain.Instance);
     }
 
-    private async Task<TimeSpan> HandOverAsync(TimeSpan limit)
+    private async Task<TimeSpan> WaitAsync(TimeSpan limit)
     {
-        var clock = peer.Extension.Clock;
+        var clock = peer.Clock;
         var began = clock.Now;
+        var wait = new DrainWait(began, limit) { LimitIfExpelled = peer.Settings.Publish.LeaveWait };
 
-        // A peer that has crashed or stopped fails the next step of its shutdown too, which reports that.
+        // A peer that has crashed or stopped fails the next step of its stop too, which reports that.
         await BeginAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         var logAt = began + ProgressInterval;
-        while (_lifeCycle.HandOver() is { Outcome: HandOverOutcome.Running } state && MayWait(clock.Now - began))
+        while (!peer.Stopped.IsCancellationRequested && _lifeCycle.Remaining(wait) is { } remaining)
         {
             if (clock.Now >= logAt)
             {
                 logAt = clock.Now + LogInterval;
-                Logging.GetLogger(peer.Extension.System, this)
-                    .Info("Peer {Peer} hands over before it stops: {State}", peer.Id.ShortId, state.Detail);
+                Logging.GetLogger(peer.Runtime.System, this)
+                    .Info("Peer {Peer} hands over before it stops: {State}", peer.Self.Id.ShortId, remaining);
             }
 
-            await Task.Delay(PollInterval).ConfigureAwait(false);
+            await Task.Delay(DrainWait.PollInterval).ConfigureAwait(false);
         }
 
         return clock.Now - began;
-
-        // The members of a cluster have replaced the copies of a node that they have expelled.
-        bool MayWait(TimeSpan waited) => waited < limit && !peer.Stopped.IsCancellationRequested
-            && (peer.ExpulsionReason is null || waited < peer.Settings.Publish.LeaveWait);
     }
 }

@@ -3,7 +3,7 @@ using Akka;
 using Akka.Actor;
 using Akka.Event;
 
-namespace HyperToken.Shutdown;
+namespace HyperToken.Stopping;
 
 /// <summary>
 /// Stops all peers, relays or dials in a single task of <see cref="CoordinatedShutdown"/>. Akka.NET never releases a task, and thousands

@@ -1,47 +1,79 @@
 using Akka.Actor;
+using HyperToken.Actors;
+using HyperToken.Components;
 using HyperToken.Messaging;
+using HyperToken.Messaging.Log;
 using HyperToken.Overlay;
-using HyperToken.Peers;
-using HyperToken.Topics;
+using HyperToken.Overlay.Broadcast;
+using HyperToken.Runtime;
 
-namespace HyperToken.Shutdown;
+namespace HyperToken.Stopping;
 
-/// <summary>Carries out the steps of one <see cref="GracefulStop"/> of a live peer.</summary>
-internal sealed class StopSteps(HyperTokenPeer peer) : IStopHost<Task>
+/// <summary>Carries out the steps of a <see cref="GracefulStop"/> for a live peer.</summary>
+internal sealed class StopSteps(
+    PeerBlueprint peer, PeerRequester requester, PeerSubscriptions subscriptions, PeerDrain drain, Companions companions)
+    : IStopHost<Task>
 {
-    public Instant Now => peer.Extension.Clock.Now;
+    /// <summary>A node that its cluster has expelled waits only this long for its handlers, because others redo their work.</summary>
+    private static readonly TimeSpan HandlerTimeIfExpelled = new LogSettings().StopTimeout;
 
-    public bool HasRelay => peer.CountClients is not null;
+    public Instant Now => peer.Clock.Now;
 
-    public TimeSpan HandOverTime { get; private set; }
+    public bool HasRelay => companions.Find<IRelayCompanion>() is not null;
 
-    public async Task HandOver(TimeSpan limit) => HandOverTime = await peer.Drain.HandOverBeforeStopAsync(limit).ConfigureAwait(false);
+    public TimeSpan DrainTime { get; private set; }
 
-    public Task StopSubscriptions() => peer.StopSubscriptionsAsync();
+    private bool IsExpelled => peer.LifeCycle.ExpulsionReason is not null;
+
+    public async Task Drain(TimeSpan limit) => DrainTime = await drain.DrainBeforeStopAsync(limit).ConfigureAwait(false);
+
+    public async Task SendBacklog(TimeSpan limit)
+    {
+        if (IsExpelled)
+            return;
+
+        var progress = await MeasureAsync().ConfigureAwait(false);
+        var wait = new SendWait(progress, Now, minPatience: TimeSpan.Zero, limit);
+        while (wait.HasBacklog(progress, Now))
+        {
+            await Task.Delay(SendWait.PollInterval).ConfigureAwait(false);
+            progress = await MeasureAsync().ConfigureAwait(false);
+        }
+
+        Task<SendProgress> MeasureAsync() => requester.AskAsync<SendProgress>(PeerRequests.GetSendProgress.Instance);
+    }
+
+    public async Task StopSubscriptions()
+    {
+        var stopping = subscriptions.StopAllAsync();
+        await stopping.WaitAsync(HandlerTimeIfExpelled).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (!IsExpelled || stopping.IsCompleted)
+            await stopping.ConfigureAwait(false);
+    }
 
     public void RefuseMessages()
     {
-        peer.Memory.Publications.SetLeaving(true);
-        peer.Memory.Topics?.Queue.SetLeaving(true);
+        peer.Publications.SetStopping(true);
+        peer.Host.Topics?.Queue.SetStopping(true);
     }
 
     public async Task TakeBufferedObjects(TimeSpan limit)
     {
-        if (peer.Memory.Topics!.Mediator is not { } mediator || limit <= TimeSpan.Zero)
+        if (peer.Host.Topics!.Mediator is not { } mediator || limit <= TimeSpan.Zero)
             return;
 
-        Task drained = mediator.Ask(new TopicsHandle.DrainMediator(), limit, peer.Stopped);
-        await drained.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        Task flushed = mediator.Ask(new TopicsHandle.FlushMediator(), limit, peer.Stopped);
+        await flushed.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     public async Task FinishDurableCalls(TimeSpan limit) =>
         await peer.Log.DurableCalls.FinishAsync().WaitAsync(limit).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
-    public Task LeaveTopics(Instant deadline) => peer.Requester.CallUnlessStoppedAsync(
-        onLeft => peer.Memory.Topics!.Actor.Tell(new TopicHost.Leave(deadline, onLeft)), Durations.Longer(deadline - Now, TimeSpan.Zero));
+    public Task StopTopics(Instant deadline) => requester.CallUnlessStoppedAsync(
+        onStopped => peer.Host.Topics!.Actor.Tell(new TopicHost.Stop(deadline, onStopped)), Durations.Longer(deadline - Now, TimeSpan.Zero));
 
-    public Task NotifyOperators() => peer.Status?.SayGoodbyeAsync() ?? Task.CompletedTask;
+    public Task NotifyOperators() => companions.Find<IStatusCompanion>()?.SayGoodbyeAsync() ?? Task.CompletedTask;
 
-    public Task LeaveNetwork(TimeSpan wait, TimeSpan sendLimit) =>
-        peer.Requester.AskAsync<PeerRequests.Done>(new PeerRequests.Leave(wait, sendLimit), sendLimit + peer.Settings.Link.CloseTimeout);
+    public Task StopPeer(TimeSpan wait, TimeSpan sendLimit) =>
+        requester.AskAsync<PeerRequests.Done>(new PeerRequests.Stop(wait, sendLimit), sendLimit + peer.Settings.Link.CloseTimeout);
 }

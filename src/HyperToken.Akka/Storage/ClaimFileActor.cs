@@ -1,5 +1,6 @@
 using Akka.Actor;
 using Akka.Event;
+using HyperToken.Common;
 using HyperToken.Configuration;
 using HyperToken.Overlay.Claims;
 using HyperToken.Overlay.Identity;

@@ -1,6 +1,6 @@
 using System.Runtime.InteropServices;
 using System.Text;
-using HyperToken.Peers;
+using HyperToken.Common;
 using Microsoft.Win32.SafeHandles;
 
 namespace HyperToken.Storage;

@@ -1,5 +1,5 @@
 using System.Runtime.InteropServices;
-using HyperToken.Peers;
+using HyperToken.Common;
 using Microsoft.Win32.SafeHandles;
 
 namespace HyperToken.Storage;

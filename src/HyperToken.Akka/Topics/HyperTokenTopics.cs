@@ -1,12 +1,10 @@
 using System.ComponentModel;
 using Akka.Actor;
-using HyperToken.Handlers;
+using HyperToken.Components;
 using HyperToken.Messaging.Payloads;
 using HyperToken.Messaging.Topics;
 using HyperToken.Overlay.LifeCycle;
 using HyperToken.Overlay.Peer;
-using HyperToken.Peers;
-using HyperToken.Steering;
 
 namespace HyperToken.Topics;
 
@@ -64,8 +62,7 @@ public sealed class HyperTokenTopics : ITopics
                 "so that strangers cannot send any.");
         }
 
-        var handle = peer.Memory.Topics
-            ?? await peer.AskAsync<TopicsHandle>(peer.Actor, PeerRequests.StartTopics.Instance).ConfigureAwait(false);
+        var handle = await peer.Subscriptions.StartTopicsAsync().ConfigureAwait(false);
         return new HyperTokenTopics(peer, handle);
     }
 

@@ -1,4 +1,5 @@
 using Akka.Actor;
+using HyperToken.Components;
 
 namespace HyperToken.Topics;
 

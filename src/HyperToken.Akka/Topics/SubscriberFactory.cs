@@ -1,12 +1,12 @@
+using HyperToken.Components;
 using HyperToken.Messaging.Handlers;
 using HyperToken.Messaging.Log;
 using HyperToken.Messaging.Payloads;
 using HyperToken.Messaging.Subscribers;
 using HyperToken.Messaging.Topics;
 using HyperToken.Overlay.Status;
-using HyperToken.Topics;
 
-namespace HyperToken.Handlers;
+namespace HyperToken.Topics;
 
 /// <summary>Validates the options of a subscription, and creates the matching subscribers.</summary>
 internal sealed class SubscriberFactory<T>
@@ -62,16 +62,16 @@ internal sealed class SubscriberFactory<T>
 
     private SubscriberHost Create(SubscriberSetup setup)
     {
-        var peer = _topics.Peer;
+        var context = _topics.Peer.Subscriptions.Context;
         var handle = _topics.Handle;
         var plain = new Registration(TopicOrPattern.HasWildcard(_topic) ? RegistrationKind.Pattern : RegistrationKind.Topic, _topic);
         return Key switch
         {
-            { IsGroup: true } group => handle.GroupTypes.Add(new SubscriberHost(peer, handle, group, setup)),
-            { } named => new SubscriberHost(peer, handle, named, setup),
-            _ when IsPlain => new SubscriberHost(peer, handle, plain, setup with { Window = _options.BufferSize }),
+            { IsGroup: true } group => handle.GroupTypes.Add(new SubscriberHost(context, handle, group, setup)),
+            { } named => new SubscriberHost(context, handle, named, setup),
+            _ when IsPlain => new SubscriberHost(context, handle, plain, setup with { Window = _options.BufferSize }),
             _ => new SubscriberHost(
-                peer, handle, new SubscriptionKey(EncodedTopic, $"unnamed-{Guid.NewGuid():N}") { IsTransient = true }, setup),
+                context, handle, new SubscriptionKey(EncodedTopic, $"unnamed-{Guid.NewGuid():N}") { IsTransient = true }, setup),
         };
     }
 

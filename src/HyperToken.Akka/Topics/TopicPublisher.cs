@@ -1,14 +1,13 @@
 using Akka.Actor;
 using Akka.Event;
-using HyperToken.Log;
+using HyperToken.Actors;
+using HyperToken.Components;
+using HyperToken.FanOut;
 using HyperToken.Messaging.Log;
 using HyperToken.Messaging.Payloads;
 using HyperToken.Messaging.Topics;
-using HyperToken.Metrics;
 using HyperToken.Overlay.Peer;
 using HyperToken.Overlay.Topics;
-using HyperToken.Peers;
-using HyperToken.Publishing;
 
 namespace HyperToken.Topics;
 
@@ -117,7 +116,7 @@ internal sealed class TopicPublisher(HyperTokenPeer peer, TopicsHandle handle)
         async Task<ReachKnown> CountAsync(Task<ReachKnown> counting)
         {
             var reach = await counting.ConfigureAwait(false);
-            return peer.ExpulsionReason is null ? reach : reach with { IsComplete = false };
+            return peer.LifeCycle.ExpulsionReason is null ? reach : reach with { IsComplete = false };
         }
     }
 
@@ -198,7 +197,7 @@ internal sealed class TopicPublisher(HyperTokenPeer peer, TopicsHandle handle)
     }
 
     private PeerUnavailableException? RefusalIfExpelled() =>
-        peer.ExpulsionReason is { } reason ? new($"{reason} The message was not published, because no member would get it.") : null;
+        peer.LifeCycle.ExpulsionReason is { } reason ? new($"{reason} The message was not published, because no member would get it.") : null;
 
     private async Task<ResponseCollector<T>> PublishRequestAsync<T>(string topic, object question, TimeSpan limit)
     {

@@ -1,11 +1,11 @@
 using System.Runtime.CompilerServices;
 using HyperToken.Configuration;
-using HyperToken.Links.Channels;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Handshake;
 using HyperToken.Overlay.Identity;
+using HyperToken.Transport.Channels;
 
-namespace HyperToken.Links;
+namespace HyperToken.Transport;
 
 /// <summary>
 /// Decides which peers may link to this peer. It records the id and the secret's fingerprint for each connection, because the rules can be

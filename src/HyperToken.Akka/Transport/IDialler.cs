@@ -1,7 +1,7 @@
-using HyperToken.Links.Channels;
 using HyperToken.Overlay.Identity;
+using HyperToken.Transport.Channels;
 
-namespace HyperToken.Links;
+namespace HyperToken.Transport;
 
 /// <summary>Connects to peers at one kind of address. Both sides prove their ids.</summary>
 internal interface IDialler

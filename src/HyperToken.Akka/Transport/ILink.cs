@@ -1,9 +1,10 @@
+using HyperToken.Links;
 using HyperToken.Overlay;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Wire;
 
-namespace HyperToken.Links;
+namespace HyperToken.Transport;
 
 /// <summary>
 /// An open channel to one contact. It is thread-safe, bounded, and never blocks. When its queue is full, the link drops and counts payload

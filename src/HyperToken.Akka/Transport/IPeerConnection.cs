@@ -1,4 +1,4 @@
-namespace HyperToken.Links;
+namespace HyperToken.Transport;
 
 /// <summary>A link or channel between two peers. It must not outlive either peer.</summary>
 internal interface IPeerConnection

@@ -1,6 +1,6 @@
 using HyperToken.Overlay.Wire;
 
-namespace HyperToken.Links;
+namespace HyperToken.Transport;
 
 /// <summary>
 /// Detects a dead peer on a silent TCP connection, as WebSocket pings do. TCP's own keep-alive detects neither a hung process nor a dead

@@ -1,10 +1,12 @@
 using Akka.Actor;
 using Akka.Event;
+using HyperToken.Common;
 using HyperToken.Configuration;
-using HyperToken.Links.Channels;
 using HyperToken.Overlay.Wire;
+using HyperToken.Runtime;
+using HyperToken.Transport.Channels;
 
-namespace HyperToken.Links;
+namespace HyperToken.Transport;
 
 /// <summary>
 /// Runs one link over a byte stream. It starts reading and writing, and enforces the handshake and close time-outs.
@@ -14,7 +16,7 @@ internal sealed class LinkActor : UntypedActor, IWithTimers
 {
     private const string TimeoutTimer = "late";
     private readonly ILoggingAdapter _log = Context.GetLogger();
-    private readonly LimitLog _limitLog = HyperTokenExtension.For(Context.System).LimitLog;
+    private readonly LimitLog _limitLog = PeerRuntime.For(Context.System).LimitLog;
     private readonly StreamLink _link;
     private readonly LinkSettings _settings;
     private readonly IActorRef _peer;
@@ -138,7 +140,7 @@ internal sealed class LinkActor : UntypedActor, IWithTimers
             return;
 
         if (end.Error != FrameError.None)
-            _peer.Tell(new Peers.PeerActor.FrameRefused(_link, end.Error));
+            _peer.Tell(new FrameRefused(_link, end.Error));
         else if (end.Reason == LinkCloseReason.Gone)
             _link.Close(LinkCloseReason.Gone);
         else

@@ -1,12 +1,14 @@
 using System.Collections;
 using System.Collections.Concurrent;
+using HyperToken.Actors;
+using HyperToken.Links;
 using HyperToken.Overlay;
 using HyperToken.Overlay.Handshake;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Peer;
 using HyperToken.Overlay.Wire;
 
-namespace HyperToken.Links;
+namespace HyperToken.Transport;
 
 /// <summary>
 /// The registry of a peer's links: the one link in use for each neighbour. Only <see cref="PeerLinks"/> changes it, inside the peer's

@@ -1,4 +1,4 @@
-namespace HyperToken.Links;
+namespace HyperToken.Transport;
 
 /// <summary>Why a side closed a link. The values are on the wire, in the close frame of a stream.</summary>
 internal enum LinkCloseReason : byte

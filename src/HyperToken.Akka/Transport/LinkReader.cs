@@ -1,10 +1,9 @@
 using Akka.Actor;
 using HyperToken.Configuration;
-using HyperToken.Links.Channels;
 using HyperToken.Overlay.Wire;
-using HyperToken.Peers;
+using HyperToken.Transport.Channels;
 
-namespace HyperToken.Links;
+namespace HyperToken.Transport;
 
 /// <summary>The reading half of a <see cref="StreamLink"/>. It stops reading while too many frames wait in the peer's mailbox.</summary>
 internal sealed class LinkReader(ILink link, InProcessEndpoint self, FrameReader reader, LinkSettings settings)
@@ -72,7 +71,7 @@ internal sealed class LinkReader(ILink link, InProcessEndpoint self, FrameReader
     private void Deliver(List<EncodedFrame> frames)
     {
         if (frames.Count > 0)
-            self.Peer.Tell(new PeerActor.FramesArrived(link, [.. frames]), ActorRefs.NoSender);
+            self.Peer.Tell(new FramesArrived(link, [.. frames]), ActorRefs.NoSender);
 
         frames.Clear();
     }

@@ -1,6 +1,6 @@
 using System.ComponentModel;
-using HyperToken.Links.Channels;
 using HyperToken.Overlay.Identity;
+using HyperToken.Transport.Channels;
 
 namespace HyperToken.Links;
 

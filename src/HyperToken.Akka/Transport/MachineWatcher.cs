@@ -4,9 +4,9 @@ using Akka.Actor;
 using Akka.Event;
 using HyperToken.Overlay.Peer;
 using HyperToken.Overlay.Reachability;
-using HyperToken.Peers;
+using HyperToken.Runtime;
 
-namespace HyperToken.Links;
+namespace HyperToken.Transport;
 
 /// <summary>Sends a peer <see cref="MachineChanged"/> whenever the addresses of its machine change.</summary>
 internal sealed class MachineWatcher : IDisposable

@@ -2,7 +2,7 @@ using System.Globalization;
 using System.Text.RegularExpressions;
 using HyperToken.Overlay.Identity;
 
-namespace HyperToken.Seeds;
+namespace HyperToken.Transport;
 
 /// <summary>Parses peer addresses from user input.</summary>
 internal static partial class PeerAddress

@@ -4,13 +4,13 @@ using System.IO.Pipelines;
 using System.Security.Authentication;
 using System.Security.Cryptography;
 using HyperToken.Configuration;
-using HyperToken.Links.Channels;
-using HyperToken.Links.Tls;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Handshake;
 using HyperToken.Overlay.Identity;
+using HyperToken.Transport.Channels;
+using HyperToken.Transport.Tls;
 
-namespace HyperToken.Links;
+namespace HyperToken.Transport;
 
 /// <summary>
 /// Runs a <see cref="LinkHandshake"/> over a byte stream before a link uses it, and admits only authorized peers. If both sides agree on

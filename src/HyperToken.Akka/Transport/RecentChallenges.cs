@@ -1,4 +1,4 @@
-namespace HyperToken.Links;
+namespace HyperToken.Transport;
 
 /// <summary>
 /// The latest handshake challenges that a peer has sent. If the peer receives one of them, it has dialled itself. If it receives its own id

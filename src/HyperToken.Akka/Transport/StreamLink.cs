@@ -1,7 +1,7 @@
 using System.Net;
 using Akka.Actor;
 using HyperToken.Configuration;
-using HyperToken.Links.Channels;
+using HyperToken.Links;
 using HyperToken.Overlay;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Broadcast.Packs;
@@ -12,12 +12,14 @@ using HyperToken.Overlay.Peer;
 using HyperToken.Overlay.Supernode;
 using HyperToken.Overlay.Wire;
 using HyperToken.Peers;
+using HyperToken.Runtime;
+using HyperToken.Transport.Channels;
 
-namespace HyperToken.Links;
+namespace HyperToken.Transport;
 
 /// <summary>
 /// One side of a link over a byte stream. Senders add frames to its queue, and a <see cref="LinkActor"/> runs the reading and writing. Each
-/// side identifies itself in its first frame, the hello. The link sends <see cref="PeerActor.LinkUp"/> and <see cref="PeerActor.LinkDown"/>
+/// side identifies itself in its first frame, the hello. The link sends <see cref="LinkUp"/> and <see cref="LinkDown"/>
 /// directly to its peer.
 /// </summary>
 internal sealed class StreamLink : ILink, IThreadPoolWorkItem
@@ -243,7 +245,7 @@ internal sealed class StreamLink : ILink, IThreadPoolWorkItem
             return;
         }
 
-        _self.Peer.Tell(new PeerActor.LinkDown(this, reported ?? reason), ActorRefs.NoSender);
+        _self.Peer.Tell(new LinkDown(this, reported ?? reason), ActorRefs.NoSender);
         if (reason is LinkCloseReason.Gone or LinkCloseReason.Overflow)
         {
             Abort();
@@ -428,7 +430,7 @@ internal sealed class StreamLink : ILink, IThreadPoolWorkItem
         Volatile.Write(ref _remote, Ends?.WithSite(hello.Contact) ?? hello.Contact);
         UpdateEnds();
         _sentBeforeHello = null;
-        _self.Peer.Tell(new PeerActor.LinkUp(this), ActorRefs.NoSender);
+        _self.Peer.Tell(new LinkUp(this), ActorRefs.NoSender);
         _channel.OnHelloReceived();
         return null;
     }

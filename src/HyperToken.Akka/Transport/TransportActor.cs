@@ -1,16 +1,17 @@
 using Akka.Actor;
 using Akka.Event;
+using HyperToken.Actors;
+using HyperToken.Common;
 using HyperToken.Configuration;
-using HyperToken.Links.Channels;
-using HyperToken.Links.Sockets;
 using HyperToken.Overlay;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Peer;
 using HyperToken.Overlay.Wire;
-using HyperToken.Peers;
-using HyperToken.Seeds;
+using HyperToken.Runtime;
+using HyperToken.Transport.Channels;
+using HyperToken.Transport.Sockets;
 
-namespace HyperToken.Links;
+namespace HyperToken.Transport;
 
 /// <summary>
 /// Opens, accepts and supervises a peer's byte-stream links, over a network or within the process. After the other side's hello (its first
@@ -28,6 +29,7 @@ internal sealed class TransportActor : UntypedActor, IWithTimers
     private readonly InProcessEndpoint _self;
     private readonly HyperTokenSettings _settings;
     private readonly PeerMemory _memory;
+    private readonly PeerAuthentication? _authentication;
     private readonly PeerClock _clock;
     private readonly LinkBook _book;
     private readonly HashSet<StreamLink> _streams = [];
@@ -36,19 +38,20 @@ internal sealed class TransportActor : UntypedActor, IWithTimers
     private readonly HashSet<StreamLink> _opening = [];
     private readonly Connector _connector;
     private readonly DialledLinks _dialled;
-    private IActorRef? _drainRequester;
+    private IActorRef? _closeRequester;
     private int _nameSuffix;
 
-    public TransportActor(PeerBlueprint blueprint, InProcessEndpoint self, LinkBook book)
+    public TransportActor(TransportSetup setup, InProcessEndpoint self, LinkBook book)
     {
-        _network = blueprint.Network;
-        _settings = blueprint.Settings;
-        _memory = blueprint.Memory;
-        _clock = blueprint.Clock;
+        _network = setup.Network;
+        _settings = setup.Settings;
+        _memory = setup.Memory;
+        _authentication = setup.Authentication;
+        _clock = PeerRuntime.For(Context.System).Clock;
         _self = self;
         _book = book;
-        var dials = new Dials(_settings.Link.MaxDials, _settings.Link.MaxWaitingDials, new RandomSource(blueprint.RandomSeed).Fork());
-        _connector = new Connector(blueprint.Diallers, dials, Self, HyperTokenExtension.For(Context.System).LimitLog);
+        var dials = new Dials(_settings.Link.MaxDials, _settings.Link.MaxWaitingDials, new RandomSource(setup.RandomSeed).Fork());
+        _connector = new Connector(setup.Diallers, dials, Self, PeerRuntime.For(Context.System).LimitLog);
         _dialled = new DialledLinks(dials, id => FindOpenLink(id) is not null);
     }
 
@@ -89,7 +92,7 @@ internal sealed class TransportActor : UntypedActor, IWithTimers
             case SendOverNewLink send:
                 Send(send.To, send.Frame);
                 break;
-            case InboundChannel inbound when _drainRequester is not null:
+            case InboundChannel inbound when _closeRequester is not null:
                 inbound.Channel.Close(LinkCloseReason.Leaving);
                 _self.Detach(inbound.Channel);
                 break;
@@ -127,8 +130,8 @@ internal sealed class TransportActor : UntypedActor, IWithTimers
             case CloseIdle:
                 CloseUnused();
                 break;
-            case Drain drain:
-                CloseAll(drain.ReplyTo);
+            case CloseForGood close:
+                CloseAll(close.ReplyTo);
                 break;
             default:
                 Unhandled(message);
@@ -188,7 +191,7 @@ internal sealed class TransportActor : UntypedActor, IWithTimers
     /// <summary>Opens a link for a frame: synchronously within the process, asynchronously over the network.</summary>
     private bool TryConnect(Contact contact, Frame? frame)
     {
-        if (_drainRequester is not null)
+        if (_closeRequester is not null)
             return false;
 
         _dialled.ReportIfClosed(contact.Id, _clock.Now);
@@ -212,7 +215,7 @@ internal sealed class TransportActor : UntypedActor, IWithTimers
             return;
         }
 
-        if (_drainRequester is not null || !_self.TryAttach(channel))
+        if (_closeRequester is not null || !_self.TryAttach(channel))
         {
             channel.Close(LinkCloseReason.Leaving);
             Fail(contact, frames);
@@ -242,7 +245,7 @@ internal sealed class TransportActor : UntypedActor, IWithTimers
     /// </summary>
     private void Move(IByteChannel channel, PeerId proven)
     {
-        if (_drainRequester is null && FindOpenLink(proven) is { } current && _self.TryAttach(channel))
+        if (_closeRequester is null && FindOpenLink(proven) is { } current && _self.TryAttach(channel))
             TryStart(channel, current.Remote, proven, frames: []);
         else
             channel.Close(LinkCloseReason.DuplicateLink);
@@ -254,7 +257,7 @@ internal sealed class TransportActor : UntypedActor, IWithTimers
     private bool TryStart(IByteChannel channel, Contact? dialled, PeerId? proven, IReadOnlyList<Frame?> frames)
     {
         // The admission rules may have been reloaded after the handshake, when there was no link to close yet.
-        if (_memory.Authentication?.Admission.IsRevoked(channel) == true)
+        if (_authentication?.Admission.IsRevoked(channel) == true)
         {
             _self.Detach(channel);
             channel.Close(LinkCloseReason.Normal);
@@ -329,7 +332,7 @@ internal sealed class TransportActor : UntypedActor, IWithTimers
 
     private void CloseAll(IActorRef replyTo)
     {
-        _drainRequester = replyTo;
+        _closeRequester = replyTo;
         _connector.Stop();
         foreach (var stream in _streams)
             stream.Close(LinkCloseReason.Leaving);
@@ -339,12 +342,12 @@ internal sealed class TransportActor : UntypedActor, IWithTimers
 
     private void ReplyIfDrained()
     {
-        if (_drainRequester is null || _streams.Count > 0)
+        if (_closeRequester is null || _streams.Count > 0)
             return;
 
         // Keep the field non-null, so that no new links open while the peer stops.
-        _drainRequester.Tell(PeerRequests.Done.Instance);
-        _drainRequester = ActorRefs.Nobody;
+        _closeRequester.Tell(PeerRequests.Done.Instance);
+        _closeRequester = ActorRefs.Nobody;
     }
 
     /// <summary>Open a link and send this frame over it. A null frame only opens the link.</summary>
@@ -375,7 +378,7 @@ internal sealed class TransportActor : UntypedActor, IWithTimers
     /// <summary>
     /// Close all links once they have sent what is queued. Then <paramref name="ReplyTo"/> gets <see cref="PeerRequests.Done"/>.
     /// </summary>
-    internal sealed record Drain(IActorRef ReplyTo) : IInternalMessage;
+    internal sealed record CloseForGood(IActorRef ReplyTo) : IInternalMessage;
 
     /// <summary>Look for idle links now.</summary>
     private sealed record CloseIdle : IInternalMessage;

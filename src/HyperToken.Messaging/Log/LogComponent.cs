@@ -166,7 +166,7 @@ internal sealed class LogComponent : INodeComponent
     public void OnPeerCrashed(Exception cause)
     {
         _exchange.DiskWaits.FailAll(cause);
-        _drain.SetLeaving(false);
+        _drain.SetStopping(false);
     }
 
     /// <summary>Begins or undoes a drain; see <see cref="NodeLifeCycle"/>.</summary>
@@ -176,7 +176,7 @@ internal sealed class LogComponent : INodeComponent
     public void HandOver()
     {
         _exchange.Ends.CloseOwn();
-        _drain.SetLeaving(true);
+        _drain.SetStopping(true);
     }
 
     /// <summary>The peer says goodbye, and its links are about to close.</summary>

@@ -1,7 +1,7 @@
 using System.CommandLine;
 using System.Globalization;
+using HyperToken.Common.UserInput;
 using HyperToken.Overlay.Claims;
-using HyperToken.UserInput;
 
 namespace HyperToken.Node.Claims;
 

@@ -1,6 +1,6 @@
 using System.CommandLine;
 using System.Net;
-using HyperToken.UserInput;
+using HyperToken.Common.UserInput;
 
 namespace HyperToken.Node.CommandLine;
 

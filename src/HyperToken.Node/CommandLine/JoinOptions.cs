@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.CommandLine.Parsing;
 using HyperToken.Seeds;
+using HyperToken.Transport;
 
 namespace HyperToken.Node.CommandLine;
 

@@ -1,7 +1,7 @@
+using HyperToken.Common.UserInput;
 using HyperToken.Configuration;
 using HyperToken.Node.Configuration;
 using HyperToken.Overlay.Handshake;
-using HyperToken.UserInput;
 
 namespace HyperToken.Node.CommandLine;
 

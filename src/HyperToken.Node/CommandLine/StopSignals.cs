@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using System.Runtime.InteropServices;
+using HyperToken.Common;
 using HyperToken.Node.Streams;
-using HyperToken.Shutdown;
 
 namespace HyperToken.Node.CommandLine;
 

@@ -1,7 +1,7 @@
 using Akka.Configuration;
 using Akka.Configuration.Hocon;
+using HyperToken.Common.UserInput;
 using HyperToken.Configuration;
-using HyperToken.UserInput;
 
 namespace HyperToken.Node.Configuration;
 

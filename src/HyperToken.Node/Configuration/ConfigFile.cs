@@ -2,8 +2,8 @@ using System.Globalization;
 using System.Text.RegularExpressions;
 using Akka.Configuration;
 using Akka.Configuration.Hocon;
+using HyperToken.Common.UserInput;
 using HyperToken.Configuration;
-using HyperToken.UserInput;
 
 namespace HyperToken.Node.Configuration;
 

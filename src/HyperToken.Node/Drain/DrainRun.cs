@@ -3,6 +3,7 @@ using System.Text.Json;
 using HyperToken.Inspection;
 using HyperToken.Node.Inspect;
 using HyperToken.Node.Reporting;
+using HyperToken.Operations;
 using HyperToken.Overlay.LifeCycle;
 using HyperToken.Relay.Admin;
 

@@ -1,9 +1,9 @@
 using System.CommandLine;
 using System.CommandLine.Help;
+using HyperToken.Common.UserInput;
 using HyperToken.Node.CommandLine;
 using HyperToken.Node.Reporting;
 using HyperToken.Node.Up;
-using HyperToken.UserInput;
 
 namespace HyperToken.Node.MessageLog;
 

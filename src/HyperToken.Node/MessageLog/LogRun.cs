@@ -2,7 +2,7 @@ using HyperToken.Node.Reporting;
 using HyperToken.Node.Streams;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Topics;
-using HyperToken.Peers;
+using HyperToken.Runtime;
 using HyperToken.Sqlite.Log;
 using HyperToken.Storage;
 

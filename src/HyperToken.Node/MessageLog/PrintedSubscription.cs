@@ -1,11 +1,12 @@
 using Akka.Streams.Dsl;
-using HyperToken.Inspection;
+using HyperToken.Common.UserInput;
 using HyperToken.Messaging.Log;
 using HyperToken.Node.Peer;
 using HyperToken.Node.Reporting;
 using HyperToken.Node.Streams;
+using HyperToken.Operations;
 using HyperToken.Overlay.Broadcast;
-using HyperToken.UserInput;
+using HyperToken.Overlay.LifeCycle;
 
 namespace HyperToken.Node.MessageLog;
 
@@ -32,7 +33,7 @@ internal sealed class PrintedSubscription(string name, string? since)
     /// <param name="handle">Processes a message, which may save a file, and returns the events to print for it.</param>
     public async Task StartAsync(HyperTokenPeer peer, EventWriter output, Func<Confirmable<EnvelopeBody>, ProgramEvent[]> handle)
     {
-        peer.StallReason = () => _stallReason;
+        peer.LifeCycle.WatchCondition(ConditionSource.Subscriber, () => _stallReason);
         try
         {
             // An empty topic in the key means a subscription to broadcasts.

@@ -1,5 +1,5 @@
 using System.CommandLine;
-using HyperToken.UserInput;
+using HyperToken.Common.UserInput;
 
 namespace HyperToken.Node.MessageLog;
 

@@ -5,7 +5,7 @@ using HyperToken.Node.Peer;
 using HyperToken.Node.Reporting;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Topics;
-using HyperToken.Topics;
+using HyperToken.Serialization;
 
 namespace HyperToken.Node.MessageLog;
 

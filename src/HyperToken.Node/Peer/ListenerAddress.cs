@@ -1,8 +1,8 @@
 using System.Net;
 using System.Net.NetworkInformation;
 using System.Net.Sockets;
-using HyperToken.Links;
 using HyperToken.Overlay.Kademlia;
+using HyperToken.Transport;
 
 namespace HyperToken.Node.Peer;
 

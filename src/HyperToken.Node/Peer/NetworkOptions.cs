@@ -8,7 +8,7 @@ using HyperToken.Node.Pbm;
 using HyperToken.Node.Reporting;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Status;
-using HyperToken.Seeds;
+using HyperToken.Transport;
 
 namespace HyperToken.Node.Peer;
 

@@ -94,8 +94,8 @@ internal sealed class PeerRun
         // The peer keeps running after its input has ended.
         await Task.Delay(Timeout.Infinite, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
-        // The hand-over may have to dial a bootstrap peer, so the keeper still runs.
-        await peer.HandOverBeforeStopAsync();
+        // The drain may have to dial a bootstrap peer, so the keeper still runs.
+        await peer.Drain.DrainBeforeStopAsync(peer.Stop.DrainLimit);
         return sending;
     }
 

@@ -10,6 +10,7 @@ using HyperToken.Node.Reporting;
 using HyperToken.Node.Scheduling;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Kademlia;
+using HyperToken.Overlay.LifeCycle;
 using HyperToken.Relay.Admin;
 using HyperToken.Relay.Overlay;
 using HyperToken.Seeds;
@@ -43,7 +44,7 @@ internal static class PeerSetup
 
         // The listener already serves /ready, so mark the peer as not ready until it has tried to join.
         if (settings.IsInCluster || settings.Seeds is { Sources.Count: > 0 } or { ContactsPath: not null })
-            peer.NotReadyReason = SeedKeeper.NotTriedYet;
+            peer.LifeCycle.SetCondition(ConditionSource.Bootstrap, SeedKeeper.NotTriedYet, blocksReadiness: true);
 
         return peer;
     }
@@ -128,7 +129,7 @@ internal static class PeerSetup
     /// </summary>
     public static void WarnAboutListenAddress(PeerSettings settings, HyperTokenPeer peer, EventWriter output)
     {
-        if (peer.Authentication.Admission.AcceptsStrangers && !IPAddress.IsLoopback(settings.Listen.Address))
+        if (peer.Connections.Authentication.Admission.AcceptsStrangers && !IPAddress.IsLoopback(settings.Listen.Address))
             output.Report(
                 new PeerWarningEvent(
                     $"anybody who reaches {settings.Listen} can join this network, read all broadcasts and publish; "
@@ -183,7 +184,7 @@ internal static class PeerSetup
     {
         CoordinatedShutdown.ClusterLeavingReason => null,
         CoordinatedShutdown.ClusterDowningReason => "the cluster has downed this node; restart it to join again.",
-        null when peer.IsLeaveRequested => null,
+        null when peer.Stop.IsRequested => null,
         _ => "the peer has crashed too often and has stopped; the log says why.",
     };
 

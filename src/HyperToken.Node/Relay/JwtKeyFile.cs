@@ -3,9 +3,9 @@ using System.Formats.Asn1;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
+using HyperToken.Common.UserInput;
 using HyperToken.Configuration;
 using HyperToken.Node.CommandLine;
-using HyperToken.UserInput;
 using Microsoft.IdentityModel.Tokens;
 
 namespace HyperToken.Node.Relay;

@@ -61,8 +61,8 @@ internal sealed class RelayRun
             if (relay.Stopped.IsCancellationRequested || peer.Stopped.IsCancellationRequested)
                 failure = PeerSetup.FailureOf(system, peer);
 
-            // The hand-over may have to dial a bootstrap peer, so the keeper still runs. The admin endpoint shows the progress.
-            await Task.WhenAll(peer.HandOverBeforeStopAsync(), relay.DisposeAsync().AsTask());
+            // The drain may have to dial a bootstrap peer, so the keeper still runs. The admin endpoint shows the progress.
+            await Task.WhenAll(peer.Drain.DrainBeforeStopAsync(peer.Stop.DrainLimit), relay.DisposeAsync().AsTask());
         }
 
         await PeerSetup.LeaveAsync(peer);

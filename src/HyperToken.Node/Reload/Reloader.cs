@@ -82,7 +82,7 @@ internal sealed class Reloader(PeerSettings startupSettings, HyperTokenPeer peer
         // In a relay, this also rereads the JWT keys and so updates Jwt.Thumbprints.
         applyLimits(newSettings.Config);
         if (keepsPrivacy)
-            peer.ReloadAdmission(network);
+            peer.Connections.ReloadAdmission(network);
 
         Admin?.Reload(newSettings.Admin!);
         LogLevelOption.Change(peer.Extension.System, newSettings.LogLevel);

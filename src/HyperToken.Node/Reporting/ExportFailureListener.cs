@@ -1,6 +1,7 @@
 using System.Diagnostics.Tracing;
 using System.Globalization;
 using Akka.Event;
+using HyperToken.Common;
 
 namespace HyperToken.Node.Reporting;
 

@@ -1,6 +1,6 @@
 using System.Buffers;
 using System.IO.Pipelines;
-using HyperToken.Links.Channels;
+using HyperToken.Transport.Channels;
 
 namespace HyperToken.Node.Soak;
 

@@ -3,6 +3,7 @@ using System.Text.Json;
 using HyperToken.Inspection;
 using HyperToken.Messaging.Topics;
 using HyperToken.Node.Reporting;
+using HyperToken.Operations;
 using HyperToken.Relay.Clients;
 
 namespace HyperToken.Node.Status;

@@ -1,10 +1,10 @@
 using System.CommandLine;
 using System.CommandLine.Help;
 using System.Text.Json;
-using HyperToken.Inspection;
 using HyperToken.Node.CommandLine;
 using HyperToken.Node.Inspect;
 using HyperToken.Node.Reporting;
+using HyperToken.Operations;
 
 namespace HyperToken.Node.Status;
 

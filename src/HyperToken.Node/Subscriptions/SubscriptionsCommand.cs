@@ -1,9 +1,9 @@
 using System.CommandLine;
 using System.CommandLine.Help;
-using HyperToken.Inspection;
 using HyperToken.Node.CommandLine;
 using HyperToken.Node.Inspect;
 using HyperToken.Node.Reporting;
+using HyperToken.Operations;
 
 namespace HyperToken.Node.Subscriptions;
 

@@ -1,11 +1,11 @@
 using System.Diagnostics;
 using Akka.Actor;
-using HyperToken.Links;
 using HyperToken.Node.Up.Broadcasts;
 using HyperToken.Overlay;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Strategy;
 using HyperToken.Peers;
+using HyperToken.Transport;
 
 namespace HyperToken.Node.Up;
 
@@ -222,7 +222,7 @@ internal sealed class UpNetwork : IAsyncDisposable
             RandomSeed = id.Prefix,
             Observer = _tracker.CreateObserver(index),
         });
-        peer.Memory.Hops.AlsoRecordedType = Picture is null ? null : BroadcastWindow.MessageType;
+        peer.Hops.AlsoRecordedType = Picture is null ? null : BroadcastWindow.MessageType;
         return new UpPeer(index, peer);
     }
 }

@@ -1,5 +1,6 @@
 using HyperToken.Inspection;
 using HyperToken.Node.Up.Commands;
+using HyperToken.Operations;
 
 namespace HyperToken.Node.Up;
 

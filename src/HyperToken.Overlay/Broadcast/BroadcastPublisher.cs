@@ -38,6 +38,9 @@ internal sealed class BroadcastPublisher(
     /// <inheritdoc cref="BroadcastRouter.IsWindowFull"/>
     public bool IsWindowFull => InFlight >= WindowSize || MustWait;
 
+    /// <summary>A full line may deliver nothing for seconds, while TCP recovers from a loss.</summary>
+    private static readonly TimeSpan StallTime = TimeSpan.FromSeconds(10);
+
     /// <summary>The number of messages in the send buffer.</summary>
     public int UnsentCount => memory.SendBuffer?.Count ?? 0;
 
@@ -95,6 +98,15 @@ internal sealed class BroadcastPublisher(
         // One pack keeps filling while the window is full, so the busier the network, the more messages share a signature.
         var capacity = InFlight < WindowSize ? SendBuffer.Capacity : new PublishCapacity(Pack.MaxMessages, Pack.MaxBytes);
         return capacity.Minus(UnsentCount, memory.SendBuffer?.Bytes ?? 0).AtMost(limits.MaxUnacknowledged - OwnUnacknowledged);
+    }
+
+    /// <summary>Tells how far the peer's own messages are, without what waits in its links.</summary>
+    public SendProgress MeasureUnsent()
+    {
+        var unconfirmed = memory.Congestion.Unconfirmed;
+        var pending = unconfirmed.Bytes + (memory.SendBuffer?.Bytes ?? 0);
+        var patience = pending > UplinkBacklog.BurstBytes ? Durations.Longer(StallTime, memory.Congestion.LongestWait) : TimeSpan.Zero;
+        return new SendProgress(pending, unconfirmed.ConfirmedBytes, patience);
     }
 
     /// <summary>Adds a message of this peer to the send buffer.</summary>

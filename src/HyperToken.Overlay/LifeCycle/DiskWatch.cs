@@ -65,4 +65,20 @@ internal sealed record DiskState(string Content, string Path, bool Hangs, string
     /// <summary>The warning for a path that <see cref="IsShared"/>.</summary>
     public string SharingWarning =>
         $"Another relay uses the folder {Path} too, so its rooms have only one copy on disk. Give each relay a folder of its own.";
+
+    /// <summary>Only a log that hangs fails the probes, because the calls of its node would wait.</summary>
+    public IEnumerable<Condition> Conditions()
+    {
+        if (IsFailing)
+            yield return new Condition(ConditionSource.Disk, DescribeFailure(), BlocksReadiness: Content == Log && Hangs);
+        if (IsShared)
+            yield return new Condition(ConditionSource.Disk, SharingWarning, BlocksReadiness: false);
+    }
+
+    private string DescribeFailure() => this switch
+    {
+        { Content: Rooms } => $"It has changes of rooms only in memory, so do not stop it before they are saved. {Fault}",
+        { Hangs: true } => $"{Fault} Publishing and subscriptions wait on this node. Repair the disk, or replace the node.",
+        _ => $"Its message log cannot be written, so publishing fails. Free space on its disk; no restart is needed. {Failure}",
+    };
 }

@@ -9,6 +9,9 @@ internal sealed record LifeCycleReport(LifeStage Stage, IReadOnlyList<Holding> H
     /// <summary>The node's log file and its folder for rooms. Other nodes get no such list.</summary>
     public IReadOnlyList<DiskState> Disks { get; init; } = [];
 
+    /// <summary>All that is wrong with the node. Other nodes get only the texts of its troubles.</summary>
+    public IReadOnlyList<Condition> Conditions { get; init; } = [];
+
     /// <summary>The other members of the node's cluster. A report from another node has some of all its partners here.</summary>
     public IReadOnlyList<Partner> Members { get; init; } = [];
 
@@ -45,6 +48,9 @@ internal sealed record LifeCycleReport(LifeStage Stage, IReadOnlyList<Holding> H
                 : null;
         }
     }
+
+    /// <summary>Returns the text of a part's first condition, or null.</summary>
+    public string? TextOf(ConditionSource source) => Conditions.FirstOrDefault(condition => condition.Source == source)?.Text;
 }
 
 /// <summary>The stages of <see cref="NodeLifeCycle"/>. The numeric values must match status.proto.</summary>

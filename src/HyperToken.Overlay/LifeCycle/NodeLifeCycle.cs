@@ -2,8 +2,9 @@ namespace HyperToken.Overlay.LifeCycle;
 
 /// <summary>
 /// The life cycle of a node that keeps state for others: joining, catching up, ready, draining, drained. The parts of the node report
-/// their <see cref="Holding"/>s, and readiness, the end of a hand-over and the operator's view all follow from those. Every wait ends
-/// when copying stands still, and then says so. docs/explanation/life-cycle.md explains the rules. Instances are not thread-safe.
+/// their <see cref="Holding"/>s and <see cref="Condition"/>s. Readiness, the end of a drain and the operator's view all follow from those.
+/// Every wait ends when copying stands still, and then says so. docs/explanation/life-cycle.md explains the rules. Instances are not
+/// thread-safe.
 /// </summary>
 internal sealed class NodeLifeCycle
 {
@@ -16,13 +17,17 @@ internal sealed class NodeLifeCycle
     /// <summary>A longer pause between two calls of <see cref="NoteRunning"/> is a stall of this process.</summary>
     private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(3);
 
+    private static readonly Condition NotJoined =
+        new(ConditionSource.Membership, "This node has not joined its cluster.", BlocksReadiness: true);
+
+    private readonly Dictionary<ConditionSource, Condition> _reported = new() { [NotJoined.Source] = NotJoined };
     private readonly SortedList<KeptKind, Part> _parts = [];
     private readonly SortedList<string, DiskWatch> _disks = new(StringComparer.Ordinal);
     private bool _hasBeenReady;
     private Instant _successorsDueAt;
     private Instant _ranAt = Instant.Never;
 
-    /// <summary>Whether the node has reached its network. Until then it cannot know its share, and its host fails the probes.</summary>
+    /// <summary>Whether the node has reached its network. Until then it cannot know its share.</summary>
     public bool HasJoined { get; private set; }
 
     /// <summary>Whether the parts have to hand their state over, and to take no more.</summary>
@@ -37,7 +42,7 @@ internal sealed class NodeLifeCycle
     /// <summary>Sentences that say why a node that passes its readiness probes may lack some of its share.</summary>
     public IEnumerable<string> Doubts => _parts.Values.Select(part => part.Holding.Doubt ?? part.GiveUpWarning).OfType<string>();
 
-    private IEnumerable<Holding> Holdings => _parts.Values.Select(part => part.Holding);
+    public IEnumerable<Holding> Holdings => _parts.Values.Select(part => part.Holding);
 
     /// <summary>Returns how long a wait for a holding lasts without progress.</summary>
     public static TimeSpan PatienceFor(Holding holding) => holding.SilentNode is null ? Patience : PartitionTimeout;
@@ -69,8 +74,18 @@ internal sealed class NodeLifeCycle
         _ranAt = Instant.Never;
     }
 
-    public void SetJoined(bool hasJoined, Instant now)
+    /// <summary>Records whether the node is a member of its cluster. A node without a cluster always is.</summary>
+    public void SetJoined(bool hasJoined, Instant now) => Set(ConditionSource.Membership, hasJoined ? null : NotJoined, now);
+
+    /// <summary>Replaces the condition that a part has reported. Null means that nothing is wrong with it.</summary>
+    public void Set(ConditionSource source, Condition? condition, Instant now)
     {
+        if (condition is null)
+            _reported.Remove(source);
+        else
+            _reported[source] = condition;
+
+        var hasJoined = Find(ConditionSource.Membership) is null && Find(ConditionSource.Bootstrap) is not { BlocksReadiness: true };
         if (hasJoined == HasJoined)
             return;
 
@@ -80,14 +95,17 @@ internal sealed class NodeLifeCycle
             part.HasCaughtUp = false;
     }
 
-    /// <summary>Begins or undoes a drain. Beginning again gives a hand-over that has failed a new try.</summary>
+    /// <summary>Returns the condition that a part has reported with <see cref="Set"/>, or null.</summary>
+    public Condition? Find(ConditionSource source) => _reported.GetValueOrDefault(source);
+
+    /// <summary>Begins or undoes a drain. Beginning again gives a drain that has failed a new try.</summary>
     public void SetDraining(bool isDraining, Instant now)
     {
         IsDraining = isDraining;
         RenewPatience(now);
     }
 
-    /// <summary>Keeps a hand-over from failing for lack of successors, while the host dials the nodes that it has lost.</summary>
+    /// <summary>Keeps a drain from failing for lack of successors, while the host dials the nodes that it has lost.</summary>
     public void ExpectSuccessors(TimeSpan within, Instant now) => _successorsDueAt = now + within;
 
     public void Update(Holding holding, Instant now)
@@ -100,28 +118,42 @@ internal sealed class NodeLifeCycle
     }
 
     /// <summary>Forgets a kind whose part has ended. Returns what the operator has to know about its state, if anything.</summary>
-    public Parting? End(Holding last) =>
-        Parting.Of(last.WithoutHistory(), hadSuccessors: _parts.Remove(last.Kind, out var part) && part.HasHadSuccessors);
+    public StopNotice? End(Holding last) =>
+        StopNotice.Of(last.WithoutHistory(), hadSuccessors: _parts.Remove(last.Kind, out var part) && part.HasHadSuccessors);
 
-    /// <summary>Answers a readiness probe whose other conditions hold. Once the answer has been null, it stays null.</summary>
-    /// <returns>A sentence that says what the node waits for, or null if it holds its share.</returns>
-    public string? WhyNotReady(Instant now)
+    /// <summary>Lists all that is wrong with the node, in the order of <see cref="ConditionSource"/>.</summary>
+    public Condition[] Conditions(Instant now)
     {
-        var awaited = CatchingUp(now);
-        _hasBeenReady |= HasJoined && awaited is [];
-        return _hasBeenReady || !HasJoined ? null : $"It is catching up: {LifeCycleText.OfCopying(awaited)}.";
+        List<Condition> all = [.. _reported.Values, .. _disks.Values.SelectMany(disk => disk.StateAt(now).Conditions())];
+        if (!_hasBeenReady && HasJoined && CatchingUp(now) is not [] and var awaited)
+            all.Add(new Condition(ConditionSource.Share, $"It is catching up: {LifeCycleText.OfCopying(awaited)}.", BlocksReadiness: true));
+
+        all.AddRange(Doubts.Select(doubt => new Condition(ConditionSource.Share, doubt, BlocksReadiness: false)));
+        return [.. all.OrderBy(condition => condition.Source)];
     }
 
-    /// <summary>Returns how far the hand-over is that a stop waits for.</summary>
+    /// <summary>Answers a readiness probe. Once the node has passed one, a share that it lacks no longer fails them.</summary>
+    public Readiness Probe(Instant now)
+    {
+        var conditions = Conditions(now);
+        if (Array.Find(conditions, condition => condition.BlocksReadiness) is { } obstacle)
+            return new Readiness(obstacle, Warning: null);
+
+        _hasBeenReady = true;
+        string[] doubts = [.. conditions.Where(condition => condition.Source == ConditionSource.Share).Select(doubt => doubt.Text)];
+        return new Readiness(Obstacle: null, doubts is [] ? null : string.Join(' ', doubts));
+    }
+
+    /// <summary>Returns how far the drain is that a stop waits for.</summary>
     /// <param name="now">The current time.</param>
     /// <param name="kinds">The kinds, or none for all.</param>
-    public HandOverState HandOver(Instant now, params KeptKind[] kinds) => HandOverOf(
+    public DrainState DrainStateOf(Instant now, params KeptKind[] kinds) => StateOf(
         [.. Holdings.Where(holding => kinds is [] || kinds.Contains(holding.Kind)).Select(holding => holding.WithoutHistory())], now);
 
     public LifeCycleReport Report(Instant now)
     {
-        var handOver = IsDraining ? HandOverOf([.. Holdings], now) : null;
-        var stage = handOver is not null ? (handOver.Outcome == HandOverOutcome.Done ? LifeStage.Drained : LifeStage.Draining)
+        var drain = IsDraining ? StateOf([.. Holdings], now) : null;
+        var stage = drain is not null ? (drain.Outcome == DrainOutcome.Done ? LifeStage.Drained : LifeStage.Draining)
             : _hasBeenReady ? LifeStage.Ready
             : !HasJoined ? LifeStage.Joining
             : CatchingUp(now) is [] ? LifeStage.Ready
@@ -133,7 +165,8 @@ internal sealed class NodeLifeCycle
             Disks = disks,
             Members = Members,
             Doubts = [.. Doubts],
-            Failure = handOver?.Outcome == HandOverOutcome.Failed ? handOver.Detail : null,
+            Conditions = Conditions(now),
+            Failure = drain?.Outcome == DrainOutcome.Failed ? drain.Detail : null,
         };
     }
 
@@ -165,17 +198,17 @@ internal sealed class NodeLifeCycle
         GaveUp?.Invoke(part.GiveUpWarning);
     }
 
-    private HandOverState HandOverOf(Holding[] holdings, Instant now)
+    private DrainState StateOf(Holding[] holdings, Instant now)
     {
-        var states = Array.ConvertAll(holdings, holding => HandOverOf(holding, now));
-        if (Array.Exists(states, state => state.Outcome == HandOverOutcome.Running))
-            return new HandOverState(HandOverOutcome.Running, LifeCycleText.OfCopying(holdings));
+        var states = Array.ConvertAll(holdings, holding => StateOf(holding, now));
+        if (Array.Exists(states, state => state.Outcome == DrainOutcome.Running))
+            return new DrainState(DrainOutcome.Running, LifeCycleText.OfCopying(holdings));
 
-        var failures = Array.FindAll(states, state => state.Outcome == HandOverOutcome.Failed);
-        return failures is [] ? HandOverState.Done : new(HandOverOutcome.Failed, string.Join("; ", failures.Select(each => each.Detail)));
+        var failures = Array.FindAll(states, state => state.Outcome == DrainOutcome.Failed);
+        return failures is [] ? DrainState.Done : new(DrainOutcome.Failed, string.Join("; ", failures.Select(each => each.Detail)));
     }
 
-    private HandOverState HandOverOf(Holding holding, Instant now)
+    private DrainState StateOf(Holding holding, Instant now)
     {
         var isKnown = holding is { IsDraining: true, IsCounting: false };
         if (isKnown && holding is { Missing: > 0, Successors: Successors.None })
@@ -189,14 +222,14 @@ internal sealed class NodeLifeCycle
         {
             return holding is { Path: not null, Successors: Successors.InMemory }
                 ? Failed($"the nodes that stay would keep its {LifeCycleText.Plural(holding.Kind)} only in memory")
-                : HandOverState.Done;
+                : DrainState.Done;
         }
 
         return _parts[holding.Kind].IsStalled(now) ? Failed(LifeCycleText.OfStall(holding)) : Running();
 
-        static HandOverState Running() => new(HandOverOutcome.Running, Detail: "");
+        static DrainState Running() => new(DrainOutcome.Running, Detail: "");
 
-        static HandOverState Failed(string why) => new(HandOverOutcome.Failed, why);
+        static DrainState Failed(string why) => new(DrainOutcome.Failed, why);
     }
 
     /// <summary>One kind of state, and what its reports have shown over time.</summary>
@@ -233,15 +266,15 @@ internal sealed class NodeLifeCycle
     }
 }
 
-/// <summary>How far a hand-over is.</summary>
+/// <summary>How far a drain is.</summary>
 /// <param name="Outcome">Whether it has ended, and how.</param>
 /// <param name="Detail">A clause that says what is left while it runs, or why it has failed.</param>
-internal sealed record HandOverState(HandOverOutcome Outcome, string Detail)
+internal sealed record DrainState(DrainOutcome Outcome, string Detail)
 {
-    public static readonly HandOverState Done = new(HandOverOutcome.Done, Detail: "");
+    public static readonly DrainState Done = new(DrainOutcome.Done, Detail: "");
 }
 
-internal enum HandOverOutcome
+internal enum DrainOutcome
 {
     Running,
 

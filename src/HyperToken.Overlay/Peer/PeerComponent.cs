@@ -138,6 +138,15 @@ public sealed class PeerComponent
     /// <inheritdoc cref="BroadcastPublisher.UnsentCount"/>
     internal int UnsentCount => _memory.SendBuffer?.Count ?? 0;
 
+    /// <summary>The peer's own messages that no other peer has acknowledged.</summary>
+    internal UnconfirmedMessages Unconfirmed => _memory.Congestion.Unconfirmed;
+
+    /// <inheritdoc cref="Congestion.OwnPeak"/>
+    internal TimeSpan LineDelay => _memory.Congestion.OwnPeak;
+
+    /// <inheritdoc cref="BroadcastPublisher.MeasureUnsent"/>
+    internal SendProgress MeasureUnsent() => _features.Broadcasts.Publisher.MeasureUnsent();
+
     /// <inheritdoc cref="BroadcastPublisher.PackDueAt"/>
     internal Instant PackDueAt => UnsentCount == 0 ? Instant.Never : _features.Outbox.PackDueAt;
 

@@ -212,12 +212,16 @@ internal sealed class SupernodeDuties(
             .Where(leaf => leaf.Contact is { IsDialable: true, Site.IsSet: false } && _invited?.Contains(leaf.Contact.Id) != true)
             .ToArray();
         random.Shuffle(candidates.AsSpan());
-        foreach (var leaf in candidates.OrderByDescending(leaf => leaf.Score).Take(missing))
+        foreach (var leaf in candidates.OrderBy(leaf => IsTranslated(leaf.Contact)).ThenByDescending(leaf => leaf.Score).Take(missing))
         {
             (_invited ??= []).Add(leaf.Contact.Id);
             turn.Send(leaf.Contact, new InviteFrame(IsUrgent: true));
         }
     }
+
+    /// <summary>Whether a link comes from another IP address than its peer's own, as through a NAT inside a private network.</summary>
+    private bool IsTranslated(Contact leaf) =>
+        neighbours.EndsOf(leaf.Id)?.Remote is { } source && AddressNetwork.IpOf(leaf.Address)?.Equals(source) == false;
 
     private void Invite(bool isUrgent, IPeerOutput output)
     {

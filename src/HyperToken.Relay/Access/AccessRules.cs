@@ -1,4 +1,5 @@
 using Akka.Event;
+using HyperToken.Overlay.LifeCycle;
 using HyperToken.Relay.Clients;
 
 namespace HyperToken.Relay.Access;
@@ -10,7 +11,7 @@ internal static class AccessRules
     public static void GuardLinks(HyperTokenPeer peer, bool isStrict)
     {
         if (isStrict || peer.Settings.Link.HasOnlyClusterAddress)
-            peer.RefuseStrangers(evenIfDialled: isStrict);
+            peer.Connections.RefuseStrangers(evenIfDialled: isStrict);
     }
 
     /// <summary>Logs a warning, and shows it in <c>status</c>, if the relay checks its clients but is not strict.</summary>
@@ -21,15 +22,15 @@ internal static class AccessRules
             ? $"The relay checks access, but {string.Join("; ", Openings(peer, settings))}. "
                 + "Set hypertoken.relay.access = strict (--access strict)."
             : null;
-        if (text is not null && text != peer.OpenAccess)
+        if (text is not null && text != peer.LifeCycle.Find(ConditionSource.RelayAccess)?.Text)
             Logging.GetLogger(peer.Extension.System, typeof(ClientRelay)).Warning("{Message}", text);
 
-        peer.OpenAccess = text;
+        peer.LifeCycle.SetCondition(ConditionSource.RelayAccess, text);
     }
 
     private static IEnumerable<string> Openings(HyperTokenPeer peer, ClientSettings settings)
     {
-        if (peer.Memory.Authentication?.Admission.AcceptsStrangers == true)
+        if (peer.Connections.Admission?.AcceptsStrangers == true)
             yield return "any peer can join, and read and write all rooms";
 
         yield return "a connection outlives its token";

@@ -2,6 +2,7 @@ using System.Text;
 using Akka.Actor;
 using HyperToken.Inspection;
 using HyperToken.Metrics;
+using HyperToken.Operations;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;

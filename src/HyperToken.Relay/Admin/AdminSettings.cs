@@ -1,5 +1,5 @@
 using System.Net;
-using HyperToken.UserInput;
+using HyperToken.Common.UserInput;
 
 namespace HyperToken.Relay.Admin;
 

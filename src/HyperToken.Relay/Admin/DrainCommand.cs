@@ -1,4 +1,5 @@
 using HyperToken.Inspection;
+using HyperToken.Operations;
 using Microsoft.AspNetCore.Http;
 
 namespace HyperToken.Relay.Admin;

@@ -1,10 +1,10 @@
 using System.Buffers;
 using System.Net;
 using Akka.Actor;
-using HyperToken.Links;
 using HyperToken.Overlay;
 using HyperToken.Overlay.Clients;
 using HyperToken.Overlay.Relaying;
+using HyperToken.Transport;
 
 namespace HyperToken.Relay.Clients;
 

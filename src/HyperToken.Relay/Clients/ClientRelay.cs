@@ -5,7 +5,7 @@ using HyperToken.Overlay.LifeCycle;
 using HyperToken.Relay.Access;
 using HyperToken.Relay.Overlay;
 using HyperToken.Relay.Rooms;
-using HyperToken.Shutdown;
+using HyperToken.Runtime;
 
 namespace HyperToken.Relay.Clients;
 
@@ -14,12 +14,12 @@ namespace HyperToken.Relay.Clients;
 /// them: a <see cref="RelayServer"/>, or the web server of an application (see <see cref="RelayRoute"/>). When the actor system shuts down,
 /// the relay closes the connections of its clients with 1012.
 /// </summary>
-public sealed class ClientRelay : IAsyncDisposable
+public sealed class ClientRelay : IAsyncDisposable, IRelayCompanion
 {
     private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(10);
 
     /// <summary>The clients' last writes need this time, even if <c>leave-wait</c> is shorter.</summary>
-    private static readonly TimeSpan MinHandOverTime = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan MinDrainTime = TimeSpan.FromSeconds(3);
 
     private static readonly ConditionalWeakTable<HyperTokenPeer, SemaphoreSlim> StartLocks = [];
     private readonly IActorRef _actor;
@@ -67,7 +67,7 @@ public sealed class ClientRelay : IAsyncDisposable
     internal static Task<ClientRelay> FindOrStartAsync(HyperTokenPeer peer) => StartUnderLockAsync(peer, settings: null);
 
     /// <summary>Lists the busiest clients.</summary>
-    internal Task<ClientsView> ListClientsAsync() => Shared.Peer.AskAsync<ClientsView>(_actor, new RelayMessages.ListClients());
+    internal Task<ClientsView> ListClientsAsync() => Shared.Peer.Requester.AskAsync<ClientsView>(_actor, new RelayMessages.ListClients());
 
     /// <summary>Applies new limits, tokens, origins and TURN servers to future clients. The other settings need a restart.</summary>
     internal void Reload(ClientSettings settings, OverlayListenerSettings listener)
@@ -94,11 +94,11 @@ public sealed class ClientRelay : IAsyncDisposable
         if (Stopped.IsCancellationRequested)
             return;
 
-        if (!Shared.Peer.Memory.LifeCycle.IsDraining)
+        if (!Shared.Peer.LifeCycle.IsDraining)
             Shared.Peer.Drain.LookForSuccessors();
 
-        var limit = DrainPhase.HandOverLimitOf(Shared.Peer);
-        _actor.Tell(new RelayMessages.Stop(limit > MinHandOverTime ? limit : MinHandOverTime), ActorRefs.NoSender);
+        var limit = Shared.Peer.Stop.DrainLimit;
+        _actor.Tell(new RelayMessages.Stop(limit > MinDrainTime ? limit : MinDrainTime), ActorRefs.NoSender);
         await Task.Delay(limit + StopTimeout, Shared.Stopped).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
@@ -115,8 +115,7 @@ public sealed class ClientRelay : IAsyncDisposable
         try
         {
             var system = peer.Extension.System;
-            var running = peer.Extension.RelayShutdownTask.Owners.OfType<ClientRelay>()
-                .FirstOrDefault(relay => relay.Shared.Peer == peer && !relay.Stopped.IsCancellationRequested);
+            var running = peer.Companions.All<ClientRelay>().FirstOrDefault(relay => !relay.Stopped.IsCancellationRequested);
             if (running is not null && (settings is null || running._isForServerCodeOnly))
                 return settings is null ? running : running.OpenForClients(settings);
             if (settings is null && (peer.Stopped.IsCancellationRequested || CoordinatedShutdown.Get(system).ShutdownReason is not null))
@@ -143,13 +142,14 @@ public sealed class ClientRelay : IAsyncDisposable
         var shared = new SharedRelayState(peer, settings);
 
         // No probe may pass before the actor has started and reported. Afterwards, a relay without a network is ready at once.
-        peer.Memory.LifeCycle.Update(new Holding(KeptKind.RemovedUsers) { IsCounting = true });
-        var relay = new ClientRelay(await peer.StartCompanionAsync(RelayActor.Props(shared), "relay").ConfigureAwait(false), shared);
-        await peer.AskAsync<ActorIdentity>(relay._actor, new Identify(messageId: null)).ConfigureAwait(false);
-        peer.CountClients = () => relay.Clients;
+        peer.LifeCycle.Update(new Holding(KeptKind.RemovedUsers) { IsCounting = true });
+        var relay = new ClientRelay(await peer.Subscriptions.StartCompanionAsync(RelayActor.Props(shared), "relay").ConfigureAwait(false), shared);
+        await peer.Requester.AskAsync<ActorIdentity>(relay._actor, new Identify(messageId: null)).ConfigureAwait(false);
+        peer.Companions.Add(relay);
         peer.Memory.MustStayServer = true;
         RelayMeter.Add(relay);
         shared.Stopped.Register(() => RelayMeter.Remove(relay));
+        shared.Stopped.Register(() => peer.Companions.Remove(relay));
         peer.Extension.RelayShutdownTask.Add(relay, () => relay.DisposeAsync().AsTask(), shared.Stopped);
         return relay;
     }

@@ -1,5 +1,6 @@
 using Akka.Actor;
 using Akka.Event;
+using HyperToken.Common;
 using HyperToken.Configuration;
 using HyperToken.Overlay;
 using HyperToken.Overlay.Clients;
@@ -7,7 +8,7 @@ using HyperToken.Overlay.Relaying;
 using HyperToken.Peers;
 using HyperToken.Relay.Access;
 using HyperToken.Relay.Rooms;
-using HyperToken.Shutdown;
+using HyperToken.Runtime;
 using static HyperToken.Relay.Clients.RelayMessages;
 
 namespace HyperToken.Relay.Clients;
@@ -50,7 +51,7 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
         };
         _relay.Rooms.Forwarding.OnFailure = (link, cause, detail) => _log.Debug(
             "Page {Parent} no longer forwards to {Child}: {Cause} {Detail}", link.Parent.Client.Id, link.Child.Client.Id, cause, detail);
-        _lifeCycle = new RelayLifeCycle(_relay.Drain, shared.Peer.Memory.LifeCycle);
+        _lifeCycle = new RelayLifeCycle(_relay.Drain, shared.Peer.LifeCycle);
         _output = new RelayOutput(shared.Peer, Self);
         _writer = new ClientWriter(Self);
         _batcher = new ConnectionBatcher(_relay, _writer);
@@ -80,18 +81,18 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
         _timer = new DeadlineTimer(Timers, _shared.Clock);
         _timer.Arm(_maintenanceAt);
         if (_roomStore is not null)
-            _shared.Peer.Memory.LifeCycle.Watch(_roomStore.Disk);
+            _shared.Peer.LifeCycle.Watch(_roomStore.Disk);
 
         _ = _roomStore?.Open(_shared.Clock.Now);
         _relayCount?.Load();
-        _relay.IsAlone = !_shared.Peer.HasLinks;
+        _relay.IsAlone = !_shared.Peer.Connections.HasLinks;
         var isLinkedOrJoining = !_relay.IsAlone || _shared.IsJoining;
         _relay.SetJoining(_shared.IsJoining, _shared.Clock.Now);
         _relay.Start(_shared.Clock.Now, hasNetwork: isLinkedOrJoining);
 
         // A crash has interrupted the stop, and whoever has asked for it still waits.
         if (_shared.IsStopping)
-            _lifeCycle.BeginStop(DrainPhase.HandOverLimitOf(_shared.Peer), _shared.Clock.Now);
+            _lifeCycle.BeginStop(_shared.Peer.Stop.DrainLimit, _shared.Clock.Now);
 
         _lifeCycle.Advance(_shared.Clock.Now);
         Context.Watch(_shared.Peer.Actor);
@@ -184,7 +185,7 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
             case Tick:
                 _timer.OnFired();
                 _batcher.FlushIfDue(_now);
-                _relay.IsAlone = !_shared.Peer.HasLinks;
+                _relay.IsAlone = !_shared.Peer.Connections.HasLinks;
                 _relay.SetJoining(_shared.IsJoining, _now);
                 _relay.Homes.Unmet.ClusterSize = _shared.ClusterSize;
                 _relay.Advance(_now, _output);
@@ -208,7 +209,7 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
                 _relay.Homes.Eraser.Erase(erase.Code, erasure => caller.Tell(new ErasureEnded(erasure)), _now);
                 break;
             case Stop stop:
-                _lifeCycle.BeginStop(stop.HandOverLimit, _now);
+                _lifeCycle.BeginStop(stop.DrainLimit, _now);
                 CloseAll();
                 break;
             case Terminated:
@@ -386,7 +387,7 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
         _log.Warning(
             "This relay still waits for its network, and now serves pages alone. Their rooms may be empty or stale, and their changes "
             + "yield to those of the other relays when it joins. {Reason}",
-            _shared.Peer.NotReadyReason ?? "It has not joined its cluster yet.");
+            _shared.Peer.LifeCycle.WhyNotJoined ?? "It has not joined its cluster yet.");
     }
 
     private void RunMaintenance()
@@ -401,7 +402,7 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
             RoomWarnings.Check(_roomStore.Disk.StateAt(_now), _shared.Peer.Extension.LimitLog);
 
         RoomWarnings.Check(_relay, _shared.Peer.Extension.LimitLog);
-        _relay.AnswersStatus = _shared.Peer.Status is not null;
+        _relay.AnswersStatus = _shared.Peer.Companions.Find<IStatusCompanion>() is not null;
         _relay.TimeOrigin = _shared.Clock.TimeOrigin;
         _shared.Report = new RelayReport(_relay.Clients, _relay.Relays, _relay.RemoteClients, _relay.Counters.Copy())
         {

@@ -1,5 +1,4 @@
-using HyperToken.Inspection;
-using HyperToken.Metrics;
+using HyperToken.Operations;
 using HyperToken.Overlay.Relaying;
 
 namespace HyperToken.Relay.Clients;

@@ -13,7 +13,7 @@ internal sealed class RelayLifeCycle(RelayDrain drain, PeerLifeCycle lifeCycle)
     private static readonly TimeSpan IntervalWhileCopying = TimeSpan.FromMilliseconds(50);
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
 
-    private Instant _stopAt = Instant.Never;
+    private DrainWait? _wait;
     private long _reportedView;
 
     /// <summary>The time of the next report.</summary>
@@ -22,20 +22,22 @@ internal sealed class RelayLifeCycle(RelayDrain drain, PeerLifeCycle lifeCycle)
     /// <summary>Whether a relay that stops has nothing more to wait for.</summary>
     public bool MayStop { get; private set; }
 
-    /// <summary>Hands over, for at most the given time.</summary>
+    /// <summary>Drains, for at most the given time.</summary>
     public void BeginStop(TimeSpan limit, Instant now)
     {
-        _stopAt = Instant.Min(_stopAt, now + limit);
+        if (_wait is null || now + limit < _wait.EndsAt)
+            _wait = new DrainWait(now, limit) { Kinds = RelayDrain.Kinds };
+
         NextDeadline = now;
     }
 
-    /// <summary>Stops without a hand-over, because the peer has stopped.</summary>
+    /// <summary>Stops without a drain, because the peer has stopped.</summary>
     public void Abandon() => MayStop = true;
 
     /// <summary>Call it after each message.</summary>
     public void Advance(Instant now)
     {
-        var isStopping = _stopAt != Instant.Never;
+        var isStopping = _wait is not null;
         var isDraining = isStopping || lifeCycle.IsDraining;
 
         // A stop decides from the latest report whether to look for successors, so that report must not name one that has left.
@@ -46,7 +48,7 @@ internal sealed class RelayLifeCycle(RelayDrain drain, PeerLifeCycle lifeCycle)
         _reportedView = drain.ViewVersion;
         var holdings = drain.Measure(now);
         lifeCycle.Update(holdings);
-        MayStop |= isStopping && (now >= _stopAt || lifeCycle.HandOver(RelayDrain.Kinds).Outcome != HandOverOutcome.Running);
+        MayStop |= _wait is not null && lifeCycle.Remaining(_wait) is null;
         var isCopying = Array.Exists(
             holdings, each => each is { IsSettled: false, SilentNode: null, Successors: not Successors.None });
         NextDeadline = now + (isStopping || isCopying ? IntervalWhileCopying : Interval);

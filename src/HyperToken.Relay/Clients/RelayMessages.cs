@@ -1,3 +1,4 @@
+using HyperToken.Common;
 using HyperToken.Overlay.Clients;
 using HyperToken.Overlay.Relaying;
 
@@ -59,5 +60,5 @@ internal static class RelayMessages
     }
 
     /// <summary>Close the connections of all clients, hand over for at most the given time, then stop.</summary>
-    internal sealed record Stop(TimeSpan HandOverLimit) : IInternalMessage;
+    internal sealed record Stop(TimeSpan DrainLimit) : IInternalMessage;
 }

@@ -1,5 +1,5 @@
 using System.Collections.Immutable;
-using HyperToken.Metrics;
+using HyperToken.Operations;
 
 namespace HyperToken.Relay.Clients;
 

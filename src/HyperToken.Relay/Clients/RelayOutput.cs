@@ -1,10 +1,11 @@
 using Akka.Actor;
+using HyperToken.Common;
+using HyperToken.FanOut;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Claims;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Peer;
 using HyperToken.Overlay.Relaying;
-using HyperToken.Publishing;
 
 namespace HyperToken.Relay.Clients;
 
@@ -27,7 +28,7 @@ internal sealed class RelayOutput : IRelayOutput
     public void Publish(string type, ReadOnlyMemory<byte> payload, string? clientId)
     {
         Interlocked.Increment(ref _pending);
-        _peer.Publish(new RelayPublication(type, payload, this) { ClientId = clientId, WaitsIndefinitely = true });
+        _peer.Sender.Publish(new RelayPublication(type, payload, this) { ClientId = clientId, WaitsIndefinitely = true });
     }
 
     public void Send(PeerId to, ReadOnlyMemory<byte> payload) => _ = SendAsync(to, payload);
@@ -66,7 +67,7 @@ internal sealed class RelayOutput : IRelayOutput
     {
         try
         {
-            return await _peer.SendAsync(to, type, payload, clientId).ConfigureAwait(false) == SendOutcome.Delivered;
+            return await _peer.Sender.SendAsync(to, type, payload, clientId).ConfigureAwait(false) == SendOutcome.Delivered;
         }
         catch (Exception failure) when (failure is PeerUnavailableException or AskTimeoutException or ArgumentException)
         {

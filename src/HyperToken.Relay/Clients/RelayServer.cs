@@ -2,6 +2,7 @@ using System.Net;
 using System.Security.Cryptography;
 using Akka.Event;
 using HyperToken.Overlay.Clients;
+using HyperToken.Overlay.LifeCycle;
 using HyperToken.Relay.Access;
 using HyperToken.Relay.Overlay;
 using HyperToken.Relay.Tls;
@@ -82,12 +83,17 @@ public sealed class RelayServer : IAsyncDisposable
         ArgumentNullException.ThrowIfNull(peer);
         var log = Logging.GetLogger(peer.Extension.System, typeof(RelayServer));
         _certificate?.Watch(peer.Contact.Address, message => log.Warning("{Message}", message));
-        peer.GetCertificateDates = _certificate is null ? null : _certificate.Dates;
+        if (_certificate is { } certificate)
+        {
+            peer.Companions.Add(certificate);
+            peer.LifeCycle.WatchCondition(ConditionSource.Certificate, () => certificate.Dates().ProblemAt(DateTimeOffset.UtcNow));
+        }
+
         settings = (settings ?? new ClientSettings()).WithAccessOf(peer.Extension.System.Settings.Config);
         AccessRules.GuardLinks(peer, settings.Relay.IsStrict);
         _overlay.Attach(peer);
         var relay = await ClientRelay.StartAsync(peer, settings with { ClientPath = "" }).ConfigureAwait(false);
-        if (peer.NotReadyReason == SeedKeeper.NotTriedYet)
+        if (peer.LifeCycle.WhyNotJoined == SeedKeeper.NotTriedYet)
             _relaysDiscovered = DiscoverRelaysAsync(peer, relay, settings.Relay.HeartbeatInterval);
 
         _relay.SetResult(relay);
@@ -119,11 +125,11 @@ public sealed class RelayServer : IAsyncDisposable
     private static async Task DiscoverRelaysAsync(HyperTokenPeer peer, ClientRelay relay, TimeSpan heartbeat)
     {
         using var limit = new CancellationTokenSource(3 * heartbeat < StartTimeout ? 3 * heartbeat : StartTimeout);
-        await WhileAsync(() => peer.NotReadyReason == SeedKeeper.NotTriedYet).ConfigureAwait(false);
+        await WhileAsync(() => peer.LifeCycle.WhyNotJoined == SeedKeeper.NotTriedYet).ConfigureAwait(false);
 
         // Every other relay announces itself once per heartbeat. The extra quarter allows for delays.
         await Task.Delay(1.25 * heartbeat, limit.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        await WhileAsync(() => relay.Report.Relays == 0 && peer.HasLinks).ConfigureAwait(false);
+        await WhileAsync(() => relay.Report.Relays == 0 && peer.Connections.HasLinks).ConfigureAwait(false);
 
         async Task WhileAsync(Func<bool> condition)
         {

@@ -1,6 +1,5 @@
 using System.Text.Json;
-using HyperToken.Inspection;
-using HyperToken.Metrics;
+using HyperToken.Operations;
 using HyperToken.Overlay.Relaying;
 
 namespace HyperToken.Relay.Clients;

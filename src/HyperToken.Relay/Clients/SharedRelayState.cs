@@ -1,7 +1,8 @@
 using System.Buffers.Binary;
 using System.Security.Cryptography;
+using HyperToken.Common;
 using HyperToken.Overlay.Relaying;
-using HyperToken.Peers;
+using HyperToken.Runtime;
 
 namespace HyperToken.Relay.Clients;
 
@@ -38,15 +39,18 @@ internal sealed class SharedRelayState
     {
         get
         {
-            if (!_hadLink && Peer.HasLinks)
+            if (!_hadLink && Peer.Connections.HasLinks)
                 _hadLink = true;
 
-            return !_hadLink && (Peer.NotReadyReason is not null || Peer.Log.Cluster is { IsJoining: true });
+            return !_hadLink && (Peer.LifeCycle.WhyNotJoined is not null || Peer.Log.Cluster is { IsJoining: true });
         }
     }
 
     /// <summary>The number of members of the peer's cluster. Null if it is in none, or also has bootstrap peers outside of it.</summary>
-    public int? ClusterSize => Peer is { DialSeedsNow: null, Log.Cluster: { IsJoining: false } cluster } ? cluster.MemberCount : null;
+    public int? ClusterSize =>
+        Peer.Log.Cluster is { IsJoining: false } cluster && Peer.Companions.Find<IBootstrapCompanion>() is null
+            ? cluster.MemberCount
+            : null;
 
     /// <summary>Whether the relay has waited long enough for its network, and takes pages even while it <see cref="IsJoining"/>.</summary>
     public bool HasStoppedWaiting

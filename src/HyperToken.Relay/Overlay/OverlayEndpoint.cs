@@ -1,11 +1,11 @@
 using System.Net;
 using HyperToken.Configuration;
-using HyperToken.Links;
-using HyperToken.Links.Channels;
-using HyperToken.Links.Sockets;
-using HyperToken.Links.Tls;
 using HyperToken.Relay.Access;
 using HyperToken.Relay.Shutdown;
+using HyperToken.Transport;
+using HyperToken.Transport.Channels;
+using HyperToken.Transport.Sockets;
+using HyperToken.Transport.Tls;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Http;
 
@@ -77,7 +77,7 @@ internal sealed class OverlayEndpoint
     private async Task<(int Status, string Reason)?> AdmitAsync(
         IPAddress address, Func<Task<AcceptedLink?>> handshake, Func<AcceptedLink, Task> waitForEnd)
     {
-        if (!_peer.Authentication.Admission.AllowsOutsidePeer(isDialler: false))
+        if (!_peer.Connections.Authentication.Admission.AllowsOutsidePeer(isDialler: false))
         {
             _peer.Extension.LimitLog.WarnOf(nameof(Admission), $"A peer at {address} is refused. {Admission.StrangerRefusal}");
             return (StatusCodes.Status403Forbidden, Admission.StrangerRefusal);
@@ -143,7 +143,7 @@ internal sealed class OverlayEndpoint
         if (ended.IsCompleted)
             return;
 
-        _peer.HangUp(link.Channel);
+        _peer.Connections.HangUp(link.Channel);
         if (await Task.WhenAny(ended, Task.Delay(CloseTimeout)).ConfigureAwait(false) != ended)
             context.Abort();
 
@@ -166,7 +166,7 @@ internal sealed class OverlayEndpoint
         var connection = context.Connection;
         var remote = new IPEndPoint(connection.RemoteIpAddress ?? IPAddress.Loopback, connection.RemotePort);
         var channel = new WebSocketChannel(socket, $"{remote}", link.PipeBytes, context.Request.IsHttps);
-        return new AcceptedLink(channel, (await _peer.AcceptAsync(channel, timeout.Token).ConfigureAwait(false))?.Channel ?? channel);
+        return new AcceptedLink(channel, (await _peer.Connections.AcceptAsync(channel, timeout.Token).ConfigureAwait(false))?.Channel ?? channel);
     }
 
     private async Task<AcceptedLink?> HandshakeAsync(ConnectionContext connection)
@@ -174,10 +174,10 @@ internal sealed class OverlayEndpoint
         using var timeout = CancellationTokenSource.CreateLinkedTokenSource(_peer.Stopped);
         timeout.CancelAfter(_peer.Settings.Link.HandshakeTimeout);
         var stream = new PipeStream(connection.Transport.Input, connection.Transport.Output, close: null);
-        if (await _peer.AcceptTlsAsync(stream, $"{connection.RemoteEndPoint}", timeout.Token).ConfigureAwait(false) is not { } channel)
+        if (await _peer.Connections.AcceptTlsAsync(stream, $"{connection.RemoteEndPoint}", timeout.Token).ConfigureAwait(false) is not { } channel)
             return null;
 
-        await _peer.AcceptAsync(channel, timeout.Token).ConfigureAwait(false);
+        await _peer.Connections.AcceptAsync(channel, timeout.Token).ConfigureAwait(false);
         return new AcceptedLink(channel, channel);
     }
 

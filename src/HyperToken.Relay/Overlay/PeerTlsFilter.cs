@@ -1,6 +1,6 @@
 using System.Buffers;
 using System.Buffers.Binary;
-using HyperToken.Links.Tls;
+using HyperToken.Transport.Tls;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Connections.Features;
 

@@ -99,7 +99,7 @@ public static class RoomExtensions
     {
         var request = new RelayMessages.RemoveUser(user, refuseFor);
         var relay = await ClientRelay.FindOrStartAsync(peer).ConfigureAwait(false);
-        var removed = await peer.AskAsync<RelayMessages.UserRemoved>(relay.Actor, request).ConfigureAwait(false);
+        var removed = await peer.Requester.AskAsync<RelayMessages.UserRemoved>(relay.Actor, request).ConfigureAwait(false);
         if (!removed.IsRefused)
             throw new InvalidOperationException($"The user can reconnect, because {RemovedUsers.Capacity} others are refused already.");
 
@@ -112,7 +112,7 @@ public static class RoomExtensions
     {
         var request = new RelayMessages.EraseRoom(code);
         var relay = await ClientRelay.FindOrStartAsync(peer).ConfigureAwait(false);
-        var ended = await peer.AskAsync<RelayMessages.ErasureEnded>(relay.Actor, request, RoomEraser.Timeout).ConfigureAwait(false);
+        var ended = await peer.Requester.AskAsync<RelayMessages.ErasureEnded>(relay.Actor, request, RoomEraser.Timeout).ConfigureAwait(false);
         return ended.Erasure;
     }
 

@@ -2,9 +2,9 @@ using System.Text.Json;
 using System.Threading.Channels;
 using Akka.Actor;
 using Akka.Event;
+using HyperToken.Common;
 using HyperToken.Overlay.Clients;
 using HyperToken.Overlay.Relaying;
-using HyperToken.Peers;
 using HyperToken.Relay.Clients;
 
 namespace HyperToken.Relay.Rooms;

@@ -1,3 +1,4 @@
+using HyperToken.Common;
 using HyperToken.Overlay.LifeCycle;
 using HyperToken.Overlay.Relaying;
 

@@ -2,9 +2,9 @@ using System.Net.Security;
 using System.Security.Authentication;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
-using HyperToken.Inspection;
-using HyperToken.Links.Tls;
+using HyperToken.Operations;
 using HyperToken.Overlay.Identity;
+using HyperToken.Transport.Tls;
 
 namespace HyperToken.Relay.Tls;
 
@@ -13,7 +13,7 @@ namespace HyperToken.Relay.Tls;
 /// disconnect every client. New connections trigger the check, at most once a second. While the files do not match each other, the last
 /// good certificate is served.
 /// </summary>
-internal sealed class CertificateFiles : IDisposable
+internal sealed class CertificateFiles : IDisposable, ICertificateCompanion
 {
     private const long CheckIntervalMs = 1000;
     private static readonly TimeSpan WarningInterval = TimeSpan.FromHours(1);

@@ -1,6 +1,6 @@
 using System.ComponentModel;
+using HyperToken.Common.UserInput;
 using HyperToken.Simulation.Options;
-using HyperToken.UserInput;
 
 namespace HyperToken.Simulation.Scenarios;
 

@@ -6,12 +6,14 @@ namespace HyperToken.Simulation.Services;
 /// <summary>Runs the <see cref="NodeLifeCycle"/> of one process, for its host and its operator.</summary>
 internal sealed class SimulatedLifeCycle(SimulatedService service, SimulatedProcess process)
 {
-    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(20);
+    private static readonly TimeSpan DialTime = TimeSpan.FromMilliseconds(100);
 
     private readonly NodeLifeCycle _core = new();
 
+    private SuccessorSearch Search => field ??= new SuccessorSearch(_core);
+
     /// <summary>Whether a readiness probe would pass now.</summary>
-    public bool IsReady => process is { HasEnded: false, IsPaused: false } && _core.HasJoined && _core.WhyNotReady(Now) is null;
+    public bool IsReady => process is { HasEnded: false, IsPaused: false } && _core.Probe(Now).Obstacle is null;
 
     public bool HasDrainEnded => Report is { Stage: not LifeStage.Draining } or { Failure: not null };
 
@@ -20,7 +22,7 @@ internal sealed class SimulatedLifeCycle(SimulatedService service, SimulatedProc
     public LifeCycleReport Report => _core.Report(Now);
 
     /// <summary>What the process has logged about its state when it ended.</summary>
-    public List<Parting> Partings { get; } = [];
+    public List<StopNotice> StopNotices { get; } = [];
 
     private Instant Now => process.LocalNow;
 
@@ -38,33 +40,32 @@ internal sealed class SimulatedLifeCycle(SimulatedService service, SimulatedProc
 
     public void SetDraining(bool isDraining) => process.Do(() =>
     {
+        if (isDraining && Search.TryBegin(Now))
+            DialAll();
+
         _core.SetDraining(isDraining, Now);
         process.Components.Node.Peer.SetDraining(isDraining);
     });
 
-    /// <summary>Drains the node because it stops, and calls back when that has ended or the time is up.</summary>
-    public void HandOver(TimeSpan limit, Action onEnded)
-    {
-        var deadline = Now + limit;
-        SetDraining(true);
-        Poll();
-
-        void Poll()
-        {
-            if (_core.HandOver(Now).Outcome != HandOverOutcome.Running || Now >= deadline)
-                onEnded();
-            else
-                process.DoAfter(PollInterval, Poll);
-        }
-    }
+    /// <inheritdoc cref="DrainWait.Remaining"/>
+    public string? Remaining(DrainWait wait) => wait.Remaining(_core, Now);
 
     public void End(IEnumerable<Holding> holdings)
     {
-        Partings.AddRange(holdings.Select(_core.End).OfType<Parting>());
-        Partings.ForEach(parting => service.WriteTrace(process.History, parting.Message));
+        StopNotices.AddRange(holdings.Select(_core.End).OfType<StopNotice>());
+        StopNotices.ForEach(notice => service.WriteTrace(process.History, notice.Message));
         process.History.HasReportedLoss =
-            Partings.Exists(each => each is { Kind: KeptKind.DurableMessages, Severity: PartingSeverity.Error });
+            StopNotices.Exists(each => each is { Kind: KeptKind.DurableMessages, Severity: StopNoticeSeverity.Error });
     }
 
     public override string ToString() => $"{Report.Stage}, {Report.Failure ?? Report.StopHazard}";
+
+    /// <summary>Every other node counts as a bootstrap peer.</summary>
+    private void DialAll()
+    {
+        foreach (var node in service.Nodes.Where(node => node.Process is { HasEnded: false } other && other != process))
+            process.Links.TryDial(node.Process.Peer.Peer.Self, frame: null);
+
+        process.DoAfter(DialTime, () => Search.OnDialled(Now));
+    }
 }

@@ -102,7 +102,7 @@ internal sealed class SimulatedProcess : IPeerOutput
     }
 
     /// <summary>Starts a graceful shutdown.</summary>
-    /// <param name="limit">How long the host lets the node hand over what it keeps.</param>
+    /// <param name="limit">How long the host lets the node drain.</param>
     public void Stop(TimeSpan limit)
     {
         if (History.StoppingAt != Instant.Never || HasEnded)

@@ -1,5 +1,7 @@
 using HyperToken.Messaging;
 using HyperToken.Overlay;
+using HyperToken.Overlay.Broadcast;
+using HyperToken.Overlay.LifeCycle;
 
 namespace HyperToken.Simulation.Services;
 
@@ -8,10 +10,11 @@ internal sealed class SimulatedStop(SimulatedProcess process) : IStopHost<Func<b
 {
     private static readonly Func<bool> Done = static () => true;
 
-    private readonly PeerDeparture _departure = new();
+    private readonly StopWait _wait = new();
     private IEnumerator<Func<bool>>? _steps;
+    private Func<bool>? _isDrained;
 
-    public Instant NextDeadline => _departure.NextDeadline;
+    public Instant NextDeadline => _wait.NextDeadline;
 
     /// <summary>Whether the application has stopped publishing.</summary>
     public bool RefusesMessages { get; private set; }
@@ -20,13 +23,17 @@ internal sealed class SimulatedStop(SimulatedProcess process) : IStopHost<Func<b
 
     public bool HasRelay => false;
 
-    public TimeSpan HandOverTime { get; private set; }
+    public TimeSpan DrainTime { get; private set; }
 
     private MessagingNode Node => process.Components.Node;
 
-    public void Begin(TimeSpan handOverLimit)
+    /// <summary>Half of the processes stop as under Akka.NET's shutdown, and the others as the command does.</summary>
+    public void Begin(TimeSpan drainLimit)
     {
-        var steps = Node.Stop(this, Node.Setup.Publish.LeaveWait, handOverLimit).GetEnumerator();
+        var wait = Node.Setup.Publish.LeaveWait;
+        var steps = (process.Peer.Peer.Self.Id.Prefix % 2 == 0
+            ? GracefulStop.Drain(Node, this, drainLimit).ToArray().Concat(GracefulStop.Stop(Node, this, wait, drainLimit: wait))
+            : GracefulStop.Stop(Node, this, wait, drainLimit)).GetEnumerator();
         steps.MoveNext();
         _steps = steps;
     }
@@ -45,16 +52,31 @@ internal sealed class SimulatedStop(SimulatedProcess process) : IStopHost<Func<b
         }
     }
 
-    public void OnLogHandedOver() => _departure.OnHandedOver();
+    public void OnLogHandedOver() => _wait.OnHandedOver();
 
-    public Func<bool> HandOver(TimeSpan limit)
+    public Func<bool> Drain(TimeSpan limit)
     {
+        if (_isDrained is not null)
+            return _isDrained;
+
         var began = Now;
-        return Await(onEnded => process.LifeCycle.HandOver(limit, () =>
+        var wait = new DrainWait(began, limit);
+        process.LifeCycle.SetDraining(true);
+        _isDrained = PollWhile(IsDraining, DrainWait.PollInterval);
+        return _isDrained;
+
+        bool IsDraining()
         {
-            HandOverTime = Now - began;
-            onEnded();
-        }));
+            DrainTime = Now - began;
+            return process.LifeCycle.Remaining(wait) is not null;
+        }
+    }
+
+    public Func<bool> SendBacklog(TimeSpan limit)
+    {
+        var peer = process.Peer.Peer;
+        var wait = new SendWait(peer.MeasureUnsent(), Now, minPatience: TimeSpan.Zero, limit);
+        return PollWhile(() => wait.HasBacklog(peer.MeasureUnsent(), Now), SendWait.PollInterval);
     }
 
     public Func<bool> StopSubscriptions() => Await(Node.StopSubscriptions);
@@ -70,14 +92,14 @@ internal sealed class SimulatedStop(SimulatedProcess process) : IStopHost<Func<b
         return () => process.Application.OpenDurableCalls == 0 || isOverdue();
     }
 
-    public Func<bool> LeaveTopics(Instant deadline) => Await(onLeft => Node.TellTopics(topics => topics.Leave(deadline, onLeft)));
+    public Func<bool> StopTopics(Instant deadline) => Await(onLeft => Node.TellTopics(topics => topics.Leave(deadline, onLeft)));
 
     public Func<bool> NotifyOperators() => Done;
 
-    public Func<bool> LeaveNetwork(TimeSpan wait, TimeSpan sendLimit)
+    public Func<bool> StopPeer(TimeSpan wait, TimeSpan sendLimit)
     {
-        _departure.Begin(Now + wait);
-        return TryLeave;
+        _wait.Begin(wait, sendLimit, process.Peer.Peer.MeasureUnsent(), Now);
+        return TryStop;
     }
 
     private static Func<bool> Await(Action<Action> begin)
@@ -87,12 +109,25 @@ internal sealed class SimulatedStop(SimulatedProcess process) : IStopHost<Func<b
         return () => hasEnded;
     }
 
-    private bool TryLeave()
+    private Func<bool> PollWhile(Func<bool> isWaiting, TimeSpan interval) => Await(onEnded =>
+    {
+        Poll();
+
+        void Poll()
+        {
+            if (isWaiting())
+                process.DoAfter(interval, Poll);
+            else
+                onEnded();
+        }
+    });
+
+    private bool TryStop()
     {
         var peer = process.Peer.Peer;
-        if (_departure.TryBeginHandOver(Node.HasLog, isAllSent: peer.UnsentCount == 0, Now))
+        if (_wait.TryBeginHandOver(Node.HasLog, isAllSent: peer.UnsentCount == 0, Now))
             Node.Peer.HandOverLog();
 
-        return _departure.TryFinish(peer.IsAllAcknowledged, Now);
+        return _wait.TryFinish(peer.IsAllAcknowledged, peer.MeasureUnsent(), Now);
     }
 }

@@ -1,7 +1,6 @@
 using System.Collections.Concurrent;
 using Akka.Actor;
 using Akka.Cluster;
-using HyperToken.Shutdown;
 using HyperToken.Topics;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -45,7 +44,7 @@ public sealed class DrainTests
         host.AddAkka(config).AddHyperToken()
             .Configure<HostOptions>(options => options.ShutdownTimeout = TimeSpan.FromMilliseconds(hostMillis));
         await host.StartAsync();
-        Assert.Equal(seconds, DrainPhase.HandOverLimitOf(ClusterPeer.Of(host.System).Peer).TotalSeconds);
+        Assert.Equal(seconds, ClusterPeer.Of(host.System).Peer.Stop.DrainLimit.TotalSeconds);
     }
 
     [Theory]
@@ -61,6 +60,26 @@ public sealed class DrainTests
             """);
         await using var peer = await system.HyperToken().StartPeerAsync();
         Assert.Equal(seconds, peer.Settings.Log.DrainTimeout.TotalSeconds);
+    }
+
+    [Fact]
+    public async Task A_node_should_drain_as_soon_as_its_host_begins_to_stop_and_still_publish_and_handle()
+    {
+        await using var host = NewHost();
+        await host.JoinAsync(seed: host);
+        var node = ClusterPeer.Of(host.System);
+        var handled = new TaskCompletionSource<int>();
+        await node.Topics.HandleAsync<Order>("invoices", new() { Group = "books" }, (invoice, _) =>
+        {
+            handled.SetResult(invoice.Message.Number);
+            return Task.CompletedTask;
+        });
+
+        host.Services.GetRequiredService<IHostApplicationLifetime>().StopApplication();
+        await node.Topics.PublishAsync("invoices", new Order(7));
+
+        Assert.True(node.Peer.LifeCycle.IsDraining);
+        Assert.Equal(7, await handled.Task.WaitAsync(Poll.Timeout));
     }
 
     [Fact]

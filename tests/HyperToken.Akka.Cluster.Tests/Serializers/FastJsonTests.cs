@@ -3,6 +3,7 @@ using System.Text;
 using Akka.Actor;
 using HyperToken.Clustering.Tests.Serializers.Corpus;
 using HyperToken.Overlay.Topics;
+using HyperToken.Serialization;
 using HyperToken.Topics;
 using Newtonsoft.Json;
 using Newtonsoft.Json.Converters;

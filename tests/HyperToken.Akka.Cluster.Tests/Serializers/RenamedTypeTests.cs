@@ -4,9 +4,10 @@ using System.Text;
 using Akka.Actor;
 using Akka.Actor.Setup;
 using Akka.Serialization;
+using HyperToken.Components;
 using HyperToken.Overlay.Topics;
 using HyperToken.RenamedMessages;
-using HyperToken.Topics;
+using HyperToken.Serialization;
 using Newtonsoft.Json.Serialization;
 
 namespace HyperToken.Clustering.Tests.Serializers;

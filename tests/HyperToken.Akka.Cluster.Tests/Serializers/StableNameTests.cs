@@ -1,7 +1,7 @@
 using System.Reflection;
 using System.Reflection.Emit;
 using System.Runtime.Serialization;
-using HyperToken.Topics;
+using HyperToken.Serialization;
 
 namespace HyperToken.Clustering.Tests.Serializers;
 

@@ -2,8 +2,9 @@ using Akka.Actor;
 using Akka.Actor.Setup;
 using Akka.Serialization;
 using HyperToken.Clustering.Tests.Serializers.Corpus;
+using HyperToken.Components;
 using HyperToken.Overlay.Topics;
-using HyperToken.Topics;
+using HyperToken.Serialization;
 using Newtonsoft.Json;
 
 namespace HyperToken.Clustering.Tests.Serializers;

@@ -1,6 +1,6 @@
 using System.Text;
 using HyperToken.Overlay.Topics;
-using HyperToken.Topics;
+using HyperToken.Serialization;
 
 namespace HyperToken.Clustering.Tests.Serializers;
 

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Threading.Channels;
+using HyperToken.Common;
 using HyperToken.Peers;
 
 namespace HyperToken.Sqlite.Tests;

@@ -10,6 +10,7 @@ using HyperToken.Relay.Admin;
 using HyperToken.Topics;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
+using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 
@@ -29,6 +30,9 @@ internal sealed class HostedProgram(ITopics topics, Reports reports, Number publ
 
     public const string Topic = "orders";
 
+    /// <summary>The path of a stream of server-sent events, which ends only with its connection.</summary>
+    public const string Events = "/events";
+
     private const int ConcurrentOrders = 64;
 
     private IAsyncDisposable? _billing;
@@ -47,6 +51,7 @@ internal sealed class HostedProgram(ITopics topics, Reports reports, Number publ
         builder.Services.AddHyperTokenAdmin(new AdminSettings { Listen = new IPEndPoint(IPAddress.Loopback, settings.GetInt(AdminPort)) });
         await using var app = builder.Build();
         app.MapHealthChecks("/ready");
+        app.MapGet(Events, StreamEventsAsync);
         await app.StartAsync();
 
         var program = new HostedProgram(app.Services.GetRequiredService<ITopics>(), reports, new Number(node, life, Value: 0));
@@ -57,6 +62,13 @@ internal sealed class HostedProgram(ITopics topics, Reports reports, Number publ
         Cluster.Get(system).RegisterOnMemberUp(() => reports.Write("ready"));
         await app.WaitForShutdownAsync();
         return Environment.ExitCode;
+    }
+
+    private static async Task StreamEventsAsync(HttpContext context)
+    {
+        context.Response.ContentType = "text/event-stream";
+        await context.Response.Body.FlushAsync();
+        await Task.Delay(Timeout.Infinite, context.RequestAborted).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     private void Obey()

@@ -1,11 +1,11 @@
 using Akka.Actor;
 using Akka.TestKit;
-using HyperToken.Links;
 using HyperToken.Overlay;
 using HyperToken.Overlay.Strategy;
 using HyperToken.Overlay.Topics;
 using HyperToken.Overlay.Wire;
 using HyperToken.Peers;
+using HyperToken.Transport;
 
 namespace HyperToken.Tests.Faults;
 

@@ -1,9 +1,9 @@
 using System.Threading.Channels;
 using Akka.Actor;
-using HyperToken.Links;
 using HyperToken.Overlay;
 using HyperToken.Overlay.Wire;
 using HyperToken.Peers;
+using HyperToken.Transport;
 
 namespace HyperToken.Tests.Faults;
 

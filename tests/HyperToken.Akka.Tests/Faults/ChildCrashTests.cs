@@ -1,13 +1,13 @@
 using Akka.Actor;
 using Akka.Streams;
-using HyperToken.Components;
-using HyperToken.Links;
+using HyperToken.Actors;
 using HyperToken.Overlay;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Kademlia;
 using HyperToken.Overlay.Peer;
 using HyperToken.Overlay.Wire;
-using HyperToken.Peers;
+using HyperToken.Runtime;
+using HyperToken.Transport;
 
 namespace HyperToken.Tests.Faults;
 
@@ -71,11 +71,11 @@ public sealed class ChildCrashTests : FaultTestKit
     {
         var settings = Settings(string.Empty);
         var self = new Contact(PeerId.Derive(1, 0));
-        var lifeCycle = new HyperToken.LifeCycle.PeerLifeCycle(new PeerClock(), Sys.Log);
-        var log = new HyperToken.Log.LogHandle(Extension, self, keys: null, settings, cluster: null, lifeCycle);
-        var memory = new PeerMemory(self, settings, new PeerHost(Extension, log)) { LifeCycle = lifeCycle };
-        var blueprint = new PeerBlueprint(
-            self, null, [], settings, 1, null, Extension.InProcessNetwork, new PeerClock(), Sys.Materializer(), memory);
+        var blueprint = new PeerBlueprint(PeerRuntime.For(Sys), self, keys: null, settings, cluster: null)
+        {
+            Network = Extension.InProcessNetwork,
+            Materializer = Sys.Materializer(),
+        };
         var parent = Sys.ActorOf(Props.Create(() => new DeafParent(blueprint, TestActor)));
         parent.Tell(new SignalMessage(new ContactSeen(Silent)));
         await FishForMessageAsync(message => message is SignalMessage { Signal: SnapshotPublished }, WaitTimeout);

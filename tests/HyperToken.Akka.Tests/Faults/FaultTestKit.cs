@@ -1,11 +1,10 @@
 using Akka.Actor;
 using HyperToken.Configuration;
-using HyperToken.Links;
 using HyperToken.Overlay;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Kademlia;
 using HyperToken.Overlay.Wire;
-using HyperToken.Peers;
+using HyperToken.Transport;
 
 namespace HyperToken.Tests.Faults;
 
@@ -48,7 +47,7 @@ public abstract class FaultTestKit : LiveTestKit
     {
         while (true)
         {
-            var arrived = (PeerActor.FrameArrived)await FishForMessageAsync(message => message is PeerActor.FrameArrived, WaitTimeout);
+            var arrived = (FrameArrived)await FishForMessageAsync(message => message is FrameArrived, WaitTimeout);
             Assert.Equal(FrameError.None, FrameCodec.TryDecode(arrived.Bytes, 1 << 20, out var frame));
             if (frame is TFrame asked)
                 return asked;

@@ -1,7 +1,7 @@
 using Akka.Actor;
-using HyperToken.Links;
 using HyperToken.Overlay;
 using HyperToken.Overlay.Wire;
+using HyperToken.Transport;
 
 namespace HyperToken.Tests.Faults;
 

@@ -5,6 +5,8 @@ using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Peer;
 using HyperToken.Peers;
+using HyperToken.Runtime;
+using HyperToken.Transport;
 
 namespace HyperToken.Tests.Faults;
 
@@ -94,7 +96,7 @@ public sealed class StormTests : LiveTestKit
                 Child("routing-table").Tell(byKill ? Kill.Instance : new SignalMessage(new ContactSeen(null!)));
                 break;
             case < 6:
-                Child("transport").Tell(byKill ? Kill.Instance : new Links.TransportActor.SendOverNewLink(null!, null!));
+                Child("transport").Tell(byKill ? Kill.Instance : new TransportActor.SendOverNewLink(null!, null!));
                 break;
             case < 9:
                 var lookup = Outcome(peer.FindNodeAsync(Any(peers, random).Id));
@@ -105,7 +107,7 @@ public sealed class StormTests : LiveTestKit
                 await lookup;
                 break;
             default:
-                peer.Actor.Tell(byKill ? Kill.Instance : new PeerActor.LinkUp(null!));
+                peer.Actor.Tell(byKill ? Kill.Instance : new LinkUp(null!));
                 break;
         }
 

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using HyperToken.Inspection;
+using HyperToken.Operations;
 using HyperToken.Peers;
 
 namespace HyperToken.Tests.Inspection;

@@ -1,4 +1,4 @@
-using HyperToken.Inspection;
+using HyperToken.Operations;
 
 namespace HyperToken.Tests.Inspection;
 
@@ -14,7 +14,7 @@ public sealed class EnvironmentHealthTests
     {
         var end = DateTimeOffset.UnixEpoch.AddDays(daysLeft);
 
-        var trouble = EnvironmentHealth.ProblemOf(new CertificateDates("cert.pem", end.AddDays(-validDays), end), DateTimeOffset.UnixEpoch);
+        var trouble = new CertificateDates("cert.pem", end.AddDays(-validDays), end).ProblemAt(DateTimeOffset.UnixEpoch);
 
         Assert.Equal(said, trouble?.Substring("Its certificate ".Length, said?.Length ?? 1));
     }

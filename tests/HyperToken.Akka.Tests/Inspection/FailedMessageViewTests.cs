@@ -1,4 +1,5 @@
 using HyperToken.Inspection;
+using HyperToken.Operations;
 using HyperToken.Topics;
 
 namespace HyperToken.Tests.Inspection;

@@ -1,6 +1,7 @@
 using HyperToken.Inspection;
 using HyperToken.Overlay.Status;
 using HyperToken.Peers;
+using HyperToken.Runtime;
 
 namespace HyperToken.Tests.Inspection;
 
@@ -68,14 +69,14 @@ public sealed class NetworkStatusTests : LiveTestKit
         // answer.
         var mayAnswer = new TaskCompletionSource();
         statuses[0].ResponseTimeout = TimeSpan.Zero;
-        peers[1].CountClients = () => mayAnswer.Task.Wait(WaitTimeout) ? 0 : -1;
-        peers[0].CountClients = () =>
+        peers[1].Companions.Add(new Relay(() => mayAnswer.Task.Wait(WaitTimeout) ? 0 : -1));
+        peers[0].Companions.Add(new Relay(() =>
         {
             var before = Delivered();
             mayAnswer.SetResult();
             Assert.True(SpinWait.SpinUntil(() => Delivered() > before, WaitTimeout));
             return 0;
-        };
+        }));
 
         // Callers within a second share an answer.
         var first = network;
@@ -117,5 +118,10 @@ public sealed class NetworkStatusTests : LiveTestKit
         var status = await NetworkStatus.StartAsync(peer, name);
         status.CountTimeout = status.ResponseTimeout = WaitTimeout;
         return status;
+    }
+
+    private sealed class Relay(Func<int> countClients) : IRelayCompanion
+    {
+        public int Clients => countClients();
     }
 }

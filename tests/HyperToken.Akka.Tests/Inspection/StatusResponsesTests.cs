@@ -1,4 +1,4 @@
-using HyperToken.Inspection;
+using HyperToken.Operations;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Peer;

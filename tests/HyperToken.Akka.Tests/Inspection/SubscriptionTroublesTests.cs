@@ -1,4 +1,4 @@
-using HyperToken.Inspection;
+using HyperToken.Operations;
 using HyperToken.Overlay.Status;
 
 namespace HyperToken.Tests.Inspection;

@@ -182,7 +182,7 @@ public sealed class NamedSubscriptionTests()
 
         // The log handles the two requests in this order.
         var stopped = subscription.DisposeAsync();
-        await peer.StopSubscriptionAsync(new SubscriptionKey("", "no such name"));
+        await peer.Subscriptions.StopAsync(new SubscriptionKey("", "no such name"));
         mayEnd.SetResult();
         await stopped;
 

@@ -1,4 +1,4 @@
-using HyperToken.Metrics;
+using HyperToken.Operations;
 using HyperToken.Overlay.Peer;
 
 namespace HyperToken.Tests.Metrics;

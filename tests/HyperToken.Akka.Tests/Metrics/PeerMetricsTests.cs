@@ -1,4 +1,5 @@
 using HyperToken.Metrics;
+using HyperToken.Operations;
 
 namespace HyperToken.Tests.Metrics;
 

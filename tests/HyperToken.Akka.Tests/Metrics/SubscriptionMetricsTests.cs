@@ -1,4 +1,5 @@
 using HyperToken.Metrics;
+using HyperToken.Operations;
 using HyperToken.Overlay.Status;
 using HyperToken.Topics;
 

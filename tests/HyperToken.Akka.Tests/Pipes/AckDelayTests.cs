@@ -1,6 +1,6 @@
-using HyperToken.Links;
 using HyperToken.Overlay;
 using HyperToken.Overlay.Broadcast;
+using HyperToken.Transport;
 using Microsoft.Extensions.Time.Testing;
 
 namespace HyperToken.Tests.Pipes;

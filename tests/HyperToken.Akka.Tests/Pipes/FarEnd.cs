@@ -1,7 +1,7 @@
-using HyperToken.Links;
-using HyperToken.Links.Channels;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Wire;
+using HyperToken.Transport;
+using HyperToken.Transport.Channels;
 
 namespace HyperToken.Tests.Pipes;
 

@@ -1,7 +1,7 @@
 using System.IO.Pipelines;
-using HyperToken.Links;
-using HyperToken.Links.Channels;
 using HyperToken.Overlay.Wire;
+using HyperToken.Transport;
+using HyperToken.Transport.Channels;
 
 namespace HyperToken.Tests.Pipes;
 

@@ -1,7 +1,7 @@
 using HyperToken.Configuration;
-using HyperToken.Links;
-using HyperToken.Links.Channels;
 using HyperToken.Overlay.Peer;
+using HyperToken.Transport;
+using HyperToken.Transport.Channels;
 
 namespace HyperToken.Tests.Pipes;
 

@@ -1,10 +1,12 @@
 using Akka.Actor;
-using HyperToken.Links;
-using HyperToken.Links.Channels;
+using HyperToken.Actors;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Wire;
 using HyperToken.Peers;
+using HyperToken.Runtime;
 using HyperToken.Tests.Publishing;
+using HyperToken.Transport;
+using HyperToken.Transport.Channels;
 
 namespace HyperToken.Tests.Pipes;
 
@@ -83,8 +85,8 @@ public sealed class LinkChoiceTests : PipeTestKit
         var link = new FakeLink(1);
         link.Close(LinkCloseReason.Gone);
 
-        peer.Actor.Tell(new PeerActor.LinkDown(link, LinkCloseReason.Gone));
-        peer.Actor.Tell(new PeerActor.LinkUp(link));
+        peer.Actor.Tell(new LinkDown(link, LinkCloseReason.Gone));
+        peer.Actor.Tell(new LinkUp(link));
 
         await HasNoLinkAsync(peer);
     }

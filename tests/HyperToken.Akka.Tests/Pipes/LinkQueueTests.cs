@@ -1,6 +1,6 @@
 using HyperToken.Configuration;
-using HyperToken.Links;
 using HyperToken.Overlay.Wire;
+using HyperToken.Transport;
 
 namespace HyperToken.Tests.Pipes;
 

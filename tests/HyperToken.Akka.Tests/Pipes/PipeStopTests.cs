@@ -1,8 +1,8 @@
 using System.Runtime.CompilerServices;
 using Akka.Actor;
-using HyperToken.Links;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Wire;
+using HyperToken.Transport;
 
 namespace HyperToken.Tests.Pipes;
 

@@ -116,7 +116,7 @@ public sealed class PublishTests : PipeTestKit
             await AwaitAssertAsync(async () => Assert.Equal(i, (await LinkToFarEndAsync(peer))!.QueuedBytes / Line.Length), WaitTimeout);
         }
 
-        await AwaitAssertAsync(() => Assert.True(peer.Memory.Publications.IsBackPressured), WaitTimeout);
+        await AwaitAssertAsync(() => Assert.True(peer.Sender.IsBackPressured), WaitTimeout);
         var waiting = Enumerable.Range(0, MaxWaiting).Select(_ => peer.BroadcastAsync("line", Line)).ToArray();
         Assert.Equal(MaxWaiting, (await peer.InspectAsync()).WaitingBroadcasts);
         return waiting;

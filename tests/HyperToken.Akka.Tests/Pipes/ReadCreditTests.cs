@@ -1,4 +1,4 @@
-using HyperToken.Links;
+using HyperToken.Transport;
 
 namespace HyperToken.Tests.Pipes;
 

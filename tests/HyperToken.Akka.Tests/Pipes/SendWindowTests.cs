@@ -1,10 +1,10 @@
 using Akka.Configuration;
 using HyperToken.Configuration;
-using HyperToken.Links;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Strategy;
 using HyperToken.Overlay.Wire;
+using HyperToken.Transport;
 using Microsoft.Extensions.Time.Testing;
 
 namespace HyperToken.Tests.Pipes;

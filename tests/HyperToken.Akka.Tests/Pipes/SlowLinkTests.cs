@@ -4,6 +4,7 @@ using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Wire;
 using HyperToken.Peers;
+using HyperToken.Transport;
 
 namespace HyperToken.Tests.Pipes;
 

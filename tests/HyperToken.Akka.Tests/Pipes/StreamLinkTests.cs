@@ -1,11 +1,11 @@
 using Akka.Actor;
 using HyperToken.Configuration;
-using HyperToken.Links;
-using HyperToken.Links.Channels;
 using HyperToken.Overlay;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Wire;
 using HyperToken.Peers;
+using HyperToken.Transport;
+using HyperToken.Transport.Channels;
 
 namespace HyperToken.Tests.Pipes;
 
@@ -179,7 +179,7 @@ public sealed class StreamLinkTests : PipeTestKit
         var sender = StartLink(channel, near, settings, far.Contact);
         var receiver = StartLink(other, far, settings, null);
 
-        await stuck.ExpectMsgAsync<PeerActor.LinkUp>(WaitTimeout);
+        await stuck.ExpectMsgAsync<LinkUp>(WaitTimeout);
         var sent = 0;
         await AwaitAssertAsync(
             () =>
@@ -200,7 +200,7 @@ public sealed class StreamLinkTests : PipeTestKit
         // As it drains, the rest comes.
         for (var left = sent - report.Traffic.Dropped; left > 0;)
         {
-            var arrived = await stuck.ExpectMsgAsync<PeerActor.FramesArrived>(WaitTimeout);
+            var arrived = await stuck.ExpectMsgAsync<FramesArrived>(WaitTimeout);
             Array.ForEach(arrived.Frames, frame => receiver.OnConsumed(frame, Instant.Zero));
             left -= arrived.Frames.Length;
         }

@@ -3,6 +3,7 @@ using HyperToken.Links;
 using HyperToken.Overlay;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Wire;
+using HyperToken.Transport;
 
 namespace HyperToken.Tests.Publishing;
 

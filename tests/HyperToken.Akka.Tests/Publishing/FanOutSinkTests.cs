@@ -1,12 +1,12 @@
 using Akka.Actor;
 using Akka.Streams;
 using Akka.Streams.TestKit;
-using HyperToken.Links;
+using HyperToken.Common;
+using HyperToken.FanOut;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Strategy;
 using HyperToken.Overlay.Wire;
-using HyperToken.Peers;
-using HyperToken.Publishing;
+using HyperToken.Transport;
 
 namespace HyperToken.Tests.Publishing;
 

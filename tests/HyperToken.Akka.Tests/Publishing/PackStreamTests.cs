@@ -3,8 +3,8 @@ using Akka.Streams;
 using Akka.Streams.Dsl;
 using Akka.Streams.TestKit;
 using HyperToken.Overlay.Broadcast.Packs;
-using HyperToken.Peers;
 using HyperToken.Topics;
+using HyperToken.Transport;
 
 namespace HyperToken.Tests.Publishing;
 
@@ -77,10 +77,10 @@ public sealed class PackStreamTests()
     {
         var peer = await StartPeerAsync(0);
         var joined = new TaskCompletionSource();
-        _ = peer.HoldBroadcastsAsync(joined.Task);
+        _ = peer.Sender.HoldBroadcastsAsync(joined.Task);
         var calls = Enumerable.Range(0, 1_000).Select(_ => peer.BroadcastAsync("line", default)).ToArray();
         _link.IsFull = true;
-        peer.Actor.Tell(new PeerActor.LinkUp(_link));
+        peer.Actor.Tell(new LinkUp(_link));
         await peer.InspectAsync();
 
         joined.SetResult();
@@ -96,10 +96,10 @@ public sealed class PackStreamTests()
     {
         var peer = await StartPeerAsync(0);
         _link.IsFull = true;
-        peer.Actor.Tell(new PeerActor.LinkUp(_link));
+        peer.Actor.Tell(new LinkUp(_link));
         await peer.InspectAsync();
         await peer.BroadcastAsync("line", default).WaitAsync(WaitTimeout);
-        await AwaitAssertAsync(() => Assert.True(peer.Memory.Publications.IsBackPressured), WaitTimeout);
+        await AwaitAssertAsync(() => Assert.True(peer.Sender.IsBackPressured), WaitTimeout);
         return peer;
     }
 }

@@ -1,4 +1,5 @@
 using System.Text;
+using HyperToken.Bootstrap;
 using HyperToken.Seeds;
 
 namespace HyperToken.Tests.Seeds;

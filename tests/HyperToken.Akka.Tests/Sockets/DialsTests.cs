@@ -1,7 +1,7 @@
-using HyperToken.Links.Sockets;
 using HyperToken.Overlay;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Wire;
+using HyperToken.Transport.Sockets;
 
 namespace HyperToken.Tests.Sockets;
 

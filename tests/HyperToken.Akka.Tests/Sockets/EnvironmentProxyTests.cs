@@ -1,5 +1,5 @@
 using System.Net;
-using HyperToken.Links.Sockets;
+using HyperToken.Transport.Sockets;
 
 namespace HyperToken.Tests.Sockets;
 

@@ -1,6 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
-using HyperToken.Links.Sockets;
+using HyperToken.Transport.Sockets;
 
 namespace HyperToken.Tests.Sockets;
 

@@ -1,8 +1,8 @@
 using System.Security.Authentication;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
-using HyperToken.Links.Tls;
 using HyperToken.Overlay.Identity;
+using HyperToken.Transport.Tls;
 
 namespace HyperToken.Tests.Sockets;
 
@@ -13,12 +13,12 @@ public sealed class OwnCertificateTests : LiveTestKit
     {
         using var keys = KeyPair.Generate();
         var peer = await Sys.HyperToken().StartPeerAsync(new PeerOptions { Keys = keys });
-        var certificate = peer.Authentication.Tls.Certificate.Get().TargetCertificate;
+        var certificate = peer.Connections.Authentication.Tls.Certificate.Get().TargetCertificate;
         Assert.Equal(peer.Id, PeerCertificate.IdOf(certificate));
 
         await peer.LeaveAsync();
         await AwaitConditionAsync(() => Task.FromResult(certificate.Handle == 0), WaitTimeout);
-        Assert.Throws<AuthenticationException>(peer.Authentication.Tls.Certificate.Get);
+        Assert.Throws<AuthenticationException>(peer.Connections.Authentication.Tls.Certificate.Get);
     }
 
     [Fact]

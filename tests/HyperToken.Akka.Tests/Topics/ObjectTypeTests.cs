@@ -6,7 +6,7 @@ using System.Collections.ObjectModel;
 using System.Text;
 using Akka.Serialization;
 using HyperToken.Overlay.Topics;
-using HyperToken.Topics;
+using HyperToken.Serialization;
 
 namespace HyperToken.Tests.Topics;
 

@@ -1,5 +1,5 @@
+using HyperToken.Components;
 using HyperToken.Messaging.Topics;
-using HyperToken.Topics;
 
 namespace HyperToken.Tests.Topics;
 

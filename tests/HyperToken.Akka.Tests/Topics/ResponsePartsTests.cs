@@ -1,4 +1,4 @@
-using HyperToken.Topics;
+using HyperToken.Components;
 
 namespace HyperToken.Tests.Topics;
 

@@ -3,6 +3,7 @@ using HyperToken.Components;
 using HyperToken.Configuration;
 using HyperToken.Inspection;
 using HyperToken.Messaging.Topics;
+using HyperToken.Operations;
 using HyperToken.Topics;
 
 namespace HyperToken.Tests.Topics;
@@ -83,7 +84,7 @@ public sealed class SelectiveTopicTests() : TopicsTestKit("""hypertoken.topics.s
         var topics = await StartTopicsAsync(2);
         await topics[0].SubscribeAsync("orders", TestActor);
         var published = Task.WhenAll(Enumerable.Range(0, 1000).Select(i => topics[1].PublishAsync("orders", i)));
-        await topics[1].Peer.LeaveAsync(WaitTimeout);
+        await topics[1].Peer.Stop.StopAsync(WaitTimeout, drainLimit: WaitTimeout);
 
         await published;
         Assert.Equal(Enumerable.Range(0, 1000), ReceiveN(1000).Cast<int>());

@@ -1,6 +1,7 @@
 using Akka.Actor;
 using Akka.Remote.Transport;
 using Google.Protobuf;
+using AkkaTransport = Akka.Remote.Transport.Transport;
 
 namespace HyperToken.Benchmarks.Cluster;
 
@@ -15,13 +16,13 @@ internal sealed class SentBytes : ITransportAdapterProvider
             return Counters[system].Bytes;
     }
 
-    public Transport Create(Transport wrappedTransport, ExtendedActorSystem system)
+    public AkkaTransport Create(AkkaTransport wrappedTransport, ExtendedActorSystem system)
     {
         lock (Counters)
             return Counters[system] = new Counter(wrappedTransport);
     }
 
-    private sealed class Counter(Transport wrapped) : AbstractTransportAdapter(wrapped)
+    private sealed class Counter(AkkaTransport wrapped) : AbstractTransportAdapter(wrapped)
     {
         private const string Scheme = "counted";
         private long _bytes;

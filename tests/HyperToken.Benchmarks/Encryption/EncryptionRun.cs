@@ -3,11 +3,11 @@ using System.Globalization;
 using System.Net;
 using Akka.Actor;
 using HyperToken.Benchmarks.Cluster;
-using HyperToken.Links;
-using HyperToken.Links.Sockets;
 using HyperToken.Overlay.Identity;
 using HyperToken.Peers;
 using HyperToken.Relay.Overlay;
+using HyperToken.Transport;
+using HyperToken.Transport.Sockets;
 
 namespace HyperToken.Benchmarks.Encryption;
 

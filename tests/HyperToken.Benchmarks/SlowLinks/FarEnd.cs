@@ -1,9 +1,9 @@
 using System.IO.Pipelines;
 using Akka.Actor;
-using HyperToken.Links;
-using HyperToken.Links.Channels;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Wire;
+using HyperToken.Transport;
+using HyperToken.Transport.Channels;
 
 namespace HyperToken.Benchmarks.SlowLinks;
 

@@ -142,9 +142,9 @@ public sealed class LogLifeCycleTests : OrdersTest
         old.Process.Stop(TimeSpan.FromSeconds(1));
         Run(6);
 
-        var parting = Assert.Single(old.Process.LifeCycle.Partings);
-        Assert.Equal(PartingSeverity.Error, parting.Severity);
-        Assert.Matches("handed over [0-9]+ durable messages. its log file has the last copies", parting.Message);
+        var notice = Assert.Single(old.Process.LifeCycle.StopNotices);
+        Assert.Equal(StopNoticeSeverity.Error, notice.Severity);
+        Assert.Matches("handed over [0-9]+ durable messages. its log file has the last copies", notice.Message);
     }
 
     [Fact]
@@ -158,9 +158,9 @@ public sealed class LogLifeCycleTests : OrdersTest
 
         Stop(nodes[2]);
 
-        var parting = Assert.Single(nodes[2].Process.LifeCycle.Partings);
-        Assert.Equal(PartingSeverity.Error, parting.Severity);
-        Assert.Contains("last copies of 12 durable messages", parting.Message, StringComparison.Ordinal);
+        var notice = Assert.Single(nodes[2].Process.LifeCycle.StopNotices);
+        Assert.Equal(StopNoticeSeverity.Error, notice.Severity);
+        Assert.Contains("last copies of 12 durable messages", notice.Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -184,7 +184,7 @@ public sealed class LogLifeCycleTests : OrdersTest
 
         Stop(nodes[0]);
 
-        Assert.Empty(nodes[0].Process.LifeCycle.Partings);
+        Assert.Empty(nodes[0].Process.LifeCycle.StopNotices);
     }
 
     [Fact]
@@ -196,7 +196,7 @@ public sealed class LogLifeCycleTests : OrdersTest
 
         Stop(node);
 
-        Assert.Empty(node.Process.LifeCycle.Partings);
+        Assert.Empty(node.Process.LifeCycle.StopNotices);
     }
 
     [Theory]

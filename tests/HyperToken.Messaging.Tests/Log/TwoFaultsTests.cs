@@ -172,8 +172,8 @@ public sealed class TwoFaultsTests : ServiceTest
         Publish(publisher, 2);
         Stop(publisher);
 
-        var parting = Assert.Single(publisher.Process.LifeCycle.Partings);
-        Assert.Contains("stops before another one has taken over", parting.Message, StringComparison.Ordinal);
+        var notice = Assert.Single(publisher.Process.LifeCycle.StopNotices);
+        Assert.Contains("stops before another one has taken over", notice.Message, StringComparison.Ordinal);
     }
 
     [Theory]

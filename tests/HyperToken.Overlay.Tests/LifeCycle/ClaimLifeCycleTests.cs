@@ -41,7 +41,7 @@ public sealed class ClaimLifeCycleTests
         var lifeCycle = CatchUp(newcomer);
 
         Assert.False(Follow(lifeCycle, newcomer, seconds, IsReady));
-        Assert.Contains($"{old.Contact} does not respond", lifeCycle.WhyNotReady(_network.Now));
+        Assert.Contains($"{old.Contact} does not respond", lifeCycle.Probe(_network.Now).Obstacle?.Text);
         stall.End();
 
         Assert.True(Follow(lifeCycle, newcomer, seconds: 15, IsReady));
@@ -144,7 +144,7 @@ public sealed class ClaimLifeCycleTests
         stall.End();
 
         Assert.True(Follow(lifeCycle, old, seconds: 5, HasHandOverEnded));
-        Assert.Equal(HandOverState.Done, lifeCycle.HandOver(_network.Now));
+        Assert.Equal(DrainState.Done, lifeCycle.DrainStateOf(_network.Now));
         Assert.Equal(Claims, successor.Peer.Peer.ClaimKeysKept);
     }
 
@@ -182,8 +182,8 @@ public sealed class ClaimLifeCycleTests
 
         Assert.True(Follow(lifeCycle, old, seconds: 45, HasHandOverEnded));
 
-        Assert.Equal(HandOverOutcome.Failed, lifeCycle.HandOver(_network.Now).Outcome);
-        Assert.EndsWith($"{successor.Contact} does not respond", lifeCycle.HandOver(_network.Now).Detail);
+        Assert.Equal(DrainOutcome.Failed, lifeCycle.DrainStateOf(_network.Now).Outcome);
+        Assert.EndsWith($"{successor.Contact} does not respond", lifeCycle.DrainStateOf(_network.Now).Detail);
     }
 
     [Fact]
@@ -194,7 +194,7 @@ public sealed class ClaimLifeCycleTests
         successor.IsAlive = false;
         var lifeCycle = BeginDrain(old);
         Assert.True(Follow(lifeCycle, old, seconds: 1, HasHandOverEnded));
-        Assert.StartsWith("no other node stays", lifeCycle.HandOver(_network.Now).Detail);
+        Assert.StartsWith("no other node stays", lifeCycle.DrainStateOf(_network.Now).Detail);
 
         successor.Restart(keepsMemory: false);
         successor.Do(peer => peer.Join([old.Contact], _network.Now));
@@ -243,9 +243,9 @@ public sealed class ClaimLifeCycleTests
 
     private static Holding HoldingOf(VirtualNode node) => node.Peer.Peer.MeasureClaims();
 
-    private bool IsReady(NodeLifeCycle lifeCycle) => lifeCycle.WhyNotReady(_network.Now) is null;
+    private bool IsReady(NodeLifeCycle lifeCycle) => lifeCycle.Probe(_network.Now).Obstacle?.Text is null;
 
-    private bool HasHandOverEnded(NodeLifeCycle lifeCycle) => lifeCycle.HandOver(_network.Now).Outcome != HandOverOutcome.Running;
+    private bool HasHandOverEnded(NodeLifeCycle lifeCycle) => lifeCycle.DrainStateOf(_network.Now).Outcome != DrainOutcome.Running;
 
     private NodeLifeCycle CatchUp(VirtualNode node)
     {

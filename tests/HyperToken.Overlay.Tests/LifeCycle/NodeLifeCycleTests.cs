@@ -18,12 +18,12 @@ public sealed class NodeLifeCycleTests
         for (var missing = 100; missing > 0; missing--)
         {
             Report(Rooms with { Missing = missing }, secondsLater: 9);
-            Assert.Contains($"{missing} room", _node.WhyNotReady(_now), StringComparison.Ordinal);
+            Assert.Contains($"{missing} room", _node.Probe(_now).Obstacle?.Text, StringComparison.Ordinal);
         }
 
         Report(Rooms);
 
-        Assert.Null(_node.WhyNotReady(_now));
+        Assert.Null(_node.Probe(_now).Obstacle?.Text);
     }
 
     [Fact]
@@ -35,7 +35,7 @@ public sealed class NodeLifeCycleTests
 
         Report(Rooms with { Missing = 6 }, secondsLater: 1);
 
-        Assert.Null(_node.WhyNotReady(_now));
+        Assert.Null(_node.Probe(_now).Obstacle?.Text);
         Assert.Contains("copying 6 rooms has made no progress for 10 s", Assert.Single(_node.Doubts), StringComparison.Ordinal);
         Report(Rooms);
         Assert.Empty(_node.Doubts);
@@ -47,11 +47,11 @@ public sealed class NodeLifeCycleTests
         var waiting = Rooms with { SilentNode = "relay 7" };
         Report(waiting);
         Report(waiting, secondsLater: 299);
-        Assert.Equal("It is catching up: relay 7 does not respond.", _node.WhyNotReady(_now));
+        Assert.Equal("It is catching up: relay 7 does not respond.", _node.Probe(_now).Obstacle?.Text);
 
         Report(waiting, secondsLater: 1);
 
-        Assert.Null(_node.WhyNotReady(_now));
+        Assert.Null(_node.Probe(_now).Obstacle?.Text);
         Assert.Contains("for 300 s, because relay 7 does not respond", Assert.Single(_node.Doubts), StringComparison.Ordinal);
     }
 
@@ -68,12 +68,46 @@ public sealed class NodeLifeCycleTests
     [Fact]
     public void A_node_that_has_been_ready_should_stay_so_even_while_it_drains()
     {
-        Assert.Null(_node.WhyNotReady(_now));
+        Assert.Null(_node.Probe(_now).Obstacle?.Text);
 
         Report(Rooms with { Missing = 5 });
         _node.SetDraining(true, _now);
 
-        Assert.Null(_node.WhyNotReady(_now));
+        Assert.Null(_node.Probe(_now).Obstacle?.Text);
+    }
+
+    [Fact]
+    public void A_probe_should_name_the_first_condition_that_blocks_and_the_report_should_list_all()
+    {
+        Condition alone = new(ConditionSource.Bootstrap, "Its bootstrap peer is down.", BlocksReadiness: true);
+        Condition expelled = new(ConditionSource.Expulsion, "It was expelled.", BlocksReadiness: true);
+        Condition open = new(ConditionSource.RelayAccess, "Anybody can join.", BlocksReadiness: false);
+        foreach (var condition in (Condition[])[open, alone, expelled])
+            _node.Set(condition.Source, condition, _now);
+
+        Assert.Equal([expelled, alone, open], _node.Report(_now).Conditions);
+        Assert.Equal(expelled, _node.Probe(_now).Obstacle);
+
+        _node.Set(ConditionSource.Expulsion, condition: null, _now);
+        Assert.Equal("The relay is alone. Its bootstrap peer is down.", _node.Probe(_now).Obstacle?.Describe("relay"));
+
+        _node.Set(ConditionSource.Bootstrap, alone with { BlocksReadiness = false }, _now);
+        Assert.Equal(new Readiness(Obstacle: null, Warning: null), _node.Probe(_now));
+    }
+
+    [Fact]
+    public void A_stop_should_wait_for_the_drain_until_its_limit_and_only_briefly_after_an_expulsion()
+    {
+        var wait = new DrainWait(_now, TimeSpan.FromSeconds(8)) { LimitIfExpelled = TimeSpan.FromSeconds(3) };
+        _node.SetDraining(true, _now);
+        _node.Update(new Holding(KeptKind.Rooms) { IsDraining = true, Missing = 2, Successors = Successors.Some }, _now);
+
+        Assert.Equal("2 rooms still to copy", wait.Remaining(_node, _now + TimeSpan.FromSeconds(7)));
+        Assert.Null(wait.Remaining(_node, _now + TimeSpan.FromSeconds(8)));
+
+        _node.Set(ConditionSource.Expulsion, new Condition(ConditionSource.Expulsion, "It was expelled.", BlocksReadiness: true), _now);
+        Assert.NotNull(wait.Remaining(_node, _now + TimeSpan.FromSeconds(2)));
+        Assert.Null(wait.Remaining(_node, _now + TimeSpan.FromSeconds(3)));
     }
 
     [Fact]
@@ -82,11 +116,11 @@ public sealed class NodeLifeCycleTests
         _node.SetJoined(false, _now);
         Report(Rooms with { IsCounting = true });
         Report(Rooms with { IsCounting = true }, secondsLater: 60);
-        Assert.Null(_node.WhyNotReady(_now));
+        Assert.Equal(ConditionSource.Membership, _node.Probe(_now).Obstacle?.Source);
 
         _node.SetJoined(true, _now);
 
-        Assert.NotNull(_node.WhyNotReady(_now));
+        Assert.NotNull(_node.Probe(_now).Obstacle?.Text);
     }
 
     [Fact]
@@ -110,7 +144,7 @@ public sealed class NodeLifeCycleTests
 
         _node.ExpectSuccessors(TimeSpan.FromSeconds(4), _now);
 
-        Assert.Equal(HandOverOutcome.Running, _node.HandOver(_now).Outcome);
+        Assert.Equal(DrainOutcome.Running, _node.DrainStateOf(_now).Outcome);
     }
 
     [Fact]
@@ -121,11 +155,11 @@ public sealed class NodeLifeCycleTests
         _node.ExpectSuccessors(3 * NodeLifeCycle.Patience, _now);
         Report(alone);
         _now += 2 * NodeLifeCycle.Patience;
-        Assert.Equal(HandOverOutcome.Running, _node.HandOver(_now).Outcome);
+        Assert.Equal(DrainOutcome.Running, _node.DrainStateOf(_now).Outcome);
 
         Report(alone with { Successors = Successors.Some });
 
-        Assert.Equal(HandOverOutcome.Running, _node.HandOver(_now).Outcome);
+        Assert.Equal(DrainOutcome.Running, _node.DrainStateOf(_now).Outcome);
     }
 
     [Fact]
@@ -137,7 +171,7 @@ public sealed class NodeLifeCycleTests
         Report(history);
 
         Assert.Equal(LifeStage.Draining, _node.Report(_now).Stage);
-        Assert.Equal(HandOverOutcome.Done, _node.HandOver(_now).Outcome);
+        Assert.Equal(DrainOutcome.Done, _node.DrainStateOf(_now).Outcome);
         Assert.Null(_node.End(history));
     }
 
@@ -185,11 +219,11 @@ public sealed class NodeLifeCycleTests
             holdings.ForEach(holding => node.Update(holding, Instant.Zero));
 
             var later = Instant.Zero + NodeLifeCycle.Patience;
-            Assert.Null(node.WhyNotReady(later));
-            Assert.NotEqual(HandOverOutcome.Running, node.HandOver(later).Outcome);
+            Assert.Null(node.Probe(later).Obstacle?.Text);
+            Assert.NotEqual(DrainOutcome.Running, node.DrainStateOf(later).Outcome);
             Assert.Equal(
                 holdings.TrueForAll(each => each is { IsDraining: true, IsSettled: true }),
-                node.HandOver(later).Outcome == HandOverOutcome.Done);
+                node.DrainStateOf(later).Outcome == DrainOutcome.Done);
         }
     }
 
@@ -203,17 +237,17 @@ public sealed class NodeLifeCycleTests
         Report(Rooms);
         var successors = othersStay ? Successors.Some : Successors.None;
 
-        var parting = _node.End(DrainingRooms with { Path = path, Missing = missing, LastCopies = last, Successors = successors });
+        var notice = _node.End(DrainingRooms with { Path = path, Missing = missing, LastCopies = last, Successors = successors });
 
-        Assert.StartsWith(expected, $"{parting?.Severity}: {parting?.Message}", StringComparison.Ordinal);
+        Assert.StartsWith(expected, $"{notice?.Severity}: {notice?.Message}", StringComparison.Ordinal);
     }
 
     [Fact]
     public void A_node_that_has_always_been_alone_should_raise_no_alarm_about_its_files()
     {
-        var parting = _node.End(DrainingRooms with { Path = "/data", Missing = 7, LastCopies = 7, Successors = Successors.None });
+        var notice = _node.End(DrainingRooms with { Path = "/data", Missing = 7, LastCopies = 7, Successors = Successors.None });
 
-        Assert.Equal(PartingSeverity.Info, parting?.Severity);
+        Assert.Equal(StopNoticeSeverity.Info, notice?.Severity);
     }
 
     private void Report(Holding holding, int secondsLater = 0) => _node.Update(holding, _now += TimeSpan.FromSeconds(secondsLater));

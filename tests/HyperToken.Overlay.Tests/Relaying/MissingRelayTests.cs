@@ -222,7 +222,7 @@ public sealed class MissingRelayTests
         Run(30);
 
         Assert.Equal([next], _network.Relays);
-        Assert.Empty(old.LifeCycle.Partings);
+        Assert.Empty(old.LifeCycle.StopNotices);
         Assert.Equal(Rooms, next.Folder!.Files.Count);
     }
 

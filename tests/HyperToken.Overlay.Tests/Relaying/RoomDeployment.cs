@@ -111,7 +111,7 @@ internal sealed class RoomDeployment(VirtualNetwork network, bool hasFolders)
             network.After(TimeSpan.FromMilliseconds(network.Random.Next(300)), () => relay.WhenRunning(() => Stop(relay)));
 
         Probe(() => !relays.Intersect(Relays).Any());
-        Errors.AddRange(relays.SelectMany(relay => relay.LifeCycle.Partings, (_, parting) => parting.Message));
+        Errors.AddRange(relays.SelectMany(relay => relay.LifeCycle.StopNotices, (_, notice) => notice.Message));
     }
 
     private void Stop(RelayMachine relay)

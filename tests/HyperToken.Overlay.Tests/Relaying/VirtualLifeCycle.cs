@@ -15,9 +15,9 @@ internal sealed class VirtualLifeCycle(VirtualNetwork network, RelayMachine rela
 
     public bool IsReady => WhyNotReady is null && _core.HasJoined;
 
-    public string? WhyNotReady => Measure().WhyNotReady(network.Now);
+    public string? WhyNotReady => Measure().Probe(network.Now).Obstacle?.Text;
 
-    public bool HasDrainEnded => Measure().HandOver(network.Now).Outcome != HandOverOutcome.Running;
+    public bool HasDrainEnded => Measure().DrainStateOf(network.Now).Outcome != DrainOutcome.Running;
 
     public bool IsDrained => Report.Stage == LifeStage.Drained;
 
@@ -26,7 +26,7 @@ internal sealed class VirtualLifeCycle(VirtualNetwork network, RelayMachine rela
     public LifeCycleReport Report => Measure().Report(network.Now);
 
     /// <summary>What the relay has logged about its state when it stopped.</summary>
-    public List<Parting> Partings { get; } = [];
+    public List<StopNotice> StopNotices { get; } = [];
 
     public void NoteRunning() => _core.NoteRunning(network.Now);
 
@@ -57,7 +57,7 @@ internal sealed class VirtualLifeCycle(VirtualNetwork network, RelayMachine rela
                 return;
             }
 
-            Partings.AddRange(relay.Component.Drain.Measure(network.Now).Select(_core.End).OfType<Parting>());
+            StopNotices.AddRange(relay.Component.Drain.Measure(network.Now).Select(_core.End).OfType<StopNotice>());
             relay.Component.Leave(network.Now, relay);
             network.Kill(relay);
         }

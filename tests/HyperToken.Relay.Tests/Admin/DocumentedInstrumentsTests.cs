@@ -1,5 +1,5 @@
 using System.Text.RegularExpressions;
-using HyperToken.Metrics;
+using HyperToken.Operations;
 using HyperToken.Relay.Admin;
 using HyperToken.Relay.Clients;
 

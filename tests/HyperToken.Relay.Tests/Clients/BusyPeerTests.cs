@@ -14,7 +14,7 @@ public sealed class BusyPeerTests
         using var reader = await relay.ConnectAsync();
         using var sender = await relay.ConnectAsync();
         var pause = new TaskCompletionSource();
-        var resumed = relay.Peer.HoldBroadcastsAsync(pause.Task);
+        var resumed = relay.Peer.Sender.HoldBroadcastsAsync(pause.Task);
         for (var i = 0; i < 700; i++)
             await sender.SendAsync($"{{\"type\":\"n{i}\"}}");
 
@@ -34,7 +34,7 @@ public sealed class BusyPeerTests
         using var reader = await relay.ConnectAsync();
         using var sender = await relay.ConnectAsync();
         var pause = new TaskCompletionSource();
-        var resumed = relay.Peer.HoldBroadcastsAsync(pause.Task);
+        var resumed = relay.Peer.Sender.HoldBroadcastsAsync(pause.Task);
         for (var i = 1; i <= 512; i++)
             await sender.SendAsync($"{{\"type\":\"n{i}\"}}");
 

@@ -1,8 +1,10 @@
 using System.Collections.Concurrent;
 using Akka.Actor;
+using HyperToken.Common;
 using HyperToken.Overlay.Broadcast.Repair;
 using HyperToken.Peers;
 using HyperToken.Relay.Tests.Overlay;
+using HyperToken.Runtime;
 
 namespace HyperToken.Relay.Tests.Facade;
 

@@ -1,8 +1,8 @@
 using System.Buffers.Binary;
-using HyperToken.Links;
-using HyperToken.Links.Sockets;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Wire;
+using HyperToken.Transport;
+using HyperToken.Transport.Sockets;
 
 namespace HyperToken.Relay.Tests.Overlay;
 

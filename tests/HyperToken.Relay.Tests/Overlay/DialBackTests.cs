@@ -1,7 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
-using HyperToken.Links.Sockets;
 using HyperToken.Overlay.Wire;
+using HyperToken.Transport.Sockets;
 
 namespace HyperToken.Relay.Tests.Overlay;
 
@@ -20,7 +20,7 @@ public sealed class DialBackTests
         using var service = new TcpListener(IPAddress.Loopback, port: 0);
         service.Start();
         await using var witness = await NetworkPeer.StartAsync();
-        var dialBacks = new DialBacks(witness.Peer.Authentication, witness.Peer.Settings.Link, witness.Address)
+        var dialBacks = new DialBacks(witness.Peer.Connections.Authentication, witness.Peer.Settings.Link, witness.Address)
         {
             Resolve = static (name, _) => name == "inside.test"
                 ? Task.FromResult<IPAddress[]>([IPAddress.Loopback])

@@ -1,8 +1,8 @@
 using System.Net;
 using System.Net.Sockets;
-using HyperToken.Links;
-using HyperToken.Links.Sockets;
 using HyperToken.Relay.Clients;
+using HyperToken.Transport;
+using HyperToken.Transport.Sockets;
 
 namespace HyperToken.Relay.Tests.Overlay;
 
@@ -68,7 +68,7 @@ public sealed class DialFailureTests
     }
 
     private static UrlDialler DiallerOf(NetworkPeer peer, TcpDialler tcp) =>
-        new(peer.Peer.Authentication, peer.Peer.Settings.Link) { Tcp = tcp };
+        new(peer.Peer.Connections.Authentication, peer.Peer.Settings.Link) { Tcp = tcp };
 
     private static async Task<string> FailureAsync(NetworkPeer from, string address) =>
         (await Assert.ThrowsAsync<DialException>(() => from.Peer.IntroduceAsync(address))).Message;

@@ -1,11 +1,11 @@
 using System.Net;
 using System.Net.Sockets;
 using System.Security.Authentication;
-using HyperToken.Links;
-using HyperToken.Links.Tls;
 using HyperToken.Overlay.Identity;
 using HyperToken.Peers;
 using HyperToken.Topics;
+using HyperToken.Transport;
+using HyperToken.Transport.Tls;
 
 namespace HyperToken.Relay.Tests.Overlay;
 

@@ -1,4 +1,4 @@
-using HyperToken.Inspection;
+using HyperToken.Operations;
 using HyperToken.Peers;
 
 namespace HyperToken.Relay.Tests.Overlay;

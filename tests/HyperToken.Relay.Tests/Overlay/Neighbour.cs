@@ -1,8 +1,8 @@
-using HyperToken.Links;
-using HyperToken.Links.Channels;
-using HyperToken.Links.Sockets;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Wire;
+using HyperToken.Transport;
+using HyperToken.Transport.Channels;
+using HyperToken.Transport.Sockets;
 
 namespace HyperToken.Relay.Tests.Overlay;
 

@@ -3,12 +3,12 @@ using System.Net.WebSockets;
 using System.Text;
 using Akka.Actor;
 using HyperToken.Configuration;
-using HyperToken.Links;
-using HyperToken.Links.Channels;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Peer;
 using HyperToken.Overlay.Wire;
 using HyperToken.Relay.Tests.Clients;
+using HyperToken.Transport;
+using HyperToken.Transport.Channels;
 
 namespace HyperToken.Relay.Tests.Overlay;
 
@@ -113,9 +113,9 @@ public sealed class NetworkLinkTests : IAsyncLifetime
         using var keys = KeyPair.Generate();
         var (near, far) = PipeChannel.CreatePair("member", "guest", bufferBytes: 1 << 16);
         var dialling = new PeerAuthentication(keys, member.Peer.Settings).RunAsync(far, isDialler: true, member.Peer.Id, default);
-        var (accepted, guest) = await member.Peer.Authentication.RunAsync(near, isDialler: false, expected: null, default);
+        var (accepted, guest) = await member.Peer.Connections.Authentication.RunAsync(near, isDialler: false, expected: null, default);
 
-        member.Peer.ReloadAdmission(HyperTokenSettings.Create("hypertoken.network-secret = the-secret-from-now-on"));
+        member.Peer.Connections.ReloadAdmission(HyperTokenSettings.Create("hypertoken.network-secret = the-secret-from-now-on"));
         member.Peer.Actor.Tell(new TransportActor.InboundChannel(accepted, guest), ActorRefs.NoSender);
 
         var reader = new FrameReader((await dialling).Channel.Input, FrameCodec.DefaultMaxFrameBytes);

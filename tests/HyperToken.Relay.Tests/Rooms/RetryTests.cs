@@ -1,5 +1,6 @@
 using System.Net;
 using System.Text.Json;
+using HyperToken.Overlay.LifeCycle;
 using HyperToken.Relay.Rooms;
 using HyperToken.Relay.Tests.Clients;
 using HyperToken.Relay.Tests.Overlay;
@@ -18,7 +19,7 @@ public sealed class RetryTests
     {
         var patient = TestRelay.Lenient.Relay with { AloneTimeout = TimeSpan.FromHours(1) };
         await using var relay = await TestRelay.StartAsync(TestRelay.Lenient with { Relay = patient });
-        relay.Peer.NotReadyReason = SeedKeeper.NotTriedYet;
+        relay.Peer.LifeCycle.SetCondition(ConditionSource.Bootstrap, SeedKeeper.NotTriedYet, blocksReadiness: true);
         using var http = new HttpClient();
 
         var connecting = ProtocolClient.ConnectAsync(new Uri($"ws://{relay.Endpoint}/{PageQuery}&hypertoken-others=0"));
@@ -38,7 +39,7 @@ public sealed class RetryTests
     {
         var impatient = TestRelay.Lenient.Relay with { AloneTimeout = TimeSpan.Zero };
         await using var relay = await TestRelay.StartAsync(TestRelay.Lenient with { Relay = impatient });
-        relay.Peer.NotReadyReason = SeedKeeper.NotTriedYet;
+        relay.Peer.LifeCycle.SetCondition(ConditionSource.Bootstrap, SeedKeeper.NotTriedYet, blocksReadiness: true);
         await Poll.UntilAsync(() => relay.Relay.Shared.HasStoppedWaiting, "it serves alone");
         using var http = new HttpClient();
 

@@ -1,10 +1,10 @@
 using System.Runtime.Versioning;
 using System.Text;
 using Akka.TestKit.Xunit2;
+using HyperToken.Common;
 using HyperToken.Overlay;
 using HyperToken.Overlay.Relaying;
 using HyperToken.Overlay.Wire.Messages;
-using HyperToken.Peers;
 using HyperToken.Relay.Rooms;
 using HyperToken.Storage;
 

@@ -3,6 +3,7 @@ using System.Net;
 using System.Net.Sockets;
 using System.Text.RegularExpressions;
 using Akka.Actor;
+using HyperToken.Bootstrap;
 using HyperToken.Overlay.Identity;
 using HyperToken.Peers;
 using HyperToken.Relay.Tests.Overlay;

@@ -2,17 +2,27 @@ using System.Security.Authentication;
 using Akka.Actor;
 using Akka.Event;
 using HyperToken.Configuration;
-using HyperToken.Links;
-using HyperToken.Links.Channels;
-using HyperToken.Links.Tls;
 using HyperToken.Overlay.Identity;
+using HyperToken.Transport;
+using HyperToken.Transport.Channels;
+using HyperToken.Transport.Tls;
 
-namespace HyperToken.Peers;
+namespace HyperToken.Actors;
 
 /// <summary>Authenticates the connections that listeners accept, and hands them to a peer's transport. Any thread may call it.</summary>
-internal sealed class PeerConnections(HyperTokenPeer peer)
+internal sealed class PeerConnections(PeerBlueprint peer, IActorRef actor, Func<ILoggingAdapter> createLog)
 {
-    private ILoggingAdapter Log => Logging.GetLogger(peer.Extension.System, typeof(HyperTokenPeer));
+    /// <summary>Proves the peer's id on its connections. Available only if the peer has a key.</summary>
+    public PeerAuthentication Authentication => peer.Authentication!;
+
+    /// <summary>Decides who may connect; null if the peer has no key.</summary>
+    public Admission? Admission => peer.Authentication?.Admission;
+
+    public bool HasLinks => Open.Any();
+
+    public bool HasLinksToOtherSystems => Open.Any(open => open is StreamLink { IsInProcess: false });
+
+    private IEnumerable<IPeerConnection> Open => peer.Network.TryFind(peer.Self.Id, out var endpoint) ? endpoint.OpenConnections : [];
 
     /// <summary>
     /// Opens TLS on a TCP connection that another peer has dialled. Returns null if that fails, and closes the connection.
@@ -21,7 +31,7 @@ internal sealed class PeerConnections(HyperTokenPeer peer)
     {
         try
         {
-            return await peer.Authentication.Tls.OpenAsync(connection, remoteName, isDialler: false, deadline).ConfigureAwait(false);
+            return await Authentication.Tls.OpenAsync(connection, remoteName, isDialler: false, deadline).ConfigureAwait(false);
         }
         catch (Exception failure) when (failure is AuthenticationException or OperationCanceledException)
         {
@@ -36,7 +46,7 @@ internal sealed class PeerConnections(HyperTokenPeer peer)
     {
         try
         {
-            var (channel, remote) = await peer.Authentication.RunAsync(connection, isDialler: false, expected: null, deadline)
+            var (channel, remote) = await Authentication.RunAsync(connection, isDialler: false, expected: null, deadline)
                 .ConfigureAwait(false);
             HandOver(new TransportActor.InboundChannel(channel, remote), channel);
             return (channel, remote);
@@ -52,23 +62,23 @@ internal sealed class PeerConnections(HyperTokenPeer peer)
     public void MoveLink(IByteChannel channel, PeerId proven) => HandOver(new TransportActor.MoveLink(channel, proven), channel);
 
     /// <summary>Closes a channel from <see cref="AcceptAsync"/> gracefully, because its server is about to stop.</summary>
-    public void HangUp(IByteChannel channel) => peer.Actor.Tell(new TransportActor.HangUp(channel), ActorRefs.NoSender);
+    public void HangUp(IByteChannel channel) => actor.Tell(new TransportActor.HangUp(channel), ActorRefs.NoSender);
 
     /// <summary>Applies new network secrets and allowed peers, and closes the links that they do not admit.</summary>
-    public void ReloadAdmission(HyperTokenSettings settings) => Revoke(peer.Authentication.Admission.Reload(settings));
+    public void ReloadAdmission(HyperTokenSettings settings) => Revoke(Authentication.Admission.Reload(settings));
 
     /// <summary>Closes the links to strangers, and refuses new ones. See <see cref="Admission.RefuseStrangers"/>.</summary>
-    public void RefuseStrangers(bool evenIfDialled) => Revoke(peer.Memory.Authentication?.Admission.RefuseStrangers(evenIfDialled) ?? []);
+    public void RefuseStrangers(bool evenIfDialled) => Revoke(Admission?.RefuseStrangers(evenIfDialled) ?? []);
 
     private void Revoke(IByteChannel[] channels)
     {
         foreach (var channel in channels)
-            peer.Actor.Tell(new TransportActor.Revoke(channel), ActorRefs.NoSender);
+            actor.Tell(new TransportActor.Revoke(channel), ActorRefs.NoSender);
     }
 
     private void HandOver(object message, IByteChannel channel)
     {
-        peer.Actor.Tell(message, ActorRefs.NoSender);
+        actor.Tell(message, ActorRefs.NoSender);
 
         // A stopped peer never gets the message, so nobody else would release the connection.
         if (peer.Stopped.IsCancellationRequested)
@@ -78,10 +88,11 @@ internal sealed class PeerConnections(HyperTokenPeer peer)
     private void LogRefusal(string remoteName, Exception failure)
     {
         if (failure is DialException { IsTwin: true })
-            peer.Extension.LimitLog.WarnOfDuplicateKey(failure.Message);
+            peer.Runtime.LimitLog.WarnOfDuplicateKey(failure.Message);
         else if (failure is DialException { NeedsOperator: true })
-            peer.Extension.LimitLog.WarnOf(nameof(LogRefusal), failure.Message);
+            peer.Runtime.LimitLog.WarnOf(nameof(LogRefusal), failure.Message);
         else
-            Log.Debug("Peer {Peer} has refused a connection from {Remote}: {Cause}", peer.Id.ShortId, remoteName, failure.Message);
+            createLog().Debug(
+                "Peer {Peer} has refused a connection from {Remote}: {Cause}", peer.Self.Id.ShortId, remoteName, failure.Message);
     }
 }

@@ -1,18 +1,22 @@
 using Akka.Actor;
 using Akka.Event;
+using HyperToken.FanOut;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Peer;
 using HyperToken.Overlay.Relaying;
 using HyperToken.Overlay.Wire;
-using HyperToken.Publishing;
+using HyperToken.Peers;
+using HyperToken.Runtime;
 
-namespace HyperToken.Peers;
+namespace HyperToken.Actors;
 
 /// <summary>Submits broadcasts and direct messages to a peer, and applies their time-outs. Any thread may call it.</summary>
-internal sealed class PeerSender(HyperTokenPeer peer, PeerRequester requester)
+internal sealed class PeerSender(PeerBlueprint peer, PeerRequester requester, Func<ILoggingAdapter> createLog)
 {
-    private readonly PublishQueue _queue = peer.Memory.Publications;
+    private readonly PublishQueue _queue = peer.Publications;
     private readonly TimeSpan _askTimeout = peer.Settings.AskTimeout;
+
+    public bool IsBackPressured => _queue.IsBackPressured;
 
     public static (int Copies, TimeSpan Limit) CheckCopies(int copies, TimeSpan limit)
     {
@@ -34,6 +38,9 @@ internal sealed class PeerSender(HyperTokenPeer peer, PeerRequester requester)
     public TimeSpan CapReachTimeout(TimeSpan wanted) => wanted < _askTimeout / 2 ? wanted : _askTimeout / 2;
 
     /// <summary>Queues a message for the peer's stream of broadcasts.</summary>
+    public void Publish(Publication publication) => _queue.Add(publication);
+
+    /// <inheritdoc cref="Publish"/>
     public Task<TResult> PublishAsync<TResult>(Publication<TResult> publication)
     {
         _queue.Add(publication);
@@ -45,7 +52,7 @@ internal sealed class PeerSender(HyperTokenPeer peer, PeerRequester requester)
     {
         ArgumentNullException.ThrowIfNull(progress);
         stop.ThrowIfCancellationRequested();
-        var reporter = new ProgressReporter(progress, Logging.GetLogger(peer.Extension.System, peer));
+        var reporter = new ProgressReporter(progress, createLog());
         var publishing = PublishAsync(new ReceiptedPublication(type, payload) { Progress = reporter });
         var receipt = await publishing.WaitAsync(stop).ConfigureAwait(false);
 
@@ -68,15 +75,15 @@ internal sealed class PeerSender(HyperTokenPeer peer, PeerRequester requester)
         void SetPaused(bool isPaused)
         {
             _queue.SetPaused(isPaused);
-            peer.Actor.Tell(PublishQueue.ItemsAvailable.Instance, ActorRefs.NoSender);
+            requester.Actor.Tell(PublishQueue.ItemsAvailable.Instance, ActorRefs.NoSender);
         }
     }
 
     public async Task<SendOutcome> SendToClientAsync(string clientId, string type, ReadOnlyMemory<byte> payload)
     {
         var home = ClientLetter.HomeOf(clientId);
-        var found = await peer.FindNodeAsync(home).ConfigureAwait(false);
-        return ClientId.RelayAmong(found.Closest, home.Prefix) is { } relay
+        var found = await requester.AskAsync<LookupCompleted>(new PeerRequests.FindNode(home)).ConfigureAwait(false);
+        return ClientId.RelayAmong(found.Result.Closest, home.Prefix) is { } relay
             ? await SendAsync(relay, RelayComponent.MessageType, ClientLetter.Write(clientId, type, payload)).ConfigureAwait(false)
             : SendOutcome.NoRoute;
     }

@@ -1,17 +1,23 @@
 using Akka.Actor;
-using HyperToken.Handlers;
+using HyperToken.Components;
 using HyperToken.Messaging;
 using HyperToken.Messaging.Handlers;
 using HyperToken.Messaging.Log;
 using HyperToken.Messaging.Subscribers;
+using HyperToken.Messaging.Topics;
 using HyperToken.Overlay.Broadcast;
+using HyperToken.Overlay.Status;
+using HyperToken.Peers;
+using HyperToken.Runtime;
 
-namespace HyperToken.Peers;
+namespace HyperToken.Actors;
 
 /// <summary>Starts and stops the subscriptions to a peer's events and to its log. Any thread may call it.</summary>
-internal sealed class PeerSubscriptions(HyperTokenPeer peer, PeerRequester requester)
+internal sealed class PeerSubscriptions(PeerBlueprint peer, PeerRequester requester, IActorRef guardian)
 {
     private readonly TimeSpan _askTimeout = peer.Settings.AskTimeout;
+
+    public SubscriberContext Context { get; } = new(peer.Self.Id, peer.Runtime, peer.Host.Node, peer.Log, requester);
 
     public Task SubscribeAsync(IActorRef subscriber)
     {
@@ -28,9 +34,9 @@ internal sealed class PeerSubscriptions(HyperTokenPeer peer, PeerRequester reque
     public async Task<IAsyncDisposable> SubscribeAsync(Action<IPeerEvent> handler)
     {
         ArgumentNullException.ThrowIfNull(handler);
-        var subscriber = await peer.Extension.Guardian
-            .Ask<IActorRef>(new HyperTokenGuardian.StartEventSubscriber(peer.Actor, handler), _askTimeout).ConfigureAwait(false);
-        var backlog = new HandlerBacklog(subscriber, LimitFor($"A handler of peer {peer.Id.ShortId}"));
+        var subscriber = await guardian
+            .Ask<IActorRef>(new HyperTokenGuardian.StartEventSubscriber(requester.Actor, handler), _askTimeout).ConfigureAwait(false);
+        var backlog = new HandlerBacklog(subscriber, LimitFor($"A handler of peer {peer.Self.Id.ShortId}"));
         await AddAsync(subscriber, backlog).ConfigureAwait(false);
         return new Subscription(subscriber, backlog, _askTimeout);
     }
@@ -41,8 +47,8 @@ internal sealed class PeerSubscriptions(HyperTokenPeer peer, PeerRequester reque
     /// <param name="interest">Which messages the actor receives.</param>
     public async Task<IActorRef> StartCompanionAsync(Props companion, string name, Interest interest = default)
     {
-        var start = new HyperTokenGuardian.StartCompanion(companion, $"{name}-{peer.Id.ShortId}");
-        var actor = await peer.Extension.Guardian.Ask<IActorRef>(start, _askTimeout).ConfigureAwait(false);
+        var start = new HyperTokenGuardian.StartCompanion(companion, $"{name}-{peer.Self.Id.ShortId}");
+        var actor = await guardian.Ask<IActorRef>(start, _askTimeout).ConfigureAwait(false);
         await AddAsync(actor, new CompanionRecipient(actor), interest with { IsCompanion = true }).ConfigureAwait(false);
         return actor;
     }
@@ -56,18 +62,31 @@ internal sealed class PeerSubscriptions(HyperTokenPeer peer, PeerRequester reque
         var rules = new HandlerRules { Backoff = TimeSpan.FromMilliseconds(100), MaxBackoff = peer.Log.Settings.ConfirmTimeout };
         var setup = new SubscriberSetup(rules, peer.Log.Settings.SubscriberWindow) { Start = start, IsStrictlyOrdered = true };
         // A subscription to the peer's broadcasts has no topic.
-        var subscriber = new SubscriberHost(peer, topics: null, new SubscriptionKey(Topic: "", name), setup);
+        var subscriber = new SubscriberHost(Context, topics: null, new SubscriptionKey(Topic: "", name), setup);
         return new HandlerRunner(subscriber, TypedHandler.Of<EnvelopeBody>((message, _) => handler(message), onGap)).StartAsync();
     }
 
     /// <inheritdoc cref="MessagingNode.StopSubscriptions"/>
-    public Task StopAllAsync() => requester.CallUnlessStoppedAsync(peer.Node.StopSubscriptions, peer.Log.Settings.StopTimeout);
+    public Task StopAllAsync() => requester.CallUnlessStoppedAsync(Context.Node.StopSubscriptions, peer.Log.Settings.StopTimeout);
 
     public Task StopAsync(SubscriptionKey key) => requester.CallUnlessStoppedAsync(
-        onStopped => peer.Node.TellLogThroughPeer(log => log.Subscriptions.Stop(key, onStopped)), peer.Log.Settings.StopTimeout);
+        onStopped => Context.Node.TellLogThroughPeer(log => log.Subscriptions.Stop(key, onStopped)), peer.Log.Settings.StopTimeout);
+
+    /// <summary>Lists the subscribers of this node, without starting its topics.</summary>
+    public Task<ListenerInfo[]> ListOwnListenersAsync() => AskTopicsAsync(topics => topics.ListOwnListeners(), withoutTopics: []);
+
+    public Task<UnreadTopics> ListUnreadTopicsAsync() => AskTopicsAsync(topics => topics.ListUnreadTopics(), UnreadTopics.None);
+
+    /// <summary>Returns the peer's topics, and starts them unless they run.</summary>
+    public async ValueTask<TopicsHandle> StartTopicsAsync() =>
+        peer.Host.Topics ?? await requester.AskAsync<TopicsHandle>(PeerRequests.StartTopics.Instance).ConfigureAwait(false);
+
+    private Task<T> AskTopicsAsync<T>(Func<TopicComponent, T> ask, T withoutTopics) => Context.Node.HasTopics
+        ? requester.CallAsync<T>(answer => Context.Node.TellTopics(topics => answer(ask(topics))))
+        : Task.FromResult(withoutTopics);
 
     private BacklogLimit LimitFor(string subscriber) =>
-        new(peer.Settings.SubscriberBacklogBytes, subscriber, peer.Extension.LimitLog, peer.Memory.Subscribers.CountDropped);
+        new(peer.Settings.SubscriberBacklogBytes, subscriber, peer.Runtime.LimitLog, peer.Subscribers.CountDropped);
 
     private Task AddAsync(IActorRef subscriber, IRecipient recipient, Interest interest = default) =>
         requester.AskAsync<PeerRequests.Done>(new PeerRequests.Subscribe(subscriber, interest, recipient));

@@ -1,7 +1,7 @@
+using HyperToken.FanOut;
 using HyperToken.Overlay.Peer;
-using HyperToken.Peers;
 
-namespace HyperToken.Publishing;
+namespace HyperToken.Actors;
 
 /// <summary>
 /// Assigns a broadcast its sequence number on the caller's thread, so that the publish call completes at once. A caller that needs more,
@@ -45,7 +45,7 @@ internal sealed class BroadcastAdmission : IAdmission
         var message = _messageFactory.Compose(publication.Type, publication.PayloadToKeep(), target: null, _blueprint.Clock.Now);
         publication.NumberedMessage = message;
         if (publication.ForLocalSubscribers is { } ownObject)
-            _blueprint.Memory.Topics!.DeliverLocally(ownObject);
+            _blueprint.Host.Topics!.DeliverLocally(ownObject);
 
         publication.Succeed(message, fanOut);
         return true;

@@ -1,9 +1,9 @@
+using HyperToken.LifeCycle;
 using HyperToken.Overlay;
 using HyperToken.Overlay.LifeCycle;
 using HyperToken.Overlay.Peer;
-using HyperToken.Peers;
 
-namespace HyperToken.LifeCycle;
+namespace HyperToken.Actors;
 
 /// <summary>Connects a peer's claims to its life cycle, inside the peer's actor. It polls only while copies are under way.</summary>
 internal sealed class ClaimReporter(PeerBlueprint blueprint, PeerComponent peer, IPeerOutput output)
@@ -15,7 +15,7 @@ internal sealed class ClaimReporter(PeerBlueprint blueprint, PeerComponent peer,
 
     public Instant NextDeadline { get; private set; } = Instant.Never;
 
-    private PeerLifeCycle LifeCycle => blueprint.Memory.LifeCycle;
+    private PeerLifeCycle LifeCycle => blueprint.LifeCycle;
 
     /// <summary>Only a peer that other processes can dial has a readiness probe, and keeps claims for them.</summary>
     public void OnJoined(Instant now)

@@ -1,10 +1,11 @@
-using HyperToken.Links;
 using HyperToken.Overlay;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Peer;
 using HyperToken.Overlay.Wire;
+using HyperToken.Peers;
+using HyperToken.Transport;
 
-namespace HyperToken.Peers;
+namespace HyperToken.Actors;
 
 /// <summary>
 /// Decodes incoming frames for the <see cref="PeerComponent"/>, inside the peer's actor. It closes a link that delivers an invalid frame.
@@ -52,7 +53,7 @@ internal sealed class FrameReceiver(PeerBlueprint blueprint, PeerComponent peer,
             else if (frame is BroadcastFrame broadcast)
                 blueprint.Observer?.ReportReceived(broadcast, verdict == FrameVerdict.DuplicatePayload);
             else if (frame is LogFrame or SessionFrame)
-                blueprint.Memory.Host.OnFrame(link, frame, bytes.Length);
+                blueprint.Host.OnFrame(link, frame, bytes.Length);
         }
 
         if (error != FrameError.None)

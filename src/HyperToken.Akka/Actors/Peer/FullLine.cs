@@ -1,6 +1,6 @@
 using HyperToken.Overlay.Supernode;
 
-namespace HyperToken.Peers;
+namespace HyperToken.Actors;
 
 /// <summary>When and how the log and <c>status</c> tell of a full line.</summary>
 internal static class FullLine

@@ -5,7 +5,7 @@ using HyperToken.Overlay.Status;
 using HyperToken.Overlay.Strategy;
 using HyperToken.Overlay.Wire;
 
-namespace HyperToken.Inspection;
+namespace HyperToken.Actors;
 
 /// <summary>
 /// Remembers from whom a peer has got its latest traced broadcasts, and to whom it has sent them. The peer's actor writes, and any thread

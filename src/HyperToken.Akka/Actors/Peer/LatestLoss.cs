@@ -1,8 +1,9 @@
 using System.Globalization;
 using HyperToken.Overlay;
 using HyperToken.Overlay.Broadcast.Repair;
+using HyperToken.Peers;
 
-namespace HyperToken.Peers;
+namespace HyperToken.Actors;
 
 /// <summary>How the log and <c>status</c> tell of missed broadcasts.</summary>
 internal sealed record LatestLoss(string Description, Instant At)

@@ -1,8 +1,9 @@
 using System.Runtime.CompilerServices;
 using Akka.Actor;
 using Akka.Event;
+using HyperToken.Common;
 using HyperToken.Configuration;
-using HyperToken.Links.Channels;
+using HyperToken.Links;
 using HyperToken.Overlay;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Handshake;
@@ -10,10 +11,10 @@ using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Peer;
 using HyperToken.Overlay.Supernode;
 using HyperToken.Overlay.Wire;
-using HyperToken.Peers;
-using HyperToken.Seeds;
+using HyperToken.Transport;
+using HyperToken.Transport.Channels;
 
-namespace HyperToken.Links;
+namespace HyperToken.Actors;
 
 /// <summary>
 /// Decides which links a peer uses, records them in its <see cref="LinkBook"/>, and enforces the link limit. It opens direct links within
@@ -97,7 +98,7 @@ internal sealed class PeerLinks(
         else if (link.IsOpen)
             KeepOneOf(current, link);
 
-        blueprint.Memory.Host.Side.OnLinkChanged(link.Remote.Id);
+        blueprint.Host.Side.OnLinkChanged(link.Remote.Id);
     }
 
     /// <summary>Removes a closed link and signals <see cref="LinkClosed"/>, unless the link was replaced or never in use.</summary>
@@ -109,7 +110,7 @@ internal sealed class PeerLinks(
         if (link is StreamLink)
             log.Debug("The link to {Peer} has closed: {Reason}", link.Remote, reason);
 
-        blueprint.Memory.Host.Side.OnLinkChanged(link.Remote.Id);
+        blueprint.Host.Side.OnLinkChanged(link.Remote.Id);
         output.Signal(new LinkClosed(link.Remote, Lost: reason is LinkCloseReason.Gone or LinkCloseReason.Overflow));
     }
 
@@ -170,7 +171,7 @@ internal sealed class PeerLinks(
         // A link that is already closed stays registered until the peer has read its frames. Send LinkDown again, because the first one may
         // have arrived before the link was registered.
         if (!link.IsOpen)
-            self.Peer.Tell(new PeerActor.LinkDown(link, LinkCloseReason.Normal));
+            self.Peer.Tell(new LinkDown(link, LinkCloseReason.Normal));
         else if (book.Count > blueprint.Settings.MaxLinks)
             CloseExcessLinks(link, now);
     }

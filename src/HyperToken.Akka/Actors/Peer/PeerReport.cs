@@ -1,3 +1,5 @@
+using HyperToken.Actors;
+using HyperToken.Components;
 using HyperToken.Links;
 using HyperToken.Overlay;
 using HyperToken.Overlay.Identity;
@@ -7,7 +9,7 @@ using HyperToken.Overlay.Peer;
 using HyperToken.Overlay.Status;
 using HyperToken.Overlay.Strategy;
 using HyperToken.Overlay.Wire;
-using HyperToken.Topics;
+using HyperToken.Runtime;
 
 namespace HyperToken.Peers;
 

@@ -1,11 +1,12 @@
 using Akka.Actor;
+using HyperToken.Components;
 using HyperToken.Overlay;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Peer;
-using HyperToken.Peers.Arriving;
-using HyperToken.Publishing;
+using HyperToken.Peers;
+using HyperToken.Runtime;
 
-namespace HyperToken.Peers;
+namespace HyperToken.Actors;
 
 /// <summary>Handles the application's requests inside the peer's actor, and tracks the callers that await a response.</summary>
 internal sealed class PeerRequestHandler
@@ -13,6 +14,8 @@ internal sealed class PeerRequestHandler
     private readonly PeerComponent _peer;
     private readonly Publisher _publisher;
     private readonly PeerMemory _memory;
+    private readonly Subscribers _subscribers;
+    private readonly PeerHost _host;
     private readonly Func<PeerReport> _createReport;
     private readonly Dictionary<uint, IActorRef> _lookups = [];
     private readonly Dictionary<uint, IActorRef> _locates = [];
@@ -23,11 +26,14 @@ internal sealed class PeerRequestHandler
     private readonly List<IActorRef> _reportRequests = [];
     private readonly ArrivingMessages _arriving = new();
 
-    public PeerRequestHandler(PeerComponent peer, Publisher publisher, PeerMemory memory, Func<PeerReport> createReport)
+    public PeerRequestHandler(
+        PeerComponent peer, Publisher publisher, PeerMemory memory, Subscribers subscribers, PeerHost host, Func<PeerReport> createReport)
     {
         _peer = peer;
         _publisher = publisher;
         _memory = memory;
+        _subscribers = subscribers;
+        _host = host;
         _createReport = createReport;
     }
 
@@ -67,10 +73,10 @@ internal sealed class PeerRequestHandler
     public void Deliver(EnvelopeBody body, int hops)
     {
         _arriving.Complete(body);
-        _memory.Subscribers.Deliver(body, hops);
+        _subscribers.Deliver(body, hops);
     }
 
-    public void NotifySubscribers(IPeerEvent peerEvent) => _memory.Subscribers.Tell(peerEvent);
+    public void NotifySubscribers(IPeerEvent peerEvent) => _subscribers.Tell(peerEvent);
 
     public void Handle(PeerSignal signal)
     {
@@ -95,7 +101,7 @@ internal sealed class PeerRequestHandler
                 _publisher.ReportReach(reach);
                 break;
             case PartReceived part:
-                _arriving.Add(part, _memory.Subscribers.ReceiversOf(part.Type));
+                _arriving.Add(part, _subscribers.ReceiversOf(part.Type));
                 break;
             case PartsGivenUp givenUp:
                 _arriving.GiveUp(givenUp.Id);
@@ -120,7 +126,7 @@ internal sealed class PeerRequestHandler
                 NotifySubscribers(new MembershipChanged(added.Contact, MembershipChange.ContactAdded));
                 break;
             case ContactEvicted evicted:
-                _memory.Host.Side.OnEvicted(evicted.Contact.Id);
+                _host.Side.OnEvicted(evicted.Contact.Id);
                 NotifySubscribers(new MembershipChanged(evicted.Contact, MembershipChange.ContactEvicted));
                 break;
             case LinkOpened opened:
@@ -129,14 +135,14 @@ internal sealed class PeerRequestHandler
             case LinkClosed closed:
                 NotifySubscribers(new MembershipChanged(closed.Contact, MembershipChange.LinkClosed));
                 if (closed.Lost)
-                    _memory.Subscribers.TellCompanions(new LinkBroken(closed.Contact));
+                    _subscribers.TellCompanions(new LinkBroken(closed.Contact));
 
                 break;
 
             // Refused means that the contact is certainly gone, and has not merely timed out.
             case ContactFailed { Refused: true } left:
-                _memory.Host.Side.OnGoodbye(left.Contact.Id);
-                _memory.Subscribers.TellCompanions(new NeighbourLeft(left.Contact));
+                _host.Side.OnGoodbye(left.Contact.Id);
+                _subscribers.TellCompanions(new NeighbourLeft(left.Contact));
                 break;
         }
     }
@@ -159,7 +165,7 @@ internal sealed class PeerRequestHandler
         _reportRequests.Clear();
     }
 
-    /// <summary>Called when the peer has stopped permanently. <see cref="PeerMemory.Stopped"/> cancels the pending requests.</summary>
+    /// <summary>Called when the peer has stopped permanently. <see cref="PeerBlueprint.Stopped"/> cancels the pending requests.</summary>
     public void Stop() => _arriving.FailAll("The peer has stopped.");
 
     /// <summary>The response to a request that a crash has interrupted.</summary>
@@ -204,7 +210,7 @@ internal sealed class PeerRequestHandler
                 caller.Tell(PeerRequests.Done.Instance);
                 return true;
             case PeerRequests.StartTopics:
-                caller.Tell(_memory.Host.StartTopics());
+                caller.Tell(_host.StartTopics());
                 return true;
             case PeerRequests.AwaitStart:
                 caller.Tell(PeerRequests.Done.Instance);

@@ -1,16 +1,17 @@
 using Akka.Actor;
 using Akka.Event;
-using HyperToken.Links;
+using HyperToken.Components;
+using HyperToken.FanOut;
 using HyperToken.Messaging;
-using HyperToken.Metrics;
 using HyperToken.Overlay;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Peer;
 using HyperToken.Overlay.Wire;
 using HyperToken.Peers;
+using HyperToken.Transport;
 
-namespace HyperToken.Publishing;
+namespace HyperToken.Actors;
 
 /// <summary>
 /// Meets the demand of a peer's <see cref="PackStream"/>, inside the peer's actor. It hands the messages in the <see cref="PublishQueue"/>
@@ -26,8 +27,8 @@ internal sealed class Publisher(
     private const int ElementBytes = 128 << 10;
 
     private readonly BroadcastAdmission _admission = new(peer.MessageFactory, blueprint);
-    private readonly PublishQueue _queue = blueprint.Memory.Publications;
-    private readonly PeerSide _messaging = blueprint.Memory.Host.Side;
+    private readonly PublishQueue _queue = blueprint.Publications;
+    private readonly PeerSide _messaging = blueprint.Host.Side;
     private readonly Dictionary<MessageId, AcknowledgedPublication> _awaitingReach = [];
     private readonly Dictionary<MessageId, ProgressReporter> _progressReporters = [];
     private readonly List<(Publication Publication, EnvelopeBody Message)> _callers = [];
@@ -73,12 +74,12 @@ internal sealed class Publisher(
             peer.Buffer(publication.NumberedMessage!);
             Trace(publication.NumberedMessage!);
             if (publication.ForLocalSubscribers is null)
-                blueprint.Memory.Subscribers.NotifyOwnBroadcast(publication.Type, publication.NumberedMessage!.Payload);
+                blueprint.Subscribers.NotifyOwnBroadcast(publication.Type, publication.NumberedMessage!.Payload);
         }
     }
 
     /// <summary>Takes the admitted messages, and admits no others until the next <see cref="Pump"/>.</summary>
-    public void StopAdmittingAndDrain()
+    public void StopAdmittingAndTakeAll()
     {
         _queue.StopAdmitting();
         TakeAdmitted();
@@ -184,7 +185,7 @@ internal sealed class Publisher(
         else if (publication.ReceiptForTopics is { } receipt)
             _messaging.OnBroadcastTaken(receipt);
         else if (publication.ClientId is null)
-            blueprint.Memory.Subscribers.NotifyOwnBroadcast(publication.Type, publication.Payload);
+            blueprint.Subscribers.NotifyOwnBroadcast(publication.Type, publication.Payload);
     }
 
     private void PublishPacked(Publication publication, Instant now)
@@ -194,7 +195,7 @@ internal sealed class Publisher(
             : publication.Payload;
         var message = peer.BroadcastPacked(publication.Type, payload, publication.ClientId, now, this);
         if (_messaging.AwaitCommit(message, publication.RequiredDiskCopies, isBackground: publication.WaitsIndefinitely) is { } wait)
-            blueprint.Memory.Host.CommitWaits.Add(wait, publication, message);
+            blueprint.Host.CommitWaits.Add(wait, publication, message);
         else
             _callers.Add((publication, message));
 
@@ -230,7 +231,7 @@ internal sealed class Publisher(
         if (frame is BroadcastFrame payload && links.Find(to.Id) is { IsOpen: true } link)
         {
             blueprint.Observer?.ReportSent(payload);
-            blueprint.Memory.Hops.OnSent(to, payload);
+            blueprint.Hops.OnSent(to, payload);
             _packs.Add(link, payload);
         }
         else

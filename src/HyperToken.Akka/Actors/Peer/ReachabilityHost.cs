@@ -1,12 +1,14 @@
 using Akka.Actor;
 using Akka.Event;
-using HyperToken.Links.Sockets;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Peer;
 using HyperToken.Overlay.Wire;
 using HyperToken.Peers;
+using HyperToken.Runtime;
+using HyperToken.Transport;
+using HyperToken.Transport.Sockets;
 
-namespace HyperToken.Links;
+namespace HyperToken.Actors;
 
 /// <summary>Dials back the neighbours that ask for it, and tells the operator where this peer can be dialled.</summary>
 internal sealed class ReachabilityHost(PeerBlueprint blueprint, IActorRef peer, ILoggingAdapter log)
@@ -17,7 +19,7 @@ internal sealed class ReachabilityHost(PeerBlueprint blueprint, IActorRef peer, 
 
     public void DialBack(DialBackWanted wanted, ILink? link)
     {
-        var outcome = link is StreamLink { IsInProcess: false } stream && blueprint.Memory.Authentication is { } authentication
+        var outcome = link is StreamLink { IsInProcess: false } stream && blueprint.Authentication is { } authentication
             ? new DialBacks(authentication, blueprint.Settings.Link, blueprint.Self.Address)
                 .TryAsync(wanted.Asker.Id, stream.RemoteName, wanted.Request)
             : Task.FromResult(DialBackOutcome.Declined);
@@ -40,7 +42,7 @@ internal sealed class ReachabilityHost(PeerBlueprint blueprint, IActorRef peer, 
             "Peer {Peer} advertises {Address} now{Reservation}",
             blueprint.Self.Id.ShortId, found.Address, found.IsProvisional ? ", which only one other machine has confirmed so far" : "");
         blueprint.Memory.AddressForClients = found.IsProvisional ? Contact.NoAddress : found.Address;
-        blueprint.Memory.Subscribers.TellCompanions(new OwnAddressChanged());
+        blueprint.Subscribers.TellCompanions(new OwnAddressChanged());
     }
 
     /// <summary>Warns once. A laptop may change its network many times, so later changes are only information.</summary>

@@ -1,7 +1,8 @@
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Kademlia;
+using HyperToken.Runtime;
 
-namespace HyperToken.Peers;
+namespace HyperToken.Actors;
 
 /// <summary>The contacts through which a peer rejoins its network after a crash.</summary>
 /// <param name="Contacts">The contacts; null when it had not joined.</param>

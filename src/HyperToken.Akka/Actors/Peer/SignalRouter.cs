@@ -1,17 +1,18 @@
 using Akka.Actor;
 using Akka.Event;
-using HyperToken.LifeCycle;
-using HyperToken.Links;
+using HyperToken.Common;
 using HyperToken.Overlay;
 using HyperToken.Overlay.Broadcast.Repair;
 using HyperToken.Overlay.Peer;
 using HyperToken.Overlay.Strategy;
 using HyperToken.Overlay.Supernode;
 using HyperToken.Overlay.Wire;
-using HyperToken.Publishing;
+using HyperToken.Peers;
+using HyperToken.Runtime;
 using HyperToken.Storage;
+using HyperToken.Transport;
 
-namespace HyperToken.Peers;
+namespace HyperToken.Actors;
 
 /// <summary>Queues the signals inside a peer's actor, and dispatches each to the parts that <see cref="PeerWiring"/> names.</summary>
 internal sealed class SignalRouter(

@@ -1,21 +1,19 @@
-using HyperToken.Links;
+using HyperToken.FanOut;
 using HyperToken.Overlay.Broadcast;
-using HyperToken.Peers;
+using HyperToken.Overlay.Peer;
+using HyperToken.Transport;
 using static HyperToken.Overlay.Durations;
 
-namespace HyperToken.Shutdown;
+namespace HyperToken.Actors;
 
 /// <summary>Tells which of a peer's own broadcasts would be lost if it stopped now. For the peer's actor alone.</summary>
-internal sealed class UnsentMessages(PeerMemory memory, LinkBook links)
+internal sealed class UnsentMessages(PeerComponent peer, PublishQueue publications, LinkBook links)
 {
-    /// <summary>A full line may deliver nothing for seconds, while TCP recovers from a loss.</summary>
-    private static readonly TimeSpan StallTime = TimeSpan.FromSeconds(10);
-
     /// <summary>Links share the line, so each may have to wait while all others send a first window at 500 kbit/s.</summary>
     private static readonly TimeSpan TimePerLink = TimeSpan.FromSeconds(SendWindow.InitialBytes / 62_500.0);
 
     /// <summary>The messages that the links have not been given.</summary>
-    public int Queued => memory.Publications.Count + (memory.Messages.SendBuffer?.Count ?? 0);
+    public int Queued => publications.Count + peer.UnsentCount;
 
     /// <inheritdoc cref="UnconfirmedMessages.GivenUp"/>
     public int GivenUp => Unconfirmed.GivenUp;
@@ -23,13 +21,11 @@ internal sealed class UnsentMessages(PeerMemory memory, LinkBook links)
     /// <summary>The messages that are queued, or that no other peer has acknowledged.</summary>
     public int Count => Queued + Unconfirmed.Count;
 
-    private UnconfirmedMessages Unconfirmed => memory.Messages.Congestion.Unconfirmed;
+    private UnconfirmedMessages Unconfirmed => peer.Unconfirmed;
 
     public SendProgress Measure()
     {
-        var pending = Unconfirmed.Bytes + (memory.Messages.SendBuffer?.Bytes ?? 0);
-        var confirmed = Unconfirmed.ConfirmedBytes;
-        var patience = pending > UplinkBacklog.BurstBytes ? Longer(StallTime, memory.Messages.Congestion.LongestWait) : TimeSpan.Zero;
+        var (pending, confirmed, patience) = peer.MeasureUnsent();
         var timeOfLinks = TimeSpan.Zero;
         foreach (var link in StreamLinks())
         {

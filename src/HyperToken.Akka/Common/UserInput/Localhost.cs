@@ -1,6 +1,6 @@
 using System.Net;
 
-namespace HyperToken.UserInput;
+namespace HyperToken.Common.UserInput;
 
 /// <summary>Resolves <c>localhost</c>, the only host name allowed in a listening address.</summary>
 internal static class Localhost

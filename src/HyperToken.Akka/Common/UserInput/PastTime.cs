@@ -1,6 +1,6 @@
 using System.Globalization;
 
-namespace HyperToken.UserInput;
+namespace HyperToken.Common.UserInput;
 
 /// <summary>Parses the start time that <c>--since</c> and <c>rewind</c> accept.</summary>
 internal static class PastTime

@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
 
-namespace HyperToken.UserInput;
+namespace HyperToken.Common.UserInput;
 
 /// <summary>Parses sizes and durations with common units, such as <c>512 KB</c> or <c>5 sec</c>.</summary>
 internal static partial class Units

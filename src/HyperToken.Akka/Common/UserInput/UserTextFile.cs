@@ -1,6 +1,6 @@
 using System.Text;
 
-namespace HyperToken.UserInput;
+namespace HyperToken.Common.UserInput;
 
 /// <summary>Decodes users' text files. It supports UTF-8, and UTF-16 with a byte-order mark, and reports other encodings.</summary>
 internal static class UserTextFile

@@ -1,7 +1,7 @@
 using Akka.Actor;
 using HyperToken.Messaging.Handlers;
 
-namespace HyperToken.Handlers;
+namespace HyperToken.Components;
 
 /// <summary>
 /// Puts one message at a time into an actor's mailbox, between two probes. A probe is Akka.NET's <see cref="Identify"/>, which an actor
@@ -119,9 +119,9 @@ internal sealed class ActorFeeder(SubscriberHost subscriber, IActorRef actor)
     /// </summary>
     private sealed class Probe(ActorFeeder feeder, Attempt attempt, bool isAfterMessage) : MinimalActorRef
     {
-        public override ActorPath Path => feeder.Subscriber.Peer.Extension.System.DeadLetters.Path;
+        public override ActorPath Path => feeder.Subscriber.Context.Runtime.System.DeadLetters.Path;
 
-        public override IActorRefProvider Provider => ((ExtendedActorSystem)feeder.Subscriber.Peer.Extension.System).Provider;
+        public override IActorRefProvider Provider => ((ExtendedActorSystem)feeder.Subscriber.Context.Runtime.System).Provider;
 
         protected override void TellInternal(object message, IActorRef sender)
         {

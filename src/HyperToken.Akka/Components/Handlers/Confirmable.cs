@@ -3,9 +3,10 @@ using System.Collections.ObjectModel;
 using System.Diagnostics;
 using System.Reflection;
 using Akka.Actor;
-using HyperToken.Handlers;
+using HyperToken.Components;
 using HyperToken.Messaging.Handlers;
 using HyperToken.Overlay.Wire.Messages;
+using HyperToken.Serialization;
 using HyperToken.Topics;
 
 namespace HyperToken;

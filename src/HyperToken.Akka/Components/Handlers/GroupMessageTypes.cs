@@ -1,6 +1,6 @@
 using HyperToken.Messaging.Log;
 
-namespace HyperToken.Handlers;
+namespace HyperToken.Components;
 
 /// <summary>
 /// Tracks the message types of the local group members. Unlike handlers, loops cannot share a member, so one that starts earlier would

@@ -1,16 +1,15 @@
 using Akka.Event;
 using HyperToken.Messaging.Handlers;
 using HyperToken.Messaging.Subscribers;
-using HyperToken.Metrics;
 
-namespace HyperToken.Handlers;
+namespace HyperToken.Components;
 
 /// <summary>Calls a method of the application for each message. Returning confirms the message, and throwing fails the attempt.</summary>
 /// <param name="subscriber">Supplies the messages.</param>
 /// <param name="handlers">One for each of the subscriber's <see cref="SubscriberSetup.Types"/>, in their order.</param>
 internal sealed class HandlerRunner(SubscriberHost subscriber, params TypedHandler[] handlers) : IAsyncDisposable
 {
-    private readonly ILoggingAdapter _log = Logging.GetLogger(subscriber.Peer.Extension.System, typeof(Subscriber));
+    private readonly ILoggingAdapter _log = Logging.GetLogger(subscriber.Context.Runtime.System, typeof(Subscriber));
 
     /// <summary>For each handler, why its latest attempt has failed, or null after a success.</summary>
     private readonly string?[] _latestCauses = new string?[handlers.Length];
@@ -49,7 +48,7 @@ internal sealed class HandlerRunner(SubscriberHost subscriber, params TypedHandl
     {
         var index = subscriber.Setup.Types.IndexOf(attempt.Job.Object.Content);
         var message = handlers[index].Wrap(subscriber, attempt);
-        var span = MessageTraces.StartProcess(message, subscriber.Key, subscriber.Peer.Id);
+        var span = MessageTraces.StartProcess(message, subscriber.Key, subscriber.Context.Id);
         try
         {
             await handlers[index].HandleAsync(message, attempt.Cancellation.Token).ConfigureAwait(false);
@@ -96,7 +95,7 @@ internal sealed class HandlerRunner(SubscriberHost subscriber, params TypedHandl
         message.Confirm();
         if (attempt.Cancellation.IsCancellationRequested)
         {
-            subscriber.Peer.Extension.LimitLog.WarnOf(
+            subscriber.Context.Runtime.LimitLog.WarnOf(
                 $"late {subscriber.Key}",
                 $"The handler of {subscriber.Key} has returned from message {message.Id} after it was cancelled, " +
                 "which confirms the message. " +

@@ -2,7 +2,7 @@ using Akka.Event;
 using HyperToken.Messaging.Log;
 using HyperToken.Messaging.Subscribers;
 
-namespace HyperToken.Handlers;
+namespace HyperToken.Components;
 
 /// <summary>
 /// The handlers that share one subscriber, each for a type of its own. When they change, the subscriber drains and a new one takes over,
@@ -87,7 +87,7 @@ internal sealed class HandlerSet(HandlerRequest first)
         if (requests.All(each => each.Setup.Start == setup.Start && each.Setup.Rules with { NeedsOrder = rules.NeedsOrder } == rules))
             return;
 
-        Logging.GetLogger(subscriber.Peer.Extension.System, typeof(Subscriber)).Warning(
+        Logging.GetLogger(subscriber.Context.Runtime.System, typeof(Subscriber)).Warning(
             "The handlers for {Types} share {Subscription}, but have different options. All run with the first one's Start, and {Options}",
             setup.Types, subscriber.Key,
             $"Concurrency = {rules.MaxConcurrency}, MaxAttempts = {(rules.MaxAttempts == int.MaxValue ? "no limit" : rules.MaxAttempts)}, "

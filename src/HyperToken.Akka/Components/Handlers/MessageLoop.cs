@@ -1,7 +1,6 @@
 using System.Diagnostics;
-using HyperToken.Metrics;
 
-namespace HyperToken.Handlers;
+namespace HyperToken.Components;
 
 /// <summary>The messages of an <c>await foreach</c>. Each loop subscribes when it begins, and unsubscribes when it ends.</summary>
 internal sealed class MessageLoop<T>(Func<SubscriberHost> create, SubscriptionOptions<T> options, CancellationToken stop)
@@ -40,7 +39,7 @@ internal sealed class MessageLoop<T>(Func<SubscriberHost> create, SubscriptionOp
             get
             {
                 var current = _current ?? throw new InvalidOperationException("The loop has no message at the moment.");
-                _span ??= MessageTraces.StartProcess(current, _subscriber.Key, _subscriber.Peer.Id);
+                _span ??= MessageTraces.StartProcess(current, _subscriber.Key, _subscriber.Context.Id);
                 return current;
             }
         }

@@ -3,7 +3,7 @@ using HyperToken.Messaging.Handlers;
 using HyperToken.Messaging.Subscribers;
 using Newtonsoft.Json.Linq;
 
-namespace HyperToken.Handlers;
+namespace HyperToken.Components;
 
 /// <summary>
 /// Takes the messages of its types from a subscriber, one after the other. It reports gaps, and settles objects of other types.
@@ -43,7 +43,7 @@ internal sealed class MessageReader<T>(SubscriberHost subscriber, Action<Subscri
         return null;
     }
 
-    private bool IsDurable(string topic) => subscriber.Peer.Settings.Log.DurableTopics.Any(durable => durable.Covers(topic));
+    private bool IsDurable(string topic) => subscriber.Context.Log.Settings.DurableTopics.Any(durable => durable.Covers(topic));
 
     private void SettleOtherType(Attempt attempt)
     {
@@ -64,7 +64,7 @@ internal sealed class MessageReader<T>(SubscriberHost subscriber, Action<Subscri
         if (isNamedOrGroup && attempt.Job.Object.Content is JToken && IsDurable(attempt.Job.Topic))
         {
             subscriber.Core.Decline(attempt, Outcome.Unreadable);
-            subscriber.Peer.Extension.LimitLog.WarnOf(
+            subscriber.Context.Runtime.LimitLog.WarnOf(
                 nameof(JToken),
                 $"Subscription {subscriber.Key} parks a message whose JSON names no type, unless a member reads {type.Name}. "
                 + "Its publisher should wrap it in a record.");
@@ -74,7 +74,7 @@ internal sealed class MessageReader<T>(SubscriberHost subscriber, Action<Subscri
         subscriber.Core.Decline(attempt, new Outcome(OutcomeKind.Unwanted) { TypesId = types.Id });
         if (isNamedOrGroup && _warnedTypes.Count < MaxWarnings && _warnedTypes.Add(type))
         {
-            Logging.GetLogger(subscriber.Peer.Extension.System, typeof(Subscriber)).Warning(
+            Logging.GetLogger(subscriber.Context.Runtime.System, typeof(Subscriber)).Warning(
                 "Subscription {Subscription} reads {Wanted}, and so confirms each {Type} unhandled{Unless}",
                 subscriber.Key, types == MessageTypes.All ? typeof(T) : (object)types, type,
                 subscriber.Key.IsGroup ? ", unless another member reads it" : "");

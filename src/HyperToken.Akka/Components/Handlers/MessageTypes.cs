@@ -1,7 +1,7 @@
 using HyperToken.Messaging.Handlers;
 using HyperToken.Overlay.Keepers;
 
-namespace HyperToken.Handlers;
+namespace HyperToken.Components;
 
 /// <summary>The types that a subscriber has handlers for. Immutable.</summary>
 internal sealed class MessageTypes(params Type[] types)

@@ -5,12 +5,10 @@ using HyperToken.Messaging.Log;
 using HyperToken.Messaging.Payloads;
 using HyperToken.Messaging.Subscribers;
 using HyperToken.Messaging.Topics;
-using HyperToken.Metrics;
 using HyperToken.Overlay;
 using HyperToken.Overlay.Topics;
-using HyperToken.Topics;
 
-namespace HyperToken.Handlers;
+namespace HyperToken.Components;
 
 /// <summary>Runs a <see cref="Subscriber"/>: it supplies a lock and a timer, and wakes the application's readers. Thread-safe.</summary>
 internal sealed class SubscriberHost : ISubscriberHost
@@ -25,20 +23,20 @@ internal sealed class SubscriberHost : ISubscriberHost
     private Instant _timerDueAt = Instant.Never;
 
     /// <summary>Creates a group's member or a named subscriber. One that receives the peer's broadcasts needs no topics.</summary>
-    public SubscriberHost(HyperTokenPeer peer, TopicsHandle? topics, SubscriptionKey key, SubscriberSetup setup)
-        : this(peer, topics, setup, host =>
-            key.IsGroup ? new GroupMember(peer.Node, key, setup, host) : new NamedSubscriber(peer.Node, key, setup, host))
+    public SubscriberHost(SubscriberContext context, TopicsHandle? topics, SubscriptionKey key, SubscriberSetup setup)
+        : this(context, topics, setup, host =>
+            key.IsGroup ? new GroupMember(context.Node, key, setup, host) : new NamedSubscriber(context.Node, key, setup, host))
     {
     }
 
     /// <summary>Creates a plain subscriber.</summary>
-    public SubscriberHost(HyperTokenPeer peer, TopicsHandle topics, Registration registration, SubscriberSetup setup)
-        : this(peer, topics, setup, host => new PlainSubscriber(peer.Node, registration, setup, host, topics.SlowSubscribers)) =>
+    public SubscriberHost(SubscriberContext context, TopicsHandle topics, Registration registration, SubscriberSetup setup)
+        : this(context, topics, setup, host => new PlainSubscriber(context.Node, registration, setup, host, topics.SlowSubscribers)) =>
         topics.Expect(registration);
 
-    private SubscriberHost(HyperTokenPeer peer, TopicsHandle? topics, SubscriberSetup setup, Func<ISubscriberHost, Subscriber> create)
+    private SubscriberHost(SubscriberContext context, TopicsHandle? topics, SubscriberSetup setup, Func<ISubscriberHost, Subscriber> create)
     {
-        Peer = peer;
+        Context = context;
         _topics = topics;
         Setup = setup;
         Core = create(this);
@@ -48,7 +46,7 @@ internal sealed class SubscriberHost : ISubscriberHost
 
     public Subscriber Core { get; }
 
-    public HyperTokenPeer Peer { get; }
+    public SubscriberContext Context { get; }
 
     public SubscriptionKey Key => Core.Key;
 
@@ -68,13 +66,13 @@ internal sealed class SubscriberHost : ISubscriberHost
     /// <summary>Why the subscription could not begin, or null.</summary>
     public Exception? StartFailure { get; private set; }
 
-    public Instant Now => Peer.Extension.Clock.Now;
+    public Instant Now => Context.Runtime.Clock.Now;
 
     public void Start()
     {
-        if (Core is NamedSubscriber { Key.IsTransient: false } && Peer.Log is { HasFile: false, Cluster: null })
+        if (Core is NamedSubscriber { Key.IsTransient: false } && Context.Log is { HasFile: false, Cluster: null })
         {
-            Peer.Extension.LimitLog.WarnOf(
+            Context.Runtime.LimitLog.WarnOf(
                 nameof(NamedSubscriber),
                 "Named subscriptions outside a cluster lose their cursor when the process ends, unless hypertoken.log.path names a file.");
         }
@@ -83,7 +81,7 @@ internal sealed class SubscriberHost : ISubscriberHost
         if (Feeder is not null)
             _topics!.Watch(Feeder.Actor);
 
-        _peerStopped = Peer.Stopped.Register(Core.Close);
+        _peerStopped = Context.Requester.Stopped.Register(Core.Close);
     }
 
     /// <summary>Completes once the subscription can no longer miss a message. In a cluster, the node must have joined first.</summary>
@@ -98,7 +96,7 @@ internal sealed class SubscriberHost : ISubscriberHost
     /// <inheritdoc cref="Subscriber.Unsubscribe"/>
     public async Task StopAsync()
     {
-        await Peer.Requester.CallUnlessStoppedAsync(Core.Unsubscribe, Peer.Log.Settings.StopTimeout).ConfigureAwait(false);
+        await Context.Requester.CallUnlessStoppedAsync(Core.Unsubscribe, Context.Log.Settings.StopTimeout).ConfigureAwait(false);
         Core.Close();
     }
 
@@ -150,7 +148,7 @@ internal sealed class SubscriberHost : ISubscriberHost
 
     ObjectStamp ISubscriberHost.NewStamp() => _topics!.Writer.NextStamp();
 
-    IDisposable? ISubscriberHost.TraceArrival(TopicMessage message) => MessageTraces.StartReceive(message, Peer.Id);
+    IDisposable? ISubscriberHost.TraceArrival(TopicMessage message) => MessageTraces.StartReceive(message, Context.Id);
 
     /// <summary>Cancels an attempt on the thread pool, because the application's callbacks must not run under the lock.</summary>
     void ISubscriberHost.Cancel(Attempt attempt) => ThreadPool.UnsafeQueueUserWorkItem(CancelHandler, attempt, preferLocal: false);
@@ -165,7 +163,7 @@ internal sealed class SubscriberHost : ISubscriberHost
 
     void ISubscriberHost.OnRefused(string reason)
     {
-        Logging.GetLogger(Peer.Extension.System, Core).Error("Subscription {Subscription} cannot begin: {Cause}", Key, reason);
+        Logging.GetLogger(Context.Runtime.System, Core).Error("Subscription {Subscription} cannot begin: {Cause}", Key, reason);
         StartFailure = new InvalidOperationException(reason);
     }
 
@@ -188,11 +186,11 @@ internal sealed class SubscriberHost : ISubscriberHost
     /// <summary>A group may take any time to begin, because it waits for the cluster.</summary>
     private async Task SubscribeAsync()
     {
-        var lookback = Setup.GetLookback(Peer.Extension.Clock.WallClock);
+        var lookback = Setup.GetLookback(Context.Runtime.Clock.WallClock);
         var extraWait = Key.IsGroup ? Timeout.InfiniteTimeSpan : TimeSpan.Zero;
         try
         {
-            await Peer.Requester.CallUnlessStoppedAsync(onKnown => Core.Subscribe(Now, lookback, onKnown), extraWait).ConfigureAwait(false);
+            await Context.Requester.CallUnlessStoppedAsync(onKnown => Core.Subscribe(Now, lookback, onKnown), extraWait).ConfigureAwait(false);
         }
         catch (AskTimeoutException failure) when (Core is PlainSubscriber)
         {
@@ -236,7 +234,7 @@ internal sealed class SubscriberHost : ISubscriberHost
         // If the token is cancelled already, the handler has ignored an earlier call.
         if (attempt.Cancellation.IsCancellationRequested && attempt.IsRunning)
         {
-            Peer.Extension.LimitLog.WarnOf(
+            Context.Runtime.LimitLog.WarnOf(
                 $"hangs {Key}",
                 $"The handler of {Key} is still handling message {attempt.Job.Stamp}, although that attempt was cancelled. " +
                 $"It {(attempt.HasLostSlot ? "loses" : "keeps")} its concurrency slot, and later messages with the same key wait.");

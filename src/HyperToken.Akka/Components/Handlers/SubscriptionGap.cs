@@ -2,7 +2,7 @@ using Akka.Actor;
 using HyperToken.Messaging.Log;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Topics;
-using HyperToken.Topics;
+using HyperToken.Serialization;
 
 namespace HyperToken;
 

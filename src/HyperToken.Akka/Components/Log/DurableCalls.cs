@@ -1,12 +1,12 @@
 using System.Diagnostics.CodeAnalysis;
+using HyperToken.Common;
+using HyperToken.FanOut;
 using HyperToken.Messaging.Log;
 using HyperToken.Overlay;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.LifeCycle;
-using HyperToken.Peers;
-using HyperToken.Publishing;
 
-namespace HyperToken.Log;
+namespace HyperToken.Components;
 
 /// <summary>
 /// Follows the publish calls for durable topics from their queue to their outcome. Any thread may use <see cref="Queue"/> and
@@ -42,7 +42,7 @@ internal sealed class DurableCalls(PublishSettings settings)
     public Task FinishAsync()
     {
         var end = new EndMarker { WaitsIndefinitely = true };
-        Queue.SetLeaving(true);
+        Queue.SetStopping(true);
         Queue.Add(end, isAlreadyAccepted: true);
         return end.Task;
     }

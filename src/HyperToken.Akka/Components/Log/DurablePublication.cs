@@ -1,12 +1,11 @@
+using HyperToken.FanOut;
 using HyperToken.Messaging.Log;
 using HyperToken.Messaging.Payloads;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Topics;
-using HyperToken.Publishing;
 using HyperToken.Storage;
-using HyperToken.Topics;
 
-namespace HyperToken.Log;
+namespace HyperToken.Components;
 
 /// <summary>An object for a durable topic. As with a <see cref="RoutedPublication"/>, its task returns 0 if no node gets it.</summary>
 /// <param name="declaration">The declaration that covers the topic.</param>

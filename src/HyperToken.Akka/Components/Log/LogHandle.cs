@@ -1,5 +1,4 @@
 using Akka.Actor;
-using HyperToken.Components;
 using HyperToken.Configuration;
 using HyperToken.LifeCycle;
 using HyperToken.Messaging;
@@ -7,16 +6,16 @@ using HyperToken.Messaging.Log;
 using HyperToken.Overlay.Broadcast.Signatures;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.LifeCycle;
+using HyperToken.Runtime;
 using HyperToken.Storage;
-using HyperToken.Topics;
 
-namespace HyperToken.Log;
+namespace HyperToken.Components;
 
 /// <summary>
 /// Opens a peer's log file and starts the log's actor, which owns the file from then on. Any thread may read its properties.
 /// </summary>
 internal sealed class LogHandle(
-    HyperTokenExtension extension, Contact self, KeyPair? keys, HyperTokenSettings settings, ICluster? cluster, PeerLifeCycle lifeCycle)
+    PeerRuntime runtime, Contact self, KeyPair? keys, HyperTokenSettings settings, ICluster? cluster, PeerLifeCycle lifeCycle)
 {
     private readonly TaskCompletionSource _closed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly DiskWatch? _disk = settings.Log.Path is { } path ? new DiskWatch(DiskState.Log, path) : null;
@@ -32,7 +31,7 @@ internal sealed class LogHandle(
     public bool HasFile => Settings.Path is not null;
 
     /// <summary>A sentence that names the log file while its disk hangs, otherwise null.</summary>
-    public string? DiskHang => _disk?.StateAt(extension.Clock.Now) is { Hangs: true } disk ? disk.Fault : null;
+    public string? DiskHang => _disk?.StateAt(runtime.Clock.Now) is { Hangs: true } disk ? disk.Fault : null;
 
     public bool HasDurableTopics => Settings.DurableTopics.Count > 0;
 
@@ -51,8 +50,8 @@ internal sealed class LogHandle(
         SelectiveTopics = settings.SelectiveTopics,
         MaxLinks = settings.MaxLinks,
         IsPrivateNetwork = TopicsHandle.IsPrivateNetwork(self, settings),
-        StartedAt = extension.Clock.Now,
-        ClockOffset = extension.Clock.TimeOrigin - DateTimeOffset.UnixEpoch,
+        StartedAt = runtime.Clock.Now,
+        ClockOffset = runtime.Clock.TimeOrigin - DateTimeOffset.UnixEpoch,
         Disk = _disk,
         Signer = keys is null ? null : new MessageSigner(keys),
     };
@@ -61,7 +60,7 @@ internal sealed class LogHandle(
     /// <exception cref="LogFileException">The file cannot be used.</exception>
     public void OpenFile(MessagingNode node)
     {
-        var store = LogFiles.Open(Settings, (kind, text) => extension.LimitLog.WarnOf($"log file {kind}", text));
+        var store = LogFiles.Open(Settings, (kind, text) => runtime.LimitLog.WarnOf($"log file {kind}", text));
         try
         {
             _unstartedHost = NewHost(node, store);
@@ -80,12 +79,12 @@ internal sealed class LogHandle(
     public IActorRef Start(MessagingNode node, IActorRef peer)
     {
         var host = Interlocked.Exchange(ref _unstartedHost, null) ?? NewHost(node, store: null);
-        var dispatcher = HasFile ? FileDispatcher.RegisterWith(extension.System) : HyperTokenSettings.Dispatcher;
-        var actor = ComponentActor.Start(host, peer, extension.System, $"log-{self.Id.ShortId}", dispatcher);
+        var dispatcher = HasFile ? FileDispatcher.RegisterWith(runtime.System) : HyperTokenSettings.Dispatcher;
+        var actor = ComponentActor.Start(host, peer, runtime.System, $"log-{self.Id.ShortId}", dispatcher);
         if (_disk is not null)
         {
             lifeCycle.Watch(_disk);
-            DurableCalls.Watch(_disk, extension.Clock);
+            DurableCalls.Watch(_disk, runtime.Clock);
         }
 
         _isStarted = true;
@@ -93,5 +92,5 @@ internal sealed class LogHandle(
     }
 
     private LogHost NewHost(MessagingNode node, ILogStore? store) =>
-        new(extension, node, settings.AskTimeout, store, DurableCalls, lifeCycle, _closed);
+        new(runtime, node, settings.AskTimeout, store, DurableCalls, lifeCycle, _closed);
 }

@@ -1,8 +1,7 @@
 using Akka.Actor;
 using Akka.Event;
-using HyperToken.Components;
+using HyperToken.FanOut;
 using HyperToken.LifeCycle;
-using HyperToken.Links;
 using HyperToken.Messaging;
 using HyperToken.Messaging.Hosting;
 using HyperToken.Messaging.Log;
@@ -10,10 +9,10 @@ using HyperToken.Overlay;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.LifeCycle;
 using HyperToken.Overlay.Peer;
-using HyperToken.Peers;
-using HyperToken.Publishing;
+using HyperToken.Runtime;
+using HyperToken.Transport;
 
-namespace HyperToken.Log;
+namespace HyperToken.Components;
 
 /// <summary>Runs a node's <see cref="LogComponent"/>, owns its file, and feeds it the publish calls for durable topics.</summary>
 internal sealed class LogHost : ComponentHost, ILogHost
@@ -29,7 +28,7 @@ internal sealed class LogHost : ComponentHost, ILogHost
     private readonly HashSet<string> _dialling = [];
     private bool _hasCallsToTake;
 
-    /// <param name="extension">The actor system's HyperToken extension.</param>
+    /// <param name="runtime">Has the clock and the log of limits.</param>
     /// <param name="node">The node whose log it runs.</param>
     /// <param name="askTimeout">The time-out for requests to the peer.</param>
     /// <param name="store">The file, or null.</param>
@@ -37,9 +36,9 @@ internal sealed class LogHost : ComponentHost, ILogHost
     /// <param name="lifeCycle">Gets what the log holds.</param>
     /// <param name="closed">Completed when the file is released.</param>
     public LogHost(
-        HyperTokenExtension extension, MessagingNode node, TimeSpan askTimeout, ILogStore? store, DurableCalls calls,
+        PeerRuntime runtime, MessagingNode node, TimeSpan askTimeout, ILogStore? store, DurableCalls calls,
         PeerLifeCycle lifeCycle, TaskCompletionSource closed)
-        : base(extension, "log")
+        : base(runtime, "log")
     {
         _node = node;
         _askTimeout = askTimeout;
@@ -126,7 +125,7 @@ internal sealed class LogHost : ComponentHost, ILogHost
 
     public void OnCursorResolved(SubscriptionKey key, SubscriptionOrigin origin)
     {
-        var log = Logging.GetLogger(Extension.System, this);
+        var log = Logging.GetLogger(Runtime.System, this);
         var subject = key.IsGroup ? $"This node dispatches {key}, which" : $"Subscription {key}";
 
         // A durable topic keeps its cursors with its messages, and a new subscription starts at its beginning.
@@ -186,7 +185,7 @@ internal sealed class LogHost : ComponentHost, ILogHost
         else if (dialled.Failure?.GetBaseException() is DialException { IsMemberWithoutPeer: true })
             _node.TellLog(log => log.OnMemberHasNoPeer(dialled.Node));
         else
-            Logging.GetLogger(Extension.System, this).Debug(
+            Logging.GetLogger(Runtime.System, this).Debug(
                 "The log cannot reach the member {Node}: {Cause}", dialled.Node, dialled.Failure?.Message);
     }
 

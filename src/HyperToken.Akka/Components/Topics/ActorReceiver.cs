@@ -3,7 +3,7 @@ using HyperToken.Messaging.Payloads;
 using HyperToken.Messaging.Topics;
 using HyperToken.Overlay.Topics;
 
-namespace HyperToken.Topics;
+namespace HyperToken.Components;
 
 /// <summary>An actor that gets the objects themselves in its mailbox.</summary>
 internal sealed record ActorReceiver(IActorRef Actor) : IReceiver

@@ -1,8 +1,8 @@
 using System.Diagnostics.CodeAnalysis;
+using HyperToken.FanOut;
 using HyperToken.Overlay.Broadcast;
-using HyperToken.Publishing;
 
-namespace HyperToken.Topics;
+namespace HyperToken.Components;
 
 /// <summary>
 /// Buffers objects whose publish calls have already completed, until the topics' actor routes them to named actors or to the subscribers of

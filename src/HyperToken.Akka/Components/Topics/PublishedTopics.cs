@@ -2,7 +2,7 @@ using System.Collections.Concurrent;
 using HyperToken.Messaging.Topics;
 using HyperToken.Overlay.Status;
 
-namespace HyperToken.Topics;
+namespace HyperToken.Components;
 
 /// <summary>
 /// Passes the names of the topics that the application publishes to on to <see cref="UnreadTopicWatch"/>. A name that is waiting costs a

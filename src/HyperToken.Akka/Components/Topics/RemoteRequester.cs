@@ -1,7 +1,8 @@
 using Akka.Actor;
 using Akka.Dispatch.SysMsg;
+using HyperToken.Runtime;
 
-namespace HyperToken.Topics;
+namespace HyperToken.Components;
 
 /// <summary>
 /// The sender of a request from another node, as subscribers see it. It serializes a response like a topic message, and sends it in parts,
@@ -27,8 +28,8 @@ internal sealed class RemoteRequester(ExtendedActorSystem system, TopicWriter wr
 
     private IEnumerable<byte[]> PartsOf(object response)
     {
-        var extension = HyperTokenExtension.For(system);
-        var maxBytes = extension.Settings.Peer.Broadcast.MaxPayloadBytes;
+        var runtime = PeerRuntime.For(system);
+        var maxBytes = runtime.Settings.Peer.Broadcast.MaxPayloadBytes;
         string reason;
         try
         {
@@ -44,7 +45,7 @@ internal sealed class RemoteRequester(ExtendedActorSystem system, TopicWriter wr
             reason = $"A {response?.GetType()} cannot be written: {unwritable.Message}";
         }
 
-        extension.LimitLog.WarnOf(nameof(RemoteRequester), $"An answer to a question of topic '{topic}' is not sent: {reason}");
+        runtime.LimitLog.WarnOf(nameof(RemoteRequester), $"An answer to a question of topic '{topic}' is not sent: {reason}");
         return [ResponseParts.EncodeRefusal(reason)];
     }
 }

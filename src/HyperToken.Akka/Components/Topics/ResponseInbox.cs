@@ -1,14 +1,15 @@
 using Akka.Actor;
 using HyperToken.Overlay.Topics;
+using HyperToken.Runtime;
 
-namespace HyperToken.Topics;
+namespace HyperToken.Components;
 
 /// <summary>Reassembles the parts that a <see cref="RemoteRequester"/> sends, and passes complete responses to the requester.</summary>
 internal sealed class ResponseInbox(ExtendedActorSystem system, TopicReader reader, IActorRef requester) : MinimalActorRef
 {
     private const string NamePrefix = "hypertoken-question-";
 
-    private readonly ResponseParts _parts = new(HyperTokenExtension.For(system).Settings.Peer.Broadcast.MaxPayloadBytes);
+    private readonly ResponseParts _parts = new(PeerRuntime.For(system).Settings.Peer.Broadcast.MaxPayloadBytes);
     private volatile string? _lossReason;
 
     public override ActorPath Path { get; } = InboxPathOf(requester.Path);
@@ -55,7 +56,7 @@ internal sealed class ResponseInbox(ExtendedActorSystem system, TopicReader read
         {
             // An application's serializer may throw anything, and this runs inside Akka.Remote's reader.
             _lossReason = lost.Message;
-            HyperTokenExtension.For(system).LimitLog.WarnOf(nameof(ResponseInbox), $"An answer of {sender?.Path} is lost: {lost.Message}");
+            PeerRuntime.For(system).LimitLog.WarnOf(nameof(ResponseInbox), $"An answer of {sender?.Path} is lost: {lost.Message}");
         }
     }
 }

@@ -1,11 +1,11 @@
 using Akka.Actor;
+using HyperToken.FanOut;
 using HyperToken.Messaging.Payloads;
 using HyperToken.Messaging.Topics;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Topics;
-using HyperToken.Publishing;
 
-namespace HyperToken.Topics;
+namespace HyperToken.Components;
 
 /// <summary>An object that goes only to the nodes with subscribers. Its task returns their number, this node included.</summary>
 /// <param name="route">Selects the receivers.</param>

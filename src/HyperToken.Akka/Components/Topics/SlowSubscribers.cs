@@ -3,11 +3,12 @@ using Akka.Actor;
 using HyperToken.Messaging.Subscribers;
 using HyperToken.Messaging.Topics;
 using HyperToken.Overlay;
+using HyperToken.Runtime;
 
-namespace HyperToken.Topics;
+namespace HyperToken.Components;
 
 /// <summary>Warns of plain subscribers that cannot keep up with their topic, and counts what they drop. Any thread may read it.</summary>
-internal sealed class SlowSubscribers(HyperTokenExtension extension) : IDropCounter
+internal sealed class SlowSubscribers(PeerRuntime runtime) : IDropCounter
 {
     /// <summary>
     /// Counting a mailbox takes a lock, so deliveries are sampled. The number is prime, so that alternating topics are all sampled.
@@ -57,7 +58,7 @@ internal sealed class SlowSubscribers(HyperTokenExtension extension) : IDropCoun
     public void OnDropped(string topic, int bufferSize)
     {
         Interlocked.Increment(ref _dropped);
-        extension.LimitLog.WarnOf(
+        runtime.LimitLog.WarnOf(
             nameof(OnDropped),
             $"A reader of '{topic}' is too slow, and drops objects: {bufferSize} wait for it. Give it a Name, " +
             "so that they wait in the log.");
@@ -66,13 +67,13 @@ internal sealed class SlowSubscribers(HyperTokenExtension extension) : IDropCoun
     public void OnGivenUp(string topic, string cause)
     {
         Interlocked.Increment(ref _dropped);
-        extension.LimitLog.WarnOf(
+        runtime.LimitLog.WarnOf(
             nameof(OnGivenUp), $"A reader of '{topic}' drops an object, because only a Name or a Group can park one. {cause}");
     }
 
     private void Check(ActorRefWithCell actor, string topic, int length)
     {
-        var now = extension.Clock.Now;
+        var now = runtime.Clock.Now;
         if (length < MailboxThreshold)
         {
             _watched.TryRemove(actor, out _);
@@ -90,7 +91,7 @@ internal sealed class SlowSubscribers(HyperTokenExtension extension) : IDropCoun
         }
     }
 
-    private void Warn(IActorRef actor, string topic, int length) => extension.LimitLog.WarnOf(
+    private void Warn(IActorRef actor, string topic, int length) => runtime.LimitLog.WarnOf(
         nameof(SlowSubscribers),
         $"{actor.Path} cannot keep up with topic '{topic}': its mailbox has grown to {length} messages, and has no limit. " +
         "Speed it up, or use a named subscription or ReadAsync, which are bounded.");

@@ -2,22 +2,19 @@ using Akka.Actor;
 using Akka.Dispatch;
 using Akka.Event;
 using Google.Protobuf;
-using HyperToken.Components;
 using HyperToken.Configuration;
-using HyperToken.Handlers;
+using HyperToken.FanOut;
 using HyperToken.Messaging;
 using HyperToken.Messaging.Hosting;
 using HyperToken.Messaging.Payloads;
 using HyperToken.Messaging.Topics;
-using HyperToken.Metrics;
 using HyperToken.Overlay;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Topics;
 using HyperToken.Overlay.Wire.Messages;
-using HyperToken.Peers;
-using HyperToken.Publishing;
+using HyperToken.Runtime;
 
-namespace HyperToken.Topics;
+namespace HyperToken.Components;
 
 /// <summary>Runs a node's <see cref="TopicComponent"/>: feeds it the queued objects, and sends its packets and broadcasts.</summary>
 internal sealed class TopicHost : ComponentHost, ITopicHost
@@ -42,13 +39,13 @@ internal sealed class TopicHost : ComponentHost, ITopicHost
     /// </summary>
     private int _objectsOfTurn;
 
-    private TopicHost(HyperTokenExtension extension, MessagingNode node, HyperTokenSettings settings, PublishQueue broadcasts)
-        : base(extension, "topics")
+    private TopicHost(PeerRuntime runtime, MessagingNode node, HyperTokenSettings settings, PublishQueue broadcasts)
+        : base(runtime, "topics")
     {
         _node = node;
         _broadcasts = broadcasts;
-        _slowSubscribers = new SlowSubscribers(extension);
-        _reader = new TopicReader((ExtendedActorSystem)extension.System, settings.UsesFastJson);
+        _slowSubscribers = new SlowSubscribers(runtime);
+        _reader = new TopicReader((ExtendedActorSystem)runtime.System, settings.UsesFastJson);
         _topics = node.CreateTopics(this, PeerMemory.ClockSequenceNumber, Clock.Now, _published);
         _queue = new PublishQueue(settings.Publish);
 
@@ -63,12 +60,12 @@ internal sealed class TopicHost : ComponentHost, ITopicHost
 
     /// <summary>Starts the topics of a peer.</summary>
     public static TopicsHandle Start(
-        HyperTokenExtension extension, MessagingNode node, HyperTokenSettings settings, IActorRef peer, PublishQueue broadcasts)
+        PeerRuntime runtime, MessagingNode node, HyperTokenSettings settings, IActorRef peer, PublishQueue broadcasts)
     {
-        var host = new TopicHost(extension, node, settings, broadcasts);
+        var host = new TopicHost(runtime, node, settings, broadcasts);
         var name = $"topics-{node.Setup.Self.Id.ShortId}";
-        var actor = ComponentActor.Start(host, peer, extension.System, name, Dispatchers.DefaultDispatcherId);
-        var writer = new TopicWriter((ExtendedActorSystem)extension.System) { UsesFastJson = settings.UsesFastJson };
+        var actor = ComponentActor.Start(host, peer, runtime.System, name, Dispatchers.DefaultDispatcherId);
+        var writer = new TopicWriter((ExtendedActorSystem)runtime.System) { UsesFastJson = settings.UsesFastJson };
         var handle = new TopicsHandle(node, actor, host._queue, host._reader, writer)
         {
             Feeders = host._feeders,
@@ -109,10 +106,10 @@ internal sealed class TopicHost : ComponentHost, ITopicHost
                 _feeders.OnStopped(stopped);
                 _slowSubscribers.OnStopped(stopped);
                 return true;
-            case Leave leave:
+            case Stop stop:
                 RouteAdmitted(now);
                 _topics.BeginInput(now);
-                _topics.Leave(leave.Deadline, leave.OnLeft);
+                _topics.Leave(stop.Deadline, stop.OnStopped);
                 return true;
             case SendAdmitted request:
                 RouteAdmitted(now);
@@ -175,7 +172,7 @@ internal sealed class TopicHost : ComponentHost, ITopicHost
         var reason = $"Peer {_node.Setup.Self.Id.ShortId} has stopped.";
         _queue.Close(reason);
         if (_admitted.Count + _queue.Count is > 0 and var unsent)
-            Extension.LimitLog.WarnOf(nameof(AdmittedObjects), $"{reason} {unsent} objects for selective topics or names were not sent.");
+            Runtime.LimitLog.WarnOf(nameof(AdmittedObjects), $"{reason} {unsent} objects for selective topics or names were not sent.");
     }
 
     protected override void Report()
@@ -231,7 +228,7 @@ internal sealed class TopicHost : ComponentHost, ITopicHost
     internal sealed record Watch(IActorRef Subscriber) : IDeadLetterSuppression, INoSerializationVerificationNeeded;
 
     /// <summary>Routes the admitted objects, and then calls <see cref="TopicComponent.Leave"/>.</summary>
-    internal sealed record Leave(Instant Deadline, Action OnLeft) : IDeadLetterSuppression, INoSerializationVerificationNeeded;
+    internal sealed record Stop(Instant Deadline, Action OnStopped) : IDeadLetterSuppression, INoSerializationVerificationNeeded;
 
     /// <summary>The last request before the peer stops.</summary>
     internal sealed record SendAdmitted(Action OnSent) : IDeadLetterSuppression, INoSerializationVerificationNeeded;

@@ -6,9 +6,10 @@ using Akka.Dispatch.SysMsg;
 using Akka.Event;
 using Akka.Serialization;
 using HyperToken.Overlay.Topics;
-using Serialization = Akka.Serialization.Serialization;
+using HyperToken.Runtime;
+using HyperToken.Serialization;
 
-namespace HyperToken.Topics;
+namespace HyperToken.Components;
 
 /// <summary>Deserializes topic messages. Any thread may call it.</summary>
 internal sealed class TopicReader(ExtendedActorSystem system, bool repliesWithFastJson = false)
@@ -50,11 +51,11 @@ internal sealed class TopicReader(ExtendedActorSystem system, bool repliesWithFa
     {
         // Warn of this process's malformed stable type names here too, because it may never publish.
         if (message.SerializerId == _jsonId && StableNameSearch.Names.Problem is { } problem)
-            HyperTokenExtension.For(system).LimitLog.WarnOf(nameof(StableNames), problem);
+            PeerRuntime.For(system).LimitLog.WarnOf(nameof(StableNames), problem);
 
         var content = JsonFor(message) is { } json
             ? json.Fast.TryRead(message.Content.Span)
-                ?? Serialization.WithTransport(system, (json, bytes: BytesOf(message)), static state => state.json.Read(state.bytes))
+                ?? Akka.Serialization.Serialization.WithTransport(system, (json, bytes: BytesOf(message)), static state => state.json.Read(state.bytes))
             : system.Serialization.Deserialize(BytesOf(message), message.SerializerId, message.Manifest);
         return content is IPossiblyHarmful or ISystemMessage
             ? throw new SerializationException($"{content.GetType()} is for Akka.NET itself.")
@@ -101,7 +102,7 @@ internal sealed class TopicReader(ExtendedActorSystem system, bool repliesWithFa
         var name = ObjectTypes.NameOf(message);
         var type = _unreadable.ContainsKey(name) || _unreadable.Count < MaxTypes ? name : "others";
         var count = _unreadable.AddOrUpdate(type, 1, static (_, before) => before + 1);
-        HyperTokenExtension.For(system).LimitLog.WarnOf(
+        PeerRuntime.For(system).LimitLog.WarnOf(
             $"unreadable {type}",
             $"Objects of type {type} cannot be read ({count} so far), and the subscribers of topic '{Shorten(message.Topic)}' here do not "
             + $"get them: {Shorten(cause.Message)}");

@@ -1,17 +1,18 @@
 using System.Diagnostics;
 using Akka.Actor;
 using Akka.Serialization;
-using HyperToken.Metrics;
+using HyperToken.Common;
 using HyperToken.Overlay.Topics;
-using HyperToken.Peers;
-using Serialization = Akka.Serialization.Serialization;
+using HyperToken.Runtime;
+using HyperToken.Serialization;
+using HyperToken.Topics;
 
-namespace HyperToken.Topics;
+namespace HyperToken.Components;
 
 /// <summary>Serializes objects into topic messages. Any thread may call it.</summary>
 internal sealed class TopicWriter(ExtendedActorSystem system)
 {
-    private readonly PeerClock _clock = HyperTokenExtension.For(system).Clock;
+    private readonly PeerClock _clock = PeerRuntime.For(system).Clock;
     private readonly SerializerSelector _selector = new(system);
     private ulong _lastId = (ulong)Random.Shared.NextInt64();
     private ExactJson? _json;
@@ -53,14 +54,14 @@ internal sealed class TopicWriter(ExtendedActorSystem system)
             return ("", serializer.ToBinary(message));
 
         // Actor references get the address at which other nodes reach this one.
-        return Serialization.WithTransport(system, (message, serializer, json), static state =>
+        return Akka.Serialization.Serialization.WithTransport(system, (message, serializer, json), static state =>
         {
             var (message, serializer, json) = state;
             var content = json is null ? serializer.ToBinary(message) : JsonTypeNames.ToStableNames(json.Write(message));
-            return (Serialization.ManifestFor(serializer, message), content);
+            return (Akka.Serialization.Serialization.ManifestFor(serializer, message), content);
         });
     }
 
     private string PathOf(IActorRef? sender) =>
-        sender is null || sender.IsNobody() ? "" : Serialization.WithTransport(system, sender, Serialization.SerializedActorPath);
+        sender is null || sender.IsNobody() ? "" : Akka.Serialization.Serialization.WithTransport(system, sender, Akka.Serialization.Serialization.SerializedActorPath);
 }

@@ -1,14 +1,14 @@
 using Akka.Actor;
+using HyperToken.Common;
 using HyperToken.Configuration;
-using HyperToken.Handlers;
-using HyperToken.Links.Sockets;
+using HyperToken.FanOut;
 using HyperToken.Messaging;
 using HyperToken.Messaging.Payloads;
 using HyperToken.Messaging.Topics;
 using HyperToken.Overlay.Identity;
-using HyperToken.Publishing;
+using HyperToken.Transport.Sockets;
 
-namespace HyperToken.Topics;
+namespace HyperToken.Components;
 
 /// <summary>A handle to a peer's running topics. Any thread may use it.</summary>
 /// <param name="Node">The node that they belong to.</param>
@@ -76,7 +76,7 @@ internal sealed record TopicsHandle(MessagingNode Node, IActorRef Actor, Publish
     private void TellOwnBroadcast(OwnObject own) => Node.TellTopics(topics => topics.OnOwnBroadcast(own));
 
     /// <summary>Answered by the <see cref="Mediator"/> when it has passed all earlier objects to the topics.</summary>
-    internal sealed record DrainMediator : IInternalMessage;
+    internal sealed record FlushMediator : IInternalMessage;
 }
 
 /// <summary>The counters of a peer's topics since their start.</summary>

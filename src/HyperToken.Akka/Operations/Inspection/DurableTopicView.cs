@@ -1,6 +1,6 @@
 using HyperToken.Overlay.Status;
 
-namespace HyperToken.Inspection;
+namespace HyperToken.Operations;
 
 /// <summary>Shows a durable topic, merged from several nodes' reports. <see cref="DurableTopicReport"/> explains the fields.</summary>
 /// <remarks>Each figure is the worst that a replica reports, or null if no replica has answered.</remarks>

@@ -1,7 +1,8 @@
 using System.Text.Json.Serialization;
+using HyperToken.Inspection;
 using HyperToken.Overlay.LifeCycle;
 
-namespace HyperToken.Inspection;
+namespace HyperToken.Operations;
 
 /// <summary>Shows a peer's life cycle.</summary>
 internal sealed class LifeCycleQuery(HyperTokenPeer peer) : IInspectionQuery

@@ -1,6 +1,7 @@
 using System.ComponentModel;
 using System.Text.Json.Serialization;
 using HyperToken.Links;
+using HyperToken.Operations;
 
 namespace HyperToken.Inspection;
 

@@ -1,10 +1,12 @@
 using System.Text.Json.Serialization;
+using HyperToken.Inspection;
 using HyperToken.Messaging.Log;
+using HyperToken.Overlay.LifeCycle;
 using HyperToken.Overlay.Status;
 using HyperToken.Overlay.Topics;
 using HyperToken.Peers;
 
-namespace HyperToken.Inspection;
+namespace HyperToken.Operations;
 
 /// <summary>Shows a peer's named subscriptions and its log file.</summary>
 internal sealed class LogQuery(HyperTokenPeer peer) : IInspectionQuery
@@ -14,8 +16,11 @@ internal sealed class LogQuery(HyperTokenPeer peer) : IInspectionQuery
     public string Does => "how far its named subscriptions are behind, and the state of its log file";
 
     public async Task<object> AnswerAsync(string argument, CancellationToken stop) => argument.Length == 0
-        ? LogView.Of(await peer.InspectAsync().ConfigureAwait(false), peer.Log.Settings, peer.StallReason?.Invoke())
+        ? ViewOf(await peer.InspectAsync().ConfigureAwait(false))
         : throw new InspectionException($"'{Name}' takes no argument, but '{argument}' was given.");
+
+    private LogView ViewOf(PeerReport report) =>
+        LogView.Of(report, peer.Log.Settings, report.LifeCycle.TextOf(ConditionSource.Subscriber));
 }
 
 /// <summary>The answer to <c>log</c>. <see cref="LogReport"/> explains the fields.</summary>

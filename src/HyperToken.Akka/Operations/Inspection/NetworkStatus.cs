@@ -1,14 +1,18 @@
 using System.ComponentModel;
 using System.Reflection;
 using Akka.Actor;
-using HyperToken.Log;
+using HyperToken.Common;
+using HyperToken.LifeCycle;
 using HyperToken.Messaging.Payloads;
 using HyperToken.Messaging.Topics;
+using HyperToken.Operations;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Identity;
+using HyperToken.Overlay.LifeCycle;
 using HyperToken.Overlay.Peer;
 using HyperToken.Overlay.Status;
 using HyperToken.Peers;
+using HyperToken.Runtime;
 
 namespace HyperToken.Inspection;
 
@@ -22,7 +26,7 @@ namespace HyperToken.Inspection;
 /// Console.WriteLine($"{network.Peers} peers");
 /// </code></example>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class NetworkStatus
+public sealed class NetworkStatus : IStatusCompanion
 {
     /// <inheritdoc cref="StatusQuestion.MaxAnswers"/>
     public const int MaxAnswers = StatusQuestion.MaxAnswers;
@@ -33,7 +37,7 @@ public sealed class NetworkStatus
     /// <summary>How many of the peers that last requested this peer's status get a goodbye.</summary>
     private const int MaxRequesters = 8;
 
-    /// <summary>The time-out for <see cref="SayGoodbyeAsync"/>. It expires only if a receiver is unreachable.</summary>
+    /// <summary>The time-out for <see cref="IStatusCompanion.SayGoodbyeAsync"/>. It expires only if a receiver is unreachable.</summary>
     private static readonly TimeSpan GoodbyeTimeout = TimeSpan.FromMilliseconds(500);
 
     private readonly HyperTokenPeer _peer;
@@ -72,7 +76,7 @@ public sealed class NetworkStatus
     public static async Task<NetworkStatus> StartAsync(HyperTokenPeer peer, string? name = null)
     {
         ArgumentNullException.ThrowIfNull(peer);
-        if (peer.Status is { } running)
+        if (Of(peer) is { } running)
         {
             // An admin endpoint may have started it without a name.
             running._name ??= name;
@@ -82,30 +86,33 @@ public sealed class NetworkStatus
         var status = new NetworkStatus(peer, name);
         var props = Props.Create<StatusActor>(peer, (Func<Task<NodeStatus>>)status.DescribeAsync, (Action<IPeerEvent>)status.OnPeerEvent)
             .WithDeploy(Deploy.Local);
-        status._actor = await peer.StartCompanionAsync(props, "status", new Interest(OnlyType: StatusQuestion.MessageType))
+        status._actor = await peer.Subscriptions.StartCompanionAsync(props, "status", new Interest(OnlyType: StatusQuestion.MessageType))
             .ConfigureAwait(false);
-        return peer.Status = status;
+        peer.Companions.Add(status);
+        return status;
     }
 
     /// <summary>Requests the status of the network's peers. The result is cached for a second.</summary>
     /// <exception cref="PeerUnavailableException">The peer has stopped.</exception>
     public Task<NetworkView> AskAsync(CancellationToken stop = default) => _network.GetAsync(stop);
 
+    /// <summary>Returns the status of a peer, or null if it was not started.</summary>
+    internal static NetworkStatus? Of(HyperTokenPeer peer) => peer.Companions.Find<NetworkStatus>();
+
     internal StatusResponses<T> CollectResponses<T>(StatusQuestion question, Func<EnvelopeBody, T?> read)
         where T : class => new(_actor, question, read);
 
     /// <summary>Broadcasts a request, and counts the peers that it reaches.</summary>
     internal Task<ReachKnown> BroadcastAndCountAsync(StatusQuestion question) =>
-        _peer.BroadcastAcknowledgedAsync(StatusQuestion.MessageType, question.ToPayload(), _peer.CapReachTimeout(CountTimeout));
+        _peer.BroadcastAcknowledgedAsync(StatusQuestion.MessageType, question.ToPayload(), _peer.Sender.CapReachTimeout(CountTimeout));
 
     /// <summary>
-    /// Remembers a peer that has requested this peer's status, for <see cref="SayGoodbyeAsync"/>. Only the actor calls it.
+    /// Remembers a peer that has requested this peer's status, for <see cref="IStatusCompanion.SayGoodbyeAsync"/>. Only the actor calls it.
     /// </summary>
     internal void OnStatusRequested(PeerId requester) =>
         _requesters = [requester, .. _requesters.Where(other => other != requester).Take(MaxRequesters - 1)];
 
-    /// <summary>Notifies recent requesters of this peer's graceful shutdown. Otherwise only its neighbours would know.</summary>
-    internal async Task SayGoodbyeAsync() =>
+    async Task IStatusCompanion.SayGoodbyeAsync() =>
         await Task.WhenAll(
             _requesters.Select(Task (requester) => _peer.SendAsync(requester, StatusQuestion.MessageType, NodeStatus.GoodbyePayload)))
             .WaitAsync(GoodbyeTimeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -130,7 +137,7 @@ public sealed class NetworkStatus
         var isSample = question.Share < 1;
         var answers = inTime.ToDictionary(answer => answer.From, answer => answer.Content);
         var (missing, left) = isSample ? ([], []) : UpdateMissing(answers, report);
-        var isolationReason = others == 0 ? _peer.IsolationReason ?? _peer.NotReadyReason : null;
+        var isolationReason = others == 0 ? _peer.LifeCycle.Find(ConditionSource.Bootstrap)?.Text : null;
         var own = await DescribeAsync().ConfigureAwait(false);
         NodeStatus[] statuses = [own, .. inTime.Select(answer => answer.Content)];
         var self = NodeView.Of(_peer.Id, own, answerMs: 0);
@@ -196,17 +203,18 @@ public sealed class NetworkStatus
     private async Task<NodeStatus> DescribeAsync()
     {
         var report = await _peer.InspectAsync().ConfigureAwait(false);
-        var listeners = await _peer.ListOwnListenersAsync().ConfigureAwait(false);
-        var unread = await _peer.ListUnreadTopicsAsync().ConfigureAwait(false);
+        var listeners = await _peer.Subscriptions.ListOwnListenersAsync().ConfigureAwait(false);
+        var unread = await _peer.Subscriptions.ListUnreadTopicsAsync().ConfigureAwait(false);
         var topics = listeners.Where(each => each.Registration.Kind != RegistrationKind.Actor)
             .AggregateBy(each => TopicOrPattern.ToDisplayName(each.Registration.Name), 0, (sum, each) => sum + each.Count)
             .OrderByDescending(topic => topic.Value).ToArray();
         var counters = report.Counters;
+        var relay = _peer.Companions.Find<IRelayCompanion>();
         return new NodeStatus(Name, Version, report.Role is { } role ? ViewFormat.Of(role.Snapshot.Role) : ViewFormat.Of(report.Self.Mode))
         {
-            IsRelay = _peer.CountClients is not null,
+            IsRelay = relay is not null,
             Uptime = report.Uptime,
-            Clients = _peer.CountClients?.Invoke() ?? 0,
+            Clients = relay?.Clients ?? 0,
             Links = report.Links.Count,
             Contacts = report.Table.Count,
             EstimatedPeers = report.EstimatedPeers,
@@ -233,7 +241,7 @@ public sealed class NetworkStatus
             Advice = _peer.Log.Cluster is { } cluster
                 ? [.. cluster.Advise(), .. AdviseOnCopies(cluster), .. AdviseOnGroups(listeners)]
                 : [],
-            SecretFingerprints = [.. _peer.Memory.Authentication?.Admission.Secret?.Fingerprints ?? []],
+            SecretFingerprints = [.. _peer.Connections.Admission?.Secret?.Fingerprints ?? []],
         };
     }
 

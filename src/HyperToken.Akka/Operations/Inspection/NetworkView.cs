@@ -1,6 +1,7 @@
 using System.ComponentModel;
 using System.Text.Json.Serialization;
 using HyperToken.Messaging.Topics;
+using HyperToken.Operations;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Status;
 

@@ -1,6 +1,6 @@
 using System.Runtime.InteropServices;
 
-namespace HyperToken.Inspection;
+namespace HyperToken.Operations;
 
 /// <summary>Asks the system about the file descriptors of this process.</summary>
 internal static class OpenFiles

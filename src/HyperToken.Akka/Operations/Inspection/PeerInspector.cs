@@ -1,5 +1,6 @@
 using System.ComponentModel;
 using System.Diagnostics;
+using HyperToken.Operations;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Records;
 

@@ -1,3 +1,4 @@
+using HyperToken.Operations;
 using HyperToken.Overlay.Identity;
 
 namespace HyperToken.Inspection;

@@ -1,4 +1,5 @@
 using System.ComponentModel;
+using HyperToken.Operations;
 using HyperToken.Peers;
 
 namespace HyperToken.Inspection;

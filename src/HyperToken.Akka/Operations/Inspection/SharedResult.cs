@@ -1,6 +1,6 @@
 using System.Diagnostics;
 
-namespace HyperToken.Inspection;
+namespace HyperToken.Operations;
 
 /// <summary>Runs a request to the whole network for one caller at a time, and gives its result to all who ask within a second.</summary>
 internal sealed class SharedResult<T>(Func<Task<T>> request)

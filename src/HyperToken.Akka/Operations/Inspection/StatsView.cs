@@ -1,5 +1,5 @@
 using System.ComponentModel;
-using HyperToken.Metrics;
+using HyperToken.Operations;
 using HyperToken.Overlay.Wire;
 using HyperToken.Peers;
 

@@ -1,11 +1,14 @@
 using Akka.Actor;
 using Akka.Event;
+using HyperToken.Common;
+using HyperToken.Inspection;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Status;
 using HyperToken.Peers;
+using HyperToken.Runtime;
 
-namespace HyperToken.Inspection;
+namespace HyperToken.Operations;
 
 /// <summary>Responds to other peers' status requests, and collects the responses to this peer's. It stops with its peer.</summary>
 internal sealed class StatusActor : UntypedActor
@@ -87,7 +90,7 @@ internal sealed class StatusActor : UntypedActor
     /// <remarks>A failure needs no retry: one of the two peers is stopping, and the requester has a time-out.</remarks>
     private async Task AnswerAsync(StatusQuestion question, PeerId from, int hops)
     {
-        _peer.Status?.OnStatusRequested(from);
+        NetworkStatus.Of(_peer)?.OnStatusRequested(from);
         var status = await _describe().ConfigureAwait(false) with { Hops = hops };
         await _peer.SendAsync(from, StatusQuestion.MessageType, status.ToPayload(question.Number)).ConfigureAwait(false);
     }
@@ -96,7 +99,7 @@ internal sealed class StatusActor : UntypedActor
     {
         // The peer's actor responds only after it has forwarded the request, which the report has to include.
         await _peer.InspectAsync().ConfigureAwait(false);
-        if (_peer.Status is { Name: var name } && _peer.Memory.Hops.ReportOn(request.Id, name) is { } hop && question.IsFor(hop))
+        if (NetworkStatus.Of(_peer) is { Name: var name } && _peer.Hops.ReportOn(request.Id, name) is { } hop && question.IsFor(hop))
             await _peer.SendAsync(request.Origin, StatusQuestion.MessageType, hop.ToPayload(question.Status.Number)).ConfigureAwait(false);
     }
 

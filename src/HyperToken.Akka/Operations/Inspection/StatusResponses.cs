@@ -6,7 +6,7 @@ using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Peer;
 using HyperToken.Overlay.Status;
 
-namespace HyperToken.Inspection;
+namespace HyperToken.Operations;
 
 /// <summary>Collects the responses to one status request or trace, until it is disposed.</summary>
 internal sealed class StatusResponses<T> : IDisposable

@@ -1,5 +1,6 @@
 using System.ComponentModel;
 using System.Text.Json.Serialization;
+using HyperToken.Operations;
 using HyperToken.Peers;
 
 namespace HyperToken.Inspection;

@@ -1,9 +1,11 @@
 using System.Text.Json.Serialization;
+using HyperToken.Components;
+using HyperToken.Inspection;
 using HyperToken.Messaging.Payloads;
 using HyperToken.Messaging.Topics;
 using HyperToken.Topics;
 
-namespace HyperToken.Inspection;
+namespace HyperToken.Operations;
 
 /// <summary>Shows who subscribes to the topics of a network, and the state of the durable ones.</summary>
 internal sealed class TopicsQuery(HyperTokenPeer peer) : IInspectionQuery

@@ -2,7 +2,7 @@ using System.Globalization;
 using System.Text.Json;
 using HyperToken.Overlay.Identity;
 
-namespace HyperToken.Inspection;
+namespace HyperToken.Operations;
 
 /// <summary>Formats the values of a report for a view.</summary>
 internal static class ViewFormat

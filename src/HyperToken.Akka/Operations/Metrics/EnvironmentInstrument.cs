@@ -1,6 +1,6 @@
 using HyperToken.Inspection;
 
-namespace HyperToken.Metrics;
+namespace HyperToken.Operations;
 
 /// <summary>Defines a metric of a peer's environment, such as its process or its disks.</summary>
 internal sealed record EnvironmentInstrument(
@@ -12,7 +12,7 @@ internal sealed record EnvironmentInstrument(
         new(InstrumentKind.Gauge, "hypertoken.info", "{peer}", "Always 1. Its labels give the name and version of the process.",
             health =>
             [
-                new Reading(1, [new("name", health.Peer.Status?.Name ?? Environment.MachineName), new("version", NetworkStatus.Version)]),
+                new Reading(1, [new("name", NetworkStatus.Of(health.Peer)?.Name ?? Environment.MachineName), new("version", NetworkStatus.Version)]),
             ]),
         new(
             InstrumentKind.UpDownCounter,
@@ -48,7 +48,7 @@ internal sealed record EnvironmentInstrument(
             "hypertoken.certificate.remaining",
             "d",
             "Time until the HTTPS certificate expires. Not reported without a certificate.",
-            health => health.Peer.GetCertificateDates?.Invoke() is { } certificate
+            health => health.Peer.Companions.Find<ICertificateCompanion>()?.Dates() is { } certificate
                 ? [(certificate.NotAfter - DateTimeOffset.UtcNow).TotalDays]
                 : []),
         new(
@@ -56,7 +56,7 @@ internal sealed record EnvironmentInstrument(
             "hypertoken.handshake.other_secret",
             "{handshake}",
             "Handshakes that failed because the two sides have different network secrets.",
-            health => [health.Peer.Memory.Authentication?.Admission.SecretMismatches ?? 0]),
+            health => [health.Peer.Connections.Admission?.SecretMismatches ?? 0]),
         new(
             InstrumentKind.Gauge,
             "hypertoken.neighbour.silence",

@@ -1,4 +1,4 @@
-namespace HyperToken.Metrics;
+namespace HyperToken.Operations;
 
 /// <summary>Defines a metric whose values are read from a report.</summary>
 /// <typeparam name="TReport">The type of the report.</typeparam>

@@ -1,4 +1,4 @@
-namespace HyperToken.Metrics;
+namespace HyperToken.Operations;
 
 /// <summary>How the values of an instrument behave.</summary>
 internal enum InstrumentKind

@@ -1,7 +1,7 @@
 using System.Text.Json;
 using HyperToken.Overlay.Peer;
 
-namespace HyperToken.Metrics;
+namespace HyperToken.Operations;
 
 /// <summary>Defines the metric for one of a peer's counters.</summary>
 /// <param name="Counter">The property of <see cref="PeerCounters"/>.</param>

@@ -1,9 +1,9 @@
 using System.Collections.Immutable;
 using System.Diagnostics.Metrics;
-using HyperToken.Inspection;
+using HyperToken.Metrics;
 using HyperToken.Peers;
 
-namespace HyperToken.Metrics;
+namespace HyperToken.Operations;
 
 /// <summary>
 /// Holds the meter of the process and the peers that it measures. Listeners get the values of the latest report of each peer.

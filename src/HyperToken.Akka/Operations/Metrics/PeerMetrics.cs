@@ -1,5 +1,7 @@
 using System.Diagnostics;
 using Akka.Actor;
+using HyperToken.Components;
+using HyperToken.Operations;
 using HyperToken.Peers;
 
 namespace HyperToken.Metrics;
@@ -17,7 +19,7 @@ public sealed class PeerMetrics : IDisposable
     /// <summary>
     /// The attribute that distinguishes the peers of a process. Its value is the first eight digits of the id, as in logs.
     /// </summary>
-    public const string PeerTag = "hypertoken.peer.id";
+    public const string PeerTag = MessageTraces.PeerTag;
 
     private static readonly TimeSpan MaxReportAge = TimeSpan.FromSeconds(1);
     private readonly Lock _lock = new();

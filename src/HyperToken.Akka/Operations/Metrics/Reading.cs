@@ -1,6 +1,7 @@
 using System.Diagnostics.Metrics;
+using HyperToken.Metrics;
 
-namespace HyperToken.Metrics;
+namespace HyperToken.Operations;
 
 /// <summary>A value of an instrument, with the attributes that distinguish it from the other values of the same instrument.</summary>
 internal readonly record struct Reading(double Value, params KeyValuePair<string, object?>[] Tags)

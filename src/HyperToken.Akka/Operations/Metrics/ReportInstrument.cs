@@ -1,4 +1,3 @@
-using HyperToken.Inspection;
 using HyperToken.Overlay.Kademlia;
 using HyperToken.Overlay.LifeCycle;
 using HyperToken.Overlay.Status;
@@ -8,7 +7,7 @@ using HyperToken.Overlay.Topics;
 using HyperToken.Overlay.Wire;
 using HyperToken.Peers;
 
-namespace HyperToken.Metrics;
+namespace HyperToken.Operations;
 
 /// <summary>Defines a metric that is read from a peer's report, other than its counters.</summary>
 internal sealed record ReportInstrument(

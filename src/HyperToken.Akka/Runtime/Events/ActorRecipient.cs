@@ -1,7 +1,8 @@
 using Akka.Actor;
 using HyperToken.Overlay.Broadcast;
+using HyperToken.Peers;
 
-namespace HyperToken.Peers;
+namespace HyperToken.Runtime;
 
 /// <summary>
 /// An actor of the application. Its backlog is in its mailbox, of which only the length can be read: that many of the latest events are

@@ -1,4 +1,4 @@
-namespace HyperToken.Peers.Arriving;
+namespace HyperToken.Runtime;
 
 /// <summary>The received parts of a large message. The peer's actor adds parts, and any number of threads may read.</summary>
 internal sealed class ArrivingContent

@@ -1,7 +1,8 @@
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Peer;
+using HyperToken.Peers;
 
-namespace HyperToken.Peers.Arriving;
+namespace HyperToken.Runtime;
 
 /// <summary>
 /// Lets subscribers read large messages while these arrive. It copies nothing: the parts are those that the peer keeps anyway.

@@ -1,6 +1,8 @@
+using HyperToken.Common;
 using HyperToken.Overlay.Broadcast;
+using HyperToken.Peers;
 
-namespace HyperToken.Peers;
+namespace HyperToken.Runtime;
 
 /// <summary>The bound on the events that wait for one subscriber. It warns of a long backlog, and counts what is dropped.</summary>
 /// <param name="maxBytes">The bound.</param>

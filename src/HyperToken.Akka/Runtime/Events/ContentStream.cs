@@ -1,4 +1,4 @@
-namespace HyperToken.Peers.Arriving;
+namespace HyperToken.Runtime;
 
 /// <summary>Reads a large message in order while it arrives. Each subscriber has a stream of its own.</summary>
 internal sealed class ContentStream(ArrivingContent content) : Stream

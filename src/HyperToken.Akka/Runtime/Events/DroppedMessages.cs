@@ -1,8 +1,9 @@
 using System.Runtime.InteropServices;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Identity;
+using HyperToken.Peers;
 
-namespace HyperToken.Peers;
+namespace HyperToken.Runtime;
 
 /// <summary>Sums up the messages that were dropped for a subscriber, until it is told of them.</summary>
 internal sealed class DroppedMessages

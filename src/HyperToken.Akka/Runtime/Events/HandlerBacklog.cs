@@ -1,8 +1,9 @@
 using System.Diagnostics.CodeAnalysis;
 using Akka.Actor;
 using HyperToken.Overlay.Broadcast;
+using HyperToken.Peers;
 
-namespace HyperToken.Peers;
+namespace HyperToken.Runtime;
 
 /// <summary>
 /// The events that wait for a handler. The peer's actor adds them, and a <see cref="SubscriberActor"/> takes them. A full backlog drops

@@ -1,7 +1,8 @@
 using Akka.Actor;
 using HyperToken.Overlay.Broadcast;
+using HyperToken.Peers;
 
-namespace HyperToken.Peers;
+namespace HyperToken.Runtime;
 
 /// <summary>The way from a peer to one of its subscribers. Only the peer's actor calls it.</summary>
 internal interface IRecipient

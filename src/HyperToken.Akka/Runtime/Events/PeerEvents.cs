@@ -4,6 +4,7 @@ using HyperToken.Overlay.Claims;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Strategy;
 using HyperToken.Overlay.Supernode;
+using HyperToken.Runtime;
 
 namespace HyperToken.Peers;
 

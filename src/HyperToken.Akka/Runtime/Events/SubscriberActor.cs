@@ -1,7 +1,9 @@
 using Akka.Actor;
 using Akka.Event;
+using HyperToken.Common;
+using HyperToken.Peers;
 
-namespace HyperToken.Peers;
+namespace HyperToken.Runtime;
 
 /// <summary>Calls the application's handler for every event, outside the peer's actor. Stops after its peer's last event.</summary>
 internal sealed class SubscriberActor : UntypedActor

@@ -1,12 +1,14 @@
 using Akka.Actor;
+using HyperToken.Common;
 using HyperToken.Messaging.Log;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Peer;
 using HyperToken.Overlay.Relaying;
 using HyperToken.Overlay.Status;
 using HyperToken.Overlay.Topics;
+using HyperToken.Peers;
 
-namespace HyperToken.Peers;
+namespace HyperToken.Runtime;
 
 /// <summary>
 /// The actors that receive a peer's messages and events. Only the peer's actor uses this class, which outlives its crashes.

@@ -3,7 +3,7 @@ using System.Collections.Immutable;
 using System.Runtime.InteropServices;
 using System.Text.Json;
 
-namespace HyperToken.Topics;
+namespace HyperToken.Serialization;
 
 /// <summary>The form of an array, a list or a set. It names the collection's type only for a set or an interface.</summary>
 internal sealed class ListForm<TList, T>(JsonForm<T> item) : JsonForm<TList>

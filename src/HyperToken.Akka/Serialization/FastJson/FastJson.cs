@@ -8,7 +8,7 @@ using Newtonsoft.Json;
 using Newtonsoft.Json.Converters;
 using Newtonsoft.Json.Serialization;
 
-namespace HyperToken.Topics;
+namespace HyperToken.Serialization;
 
 /// <summary>
 /// Writes and reads plain messages with System.Text.Json. The JSON is that of <see cref="ExactJson"/> without <c>$id</c> and without the

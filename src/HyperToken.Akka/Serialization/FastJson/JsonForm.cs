@@ -1,6 +1,6 @@
 using System.Text.Json;
 
-namespace HyperToken.Topics;
+namespace HyperToken.Serialization;
 
 /// <summary>How <see cref="FastJson"/> writes and reads one type. A result of false leaves the whole message to Json.NET.</summary>
 internal abstract class JsonForm<T>

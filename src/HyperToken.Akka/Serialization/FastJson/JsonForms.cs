@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using System.Collections.Immutable;
 
-namespace HyperToken.Topics;
+namespace HyperToken.Serialization;
 
 /// <summary>Decides once for each type whether it has a <see cref="JsonForm{T}"/>. Any thread may call it.</summary>
 internal sealed class JsonForms

@@ -3,7 +3,7 @@ using System.Text;
 using System.Text.Encodings.Web;
 using System.Text.Json;
 
-namespace HyperToken.Topics;
+namespace HyperToken.Serialization;
 
 /// <summary>The buffer for one message of <see cref="FastJson"/>. Disposing keeps it for the thread's next message.</summary>
 internal sealed class JsonOutput : IDisposable

@@ -4,7 +4,7 @@ using System.Text;
 using System.Text.Json;
 using static System.Linq.Expressions.Expression;
 
-namespace HyperToken.Topics;
+namespace HyperToken.Serialization;
 
 /// <summary>
 /// The form of a <see cref="PlainType"/>. It reads only what it would write itself, so the messages of another version of the class go to

@@ -4,7 +4,7 @@ using System.Runtime.CompilerServices;
 using Akka.Util;
 using Newtonsoft.Json.Serialization;
 
-namespace HyperToken.Topics;
+namespace HyperToken.Serialization;
 
 /// <summary>
 /// A class or struct whose state is all in public fields and auto-properties, and about which nothing tells a serializer anything special.

@@ -1,7 +1,7 @@
 using System.Text.Json;
 using System.Text.RegularExpressions;
 
-namespace HyperToken.Topics;
+namespace HyperToken.Serialization;
 
 /// <summary>The property <c>$type</c> of one type, as Json.NET and <see cref="JsonTypeNames"/> write it.</summary>
 internal sealed partial class TypeLabel(Type type)

@@ -6,7 +6,7 @@ using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
 
-namespace HyperToken.Topics;
+namespace HyperToken.Serialization;
 
 /// <summary>The forms of numbers, strings, times, enums and nullables.</summary>
 internal static class ValueForms

@@ -1,7 +1,7 @@
 using Newtonsoft.Json;
 using Newtonsoft.Json.Serialization;
 
-namespace HyperToken.Topics;
+namespace HyperToken.Serialization;
 
 /// <summary>A JSON property that is no member of its type. It is written unless it is null, and earlier releases skip it.</summary>
 internal sealed class AddedProperty : JsonProperty, IValueProvider

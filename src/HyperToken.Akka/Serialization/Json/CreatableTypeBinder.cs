@@ -2,7 +2,7 @@ using System.Collections.Concurrent;
 using System.Text.Json.Nodes;
 using Newtonsoft.Json.Serialization;
 
-namespace HyperToken.Topics;
+namespace HyperToken.Serialization;
 
 /// <summary>Writes each value under the name of a type that the reader can instantiate.</summary>
 internal sealed class CreatableTypeBinder(ISerializationBinder configured) : ISerializationBinder

@@ -6,7 +6,7 @@ using System.Collections.ObjectModel;
 using Newtonsoft.Json;
 using Newtonsoft.Json.Serialization;
 
-namespace HyperToken.Topics;
+namespace HyperToken.Serialization;
 
 /// <summary>Writes collections so that Json.NET reads them back as they were.</summary>
 internal static class JsonCollections

@@ -7,7 +7,7 @@ using Newtonsoft.Json;
 using Newtonsoft.Json.Serialization;
 using JsonIncludeAttribute = System.Text.Json.Serialization.JsonIncludeAttribute;
 
-namespace HyperToken.Topics;
+namespace HyperToken.Serialization;
 
 /// <summary>
 /// Decides once for each type how it is written or read. Writing has its own contracts, because Json.NET writes references to the values of

@@ -1,7 +1,7 @@
 using System.Runtime.CompilerServices;
 using Newtonsoft.Json;
 
-namespace HyperToken.Topics;
+namespace HyperToken.Serialization;
 
 /// <summary>
 /// Akka.NET omits <c>false</c>, 0 and null, so a member's initializer would win. The property <c>$defaults</c> names the omitted members.

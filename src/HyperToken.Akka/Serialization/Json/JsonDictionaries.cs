@@ -3,7 +3,7 @@ using System.Collections.Immutable;
 using Newtonsoft.Json;
 using Newtonsoft.Json.Serialization;
 
-namespace HyperToken.Topics;
+namespace HyperToken.Serialization;
 
 /// <summary>Preserves the keys of dictionaries, which Json.NET writes as property names.</summary>
 internal static class JsonDictionaries

@@ -7,7 +7,7 @@ using Newtonsoft.Json;
 using Newtonsoft.Json.Serialization;
 using JsonIncludeAttribute = System.Text.Json.Serialization.JsonIncludeAttribute;
 
-namespace HyperToken.Topics;
+namespace HyperToken.Serialization;
 
 /// <summary>Reads and assigns a field or property. A property without a setter is assigned through its field.</summary>
 internal sealed class JsonMember : IValueProvider

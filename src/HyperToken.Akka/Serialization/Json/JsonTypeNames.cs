@@ -2,7 +2,7 @@ using System.Text;
 using System.Text.RegularExpressions;
 using Newtonsoft.Json;
 
-namespace HyperToken.Topics;
+namespace HyperToken.Serialization;
 
 /// <summary>
 /// Translates the type names in serialized JSON to and from those of <see cref="StableNameAttribute"/>. The settings of Akka.NET's

@@ -2,7 +2,7 @@ using System.Globalization;
 using Newtonsoft.Json;
 using Newtonsoft.Json.Serialization;
 
-namespace HyperToken.Topics;
+namespace HyperToken.Serialization;
 
 /// <summary>Writes one message, and numbers its objects so that every reader can resolve the references between them.</summary>
 internal sealed class MessageWriter : JsonTextWriter, IReferenceResolver

@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using System.Text;
 
-namespace HyperToken.Topics;
+namespace HyperToken.Serialization;
 
 /// <summary>How much of a message a receiver gets, from worst to best.</summary>
 internal enum Readability

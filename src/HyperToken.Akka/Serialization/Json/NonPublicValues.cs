@@ -1,7 +1,7 @@
 using System.Runtime.CompilerServices;
 using Newtonsoft.Json;
 
-namespace HyperToken.Topics;
+namespace HyperToken.Serialization;
 
 /// <summary>A member without a public getter, and the type of an object that it holds, directly or deeper down.</summary>
 internal sealed record NonPublicValue(JsonMember Member, Type Type);

@@ -6,7 +6,7 @@ using Newtonsoft.Json;
 using Newtonsoft.Json.Serialization;
 using WebConstructorAttribute = System.Text.Json.Serialization.JsonConstructorAttribute;
 
-namespace HyperToken.Topics;
+namespace HyperToken.Serialization;
 
 /// <summary>Decides which constructor creates an object, and through which parameter, setter or field each member arrives.</summary>
 internal sealed class ObjectShape

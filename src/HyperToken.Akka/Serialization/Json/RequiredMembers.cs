@@ -1,7 +1,7 @@
 using Newtonsoft.Json;
 using Newtonsoft.Json.Serialization;
 
-namespace HyperToken.Topics;
+namespace HyperToken.Serialization;
 
 /// <summary>Akka.NET omits <c>false</c>, 0 and null even from members without which Json.NET refuses to read the message.</summary>
 internal static class RequiredMembers

@@ -1,7 +1,7 @@
 using System.Text.Json.Serialization;
 using Newtonsoft.Json.Serialization;
 
-namespace HyperToken.Topics;
+namespace HyperToken.Serialization;
 
 /// <summary>Makes Json.NET call the interfaces through which a type learns that System.Text.Json writes or reads it.</summary>
 internal static class WebCallbacks

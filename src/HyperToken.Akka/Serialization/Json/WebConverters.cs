@@ -3,7 +3,7 @@ using System.Runtime.Serialization;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 
-namespace HyperToken.Topics;
+namespace HyperToken.Serialization;
 
 /// <summary>
 /// Uses System.Text.Json's <c>[JsonConverter]</c> where a copy of the members falls short. Other converters are left out, because one that

@@ -1,6 +1,6 @@
 using Newtonsoft.Json;
 
-namespace HyperToken.Topics;
+namespace HyperToken.Serialization;
 
 /// <summary>Changes how a value is written, and leaves reading to Json.NET.</summary>
 internal sealed class WritingConverter(Action<JsonWriter, object, JsonSerializer> write) : JsonConverter

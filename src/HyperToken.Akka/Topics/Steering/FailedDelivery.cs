@@ -1,6 +1,8 @@
+using HyperToken.Components;
 using HyperToken.Overlay;
 using HyperToken.Overlay.Topics;
 using HyperToken.Overlay.Wire.Messages;
+using HyperToken.Serialization;
 
 namespace HyperToken.Topics;
 

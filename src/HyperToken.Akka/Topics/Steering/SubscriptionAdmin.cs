@@ -1,11 +1,11 @@
+using HyperToken.Components;
 using HyperToken.Messaging.Log;
 using HyperToken.Messaging.Payloads;
 using HyperToken.Overlay.LifeCycle;
 using HyperToken.Overlay.Topics;
 using HyperToken.Overlay.Wire.Messages;
-using HyperToken.Topics;
 
-namespace HyperToken.Steering;
+namespace HyperToken.Topics;
 
 /// <summary>Passes operators' requests to the log of a peer.</summary>
 internal sealed class SubscriptionAdmin : ISubscriptionAdmin

@@ -1,4 +1,4 @@
-namespace HyperToken.Links.Channels;
+namespace HyperToken.Transport.Channels;
 
 /// <summary>The transport and encryption of a network connection, as shown to operators.</summary>
 /// <param name="Transport"><c>tcp</c>, <c>webSocket</c> or <c>akkaRemote</c>.</param>

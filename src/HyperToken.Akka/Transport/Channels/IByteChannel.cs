@@ -2,7 +2,7 @@ using System.IO.Pipelines;
 using System.Net;
 using HyperToken.Overlay.Broadcast;
 
-namespace HyperToken.Links.Channels;
+namespace HyperToken.Transport.Channels;
 
 /// <summary>
 /// One side of a connection that carries bytes in both directions, in order. It is bounded: a writer waits when the other side reads too

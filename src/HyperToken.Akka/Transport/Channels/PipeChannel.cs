@@ -1,6 +1,6 @@
 using System.IO.Pipelines;
 
-namespace HyperToken.Links.Channels;
+namespace HyperToken.Transport.Channels;
 
 /// <summary>One side of a connection inside a process. Two byte pipes do what a socket does between processes.</summary>
 internal sealed class PipeChannel : IByteChannel

@@ -1,7 +1,7 @@
 using HyperToken.Overlay;
 using HyperToken.Overlay.Broadcast;
 
-namespace HyperToken.Links;
+namespace HyperToken.Transport;
 
 /// <summary>
 /// Delays acknowledgements on a busy link, as TCP does (RFC 1122, 4.2.3.2). They are sent with the next frame of another kind, when several

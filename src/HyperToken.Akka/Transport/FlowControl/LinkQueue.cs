@@ -5,7 +5,7 @@ using HyperToken.Overlay.Strategy;
 using HyperToken.Overlay.Supernode;
 using HyperToken.Overlay.Wire;
 
-namespace HyperToken.Links;
+namespace HyperToken.Transport;
 
 /// <summary>
 /// A link's <see cref="FrameQueue"/>, made safe for any number of senders and one writer. It tracks whether the writer is awake, so only

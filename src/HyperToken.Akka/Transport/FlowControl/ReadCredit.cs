@@ -1,6 +1,6 @@
 using HyperToken.Overlay.Wire;
 
-namespace HyperToken.Links;
+namespace HyperToken.Transport;
 
 /// <summary>
 /// Limits the unprocessed frames and bytes from one link in the peer's mailbox. At the limit the reader waits, which applies back-pressure

@@ -1,7 +1,7 @@
 using HyperToken.Overlay.Wire;
 using static HyperToken.Overlay.Durations;
 
-namespace HyperToken.Links;
+namespace HyperToken.Transport;
 
 /// <summary>
 /// Tracks the payloads that have left a link's queue and not reached the other side. Pipes, sockets and proxies hold hundreds of kilobytes,

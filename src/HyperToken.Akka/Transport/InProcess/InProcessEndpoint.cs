@@ -2,7 +2,7 @@ using Akka.Actor;
 using HyperToken.Overlay.Identity;
 using HyperToken.Peers;
 
-namespace HyperToken.Links;
+namespace HyperToken.Transport;
 
 /// <summary>
 /// A peer's endpoint for in-process links. It survives restarts, during which incoming links queue in the peer's mailbox. It owns every

@@ -1,11 +1,12 @@
 using Akka.Actor;
 using HyperToken.Configuration;
+using HyperToken.Links;
 using HyperToken.Overlay;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Wire;
 using HyperToken.Peers;
 
-namespace HyperToken.Links;
+namespace HyperToken.Transport;
 
 /// <summary>
 /// One side of a direct link between two peers in a process. It sends encoded frames straight to the other peer's actor. That actor's
@@ -67,7 +68,7 @@ internal sealed class InProcessLink : ILink
             return false;
         }
 
-        far.Peer.Tell(new PeerActor.LinkUp(atFar), ActorRefs.NoSender);
+        far.Peer.Tell(new LinkUp(atFar), ActorRefs.NoSender);
         return true;
     }
 
@@ -91,7 +92,7 @@ internal sealed class InProcessLink : ILink
             _limits.QueueFrames + _limits.ControlFrames, (long)_limits.QueueBytes + _limits.ControlBytes))
         {
             Close(LinkCloseReason.Overflow);
-            _near.Peer.Tell(new PeerActor.LinkDown(this, LinkCloseReason.Overflow), ActorRefs.NoSender);
+            _near.Peer.Tell(new LinkDown(this, LinkCloseReason.Overflow), ActorRefs.NoSender);
             return true;
         }
 
@@ -104,7 +105,7 @@ internal sealed class InProcessLink : ILink
     {
         Interlocked.Increment(ref _framesOut);
         Interlocked.Add(ref _bytesOut, frame.Length);
-        _remote.Peer.Tell(new PeerActor.FrameArrived(_other, frame), ActorRefs.NoSender);
+        _remote.Peer.Tell(new FrameArrived(_other, frame), ActorRefs.NoSender);
     }
 
     public bool CheckCapacityOrRegister(Action onCapacity)
@@ -155,7 +156,7 @@ internal sealed class InProcessLink : ILink
         _near.Detach(this);
         SignalCapacity();
         _other.SignalCapacity();
-        _remote.Peer.Tell(new PeerActor.LinkDown(_other, reason), ActorRefs.NoSender);
+        _remote.Peer.Tell(new LinkDown(_other, reason), ActorRefs.NoSender);
     }
 
     private bool IsAtHighWatermark => SendQueuePolicy.IsAtHighWatermark(QueuedFrames, QueuedBytes, _limits);

@@ -2,13 +2,13 @@ using System.Collections.Concurrent;
 using System.Diagnostics.CodeAnalysis;
 using Akka.Actor;
 using HyperToken.Configuration;
-using HyperToken.Links.Channels;
 using HyperToken.Overlay;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Wire;
 using HyperToken.Peers;
+using HyperToken.Transport.Channels;
 
-namespace HyperToken.Links;
+namespace HyperToken.Transport;
 
 /// <summary>The peers of one actor system that can be reached without a network: by id, through plain references.</summary>
 internal sealed class InProcessNetwork

@@ -1,11 +1,12 @@
 using Akka.Actor;
 using Akka.Event;
-using HyperToken.Links.Channels;
+using HyperToken.Common;
 using HyperToken.Overlay;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Wire;
+using HyperToken.Transport.Channels;
 
-namespace HyperToken.Links.Sockets;
+namespace HyperToken.Transport.Sockets;
 
 /// <summary>
 /// Opens a peer's network connections asynchronously. Frames are queued meanwhile, and the <see cref="TransportActor"/> receives the

@@ -1,13 +1,13 @@
 using System.Net;
 using System.Net.Sockets;
 using HyperToken.Configuration;
-using HyperToken.Links.Channels;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Kademlia;
 using HyperToken.Overlay.Reachability;
 using HyperToken.Overlay.Wire;
+using HyperToken.Transport.Channels;
 
-namespace HyperToken.Links.Sockets;
+namespace HyperToken.Transport.Sockets;
 
 /// <summary>Dials a neighbour that asks whether it can be dialled, as far as the <see cref="DialBackPolicy"/> allows.</summary>
 /// <param name="authentication">This peer's side of a handshake.</param>

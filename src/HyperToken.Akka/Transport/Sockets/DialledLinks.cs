@@ -1,7 +1,7 @@
 using HyperToken.Overlay;
 using HyperToken.Overlay.Identity;
 
-namespace HyperToken.Links.Sockets;
+namespace HyperToken.Transport.Sockets;
 
 /// <summary>Reports to <see cref="Dials"/> how outgoing links ended, because a link can close right after a successful dial.</summary>
 /// <param name="dials">Decides when an address is dialled again.</param>

@@ -3,7 +3,7 @@ using HyperToken.Overlay.Handshake;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Wire;
 
-namespace HyperToken.Links.Sockets;
+namespace HyperToken.Transport.Sockets;
 
 /// <summary>
 /// Tracks a peer's running and queued connection attempts, and the frames queued for each. It backs off from an address after a failure, or

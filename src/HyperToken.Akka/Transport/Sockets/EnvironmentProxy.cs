@@ -1,6 +1,6 @@
 using System.Net;
 
-namespace HyperToken.Links.Sockets;
+namespace HyperToken.Transport.Sockets;
 
 /// <summary>
 /// Finds the proxy for links to <c>wss://</c> in the variables <c>HTTPS_PROXY</c> or <c>ALL_PROXY</c>, and the hosts that are reached

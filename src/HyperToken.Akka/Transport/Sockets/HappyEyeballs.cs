@@ -1,7 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 
-namespace HyperToken.Links.Sockets;
+namespace HyperToken.Transport.Sockets;
 
 /// <summary>
 /// Connects to a host with several addresses (RFC 8305). If an address does not respond promptly, the next is tried in parallel, and the

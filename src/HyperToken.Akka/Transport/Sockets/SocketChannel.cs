@@ -1,8 +1,8 @@
 using System.IO.Pipelines;
 using System.Net;
-using HyperToken.Links.Channels;
+using HyperToken.Transport.Channels;
 
-namespace HyperToken.Links.Sockets;
+namespace HyperToken.Transport.Sockets;
 
 /// <summary>
 /// Moves bytes between a connection and a link. A bounded pipe for each direction makes a fast writer wait for a slow reader. The channel

@@ -3,10 +3,10 @@ using System.Net;
 using System.Net.Sockets;
 using System.Security.Authentication;
 using HyperToken.Configuration;
-using HyperToken.Links.Channels;
 using HyperToken.Overlay.Identity;
+using HyperToken.Transport.Channels;
 
-namespace HyperToken.Links.Sockets;
+namespace HyperToken.Transport.Sockets;
 
 /// <summary>
 /// Connects to peers at <c>ws://</c> and <c>wss://</c> addresses. For <c>ws://</c>, it first tries TLS directly over TCP. Proxies,

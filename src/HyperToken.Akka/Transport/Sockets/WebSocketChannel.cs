@@ -1,8 +1,8 @@
 using System.Net.WebSockets;
 using System.Runtime.CompilerServices;
-using HyperToken.Links.Channels;
+using HyperToken.Transport.Channels;
 
-namespace HyperToken.Links.Sockets;
+namespace HyperToken.Transport.Sockets;
 
 /// <summary>A byte stream that consists of the binary messages of a WebSocket.</summary>
 internal sealed class WebSocketChannel : SocketChannel, IByteChannel

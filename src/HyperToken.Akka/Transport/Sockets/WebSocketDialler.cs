@@ -3,7 +3,7 @@ using System.Net.WebSockets;
 using System.Security.Authentication;
 using HyperToken.Configuration;
 
-namespace HyperToken.Links.Sockets;
+namespace HyperToken.Transport.Sockets;
 
 /// <summary>Opens WebSockets to peers, through the proxy of the environment if there is one.</summary>
 internal sealed class WebSocketDialler(TcpDialler tcp, LinkSettings settings)

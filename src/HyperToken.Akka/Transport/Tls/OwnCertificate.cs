@@ -3,7 +3,7 @@ using System.Net.Security;
 using System.Security.Authentication;
 using HyperToken.Overlay.Identity;
 
-namespace HyperToken.Links.Tls;
+namespace HyperToken.Transport.Tls;
 
 /// <summary>
 /// Holds a peer's certificate from its first use until the peer stops. Windows and macOS keep its key on disk for that long. Thread-safe.

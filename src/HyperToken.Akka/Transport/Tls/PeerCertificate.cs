@@ -3,7 +3,7 @@ using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using HyperToken.Overlay.Identity;
 
-namespace HyperToken.Links.Tls;
+namespace HyperToken.Transport.Tls;
 
 /// <summary>
 /// A self-signed certificate for a peer's key. Only the key matters, because its hash is the peer's id. Names and dates are ignored.

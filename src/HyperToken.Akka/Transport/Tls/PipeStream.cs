@@ -1,6 +1,6 @@
 using System.IO.Pipelines;
 
-namespace HyperToken.Links.Tls;
+namespace HyperToken.Transport.Tls;
 
 /// <summary>Combines two pipes into the duplex stream that <see cref="System.Net.Security.SslStream"/> requires.</summary>
 /// <param name="input">The bytes from the other side.</param>

@@ -1,12 +1,12 @@
 using System.Net.Security;
 using System.Runtime.CompilerServices;
 using System.Security.Authentication;
-using HyperToken.Links.Channels;
-using HyperToken.Links.Sockets;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Identity;
+using HyperToken.Transport.Channels;
+using HyperToken.Transport.Sockets;
 
-namespace HyperToken.Links.Tls;
+namespace HyperToken.Transport.Tls;
 
 /// <summary>A byte stream secured by mutual TLS with the peers' keys, over a TCP connection or inside another channel.</summary>
 internal sealed class TlsChannel : SocketChannel, IByteChannel

@@ -3,10 +3,10 @@ using System.Net.Security;
 using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
 using HyperToken.Configuration;
-using HyperToken.Links.Channels;
 using HyperToken.Overlay.Identity;
+using HyperToken.Transport.Channels;
 
-namespace HyperToken.Links.Tls;
+namespace HyperToken.Transport.Tls;
 
 /// <summary>
 /// Opens mutual TLS with the peers' own keys. It accepts any key: the <see cref="PeerAuthentication"/> that follows decides whether to

@@ -43,7 +43,7 @@ internal sealed class LogDrain(
     }
 
     /// <param name="isLeaving">False after a crash of the peer's actor, which may leave again later.</param>
-    public void SetLeaving(bool isLeaving)
+    public void SetStopping(bool isLeaving)
     {
         IsLeaving = isLeaving;
         Restart();

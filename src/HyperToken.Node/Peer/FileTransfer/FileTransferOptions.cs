@@ -1,6 +1,6 @@
 using System.CommandLine;
+using HyperToken.Common.UserInput;
 using HyperToken.Node.CommandLine;
-using HyperToken.UserInput;
 
 namespace HyperToken.Node.Peer.FileTransfer;
 

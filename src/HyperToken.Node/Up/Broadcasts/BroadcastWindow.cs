@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using System.Text;
 using Akka.Actor;
-using HyperToken.Inspection;
+using HyperToken.Actors;
 using HyperToken.Node.Reporting;
 using HyperToken.Node.Up.Events;
 using HyperToken.Peers;
@@ -80,7 +80,7 @@ internal sealed class BroadcastWindow : IDisposable
             var startedAt = Stopwatch.GetTimestamp();
             var calledAt = HopRecorder.WallClockMicros;
             if (Picture is not null)
-                from.Peer.Memory.Hops.ExpectOwn();
+                from.Peer.Hops.ExpectOwn();
 
             var receipt = await PublishWithRetryAsync(from, payload);
             Picture?.Show(new PublishedLine(receipt.Id, line, from, live, calledAt));

@@ -1,8 +1,8 @@
 using System.Text.Json.Serialization;
 using HyperToken.Inspection;
-using HyperToken.Metrics;
 using HyperToken.Node.Reporting;
 using HyperToken.Node.Up.Events;
+using HyperToken.Operations;
 
 namespace HyperToken.Node.Up.Commands;
 

@@ -1,9 +1,9 @@
 using System.Text;
 using System.Threading.Channels;
+using HyperToken.Bootstrap;
+using HyperToken.Common.UserInput;
 using HyperToken.Configuration;
-using HyperToken.Links;
-using HyperToken.Seeds;
-using HyperToken.UserInput;
+using HyperToken.Transport;
 
 namespace HyperToken.Node.Up.Input;
 

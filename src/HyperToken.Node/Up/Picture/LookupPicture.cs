@@ -1,5 +1,5 @@
-using HyperToken.Inspection;
 using HyperToken.Node.Up.Commands;
+using HyperToken.Operations;
 
 namespace HyperToken.Node.Up;
 

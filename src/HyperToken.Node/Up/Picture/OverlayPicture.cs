@@ -1,4 +1,5 @@
 using HyperToken.Inspection;
+using HyperToken.Operations;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Status;
 
@@ -36,8 +37,8 @@ internal sealed class OverlayPicture(UpNetwork network) : IInspectionQuery
 
     private static LinePicture PictureOf(PublishedLine line, IReadOnlyList<UpPeer> live)
     {
-        var reports = line.Receivers.Select(peer => (Peer: peer, Hop: peer.Peer.Memory.Hops.ReportOn(line.Id, peer.Name))).ToArray();
-        var origin = line.From.Peer.Memory.Hops.ReportOnOwn(line.Id, line.From.Name, line.CalledAtMicros);
+        var reports = line.Receivers.Select(peer => (Peer: peer, Hop: peer.Peer.Hops.ReportOn(line.Id, peer.Name))).ToArray();
+        var origin = line.From.Peer.Hops.ReportOnOwn(line.Id, line.From.Name, line.CalledAtMicros);
         var survivors = live.Select(peer => peer.Id.Prefix).ToHashSet();
 
         // A live peer that lacks the line is still waiting for its copy, so only the dead count as silent.

@@ -1,4 +1,4 @@
-using HyperToken.Inspection;
+using HyperToken.Operations;
 using HyperToken.Overlay.Strategy;
 
 namespace HyperToken.Node.Up;
@@ -17,6 +17,6 @@ internal sealed record PeerDot(int Index, string Id, string Role, string? Supern
         var id = TraceView.IdOf(peer.Id.Prefix);
         return peer.Peer.Memory.Role is { IsLeaf: true, Supernodes: var supernodes }
             ? new(peer.Index, id, "leaf", supernodes is [var primary, ..] ? TraceView.IdOf(primary.Id.Prefix) : null)
-            : new(peer.Index, id, StrategyPlans.HasRoles(peer.Peer.Strategy) ? "supernode" : "server", Supernode: null);
+            : new(peer.Index, id, StrategyPlans.HasRoles(peer.Peer.Memory.Strategy) ? "supernode" : "server", Supernode: null);
     }
 }

@@ -11,12 +11,19 @@ namespace HyperToken.Overlay.Broadcast;
 /// <param name="limit">The longest wait.</param>
 internal sealed class SendWait(SendProgress start, Instant began, TimeSpan minPatience, TimeSpan limit)
 {
+    /// <summary>Links do not wake the peer when they make progress.</summary>
+    public static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(50);
+
     private readonly Instant _endsAt = began + limit;
     private Instant _progressAt = began;
     private long _confirmedBytes = start.ConfirmedBytes;
 
     /// <summary>The bytes that were pending at the start, less those that were confirmed since.</summary>
     public long BytesLeft { get; private set; } = start.PendingBytes;
+
+    /// <summary>Returns whether more than a burst of the bytes that were pending at the start is left, and makes progress.</summary>
+    public bool HasBacklog(SendProgress progress, Instant now) =>
+        Update(progress, now) == SendOutlook.Progressing && BytesLeft > UplinkBacklog.BurstBytes;
 
     public SendOutlook Update(SendProgress progress, Instant now)
     {

@@ -1,9 +1,9 @@
 using Akka.Event;
+using HyperToken.Common;
 using HyperToken.Overlay;
 using HyperToken.Overlay.LifeCycle;
 using HyperToken.Overlay.Relaying;
 using HyperToken.Overlay.Wire.Messages;
-using HyperToken.Peers;
 
 namespace HyperToken.Relay.Rooms;
 

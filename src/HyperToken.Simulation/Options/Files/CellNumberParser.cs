@@ -1,6 +1,6 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
-using HyperToken.UserInput;
+using HyperToken.Common.UserInput;
 
 namespace HyperToken.Simulation.Options.Files;
 

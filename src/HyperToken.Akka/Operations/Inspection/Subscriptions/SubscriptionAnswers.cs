@@ -3,7 +3,7 @@ using System.Text.Json.Serialization;
 using System.Text.Unicode;
 using HyperToken.Topics;
 
-namespace HyperToken.Inspection;
+namespace HyperToken.Operations;
 
 /// <summary>The answer to <c>hypertoken subscriptions list</c>.</summary>
 /// <param name="Id">The peer that answers.</param>

@@ -1,6 +1,7 @@
-using HyperToken.UserInput;
 
-namespace HyperToken.Inspection;
+using HyperToken.Common.UserInput;
+
+namespace HyperToken.Operations;
 
 /// <summary>A subcommand of <c>hypertoken subscriptions</c> with its arguments, as typed. Omitted arguments are empty.</summary>
 /// <param name="Verb">The subcommand, such as <c>retry</c>.</param>

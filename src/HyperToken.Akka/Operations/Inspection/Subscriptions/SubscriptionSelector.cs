@@ -1,9 +1,10 @@
 using System.Security.Cryptography;
 using System.Text.Json;
+using HyperToken.Inspection;
 using HyperToken.Overlay.LifeCycle;
 using HyperToken.Topics;
 
-namespace HyperToken.Inspection;
+namespace HyperToken.Operations;
 
 /// <summary>Finds the subscription and the message that an operator means.</summary>
 internal static class SubscriptionSelector

@@ -2,7 +2,7 @@ using System.Text.RegularExpressions;
 using HyperToken.Overlay.Status;
 using HyperToken.Overlay.Topics;
 
-namespace HyperToken.Inspection;
+namespace HyperToken.Operations;
 
 /// <summary>Says which subscriptions need an operator, and what to type.</summary>
 internal static partial class SubscriptionTroubles

@@ -1,4 +1,4 @@
-namespace HyperToken.Inspection;
+namespace HyperToken.Operations;
 
 /// <summary>A subcommand of <c>hypertoken subscriptions</c>. The admin endpoint and Petabridge.Cmd offer the same ones.</summary>
 /// <param name="Name">The word to type.</param>

@@ -1,9 +1,9 @@
+using HyperToken.Common.UserInput;
+using HyperToken.Inspection;
 using HyperToken.Messaging.Payloads;
-using HyperToken.Steering;
 using HyperToken.Topics;
-using HyperToken.UserInput;
 
-namespace HyperToken.Inspection;
+namespace HyperToken.Operations;
 
 /// <summary>
 /// Runs a <see cref="SubscriptionCommand"/>. <see cref="AnswerAsync"/> only lists, because applications may offer their queries to anybody.

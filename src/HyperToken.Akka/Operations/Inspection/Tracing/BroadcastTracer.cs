@@ -1,6 +1,8 @@
+using HyperToken.Actors;
+using HyperToken.Inspection;
 using HyperToken.Overlay.Status;
 
-namespace HyperToken.Inspection;
+namespace HyperToken.Operations;
 
 /// <summary>Sends a traced broadcast, and builds its tree from the reports of its receivers.</summary>
 internal sealed class BroadcastTracer
@@ -31,7 +33,7 @@ internal sealed class BroadcastTracer
         var payload = question.ToPayload();
         using var responses = _status.CollectResponses(question.Status, HopReport.TryRead);
         var calledAt = HopRecorder.WallClockMicros;
-        _peer.Memory.Hops.ExpectOwn();
+        _peer.Hops.ExpectOwn();
         var receipt = await _peer.BroadcastAsync(StatusQuestion.MessageType, payload).ConfigureAwait(false);
 
         // Another broadcast counts the peers, because a count would itself hand the traced one to those that the tree misses.
@@ -40,7 +42,7 @@ internal sealed class BroadcastTracer
         var reports = await responses.WaitForAsync(reach, ResponseTimeout).ConfigureAwait(false);
 
         var tree = new TraceTree(
-            _peer.Memory.Hops.ReportOnOwn(receipt.Id, _status.Name, calledAt),
+            _peer.Hops.ReportOnOwn(receipt.Id, _status.Name, calledAt),
             reports.Select(report => report.Content with { AnswerMs = report.AfterMs }),
             question.LeadsToSample);
         return TraceView.Of(tree, peers: reach.IsComplete ? Math.Max(reach.Reached, reports.Length) + 1 : null, question.IsSample);

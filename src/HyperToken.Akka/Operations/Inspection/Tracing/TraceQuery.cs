@@ -1,4 +1,6 @@
-namespace HyperToken.Inspection;
+using HyperToken.Inspection;
+
+namespace HyperToken.Operations;
 
 /// <summary>The admin endpoint's query for the tree of a broadcast.</summary>
 internal sealed class TraceQuery(NetworkQuery network) : IInspectionQuery

@@ -1,6 +1,6 @@
 using System.Globalization;
 
-namespace HyperToken.Inspection;
+namespace HyperToken.Operations;
 
 /// <summary>Draws the tree of a broadcast as lines of text, for the command line and pbm.</summary>
 internal static class TraceText

@@ -1,7 +1,7 @@
 using System.Globalization;
 using HyperToken.Overlay.Status;
 
-namespace HyperToken.Inspection;
+namespace HyperToken.Operations;
 
 /// <summary>The tree of one broadcast.</summary>
 /// <param name="Peers">The number of peers in the network, with the origin; null if the count did not complete.</param>

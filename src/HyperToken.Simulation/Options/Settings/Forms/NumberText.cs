@@ -1,5 +1,5 @@
 using System.Globalization;
-using HyperToken.UserInput;
+using HyperToken.Common.UserInput;
 
 namespace HyperToken.Simulation.Options.Settings.Forms;
 

@@ -1,19 +1,21 @@
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.Event;
+using HyperToken.Actors;
 using HyperToken.Configuration;
+using static HyperToken.Overlay.Durations;
 
-namespace HyperToken.Shutdown;
+namespace HyperToken.Stopping;
 
 /// <summary>
-/// A phase of <see cref="CoordinatedShutdown"/> in which peers leave. When it times out, the shutdown continues regardless.
+/// A phase of <see cref="CoordinatedShutdown"/> in which peers stop. When it times out, the shutdown continues regardless.
 /// </summary>
-internal sealed record LeavePhase(string Name)
+internal sealed record StopPhase(string Name)
 {
-    public static readonly LeavePhase OfPeers = new(CoordinatedShutdown.PhaseServiceStop);
+    public static readonly StopPhase OfPeers = new(CoordinatedShutdown.PhaseServiceStop);
 
     /// <summary>The first phase after the hand-over of shards and singletons, which may publish until then.</summary>
-    public static readonly LeavePhase OfMembers = new(CoordinatedShutdown.PhaseClusterExitingDone);
+    public static readonly StopPhase OfMembers = new(CoordinatedShutdown.PhaseClusterExitingDone);
 
     private const string WaitSetting = "hypertoken.publish.leave-wait";
 
@@ -22,21 +24,21 @@ internal sealed record LeavePhase(string Name)
 
     private string TimeoutSetting => $"akka.coordinated-shutdown.phases.{Name}.timeout";
 
-    /// <summary>Returns the longest time that a peer needs to leave.</summary>
-    public static TimeSpan MaxLeaveDuration(HyperTokenSettings settings) => settings.Publish.LeaveWait + Reserve;
+    /// <summary>Returns the longest time that a peer needs to stop.</summary>
+    public static TimeSpan MaxStopTime(HyperTokenSettings settings) => settings.Publish.LeaveWait + Reserve;
 
     /// <summary>
     /// Chooses the phase for a cluster member's peer: <see cref="OfMembers"/>, unless its time-out is too short and that of
     /// <see cref="OfPeers"/> is longer, as in a configuration written for an earlier release.
     /// </summary>
-    public static LeavePhase ForMember(HyperTokenPeer peer)
+    public static StopPhase ForMember(PeerBlueprint peer)
     {
-        var (shutdown, needed) = (CoordinatedShutdown.Get(peer.Extension.System), MaxLeaveDuration(peer.Settings));
+        var (shutdown, needed) = (CoordinatedShutdown.Get(peer.Runtime.System), MaxStopTime(peer.Settings));
         if (shutdown.Timeout(OfMembers.Name) >= Shorter(needed, shutdown.Timeout(OfPeers.Name)))
             return OfMembers;
 
-        peer.Extension.LimitLog.WarnOf(
-            nameof(LeavePhase),
+        peer.Runtime.LimitLog.WarnOf(
+            nameof(StopPhase),
             $"The peer will leave before shards and singletons hand over. Set {OfMembers.TimeoutSetting} to {needed.TotalSeconds} s.");
         return OfPeers;
     }
@@ -48,7 +50,7 @@ internal sealed record LeavePhase(string Name)
     {
         try
         {
-            var needed = MaxLeaveDuration(HyperTokenSettings.Create(config));
+            var needed = MaxStopTime(HyperTokenSettings.Create(config));
             var time = $"{(long)needed.TotalMilliseconds} ms";
             return needed > config.WithFallback(ConfigurationFactory.Default())
                 .GetTimeSpan("akka.coordinated-shutdown.default-phase-timeout")
@@ -62,36 +64,40 @@ internal sealed record LeavePhase(string Name)
         }
     }
 
-    /// <summary>
-    /// Makes a peer leave. Kills it before the phase ends if its neighbours do not respond, as when the cluster has downed its node.
-    /// </summary>
-    public async Task LeaveAsync(HyperTokenPeer peer)
+    /// <summary>Stops a peer within the time of this phase. Returns false if that is nearly over, and the peer still runs.</summary>
+    /// <param name="peer">The peer.</param>
+    /// <param name="stop">Stops it, with the given wait for its last acknowledgements.</param>
+    public async Task<bool> TryRunAsync(PeerBlueprint peer, Func<TimeSpan, Task> stop)
     {
-        var (system, clock) = (peer.Extension.System, peer.Extension.Clock);
+        var system = peer.Runtime.System;
+        var clock = peer.Clock;
         var log = Logging.GetLogger(system, typeof(LeavePhase));
         var phaseTimeout = CoordinatedShutdown.Get(system).Timeout(Name);
         var reserve = Shorter(Reserve, phaseTimeout / 2);
         var wanted = peer.Settings.Publish.LeaveWait;
         var wait = Shorter(wanted, phaseTimeout - reserve);
         var began = clock.Now;
+        var hasStopped = true;
         try
         {
-            await peer.LeaveAsync(wait).WaitAsync(phaseTimeout - (reserve / 2)).ConfigureAwait(false);
+            await stop(wait).WaitAsync(phaseTimeout - (reserve / 2)).ConfigureAwait(false);
         }
         catch (TimeoutException)
         {
-            log.Info("Peer {Peer} stops although some neighbours have not answered; they may lack its last messages", peer.Id.ShortId);
-            await peer.KillAsync().ConfigureAwait(false);
+            log.Info("Peer {Peer} stops although some neighbours have not answered; they may lack its last messages", peer.Self.Id.ShortId);
+            hasStopped = false;
         }
 
         if (wait < wanted && clock.Now - began >= wait)
+        {
             log.Warning(
                 "Peer {Peer} could not wait as long as {Wait} says. Set {Timeout} to {Needed} s",
-                peer.Id.ShortId,
+                peer.Self.Id.ShortId,
                 WaitSetting,
                 TimeoutSetting,
                 (wanted + Reserve).TotalSeconds);
-    }
+        }
 
-    private static TimeSpan Shorter(TimeSpan one, TimeSpan other) => one < other ? one : other;
+        return hasStopped;
+    }
 }

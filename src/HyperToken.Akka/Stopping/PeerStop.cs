@@ -1,0 +1,105 @@
+using Akka.Actor;
+using Akka.Event;
+using HyperToken.Actors;
+using HyperToken.Components;
+using HyperToken.Messaging;
+using HyperToken.Overlay.Identity;
+using HyperToken.Runtime;
+
+namespace HyperToken.Stopping;
+
+/// <summary>Stops a peer, at once or with a <see cref="GracefulStop"/>. Any thread may call it.</summary>
+internal sealed class PeerStop(PeerBlueprint peer, PeerRequester requester, PeerConnections connections, PeerDrain drain, StopSteps steps)
+{
+    private readonly Lock _lock = new();
+    private Task _stopping = Task.CompletedTask;
+
+    /// <summary>Whether a graceful stop was requested, so that the peer's end is not a crash.</summary>
+    public bool IsRequested { get; private set; }
+
+    /// <summary>How long the peer may drain if it stops now.</summary>
+    public TimeSpan DrainLimit => DrainPhase.LimitFor(peer.Settings, peer.Runtime.System);
+
+    /// <summary>
+    /// Whether the peer stops gracefully when its actor system shuts down. Not if all neighbours are in the same system: they are about to
+    /// stop, and thousands of goodbyes would only hold up the shutdown. But a node with durable topics has to report its last copies, while
+    /// its logger still runs.
+    /// </summary>
+    private bool IsGracefulAtShutdown => connections.HasLinksToOtherSystems || IsLeafWithoutLinks || peer.Log.HasDurableTopics;
+
+    /// <summary>Whether the peer is a disconnected leaf, which may still hold messages for the next supernode that it finds.</summary>
+    private bool IsLeafWithoutLinks => peer.Keys is not null && peer.Memory.Self.Mode == ContactMode.Leaf && !connections.HasLinks;
+
+    private ILoggingAdapter Log => Logging.GetLogger(peer.Runtime.System, typeof(PeerShutdown));
+
+    /// <summary>Only begins the drain. A host calls it as soon as it knows that it will stop, while its requests still run.</summary>
+    public void BeginDrain()
+    {
+        if (!peer.Stopped.IsCancellationRequested && IsGracefulAtShutdown)
+            _ = BeginAsync();
+
+        // A peer that has crashed or stopped fails the next step of its stop too, which reports that.
+        async Task BeginAsync() => await drain.BeginAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+
+    /// <summary>Runs in the <see cref="DrainPhase"/>.</summary>
+    public Task DrainAtShutdownAsync() =>
+        IsGracefulAtShutdown ? Task.WhenAll(GracefulStop.Drain(peer.Host.Node, steps, DrainLimit)) : steps.StopSubscriptions();
+
+    /// <summary>Kills the peer before the phase ends if its neighbours do not respond, as when the cluster has downed its node.</summary>
+    public async Task StopAtShutdownAsync(StopPhase phase)
+    {
+        if (IsGracefulAtShutdown && !await phase.TryRunAsync(peer, wait => StopAsync(wait, drainLimit: wait)).ConfigureAwait(false))
+            await KillAsync().ConfigureAwait(false);
+    }
+
+    /// <inheritdoc cref="GracefulStop.Stop"/>
+    public Task StopAsync(TimeSpan wait, TimeSpan drainLimit)
+    {
+        IsRequested = true;
+
+        // The actor responds to one caller only. If the application and the actor system's shutdown both call, they share a task.
+        lock (_lock)
+        {
+            if (_stopping.IsCompleted)
+                _stopping = StopOnceAsync(wait, drainLimit);
+
+            return _stopping;
+        }
+    }
+
+    public async Task KillAsync()
+    {
+        // Send the buffered messages first, because their publish calls have already succeeded.
+        if (peer.Host.Topics is { } topics && peer.Settings.SelectiveTopics.Count > 0)
+            await requester.CallUnlessStoppedAsync(onSent => topics.Actor.Tell(new TopicHost.SendAdmitted(onSent))).ConfigureAwait(false);
+
+        requester.Actor.Tell(PeerRequests.SendLastMessages.Instance, ActorRefs.NoSender);
+        await requester.Actor.GracefulStop(peer.Settings.AskTimeout).ConfigureAwait(false);
+        if (peer.Log.DiskHang is { } hang)
+            Log.Error("{Hang} This node stops without a hand-over, so keep that file", hang);
+        else
+            await peer.Log.Closed.WaitAsync(peer.Settings.AskTimeout).ConfigureAwait(false);
+    }
+
+    private async Task StopOnceAsync(TimeSpan wait, TimeSpan drainLimit)
+    {
+        try
+        {
+            foreach (var step in GracefulStop.Stop(peer.Host.Node, steps, wait, drainLimit))
+                await step.ConfigureAwait(false);
+        }
+        catch (PeerUnavailableException) when (!peer.Stopped.IsCancellationRequested)
+        {
+            drain.OnStopFailed();
+            throw;
+        }
+        finally
+        {
+            // A peer that has stopped has closed the queue for good. One that has crashed meanwhile restarts, and accepts broadcasts again.
+            peer.Publications.SetStopping(false);
+        }
+
+        await KillAsync().ConfigureAwait(false);
+    }
+}

@@ -1,0 +1,47 @@
+using System.Net.Http.Json;
+using System.Text.Json;
+
+namespace HyperToken.EndToEnd.Tests;
+
+/// <summary>README's service gets SIGTERM while a request is open, for which its web server waits until the process is killed.</summary>
+public sealed class OpenRequestTests : IAsyncLifetime
+{
+    private readonly HostedOrders _orders = new() { TopicOptions = "copies = 1", Settings = HostedOrders.QuickDowning };
+    private readonly HttpClient _http = new(new SocketsHttpHandler { UseProxy = false }) { Timeout = Poll.Timeout };
+
+    [UnixFact]
+    public async Task The_last_copies_should_be_handed_over_while_the_request_runs()
+    {
+        var nodes = _orders.Add("abc");
+        await _orders.StartAsync(nodes, seed: nodes[0]);
+        await _orders.HoldBillingAsync(nodes[0]);
+        await _orders.OrderAsync(nodes, each: 300);
+        var lifeCycles = await Task.WhenAll(nodes.Select(node => LifeCycleAsync(_orders.AdminOf(node))));
+        var replica = nodes[Array.FindIndex(lifeCycles, HasLastCopies)];
+        var request = (await _http.GetStreamAsync(_orders.EventsOf(replica))).CopyToAsync(Stream.Null);
+
+        replica.MayEnd = true;
+        await replica.SignalAsync("TERM");
+        await Poll.UntilAsync(async () => request.IsCompleted || await IsDrainedAsync(), () => MixedService.LogOf(replica));
+        Assert.False(request.IsCompleted, "The web server has used up the time to stop, and the node is not drained.");
+        await _orders.OrderAsync([replica], each: 10);
+        await replica.KillAsync();
+
+        await _orders.BillAllAsync([.. nodes.Except([replica])]);
+
+        async Task<bool> IsDrainedAsync() => (await LifeCycleAsync(_orders.AdminOf(replica))).GetProperty("stage").GetString() == "drained";
+    }
+
+    public Task InitializeAsync() => Task.CompletedTask;
+
+    public Task DisposeAsync()
+    {
+        _http.Dispose();
+        return _orders.DisposeAsync().AsTask();
+    }
+
+    private static bool HasLastCopies(JsonElement lifeCycle) => lifeCycle.GetProperty("kept").EnumerateArray()
+        .Any(kept => kept.GetProperty("kind").GetString() == "durableMessages" && kept.GetProperty("lastCopies").GetInt64() > 0);
+
+    private Task<JsonElement> LifeCycleAsync(string admin) => _http.GetFromJsonAsync<JsonElement>($"http://{admin}/admin/lifecycle");
+}
