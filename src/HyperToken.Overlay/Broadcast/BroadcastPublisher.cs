@@ -15,6 +15,8 @@ namespace HyperToken.Overlay.Broadcast;
 internal sealed class BroadcastPublisher(
     BroadcastSettings settings,
     MessageMemory memory,
+    Congestion congestion,
+    BroadcastSignatures signatures,
     TreeBroadcasts tree,
     Forwarder forwarder,
     LeafUplink uplink,
@@ -44,14 +46,14 @@ internal sealed class BroadcastPublisher(
     /// <summary>The number of messages in the send buffer.</summary>
     public int UnsentCount => memory.SendBuffer?.Count ?? 0;
 
-    private bool MustWait => large.OwnChunks.IsFull || memory.Congestion.HoldsPublisher;
+    private bool MustWait => large.OwnChunks.IsFull || congestion.HoldsPublisher;
 
     /// <summary>
     /// Whether this peer publishes faster than it can send several copies. Cluster members always send them themselves, because their
     /// messages may be unsigned, and their flow control needs every member's acknowledgement.
     /// </summary>
     private bool IsOwnLineTheLimit =>
-        OverloadDetector is null && (memory.Congestion.IsOwnLineBusy || memory.Congestion.Uplink.IsLongButUnmeasured)
+        OverloadDetector is null && (congestion.IsOwnLineBusy || congestion.Uplink.IsLongButUnmeasured)
         && tree.Own.InFlight > 0 && IsMajorPublisher;
 
     /// <summary>With one copy of each message, the smallest window would leave the line idle while acknowledgements return.</summary>
@@ -103,9 +105,9 @@ internal sealed class BroadcastPublisher(
     /// <summary>Tells how far the peer's own messages are, without what waits in its links.</summary>
     public SendProgress MeasureUnsent()
     {
-        var unconfirmed = memory.Congestion.Unconfirmed;
+        var unconfirmed = congestion.Unconfirmed;
         var pending = unconfirmed.Bytes + (memory.SendBuffer?.Bytes ?? 0);
-        var patience = pending > UplinkBacklog.BurstBytes ? Durations.Longer(StallTime, memory.Congestion.LongestWait) : TimeSpan.Zero;
+        var patience = pending > UplinkBacklog.BurstBytes ? Durations.Longer(StallTime, congestion.LongestWait) : TimeSpan.Zero;
         return new SendProgress(pending, unconfirmed.ConfirmedBytes, patience);
     }
 
@@ -121,7 +123,7 @@ internal sealed class BroadcastPublisher(
     public int SendPack(BroadcastPlan plan, Turn turn)
     {
         // On slow lines, each hop takes as long as a pack does, and smaller packs spread the work more evenly.
-        var messages = memory.SendBuffer!.Take(turn.Now, memory.Congestion.IsOwnLineSlow ? Pack.MaxBytes / 2 : Pack.MaxBytes);
+        var messages = memory.SendBuffer!.Take(turn.Now, congestion.IsOwnLineSlow ? Pack.MaxBytes / 2 : Pack.MaxBytes);
 
         // Date the pack from now. Otherwise other cluster members would mistake its time in the send buffer for queueing delay, and all
         // would keep throttling each other.
@@ -138,7 +140,7 @@ internal sealed class BroadcastPublisher(
         var sentTo = 0;
 
         // Receivers give up a message that stalls, so throttling has a floor.
-        while ((!memory.Congestion.HoldsChunks || large.OwnChunks.IsBehind(memory.Keeps, turn.Now))
+        while ((!congestion.HoldsChunks || large.OwnChunks.IsBehind(memory.Keeps, turn.Now))
             && large.OwnChunks.TryNext(out var chunk, out var message))
         {
             message.BegunAt ??= turn.Now;
@@ -186,7 +188,7 @@ internal sealed class BroadcastPublisher(
     /// <param name="turn">The current turn.</param>
     private int Publish(HeldMessage held, in PeerId origin, BroadcastPlan plan, TimeSpan? reachLimit, Contact? firstHop, Turn turn)
     {
-        memory.Congestion.OnPublished(held, turn.Now);
+        congestion.OnPublished(held, turn.Now);
         if (reachLimit is { } limit && (turn.Neighbours.IsLeaf || Forwarder.UsesTree(plan)))
             tree.Counts.BeginOwn(held, limit, turn.Now);
 
@@ -222,7 +224,7 @@ internal sealed class BroadcastPublisher(
     /// </summary>
     private HeldMessage Seal(EnvelopeBody[] messages, Turn turn)
     {
-        var staysUnsigned = messages[0].Chunk is null && memory.Cluster?.MaySkipSignature(turn.Neighbours) == true;
+        var staysUnsigned = messages[0].Chunk is null && signatures.Cluster?.MaySkipSignature(turn.Neighbours) == true;
         var held = memory.HoldOwn(Envelope.Seal(messages, staysUnsigned ? null : Signer?.SignNow(messages)), messages, turn.Now);
         if (staysUnsigned)
             held.PostponeSignature();

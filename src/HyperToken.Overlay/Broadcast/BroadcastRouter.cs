@@ -20,6 +20,7 @@ public sealed class BroadcastRouter : IPeerFeature
 {
     private readonly BroadcastSettings _settings;
     private readonly MessageMemory _memory;
+    private readonly BroadcastSignatures _signatures;
     private readonly PeerCounters _counters;
     private readonly TreeBroadcasts _tree;
     private readonly SubtreeTracker _subtrees;
@@ -46,7 +47,8 @@ public sealed class BroadcastRouter : IPeerFeature
         PeerCounters counters,
         PeerScratch? scratch = null,
         SupernodeSettings? supernode = null)
-        : this(settings, memory, random, counters, scratch ?? new(), supernode, signer: null, delaysAcks: false, onConflict: null)
+        : this(settings, memory, random, counters, scratch ?? new(), supernode, BroadcastSignatures.None, signer: null,
+            delaysAcks: false, onConflict: null)
     {
     }
 
@@ -57,6 +59,7 @@ public sealed class BroadcastRouter : IPeerFeature
         PeerCounters counters,
         PeerScratch scratch,
         SupernodeSettings? supernode,
+        BroadcastSignatures signatures,
         MessageSigner? signer,
         bool delaysAcks,
         Action<EnvelopeBody, Turn>? onConflict)
@@ -65,28 +68,33 @@ public sealed class BroadcastRouter : IPeerFeature
         _settings = settings;
         _memory = memory;
         _counters = counters;
-        _large = new LargeMessages(settings, memory, random, counters);
-        memory.Congestion = new Congestion(memory, random) { Arriving = _large.PartialMessages };
+        _signatures = signatures;
+        var congestion = new Congestion(memory, random);
+        var scores = memory.PendingFetches.Scores;
+        Congestion = congestion;
+        Scores = scores;
+        _large = new LargeMessages(settings, memory, congestion, signatures, random, counters);
+        congestion.Arriving = _large.PartialMessages;
 
         var window = new PublishWindow();
-        var own = new OwnBroadcasts(window, _large.OwnChunks, memory.Congestion.Unconfirmed);
+        var own = new OwnBroadcasts(window, _large.OwnChunks, congestion.Unconfirmed);
         var meshFanOut = supernode?.MeshFanOut ?? settings.Tree.FanOut;
-        _tree = new TreeBroadcasts(settings.Tree, meshFanOut, memory, random, counters, scratch.Subtrees, own, delaysAcks);
+        _tree = new TreeBroadcasts(settings.Tree, meshFanOut, memory, congestion, signatures, scores, random, counters, scratch.Subtrees, own, delaysAcks);
         _subtrees = _tree.Subtrees;
 
         var extraCopies = settings is { Plan: not BroadcastPlan.Epidemic, Tree.ExtraCopies: > 0 and var count }
-            ? new ExtraCopies(count, memory, random, counters, scratch)
+            ? new ExtraCopies(count, congestion, signatures, random, counters, scratch)
             : null;
-        _uplink = new LeafUplink(_tree.Timeouts, memory.Congestion, counters, window, _large.OwnChunks) { ExtraCopies = extraCopies };
+        _uplink = new LeafUplink(_tree.Timeouts, congestion, counters, window, _large.OwnChunks) { ExtraCopies = extraCopies };
 
-        var forwarder = new Forwarder(settings, _tree, memory, random, counters, scratch) { ExtraCopies = extraCopies };
+        var forwarder = new Forwarder(settings, _tree, congestion, signatures, random, counters, scratch) { ExtraCopies = extraCopies };
         var overloadDetector = delaysAcks ? new ClusterOverloadDetector() : null;
-        Publisher = new BroadcastPublisher(settings, memory, _tree, forwarder, _uplink, _large, window, random, counters)
+        Publisher = new BroadcastPublisher(settings, memory, congestion, signatures, _tree, forwarder, _uplink, _large, window, random, counters)
         {
             Signer = signer,
             OverloadDetector = overloadDetector,
         };
-        Receiver = new PayloadReceiver(settings, memory, _tree, forwarder, _large, supernode?.AnnouncementWait ?? default, random, counters)
+        Receiver = new PayloadReceiver(settings, memory, congestion, signatures, scores, _tree, forwarder, _large, supernode?.AnnouncementWait ?? default, random, counters)
         {
             OnConflict = onConflict,
             OverloadDetector = overloadDetector,
@@ -95,7 +103,7 @@ public sealed class BroadcastRouter : IPeerFeature
 
     /// <summary>The time at which <see cref="Advance"/> has to be called next.</summary>
     public Instant NextDeadline => Instant.Min(
-        Instant.EarliestOf(_memory.Congestion.NextDeadline, _memory.Losses?.NextDeadline ?? Instant.Never, _tree.Counts.NextDeadline),
+        Instant.EarliestOf(Congestion.NextDeadline, _memory.Losses?.NextDeadline ?? Instant.Never, _tree.Counts.NextDeadline),
         Instant.EarliestOf(_subtrees.NextDeadline, _uplink.NextDeadline, Receiver.NextDeadline, _large.NextDeadline));
 
     /// <summary>
@@ -122,6 +130,12 @@ public sealed class BroadcastRouter : IPeerFeature
 
     /// <summary>The messages of leaves that this peer has yet to forward, plus those that it has yet to count.</summary>
     internal int PendingFromLeaves => _tree.Own.PendingFromLeaves + _tree.Counts.OwedToLeaves;
+
+    /// <summary>The congestion that the peer sees.</summary>
+    internal Congestion Congestion { get; }
+
+    /// <summary>The faults of the peer's neighbours. Each component that finds one reports it here.</summary>
+    internal NeighbourScores Scores { get; }
 
     /// <summary>The large messages of other peers that still lack chunks.</summary>
     internal PartialMessages PartialMessages => _large.PartialMessages;
@@ -206,7 +220,7 @@ public sealed class BroadcastRouter : IPeerFeature
                 _subtrees.OnHave(from, have, turn);
                 break;
             case WantFrame want when from.Mode == ContactMode.Leaf:
-                (_leaves ??= new LeafService(_settings.Repair, _memory, _counters)).OnWant(from, want.Id, turn);
+                (_leaves ??= new LeafService(_settings.Repair, _memory, Congestion, _signatures, _counters)).OnWant(from, want.Id, turn);
                 break;
             case WantFrame want:
                 _subtrees.OnWant(from, want, turn);
@@ -246,7 +260,7 @@ public sealed class BroadcastRouter : IPeerFeature
         if (signal is SupernodeAnswered answered)
             Timeouts.RecordRoundTrip(answered.Supernode, answered.RoundTrip, turn.Neighbours.Table, turn.Now);
         else if (signal is SendQueuesSampled sample)
-            _memory.Congestion.OnQueuesSampled(sample, turn);
+            Congestion.OnQueuesSampled(sample, turn);
         else if (signal is ContactAdded added)
             _tree.Counts.RollCall.OnContactAdded(added.Contact, turn);
         else if (signal is RolePublished { Snapshot: { Role: PeerRole.Leaf, Supernodes.Count: > 0 } })
@@ -257,7 +271,7 @@ public sealed class BroadcastRouter : IPeerFeature
 
     void IPeerFeature.Advance(Turn turn)
     {
-        _memory.Congestion.Advance(turn);
+        Congestion.Advance(turn);
         _subtrees.Advance(turn);
         if (_uplink.IsInUse(turn.Neighbours))
             _uplink.Advance(turn);
@@ -287,7 +301,7 @@ public sealed class BroadcastRouter : IPeerFeature
     /// <summary>Notifies the routing table of the neighbours whose score has fallen too low; see <see cref="NeighbourScores"/>.</summary>
     internal void ReportDistrusted(Turn turn)
     {
-        while (_memory.Scores.TryTakeDistrusted(out var distrusted))
+        while (Scores.TryTakeDistrusted(out var distrusted))
         {
             if (turn.Neighbours.Find(distrusted) is { } contact)
                 turn.Signal(new ContactDistrusted(contact));

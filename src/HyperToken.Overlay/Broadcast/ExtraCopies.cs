@@ -1,4 +1,5 @@
 using HyperToken.Overlay.Broadcast.Repair;
+using HyperToken.Overlay.Broadcast.Signatures;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Peer;
 using HyperToken.Overlay.Strategy;
@@ -10,7 +11,7 @@ namespace HyperToken.Overlay.Broadcast;
 /// Spends idle bandwidth on latency (docs/explanation/low-latency.md): unacknowledged copies of a small message race its tree. They are
 /// epidemic frames without hops left, which every version delivers, and only peers that send extra copies themselves pass on.
 /// </summary>
-internal sealed class ExtraCopies(int fanOut, MessageMemory memory, RandomSource random, PeerCounters counters, PeerScratch scratch)
+internal sealed class ExtraCopies(int fanOut, Congestion congestion, BroadcastSignatures signatures, RandomSource random, PeerCounters counters, PeerScratch scratch)
 {
     /// <summary>A longer envelope could fill a line with its copies before congestion control notices.</summary>
     private const int MaxBytes = 2 << 10;
@@ -23,7 +24,7 @@ internal sealed class ExtraCopies(int fanOut, MessageMemory memory, RandomSource
 
     public static bool Suit(HeldMessage held, Instant now) => held is { IsChunk: false, Length: <= MaxBytes } && held.AgeAt(now) < MaxAge;
 
-    public bool AreWanted(HeldMessage held, Instant now) => Suit(held, now) && !memory.Congestion.IsCongested;
+    public bool AreWanted(HeldMessage held, Instant now) => Suit(held, now) && !congestion.IsCongested;
 
     public void SendToRandomContacts(HeldMessage held, in PeerId origin, Contact from, Turn turn)
     {
@@ -34,7 +35,7 @@ internal sealed class ExtraCopies(int fanOut, MessageMemory memory, RandomSource
 
     public void SendTo(IEnumerable<Contact> contacts, HeldMessage held, Turn turn)
     {
-        if (!AreWanted(held, turn.Now) || !memory.TryPrepareForward(held))
+        if (!AreWanted(held, turn.Now) || !signatures.TryPrepareForward(held))
             return;
 
         var header = new HopHeader(held.Id, BroadcastPlan.Epidemic, TimeToLive: 0, byte.CreateSaturating(held.Hops + 1));
@@ -42,7 +43,7 @@ internal sealed class ExtraCopies(int fanOut, MessageMemory memory, RandomSource
         foreach (var contact in contacts)
         {
             // A copy that has to wait for a new link would lose the race.
-            if (!turn.Neighbours.HasLink(contact.Id) || !held.MaySendTo(memory.FormsAcceptedBy(contact)))
+            if (!turn.Neighbours.HasLink(contact.Id) || !held.MaySendTo(signatures.FormsAcceptedBy(contact)))
                 continue;
 
             turn.Send(contact, frame);

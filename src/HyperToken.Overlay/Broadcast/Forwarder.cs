@@ -1,6 +1,7 @@
 using HyperToken.Overlay.Broadcast.Chunks;
 using HyperToken.Overlay.Broadcast.Leaves;
 using HyperToken.Overlay.Broadcast.Repair;
+using HyperToken.Overlay.Broadcast.Signatures;
 using HyperToken.Overlay.Broadcast.Tree;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Peer;
@@ -11,7 +12,7 @@ namespace HyperToken.Overlay.Broadcast;
 
 /// <summary>Passes a new message on: to this supernode's leaves, and to other peers by the plan that the message names.</summary>
 internal sealed class Forwarder(
-    BroadcastSettings settings, TreeBroadcasts tree, MessageMemory memory, RandomSource random, PeerCounters counters, PeerScratch scratch)
+    BroadcastSettings settings, TreeBroadcasts tree, Congestion congestion, BroadcastSignatures signatures, RandomSource random, PeerCounters counters, PeerScratch scratch)
 {
     private static readonly NaivePlan Naive = new();
     private EpidemicPlan? _epidemic;
@@ -50,12 +51,12 @@ internal sealed class Forwarder(
     {
         if (turn.Neighbours.Role is not { } role
             || (role.PrimaryLeaves.Count == 0 && role.StandbyLeaves.Count == 0)
-            || !memory.TryPrepareForward(held))
+            || !signatures.TryPrepareForward(held))
             return 0;
 
         var sentTo = LeafService.SendToPrimaryLeaves(held, role, origin, from, turn);
         var extra = LeafService.SendToStandbyLeaves(held, role, origin, from, ExtraCopies?.AreWanted(held, turn.Now) == true, turn);
-        memory.Congestion.OnSentToLeaves((long)(sentTo + extra) * held.Length, turn.Now);
+        congestion.OnSentToLeaves((long)(sentTo + extra) * held.Length, turn.Now);
         counters.PayloadsSent += (sentTo + extra) * held.Count;
         return sentTo;
     }
@@ -70,7 +71,7 @@ internal sealed class Forwarder(
             ExtraCopies.SendToRandomContacts(held, body.Origin, from, turn);
         else if (header.TimeToLive == 0)
             counters.Expired += held.Count;
-        else if (memory.TryPrepareForward(held))
+        else if (signatures.TryPrepareForward(held))
             Gossip(held, header.Next(), body.Origin, from, turn);
     }
 

@@ -15,6 +15,9 @@ namespace HyperToken.Overlay.Broadcast;
 internal sealed class PayloadReceiver(
     BroadcastSettings settings,
     MessageMemory memory,
+    Congestion congestion,
+    BroadcastSignatures signatures,
+    NeighbourScores scores,
     TreeBroadcasts tree,
     Forwarder forwarder,
     LargeMessages large,
@@ -38,7 +41,7 @@ internal sealed class PayloadReceiver(
 
     /// <summary>Records that a supernode has announced a message that this leaf lacks.</summary>
     public void OnAnnounced(Contact from, MessageId id, Instant now) =>
-        (_announcements ??= new Announcements(announcementWait, memory, counters)).OnHave(from, id, now);
+        (_announcements ??= new Announcements(announcementWait, memory, congestion, counters)).OnHave(from, id, now);
 
     /// <summary>Requests the announced messages that have not arrived in time.</summary>
     public void Advance(Turn turn) => _announcements?.Advance(turn);
@@ -63,7 +66,7 @@ internal sealed class PayloadReceiver(
 
         // Verify before storing: a forged message would block the real one.
         var form = FormWithoutCheck(from, messages[0], trust);
-        if (form is null && memory.Signatures?.Check(from, envelope, messages) is { } verdict and not SignatureVerdict.Accepted)
+        if (form is null && signatures.Checks?.Check(from, envelope, messages) is { } verdict and not SignatureVerdict.Accepted)
             return RefuseUnverified(from, envelope, messages, verdict, turn);
 
         var isTooLong = IsAnyTooLong(messages);
@@ -84,7 +87,7 @@ internal sealed class PayloadReceiver(
     /// </summary>
     private MessageForm? FormWithoutCheck(Contact from, EnvelopeBody message, LinkTrust trust)
     {
-        if (memory.Signatures is not { } signatures)
+        if (signatures.Checks is not { } checks)
             return null;
         if (message.Chunk is not null)
             return IsMember(from, trust) && message.Proof is not null ? MessageMemory.FormOf(message) : null;
@@ -92,14 +95,14 @@ internal sealed class PayloadReceiver(
         // Cluster members need no check. But peers outside the cluster may reject a message that lacks an expected signature, so it is
         // stored as Unsigned, which is forwarded only to members.
         if (IsMember(from, trust))
-            return message.Proof is null && (message.Origin == from.Id || signatures.IsOriginKnownToSign(message))
+            return message.Proof is null && (message.Origin == from.Id || checks.IsOriginKnownToSign(message))
                 ? MessageForm.Unsigned
                 : MessageForm.Whole;
 
-        return signatures.MayPostpone(from, message, trust, random) ? MessageForm.Unchecked : null;
+        return checks.MayPostpone(from, message, trust, random) ? MessageForm.Unchecked : null;
     }
 
-    private bool IsMember(Contact from, LinkTrust trust) => trust == LinkTrust.Cluster && memory.Cluster?.Includes(from.Id) == true;
+    private bool IsMember(Contact from, LinkTrust trust) => trust == LinkTrust.Cluster && signatures.Cluster?.Includes(from.Id) == true;
 
     /// <summary>Keeps, delivers and forwards the messages of a valid envelope, if they are new.</summary>
     private ReceiveOutcome Accept(Contact from, BroadcastFrame frame, EnvelopeBody[] messages, MessageForm? form, Turn turn)
@@ -175,7 +178,7 @@ internal sealed class PayloadReceiver(
     private ReceiveOutcome RefuseUnverified(Contact from, Envelope envelope, EnvelopeBody[] messages, SignatureVerdict verdict, Turn turn)
     {
         if (verdict == SignatureVerdict.Forged)
-            memory.Scores.RecordForgery(from.Id, turn.Now);
+            scores.RecordForgery(from.Id, turn.Now);
         else if (messages[0].Proof is null)
             memory.PendingFetches.WaivePenalty(envelope.Stream, envelope.Range);
 

@@ -60,7 +60,7 @@ public sealed class PeerComponent
         _memory = memory ?? new MessageMemory(settings.Broadcast.Repair);
         _memory.Counters = Counters;
         _authentication = MessageAuthentication.Of(self, keys, settings, _memory.Cluster, Counters);
-        _memory.Signatures = _authentication.Signatures;
+        _memory.Cluster = _authentication.Signatures?.Cluster;
         _lookups = new LookupStarter(settings, Counters);
         _features = new PeerFeatures(
             self, settings, incarnation, keys, _authentication, _neighbours, _lookups, _memory, seen, random, scratch);
@@ -139,10 +139,10 @@ public sealed class PeerComponent
     internal int UnsentCount => _memory.SendBuffer?.Count ?? 0;
 
     /// <summary>The peer's own messages that no other peer has acknowledged.</summary>
-    internal UnconfirmedMessages Unconfirmed => _memory.Congestion.Unconfirmed;
+    internal UnconfirmedMessages Unconfirmed => _features.Broadcasts.Congestion.Unconfirmed;
 
     /// <inheritdoc cref="Congestion.OwnPeak"/>
-    internal TimeSpan LineDelay => _memory.Congestion.OwnPeak;
+    internal TimeSpan LineDelay => _features.Broadcasts.Congestion.OwnPeak;
 
     /// <inheritdoc cref="BroadcastPublisher.MeasureUnsent"/>
     internal SendProgress MeasureUnsent() => _features.Broadcasts.Publisher.MeasureUnsent();

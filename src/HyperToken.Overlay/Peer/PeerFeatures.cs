@@ -50,9 +50,10 @@ internal sealed class PeerFeatures
         _signer = authentication.Signer;
 
         var counters = lookups.Counters;
+        var signatures = authentication.Signatures is { } checks ? new BroadcastSignatures(checks) : BroadcastSignatures.None;
         Broadcasts = new BroadcastRouter(
-            settings.Broadcast, memory, random, counters, scratch, settings.Supernode, _signer, settings.DelaysAcks, OnClaimConflict);
-        Repair = new RepairExchange(settings.Broadcast, memory, Broadcasts.PartialMessages, random, counters, scratch, settings.Supernode);
+            settings.Broadcast, memory, random, counters, scratch, settings.Supernode, signatures, _signer, settings.DelaysAcks, OnClaimConflict);
+        Repair = new RepairExchange(settings.Broadcast, memory, Broadcasts.Congestion, signatures, Broadcasts.Scores, Broadcasts.PartialMessages, random, counters, scratch, settings.Supernode);
         Records = new RecordExchange(self.Id, settings, incarnation, keys, random, lookups, counters, OnLeafLocated)
         {
             Verifier = authentication.Verifier,
@@ -74,7 +75,7 @@ internal sealed class PeerFeatures
         if (settings.MaxCostlyLinks > 0)
         {
             neighbours.TreeLinks = Start(
-                new TreeLinks(settings.MaxCostlyLinks, settings.Broadcast.Tree, Broadcasts.Timeouts, memory, scratch.Subtrees, random));
+                new TreeLinks(settings.MaxCostlyLinks, settings.Broadcast.Tree, Broadcasts.Timeouts, Broadcasts.Scores, scratch.Subtrees, random));
         }
 
         Strategy = new ActiveStrategy(settings, counters, lookups);

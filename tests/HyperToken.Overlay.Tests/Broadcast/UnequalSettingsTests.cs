@@ -70,14 +70,14 @@ public sealed class UnequalSettingsTests : IDisposable
     public void A_neighbour_that_sends_an_unsigned_message_on_request_should_keep_its_score()
     {
         var later = Now + TimeSpan.FromSeconds(2);
-        var score = _carol.Memory.Scores.Of(_bob.Contact.Id, Now);
+        var score = _carol.Memory.PendingFetches.Scores.Of(_bob.Contact.Id, Now);
         _carol.Peer.Receive(_bob.Contact, DigestOf(Unsigned()), Now);
         Assert.Single(_carol.Host.TakeSent<FetchFrame>());
 
         _carol.Peer.Receive(_bob.Contact, Unsigned(), Now);
         _carol.Peer.Advance(later);
 
-        Assert.Equal(score, _carol.Memory.Scores.Of(_bob.Contact.Id, later));
+        Assert.Equal(score, _carol.Memory.PendingFetches.Scores.Of(_bob.Contact.Id, later));
     }
 
     private static DigestFrame DigestOf(BroadcastFrame frame) =>

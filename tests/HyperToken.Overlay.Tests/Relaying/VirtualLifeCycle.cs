@@ -8,12 +8,9 @@ internal sealed class VirtualLifeCycle(VirtualNetwork network, RelayMachine rela
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(50);
 
-    /// <summary>How long a live relay that has the last copies listens for others, once it has dialled its bootstrap peers.</summary>
-    private static readonly TimeSpan RediscoveryTime = TimeSpan.FromSeconds(4);
-
     private readonly NodeLifeCycle _core = new();
 
-    public bool IsReady => WhyNotReady is null && _core.HasJoined;
+    public bool IsReady => WhyNotReady is null;
 
     public string? WhyNotReady => Measure().Probe(network.Now).Obstacle?.Text;
 
@@ -36,13 +33,16 @@ internal sealed class VirtualLifeCycle(VirtualNetwork network, RelayMachine rela
         relay.Component.Drain.SetDraining(isDraining);
     }
 
-    /// <summary>Hands over for at most the given time, and then leaves the network.</summary>
+    /// <summary>Drains for at most the given time, and then leaves the network.</summary>
     public void Stop(TimeSpan limit)
     {
-        var deadline = network.Now + limit;
+        var wait = new DrainWait(network.Now, limit);
         IsStopping = true;
-        if (Report.Holdings.Any(each => each is { LastCopies: > 0, Successors: Successors.None }))
-            _core.ExpectSuccessors(RediscoveryTime, network.Now);
+
+        // The relays of this network have all their links, so a dial takes no time.
+        var search = new SuccessorSearch(Measure());
+        if (search.TryBegin(network.Now))
+            search.OnDialled(network.Now);
 
         SetDraining(true);
         PollSoon();
@@ -51,7 +51,7 @@ internal sealed class VirtualLifeCycle(VirtualNetwork network, RelayMachine rela
 
         void Poll()
         {
-            if (!HasDrainEnded && network.Now < deadline)
+            if (wait.Remaining(Measure(), network.Now) is not null)
             {
                 PollSoon();
                 return;

@@ -1,4 +1,5 @@
 using HyperToken.Overlay.Broadcast.Repair;
+using HyperToken.Overlay.Broadcast.Signatures;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Peer;
 using HyperToken.Overlay.Strategy;
@@ -15,16 +16,20 @@ internal sealed class LargeMessages
 {
     private readonly BroadcastSettings _settings;
     private readonly MessageMemory _memory;
+    private readonly Congestion _congestion;
+    private readonly BroadcastSignatures _signatures;
     private readonly PeerCounters _counters;
     private ulong _nextChunk = 1;
 
-    public LargeMessages(BroadcastSettings settings, MessageMemory memory, RandomSource random, PeerCounters counters)
+    public LargeMessages(BroadcastSettings settings, MessageMemory memory, Congestion congestion, BroadcastSignatures signatures, RandomSource random, PeerCounters counters)
     {
+        _congestion = congestion;
+        _signatures = signatures;
         _settings = settings;
         _memory = memory;
         _counters = counters;
-        OwnChunks = new OwnChunks(memory);
-        PartialMessages = new PartialMessages(settings.Repair, memory, random, counters);
+        OwnChunks = new OwnChunks(congestion);
+        PartialMessages = new PartialMessages(settings.Repair, memory, congestion, random, counters);
     }
 
     /// <summary>The time at which <see cref="Advance"/> has to be called next.</summary>
@@ -94,8 +99,8 @@ internal sealed class LargeMessages
     public void Advance(Turn turn) => PartialMessages.Advance(turn);
 
     private ChunkLayout LayoutOf(EnvelopeBody whole, PeerNeighbours neighbours) =>
-        _memory.Cluster?.AreAllPeersMembers(neighbours, LinkAbilities.WideChunks) == true
-            ? ChunkLayout.AmongMembers(whole.Payload.Length, neighbours.Table.Count, _memory.Congestion.Uplink, OwnChunks.WaitingBytes)
+        _signatures.Cluster?.AreAllPeersMembers(neighbours, LinkAbilities.WideChunks) == true
+            ? ChunkLayout.AmongMembers(whole.Payload.Length, neighbours.Table.Count, _congestion.Uplink, OwnChunks.WaitingBytes)
             : ChunkLayout.Ordinary;
 
     /// <summary>Whether a contact lacks chunk support, and the whole message fits into one frame.</summary>

@@ -9,7 +9,7 @@ namespace HyperToken.Overlay.Broadcast.Chunks;
 /// Queues the chunks of this peer's large messages, and limits how many are in flight. The limit adapts to how fast other peers acknowledge
 /// chunks.
 /// </summary>
-internal sealed class OwnChunks(MessageMemory memory)
+internal sealed class OwnChunks(Congestion congestion)
 {
     /// <summary>The number of chunks to send at first. A message of 1 MB goes out at once.</summary>
     private const int InitialWindow = 64;
@@ -35,7 +35,7 @@ internal sealed class OwnChunks(MessageMemory memory)
     /// <summary>Whether the queue is so long that the next message should wait.</summary>
     public bool IsFull => WaitingBytes > MaxWaitingBytes;
 
-    private UnconfirmedMessages Unconfirmed => memory.Congestion.Unconfirmed;
+    private UnconfirmedMessages Unconfirmed => congestion.Unconfirmed;
 
     /// <summary>Whether a message has chunks that have not been handed over yet.</summary>
     public bool Contains(in MessageId id) => _sending?.Messages.ContainsKey(id) == true;

@@ -32,6 +32,7 @@ internal sealed class PartialMessages
     private static readonly TimeSpan MinResponseTimeout = TimeSpan.FromMilliseconds(200);
 
     private readonly MessageMemory _memory;
+    private readonly Congestion _congestion;
     private readonly RandomSource _random;
     private readonly PeerCounters _counters;
     private readonly long _maxBytes;
@@ -41,8 +42,9 @@ internal sealed class PartialMessages
     private SeenCache? _givenUp;
     private long _bytes;
 
-    public PartialMessages(RepairSettings settings, MessageMemory memory, RandomSource random, PeerCounters counters)
+    public PartialMessages(RepairSettings settings, MessageMemory memory, Congestion congestion, RandomSource random, PeerCounters counters)
     {
+        _congestion = congestion;
         _maxBytes = settings.MaxBytes;
         _memory = memory;
         _random = random;
@@ -152,14 +154,14 @@ internal sealed class PartialMessages
 
     private void RequestMissing(PartialMessage message, Turn turn)
     {
-        if (_memory.Postpone(message.LastArrivalAt, turn.Now) is { } later)
+        if (_congestion.PostponeRepair(message.LastArrivalAt, turn.Now) is { } later)
         {
             message.RequestAt = later;
             return;
         }
 
         message.HasRequested = true;
-        message.RequestAt = turn.Now + RequestDelay(message, MinResponseTimeout) + (_memory.Patience / 4);
+        message.RequestAt = turn.Now + RequestDelay(message, MinResponseTimeout) + (_congestion.RepairPatience / 4);
         if (NearestOfSample(turn.Neighbours) is not { } contact)
             return;
 

@@ -51,7 +51,7 @@ internal sealed class Congestion(MessageMemory memory, RandomSource random)
 
     public UnconfirmedMessages Unconfirmed { get; } = new();
 
-    public PartialMessages? Arriving { private get; init; }
+    public PartialMessages? Arriving { private get; set; }
 
     public Instant NextDeadline { get; private set; } = Instant.Never;
 
@@ -78,6 +78,12 @@ internal sealed class Congestion(MessageMemory memory, RandomSource random)
     /// little about the others.
     /// </summary>
     public TimeSpan Patience => Capped(QueuesPerPath * Longer(_network.Peak, OwnPeak - Noticeable));
+
+    /// <summary>
+    /// How much longer than usual to wait for a missing message. It is at most half the time for which messages are kept now, so that
+    /// others still have the message afterwards.
+    /// </summary>
+    public TimeSpan RepairPatience => Shorter(Patience, memory.ReallyKeeps / 2);
 
     /// <summary>How long a payload that is queued now may wait, on this peer's line or on those of its receivers.</summary>
     public TimeSpan LongestWait => Longer(Uplink.LongestWaitOf(default), Patience / 4);
@@ -110,6 +116,9 @@ internal sealed class Congestion(MessageMemory memory, RandomSource random)
         : long.MaxValue;
 
     public static TimeSpan Capped(TimeSpan wait) => Shorter(wait, MaxWait);
+
+    /// <summary>Returns when to look again for a message that was due, or null if <see cref="RepairPatience"/> has run out.</summary>
+    public Instant? PostponeRepair(Instant dueAt, Instant now) => NextLook(dueAt + RepairPatience, now);
 
     /// <summary>Returns null if a deadline has passed. Otherwise it returns a time soon, because estimates may shrink meanwhile.</summary>
     public static Instant? NextLook(Instant deadline, Instant now) =>

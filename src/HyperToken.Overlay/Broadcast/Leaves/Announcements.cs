@@ -25,12 +25,14 @@ internal sealed class Announcements
 
     private readonly AdaptiveTimeout _deliveryTimeout;
     private readonly MessageMemory _memory;
+    private readonly Congestion _congestion;
     private readonly PeerCounters _counters;
     private readonly Dictionary<MessageId, AnnouncedMessage> _waiting = [];
     private readonly PriorityQueue<MessageId, long> _due = new();
 
-    public Announcements(TimeSpan wait, MessageMemory memory, PeerCounters counters)
+    public Announcements(TimeSpan wait, MessageMemory memory, Congestion congestion, PeerCounters counters)
     {
+        _congestion = congestion;
         _deliveryTimeout = new AdaptiveTimeout(wait, wait > MaxDeliveryTimeout ? wait : MaxDeliveryTimeout);
         _memory = memory;
         _counters = counters;
@@ -101,8 +103,8 @@ internal sealed class Announcements
     /// </summary>
     private TimeSpan PatienceFor(AnnouncedMessage announced, Turn turn) =>
         announced.Requests > 0 || (turn.Neighbours.Role?.Primary is { } primary && announced.IsAnnouncedBy(primary))
-            ? Durations.Shorter(_memory.Congestion.LongestWait, _memory.Patience)
-            : _memory.Patience;
+            ? Durations.Shorter(_congestion.LongestWait, _congestion.RepairPatience)
+            : _congestion.RepairPatience;
 
     private sealed class AnnouncedMessage(Contact first, Instant announcedAt)
     {

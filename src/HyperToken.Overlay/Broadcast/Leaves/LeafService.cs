@@ -1,4 +1,5 @@
 using HyperToken.Overlay.Broadcast.Repair;
+using HyperToken.Overlay.Broadcast.Signatures;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Peer;
 using HyperToken.Overlay.Strategy;
@@ -16,11 +17,15 @@ internal sealed class LeafService
     private static readonly TimeSpan RepairAgeThreshold = TimeSpan.FromSeconds(1);
 
     private readonly MessageMemory _memory;
+    private readonly Congestion _congestion;
+    private readonly BroadcastSignatures _signatures;
     private readonly PeerCounters _counters;
     private readonly ResendBudget _budget;
 
-    public LeafService(RepairSettings settings, MessageMemory memory, PeerCounters counters)
+    public LeafService(RepairSettings settings, MessageMemory memory, Congestion congestion, BroadcastSignatures signatures, PeerCounters counters)
     {
+        _congestion = congestion;
+        _signatures = signatures;
         _memory = memory;
         _counters = counters;
         _budget = new ResendBudget(settings);
@@ -49,8 +54,8 @@ internal sealed class LeafService
     {
         // Requests are not limited: a leaf whose primary supernode has crashed sends one for every message that is published.
         if (_memory.Find(id) is not { } held
-            || !_budget.TryConsume(leaf.Id, held.Length, _memory.Congestion.RepairRateFor(held.AgeAt(turn.Now)), turn.Now)
-            || !_memory.TryPrepareForward(held))
+            || !_budget.TryConsume(leaf.Id, held.Length, _congestion.RepairRateFor(held.AgeAt(turn.Now)), turn.Now)
+            || !_signatures.TryPrepareForward(held))
         {
             _counters.ServesRefused++;
             return;

@@ -1,3 +1,4 @@
+using HyperToken.Overlay.Broadcast.Signatures;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Peer;
 using HyperToken.Overlay.Wire;
@@ -6,7 +7,7 @@ namespace HyperToken.Overlay.Broadcast.Repair;
 
 /// <summary>Sends this peer's digests, as lists or as summaries. <see cref="RepairExchange"/> decides when, and to whom.</summary>
 internal sealed class DigestSender(
-    RepairSettings settings, MessageMemory memory, AbsenceDetector absence, RandomSource random, PeerCounters counters, PeerScratch scratch)
+    RepairSettings settings, MessageMemory memory, Congestion congestion, BroadcastSignatures signatures, AbsenceDetector absence, RandomSource random, PeerCounters counters, PeerScratch scratch)
 {
     /// <summary>A list of fewer streams is so short that a summary is not worth the round trip that it adds to a repair.</summary>
     private const int MinStreamsToSummarize = 12;
@@ -27,7 +28,7 @@ internal sealed class DigestSender(
     private MessageRing Window => memory.Window;
 
     /// <summary>Younger messages are still spreading. The age counts, because a message that came late has little time left.</summary>
-    private TimeSpan MinAge => settings.DigestAge + memory.Patience;
+    private TimeSpan MinAge => settings.DigestAge + congestion.RepairPatience;
 
     /// <summary>Whether either half of the period of a digest of the latest messages has more than such a digest can list.</summary>
     public bool IsBurst(Instant now)
@@ -38,7 +39,7 @@ internal sealed class DigestSender(
 
     public void SendQueueReport(Contact to, Turn turn)
     {
-        if (memory.Congestion.IsCongested)
+        if (congestion.IsCongested)
             Send(to, Empty, turn);
     }
 
@@ -46,7 +47,7 @@ internal sealed class DigestSender(
     public void SendLatest(Contact to, bool maySummarize, Turn turn)
     {
         var since = turn.Now + -settings.ActiveFor;
-        var (first, settled) = (Window.FirstIndexSince(since + -memory.Patience), EndOfSettled(turn.Now));
+        var (first, settled) = (Window.FirstIndexSince(since + -congestion.RepairPatience), EndOfSettled(turn.Now));
         if (settled - first > settings.MaxLatestMessages)
         {
             first = settled - settings.MaxLatestMessages;
@@ -118,7 +119,7 @@ internal sealed class DigestSender(
         var isShorter = Math.Min(count, memory.Streams) >= MinStreamsToSummarize && count / MaxSummarizedPerStream < memory.Streams;
 
         // On full lines, only a summary makes its receiver offer what this peer lacks.
-        if (!(isShorter || (isFull && memory.Congestion.IsCongested))
+        if (!(isShorter || (isFull && congestion.IsCongested))
             || count > DigestSummary.MaxFingerprints
             || !turn.Neighbours.AbilitiesOf(to.Id).HasFlag(LinkAbilities.Summaries))
             return false;
@@ -130,7 +131,7 @@ internal sealed class DigestSender(
 
         // The oldest messages may have just expired at the receiver, which would take that for a difference.
         var maxAge = settings.Window * 31 / 32;
-        var summary = scratch.DigestSummarizer.Build(Window, first, end, maxAge, turn.Now, memory.FormsAcceptedBy(to), MinAge, salt);
+        var summary = scratch.DigestSummarizer.Build(Window, first, end, maxAge, turn.Now, signatures.FormsAcceptedBy(to), MinAge, salt);
         Send(to, Empty with { Summary = summary, SpanMillis = SpanSince(since, turn.Now) }, turn);
         return true;
     }
@@ -155,12 +156,12 @@ internal sealed class DigestSender(
     }
 
     private StreamRanges[] List(int first, int end, Contact to, Instant now) =>
-        scratch.DigestBuilder.Build(Window, first, end, settings.Window, now, memory.FormsAcceptedBy(to), MinAge);
+        scratch.DigestBuilder.Build(Window, first, end, settings.Window, now, signatures.FormsAcceptedBy(to), MinAge);
 
     private void Send(Contact to, DigestFrame digest, Turn turn)
     {
         counters.DigestsSent++;
-        turn.Output.Send(to, memory.Congestion.IsCongested ? digest with { Queue = memory.Congestion.ReportFor(to) } : digest);
+        turn.Output.Send(to, congestion.IsCongested ? digest with { Queue = congestion.ReportFor(to) } : digest);
     }
 
     /// <summary>
@@ -177,7 +178,7 @@ internal sealed class DigestSender(
         (uint)Math.Clamp((now - Instant.Max(since, memory.CompleteSince)).TotalMilliseconds, 0, uint.MaxValue);
 
     /// <summary>Returns the window index after the last settled message: one that should have reached all peers by now.</summary>
-    private int EndOfSettled(Instant now) => EndOfAll(now + -memory.Patience);
+    private int EndOfSettled(Instant now) => EndOfAll(now + -congestion.RepairPatience);
 
     /// <summary>Returns the window index after the last message that a digest considers.</summary>
     private int EndOfAll(Instant now) => Window.FirstIndexSince(now + -settings.DigestAge + TimeSpan.FromMicroseconds(1));

@@ -32,6 +32,8 @@ internal sealed class MessageFetcher
     private readonly RepairSettings _settings;
     private readonly bool _catchesUp;
     private readonly MessageMemory _memory;
+    private readonly Congestion _congestion;
+    private readonly NeighbourScores _scores;
     private readonly PartialMessages _partial;
     private readonly DigestComparer _comparer;
     private readonly PeerCounters _counters;
@@ -39,8 +41,10 @@ internal sealed class MessageFetcher
     private List<DigestPage>? _pages;
 
     public MessageFetcher(
-        BroadcastSettings settings, MessageMemory memory, PartialMessages partial, DigestComparer comparer, PeerCounters counters)
+        BroadcastSettings settings, MessageMemory memory, Congestion congestion, NeighbourScores scores, PartialMessages partial, DigestComparer comparer, PeerCounters counters)
     {
+        _congestion = congestion;
+        _scores = scores;
         _settings = settings.Repair;
         _catchesUp = settings.CatchUp;
         _memory = memory;
@@ -89,8 +93,8 @@ internal sealed class MessageFetcher
         {
             // Digests from contacts that do not send what they list must not crowd out digests from reliable contacts.
             _counters.DigestsDropped++;
-            var worst = _pages.MinBy(page => _memory.Scores.Of(page.From.Id, turn.Now))!;
-            if (_memory.Scores.Of(worst.From.Id, turn.Now) < _memory.Scores.Of(from.Id, turn.Now))
+            var worst = _pages.MinBy(page => _scores.Of(page.From.Id, turn.Now))!;
+            if (_scores.Of(worst.From.Id, turn.Now) < _scores.Of(from.Id, turn.Now))
                 _pages[_pages.IndexOf(worst)] = new DigestPage(from, digest, missing, turn.Now);
         }
     }
@@ -111,8 +115,8 @@ internal sealed class MessageFetcher
     public void FetchMore(Turn turn)
     {
         // The loop runs backwards, so the contacts with the best scores are asked first.
-        if (_pages?.Count > 1 && _memory.Scores.Count > 0)
-            _pages.Sort((one, other) => _memory.Scores.Of(one.From.Id, turn.Now).CompareTo(_memory.Scores.Of(other.From.Id, turn.Now)));
+        if (_pages?.Count > 1 && _scores.Count > 0)
+            _pages.Sort((one, other) => _scores.Of(one.From.Id, turn.Now).CompareTo(_scores.Of(other.From.Id, turn.Now)));
 
         for (var i = (_pages?.Count ?? 0) - 1; i >= 0; i--)
         {
@@ -169,7 +173,7 @@ internal sealed class MessageFetcher
         var fetch = new FetchBuilder(Math.Min(batch, (2 * batch) - _memory.PendingFetches.Count), from.Id);
         var streams = digest.Streams;
         TimeSpan? lag = null;
-        var isDistrusted = _memory.Scores.IsDistrusted(from.Id, turn.Now);
+        var isDistrusted = _scores.IsDistrusted(from.Id, turn.Now);
         for (var i = 0; i < streams.Count; i++)
         {
             // Nearly every entry is one range that this peer has.
@@ -191,7 +195,7 @@ internal sealed class MessageFetcher
                     // The message is probably still in flight, because other messages were just as late. If it does not arrive, a later
                     // digest will list it again.
                     lag ??= _comparer.LocalLag(digest, _memory.Window, receivedAt);
-                    if (turn.Now - publishedAt < Durations.Shorter(lag.Value + _memory.Patience, _memory.Keeps / 2))
+                    if (turn.Now - publishedAt < Durations.Shorter(lag.Value + _congestion.RepairPatience, _memory.Keeps / 2))
                         break;
 
                     // The same holds for a chunk while other chunks of its message are arriving, unless it would expire meanwhile.

@@ -23,7 +23,15 @@ internal sealed class PendingFetches
     private Requests? _pending;
 
     /// <param name="timeout">The time to wait for a response. It grows if responses are slow.</param>
-    public PendingFetches(TimeSpan timeout) => _minTimeout = timeout;
+    /// <param name="scores">Records who keeps its promises.</param>
+    public PendingFetches(TimeSpan timeout, NeighbourScores scores)
+    {
+        Scores = scores;
+        _minTimeout = timeout;
+    }
+
+    /// <summary>The faults of the peer's neighbours. They outlive a crash together with the promises that they rest on.</summary>
+    public NeighbourScores Scores { get; }
 
     public int Count => _pending?.Messages.Count ?? 0;
 
@@ -66,7 +74,7 @@ internal sealed class PendingFetches
 
     /// <summary>Removes a request because its message has arrived.</summary>
     /// <returns>Whether the message was requested.</returns>
-    public bool TryTake(in StreamId stream, ulong sequence, NeighbourScores scores, Instant now, out Instant publishedAt)
+    public bool TryTake(in StreamId stream, ulong sequence, Instant now, out Instant publishedAt)
     {
         publishedAt = default;
         if (_pending is null || !_pending.Messages.Remove((stream, sequence), out var requested))
@@ -76,7 +84,7 @@ internal sealed class PendingFetches
         _responseTimeout!.RecordResponse(now - requested.RequestedAt);
         if (requested.PromisedBy is { } promisedBy)
         {
-            scores.RecordSuccess(promisedBy, now);
+            Scores.RecordSuccess(promisedBy, now);
             _pending.AddToPromises(promisedBy, requested: 0, sent: 1);
         }
 
@@ -98,10 +106,10 @@ internal sealed class PendingFetches
     }
 
     /// <summary>Removes the requests that have timed out.</summary>
-    /// <param name="scores">Where to record faults, or null if a neighbour may have been too busy to answer.</param>
+    /// <param name="blames">Whether to record faults. Not if a neighbour may have been too busy to answer.</param>
     /// <param name="now">The current time.</param>
     /// <returns>Whether any request has timed out.</returns>
-    public bool Expire(NeighbourScores? scores, Instant now)
+    public bool Expire(bool blames, Instant now)
     {
         var hasExpired = false;
         while (_pending?.Deadlines.TryPeek(out var first, out var deadline) == true && deadline <= now)
@@ -117,8 +125,9 @@ internal sealed class PendingFetches
             // there is no penalty: the request exceeded its rate limit, or the path is slow.
             if (requested.PromisedBy is { } promisedBy
                 && _pending.Promises.Remove(promisedBy, out var promises)
-                && 2 * promises.Sent < promises.Requested)
-                scores?.RecordFault(promisedBy, now);
+                && 2 * promises.Sent < promises.Requested
+                && blames)
+                Scores.RecordFault(promisedBy, now);
         }
 
         if (hasExpired)

@@ -1,4 +1,5 @@
 using HyperToken.Overlay.Broadcast.Chunks;
+using HyperToken.Overlay.Broadcast.Signatures;
 using HyperToken.Overlay.Broadcast.Tree;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Peer;
@@ -29,6 +30,9 @@ internal sealed class RepairExchange : IPeerFeature
     private readonly RepairSettings _settings;
     private readonly bool _catchesUp;
     private readonly MessageMemory _memory;
+    private readonly Congestion _congestion;
+    private readonly BroadcastSignatures _signatures;
+    private readonly NeighbourScores _scores;
     private readonly RandomSource _random;
     private readonly PeerCounters _counters;
     private readonly DigestSender _sender;
@@ -47,21 +51,27 @@ internal sealed class RepairExchange : IPeerFeature
     public RepairExchange(
         BroadcastSettings settings,
         MessageMemory memory,
+        Congestion congestion,
+        BroadcastSignatures signatures,
+        NeighbourScores scores,
         PartialMessages partialMessages,
         RandomSource random,
         PeerCounters counters,
         PeerScratch scratch,
         SupernodeSettings? supernode = null)
     {
+        _congestion = congestion;
+        _signatures = signatures;
+        _scores = scores;
         _settings = settings.Repair;
         _catchesUp = settings.CatchUp;
         _memory = memory;
         _random = random;
         _counters = counters;
         Absence = new AbsenceDetector(memory, supernode?.HeartbeatInterval ?? TimeSpan.Zero);
-        _sender = new DigestSender(_settings, memory, Absence, random, counters, scratch);
+        _sender = new DigestSender(_settings, memory, congestion, signatures, Absence, random, counters, scratch);
         _scratch = scratch;
-        _fetcher = new MessageFetcher(settings, memory, partialMessages, scratch.DigestComparer, counters);
+        _fetcher = new MessageFetcher(settings, memory, congestion, scores, partialMessages, scratch.DigestComparer, counters);
     }
 
     /// <summary>The number of requested messages that have not arrived.</summary>
@@ -174,7 +184,7 @@ internal sealed class RepairExchange : IPeerFeature
     {
         _counters.DigestsReceived++;
         if (!digest.IsNext)
-            _memory.Congestion.OnReport(from, digest.Queue, turn);
+            _congestion.OnReport(from, digest.Queue, turn);
 
         // Leaves get no regular digests, so they would not learn of congestion.
         if (from.Mode == ContactMode.Leaf && !turn.Neighbours.IsLeaf)
@@ -213,8 +223,8 @@ internal sealed class RepairExchange : IPeerFeature
             if (!wanted.AnyIn(message))
                 continue;
 
-            var lineRate = _memory.Congestion.RepairRateFor(message.AgeAt(turn.Now));
-            if (_budget.TryConsume(from.Id, message.Length, lineRate, turn.Now) && _memory.TryPrepareForward(message))
+            var lineRate = _congestion.RepairRateFor(message.AgeAt(turn.Now));
+            if (_budget.TryConsume(from.Id, message.Length, lineRate, turn.Now) && _signatures.TryPrepareForward(message))
             {
                 _counters.Served += message.Count;
                 _counters.PayloadsSent += message.Count;
@@ -233,7 +243,7 @@ internal sealed class RepairExchange : IPeerFeature
             return;
 
         _memory.Expire(turn.Now);
-        if (_memory.PendingFetches.Expire(_memory.Congestion.IsCongested ? null : _memory.Scores, turn.Now))
+        if (_memory.PendingFetches.Expire(blames: !_congestion.IsCongested, turn.Now))
             _fetcher.FetchMore(turn);
         if (_nextReconnectDigestAt <= turn.Now)
             SendToReconnected(turn);
@@ -248,7 +258,7 @@ internal sealed class RepairExchange : IPeerFeature
     /// </summary>
     private void SendLatest(Turn turn)
     {
-        _nextLatestDigestAt = turn.Now < _memory.LastArrivalAt + _settings.ActiveFor + _memory.Patience || _memory.Congestion.IsOwnLineBusy
+        _nextLatestDigestAt = turn.Now < _memory.LastArrivalAt + _settings.ActiveFor + _congestion.RepairPatience || _congestion.IsOwnLineBusy
             ? turn.Now + Jittered(_settings.DigestInterval)
             : Instant.Never;
         var round = _round++;
@@ -266,7 +276,7 @@ internal sealed class RepairExchange : IPeerFeature
 
     /// <summary>On full lines, only full digests show others what this peer lacks.</summary>
     private TimeSpan FullDigestInterval =>
-        ScaleToWindow(_memory.Patience > _settings.ActiveFor / 2 ? _settings.WindowInterval / 3 : _settings.WindowInterval);
+        ScaleToWindow(_congestion.RepairPatience > _settings.ActiveFor / 2 ? _settings.WindowInterval / 3 : _settings.WindowInterval);
 
     /// <summary>Extends the interval for a large window, which takes many digests to list.</summary>
     private TimeSpan ScaleToWindow(TimeSpan interval) => (1 + (_memory.Window.Count / (2 * _settings.MaxDigestMessages))) * interval;
@@ -288,7 +298,7 @@ internal sealed class RepairExchange : IPeerFeature
     /// contacts, so one may not come for a long time unless this peer asks. On full lines, summaries do that job at less cost.
     /// </summary>
     private bool NeedsFullDigest(Instant now) =>
-        !_memory.Congestion.IsCongested && _sender.IsBurst(now) && _memory.Losses?.IsStalledSince(now + -DigestComparer.MinAge) == true;
+        !_congestion.IsCongested && _sender.IsBurst(now) && _memory.Losses?.IsStalledSince(now + -DigestComparer.MinAge) == true;
 
     private void SendToReconnected(Turn turn)
     {
@@ -325,8 +335,8 @@ internal sealed class RepairExchange : IPeerFeature
             return;
         }
 
-        var (since, until) = (turn.Now + -span, turn.Now + -(DigestComparer.MinAge + _memory.Patience));
-        var (hasUnknown, omitted) = _scratch.DigestSummarizer.Compare(summary, _memory.Window, since, until, _memory.FormsAcceptedBy(from));
+        var (since, until) = (turn.Now + -span, turn.Now + -(DigestComparer.MinAge + _congestion.RepairPatience));
+        var (hasUnknown, omitted) = _scratch.DigestSummarizer.Compare(summary, _memory.Window, since, until, _signatures.FormsAcceptedBy(from));
 
         // Only a list shows whether the sender just lags behind. Messages that are much older leave no such doubt.
         var margin = Durations.Shorter(_settings.ActiveFor, _memory.ReallyKeeps / 12);
@@ -338,7 +348,7 @@ internal sealed class RepairExchange : IPeerFeature
             _sender.SendSelected(from, overdue, turn);
         }
 
-        if (hasUnknown || (overdue.Length == 0 && omitted.Count > 0 && !_memory.Congestion.IsCongested))
+        if (hasUnknown || (overdue.Length == 0 && omitted.Count > 0 && !_congestion.IsCongested))
             _sender.RequestList(from, summary, turn);
     }
 
@@ -353,10 +363,10 @@ internal sealed class RepairExchange : IPeerFeature
     private bool TryOfferToServer(Contact server, DigestFrame digest, TimeSpan span, Turn turn)
     {
         // On full lines, every digest lacks messages that are still on their way, and a whole list in return would cost too much.
-        if (_memory.Congestion.IsCongested)
+        if (_congestion.IsCongested)
             return false;
 
-        var (isFull, accepted) = (span > _settings.ActiveFor, _memory.FormsAcceptedBy(server));
+        var (isFull, accepted) = (span > _settings.ActiveFor, _signatures.FormsAcceptedBy(server));
         if (!_scratch.DigestComparer.IsMissingAny(digest, _memory.Window, turn.Now + -span, isFull, turn.Now, accepted))
             return false;
 

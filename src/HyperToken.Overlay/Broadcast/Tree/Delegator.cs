@@ -1,4 +1,5 @@
 using HyperToken.Overlay.Broadcast.Repair;
+using HyperToken.Overlay.Broadcast.Signatures;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Peer;
 using HyperToken.Overlay.Strategy;
@@ -14,7 +15,9 @@ namespace HyperToken.Overlay.Broadcast.Tree;
 internal sealed class Delegator(
     TreeSettings settings,
     int meshFanOut,
-    MessageMemory memory,
+    Congestion congestion,
+    BroadcastSignatures signatures,
+    NeighbourScores scores,
     SubtreeSplit split,
     ResponseTimeouts timeouts,
     SubtreeFailover failover,
@@ -75,7 +78,7 @@ internal sealed class Delegator(
     {
         foreach (ref readonly var entry in turn.Neighbours.Table.BucketOf(subtree.Point))
         {
-            if (!subtree.Contains(entry.Contact.Id) || !memory.TryPrepareForward(held))
+            if (!subtree.Contains(entry.Contact.Id) || !signatures.TryPrepareForward(held))
                 continue;
 
             var message = TreeMessage.GetOrCreate(held, header);
@@ -92,7 +95,7 @@ internal sealed class Delegator(
     private (int Entered, HopHeader Header) EnterOtherRegions(HeldMessage held, in HopHeader header, ServeMode mode, Turn turn)
     {
         var regions = RegionSplit.Of(turn.Neighbours, timeouts, held.RequiredPlans);
-        if (regions.Length == 0 || !memory.TryPrepareForward(held))
+        if (regions.Length == 0 || !signatures.TryPrepareForward(held))
             return (0, header);
 
         var message = TreeMessage.GetOrCreate(held, header);
@@ -118,9 +121,9 @@ internal sealed class Delegator(
 
         var filter = new ReceiverFilter(held.RequiredPlans, header.Scope, held.IsChunk || header.Scope is null ? origin : null);
         split.Divide(turn.Neighbours.Table, timeouts, from, below, settings, FanOutOf(held, header, below, turn), filter);
-        if (held.IsChunk || memory.Congestion.IsCongested)
+        if (held.IsChunk || congestion.IsCongested)
             split.PutLargestFirst();
-        if (!split.Parts.IsEmpty && !memory.TryPrepareForward(held))
+        if (!split.Parts.IsEmpty && !signatures.TryPrepareForward(held))
             split.Clear();
 
         // A delegate without a region passes a message on without its scope (the regions to reach). A subtree may then hold peers of other
@@ -157,7 +160,7 @@ internal sealed class Delegator(
 
     private void Begin(SubtreeTask task, ReadOnlySpan<Candidate> candidates, ServeMode mode, Turn turn)
     {
-        if (DelegateSelector.Choose(candidates, settings, turn, random, memory.Scores, memory.Congestion.IsCongested) is not { } chosen)
+        if (DelegateSelector.Choose(candidates, settings, turn, random, scores, congestion.IsCongested) is not { } chosen)
             failover.Begin(task, turn);
         else if (mode == ServeMode.Send)
             failover.Begin(task, chosen, turn);
@@ -173,7 +176,7 @@ internal sealed class Delegator(
         // An origin that knows all peers sends to each directly. A lower fan-out would cost them a second hop and a signature check.
         if (held.Hops > 0 || table.Count > table.K)
         {
-            fanOut = memory.Congestion.LimitFanOut(fanOut, held.Length);
+            fanOut = congestion.LimitFanOut(fanOut, held.Length);
             fanOut = FanOutBudget.Of(fanOut, failover.Load.Read(turn.Now), timeouts.MeanLoad, header.Hops, below);
         }
 

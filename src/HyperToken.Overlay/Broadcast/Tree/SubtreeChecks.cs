@@ -21,6 +21,7 @@ internal sealed class SubtreeChecks
     private readonly TreeSettings _settings;
     private readonly ResponseTimeouts _timeouts;
     private readonly MessageMemory _memory;
+    private readonly Congestion _congestion;
     private readonly NeighbourScores _scores;
     private readonly RandomSource _random;
     private readonly PeerCounters _counters;
@@ -30,12 +31,13 @@ internal sealed class SubtreeChecks
     private Instant _alertUntil;
 
     public SubtreeChecks(
-        TreeSettings settings, ResponseTimeouts timeouts, MessageMemory memory, RandomSource random, PeerCounters counters)
+        TreeSettings settings, ResponseTimeouts timeouts, MessageMemory memory, Congestion congestion, NeighbourScores scores, RandomSource random, PeerCounters counters)
     {
+        _congestion = congestion;
         _settings = settings;
         _timeouts = timeouts;
         _memory = memory;
-        _scores = memory.Scores;
+        _scores = scores;
         _random = random;
         _counters = counters;
     }
@@ -97,7 +99,7 @@ internal sealed class SubtreeChecks
             if (check.Deadline > turn.Now)
                 continue;
 
-            if (check.Asked is null && _memory.Postpone(check.DueAt, turn.Now) is { } later)
+            if (check.Asked is null && _congestion.PostponeRepair(check.DueAt, turn.Now) is { } later)
                 check.Deadline = later;
             else if (check.Asked is not null || !TryAsk(check, turn))
                 _open.RemoveAt(i);

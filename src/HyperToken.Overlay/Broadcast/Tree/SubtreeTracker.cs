@@ -12,6 +12,7 @@ namespace HyperToken.Overlay.Broadcast.Tree;
 /// </summary>
 internal sealed class SubtreeTracker(
     MessageMemory memory,
+    Congestion congestion,
     ResponseTimeouts timeouts,
     SubtreeTimers timers,
     SubtreeFailover failover,
@@ -39,15 +40,15 @@ internal sealed class SubtreeTracker(
             return;
         }
 
-        if (memory.Congestion.IsOwnLineBusy && task is { Phase: SubtreePhase.Sent, IsFirstTry: true })
-            memory.Congestion.Uplink.OnAcknowledged(from, task.Payload, turn.Now);
+        if (congestion.IsOwnLineBusy && task is { Phase: SubtreePhase.Sent, IsFirstTry: true })
+            congestion.Uplink.OnAcknowledged(from, task.Payload, turn.Now);
 
         // Measure late acknowledgements too, so that time-outs grow if all responses are slow.
         if (task is { IsFirstTry: true, Phase: SubtreePhase.Sent or SubtreePhase.Offered } && task.Delegate?.Id == from.Id)
         {
             var roundTrip = turn.Now - task.SentAt;
             if (task.Payload.MayWait)
-                memory.Congestion.OnAcknowledged(task.Payload, roundTrip - timeouts.ShortestOf(from, task.CanMeasureRoundTrip), turn.Now);
+                congestion.OnAcknowledged(task.Payload, roundTrip - timeouts.ShortestOf(from, task.CanMeasureRoundTrip), turn.Now);
             if (task.CanMeasureRoundTrip)
                 failover.RecordRoundTrip(from, roundTrip, turn, mayHaveWaited: delaysAcks);
         }

@@ -1,5 +1,6 @@
 using HyperToken.Overlay.Broadcast.Counting;
 using HyperToken.Overlay.Broadcast.Repair;
+using HyperToken.Overlay.Broadcast.Signatures;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Peer;
 using HyperToken.Overlay.Strategy;
@@ -17,6 +18,7 @@ internal sealed class TreeBroadcasts
     public const byte MaxHops = 64;
 
     private readonly MessageMemory _memory;
+    private readonly Congestion _congestion;
     private readonly PeerCounters _counters;
     private readonly Delegator _delegator;
     private readonly ForwardLoad _load;
@@ -27,26 +29,30 @@ internal sealed class TreeBroadcasts
         TreeSettings settings,
         int meshFanOut,
         MessageMemory memory,
+        Congestion congestion,
+        BroadcastSignatures signatures,
+        NeighbourScores scores,
         RandomSource random,
         PeerCounters counters,
         SubtreeSplit split,
         OwnBroadcasts own,
         bool delaysAcks)
     {
+        _congestion = congestion;
         Own = own;
         _repairOffers = new RepairOfferLimiter(window: memory.Keeps);
         _memory = memory;
         _counters = counters;
         _delaysAcks = delaysAcks;
-        Timeouts = new ResponseTimeouts(settings) { Congestion = memory.Congestion };
+        Timeouts = new ResponseTimeouts(settings) { Congestion = congestion };
 
         var timers = new SubtreeTimers();
-        var failover = new SubtreeFailover(settings, Timeouts, memory.Congestion, timers, random, counters);
-        var checks = new SubtreeChecks(settings, Timeouts, memory, random, counters);
+        var failover = new SubtreeFailover(settings, Timeouts, congestion, timers, random, counters);
+        var checks = new SubtreeChecks(settings, Timeouts, memory, congestion, scores, random, counters);
         _load = failover.Load;
-        _delegator = new Delegator(settings, meshFanOut, memory, split, Timeouts, failover, random, counters);
-        Counts = new ReachCounts(memory, new RollCall(Timeouts, isInCluster: delaysAcks), new CountRequester(memory, Timeouts, counters));
-        Subtrees = new SubtreeTracker(memory, Timeouts, timers, failover, _delegator, checks, own, Counts, counters, delaysAcks);
+        _delegator = new Delegator(settings, meshFanOut, congestion, signatures, scores, split, Timeouts, failover, random, counters);
+        Counts = new ReachCounts(memory, new RollCall(Timeouts, isInCluster: delaysAcks), new CountRequester(congestion, signatures, Timeouts, counters));
+        Subtrees = new SubtreeTracker(memory, congestion, Timeouts, timers, failover, _delegator, checks, own, Counts, counters, delaysAcks);
     }
 
     /// <summary>The round-trip estimates for this peer's contacts.</summary>
@@ -190,5 +196,5 @@ internal sealed class TreeBroadcasts
         Acknowledge(to, held.Id, height, Counts.AnswerFor(held, to, height, turn), turn);
 
     private void Acknowledge(Contact to, MessageId id, ushort height, uint? reached, Turn turn, bool mayWait = false) =>
-        turn.Send(to, new AckFrame(id, height, _memory.Congestion.Weigh(_load.Read(turn.Now)), reached) { MayWait = mayWait });
+        turn.Send(to, new AckFrame(id, height, _congestion.Weigh(_load.Read(turn.Now)), reached) { MayWait = mayWait });
 }

@@ -12,11 +12,11 @@ namespace HyperToken.Overlay.Broadcast.Tree;
 /// <param name="maxLinks">The peer's limit. Half is for its own delegates, and three eighths for the peers whose delegate it is.</param>
 /// <param name="settings">How subtrees are divided, and delegates chosen.</param>
 /// <param name="timeouts">The round trips and loads of the contacts.</param>
-/// <param name="memory">The scores of the contacts.</param>
+/// <param name="scores">Records the neighbours' faults.</param>
 /// <param name="split">Working memory.</param>
 /// <param name="random">The peer's source of randomness.</param>
 internal sealed class TreeLinks(
-    int maxLinks, TreeSettings settings, ResponseTimeouts timeouts, MessageMemory memory, SubtreeSplit split, RandomSource random)
+    int maxLinks, TreeSettings settings, ResponseTimeouts timeouts, NeighbourScores scores, SubtreeSplit split, RandomSource random)
     : IPeerFeature
 {
     /// <summary>A delegate is replaced only by a clearly better one, because its link is open already.</summary>
@@ -108,7 +108,7 @@ internal sealed class TreeLinks(
     {
         Candidate[] willing = [.. candidates.ToArray().Where(candidate => !_refusedUntil.ContainsKey(candidate.Contact.Id))];
         return DelegateSelector.Choose(
-            willing is [] ? candidates : willing, settings.DelegateSample, UnlinkedFactor, turn, random, memory.Scores, isCongested: false);
+            willing is [] ? candidates : willing, settings.DelegateSample, UnlinkedFactor, turn, random, scores, isCongested: false);
     }
 
     private Contact[] Choose(Turn turn)

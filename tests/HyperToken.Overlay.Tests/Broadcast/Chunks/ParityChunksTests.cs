@@ -17,7 +17,7 @@ public sealed class ParityChunksTests
     private readonly MessageMemory _memory = new(new RepairSettings());
     private readonly PartialMessages _partial;
 
-    public ParityChunksTests() => _partial = new PartialMessages(new RepairSettings(), _memory, new RandomSource(1), _counters);
+    public ParityChunksTests() => _partial = NewPartialMessages(_memory, new RandomSource(1));
 
     [Property(Replay = FixedSeed.Replay, MaxTest = 50)]
     public void A_message_should_be_complete_although_one_chunk_of_each_parity_is_missing(ulong seed)
@@ -30,7 +30,7 @@ public sealed class ParityChunksTests
         var arriving = chunks.Where((_, index) => !missing.Contains(index)).Concat(parities).ToArray();
         random.Shuffle<EnvelopeBody>(arriving);
 
-        var partial = new PartialMessages(new RepairSettings(), new MessageMemory(new RepairSettings()), random, _counters);
+        var partial = NewPartialMessages(new MessageMemory(new RepairSettings()), random);
         Assert.All(arriving[..^1], chunk => Assert.Null(partial.Add(chunk, Instant.Zero, output: null)));
         var complete = partial.Add(arriving[^1], Instant.Zero, output: null);
         Assert.Equal(whole.Id, complete!.Id);
@@ -100,4 +100,7 @@ public sealed class ParityChunksTests
 
         return new EnvelopeBody(Ids.Of(1), 7, 3, 0, "film", payload);
     }
+
+    private PartialMessages NewPartialMessages(MessageMemory memory, RandomSource random) =>
+        new(new RepairSettings(), memory, new Congestion(memory, new RandomSource(0)), random, _counters);
 }

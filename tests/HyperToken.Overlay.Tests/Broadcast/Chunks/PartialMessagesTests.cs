@@ -17,7 +17,11 @@ public sealed class PartialMessagesTests
     private readonly PartialMessages _partial;
     private Instant _now = new(1_000_000);
 
-    public PartialMessagesTests() => _partial = new PartialMessages(Settings, new MessageMemory(Settings), new RandomSource(1), _counters);
+    public PartialMessagesTests()
+    {
+        var memory = new MessageMemory(Settings);
+        _partial = new PartialMessages(Settings, memory, new Congestion(memory, new RandomSource(0)), new RandomSource(1), _counters);
+    }
 
     [Fact]
     public void The_last_chunk_should_complete_the_message_whatever_the_order()

@@ -23,7 +23,7 @@ public sealed class CongestionTests
         for (var i = 0; i < 10; i++)
             ReportFrom(liars);
 
-        Assert.Equal((TimeSpan.FromSeconds(patienceSeconds), waits), (_rig.Memory.Patience, _rig.Router.IsWindowFull));
+        Assert.Equal((TimeSpan.FromSeconds(patienceSeconds), waits), (_rig.Router.Congestion.RepairPatience, _rig.Router.IsWindowFull));
     }
 
     [Fact]
@@ -42,14 +42,14 @@ public sealed class CongestionTests
         for (var until = _rig.Now + TimeSpan.FromSeconds(10); _rig.Now < until;)
             _rig.WaitUntilDue();
 
-        Assert.Equal(TimeSpan.Zero, _rig.Memory.Patience);
+        Assert.Equal(TimeSpan.Zero, _rig.Router.Congestion.RepairPatience);
         _rig.AssertDone();
     }
 
     [Fact]
     public void A_time_out_should_restart_only_while_the_same_receiver_acknowledges_earlier_payloads()
     {
-        var (uplink, receiver, other) = (_rig.Memory.Congestion.Uplink, _rig.Neighbours.Linked.First(), _rig.Neighbours.Linked.Last());
+        var (uplink, receiver, other) = (_rig.Router.Congestion.Uplink, _rig.Neighbours.Linked.First(), _rig.Neighbours.Linked.Last());
         var (earlier, payload, later) = (uplink.Add(16_000), uplink.Add(16_000), uplink.Add(16_000));
         var (sentAt, now) = (_rig.Now, _rig.Now + TimeSpan.FromSeconds(30));
 
@@ -78,13 +78,13 @@ public sealed class CongestionTests
         }
 
         Assert.Equal(0, rig.Counters.RegionsGivenUp);
-        Assert.InRange(rig.Memory.Congestion.Unconfirmed.ConfirmedBytes, 1_000_000, 1_100_000);
+        Assert.InRange(rig.Router.Congestion.Unconfirmed.ConfirmedBytes, 1_000_000, 1_100_000);
     }
 
     [Fact]
     public void A_supernode_should_repair_as_fast_as_it_has_served_its_leaves_although_acknowledgements_were_late()
     {
-        var congestion = _rig.Memory.Congestion;
+        var congestion = _rig.Router.Congestion;
         var leaf = Ids.Peer(1);
         _rig.Neighbours.Role = new RoleSnapshot(PeerRole.Supernode, [], [leaf], []);
         congestion.OnSentToLeaves(bytes: 400_000, _rig.Now);
@@ -105,6 +105,6 @@ public sealed class CongestionTests
     private void ReportFrom(int liars)
     {
         foreach (var contact in _rig.Neighbours.Linked.Take(liars))
-            _rig.Memory.Congestion.OnReport(contact, Lie, new Turn(_rig.Neighbours, _rig.Now, _rig.Output));
+            _rig.Router.Congestion.OnReport(contact, Lie, new Turn(_rig.Neighbours, _rig.Now, _rig.Output));
     }
 }

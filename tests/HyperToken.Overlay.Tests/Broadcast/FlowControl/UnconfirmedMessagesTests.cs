@@ -87,6 +87,6 @@ public sealed class UnconfirmedMessagesTests
     private UnconfirmedMessages Publish(VirtualNode node, int length, string type = "line")
     {
         node.Do(peer => peer.Peer.Broadcast(type, new byte[length], _network.Now, node));
-        return node.Memory.Congestion.Unconfirmed;
+        return node.Peer.Peer.Unconfirmed;
     }
 }

@@ -15,6 +15,7 @@ public sealed class AnnouncementsTests
     private static readonly TimeSpan Peak = TimeSpan.FromSeconds(4);
     private readonly RecordingOutput _output = new();
     private readonly MessageMemory _memory = new(new RepairSettings());
+    private readonly Congestion _congestion;
     private readonly Announcements _announcements;
     private readonly PeerNeighbours _neighbours = new(Tables.Snapshot(Ids.Of(9), []))
     {
@@ -23,7 +24,11 @@ public sealed class AnnouncementsTests
 
     private Instant _now;
 
-    public AnnouncementsTests() => _announcements = new Announcements(Wait, _memory, new PeerCounters());
+    public AnnouncementsTests()
+    {
+        _congestion = new Congestion(_memory, new RandomSource(0));
+        _announcements = new Announcements(Wait, _memory, _congestion, new PeerCounters());
+    }
 
     private Turn Turn => new(_neighbours, _now, _output);
 
@@ -104,7 +109,7 @@ public sealed class AnnouncementsTests
     private void ReportFullLines()
     {
         foreach (var supernode in _neighbours.Role!.Supernodes)
-            _memory.Congestion.OnReport(supernode, new QueueReport(Peak, Peak), Turn);
+            _congestion.OnReport(supernode, new QueueReport(Peak, Peak), Turn);
     }
 
     private void Pass(TimeSpan span)

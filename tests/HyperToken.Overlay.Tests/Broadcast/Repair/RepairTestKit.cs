@@ -1,6 +1,7 @@
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Broadcast.Chunks;
 using HyperToken.Overlay.Broadcast.Repair;
+using HyperToken.Overlay.Broadcast.Signatures;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Kademlia;
 using HyperToken.Overlay.Peer;
@@ -116,13 +117,18 @@ public abstract class RepairTestKit
         {
             var broadcast = new BroadcastSettings { Repair = settings ?? new RepairSettings(), CatchUp = catchesUp };
             Memory = memory ?? new MessageMemory(broadcast.Repair);
-            Partial = new PartialMessages(broadcast.Repair, Memory, new RandomSource(seed), Counters);
-            Exchange = new RepairExchange(broadcast, Memory, Partial, new RandomSource(seed), Counters, new PeerScratch());
+            Congestion = new Congestion(Memory, new RandomSource(0));
+            Partial = new PartialMessages(broadcast.Repair, Memory, Congestion, new RandomSource(seed), Counters);
+            Exchange = new RepairExchange(
+                broadcast, Memory, Congestion, BroadcastSignatures.None, Memory.PendingFetches.Scores, Partial, new RandomSource(seed),
+                Counters, new PeerScratch());
         }
 
         public PeerCounters Counters { get; } = new();
 
         public MessageMemory Memory { get; }
+
+        public Congestion Congestion { get; }
 
         public PartialMessages Partial { get; }
 

@@ -54,7 +54,7 @@ public sealed class SummaryTests : RepairTestKit
         Hold(side, Message(1, 1));
         Pass(TimeSpan.FromSeconds(21));
         foreach (var contact in Others)
-            side.Memory.Congestion.OnReport(contact, new QueueReport(TimeSpan.FromSeconds(9), TimeSpan.FromSeconds(9)), Turn);
+            side.Congestion.OnReport(contact, new QueueReport(TimeSpan.FromSeconds(9), TimeSpan.FromSeconds(9)), Turn);
 
         Take(side, Other, WholeDigest() with { Summary = new DigestSummary(1, default) }, _output);
 

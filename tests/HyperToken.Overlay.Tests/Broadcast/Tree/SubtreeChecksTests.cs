@@ -40,7 +40,7 @@ public sealed class SubtreeChecksTests
         var again = _rig.TakePayload();
         Assert.Equal((to.Id, served.Frame.Header.Height), (again.To.Id, again.Frame.Header.Height));
         Assert.Equal(1, _rig.Counters.RegionsNotServed);
-        Assert.InRange(_rig.Memory.Scores.Of(served.To.Id, _rig.Now), 0.6, 0.7);
+        Assert.InRange(_rig.Router.Scores.Of(served.To.Id, _rig.Now), 0.6, 0.7);
     }
 
     [Fact]
@@ -52,7 +52,7 @@ public sealed class SubtreeChecksTests
 
         _rig.AssertDone();
         Assert.Empty(_rig.TakePayloads());
-        Assert.Equal(0, _rig.Memory.Scores.Count);
+        Assert.Equal(0, _rig.Router.Scores.Count);
     }
 
     [Fact]
@@ -60,7 +60,7 @@ public sealed class SubtreeChecksTests
     {
         var cheat = Acknowledged().To;
         for (var i = 0; i < 3; i++)
-            _rig.Memory.Scores.RecordFault(cheat.Id, _rig.Now);
+            _rig.Router.Scores.RecordFault(cheat.Id, _rig.Now);
 
         for (var i = 0; i < 50; i++)
         {

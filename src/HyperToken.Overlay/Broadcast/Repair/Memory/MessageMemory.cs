@@ -33,7 +33,6 @@ public sealed class MessageMemory
     private readonly MessageRing _window = new();
     private readonly StreamTable _streams;
     private PeerCounters? _counters;
-    private NeighbourScores? _scores;
     private MessageArchive? _archive;
     private Instant _evictedUntil;
 
@@ -75,11 +74,8 @@ public sealed class MessageMemory
         set => _counters = value;
     }
 
-    /// <summary>Verifies the signatures of received messages, or null if peers do not sign. A restarted peer replaces it.</summary>
-    internal SignatureChecks? Signatures { get; set; }
-
-    /// <inheritdoc cref="SignatureChecks.Cluster"/>
-    internal ClosedCluster? Cluster => Signatures?.Cluster;
+    /// <summary>The cluster in which the kept messages may lack signatures, or null. A restarted peer takes it over with them.</summary>
+    internal ClosedCluster? Cluster { get; set; }
 
     /// <summary>
     /// The peer's own unsent messages, or null before it first publishes. They are stored here to outlive a crash of the peer.
@@ -98,28 +94,12 @@ public sealed class MessageMemory
     /// <summary>No message that arrived after this time was evicted before it expired.</summary>
     internal Instant CompleteSince => StartedAt is { } startedAt && startedAt > _evictedUntil ? startedAt : _evictedUntil;
 
-    /// <summary>The faults of the peer's neighbours. Each component that finds one reports it here.</summary>
-    internal NeighbourScores Scores => _scores ??= new NeighbourScores(_settings.KeepsScores);
-
-    /// <summary>The congestion that the peer sees. A restarted peer replaces it.</summary>
-    internal Congestion Congestion
-    {
-        get => field ??= new Congestion(this, new RandomSource(0));
-        set;
-    }
-
-    /// <summary>
-    /// How much longer than usual to wait for a missing message. It is at most half the time for which messages are really kept, so that
-    /// others still have the message afterwards.
-    /// </summary>
-    internal TimeSpan Patience => Durations.Shorter(Congestion.Patience, ReallyKeeps / 2);
-
     /// <summary>Less than <see cref="Keeps"/> while messages are evicted early.</summary>
     internal TimeSpan ReallyKeeps =>
         _evictedUntil == Instant.Zero || _window.Count == 0 ? Keeps : Durations.Shorter(LastArrivalAt - _evictedUntil, Keeps);
 
     /// <summary>The messages that were requested from neighbours.</summary>
-    internal PendingFetches PendingFetches => field ??= new PendingFetches(_settings.FetchTimeout);
+    internal PendingFetches PendingFetches => field ??= new PendingFetches(_settings.FetchTimeout, new NeighbourScores(_settings.KeepsScores));
 
     /// <summary>Null while no message is missing, as at most peers.</summary>
     internal LossDetector? Losses { get; set; }
@@ -220,24 +200,6 @@ public sealed class MessageMemory
         return held!;
     }
 
-    /// <summary>Verifies or creates a kept message's signature if that was postponed. Returns false if the message is forged.</summary>
-    internal bool TryPrepareForward(HeldMessage held)
-    {
-        if (held.Form == MessageForm.Unchecked)
-        {
-            held.RecordVerification(Signatures!.IsGenuine(held.Envelope, held.Envelope.OpenAll()));
-            held.Envelope.DropDecodedContent();
-        }
-        else if (held.Form == MessageForm.OwnUnsigned && Cluster!.MustSign)
-        {
-            held.Sign(Cluster.Signer);
-        }
-
-        return held.Form != MessageForm.Forged;
-    }
-
-    internal AcceptedForms FormsAcceptedBy(Contact contact) => new(contact.Plans, AcceptsUnsigned: Cluster?.Includes(contact.Id) == true);
-
     /// <summary>Records a message as received without keeping it, so that repair does not ask for it again.</summary>
     internal void MarkReceived(in StreamId stream, EnvelopeBody message, Instant now)
     {
@@ -257,9 +219,6 @@ public sealed class MessageMemory
 
         return verdict;
     }
-
-    /// <summary>Returns when to look again for a message that was due, or null if <see cref="Patience"/> has run out.</summary>
-    internal Instant? Postpone(Instant dueAt, Instant now) => Congestion.NextLook(dueAt + Patience, now);
 
     internal LossDetector WatchLosses() => Losses ??= new LossDetector(this);
 
@@ -354,7 +313,7 @@ public sealed class MessageMemory
         var age = TimeSpan.Zero;
         foreach (var message in messages)
         {
-            if (PendingFetches.TryTake(stream, message.Sequence, Scores, now, out var publishedAt))
+            if (PendingFetches.TryTake(stream, message.Sequence, now, out var publishedAt))
                 age = now - publishedAt;
         }
 
