@@ -24,7 +24,8 @@ public sealed class ClusterMembers(ActorSystem system, string? role = null) : IM
     public async Task<IReadOnlyList<string>> FindAsync(CancellationToken stop)
     {
         var cluster = Cluster.Get(system);
-        var (protocol, seeds) = (cluster.SelfAddress.Protocol, cluster.Settings.SeedNodes);
+        var protocol = cluster.SelfAddress.Protocol;
+        var seeds = cluster.Settings.SeedNodes;
         if (cluster.State.Members.IsEmpty && !seeds.IsEmpty && seeds.All(seed => seed.Protocol != protocol))
             throw new SeedException(
                 $"{system.Name} has not joined its cluster: "

@@ -16,8 +16,13 @@ public sealed class ClusterPeer : IAsyncDisposable
 {
     private readonly SeedKeeper _keeper;
 
-    private ClusterPeer(HyperTokenPeer peer, HyperTokenTopics topics, NetworkStatus status, SeedKeeper keeper) =>
-        (Peer, Topics, Status, _keeper) = (peer, topics, status, keeper);
+    private ClusterPeer(HyperTokenPeer peer, HyperTokenTopics topics, NetworkStatus status, SeedKeeper keeper)
+    {
+        Peer = peer;
+        Topics = topics;
+        Status = status;
+        _keeper = keeper;
+    }
 
     /// <summary>The peer.</summary>
     public HyperTokenPeer Peer { get; }
@@ -80,7 +85,8 @@ public sealed class ClusterPeer : IAsyncDisposable
             if (holder.Starting is { IsFaulted: false } starting)
                 return starting;
 
-            (holder.Options, holder.HasOwner) = (HostedPeer.OptionsOf(system) ?? options, false);
+            holder.Options = HostedPeer.OptionsOf(system) ?? options;
+            holder.HasOwner = false;
             return holder.Starting = StartPartsAsync(system, holder.Options, holder);
         }
     }
@@ -154,7 +160,10 @@ public sealed class ClusterPeer : IAsyncDisposable
             // An existing peer can be taken over only if neither the application nor a host owns it.
             var isRunningOrStarting = holder is { Peer.Peer.Stopped.IsCancellationRequested: false } or { Starting.IsCompleted: false };
             if (!isRunningOrStarting)
-                (holder.Options, holder.Starting) = (options, StartPartsAsync(system, options, holder));
+            {
+                holder.Options = options;
+                holder.Starting = StartPartsAsync(system, options, holder);
+            }
             else if (holder.HasOwner || HostedPeer.OptionsOf(system) is not null)
                 throw AlreadyRunningException(system);
             else if (options != new ClusterPeerOptions() && options != holder.Options)

@@ -53,7 +53,8 @@ internal static class HostedShutdown
     /// </summary>
     private static void HandleHangUpAndExit(ActorSystem system)
     {
-        var (host, shutdown) = (HostOf(system), CoordinatedShutdown.Get(system));
+        var host = HostOf(system);
+        var shutdown = CoordinatedShutdown.Get(system);
         var hangUp = host is null ? null : new TerminationSignal(PosixSignal.SIGHUP, signal =>
         {
             signal.Cancel = true;

@@ -21,7 +21,9 @@ internal sealed class DiscoveryPeer
 
     public DiscoveryPeer(ExtendedActorSystem system, DiscoverySettings settings)
     {
-        (_system, _extension, _settings) = (system, HyperTokenExtension.For(system), settings);
+        _system = system;
+        _extension = HyperTokenExtension.For(system);
+        _settings = settings;
         _dedicated = settings.HasOwnPeer ? Task.Run(StartAsync) : null;
     }
 

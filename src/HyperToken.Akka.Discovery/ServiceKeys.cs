@@ -52,7 +52,8 @@ internal sealed class ServiceKeys
     public ServiceKeys(string? secret)
     {
         var both = Rfc2898DeriveBytes.Pbkdf2(secret ?? "", "hypertoken discovery v1"u8, Iterations, HashAlgorithmName.SHA256, 64);
-        (_hmacKey, _encryptionKey) = (both[..32], both[32..]);
+        _hmacKey = both[..32];
+        _encryptionKey = both[32..];
     }
 
     /// <summary>Returns the key under which an instance claims a slot.</summary>

@@ -63,7 +63,10 @@ public sealed class ServiceRegistration : IAsyncDisposable
 
     internal ServiceRegistration(ServiceDirectory directory, Lookup service, ServiceDiscovery.ResolvedTarget instance, ILoggingAdapter log)
     {
-        (_directory, _service, _instance, _log) = (directory, service, instance, log);
+        _directory = directory;
+        _service = service;
+        _instance = instance;
+        _log = log;
         _leaving = new Lazy<Task>(LeaveAsync);
         _renewing = Task.Run(RenewLoopAsync);
     }

@@ -22,7 +22,8 @@ internal static class Batch
 
     public static byte[] RecordOf(string channel, BackplaneMessage message)
     {
-        var (channelLength, body) = (Encoding.UTF8.GetByteCount(channel), BackplaneMessage.ToByteArray(message));
+        var channelLength = Encoding.UTF8.GetByteCount(channel);
+        var body = BackplaneMessage.ToByteArray(message);
         var record = new byte[sizeof(int) + channelLength + sizeof(int) + body.Length];
         BinaryPrimitives.WriteInt32LittleEndian(record, channelLength);
         Encoding.UTF8.GetBytes(channel, record.AsSpan(sizeof(int)));

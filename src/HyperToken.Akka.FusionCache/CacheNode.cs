@@ -32,8 +32,10 @@ internal sealed class CacheNode : IDisposable
             throw new InvalidOperationException("WithHyperTokenBackplane needs a node: call AddAkka and AddHyperToken on the services.");
         }
 
-        (_log, Clock) = (log, services.GetService<TimeProvider>() ?? TimeProvider.System);
-        (Outbox, _isolation) = (new Outbox(Clock, log), new Isolation(Clock, DropLocalEntries));
+        _log = log;
+        Clock = services.GetService<TimeProvider>() ?? TimeProvider.System;
+        Outbox = new Outbox(Clock, log);
+        _isolation = new Isolation(Clock, DropLocalEntries);
 
         // Subscribe in the background, because resolving ITopics starts the actor system, whose set-up may itself need a cache.
         // The start time is taken here, so that the subscription includes invalidations that are published meanwhile.
@@ -67,7 +69,8 @@ internal sealed class CacheNode : IDisposable
     {
         try
         {
-            var (system, topics) = (services.GetRequiredService<ActorSystem>(), services.GetRequiredService<ITopics>());
+            var system = services.GetRequiredService<ActorSystem>();
+            var topics = services.GetRequiredService<ITopics>();
             using var stop = CancellationTokenSource.CreateLinkedTokenSource(ClusterPeer.Of(system).Peer.Stopped, _disposed.Token);
             Outbox.Open(topics);
             CoordinatedShutdown.Get(system).AddTask(CoordinatedShutdown.PhaseClusterLeave, "publish-invalidations", FlushAsync);

@@ -44,7 +44,10 @@ internal sealed class ClusterHybridCache(IFusionCache cache) : HybridCache
     {
         entry.SkipBackplaneNotifications = true;
         if ((options?.LocalCacheExpiration ?? options?.Expiration) is { } lifetime)
-            (entry.Duration, entry.MemoryCacheDuration) = (lifetime, lifetime);
+        {
+            entry.Duration = lifetime;
+            entry.MemoryCacheDuration = lifetime;
+        }
 
         var flags = options?.Flags ?? HybridCacheEntryFlags.None;
         entry.SkipMemoryCacheRead |= flags.HasFlag(HybridCacheEntryFlags.DisableLocalCacheRead);

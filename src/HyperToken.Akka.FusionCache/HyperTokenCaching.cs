@@ -58,7 +58,8 @@ public static class HyperTokenCaching
         /// </summary>
         public void WrapMemory(FusionCacheOptions options)
         {
-            var (isWrapped, resolveMemory) = (_options is not null, ChosenMemoryFactory());
+            var isWrapped = _options is not null;
+            var resolveMemory = ChosenMemoryFactory();
             _options = options;
             if (isWrapped)
                 return;

@@ -40,7 +40,8 @@ internal sealed class Isolation(TimeProvider clock, Action<string> drop) : IDisp
                 drop($"for a long time {cause}");
 
             _timer?.Dispose();
-            (_timer, _hasDropped) = (null, false);
+            _timer = null;
+            _hasDropped = false;
             return true;
         }
     }

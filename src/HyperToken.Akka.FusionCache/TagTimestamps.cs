@@ -45,9 +45,15 @@ internal sealed class TagTimestamps
         ILogger log)
     {
         var strings = options.InternalStrings;
-        (_cache, _memory, _apply, _clock, _log) = (cache, memory, apply, clock, log);
-        (_keyPrefix, _tagPrefix) = (options.CacheKeyPrefix ?? "", options.CacheKeyPrefix + strings.TagCacheKeyPrefix);
-        (_removeAllKey, _expireAllKey) = (_tagPrefix + strings.ClearRemoveTag, _tagPrefix + strings.ClearExpireTag);
+        _cache = cache;
+        _memory = memory;
+        _apply = apply;
+        _clock = clock;
+        _log = log;
+        _keyPrefix = options.CacheKeyPrefix ?? "";
+        _tagPrefix = options.CacheKeyPrefix + strings.TagCacheKeyPrefix;
+        _removeAllKey = _tagPrefix + strings.ClearRemoveTag;
+        _expireAllKey = _tagPrefix + strings.ClearExpireTag;
 
         // While the circuit breaker is open, a read finds nothing and does not fail. So read again when it closes.
         cache.Events.Distributed.CircuitBreakerChange += (_, change) =>
@@ -77,7 +83,9 @@ internal sealed class TagTimestamps
     /// <summary>Hands an invalidation to the cache, corrected where it would undo a later one.</summary>
     public async ValueTask ApplyAsync(BackplaneMessage message)
     {
-        var (source, key, time) = (message.SourceId, message.CacheKey ?? "", message.Timestamp);
+        var source = message.SourceId;
+        var key = message.CacheKey ?? "";
+        var time = message.Timestamp;
         if (message.Action == BackplaneMessageAction.EntrySet && key.StartsWith(_tagPrefix, StringComparison.Ordinal))
         {
             // Expiring an entry renews its timestamp. An entry that was expired while the Clear was in flight thus looks newer than the

@@ -18,13 +18,21 @@ internal sealed class MessageStream : MemoryStream
     private int _depth;
 
     /// <summary>Begins to write a message.</summary>
-    public MessageStream(Serializer hyperion) => (_hyperion, _maxDepth) = (hyperion, MaxDepth);
+    public MessageStream(Serializer hyperion)
+    {
+        _hyperion = hyperion;
+        _maxDepth = MaxDepth;
+    }
 
     /// <summary>
     /// Begins to read a message. The depth limit is higher, because a reader also counts the collections between the objects.
     /// </summary>
     public MessageStream(Serializer hyperion, byte[] bytes)
-        : base(bytes, 0, bytes.Length, writable: false, publiclyVisible: true) => (_hyperion, _maxDepth) = (hyperion, 4 * MaxDepth);
+        : base(bytes, 0, bytes.Length, writable: false, publiclyVisible: true)
+    {
+        _hyperion = hyperion;
+        _maxDepth = 4 * MaxDepth;
+    }
 
     /// <summary>The innermost field that is being written, so that an error can name it.</summary>
     public FieldInfo? Field { get; set; }
@@ -59,7 +67,8 @@ internal sealed class MessageStream : MemoryStream
         if (value is null)
             return;
 
-        var (writer, session) = (_hyperion.GetSerializerByType(value.GetType()), _hyperion.GetSerializerSession());
+        var writer = _hyperion.GetSerializerByType(value.GetType());
+        var session = _hyperion.GetSerializerSession();
         writer.WriteManifest(this, session);
         writer.WriteValue(this, value, session);
         BinaryPrimitives.WriteInt32LittleEndian(GetBuffer().AsSpan(start), (int)Position - start - sizeof(int));

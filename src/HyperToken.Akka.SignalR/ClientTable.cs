@@ -18,7 +18,8 @@ internal sealed class ClientTable(Backplane backplane)
 
     public Task AddAsync(Client client)
     {
-        var (id, user) = (client.Connection.ConnectionId, client.Connection.UserIdentifier);
+        var id = client.Connection.ConnectionId;
+        var user = client.Connection.UserIdentifier;
         string[] targets = string.IsNullOrEmpty(user) ? [] : [Target.User(user)];
         lock (_lock)
             return Task.WhenAll(targets.Append(Target.All).Append(Target.Connection(id)).Select(target => Add(client, target)));

@@ -19,7 +19,10 @@ internal sealed class HubNode : IDisposable
 
     public HubNode(Backplane backplane, IHubProtocol[] protocols, ILogger log)
     {
-        (_backplane, _protocols, _log, _clients) = (backplane, protocols, log, new ClientTable(backplane));
+        _backplane = backplane;
+        _protocols = protocols;
+        _log = log;
+        _clients = new ClientTable(backplane);
         backplane.Start(new EnvelopeHandler(backplane, _clients, Calls, protocols, log).Handle);
         _replyTargetRegistered = backplane.RegisterAsync(_self);
     }
@@ -85,7 +88,8 @@ internal sealed class HubNode : IDisposable
     {
         var target = Target.Connection(connectionId);
         using var call = Calls.Open(PendingCalls.NewId(), connectionId, typeof(T));
-        var (message, client) = (new SerializedHubMessage(new InvocationMessage(call.Id, method, args)), _clients.Find(target));
+        var message = new SerializedHubMessage(new InvocationMessage(call.Id, method, args));
+        var client = _clients.Find(target);
         try
         {
             if (client is null)

@@ -33,7 +33,8 @@ internal sealed record FileKind(
     /// <summary>Returns true for an empty file and false for one of this kind. Throws for any other.</summary>
     public bool IsNew(SqliteConnection connection, string path)
     {
-        var (application, format) = (connection.QueryInt64("PRAGMA application_id"), connection.QueryInt64("PRAGMA user_version"));
+        var application = connection.QueryInt64("PRAGMA application_id");
+        var format = connection.QueryInt64("PRAGMA user_version");
         if (application == 0 && connection.QueryInt64("SELECT count(*) FROM sqlite_schema") == 0)
             return true;
 

@@ -68,7 +68,8 @@ internal sealed class SqliteClaims : IClaimDatabase
                 ("$claim", null));
             foreach (var keyClaims in keys)
             {
-                var (peer, key) = (keyClaims.Peer.ToByteArray(), keyClaims.Key.ToByteArray());
+                var peer = keyClaims.Peer.ToByteArray();
+                var key = keyClaims.Key.ToByteArray();
                 Run(delete, peer, key);
                 foreach (var claim in keyClaims.Claims)
                     Run(insert, peer, key, claim.Until.ToUnixTimeSeconds(), claim.ToByteArray());

@@ -105,7 +105,7 @@ internal interface IStopHost<out TWait>
     /// <summary>Refuses further objects for durable topics, and waits for the outcomes of the earlier ones.</summary>
     TWait FinishDurableCalls(TimeSpan limit);
 
-    /// <inheritdoc cref="TopicComponent.Leave"/>
+    /// <inheritdoc cref="TopicComponent.Stop"/>
     TWait StopTopics(Instant deadline);
 
     /// <summary>Tells those who watch the network that this node stops on purpose.</summary>

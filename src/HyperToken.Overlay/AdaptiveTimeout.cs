@@ -12,7 +12,12 @@ internal sealed class AdaptiveTimeout
 
     /// <param name="min">The minimum and initial time-out.</param>
     /// <param name="max">The maximum time-out.</param>
-    public AdaptiveTimeout(TimeSpan min, TimeSpan max) => (_min, _max, Current) = (min, max, min);
+    public AdaptiveTimeout(TimeSpan min, TimeSpan max)
+    {
+        _min = min;
+        _max = max;
+        Current = min;
+    }
 
     /// <summary>The time to wait before a retry.</summary>
     public TimeSpan Current { get; private set; }

@@ -17,6 +17,9 @@ public readonly record struct Instant(long Micros) : IComparable<Instant>
     public static Instant operator +(Instant instant, TimeSpan span) =>
         instant == Never ? Never : new Instant(instant.Micros + (span.Ticks / TimeSpan.TicksPerMicrosecond));
 
+    /// <summary>Subtracts a span. <see cref="Never"/> stays the same.</summary>
+    public static Instant operator -(Instant instant, TimeSpan span) => instant + span.Negate();
+
     /// <summary>
     /// Returns the span from <paramref name="right"/> to <paramref name="left"/>, or <see cref="TimeSpan.MaxValue"/> if
     /// <paramref name="left"/> is <see cref="Never"/>.

@@ -93,7 +93,10 @@ internal sealed class RangeSet
         var from = IndexOf(first - 1);
         var to = from;
         for (; to < _ranges.Count && _ranges[to].First - 1 <= last; to++)
-            (first, last) = (Math.Min(first, _ranges[to].First), Math.Max(last, _ranges[to].Last));
+        {
+            first = Math.Min(first, _ranges[to].First);
+            last = Math.Max(last, _ranges[to].Last);
+        }
 
         _ranges.RemoveRange(from, to - from);
         _ranges.Insert(from, (first, last));
@@ -111,7 +114,8 @@ internal sealed class RangeSet
         if (to == from)
             return;
 
-        var (lowest, highest) = (_ranges[from].First, _ranges[to - 1].Last);
+        var lowest = _ranges[from].First;
+        var highest = _ranges[to - 1].Last;
         _ranges.RemoveRange(from, to - from);
         if (highest > last)
             _ranges.Insert(from, (last + 1, highest));
@@ -122,7 +126,8 @@ internal sealed class RangeSet
     /// <summary>Returns the index of the first range that ends at or after a number.</summary>
     private int IndexOf(ulong number)
     {
-        var (low, high) = (0, _ranges.Count);
+        var low = 0;
+        var high = _ranges.Count;
         while (low < high)
         {
             var middle = (low + high) / 2;

@@ -69,7 +69,8 @@ internal sealed partial class BrowserFile
     /// <summary>Sends the file, unless the browser has it already.</summary>
     public async Task ServeAsync(HttpContext context)
     {
-        var (requestHeaders, response) = (context.Request.GetTypedHeaders(), context.Response);
+        var requestHeaders = context.Request.GetTypedHeaders();
+        var response = context.Response;
         response.Headers.ETag = _tag.ToString();
         response.Headers.Vary = HeaderNames.AcceptEncoding;
         response.Headers.XContentTypeOptions = "nosniff";

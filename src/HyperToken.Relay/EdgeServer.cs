@@ -26,7 +26,11 @@ internal sealed class EdgeServer : IAsyncDisposable
     private static readonly TimeSpan HttpsTimeout = TimeSpan.FromSeconds(10);
     private readonly WebApplication _server;
 
-    private EdgeServer(WebApplication server, IPEndPoint endpoint) => (_server, Endpoint) = (server, endpoint);
+    private EdgeServer(WebApplication server, IPEndPoint endpoint)
+    {
+        _server = server;
+        Endpoint = endpoint;
+    }
 
     /// <summary>The address and port on which the server listens, including a port that the system has chosen.</summary>
     public IPEndPoint Endpoint { get; }

@@ -17,7 +17,8 @@ internal static class PlainTextResponse
     /// <summary>Tells a caller that only WebSockets are accepted here.</summary>
     public static Task UpgradeRequiredAsync(HttpContext context, string text = "WebSocket connection required. Use ws:// protocol.")
     {
-        (context.Response.Headers.Upgrade, context.Response.Headers.Connection) = ("websocket", "Upgrade");
+        context.Response.Headers.Upgrade = "websocket";
+        context.Response.Headers.Connection = "Upgrade";
         return WriteAsync(context, StatusCodes.Status426UpgradeRequired, text);
     }
 }

@@ -19,7 +19,8 @@ public sealed class DurableTopicTests
         await using var second = await ClusterNode.StartAsync(first, config: Durable);
         await Poll.UntilAsync(async () => (await second.Peer.Topics.SubscribersAsync("topic")).Count == 2, "both subscribers are known");
         await second.PublishAsync(Orders[0]);
-        await Task.WhenAll([.. Orders[1..].Select(second.PublishAsync), second.Peer.Peer.Stop.StopAsync(Poll.Timeout, drainLimit: Poll.Timeout)]);
+        await Task.WhenAll(
+            [.. Orders[1..].Select(second.PublishAsync), second.Peer.Peer.Stop.StopAsync(Poll.Timeout, drainLimit: Poll.Timeout)]);
         await ExpectAsync(Orders, first.Received);
         await ExpectAsync(Orders, second.Received);
         await ExpectAsync(Orders, await JoinGroupAsync(first));

@@ -86,7 +86,8 @@ public sealed class StartAndStopTests
         Assert.Null(first.LifeCycle.Find(ConditionSource.Bootstrap)?.Text);
 
         await other.LeaveAsync();
-        await Poll.UntilAsync(() => first.LifeCycle.Find(ConditionSource.Bootstrap)?.Text == "It has lost every other peer.", "it says why it is alone");
+        await Poll.UntilAsync(
+            () => first.LifeCycle.Find(ConditionSource.Bootstrap)?.Text == "It has lost every other peer.", "it says why it is alone");
         Assert.Null(first.LifeCycle.WhyNotJoined);
     }
 

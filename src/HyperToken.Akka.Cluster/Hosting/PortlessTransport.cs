@@ -7,7 +7,12 @@ namespace HyperToken.Clustering.Hosting;
 /// <summary>Gives a <see cref="SingleProcess"/> the address that Akka.Cluster needs. It neither listens nor dials.</summary>
 internal sealed class PortlessTransport : Akka.Remote.Transport.Transport
 {
-    public PortlessTransport(ActorSystem system, Config config) => (System, Config, SchemeIdentifier) = (system, config, "local");
+    public PortlessTransport(ActorSystem system, Config config)
+    {
+        System = system;
+        Config = config;
+        SchemeIdentifier = "local";
+    }
 
     // The address is the same at each start, because cursors in a log file belong to it.
     public override Task<(Address, TaskCompletionSource<IAssociationEventListener>)> Listen() => Task.FromResult(

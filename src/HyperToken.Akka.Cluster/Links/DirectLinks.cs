@@ -174,7 +174,8 @@ internal sealed class DirectLinks(ActorSystem system)
     {
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(_peer.Stopped);
         deadline.CancelAfter(_peer.Settings.Link.HandshakeTimeout);
-        var channel = await _peer.Connections.AcceptTlsAsync(new BufferedConnection(connection), remoteName, deadline.Token).ConfigureAwait(false);
+        var channel = await _peer.Connections.AcceptTlsAsync(new BufferedConnection(connection), remoteName, deadline.Token)
+            .ConfigureAwait(false);
         if (channel is null)
             return;
 
@@ -202,7 +203,8 @@ internal sealed class DirectLinks(ActorSystem system)
                 var node = GetOrAddNode(member);
                 node.Channels.RemoveAll(each => each.Ended.IsCompleted);
                 node.Channels.Add(channel);
-                (channel.IsClusterMember, node.IsFallbackLogged) = (true, false);
+                channel.IsClusterMember = true;
+                node.IsFallbackLogged = false;
                 return true;
             }
         }

@@ -43,13 +43,15 @@ internal sealed class RemoteChannel : IByteChannel
     /// <param name="bufferBytes">The approximate buffer size for each direction, and the minimum size of the send window.</param>
     public RemoteChannel(Address node, int bufferBytes)
     {
-        (Node, _bufferBytes) = (node, bufferBytes);
+        Node = node;
+        _bufferBytes = bufferBytes;
 
         // Run the reader inline on the writing thread: its work costs less than waking another thread.
         var options = new PipeOptions(
             readerScheduler: PipeScheduler.Inline, writerScheduler: PipeScheduler.Inline,
             pauseWriterThreshold: bufferBytes, resumeWriterThreshold: bufferBytes / 2, useSynchronizationContext: false);
-        (_in, _out) = (new Pipe(options), new Pipe(options));
+        _in = new Pipe(options);
+        _out = new Pipe(options);
         _sending = SendAsync();
         _ = ConsumeSegmentsAsync();
     }
@@ -102,7 +104,8 @@ internal sealed class RemoteChannel : IByteChannel
     /// <param name="limits">The limits that both sides accept.</param>
     public void Open(IActorRef remoteActor, bool acceptsBatchedAcks, SegmentLimits limits)
     {
-        (_acceptsBatchedAcks, _limits) = (acceptsBatchedAcks, limits);
+        _acceptsBatchedAcks = acceptsBatchedAcks;
+        _limits = limits;
         _sendWindow ??= new ReadCredit(MaxSegments, Math.Max(_bufferBytes, limits.WindowBytes));
         _remoteActor = remoteActor;
         _opened.TrySetResult();

@@ -15,7 +15,11 @@ internal sealed class RemoteListener : UntypedActor
     private readonly HyperTokenPeer _peer;
     private readonly DirectLinks? _direct;
 
-    public RemoteListener(HyperTokenPeer peer, DirectLinks? direct) => (_peer, _direct) = (peer, direct);
+    public RemoteListener(HyperTokenPeer peer, DirectLinks? direct)
+    {
+        _peer = peer;
+        _direct = direct;
+    }
 
     /// <summary>Returns the listener of a node, or null if no peer runs there.</summary>
     /// <remarks>Uses <c>Identify</c>, because a node without HyperToken would log a warning for any HyperToken message.</remarks>

@@ -25,7 +25,10 @@ internal sealed class AckPublisher(int maxPending, MediatorRoutes routes)
         lock (_lock)
         {
             if (!TryJoinQueue(pending))
-                _ = DrainAsync(pending.Key, _pending[pending.Key] = [pending]);
+            {
+                _pending[pending.Key] = [pending];
+                _ = DrainAsync(pending.Key, _pending[pending.Key]);
+            }
         }
     }
 

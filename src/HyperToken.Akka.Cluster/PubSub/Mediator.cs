@@ -222,7 +222,8 @@ internal sealed partial class Mediator(Task<ClusterPeer> starting, DistributedPu
         if (!actor.Equals(_registered.GetValueOrDefault(path)))
             Unregister(path);
 
-        _topics.Register(path, _registered[path] = Context.Watch(actor));
+        _registered[path] = Context.Watch(actor);
+        _topics.Register(path, _registered[path]);
     }
 
     private void Unregister(string path)

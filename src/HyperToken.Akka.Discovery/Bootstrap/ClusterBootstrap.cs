@@ -141,7 +141,10 @@ public sealed class ClusterBootstrap
         var members = MembersIn(responses);
         var candidates = responses.Keys.ToHashSet();
         if (!candidates.SetEquals(_candidates))
-            (_candidates, _stableSince) = (candidates, _time.GetTimestamp());
+        {
+            _candidates = candidates;
+            _stableSince = _time.GetTimestamp();
+        }
 
         // Share only nodes that have just responded. Otherwise the addresses of dead nodes would circulate indefinitely.
         _actor.Tell(new KnownNodes([.. members.Intersect(candidates)], members.Count > 0 ? [] : [.. candidates]));

@@ -34,7 +34,9 @@ internal sealed class DurableTables
 
     public DurableTables(Statements sql, DiskSpace space, MetadataTable metadata, Action<string> onDamage)
     {
-        (_sql, _space, _metadata) = (sql, space, metadata);
+        _sql = sql;
+        _space = space;
+        _metadata = metadata;
         _entries = new EntryTable(sql, onDamage, EntryTableName);
         _streams = new StreamBlobTable(sql, "durable_streams", () => onDamage("the list of a publisher's durable messages"));
         _exist = sql.HasTable(EntryTableName);
@@ -85,7 +87,12 @@ internal sealed class DurableTables
         return bytes;
     }
 
-    public void OnCommit(long bytes) => (Bytes, _exist, _hasCommitted) = (bytes, true, true);
+    public void OnCommit(long bytes)
+    {
+        Bytes = bytes;
+        _exist = true;
+        _hasCommitted = true;
+    }
 
     public void OnRollback() => _entries.OnRollback();
 

@@ -58,7 +58,8 @@ internal sealed class EntryAges(RunningTimeTable table, EntryTable entries, Time
         while (_marks.Count > 1 && HasExpired(period: 1))
             _marks.RemoveAt(0);
 
-        var (newest, lastId) = (_marks.LastOrDefault(), entries.ReadLastId());
+        var newest = _marks.LastOrDefault();
+        var lastId = entries.ReadLastId();
         var isDue = _marks.Count == 0
             || RunningTime - newest.RunningTime >= keepFor / MarksPerKeepFor
             || (isFirst && _marks.Count < MaxMarks);
@@ -73,7 +74,8 @@ internal sealed class EntryAges(RunningTimeTable table, EntryTable entries, Time
     /// <summary>Returns the period between two marks in which an entry was written. Period n ends at mark n.</summary>
     public int PeriodOf(long id)
     {
-        var (low, high) = (0, _marks.Count);
+        var low = 0;
+        var high = _marks.Count;
         while (low < high)
         {
             var middle = (low + high) / 2;

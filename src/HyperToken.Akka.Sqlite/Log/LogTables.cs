@@ -41,9 +41,15 @@ internal sealed class LogTables
     /// <param name="warn">Receives warnings, and prefixes each with the file's name.</param>
     public LogTables(SqliteConnection connection, Statements sql, DiskSpace space, LogSettings settings, StoreWarning warn)
     {
-        (_connection, _sql, _space, _warn) = (connection, sql, space, warn);
-        (Entries, _heads, _ends) = (new EntryTable(sql, OnDamage), new StreamHeadTable(sql, OnDamage), new StreamEndTable(sql, OnDamage));
-        (Cursors, _memberCursors) = (new CursorTable(sql, OnDamage), new MemberCursorTable(sql, OnDamage));
+        _connection = connection;
+        _sql = sql;
+        _space = space;
+        _warn = warn;
+        Entries = new EntryTable(sql, OnDamage);
+        _heads = new StreamHeadTable(sql, OnDamage);
+        _ends = new StreamEndTable(sql, OnDamage);
+        Cursors = new CursorTable(sql, OnDamage);
+        _memberCursors = new MemberCursorTable(sql, OnDamage);
         _metadata = new MetadataTable(sql, OnDamage);
         _ages = new EntryAges(new RunningTimeTable(sql, OnDamage), Entries, settings.KeepFor);
         _retention = new Retention(Entries, _ages, space, settings);
@@ -127,7 +133,8 @@ internal sealed class LogTables
             var (total, used) = _space.ReadSize();
             _space.Require(total);
             _sql["COMMIT"].Run();
-            (_space.FileBytes, Bytes) = (total, used);
+            _space.FileBytes = total;
+            Bytes = used;
             return result;
         }
         catch

@@ -28,7 +28,8 @@ internal sealed class StreamEndTable(Statements sql, Action<string> onDamage)
         if (!rows.Next())
             return StreamEnd.Unknown;
 
-        var (last, end) = (rows.UnsignedInteger(0), (StreamEnd)rows.Integer(1));
+        var last = rows.UnsignedInteger(0);
+        var end = (StreamEnd)rows.Integer(1);
         if (ChecksumOf(head.Stream, last, end) == rows.Integer(2))
             return last == head.Last && Enum.IsDefined(end) ? end : StreamEnd.Unknown;
 

@@ -19,7 +19,8 @@ internal sealed class WriterLock : IDisposable
     public WriterLock(SqliteConnection connection)
     {
         // SQLite has resolved symbolic links in this path.
-        (_connection, _path) = (connection, connection.DataSource);
+        _connection = connection;
+        _path = connection.DataSource;
         _lock = Acquire();
         Failure = FileLocks.FailureToLock(_lock);
     }

@@ -16,7 +16,9 @@ internal sealed class PeerChildren
 
     public PeerChildren(IActorContext context, PeerBlueprint blueprint, LinkBook book, InProcessEndpoint endpoint)
     {
-        (_context, _blueprint, _book) = (context, blueprint, book);
+        _context = context;
+        _blueprint = blueprint;
+        _book = book;
         TableActor = Start<RoutingTableActor>("routing-table", blueprint, book);
         Transport = Start<TransportActor>("transport", blueprint.TransportSetup, endpoint, book);
     }

@@ -30,7 +30,11 @@ internal sealed class BoundedLineReader
     }
 
     /// <inheritdoc cref="BoundedLineReader(Stream, int)"/>
-    public BoundedLineReader(TextReader source, int maxLength) => (_source, _maxLength) = (source, maxLength);
+    public BoundedLineReader(TextReader source, int maxLength)
+    {
+        _source = source;
+        _maxLength = maxLength;
+    }
 
     /// <summary>The number of the line that was returned last, from 1.</summary>
     public int LineNumber { get; private set; }
@@ -81,7 +85,11 @@ internal sealed class BoundedLineReader
         while (true)
         {
             if (_next == _end)
-                (_next, _end) = (0, _source.Read(_read, 0, _read.Length));
+            {
+                _next = 0;
+                _end = _source.Read(_read, 0, _read.Length);
+            }
+
             if (_end == 0)
                 return false;
             if (!_isAfterCarriageReturn || _read[_next] != '\n')

@@ -23,7 +23,11 @@ internal sealed class SavedContacts
     private readonly string _path;
     private Instant _due = Instant.Zero;
 
-    private SavedContacts(string path, IReadOnlyList<string> addresses) => (_path, Addresses) = (path, addresses);
+    private SavedContacts(string path, IReadOnlyList<string> addresses)
+    {
+        _path = path;
+        Addresses = addresses;
+    }
 
     /// <summary>The addresses, the latest first.</summary>
     public IReadOnlyList<string> Addresses { get; private set; }

@@ -160,7 +160,8 @@ public sealed record HyperTokenSettings
     /// </summary>
     private static PeerSettings FitToMemory(PeerSettings peer, MemoryBudgets budgets)
     {
-        var (repair, longest) = (peer.Broadcast.Repair, peer.Broadcast.MaxPayloadBytes);
+        var repair = peer.Broadcast.Repair;
+        var longest = peer.Broadcast.MaxPayloadBytes;
         var repairBytes = budgets.Fit(MemoryBudgets.RepairPath, (int)repair.MaxBytes, minimum: longest + (longest / 8));
         return peer with
         {

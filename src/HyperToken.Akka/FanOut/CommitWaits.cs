@@ -10,8 +10,12 @@ internal sealed class CommitWaits
     private readonly Dictionary<DiskWait, PendingPublication> _waiting = [];
     private readonly List<PendingPublication> _addedThisTurn = [];
 
-    public void Add(DiskWait wait, Publication publication, EnvelopeBody message) =>
-        _addedThisTurn.Add(_waiting[wait] = new PendingPublication(publication, message));
+    public void Add(DiskWait wait, Publication publication, EnvelopeBody message)
+    {
+        var pending = new PendingPublication(publication, message);
+        _waiting[wait] = pending;
+        _addedThisTurn.Add(pending);
+    }
 
     public void End(DiskWait wait, Exception? failure)
     {

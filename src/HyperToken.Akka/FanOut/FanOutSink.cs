@@ -35,7 +35,10 @@ internal sealed class FanOutSink(PeerClock clock, Action<Action<ILink>> onFull, 
         public Logic(SinkShape<OutgoingPacks> shape, PeerClock clock, Action<Action<ILink>> onFull, Action<Contact, Frame> onClosed)
             : base(shape)
         {
-            (_in, _clock, _onFull, _onClosed) = (shape.Inlet, clock, onFull, onClosed);
+            _in = shape.Inlet;
+            _clock = clock;
+            _onFull = onFull;
+            _onClosed = onClosed;
             SetHandler(_in, this);
         }
 

@@ -28,7 +28,10 @@ internal sealed class OutgoingPacks
     public void Add(ILink link, BroadcastFrame frame)
     {
         if (Frames is not [.., var last] || last.Frame.Envelope != frame.Envelope)
-            (Count, Bytes) = (Count + 1, Bytes + frame.Envelope.Length);
+        {
+            Count = Count + 1;
+            Bytes = Bytes + frame.Envelope.Length;
+        }
 
         Frames.Add((link, frame));
     }

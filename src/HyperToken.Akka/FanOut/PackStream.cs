@@ -62,12 +62,16 @@ internal sealed class PackStream
             public Logic(SourceShape<OutgoingPacks> shape, PackStream stream)
                 : base(shape)
             {
-                (_out, _stream) = (shape.Outlet, stream);
+                _out = shape.Outlet;
+                _stream = stream;
                 SetHandler(_out, this);
             }
 
-            public override void OnPull() =>
-                _stream.Tell(_demand ??= new Demand(_stream, GetAsyncCallback<OutgoingPacks>(pack => Push(_out, pack))));
+            public override void OnPull()
+            {
+                _demand ??= new Demand(_stream, GetAsyncCallback<OutgoingPacks>(pack => Push(_out, pack)));
+                _stream.Tell(_demand);
+            }
 
             public override void OnDownstreamFinish(Exception cause)
             {

@@ -79,7 +79,8 @@ internal sealed class PublishQueue(PublishSettings settings)
             if (!TryAdmit(publication))
                 Enqueue(publication);
 
-            (actorToWake, _idleActor) = (_idleActor, null);
+            actorToWake = _idleActor;
+            _idleActor = null;
         }
 
         actorToWake?.Tell(ItemsAvailable.Instance, ActorRefs.NoSender);
@@ -91,8 +92,10 @@ internal sealed class PublishQueue(PublishSettings settings)
     public void StartAdmitting(IAdmission admission, PublishCapacity capacity)
     {
         lock (_lock)
-            (_admission, _capacity) =
-                (admission, Waiting == 0 && !_isPaused ? capacity.Minus(_admitted.Count, _admittedBytes) : PublishCapacity.None);
+        {
+            _admission = admission;
+            _capacity = Waiting == 0 && !_isPaused ? capacity.Minus(_admitted.Count, _admittedBytes) : PublishCapacity.None;
+        }
     }
 
     /// <summary>Admits no more until the next <see cref="StartAdmitting"/>.</summary>
@@ -178,7 +181,8 @@ internal sealed class PublishQueue(PublishSettings settings)
     {
         lock (_lock)
         {
-            (_isPaused, _capacity) = (isPaused, PublishCapacity.None);
+            _isPaused = isPaused;
+            _capacity = PublishCapacity.None;
             _pauseBacklog = _waiting.Count;
             _expiry?.Dispose();
             _expiry = ExpireAfter(settings.MaxWait);
@@ -191,7 +195,8 @@ internal sealed class PublishQueue(PublishSettings settings)
     {
         lock (_lock)
         {
-            (_closedBecause, _isPaused) = (reason, false);
+            _closedBecause = reason;
+            _isPaused = false;
             _expiry?.Dispose();
             foreach (var publication in _waiting.Select(each => each.Publication).Concat(_waitingIndefinitely))
                 publication.Fail(new PeerUnavailableException(reason));

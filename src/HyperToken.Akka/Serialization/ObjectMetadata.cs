@@ -27,7 +27,8 @@ internal static class ObjectMetadata
         if (options.CallerId is { Length: 0 or > MaxCallerIdLength })
             throw new ArgumentException($"A caller's id has 1 to {MaxCallerIdLength} characters.", nameof(options));
 
-        var (metadata, bytes) = (new TopicMetadata { CallerId = options.CallerId ?? "" }, 0L);
+        var metadata = new TopicMetadata { CallerId = options.CallerId ?? "" };
+        var bytes = 0L;
         foreach (var (name, value) in options.Headers?.AsEnumerable() ?? [])
         {
             if (string.IsNullOrEmpty(name) || value is null)
@@ -74,7 +75,10 @@ internal static class ObjectMetadata
         foreach (var (name, value) in span.Baggage.DistinctBy(item => item.Key).Take(MaxEntries))
         {
             if (name is not null && value is not null && bytes + SizeOf(name, value) is <= MaxBytes and var total)
-                (metadata.Baggage[name], bytes) = (value, total);
+            {
+                metadata.Baggage[name] = value;
+                bytes = total;
+            }
         }
     }
 

@@ -42,7 +42,9 @@ internal static class DrainPhase
     public static string NameIn(ActorSystem system) =>
         system.Settings.Config.GetStringList(BeforeServiceStop).Contains(OwnName) ? OwnName : CoordinatedShutdown.PhaseServiceRequestsDone;
 
-    /// <summary>Returns the time for a peer's handlers. It has to fit into the phase, or the peer would have no time left to stop.</summary>
+    /// <summary>
+    /// Returns the time for a peer's handlers. It has to fit into the phase, or the peer would have no time left to stop.
+    /// </summary>
     public static TimeSpan DrainTimeoutFor(HyperTokenSettings settings, ActorSystem system, LimitLog log)
     {
         var wanted = settings.Log.WantedDrainTimeout ?? AllowedByHost(settings, system) ?? Defaults.DrainTimeout;

@@ -33,7 +33,8 @@ internal sealed record StopPhase(string Name)
     /// </summary>
     public static StopPhase ForMember(PeerBlueprint peer)
     {
-        var (shutdown, needed) = (CoordinatedShutdown.Get(peer.Runtime.System), MaxStopTime(peer.Settings));
+        var shutdown = CoordinatedShutdown.Get(peer.Runtime.System);
+        var needed = MaxStopTime(peer.Settings);
         if (shutdown.Timeout(OfMembers.Name) >= Shorter(needed, shutdown.Timeout(OfPeers.Name)))
             return OfMembers;
 

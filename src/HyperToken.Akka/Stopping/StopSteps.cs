@@ -70,7 +70,8 @@ internal sealed class StopSteps(
         await peer.Log.DurableCalls.FinishAsync().WaitAsync(limit).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
     public Task StopTopics(Instant deadline) => requester.CallUnlessStoppedAsync(
-        onStopped => peer.Host.Topics!.Actor.Tell(new TopicHost.Stop(deadline, onStopped)), Durations.Longer(deadline - Now, TimeSpan.Zero));
+        onStopped => peer.Host.Topics!.Actor.Tell(new TopicHost.Stop(deadline, onStopped)),
+        Durations.Longer(deadline - Now, TimeSpan.Zero));
 
     public Task NotifyOperators() => companions.Find<IStatusCompanion>()?.SayGoodbyeAsync() ?? Task.CompletedTask;
 

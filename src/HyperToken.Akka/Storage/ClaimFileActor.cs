@@ -173,7 +173,8 @@ internal sealed class ClaimFileActor(
 
         RequeueCurrentBatch();
         job.Asker.Tell(new Status.Failure(new ClaimFileException($"The file of claims {path} cannot be used: {cause.Message}", cause)));
-        (_job, state.Failure) = (null, cause.Message);
+        _job = null;
+        state.Failure = cause.Message;
         state.FailureCount++;
         Timers.StartSingleTimer(Retry.Instance, Retry.Instance, RetryDelay);
     }

@@ -21,7 +21,8 @@ internal sealed class ResponseCollector<T> : MinimalActorRef
     {
         ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(limit, TimeSpan.Zero);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(limit, TimeSpan.FromHours(1));
-        (Provider, Path) = (system.Provider, ResponseInbox.NewRequesterPath(system.Provider));
+        Provider = system.Provider;
+        Path = ResponseInbox.NewRequesterPath(system.Provider);
         _inbox = new ResponseInbox(system, reader, this);
         Provider.RegisterTempActor(this, Path);
         Provider.RegisterTempActor(_inbox, _inbox.Path);

@@ -197,7 +197,9 @@ internal sealed class TopicPublisher(HyperTokenPeer peer, TopicsHandle handle)
     }
 
     private PeerUnavailableException? RefusalIfExpelled() =>
-        peer.LifeCycle.ExpulsionReason is { } reason ? new($"{reason} The message was not published, because no member would get it.") : null;
+        peer.LifeCycle.ExpulsionReason is { } reason
+            ? new($"{reason} The message was not published, because no member would get it.")
+            : null;
 
     private async Task<ResponseCollector<T>> PublishRequestAsync<T>(string topic, object question, TimeSpan limit)
     {

@@ -32,7 +32,8 @@ internal sealed class KeepAlive
     /// <param name="bytesReceived">The total number of bytes received on the connection.</param>
     public Verdict Check(long bytesReceived)
     {
-        (_silentChecks, _bytesReceived) = (bytesReceived == _bytesReceived ? _silentChecks + 1 : 0, bytesReceived);
+        _silentChecks = bytesReceived == _bytesReceived ? _silentChecks + 1 : 0;
+        _bytesReceived = bytesReceived;
         return _silentChecks >= 2 * ChecksPerInterval ? Verdict.Gone : _silentChecks == ChecksPerInterval ? Verdict.Probe : Verdict.Wait;
     }
 }

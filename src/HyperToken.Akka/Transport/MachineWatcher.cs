@@ -22,7 +22,8 @@ internal sealed class MachineWatcher : IDisposable
 
     public MachineWatcher(IActorRef peer, ILoggingAdapter log)
     {
-        (_peer, _log) = (peer, log);
+        _peer = peer;
+        _log = log;
         _timer = new Timer(_ => Report());
         try
         {

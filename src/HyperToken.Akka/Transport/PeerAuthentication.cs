@@ -161,7 +161,8 @@ internal sealed class PeerAuthentication(KeyPair keys, HyperTokenSettings settin
 
     private static bool TryTake(in ReadOnlySequence<byte> buffer, out byte[] frame, out SequencePosition consumed, IByteChannel channel)
     {
-        (frame, consumed) = ([], buffer.Start);
+        frame = [];
+        consumed = buffer.Start;
         if (buffer.Length < FrameWriter.LengthBytes)
             return false;
 

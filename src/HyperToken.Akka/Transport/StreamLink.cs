@@ -371,7 +371,7 @@ internal sealed class StreamLink : ILink, IThreadPoolWorkItem
         bytes.Envelope?.IsPack == true
         && FrameCodec.TryDecode(bytes, int.MaxValue, out var frame) == FrameError.None
         && frame is BroadcastFrame pack
-            ? Pack.Unpack(pack).Select(FrameCodec.Encode)
+            ? LegacyPacks.Unpack(pack).Select(FrameCodec.Encode)
             : [bytes];
 
     /// <summary>Responds to a keep-alive probe. Returns whether the frame was a probe or a response to one.</summary>

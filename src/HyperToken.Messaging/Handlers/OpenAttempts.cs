@@ -59,7 +59,10 @@ internal sealed class OpenAttempts
     {
         var confirmedAt = Instant.Zero;
         foreach (var attempt in _attempts)
-            attempt.TimeoutStart = Instant.Max(attempt.TimeoutStart, confirmedAt = Instant.Max(confirmedAt, attempt.PreviousConfirmedAt));
+        {
+            confirmedAt = Instant.Max(confirmedAt, attempt.PreviousConfirmedAt);
+            attempt.TimeoutStart = Instant.Max(attempt.TimeoutStart, confirmedAt);
+        }
     }
 
     /// <summary>Whether an earlier attempt at the message of a group's job or a probe still hangs.</summary>
@@ -74,13 +77,22 @@ internal sealed class OpenAttempts
         if (attempt is { HasLostSlot: true, IsRunning: true })
         {
             Hung += step;
-            HungWithMessage += attempt.AwaitsOutcome ? step : 0;
+            if (attempt.AwaitsOutcome)
+                HungWithMessage += step;
+
             return;
         }
 
-        AwaitingOutcome += attempt.AwaitsOutcome ? step : 0;
-        Running += attempt.IsRunning ? step : 0;
-        Held += attempt is { AwaitsOutcome: true, IsRunning: false } ? step : 0;
-        Cancelled += attempt is { IsCancelled: true, IsRunning: true } ? step : 0;
+        if (attempt.AwaitsOutcome)
+            AwaitingOutcome += step;
+
+        if (attempt.IsRunning)
+            Running += step;
+
+        if (attempt is { AwaitsOutcome: true, IsRunning: false })
+            Held += step;
+
+        if (attempt is { IsCancelled: true, IsRunning: true })
+            Cancelled += step;
     }
 }

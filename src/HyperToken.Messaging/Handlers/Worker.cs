@@ -399,6 +399,9 @@ internal sealed class Worker(HandlerRules rules, bool isInGroup, IWorkerOutput o
             : Math.Min(rules.MaxUnconfirmed, _attempts.Held + usableSlots) + _prefetch.CountFor(usableSlots);
         var capacity = IsStopping ? 0 : room + _attempts.HungWithMessage;
         if (capacity != Capacity)
-            output.OnCapacityChanged(Capacity = capacity);
+        {
+            Capacity = capacity;
+            output.OnCapacityChanged(Capacity);
+        }
     }
 }

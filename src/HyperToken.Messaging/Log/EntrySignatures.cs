@@ -24,7 +24,9 @@ internal sealed class EntrySignatures(LogContext context)
         }
 
         entry.IsUnverified = entry.IsUnverified && !entry.Envelopes().All(envelope => Checks!.IsGenuine(envelope, envelope.OpenAll()));
-        context.Counters.Refused += entry.IsUnverified ? 1 : 0;
+        if (entry.IsUnverified)
+            context.Counters.Refused++;
+
         return !entry.IsUnverified;
     }
 }

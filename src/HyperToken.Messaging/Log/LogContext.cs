@@ -87,7 +87,7 @@ internal sealed class LogContext(NodeSetup setup, ILogOutput output, ILogHost ho
 
     public long NextDeliveryNumber() => ++_lastDeliveryNumber;
 
-    public Instant ToPeerTime(Instant time) => time + -ClockOffset;
+    public Instant ToPeerTime(Instant time) => time - ClockOffset;
 
     public ulong AgeOf(Instant time) => (ulong)Math.Max(0, Now.Micros - time.Micros);
 

@@ -20,7 +20,8 @@ internal sealed class LogFeed
     /// <param name="clockOffset">How far the log's clock is ahead of the peer's.</param>
     public LogFeed(MessageMemory memory, Instant now, TimeSpan clockOffset)
     {
-        (_memory, _clockOffset) = (memory, clockOffset);
+        _memory = memory;
+        _clockOffset = clockOffset;
         for (var i = 0; i < memory.Window.Count; i++)
             _fresh.Add(memory.Window[i]);
 
@@ -73,7 +74,7 @@ internal sealed class LogFeed
         var keptAsChunks = _fresh.Where(held => held.IsChunk).Select(held => Envelope.FromChecked(held.Envelope.Bytes).OpenAll()[0])
             .Select(chunk => (StreamId.Of(chunk.Origin, Chunk.PairedIncarnation(chunk.Incarnation)), chunk.Chunk!.MessageSequence))
             .ToHashSet();
-        var evictedBefore = Instant.Max(_memory.CompleteSince, now + -_memory.Keeps) + _clockOffset;
+        var evictedBefore = Instant.Max(_memory.CompleteSince, now - _memory.Keeps) + _clockOffset;
         var streams = _memory.StreamTable;
 
         // Report at most half as many streams as the log's catalog holds, which leaves room for others.

@@ -19,7 +19,8 @@ internal readonly record struct LateBroadcast(TimeSpan Delay, ulong Dropped)
     /// <summary>Reads the payload of a topic's broadcast without copying it. Returns null if the broadcast was not late.</summary>
     public static LateBroadcast? Of(ReadOnlyMemory<byte> payload)
     {
-        var (delay, dropped) = (0UL, 0UL);
+        var delay = 0UL;
+        var dropped = 0UL;
         while (ProtobufReader.TryReadField(ref payload, out var field, out var number, out _))
         {
             delay = field == TopicPayload.DelayMillisFieldNumber ? Math.Min(number, uint.MaxValue) : delay;

@@ -13,7 +13,8 @@ internal static class TopicPattern
     /// <summary>Whether some topic matches both patterns.</summary>
     public static bool Overlap(string one, string other)
     {
-        var (words, otherWords) = (one.Split('.'), other.Split('.'));
+        var words = one.Split('.');
+        var otherWords = other.Split('.');
         foreach (var pair in words.Zip(otherWords))
         {
             if (pair.First == ">" || pair.Second == ">")

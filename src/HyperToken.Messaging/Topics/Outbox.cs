@@ -45,7 +45,9 @@ internal sealed class Outbox(
         CatchUpLogs();
         var (nodes, needsBroadcast) = registry.ReceiversOf(topic);
         needsBroadcast |= isBroadcastAnyway;
-        context.Counters.Broadcast += needsBroadcast ? 1 : 0;
+        if (needsBroadcast)
+            context.Counters.Broadcast++;
+
         SendAndRetain(new RetainedMessage(topic, payload, context.Now) { SentTo = nodes, ReachesLogs = needsBroadcast });
         return (nodes.Length, needsBroadcast);
     }

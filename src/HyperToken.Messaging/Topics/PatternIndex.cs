@@ -24,7 +24,10 @@ internal sealed class PatternIndex<T>
     {
         var node = _root;
         foreach (var word in PathOf(pattern))
-            node = CollectionsMarshal.GetValueRefOrAddDefault(node.Children ??= [], word, out _) ??= new Node();
+        {
+            node.Children ??= [];
+            node = CollectionsMarshal.GetValueRefOrAddDefault(node.Children, word, out _) ??= new Node();
+        }
 
         (node.Entries ??= []).Add((pattern, item));
     }

@@ -57,7 +57,8 @@ internal sealed class ReceiverSelector(TopicContext context, SessionTable sessio
 
     private int SendTo(Registration to, RoutedObject routed, DeliverHere deliverHere)
     {
-        var (isForHere, isForOthers) = (routed.Scope?.IsThisNode != false, routed.Scope?.IsThisNode != true);
+        var isForHere = routed.Scope?.IsThisNode != false;
+        var isForOthers = routed.Scope?.IsThisNode != true;
         switch (routed.Route)
         {
             case TopicRoute.OtherNodesActors:
@@ -80,9 +81,8 @@ internal sealed class ReceiverSelector(TopicContext context, SessionTable sessio
 
     private int SendToOthers(Registration to, ReadOnlyMemory<byte> payload)
     {
-        var (item, others) = (
-            ItemOf(to, payload, isForAll: true),
-            registry.FindAll(to.Kind, to.Name, to.Label).Where(each => each.Node != context.Self).ToArray());
+        var item = ItemOf(to, payload, isForAll: true);
+        var others = registry.FindAll(to.Kind, to.Name, to.Label).Where(each => each.Node != context.Self).ToArray();
         foreach (var other in others)
             sessions.SendOrDrop(other.Node, item);
 

@@ -29,7 +29,7 @@ internal sealed class TopicComponent : INodeComponent, IRouterOutput
     private readonly BroadcastReceiver _receiver;
     private readonly SessionOpener _opener;
     private readonly OpenRequests _requests;
-    private readonly TopicDeparture _departure;
+    private readonly TopicStop _stop;
     private readonly DiskFence _fence;
     private readonly UnreadTopicWatch? _unread;
 
@@ -52,7 +52,7 @@ internal sealed class TopicComponent : INodeComponent, IRouterOutput
         _receiver = new BroadcastReceiver(context, _subscribers, host);
         _opener = new SessionOpener(context, _router);
         _requests = new OpenRequests(context, _router);
-        _departure = new TopicDeparture(context, _router);
+        _stop = new TopicStop(context, _router);
         Consumers = new LocalConsumers(_router, _requests);
         _fence = new DiskFence(context, _router, Consumers);
         _unread = published is null ? null : new UnreadTopicWatch(context, _router, published);
@@ -67,7 +67,7 @@ internal sealed class TopicComponent : INodeComponent, IRouterOutput
     public bool HasCapacity => _router.HasCapacity && _broadcasts.Sent - _broadcasts.Taken < MaxOpenBroadcasts;
 
     /// <summary>Whether the node has closed its sessions, so that no other node would receive further objects.</summary>
-    public bool HasLeft => _departure.HasLeft;
+    public bool HasLeft => _stop.HasLeft;
 
     /// <summary>Whether the host has accepted objects that it has not routed yet. The node does not leave until they are routed.</summary>
     public bool HasPendingObjects { private get; set; }
@@ -104,7 +104,7 @@ internal sealed class TopicComponent : INodeComponent, IRouterOutput
     }
 
     /// <summary>A peer is now neither linked nor in the routing table.</summary>
-    public void OnPeerGone(PeerId id) => _router.ForgetLegacyPeer(id);
+    public void OnPeerGone(PeerId id) => _router.LegacyNeighbours.Remove(id);
 
     /// <inheritdoc cref="SessionOpener.IsJoining"/>
     public void SetJoining(bool isJoining) => _opener.IsJoining = isJoining;
@@ -208,11 +208,11 @@ internal sealed class TopicComponent : INodeComponent, IRouterOutput
     public void LeaveGroups(Action onLeft)
     {
         Consumers.LeaveAllGroups();
-        _departure.AwaitGroups(onLeft);
+        _stop.AwaitGroups(onLeft);
     }
 
     /// <summary>Closes the sessions when the other nodes have acknowledged everything, or at the deadline.</summary>
-    public void Leave(Instant deadline, Action onLeft) => _departure.Begin(deadline, onLeft);
+    public void Stop(Instant deadline, Action onLeft) => _stop.Begin(deadline, onLeft);
 
     /// <inheritdoc cref="TopicContext.IsStopping"/>
     public void StopBatching() => _context.IsStopping = true;
@@ -251,7 +251,7 @@ internal sealed class TopicComponent : INodeComponent, IRouterOutput
         _fence.Advance();
         _router.Advance();
         _requests.Advance();
-        _departure.Advance(HasPendingObjects);
+        _stop.Advance(HasPendingObjects);
         if (_router.HasOverflowed)
             _routes.OnTooManyNodes();
 

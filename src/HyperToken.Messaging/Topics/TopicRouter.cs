@@ -27,7 +27,6 @@ internal sealed class TopicRouter : ISessionHandler
     private readonly RegistryExchange _exchange;
     private readonly Outbox _outbox;
     private readonly ReceiverSelector _receivers;
-    private readonly HashSet<PeerId> _legacyPeers = [];
     private readonly HashSet<Registration> _loggedPatterns = [];
     private Instant _startedAt = Instant.Never;
     private Instant _joinedAt = Instant.Never;
@@ -52,6 +51,8 @@ internal sealed class TopicRouter : ISessionHandler
     public GroupTable Groups { get; }
 
     public GroupMembers Members { get; }
+
+    public LegacyNeighbours LegacyNeighbours => field ??= new LegacyNeighbours((registration, count) => Register(registration, count));
 
     public bool IsStarted => _startedAt != Instant.Never;
 
@@ -109,27 +110,11 @@ internal sealed class TopicRouter : ISessionHandler
     /// <summary>Records a neighbour that supports sessions.</summary>
     public void OnNeighbour(PeerId id, bool isNewLink)
     {
-        ForgetLegacyPeer(id);
+        LegacyNeighbours.Remove(id);
         if (IsStarted && !_hasLeft && isNewLink)
             _sessions.OnLinkOpened(id);
         else if (IsStarted && !_hasLeft)
             _sessions.EnsureSession(id);
-    }
-
-    /// <summary>
-    /// Records a neighbour that runs a version without sessions. While there is one, all nodes broadcast their selective topics too.
-    /// </summary>
-    public void OnLegacyNeighbour(PeerId id)
-    {
-        if (_legacyPeers.Add(id))
-            RegisterLegacyPeers();
-    }
-
-    /// <summary>Forgets a legacy peer that has left or was updated.</summary>
-    public void ForgetLegacyPeer(PeerId id)
-    {
-        if (_legacyPeers.Remove(id))
-            RegisterLegacyPeers();
     }
 
     /// <summary>
@@ -293,9 +278,6 @@ internal sealed class TopicRouter : ISessionHandler
                 lost, $"gone {node.Name}", $"Node {node.Name} is gone, and did not get {lost} messages that waited for it.");
     }
 
-    private void RegisterLegacyPeers() =>
-        Register(new Registration(RegistrationKind.OlderPeer, Registry.AllTopics), Math.Min(1, _legacyPeers.Count));
-
     /// <summary>Handles an item from a session. Items of later versions are skipped.</summary>
     private void OnItem(TopicNode from, SessionItem? item)
     {
@@ -332,7 +314,7 @@ internal sealed class TopicRouter : ISessionHandler
             case { Result: { } result }:
                 Groups.OnResult(from, result);
                 break;
-            case { Room: { } capacity }:
+            case { Capacity: { } capacity }:
                 Groups.OnCapacityChanged(from, capacity);
                 break;
             case { Renewal: { } renewal }:

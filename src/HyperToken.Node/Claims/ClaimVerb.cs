@@ -64,8 +64,9 @@ internal static class ClaimVerb
         options.AddTo(command);
         command.SetAction(async (parsed, cancellation) =>
         {
-            var (error, claimKey, claimed) =
-                (parsed.InvocationConfiguration.Error, parsed.GetValue(key)!, Encoding.UTF8.GetBytes(parsed.GetValue(value)!));
+            var error = parsed.InvocationConfiguration.Error;
+            var claimKey = parsed.GetValue(key)!;
+            var claimed = Encoding.UTF8.GetBytes(parsed.GetValue(value)!);
             var expiresAt = UntilOption.TryParse(parsed.GetValue(until), DateTimeOffset.UtcNow)!.Value;
             var run = options.PrepareRun(parsed);
             using var author = PeerSetup.OpenKeys(parsed.GetValue(keyFile), warning => error.WriteLine($"hypertoken: {warning}"));

@@ -45,7 +45,8 @@ internal sealed class TransientPeerOptions
         // Rejects invalid settings before anything runs.
         HyperTokenSettings.Create(config);
         var transientPeer = new TransientPeer(_join.Read(parsed), _logLevel.Apply(parsed, config));
-        var (output, error) = (parsed.InvocationConfiguration.Output, parsed.InvocationConfiguration.Error);
+        var output = parsed.InvocationConfiguration.Output;
+        var error = parsed.InvocationConfiguration.Error;
         return new ClaimsRun(transientPeer, new EventWriter(output, parsed.GetValue(_json)), error);
     }
 }

@@ -11,7 +11,9 @@ internal sealed class StoreOption : Option<string?>
     private StoreOption(string name, string setting, string description)
         : base(name)
     {
-        (_setting, Description, HelpName) = (setting, description, "FILE");
+        _setting = setting;
+        Description = description;
+        HelpName = "FILE";
         Validators.Add(result =>
         {
             if (result.GetValue(this) is "")

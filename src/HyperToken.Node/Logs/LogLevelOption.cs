@@ -62,7 +62,8 @@ internal sealed class LogLevelOption
     /// <summary>Changes the level of a running actor system.</summary>
     public static void Change(ActorSystem system, string level)
     {
-        var (logger, lowest) = (system.Settings.StdoutLogger, Array.IndexOf(Levels, level));
+        var logger = system.Settings.StdoutLogger;
+        var lowest = Array.IndexOf(Levels, level);
         foreach (var (index, type) in EventTypes.Index())
             _ = index >= lowest ? system.EventStream.Subscribe(logger, type) : system.EventStream.Unsubscribe(logger, type);
     }

@@ -41,8 +41,9 @@ internal static class LogCommand
         };
         var topic = new Option<string?>("--topic") { Description = "Print only this topic's messages; no wildcards", HelpName = "TOPIC" };
         var follow = new Option<bool>("--follow") { Description = "Keep printing new messages until Ctrl-C" };
-        var (since, config, json) =
-            (SinceOption.Create("Print only the messages that arrived since this time"), CommonOptions.Config(), CommonOptions.Json());
+        var since = SinceOption.Create("Print only the messages that arrived since this time");
+        var config = CommonOptions.Config();
+        var json = CommonOptions.Json();
         var command = new Command("log", "Prints the messages in a peer's log file (see --message-log).")
         {
             file,
@@ -63,7 +64,8 @@ internal static class LogCommand
             if (string.IsNullOrWhiteSpace(path))
                 throw new UsageException("log needs a FILE, or a --config that sets hypertoken.log.path; see 'hypertoken log --help'.");
 
-            var (output, error) = (parsed.InvocationConfiguration.Output, parsed.InvocationConfiguration.Error);
+            var output = parsed.InvocationConfiguration.Output;
+            var error = parsed.InvocationConfiguration.Error;
             var run = new LogRun(parsed.GetValue(topic), new EventWriter(output, parsed.GetValue(json)), error);
             using var signals = StopSignals.IncludingClosedOutput(cancellation);
             var start = PastTime.TryParse(parsed.GetValue(since), DateTimeOffset.UtcNow);

@@ -140,7 +140,9 @@ internal sealed class NetworkOptions
     public PeerSettings Read(ParseResult parsed, Func<Config> compose)
     {
         var config = compose();
-        var (pbm, admin, level) = (_pbm.Read(parsed), _admin.Read(parsed), _logLevel.Read(parsed, config));
+        var pbm = _pbm.Read(parsed);
+        var admin = _admin.Read(parsed);
+        var level = _logLevel.Read(parsed, config);
         return new PeerSettings
         {
             Listen = EndpointOption.TryParse(parsed.GetValue(_listen))!,

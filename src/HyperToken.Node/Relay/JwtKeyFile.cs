@@ -39,10 +39,12 @@ internal static class JwtKeyFile
 
     private static List<SecurityKey> ReadPublicKeys(string path, string text)
     {
-        var (keys, at) = (new List<SecurityKey>(), 0);
+        var keys = new List<SecurityKey>();
+        var at = 0;
         while (PemEncoding.TryFind(text.AsSpan(at), out var found))
         {
-            var (start, end) = (at + found.Location.Start.Value, at + found.Location.End.Value);
+            var start = at + found.Location.Start.Value;
+            var end = at + found.Location.End.Value;
             CheckTextBetweenKeys(at, start);
             keys.Add(PublicKeyOf(text[start..end]) ?? CertifiedKeyOf(text[start..end]) ?? throw NoKey(start));
             at = end;

@@ -61,7 +61,8 @@ internal sealed class JwtOptions
     /// <exception cref="UsageException">The options name no source of keys, or two.</exception>
     public JwtAccess? Read(ParseResult parsed)
     {
-        var (keyFile, authority) = (parsed.GetValue(_keyFile), parsed.GetValue(_authority));
+        var keyFile = parsed.GetValue(_keyFile);
+        var authority = parsed.GetValue(_authority);
         if (keyFile is not null && authority is not null)
             throw new UsageException($"{_keyFile.Name} and {_authority.Name} exclude each other. Name one source of keys.");
         if (keyFile is null && authority is null)

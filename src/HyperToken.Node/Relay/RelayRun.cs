@@ -99,7 +99,8 @@ internal sealed class RelayRun
     /// <summary>Applies new settings. A half-written file must not switch off the relay's token or origin checks.</summary>
     private void Reload(RelayServer server, ClientRelay relay, Config config)
     {
-        var (running, reloaded) = (relay.Shared.Settings, ClientSettings.Create(config));
+        var running = relay.Shared.Settings;
+        var reloaded = ClientSettings.Create(config);
         if ((running.ClientToken is not null && reloaded.ClientToken is null)
             || (running.AllowedOrigins.Count > 0 && reloaded.AllowedOrigins.Count == 0))
             throw new UsageException("the relay would no longer check tokens or origins. If you want that, restart it.");
@@ -128,7 +129,10 @@ internal sealed class RelayRun
             await Task.Delay(PollInterval, stop);
             var current = new RelayNetworkEvent(relay.Report.Clients, relay.Report.Relays, relay.Report.RemoteClients);
             if (current.Relays != lastReported.Relays || (current != lastReported && poll % PollsPerReport == 0))
-                _output.Report(lastReported = current);
+            {
+                lastReported = current;
+                _output.Report(lastReported);
+            }
         }
     }
 }

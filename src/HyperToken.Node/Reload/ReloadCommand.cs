@@ -36,7 +36,8 @@ internal static class ReloadCommand
 
     public static Command Create()
     {
-        var (requestOptions, url) = (new AdminRequestOptions(), AdminRequestOptions.Url());
+        var requestOptions = new AdminRequestOptions();
+        var url = AdminRequestOptions.Url();
         var command = new Command("reload", "Reloads the secrets, tokens, limits and log level of a running peer or relay.");
         command.Arguments.Add(url);
         requestOptions.AddWithoutWatchTo(command);

@@ -38,7 +38,11 @@ internal sealed class IdleGarbageCollector
         var isIdle = totalAllocated - _allocated < IdleBytes;
         _allocated = totalAllocated;
         if (!isIdle)
-            (_backoffChecks, _checksLeft) = (1, 1);
+        {
+            _backoffChecks = 1;
+            _checksLeft = 1;
+        }
+
         if (!isIdle || --_checksLeft > 0)
             return false;
 

@@ -51,7 +51,11 @@ internal sealed class SimulateCommand
         1,
         SearchSettings.MaxSeedCount);
 
-    private SimulateCommand(SimulationRunner? simulator, FaultSearcher searcher) => (_simulator, _searcher) = (simulator, searcher);
+    private SimulateCommand(SimulationRunner? simulator, FaultSearcher searcher)
+    {
+        _simulator = simulator;
+        _searcher = searcher;
+    }
 
     private IReadOnlyList<Option> InputOutputOptions => [_scenario, _seeds, _plot, _report, _csv, _decimalComma, _json];
 
@@ -81,7 +85,8 @@ internal sealed class SimulateCommand
 
     private Func<CancellationToken, int> PrepareRuns(ParseResult parsed)
     {
-        var (output, error) = (parsed.InvocationConfiguration.Output, parsed.InvocationConfiguration.Error);
+        var output = parsed.InvocationConfiguration.Output;
+        var error = parsed.InvocationConfiguration.Error;
         var settings = Read(parsed);
         if (settings.ScenarioWarning is { } wrongLine)
             error.WriteLine($"hypertoken: --scenario {wrongLine}");
@@ -101,7 +106,8 @@ internal sealed class SimulateCommand
 
     private Func<CancellationToken, int> PrepareSearch(ParseResult parsed, int seedCount)
     {
-        var (output, error) = (parsed.InvocationConfiguration.Output, parsed.InvocationConfiguration.Error);
+        var output = parsed.InvocationConfiguration.Output;
+        var error = parsed.InvocationConfiguration.Error;
         var others = InputOutputOptions.Where(option => option != _json && parsed.GetResult(option) is { Implicit: false });
         var settings = SearchSettings.Compose(seedCount, [.. Given(parsed)], others.Select(option => option.Name), parsed.GetValue(_json));
         return new SearchRun(settings, _searcher, RunProgress.On(error), output, error).Run;

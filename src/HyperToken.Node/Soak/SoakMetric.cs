@@ -34,9 +34,11 @@ internal sealed class SoakSeries
     /// <param name="values">At least three values, in chronological order.</param>
     public SoakSeries(SoakMetric metric, double[] values)
     {
-        (_metric, _values) = (metric, values);
+        _metric = metric;
+        _values = values;
         var third = values.Length / 3;
-        (_first, _last) = (Median(values[..third]), Median(values[^third..]));
+        _first = Median(values[..third]);
+        _last = Median(values[^third..]);
     }
 
     /// <summary>Whether the growth from the first third to the last is within the tolerance.</summary>

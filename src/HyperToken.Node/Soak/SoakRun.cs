@@ -83,7 +83,8 @@ internal sealed class SoakRun
         var startedAt = Stopwatch.GetTimestamp();
 
         // Sampling starts after one retention period (two repair windows), when the number of retained messages has levelled off.
-        var (lastChurnAt, nextSampleAt) = (TimeSpan.Zero, 2 * _repairWindow);
+        var lastChurnAt = TimeSpan.Zero;
+        var nextSampleAt = 2 * _repairWindow;
         for (var line = 0; Stopwatch.GetElapsedTime(startedAt) is var now && now < (2 * _repairWindow) + _duration; line++)
         {
             if (now - lastChurnAt >= ChurnInterval)

@@ -65,7 +65,8 @@ internal static class StatusCommand
 
     public static Command Create()
     {
-        var (requestOptions, url) = (new AdminRequestOptions(), AdminRequestOptions.Url());
+        var requestOptions = new AdminRequestOptions();
+        var url = AdminRequestOptions.Url();
         var clients =
             new Option<bool>("--clients") { Description = "Show the busiest 100 clients of this relay instead, and the largest rooms" };
         var command = new Command("status", "Shows the whole network: every process, its role, its load and what it has lost.");

@@ -29,7 +29,9 @@ internal sealed class LineQueue
     /// <param name="formatNotice">Formats a notice about dropped lines for this output.</param>
     public LineQueue(OutputStream output, int maxBytes, Func<string, string> formatNotice)
     {
-        (_output, _maxBytes, _formatNotice) = (output, maxBytes, formatNotice);
+        _output = output;
+        _maxBytes = maxBytes;
+        _formatNotice = formatNotice;
         new Thread(WriteAll) { IsBackground = true, Name = "output" }.Start();
     }
 

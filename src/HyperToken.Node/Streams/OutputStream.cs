@@ -37,7 +37,8 @@ internal sealed class OutputStream(Func<ReadOnlySpan<byte>, int> write) : OneWay
         }
         catch (Exception unwritable) when (unwritable is IOException or UnauthorizedAccessException)
         {
-            (Failure, _isLineTruncated) = (unwritable.Message.TrimEnd('.'), _isMidLine);
+            Failure = unwritable.Message.TrimEnd('.');
+            _isLineTruncated = _isMidLine;
             return false;
         }
     }

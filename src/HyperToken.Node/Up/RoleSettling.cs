@@ -36,7 +36,11 @@ internal sealed class RoleSettling
 
         var changes = reports.Sum(report => report.Counters.StrategyChanges);
         if (changes != _changes)
-            (_changes, _unchangedSince) = (changes, elapsed);
+        {
+            _changes = changes;
+            _unchangedSince = elapsed;
+        }
+
         if (_settings.Strategy == RoutingStrategy.Auto && elapsed - _unchangedSince < 2 * _settings.Auto.Dwell)
             return false;
 

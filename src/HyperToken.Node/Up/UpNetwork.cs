@@ -69,7 +69,8 @@ internal sealed class UpNetwork : IAsyncDisposable
     public Task SpawnAsync(StartProgress progress, CancellationToken stop)
     {
         // Fork the random source, because concurrent broadcasts use it too.
-        var (bootstrapPeers, random) = (_livePeers, _random.Fork());
+        var bootstrapPeers = _livePeers;
+        var random = _random.Fork();
         return AddAsync(progress.Peers, () => bootstrapPeers[random.Next(bootstrapPeers.Length)], progress, stop);
     }
 

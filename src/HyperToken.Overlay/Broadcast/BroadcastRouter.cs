@@ -79,7 +79,8 @@ public sealed class BroadcastRouter : IPeerFeature
         var window = new PublishWindow();
         var own = new OwnBroadcasts(window, _large.OwnChunks, congestion.Unconfirmed);
         var meshFanOut = supernode?.MeshFanOut ?? settings.Tree.FanOut;
-        _tree = new TreeBroadcasts(settings.Tree, meshFanOut, memory, congestion, signatures, scores, random, counters, scratch.Subtrees, own, delaysAcks);
+        _tree = new TreeBroadcasts(
+            settings.Tree, meshFanOut, memory, congestion, signatures, scores, random, counters, scratch.Subtrees, own, delaysAcks);
         _subtrees = _tree.Subtrees;
 
         var extraCopies = settings is { Plan: not BroadcastPlan.Epidemic, Tree.ExtraCopies: > 0 and var count }
@@ -89,12 +90,15 @@ public sealed class BroadcastRouter : IPeerFeature
 
         var forwarder = new Forwarder(settings, _tree, congestion, signatures, random, counters, scratch) { ExtraCopies = extraCopies };
         var overloadDetector = delaysAcks ? new ClusterOverloadDetector() : null;
-        Publisher = new BroadcastPublisher(settings, memory, congestion, signatures, _tree, forwarder, _uplink, _large, window, random, counters)
+        Publisher = new BroadcastPublisher(
+            settings, memory, congestion, signatures, _tree, forwarder, _uplink, _large, window, random, counters)
         {
             Signer = signer,
             OverloadDetector = overloadDetector,
         };
-        Receiver = new PayloadReceiver(settings, memory, congestion, signatures, scores, _tree, forwarder, _large, supernode?.AnnouncementWait ?? default, random, counters)
+        Receiver = new PayloadReceiver(
+            settings, memory, congestion, signatures, scores, _tree, forwarder, _large, supernode?.AnnouncementWait ?? default, random,
+            counters)
         {
             OnConflict = onConflict,
             OverloadDetector = overloadDetector,

@@ -161,9 +161,11 @@ internal static class EnvelopeCodec
     /// <returns>False if the envelope is malformed.</returns>
     public static bool TrySplit(ReadOnlyMemory<byte> envelope, out ReadOnlyMemory<byte> body, out MessageProof? proof)
     {
-        (body, proof) = (default, null);
+        body = default;
+        proof = null;
         ReadOnlyMemory<byte> originKey = default, signature = default, path = default;
-        var (index, count) = (0UL, 1UL);
+        var index = 0UL;
+        var count = 1UL;
         while (!envelope.IsEmpty)
         {
             if (!ProtobufReader.TryReadField(ref envelope, out var field, out var number, out var content))

@@ -11,7 +11,8 @@ namespace HyperToken.Overlay.Broadcast;
 /// Spends idle bandwidth on latency (docs/explanation/low-latency.md): unacknowledged copies of a small message race its tree. They are
 /// epidemic frames without hops left, which every version delivers, and only peers that send extra copies themselves pass on.
 /// </summary>
-internal sealed class ExtraCopies(int fanOut, Congestion congestion, BroadcastSignatures signatures, RandomSource random, PeerCounters counters, PeerScratch scratch)
+internal sealed class ExtraCopies(
+    int fanOut, Congestion congestion, BroadcastSignatures signatures, RandomSource random, PeerCounters counters, PeerScratch scratch)
 {
     /// <summary>A longer envelope could fill a line with its copies before congestion control notices.</summary>
     private const int MaxBytes = 2 << 10;

@@ -12,7 +12,13 @@ namespace HyperToken.Overlay.Broadcast;
 
 /// <summary>Passes a new message on: to this supernode's leaves, and to other peers by the plan that the message names.</summary>
 internal sealed class Forwarder(
-    BroadcastSettings settings, TreeBroadcasts tree, Congestion congestion, BroadcastSignatures signatures, RandomSource random, PeerCounters counters, PeerScratch scratch)
+    BroadcastSettings settings,
+    TreeBroadcasts tree,
+    Congestion congestion,
+    BroadcastSignatures signatures,
+    RandomSource random,
+    PeerCounters counters,
+    PeerScratch scratch)
 {
     private static readonly NaivePlan Naive = new();
     private EpidemicPlan? _epidemic;

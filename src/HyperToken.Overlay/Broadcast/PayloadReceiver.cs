@@ -107,7 +107,8 @@ internal sealed class PayloadReceiver(
     /// <summary>Keeps, delivers and forwards the messages of a valid envelope, if they are new.</summary>
     private ReceiveOutcome Accept(Contact from, BroadcastFrame frame, EnvelopeBody[] messages, MessageForm? form, Turn turn)
     {
-        var (header, first) = (frame.Header, messages[0]);
+        var header = frame.Header;
+        var first = messages[0];
         var verdict = memory.TryHold(frame.Envelope, messages, turn.Now, out var held, AgeIn(header), form);
         if (verdict is MemoryVerdict.New or MemoryVerdict.Known)
             _announcements?.OnPayload(from, header.Id, turn.Now);
@@ -147,7 +148,7 @@ internal sealed class PayloadReceiver(
     {
         var outcome = ReceiveOutcome.Duplicate;
         var silent = turn with { Output = new WithoutAcks(turn.Output) };
-        foreach (var single in Pack.Unpack(pack))
+        foreach (var single in LegacyPacks.Unpack(pack))
         {
             var next = OnPayload(from, single, trust, single.Header.Id == pack.Header.Id ? turn : silent);
             if (outcome != ReceiveOutcome.Malformed && next is not (ReceiveOutcome.Duplicate or ReceiveOutcome.Refused))

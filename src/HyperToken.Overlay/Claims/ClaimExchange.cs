@@ -36,7 +36,8 @@ internal sealed class ClaimExchange : IPeerFeature
     public ClaimExchange(
         PeerId self, ClaimSettings settings, LookupStarter lookups, PeerCounters counters, Action<byte[], Turn> broadcastConflict)
     {
-        (_self, _counters) = (self, counters);
+        _self = self;
+        _counters = counters;
         _store = new ClaimStore(self, settings, counters);
         _rounds = new KeeperRounds(self, counters) { UsesKeeperRange = settings.UsesKeeperRange };
         _announcer = new ConflictAnnouncer(counters, broadcastConflict);
@@ -142,7 +143,8 @@ internal sealed class ClaimExchange : IPeerFeature
             case FindClaimsFrame find:
                 if (find.Request == ClaimCatchUp.RequestNumber)
                     _rounds.OnDigestRequested(from, _store, turn);
-                _fetchesServed += find.Request == ClaimFetcher.RequestNumber ? 1 : 0;
+                if (find.Request == ClaimFetcher.RequestNumber)
+                    _fetchesServed++;
                 turn.Send(from, Respond(from.Id, find.Request, find.Key, claim: null, turn));
                 return true;
             case ClaimDigestFrame digest:

@@ -58,7 +58,8 @@ internal sealed class ClaimFetcher(ClaimStore store, PeerCounters counters)
                 return;
             }
 
-            _keepers.Add(from.Id, keeper = new KeeperBacklog(from));
+            keeper = new KeeperBacklog(from);
+            _keepers.Add(from.Id, keeper);
         }
 
         var isTruncated = false;
@@ -73,7 +74,9 @@ internal sealed class ClaimFetcher(ClaimStore store, PeerCounters counters)
                 isTruncated = true;
         }
 
-        counters.ClaimDigestsDropped += isTruncated ? 1 : 0;
+        if (isTruncated)
+            counters.ClaimDigestsDropped++;
+
         SendRequests(keeper, turn);
     }
 
@@ -89,7 +92,11 @@ internal sealed class ClaimFetcher(ClaimStore store, PeerCounters counters)
     }
 
     /// <summary>Stops fetching from a keeper that is unreachable or has sent a forged claim.</summary>
-    public void GiveUp(in PeerId keeper) => counters.ClaimDigestsDropped += _keepers.Remove(keeper) ? 1 : 0;
+    public void GiveUp(in PeerId keeper)
+    {
+        if (_keepers.Remove(keeper))
+            counters.ClaimDigestsDropped++;
+    }
 
     /// <summary>Stops fetching from keepers that have timed out, and returns them.</summary>
     public Contact[] Advance(Instant now)

@@ -47,7 +47,9 @@ internal sealed class ClaimSearches(
 
         search.KnownKeepers = Math.Max(search.KnownKeepers, reply.KnownKeepers);
         var isValid = search.OnResponse(from.Id, reply.Outcome, reply.Claims, exchange.DateOf(turn.Now));
-        counters.ClaimsRejected += isValid ? 0 : 1;
+        if (!isValid)
+            counters.ClaimsRejected++;
+
         Continue(search, turn);
         return isValid;
     }

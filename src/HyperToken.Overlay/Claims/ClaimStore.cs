@@ -42,7 +42,8 @@ internal sealed class ClaimStore
 
     public ClaimStore(PeerId self, ClaimSettings settings, PeerCounters counters)
     {
-        (_settings, _counters) = (settings, counters);
+        _settings = settings;
+        _counters = counters;
         _kept = new(self, settings.MaxKeys, settings.MaxBytes);
         _authorBudget = new PeerRateLimiter(settings.AuthorBurst, settings.AuthorPerSecond);
         _fetchBudget = new PeerRateLimiter(settings.MaxKeys, FetchChecksPerSecond);

@@ -121,7 +121,10 @@ internal sealed class ConflictAnnouncer(PeerCounters counters, Action<byte[], Tu
     private void Remember(Claim first, Claim second, bool wasBroadcast, DateTimeOffset expiry)
     {
         if (_recent.Count >= HalfCapacity)
-            (_earlier, _recent) = (_recent, []);
+        {
+            _earlier = _recent;
+            _recent = [];
+        }
 
         _recent[IdOf(first, second)] = (wasBroadcast, expiry);
     }
@@ -129,7 +132,8 @@ internal sealed class ConflictAnnouncer(PeerCounters counters, Action<byte[], Tu
     /// <summary>Identifies a conflict regardless of the order and the expiry of its claims.</summary>
     private static (PeerId, PeerId) IdOf(Claim first, Claim second)
     {
-        var (one, other) = (first.StatementHash, second.StatementHash);
+        var one = first.StatementHash;
+        var other = second.StatementHash;
         return one.CompareTo(other) < 0 ? (one, other) : (other, one);
     }
 

@@ -92,11 +92,15 @@ internal readonly record struct KeeperRange(double Density)
     /// <summary>Estimates the number of peers without one bucket: n - 1 of them are expected within the distance of the nth.</summary>
     private static double EstimateWithout(int bucket, Distance[] distances)
     {
-        var (last, count) = (default(Distance), 0);
+        var last = default(Distance);
+        var count = 0;
         for (var i = 0; i < distances.Length && count < SampleSize; i++)
         {
             if (distances[i].BucketIndex != bucket)
-                (last, count) = (distances[i], count + 1);
+            {
+                last = distances[i];
+                count = count + 1;
+            }
         }
 
         if (count < 2)

@@ -88,7 +88,8 @@ internal sealed class KeeperRounds(PeerId self, PeerCounters counters)
         // A leaf has no neighbours to compare with. Other keepers hold the same claims.
         if (store.Count == 0 || turn.Neighbours.IsLeaf)
         {
-            (_roundAt, NextDeadline) = (Instant.Never, Instant.Never);
+            _roundAt = Instant.Never;
+            NextDeadline = Instant.Never;
             return;
         }
 

@@ -150,7 +150,8 @@ public sealed class LinkHandshake
     private byte[] CreateChallenge()
     {
         var frame = FrameLayout.CreateFrame((FrameKind)ChallengeKind, ChallengeBytes);
-        (frame[2], frame[3]) = (FrameCodec.Version, FrameCodec.Version);
+        frame[2] = FrameCodec.Version;
+        frame[3] = FrameCodec.Version;
         _nonce.CopyTo(frame, NonceAt);
         _keys.PublicKey.Span.CopyTo(frame.AsSpan(PublicKeyAt));
         return frame;
@@ -165,8 +166,10 @@ public sealed class LinkHandshake
         bytes[at++] = FrameCodec.Version;
         bytes[at++] = isDialler ? (byte)1 : (byte)2;
         signer.Write(bytes.AsSpan(at));
-        other.Write(bytes.AsSpan(at += PeerId.Size));
-        signersNonce.CopyTo(bytes.AsSpan(at += PeerId.Size));
+        at += PeerId.Size;
+        other.Write(bytes.AsSpan(at));
+        at += PeerId.Size;
+        signersNonce.CopyTo(bytes.AsSpan(at));
         othersNonce.CopyTo(bytes.AsSpan(at + NonceBytes));
         return bytes;
     }

@@ -29,7 +29,8 @@ internal static class TlsOffer
     /// <summary>Whether the link upgrades to TLS: both sides support it, and at least one prefers it.</summary>
     public static bool IsAgreed(ReadOnlySpan<byte> nonce, ReadOnlySpan<byte> otherNonce)
     {
-        var (own, other) = (Read(nonce), Read(otherNonce));
+        var own = Read(nonce);
+        var other = Read(otherNonce);
         return own != TlsPreference.Unsupported
             && other != TlsPreference.Unsupported
             && (own >= TlsPreference.Preferred || other >= TlsPreference.Preferred);

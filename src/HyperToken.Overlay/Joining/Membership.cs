@@ -190,7 +190,8 @@ internal sealed class Membership
                 return;
             }
 
-            (_changesSinceRefresh, _skippedRefreshes) = (0, 0);
+            _changesSinceRefresh = 0;
+            _skippedRefreshes = 0;
             Begin(Activity.Refresh, turn);
         }
     }

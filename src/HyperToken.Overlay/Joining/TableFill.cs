@@ -137,7 +137,8 @@ internal sealed class TableFill
         {
             while (_bucket >= _lowestBucketToFill)
             {
-                var (bucket, subPrefix) = (_bucket--, SubPrefixOrder[_round]);
+                var bucket = _bucket--;
+                var subPrefix = SubPrefixOrder[_round];
                 var entries = table.Bucket(bucket);
                 if (entries.Length >= _settings.K)
                     continue;

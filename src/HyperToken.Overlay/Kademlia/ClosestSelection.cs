@@ -25,7 +25,8 @@ internal readonly ref struct ClosestSelection(in PeerId target, Span<Contact> re
         // this peer, and a higher bit means closer. Otherwise it is farther, and a higher bit means farther. So whole buckets are
         // already in order, and only the contacts within one bucket have to be sorted.
         var fromSelf = self.DistanceTo(_target);
-        var (depthCount, count) = (buckets.DepthCount, 0);
+        var depthCount = buckets.DepthCount;
+        var count = 0;
         for (var depth = 0; depth < depthCount && count < _result.Length; depth++)
         {
             if (fromSelf.Bit(PeerId.Bits - 1 - depth))
@@ -44,7 +45,8 @@ internal readonly ref struct ClosestSelection(in PeerId target, Span<Contact> re
     /// <summary>For each sort key in a vector, counts the keys that are smaller and the keys that are equal.</summary>
     private static (Vector<long> Below, Vector<long> Equal) Rank(Vector<long> batch, ReadOnlySpan<long> keys)
     {
-        var (below, equal) = (Vector<long>.Zero, Vector<long>.Zero);
+        var below = Vector<long>.Zero;
+        var equal = Vector<long>.Zero;
         foreach (var key in keys)
         {
             // A comparison that holds gives -1.
@@ -86,7 +88,10 @@ internal readonly ref struct ClosestSelection(in PeerId target, Span<Contact> re
 
                 // Each key equals itself, so a count above 1 is a tie. The full distances break it.
                 for (var other = 0; equal[i - first] > 1 && other < entries.Length; other++)
-                    rank += keys[other] == keys[i] && _target.CompareDistance(entries[other].Contact.Id, entries[i].Contact.Id) < 0 ? 1 : 0;
+                {
+                    if (keys[other] == keys[i] && _target.CompareDistance(entries[other].Contact.Id, entries[i].Contact.Id) < 0)
+                        rank++;
+                }
 
                 if (rank < destination.Length)
                 {

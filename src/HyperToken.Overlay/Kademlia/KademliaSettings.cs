@@ -12,18 +12,30 @@ public sealed record KademliaSettings(int K = 20, int Alpha = 3)
 {
     /// <summary>Creates the default settings. Lookups raise k and α while queries fail, unless the value is set explicitly.</summary>
     public KademliaSettings()
-        : this(K: 20) => (AdaptsK, AdaptsAlpha) = (true, true);
+        : this(K: 20)
+    {
+        AdaptsK = true;
+        AdaptsAlpha = true;
+    }
 
     /// <summary>
     /// The size of a bucket and of a lookup's result: 1 to 255, 20 by default. An explicit value does not adapt to failures.
     /// </summary>
-    public int K { get; init => (field, AdaptsK) = (value, false); } = K;
+    public int K { get; init
+    {
+        field = value;
+        AdaptsK = false;
+    } } = K;
 
     /// <summary>
     /// The number of queries that a lookup keeps in flight: 1 to 32, 3 by default. Near its target, a lookup may query all K closest peers
     /// at once. An explicit value does not adapt to failures.
     /// </summary>
-    public int Alpha { get; init => (field, AdaptsAlpha) = (value, false); } = Alpha;
+    public int Alpha { get; init
+    {
+        field = value;
+        AdaptsAlpha = false;
+    } } = Alpha;
 
     /// <summary>Whether lookups query more than the <see cref="K"/> closest contacts while queries fail.</summary>
     internal bool AdaptsK { get; private init; }

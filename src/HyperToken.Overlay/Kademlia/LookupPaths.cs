@@ -27,7 +27,9 @@ internal struct LookupPaths
     /// </param>
     public LookupPaths(CandidateList candidates, int count, bool isNewcomer)
     {
-        (_candidates, _pathCount, _needsMoreStarts) = (candidates, count, isNewcomer);
+        _candidates = candidates;
+        _pathCount = count;
+        _needsMoreStarts = isNewcomer;
         if (count > 1)
             Begin(count);
     }
@@ -35,7 +37,8 @@ internal struct LookupPaths
     /// <summary>Returns the closest contact in a response, or the responder if none is closer.</summary>
     public readonly PeerId NextAfter(in PeerId responder, ReadOnlySpan<Contact> response)
     {
-        var (target, closest) = (_candidates.Target, responder);
+        var target = _candidates.Target;
+        var closest = responder;
         foreach (var contact in response)
         {
             if (target.CompareDistance(contact.Id, closest) < 0)

@@ -93,7 +93,8 @@ public sealed class NeighbourSnapshot : IBucketsByDepth
     /// <summary>Creates a table that gets each bucket from a source when it is first read.</summary>
     internal static NeighbourSnapshot From(PeerId self, int k, IBucketSource source)
     {
-        var (count, healthy) = (0, 0u);
+        var count = 0;
+        var healthy = 0u;
         for (var depth = 0; depth < source.DepthCount; depth++)
         {
             count += source.SizeAt(depth);

@@ -42,7 +42,10 @@ internal sealed class NetworkLimits(KademliaSettings settings)
     {
         var count = 0;
         foreach (ref readonly var entry in entries)
-            count += entry.Contact.Id != except?.Id && NetworkOf(entry.Contact) == network ? 1 : 0;
+        {
+            if (entry.Contact.Id != except?.Id && NetworkOf(entry.Contact) == network)
+                count++;
+        }
 
         return count;
     }

@@ -107,7 +107,8 @@ public sealed class NodeLookup
             return false;
 
         ref var candidate = ref _candidates[index];
-        (candidate.State, candidate.QueriedAt) = (CandidateState.InFlight, now);
+        candidate.State = CandidateState.InFlight;
+        candidate.QueriedAt = now;
         _inFlight++;
         Queries++;
         contact = candidate.Contact;
@@ -184,7 +185,8 @@ public sealed class NodeLookup
 
             if (IsRetryDue(candidate))
             {
-                (candidate.WasRetried, candidate.LateSince) = (true, now);
+                candidate.WasRetried = true;
+                candidate.LateSince = now;
                 _retriedQueries++;
                 Queries++;
                 toRetry.Add(candidate.Contact);
@@ -232,7 +234,9 @@ public sealed class NodeLookup
     {
         // With LookupTiming.Spares, a contact that has not answered is weighted by the probability that it is alive: width ÷ (width +
         // spares). A contact that has answered weighs 1. Both weights are multiplied by width + spares, to keep them integers.
-        var (liveWeight, answeredWeight, pendingWeight) = (0, _width + spares, _width);
+        var liveWeight = 0;
+        var answeredWeight = _width + spares;
+        var pendingWeight = _width;
         for (var i = 0; i < _candidates.Count && liveWeight < _width * answeredWeight; i++)
         {
             var state = _candidates[i].State;
@@ -253,11 +257,15 @@ public sealed class NodeLookup
         if (FirstPending(static state => state != CandidateState.Late) >= 0)
             return false;
 
-        var (live, answered) = (0, 0);
+        var live = 0;
+        var answered = 0;
         for (var i = 0; i < _candidates.Count && live < _width; i++)
         {
-            live += _candidates[i].State != CandidateState.Failed ? 1 : 0;
-            answered += _candidates[i].State == CandidateState.Answered ? 1 : 0;
+            if (_candidates[i].State != CandidateState.Failed)
+                live++;
+
+            if (_candidates[i].State == CandidateState.Answered)
+                answered++;
         }
 
         return LookupTiming.HasQuorum(answered, _width);

@@ -122,7 +122,8 @@ public sealed class RoutingTable : IBucketsByDepth
         if (outcome.Evicted is not null)
         {
             _dormant.Add(outcome.Evicted);
-            Count -= outcome.Promoted is null ? 1 : 0;
+            if (outcome.Promoted is null)
+                Count--;
         }
 
         return outcome;

@@ -20,7 +20,11 @@ internal static class Placement
             .OrderBy(each => (!each.Node.HasFile, RankOf(key, each.Node.Name)));
         var turns = new List<(T Candidate, bool HasFile, int Turn)>();
         foreach (var (candidate, node) in ranked)
-            turns.Add((candidate, node.HasFile, taken[node.Region] = taken.GetValueOrDefault(node.Region) + 1));
+        {
+            taken[node.Region] = taken.GetValueOrDefault(node.Region) + 1;
+            turns.Add((candidate, node.HasFile, taken[node.Region]));
+        }
+
         return [.. turns.OrderBy(each => (!each.HasFile, each.Turn)).Take(count).Select(each => each.Candidate)];
     }
 

@@ -111,7 +111,10 @@ internal sealed class NodeLifeCycle
     public void Update(Holding holding, Instant now)
     {
         if (!_parts.TryGetValue(holding.Kind, out var part))
-            _parts.Add(holding.Kind, part = new Part(holding, now));
+        {
+            part = new Part(holding, now);
+            _parts.Add(holding.Kind, part);
+        }
 
         part.Update(holding, now);
         EndCatchingUpIfDue(part, now);

@@ -26,8 +26,8 @@ internal sealed record StopNotice(KeptKind Kind, StopNoticeSeverity Severity, st
         var lastCopies = $"the last copies of {LifeCycleText.Count(last.LastCopies, last.Kind)}";
         if (last is { LastCopies: > 0, Path: null })
         {
-            return Say(StopNoticeSeverity.Error, $"This node stops with {lastCopies}, which are only in its memory. They are lost, unless a "
-                + $"node that is away has them. {RemedyFor(last.Kind)}");
+            return Say(StopNoticeSeverity.Error, $"This node stops with {lastCopies}, which are only in its memory. They are lost, unless "
+                + $"a node that is away has them. {RemedyFor(last.Kind)}");
         }
 
         if (last is { IsDraining: true, Missing: > 0, Successors: not Successors.None })

@@ -109,7 +109,8 @@ internal sealed class OriginOrder<TItem>
     /// <summary>Returns whether a gap was skipped since the last call. The first item after it is one of the gap's origin.</summary>
     public bool TakeSkipped()
     {
-        (var hasSkipped, _hasSkipped) = (_hasSkipped, false);
+        var hasSkipped = _hasSkipped;
+        _hasSkipped = false;
         return hasSkipped;
     }
 
@@ -180,7 +181,10 @@ internal sealed class OriginOrder<TItem>
     private void ChooseStart(Stream stream, ulong sequence, Instant now)
     {
         if (sequence == 1)
-            (stream.Next, stream.First) = (sequence, (stream.Incarnation, sequence));
+        {
+            stream.Next = sequence;
+            stream.First = (stream.Incarnation, sequence);
+        }
         else if (stream.Held.Count == 0 || sequence < stream.Held.Keys.First())
             stream.BeginsAt = now + _settleTime;
     }

@@ -97,6 +97,10 @@ internal struct LookupSet()
 
         public Instant Deadline { get; private set; } = lookup.NextDeadline;
 
-        public void RefreshState() => (IsCompleted, Deadline) = (Lookup.IsCompleted, Lookup.NextDeadline);
+        public void RefreshState()
+        {
+            IsCompleted = Lookup.IsCompleted;
+            Deadline = Lookup.NextDeadline;
+        }
     }
 }

@@ -66,7 +66,10 @@ public sealed class PeerComponent
             self, settings, incarnation, keys, _authentication, _neighbours, _lookups, _memory, seen, random, scratch);
         _membership = new Membership(self.Id, settings, random, _lookups);
         if (_features.Strategy.StartsAsLeaf)
-            (self, _neighbours.Role) = (self.With(ContactMode.Leaf), RoleSnapshot.Unattached);
+        {
+            self = self.With(ContactMode.Leaf);
+            _neighbours.Role = RoleSnapshot.Unattached;
+        }
 
         _dispatcher = new PeerDispatcher(self, settings, _authentication, _neighbours, _features, _membership, _lookups);
     }

@@ -232,8 +232,11 @@ public sealed class PeerCounters
     /// <summary>Counts messages that the <see cref="MessageMemory"/> has refused.</summary>
     internal void CountRefused(MemoryVerdict verdict, int count = 1)
     {
-        TooOld += verdict == MemoryVerdict.TooOld ? count : 0;
-        StreamsRefused += verdict == MemoryVerdict.NoRoom ? count : 0;
+        if (verdict == MemoryVerdict.TooOld)
+            TooOld += count;
+
+        if (verdict == MemoryVerdict.NoRoom)
+            StreamsRefused += count;
     }
 
     /// <summary>Returns a copy that later changes do not affect.</summary>

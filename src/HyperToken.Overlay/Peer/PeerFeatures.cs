@@ -52,8 +52,11 @@ internal sealed class PeerFeatures
         var counters = lookups.Counters;
         var signatures = authentication.Signatures is { } checks ? new BroadcastSignatures(checks) : BroadcastSignatures.None;
         Broadcasts = new BroadcastRouter(
-            settings.Broadcast, memory, random, counters, scratch, settings.Supernode, signatures, _signer, settings.DelaysAcks, OnClaimConflict);
-        Repair = new RepairExchange(settings.Broadcast, memory, Broadcasts.Congestion, signatures, Broadcasts.Scores, Broadcasts.PartialMessages, random, counters, scratch, settings.Supernode);
+            settings.Broadcast, memory, random, counters, scratch, settings.Supernode, signatures, _signer, settings.DelaysAcks,
+            OnClaimConflict);
+        Repair = new RepairExchange(
+            settings.Broadcast, memory, Broadcasts.Congestion, signatures, Broadcasts.Scores, Broadcasts.PartialMessages, random, counters,
+            scratch, settings.Supernode);
         Records = new RecordExchange(self.Id, settings, incarnation, keys, random, lookups, counters, OnLeafLocated)
         {
             Verifier = authentication.Verifier,
@@ -75,7 +78,8 @@ internal sealed class PeerFeatures
         if (settings.MaxCostlyLinks > 0)
         {
             neighbours.TreeLinks = Start(
-                new TreeLinks(settings.MaxCostlyLinks, settings.Broadcast.Tree, Broadcasts.Timeouts, Broadcasts.Scores, scratch.Subtrees, random));
+                new TreeLinks(
+                    settings.MaxCostlyLinks, settings.Broadcast.Tree, Broadcasts.Timeouts, Broadcasts.Scores, scratch.Subtrees, random));
         }
 
         Strategy = new ActiveStrategy(settings, counters, lookups);
@@ -122,7 +126,10 @@ internal sealed class PeerFeatures
         {
             field = value;
             if (_claims is not null)
-                (_claims.TimeOrigin, _deadline) = (value, null);
+            {
+                _claims.TimeOrigin = value;
+                _deadline = null;
+            }
         }
     } = DateTimeOffset.UnixEpoch;
 

@@ -22,7 +22,9 @@ internal sealed class DialBackRound
     /// <param name="turn">The current turn.</param>
     public DialBackRound(DialBackFrame request, IReadOnlyList<Neighbour> witnesses, IReadOnlyList<Contact> siteMates, Turn turn)
     {
-        (Request, Witnesses, SiteMates) = (request, witnesses, siteMates);
+        Request = request;
+        Witnesses = witnesses;
+        SiteMates = siteMates;
         _lateness = new Lateness(turn.Now);
         _endsAt = turn.Now + Timeout;
         Contact[] asked = [.. witnesses.Where(witness => witness.CanAnswer).Select(witness => witness.Contact), .. siteMates];

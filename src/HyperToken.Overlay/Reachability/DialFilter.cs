@@ -60,7 +60,9 @@ internal sealed class DialFilter(PeerCounters counters) : IPeerFeature
             || _routedRanges.Contains(range)
             || (!IsOnInternet && MayBeOwn(contact.Site))
             || BootstrapPeers.Any(named => named.Address == contact.Address);
-        counters.PrivateDialsSkipped += isAdmitted ? 0 : 1;
+        if (!isAdmitted)
+            counters.PrivateDialsSkipped++;
+
         return isAdmitted;
     }
 

@@ -72,7 +72,11 @@ internal sealed class OwnAddress(string advertised, string? local)
 
         // No neighbour can redirect an address of this machine.
         if (AddressNetwork.IpOf(address) is { } ip && Machine.Has(ip) && address == At(ip))
-            (_local, _newest, _hadLocalAddress) = (address, null, true);
+        {
+            _local = address;
+            _newest = null;
+            _hadLocalAddress = true;
+        }
     }
 
     /// <summary>Returns to the listener's address if more neighbours see that, or if none of them sees the learned one any more.</summary>
@@ -106,7 +110,8 @@ internal sealed class OwnAddress(string advertised, string? local)
             return false;
 
         var wasAdvertised = !IsLearned;
-        (_local, _newest) = (At(_newest), null);
+        _local = At(_newest);
+        _newest = null;
         if (wasAdvertised)
             Use(_local);
 

@@ -137,7 +137,10 @@ internal sealed class ReachabilityCheck(OwnAddress address, RandomSource random)
 
     private void StartOver(Instant now)
     {
-        (_step, _round, _verdict, _covered) = (Step.None, null, null, ([], []));
+        _step = Step.None;
+        _round = null;
+        _verdict = null;
+        _covered = ([], []);
         _nextRoundAt = now + FirstDelay;
     }
 
@@ -175,7 +178,9 @@ internal sealed class ReachabilityCheck(OwnAddress address, RandomSource random)
         _announcer.Announce(turn);
         _covered = ([.. neighbours.Where(each => each.IsLinked).Select(each => each.Vantage).Distinct()], address.Candidates(neighbours));
         _untried = new Queue<string>(_covered.Candidates);
-        (_step, _beganAt, _isAnotherCheckDue) = (Step.Candidates, turn.Now, false);
+        _step = Step.Candidates;
+        _beganAt = turn.Now;
+        _isAnotherCheckDue = false;
     }
 
     private void Ask(string dialled, bool needsNonce, IEnumerable<Neighbour> witnesses, IEnumerable<Contact> siteMates, Turn turn)
@@ -212,7 +217,8 @@ internal sealed class ReachabilityCheck(OwnAddress address, RandomSource random)
         var isAsExpected = verdict == OwnReachability.Dialable || (verdict is not null && verdict == _verdict?.Reachability);
         if (_step == Step.Quick && round.Witnesses.Count > 0 && (!isAsExpected || (IsLeafByVerdict && round.NamedSiteMates.Count > 0)))
         {
-            (_step, _siteMates) = (Step.Full, round.NamedSiteMates);
+            _step = Step.Full;
+            _siteMates = round.NamedSiteMates;
             _nextRoundAt = Instant.Max(turn.Now, _beganAt + FullRoundDelay);
             return;
         }
@@ -242,9 +248,13 @@ internal sealed class ReachabilityCheck(OwnAddress address, RandomSource random)
         var pause = _isAnotherCheckDue ? FirstDelay : isDialable ? MaxInterval : _retryAfter;
         _nextRoundAt = hasNeighbours || _isAnotherCheckDue ? turn.Now + pause : Instant.Never;
         _retryAfter = isDialable ? FirstRetry : _isAnotherCheckDue ? _retryAfter : Shorter(2 * _retryAfter, MaxInterval);
-        (_step, _siteMates) = (Step.None, []);
+        _step = Step.None;
+        _siteMates = [];
         _covered = hasNeighbours ? _covered : ([], []);
         if (verdict is { } reachability)
-            turn.Signal(_verdict = new ReachabilityMeasured(reachability, witnesses));
+        {
+            _verdict = new ReachabilityMeasured(reachability, witnesses);
+            turn.Signal(_verdict);
+        }
     }
 }

@@ -63,7 +63,8 @@ internal sealed class Witness(bool isEnabled, PeerCounters counters) : IPeerFeat
     private void Answer(DialBackWanted wanted, DialBackOutcome outcome, Turn turn)
     {
         var (asker, request) = wanted;
-        counters.DialBacksDeclined += outcome == DialBackOutcome.Declined ? 1 : 0;
+        if (outcome == DialBackOutcome.Declined)
+            counters.DialBacksDeclined++;
 
         // Without a link, the answer itself would dial the asker.
         if (!turn.Neighbours.HasLink(asker.Id))

@@ -113,7 +113,10 @@ internal sealed class ContactVerifier
             return false;
 
         if (accepted is null || accepted.Sequence < received.Sequence)
-            Keep(accepted = received);
+        {
+            accepted = received;
+            Keep(accepted);
+        }
 
         return true;
     }
@@ -124,7 +127,10 @@ internal sealed class ContactVerifier
     private void Keep(Contact contact)
     {
         if (_recent.Count >= HalfCapacity)
-            (_earlier, _recent) = (_recent, []);
+        {
+            _earlier = _recent;
+            _recent = [];
+        }
 
         _recent[contact.Id] = contact;
     }

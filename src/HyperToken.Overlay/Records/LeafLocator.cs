@@ -21,8 +21,13 @@ internal sealed class LeafLocator : KeeperSearches<LocateSearch>
 
     public LeafLocator(
         PeerSettings settings, RecordStore store, LookupStarter lookups, PeerCounters counters, Action<LocateResult, Turn> onLocated)
-        : base(lookups, LookupPurpose.Locate) =>
-        (_settings, _store, _counters, _onLocated) = (settings, store, counters, onLocated);
+        : base(lookups, LookupPurpose.Locate)
+    {
+        _settings = settings;
+        _store = store;
+        _counters = counters;
+        _onLocated = onLocated;
+    }
 
     /// <summary>Verifies the contacts in records, or null if peers do not sign anything.</summary>
     public ContactVerifier? Verifier { get; init; }

@@ -44,7 +44,11 @@ internal sealed class LocatePublisher
 
     public LocatePublisher(PeerId self, ulong incarnation, KeyPair? keys, RandomSource random, LookupStarter lookups, PeerCounters counters)
     {
-        (_self, _keys, _random, _lookups, _counters) = (self, keys, random, lookups, counters);
+        _self = self;
+        _keys = keys;
+        _random = random;
+        _lookups = lookups;
+        _counters = counters;
         _sequence = incarnation << SequenceBits;
     }
 
@@ -154,7 +158,10 @@ internal sealed class LocatePublisher
         GiveUpWaiting();
         var record = LocateRecord.Create(_self, _supernodes, ++_sequence, TimeToLive, _keys, Plans);
         _counters.RecordsPublished++;
-        (_sent, _kept, _isBehind, _responseDeadline) = (keepers.Length, 0, false, turn.Now + ResponseTimeout);
+        _sent = keepers.Length;
+        _kept = 0;
+        _isBehind = false;
+        _responseDeadline = turn.Now + ResponseTimeout;
         foreach (var keeper in keepers)
             _pending.Add(keeper.Id);
         foreach (var keeper in keepers)

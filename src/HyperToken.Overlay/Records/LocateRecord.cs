@@ -17,7 +17,11 @@ internal sealed class LocateRecord
 
     private readonly Contact[] _supernodes;
 
-    private LocateRecord(Contact[] supernodes, PlanSet plans) => (_supernodes, Plans) = (supernodes, plans);
+    private LocateRecord(Contact[] supernodes, PlanSet plans)
+    {
+        _supernodes = supernodes;
+        Plans = plans;
+    }
 
     /// <summary>The leaf's supernodes, the primary first: 1 to <see cref="MaxSupernodes"/> different ones.</summary>
     public IReadOnlyList<Contact> Supernodes => _supernodes;

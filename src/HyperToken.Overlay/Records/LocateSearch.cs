@@ -48,8 +48,12 @@ internal sealed class LocateSearch(PeerId leaf, Instant now) : KeeperSearch(leaf
         || (record.IsSigned && !Record.IsSigned)
         || (record.IsSigned == Record.IsSigned && record.Sequence > Record.Sequence);
 
-    public void AdoptRecord(SignedRecord record, LocateRecord located) =>
-        (Record, Supernodes, _plans) = (record, located.Supernodes, located.Plans);
+    public void AdoptRecord(SignedRecord record, LocateRecord located)
+    {
+        Record = record;
+        Supernodes = located.Supernodes;
+        _plans = located.Plans;
+    }
 
     /// <summary>
     /// Notes a peer that lists the sought peer among its contacts. The sought peer is then no leaf, but did not answer the lookup. If a

@@ -37,8 +37,14 @@ internal sealed class RecordExchange : IPeerFeature
         PeerCounters counters,
         Action<LocateResult, Turn> onLocated)
     {
-        (_self, _settings, _incarnation, _keys, _random) = (self, settings, incarnation, keys, random);
-        (_lookups, _counters, _onLocated) = (lookups, counters, onLocated);
+        _self = self;
+        _settings = settings;
+        _incarnation = incarnation;
+        _keys = keys;
+        _random = random;
+        _lookups = lookups;
+        _counters = counters;
+        _onLocated = onLocated;
         _store = new RecordStore(self, settings.Records, counters);
     }
 

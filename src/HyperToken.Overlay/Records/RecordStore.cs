@@ -36,7 +36,9 @@ internal sealed class RecordStore
         ArgumentOutOfRangeException.ThrowIfGreaterThan(settings.MaxRecordBytes, SignedRecord.MaxLength);
         ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(settings.MaxTimeToLive, TimeSpan.Zero);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(settings.MaxTimeToLive, SignedRecord.MaxTimeToLive);
-        (_self, _settings, _counters) = (self, settings, counters);
+        _self = self;
+        _settings = settings;
+        _counters = counters;
     }
 
     /// <summary>

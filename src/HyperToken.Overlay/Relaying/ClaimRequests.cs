@@ -65,7 +65,10 @@ internal sealed class ClaimRequests(ClientList clients, Func<ulong> secrets, Rel
     {
         ServerMessage? notice = null;
         foreach (var client in clients.All.Where(client => client.ClaimState?.WantsContradictions == true))
-            client.Send(notice ??= ClaimMessage.Contradiction(first, second), Urgency.Certain);
+        {
+            notice ??= ClaimMessage.Contradiction(first, second);
+            client.Send(notice, Urgency.Certain);
+        }
     }
 
     private void Handle(Request request, ClientMessage message, RelayTurn turn)

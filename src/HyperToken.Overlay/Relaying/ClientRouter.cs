@@ -103,7 +103,8 @@ internal sealed class ClientRouter(
             // The target may be a member's id. Translate it to that member's current client id, which changes when it moves to another
             // relay. A page without the member list cannot do that itself.
             letter.Target = rooms.Find(client.Room!)!.Members.Find(target)?.Address ?? target;
-            (letter.Author, letter.User) = (member.Id, member.User);
+            letter.Author = member.Id;
+            letter.User = member.User;
         }
 
         // A client that is barred from the lobby may still send to itself: pages use such an echo in room requests and as a keep-alive.

@@ -27,7 +27,8 @@ public sealed record IceSettings
     {
         var writer = new JsonWriter(512);
         var servers = Servers.ToLookup(IsTurn);
-        var (stunServers, turnServers) = (servers[false], servers[true]);
+        var stunServers = servers[false];
+        var turnServers = servers[true];
         writer.Raw("["u8);
         if (stunServers.Any())
         {

@@ -160,7 +160,9 @@ internal sealed class OverlayReceiver(
     {
         var usesJsModule = relay?.Clients.GetValueOrDefault(client)?.ModuleVersion > 0;
         var message = RemoteMessageReader.TryRead(client, bytes, origin, settings.MaxUnpackedBytes, usesJsModule);
-        counters.Refused += message is null ? 1 : 0;
+        if (message is null)
+            counters.Refused++;
+
         return message;
     }
 

@@ -41,7 +41,12 @@ internal sealed class OverlaySender(
         {
             var broadcast = new RoomBroadcast { Client = client.Id, Message = ContentOf(message) };
             if (client.Member is { } member)
-                (broadcast.Author, broadcast.User, broadcast.Place, broadcast.Post) = (member.Id, member.User, place, message.Post);
+            {
+                broadcast.Author = member.Id;
+                broadcast.User = member.User;
+                broadcast.Place = place;
+                broadcast.Post = message.Post;
+            }
 
             events.Publish(new RoomMessage { Room = client.Room, Broadcast = broadcast }, turn);
             if (relays.HasLegacy)

@@ -13,14 +13,16 @@ internal static class Pagination
     public static IEnumerable<List<TItem>> Split<TItem>(IEnumerable<TItem> items, int maxBytes)
         where TItem : IMessage
     {
-        var (page, bytes) = (new List<TItem>(), 0);
+        var page = new List<TItem>();
+        var bytes = 0;
         foreach (var item in items)
         {
             var size = item.CalculateSize() + ItemHeaderBytes;
             if (bytes + size > maxBytes && page.Count > 0)
             {
                 yield return page;
-                (page, bytes) = ([], 0);
+                page = [];
+                bytes = 0;
             }
 
             page.Add(item);

@@ -13,7 +13,9 @@ public sealed record PathReport(int Direct, int Turn, int Relay, TimeSpan? Round
     /// <summary>Aggregates the clients' reports.</summary>
     internal static PathReport Of(IEnumerable<RelayClient> clients)
     {
-        var (direct, turn, relay) = (0, 0, 0);
+        var direct = 0;
+        var turn = 0;
+        var relay = 0;
         var roundTrips = new List<TimeSpan>();
         foreach (var client in clients)
         {

@@ -383,7 +383,11 @@ public sealed class RelayComponent
         new RelayTurn(now, output).Publish(new RelayMessage { Farewell = new Farewell { HasHandedOver = Drain.HasHandedOver } });
 
     /// <summary>Applies a new rate limit and TURN servers to future welcomes, and a new address to future heartbeats.</summary>
-    internal void Reload(RelaySettings settings) => (_jsModule.Settings, _presence.Address) = (settings, settings.Address);
+    internal void Reload(RelaySettings settings)
+    {
+        _jsModule.Settings = settings;
+        _presence.Address = settings.Address;
+    }
 
     /// <summary>Defers room requests until the relay has synchronized the rooms. Call it before the first client connects.</summary>
     /// <param name="now">The current time.</param>

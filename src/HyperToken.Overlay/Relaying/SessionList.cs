@@ -45,7 +45,8 @@ internal sealed class SessionList(TimeSpan resumeLimit, RelayCounters counters)
 
         // The departure set here applies only if the client does not resume.
         client.Port = new BufferingPort(now + resumeLimit, counters);
-        (client.ReceivesNews, client.Departure) = (false, Departure.SessionExpired);
+        client.ReceivesNews = false;
+        client.Departure = Departure.SessionExpired;
         return _suspended.Add(client);
     }
 
@@ -60,14 +61,17 @@ internal sealed class SessionList(TimeSpan resumeLimit, RelayCounters counters)
     public bool TryResume(
         string sessionSecret, IClientPort port, [NotNullWhen(true)] out RelayClient? client, [NotNullWhen(true)] out IClientPort? previous)
     {
-        (client, previous) = (null, null);
+        client = null;
+        previous = null;
         if (port is IClientTraits { Traits.RequiresAuthorization: true } || !_sessions.TryGetValue(sessionSecret, out client))
             return false;
 
         _suspended.Remove(client);
         previous = client.Port;
-        (client.Port, client.Format) = (port, MessageFormat.Json);
-        (client.ReceivesNews, client.Departure) = (false, Departure.ConnectionLost);
+        client.Port = port;
+        client.Format = MessageFormat.Json;
+        client.ReceivesNews = false;
+        client.Departure = Departure.ConnectionLost;
         client.Traits = (port as IClientTraits)?.Traits ?? client.Traits;
         return true;
     }
@@ -88,7 +92,11 @@ internal sealed class BufferingPort : IClientPort
     private readonly RelayCounters _counters;
     private int _bytes;
 
-    public BufferingPort(Instant expiresAt, RelayCounters counters) => (ExpiresAt, _counters) = (expiresAt, counters);
+    public BufferingPort(Instant expiresAt, RelayCounters counters)
+    {
+        ExpiresAt = expiresAt;
+        _counters = counters;
+    }
 
     /// <summary>The time at which the session expires. It expires at once if a message that must arrive is dropped.</summary>
     public Instant ExpiresAt { get; private set; }

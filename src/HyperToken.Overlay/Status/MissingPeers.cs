@@ -27,7 +27,11 @@ public sealed class MissingPeers
 
         // A peer that cannot be dialled may have moved to other neighbours.
         if (neighbour.IsDialable && GetOrAdd(neighbour.Id, now) is { LostAddress: null } known && now >= known.LeavingUntil)
-            (known.LostAddress, known.SeenAt, known.HasLeft) = (neighbour.Address, now, false);
+        {
+            known.LostAddress = neighbour.Address;
+            known.SeenAt = now;
+            known.HasLeft = false;
+        }
     }
 
     /// <summary>Notes that a neighbour has said goodbye.</summary>
@@ -90,14 +94,22 @@ public sealed class MissingPeers
     internal void Left(PeerId id, Instant now)
     {
         if (GetOrAdd(id, now) is { } known)
-            (known.LostAddress, known.LeavingUntil, known.SeenAt, known.HasLeft) = (null, now + LeaveGracePeriod, now, true);
+        {
+            known.LostAddress = null;
+            known.LeavingUntil = now + LeaveGracePeriod;
+            known.SeenAt = now;
+            known.HasLeft = true;
+        }
     }
 
     /// <summary>Records a new link. If the neighbour had shut down gracefully, it has restarted, and its next loss counts.</summary>
     internal void Linked(Contact neighbour)
     {
         if (_known.TryGetValue(neighbour.Id, out var known))
-            (known.LeavingUntil, known.HasLeft) = (default, false);
+        {
+            known.LeavingUntil = default;
+            known.HasLeft = false;
+        }
 
         Met(neighbour);
     }

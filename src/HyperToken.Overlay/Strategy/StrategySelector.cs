@@ -67,7 +67,8 @@ internal sealed class StrategySelector
         if (_hasStableNodes == false ? Current == RoutingStrategy.Supernode : _isSecondChoice)
             return Choose(_size.Size);
 
-        var (lowest, highest) = (Choose(minSize), Choose(maxSize));
+        var lowest = Choose(minSize);
+        var highest = Choose(maxSize);
         return Rank(lowest) > Rank(Current) ? lowest
             : Rank(highest) < Rank(Current) ? highest
             : Current;

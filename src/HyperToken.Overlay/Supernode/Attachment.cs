@@ -73,7 +73,12 @@ internal sealed class Attachment(SupernodeLoad load, bool wantsPrimary)
 
     public void OnResponse(SupernodeLoad answer, int networkSize, Instant dueAt)
     {
-        (Load, NetworkSize, IsAttached, UnansweredRequests, DueAt, RequestedAt) = (answer, networkSize, true, 0, dueAt, null);
+        Load = answer;
+        NetworkSize = networkSize;
+        IsAttached = true;
+        UnansweredRequests = 0;
+        DueAt = dueAt;
+        RequestedAt = null;
     }
 
     /// <summary>On full lines, distance does not count. Leaves would crowd at a supernode that was idle when they measured it.</summary>

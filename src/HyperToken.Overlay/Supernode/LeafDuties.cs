@@ -225,7 +225,11 @@ internal sealed class LeafDuties(
             && (turn.Now >= _expectedLeavesDeadline
                 || _expectedLeaves.IsSubsetOf(leaves.All.Where(leaf => leaf.IsPrimary).Select(leaf => leaf.Contact.Id)));
         if (isWaitForLeavesOver)
-            (_expectedLeaves, _expectedLeavesDeadline) = (null, Instant.Never);
+        {
+            _expectedLeaves = null;
+            _expectedLeavesDeadline = Instant.Never;
+        }
+
         if (_isJoinReported || !(isWaitForLeavesOver || Supernodes.HasPrimary))
             return;
 
@@ -327,7 +331,7 @@ internal sealed class LeafDuties(
     /// <summary>
     /// A rival's entry is refreshed with each heartbeat. It stays valid for three intervals, because heartbeats may get lost.
     /// </summary>
-    private Instant RivalsValidSince(Instant now) => now + (-3 * settings.HeartbeatInterval);
+    private Instant RivalsValidSince(Instant now) => now - (3 * settings.HeartbeatInterval);
 
     /// <summary>
     /// Records a supernode that another peer has named. If this peer is a supernode too, it pings an unknown one that fits into the routing
@@ -335,7 +339,8 @@ internal sealed class LeafDuties(
     /// </summary>
     private void RecordSupernode(SupernodeLoad load, Turn turn)
     {
-        var (table, id) = (neighbours.Table, load.Contact.Id);
+        var table = neighbours.Table;
+        var id = load.Contact.Id;
         if (own.Role == PeerRole.Supernode && !table.Contains(id) && table.HasRoomFor(id) && !directory.Contains(id))
             turn.Send(load.Contact, PingFrame.Untracked);
 

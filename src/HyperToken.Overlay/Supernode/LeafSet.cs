@@ -61,7 +61,9 @@ internal sealed class LeafSet
         if (!_leaves.Remove(id, out var leaf))
             return false;
 
-        PrimaryCount -= leaf.IsPrimary ? 1 : 0;
+        if (leaf.IsPrimary)
+            PrimaryCount--;
+
         return true;
     }
 

@@ -305,7 +305,7 @@ public sealed class SupernodeComponent
     private void ScheduleHeartbeat(Instant now)
     {
         _nextHeartbeat = now + Jittered(_settings.HeartbeatInterval);
-        _directory.FreshSince = _nextHeartbeat + (-SupernodeDirectory.FreshHeartbeats * _settings.HeartbeatInterval);
+        _directory.FreshSince = _nextHeartbeat - (SupernodeDirectory.FreshHeartbeats * _settings.HeartbeatInterval);
     }
 
     private void RunHeartbeatDuties(Turn turn)

@@ -252,7 +252,8 @@ internal sealed class SupernodeDuties(
     /// </summary>
     private void Gossip(IPeerOutput output)
     {
-        var (table, announcement) = (neighbours.Table, Announcement());
+        var table = neighbours.Table;
+        var announcement = Announcement();
         for (var i = 0; i < GossipFanOut && table.Count > 0; i++)
             output.Send(DrawFromTable(), announcement);
 

@@ -27,7 +27,8 @@ internal readonly record struct ObjectStamp(ulong Id, Instant PublishedAt)
     /// <summary>Returns the stamp in a payload, or the default.</summary>
     public static ObjectStamp FromPayload(ReadOnlyMemory<byte> payload)
     {
-        var (id, micros) = (0UL, 0UL);
+        var id = 0UL;
+        var micros = 0UL;
         while (ProtobufReader.TryReadField(ref payload, out var field, out var number, out _))
         {
             id = field == TopicPayload.IdFieldNumber ? number : id;

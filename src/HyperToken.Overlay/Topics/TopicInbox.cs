@@ -80,7 +80,9 @@ public sealed class TopicInbox
         var droppedBefore = _order.DroppedAsTooEarly;
         _heldBytes += message?.Content.Length ?? 0;
         _order.Add(broadcast.Origin, broadcast.Incarnation, broadcast.Sequence, message, now, _release);
-        _heldBytes -= _order.DroppedAsTooEarly > droppedBefore ? message?.Content.Length ?? 0 : 0;
+        if (_order.DroppedAsTooEarly > droppedBefore)
+            _heldBytes -= message?.Content.Length ?? 0;
+
         while (_heldBytes > _maxHeldBytes && _order.Held > 0)
             _order.SkipOldestGap(_release);
     }

@@ -20,7 +20,8 @@ internal static class TopicPayloadCodec
 
     public static byte[] Encode(TopicMessage message)
     {
-        var (serializer, isSelective) = ((ulong)message.SerializerId, message.IsSelective ? 1UL : 0);
+        var serializer = (ulong)message.SerializerId;
+        var isSelective = message.IsSelective ? 1UL : 0;
         var length = LengthOf(message.Topic) + LengthOf(message.Manifest) + LengthOf(message.Sender) + LengthOf(message.TraceParent)
             + ProtobufWriter.LengthOfField(serializer) + ProtobufWriter.LengthOfField(isSelective)
             + ProtobufWriter.LengthOfField(message.Stamp.Id) + ProtobufWriter.LengthOfField((ulong)message.Stamp.PublishedAt.Micros)

@@ -42,7 +42,8 @@ internal ref struct FieldReader(ReadOnlySpan<byte> bytes)
         if (!TryReadVarint(ref at, out var tag) || tag >> 3 is 0 or > MaxFieldNumber)
             return false;
 
-        var (type, number) = ((WireFormat.WireType)(tag & 7), 0UL);
+        var type = (WireFormat.WireType)(tag & 7);
+        var number = 0UL;
         if (type is WireFormat.WireType.Varint or WireFormat.WireType.LengthDelimited && !TryReadVarint(ref at, out number))
             return false;
 
@@ -57,7 +58,11 @@ internal ref struct FieldReader(ReadOnlySpan<byte> bytes)
         if (length > (ulong)(_bytes.Length - at))
             return false;
 
-        (FieldNumber, Type, ValueOrLength, _start, End) = ((int)(tag >> 3), type, number, at, at + (int)length);
+        FieldNumber = (int)(tag >> 3);
+        Type = type;
+        ValueOrLength = number;
+        _start = at;
+        End = at + (int)length;
         return true;
     }
 

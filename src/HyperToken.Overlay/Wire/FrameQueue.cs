@@ -50,10 +50,10 @@ internal sealed class FrameQueue(SendQueueLimits limits, Action<EncodedFrame> on
     }
 
     /// <summary>Dequeues the frames for one write. The list is valid until the next call.</summary>
-    public List<EncodedFrame> TakeBatch() => TakeBatch(payloadRoom: long.MaxValue);
+    public List<EncodedFrame> TakeBatch() => TakeBatch(payloadSpace: long.MaxValue);
 
     /// <summary>Like <see cref="TakeBatch()"/>, but takes no more payloads once it has this many bytes of them.</summary>
-    public List<EncodedFrame> TakeBatch(long payloadRoom)
+    public List<EncodedFrame> TakeBatch(long payloadSpace)
     {
         _batch.Clear();
         var bytes = 0L;
@@ -65,16 +65,16 @@ internal sealed class FrameQueue(SendQueueLimits limits, Action<EncodedFrame> on
         }
 
         var payloadBytesBefore = _payloadBytes;
-        while (HasRoom() && _small.TryDequeue(out var frame))
+        while (HasSpace() && _small.TryDequeue(out var frame))
             bytes += TakePayload(frame);
 
         // Every batch includes a large frame if one is queued, so that small frames cannot starve large ones.
-        for (var isFirst = payloadRoom > 0; (isFirst || HasRoom()) && _large.TryDequeue(out var frame); isFirst = false)
+        for (var isFirst = payloadSpace > 0; (isFirst || HasSpace()) && _large.TryDequeue(out var frame); isFirst = false)
             bytes += TakePayload(frame);
 
         return _batch;
 
-        bool HasRoom() => bytes < limits.BatchBytes && payloadBytesBefore - _payloadBytes < payloadRoom;
+        bool HasSpace() => bytes < limits.BatchBytes && payloadBytesBefore - _payloadBytes < payloadSpace;
     }
 
     public void DropAll()

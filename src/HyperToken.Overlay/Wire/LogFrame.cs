@@ -46,7 +46,8 @@ internal sealed record LogFrame(LogMessage Message) : Frame
         && cursor is { Since: >= 0, Created: >= 0, Saved: >= 0, Version: <= long.MaxValue, Absorbed.Count: <= MaxMergedLineages }
         && cursor.Streams.DistinctBy(each => each.Stream).Count() == cursor.Streams.Count
         && cursor.Streams.All(
-            each => IsValidPosition(each.Stream, each.Read | each.Skipped | each.Lease | each.Start | each.ResumeAfter | each.ResumeTo)
+            each => IsValidPosition(
+                each.Stream, each.Read | each.Skipped | each.DeliveryLimit | each.Start | each.ResumeAfter | each.ResumeTo)
                 && AreRanges(each.Done) && AreRanges(each.Unreadable) && each.DurableTopic.Length <= MaxDurableNameLength
                 && each.DoneSteps.Count % 2 == 0 && (each.DoneSteps.Count == 0 || each.Done.Count > 0)
                 && each.DoneSteps.Sum(step => (decimal)step) + each.Done.LastOrDefault() <= long.MaxValue

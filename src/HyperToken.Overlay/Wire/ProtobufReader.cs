@@ -29,16 +29,27 @@ internal static class ProtobufReader
         where TMessage : class, IMessage<TMessage>
     {
         var reader = new FieldReader(bytes.Span);
-        var (start, end, count) = (0, 0, 0);
+        var start = 0;
+        var end = 0;
+        var count = 0;
         content = null;
         for (var at = 0; reader.MoveNext(); at = reader.End)
         {
             if (reader.FieldNumber == field && reader.Type == WireFormat.WireType.LengthDelimited)
-                (start, end, content, count) = (at, reader.End, reader.ContentIn(bytes), count + 1);
+            {
+                start = at;
+                end = reader.End;
+                content = reader.ContentIn(bytes);
+                count = count + 1;
+            }
         }
 
         if (!reader.IsAtEnd || count > 1)
-            (start, end, content) = (0, 0, null);
+        {
+            start = 0;
+            end = 0;
+            content = null;
+        }
 
         try
         {
@@ -59,7 +70,9 @@ internal static class ProtobufReader
     {
         var reader = new FieldReader(bytes.Span);
         var isRead = reader.MoveNext();
-        (field, value, content) = ((ulong)reader.FieldNumber, reader.ValueOrLength, reader.ContentIn(bytes));
+        field = (ulong)reader.FieldNumber;
+        value = reader.ValueOrLength;
+        content = reader.ContentIn(bytes);
         bytes = bytes[reader.End..];
         return isRead;
     }

@@ -10,7 +10,11 @@ internal sealed record RegionScope
 
     private readonly RegionId[] _regions;
 
-    private RegionScope(bool isExclusion, RegionId[] regions) => (IsExclusion, _regions) = (isExclusion, regions);
+    private RegionScope(bool isExclusion, RegionId[] regions)
+    {
+        IsExclusion = isExclusion;
+        _regions = regions;
+    }
 
     /// <summary>Whether <see cref="Regions"/> are left out.</summary>
     public bool IsExclusion { get; }

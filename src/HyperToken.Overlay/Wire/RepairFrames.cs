@@ -286,7 +286,8 @@ internal static class RepairFrameCodec
         var next = 1UL;
         for (var i = 0; i < ranges.Length; i++)
         {
-            var (missing, count) = (numbers[2 * i], numbers[(2 * i) + 1]);
+            var missing = numbers[2 * i];
+            var count = numbers[(2 * i) + 1];
             var left = ulong.MaxValue - next;
             if (count == 0 || (i > 0 && missing == 0) || missing > left || count > left - missing)
                 return null;

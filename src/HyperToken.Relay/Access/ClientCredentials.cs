@@ -69,7 +69,8 @@ internal sealed class ClientCredentials(SharedRelayState shared, HttpContext htt
         if (!result.Succeeded)
             return result.Failure!.Message;
 
-        (_ticket, http.User) = (result.Ticket, result.Principal);
+        _ticket = result.Ticket;
+        http.User = result.Principal;
         ExpiresAt = ReadExpiry();
         return null;
     }
@@ -98,9 +99,13 @@ internal sealed class ClientCredentials(SharedRelayState shared, HttpContext htt
     {
         var scope = http.RequestServices.CreateAsyncScope();
         await using var disposal = scope.ConfigureAwait(false);
-        var (copy, request) = (new DefaultHttpContext { RequestServices = scope.ServiceProvider }, http.Request);
-        (copy.Request.Method, copy.Request.Scheme, copy.Request.PathBase) = (request.Method, request.Scheme, request.PathBase);
-        (copy.Request.Path, copy.Request.QueryString) = (request.Path, QueryWith(token));
+        var copy = new DefaultHttpContext { RequestServices = scope.ServiceProvider };
+        var request = http.Request;
+        copy.Request.Method = request.Method;
+        copy.Request.Scheme = request.Scheme;
+        copy.Request.PathBase = request.PathBase;
+        copy.Request.Path = request.Path;
+        copy.Request.QueryString = QueryWith(token);
         foreach (var header in request.Headers)
             copy.Request.Headers.Add(header);
 

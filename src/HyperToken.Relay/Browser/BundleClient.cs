@@ -72,7 +72,8 @@ public sealed class BundleClient : Microsoft.Build.Utilities.Task
     {
         foreach (var number in Find(text, @"(?m)^const ([A-Z_]+) = ([\d_ <]+);"))
         {
-            var (name, value) = (number.Groups[1].Value, number.Groups[2].Value.Replace("_", ""));
+            var name = number.Groups[1].Value;
+            var value = number.Groups[2].Value.Replace("_", "");
             text = Regex.Replace(text.Replace(number.Value, ""), $@"\b{name}\b", $"({value})");
         }
 

@@ -43,7 +43,8 @@ internal sealed class ClientConnection : IClientPort, IClientTraits
     /// <param name="abort">Ends the connection at once.</param>
     public ClientConnection(SharedRelayState shared, Stream stream, Action abort)
     {
-        (_shared, _settings) = (shared, shared.Settings);
+        _shared = shared;
+        _settings = shared.Settings;
         _stream = stream;
         _abort = abort;
         _outbox = new Outbox(_settings.QueueBytes, shared.Counters);

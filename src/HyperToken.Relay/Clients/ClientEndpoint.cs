@@ -209,7 +209,8 @@ internal sealed class ClientEndpoint
         var socket = await context.WebSockets.AcceptWebSocketAsync(context.WebSockets.WebSocketRequestedProtocols.FirstOrDefault())
             .ConfigureAwait(false);
         var connection = context.Features.GetRequiredFeature<ClientConnection>();
-        (connection.Traits, connection.ModuleVersion) = (traits, ModuleVersionOf(context.Request));
+        connection.Traits = traits;
+        connection.ModuleVersion = ModuleVersionOf(context.Request);
         connection.SessionSecret = SessionSecretOf(context.Request);
         connection.SharedToken = _admission.Token is null ? null : AccessToken.ReadFrom(context.Request);
         connection.HasClaims = context.Request.Query["hypertoken-claims"].FirstOrDefault() == "1";

@@ -13,7 +13,11 @@ internal sealed class ClientKeepAlive
 
     /// <param name="interval">How long the client may be silent before it is pinged, and how long it may take to answer.</param>
     /// <param name="now">The time.</param>
-    public ClientKeepAlive(TimeSpan interval, Instant now) => (_interval, _lastActivityAt) = (interval, now);
+    public ClientKeepAlive(TimeSpan interval, Instant now)
+    {
+        _interval = interval;
+        _lastActivityAt = now;
+    }
 
     /// <summary>Records activity from the client. The reader calls this, on any thread.</summary>
     public void RecordActivity() => Volatile.Write(ref _reads, _reads + 1);
@@ -24,7 +28,11 @@ internal sealed class ClientKeepAlive
     {
         var reads = Volatile.Read(ref _reads);
         if (reads != _readsSeen)
-            (_readsSeen, _lastActivityAt, _isPingPending) = (reads, now, false);
+        {
+            _readsSeen = reads;
+            _lastActivityAt = now;
+            _isPingPending = false;
+        }
 
         if (_isPingPending || now - _lastActivityAt < _interval)
             return false;

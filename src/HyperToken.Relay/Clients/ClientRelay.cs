@@ -143,7 +143,8 @@ public sealed class ClientRelay : IAsyncDisposable, IRelayCompanion
 
         // No probe may pass before the actor has started and reported. Afterwards, a relay without a network is ready at once.
         peer.LifeCycle.Update(new Holding(KeptKind.RemovedUsers) { IsCounting = true });
-        var relay = new ClientRelay(await peer.Subscriptions.StartCompanionAsync(RelayActor.Props(shared), "relay").ConfigureAwait(false), shared);
+        var actor = await peer.Subscriptions.StartCompanionAsync(RelayActor.Props(shared), "relay").ConfigureAwait(false);
+        var relay = new ClientRelay(actor, shared);
         await peer.Requester.AskAsync<ActorIdentity>(relay._actor, new Identify(messageId: null)).ConfigureAwait(false);
         peer.Companions.Add(relay);
         peer.Memory.MustStayServer = true;

@@ -23,7 +23,11 @@ internal sealed class ClientTraffic(Instant since)
     /// <summary>Messages received, messages sent, and bytes in both directions, per second.</summary>
     public (double Received, double Sent, double Bytes) Rates { get; private set; }
 
-    public void OnReceived(int bytes) => (Received, ReceivedBytes) = (Received + 1, ReceivedBytes + bytes);
+    public void OnReceived(int bytes)
+    {
+        Received = Received + 1;
+        ReceivedBytes = ReceivedBytes + bytes;
+    }
 
     /// <summary>Updates the rates.</summary>
     public void Sample(Instant now)
@@ -32,7 +36,8 @@ internal sealed class ClientTraffic(Instant since)
         if (seconds <= 0)
             return;
 
-        var (weight, bytes) = (1 - Math.Exp(-seconds / SmoothingSeconds), ReceivedBytes + SentBytes);
+        var weight = 1 - Math.Exp(-seconds / SmoothingSeconds);
+        var bytes = ReceivedBytes + SentBytes;
         Rates = (
             Smooth(Rates.Received, Received - _sample.Received),
             Smooth(Rates.Sent, Sent - _sample.Sent),

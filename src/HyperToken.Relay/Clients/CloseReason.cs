@@ -10,7 +10,7 @@ internal enum CloseReason
     Lost,
 
     /// <summary>The client violated the WebSocket protocol.</summary>
-    Misspoken,
+    ProtocolViolation,
 
     /// <summary>The client has sent too many messages.</summary>
     RateLimit,

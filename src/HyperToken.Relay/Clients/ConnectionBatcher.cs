@@ -18,7 +18,11 @@ internal sealed class ConnectionBatcher
     private readonly List<ClientConnection> _leaving = [];
     private Instant _nextAt = Instant.Zero;
 
-    public ConnectionBatcher(RelayComponent relay, ClientWriter writer) => (_relay, _writer) = (relay, writer);
+    public ConnectionBatcher(RelayComponent relay, ClientWriter writer)
+    {
+        _relay = relay;
+        _writer = writer;
+    }
 
     /// <summary>When <see cref="FlushIfDue"/> has to be called next.</summary>
     public Instant NextDeadline => _arriving.Count + _leaving.Count == 0 ? Instant.Never : _nextAt;

@@ -21,7 +21,8 @@ internal static class MemoryGuard
             return false;
 
         // Much of the heap may be garbage. Force a collection to find out, because under load the next one may come too late.
-        var (now, last) = (Environment.TickCount64 * TimeSpan.TicksPerMillisecond, Volatile.Read(ref _collectedAt));
+        var now = Environment.TickCount64 * TimeSpan.TicksPerMillisecond;
+        var last = Volatile.Read(ref _collectedAt);
         if (now - last >= CollectionInterval.Ticks && Interlocked.CompareExchange(ref _collectedAt, now, last) == last)
             GC.Collect();
 

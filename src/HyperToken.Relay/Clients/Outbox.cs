@@ -32,7 +32,11 @@ internal sealed class Outbox
     /// The capacity. Each frame counts as its length plus 64 bytes. While the queue is less than half full, any frame fits.
     /// </param>
     /// <param name="counters">Counts the dropped broadcasts.</param>
-    public Outbox(int maxBytes, ClientCounters counters) => (_maxBytes, _counters) = (maxBytes, counters);
+    public Outbox(int maxBytes, ClientCounters counters)
+    {
+        _maxBytes = maxBytes;
+        _counters = counters;
+    }
 
     public bool IsEmpty => _rest.IsEmpty && _broadcasts.Count == 0 && _certain.Count == 0;
 

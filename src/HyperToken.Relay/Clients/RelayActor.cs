@@ -311,7 +311,7 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
 
         // The framework's WebSocket writes a close frame only after a protocol error.
         if (opcode == Opcode.Close)
-            connection.Close(CloseReason.Misspoken, content, _now);
+            connection.Close(CloseReason.ProtocolViolation, content, _now);
         else
             connection.Send(content, opcode, Urgency.Certain);
     }

@@ -19,7 +19,11 @@ internal sealed class RelayOutput : IRelayOutput
     private readonly IActorRef _relay;
     private int _pending;
 
-    public RelayOutput(HyperTokenPeer peer, IActorRef relay) => (_peer, _relay) = (peer, relay);
+    public RelayOutput(HyperTokenPeer peer, IActorRef relay)
+    {
+        _peer = peer;
+        _relay = relay;
+    }
 
     /// <summary>Whether the peer's publishing backlog is full, so that clients should send nothing more for now.</summary>
     public bool IsBacklogFull => Volatile.Read(ref _pending) >= MaxPending;

@@ -15,7 +15,11 @@ internal sealed class SharedRelayState
     private volatile bool _hasStoppedWaiting;
     private volatile bool _isStopping;
 
-    public SharedRelayState(HyperTokenPeer peer, ClientSettings settings) => (Peer, Settings) = (peer, settings);
+    public SharedRelayState(HyperTokenPeer peer, ClientSettings settings)
+    {
+        Peer = peer;
+        Settings = settings;
+    }
 
     /// <summary>The peer that connects the relay to its network.</summary>
     public HyperTokenPeer Peer { get; }

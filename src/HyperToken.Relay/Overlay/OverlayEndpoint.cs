@@ -30,7 +30,8 @@ internal sealed class OverlayEndpoint
             throw new ArgumentException(
                 "A peer that others reach over a network needs a key: PeerOptions.Keys or PeerOptions.Address.", nameof(peer));
 
-        (_peer, Settings) = (peer, settings ?? OverlayListenerSettings.Of(peer));
+        _peer = peer;
+        Settings = settings ?? OverlayListenerSettings.Of(peer);
     }
 
     /// <summary>The limits for the next connections.</summary>
@@ -166,7 +167,8 @@ internal sealed class OverlayEndpoint
         var connection = context.Connection;
         var remote = new IPEndPoint(connection.RemoteIpAddress ?? IPAddress.Loopback, connection.RemotePort);
         var channel = new WebSocketChannel(socket, $"{remote}", link.PipeBytes, context.Request.IsHttps);
-        return new AcceptedLink(channel, (await _peer.Connections.AcceptAsync(channel, timeout.Token).ConfigureAwait(false))?.Channel ?? channel);
+        var accepted = await _peer.Connections.AcceptAsync(channel, timeout.Token).ConfigureAwait(false);
+        return new AcceptedLink(channel, accepted?.Channel ?? channel);
     }
 
     private async Task<AcceptedLink?> HandshakeAsync(ConnectionContext connection)
@@ -174,7 +176,8 @@ internal sealed class OverlayEndpoint
         using var timeout = CancellationTokenSource.CreateLinkedTokenSource(_peer.Stopped);
         timeout.CancelAfter(_peer.Settings.Link.HandshakeTimeout);
         var stream = new PipeStream(connection.Transport.Input, connection.Transport.Output, close: null);
-        if (await _peer.Connections.AcceptTlsAsync(stream, $"{connection.RemoteEndPoint}", timeout.Token).ConfigureAwait(false) is not { } channel)
+        var channel = await _peer.Connections.AcceptTlsAsync(stream, $"{connection.RemoteEndPoint}", timeout.Token).ConfigureAwait(false);
+        if (channel is null)
             return null;
 
         await _peer.Connections.AcceptAsync(channel, timeout.Token).ConfigureAwait(false);

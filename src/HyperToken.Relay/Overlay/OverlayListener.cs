@@ -16,7 +16,11 @@ public sealed class OverlayListener : IAsyncDisposable
     private readonly EdgeServer _server;
     private readonly OverlayAcceptor _acceptor;
 
-    private OverlayListener(EdgeServer server, OverlayAcceptor acceptor) => (_server, _acceptor) = (server, acceptor);
+    private OverlayListener(EdgeServer server, OverlayAcceptor acceptor)
+    {
+        _server = server;
+        _acceptor = acceptor;
+    }
 
     /// <summary>The address and port on which the server listens, including a port that the system has chosen.</summary>
     public IPEndPoint Endpoint => _server.Endpoint;

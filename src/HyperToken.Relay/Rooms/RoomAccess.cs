@@ -85,7 +85,8 @@ public sealed class RoomAccessRequest(HttpContext http, string? code)
             return false;
 
         var isMatch = !IsStrict || (RoomCode.IsHash(code) ? name.Normalize() == ExactName : EnvelopeFields.NormalizeRoomCode(name) == code);
-        (_hasMatchedCode, _hasMatchedName) = (true, _hasMatchedName || isMatch);
+        _hasMatchedCode = true;
+        _hasMatchedName = _hasMatchedName || isMatch;
         return isMatch;
     }
 }

@@ -112,7 +112,8 @@ public static class RoomExtensions
     {
         var request = new RelayMessages.EraseRoom(code);
         var relay = await ClientRelay.FindOrStartAsync(peer).ConfigureAwait(false);
-        var ended = await peer.Requester.AskAsync<RelayMessages.ErasureEnded>(relay.Actor, request, RoomEraser.Timeout).ConfigureAwait(false);
+        var ended = await peer.Requester.AskAsync<RelayMessages.ErasureEnded>(relay.Actor, request, RoomEraser.Timeout)
+            .ConfigureAwait(false);
         return ended.Erasure;
     }
 

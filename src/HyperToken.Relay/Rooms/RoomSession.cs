@@ -38,7 +38,9 @@ internal sealed class RoomSession : IRoomClientOutput
 
     public RoomSession(ServerRoom room, HyperTokenPeer peer, RoomJoinOptions joinOptions, RoomOptions options)
     {
-        (_room, _peer, _options) = (room, peer, options);
+        _room = room;
+        _peer = peer;
+        _options = options;
         _client = new RoomClient(joinOptions, this, SharedRelayState.GenerateSecret);
         _log = Logging.GetLogger(peer.Extension.System, typeof(ServerRoom));
     }

@@ -17,7 +17,8 @@ internal static class RoomWarnings
 
     public static void Check(RelayComponent relay, LimitLog log)
     {
-        var (budget, homes) = (relay.Rooms.Budget, relay.Homes);
+        var budget = relay.Rooms.Budget;
+        var homes = relay.Homes;
         WarnIf(budget.WasScarce, "Rooms need over 80 % of hypertoken.relay.room.memory, or kept states over 80 % of their half. At the "
             + "limit, pages and writes are refused. Add relays or memory, or give each relay a folder for rooms.");
         WarnIf(homes.Archive.IsNearlyFull, "Kept states need over 80 % of hypertoken.relay.room.folder-size. Beyond it they fill the "

@@ -18,7 +18,8 @@ public sealed class ServerRoom : IAsyncDisposable
 
     internal ServerRoom(HyperTokenPeer peer, RoomJoinOptions joinOptions, RoomOptions options)
     {
-        (Code, _json) = (joinOptions.Code, options.Json);
+        Code = joinOptions.Code;
+        _json = options.Json;
         _session = new RoomSession(this, peer, joinOptions, options);
     }
 

@@ -99,7 +99,8 @@ internal sealed class CertificateFiles : IDisposable, ICertificateCompanion
     {
         lock (_lock)
         {
-            (_checkAt, _datesAtDisposal) = (long.MaxValue, _datesAtDisposal ?? DatesOf(Certificate));
+            _checkAt = long.MaxValue;
+            _datesAtDisposal = _datesAtDisposal ?? DatesOf(Certificate);
             _replaced?.Dispose();
             Certificate.Dispose();
         }
@@ -132,7 +133,8 @@ internal sealed class CertificateFiles : IDisposable, ICertificateCompanion
 
             // Running handshakes may still use the current certificate, so dispose only its predecessor.
             _replaced?.Dispose();
-            (_replaced, _options) = (Certificate, renewed);
+            _replaced = Certificate;
+            _options = renewed;
             _remindAt = default;
         }
         catch (Exception unusable)

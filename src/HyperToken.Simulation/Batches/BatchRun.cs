@@ -29,10 +29,12 @@ internal sealed class BatchRun(IReadOnlyList<SimulationOptions> runs, long memor
     public IReadOnlyList<SimulationResult> Run(CancellationToken stop)
     {
         using var end = CancellationTokenSource.CreateLinkedTokenSource(stop);
-        var (all, running) = (new List<Task<SimulationResult>>(), new List<(Task Task, long Bytes)>());
+        var all = new List<Task<SimulationResult>>();
+        var running = new List<(Task Task, long Bytes)>();
         for (var number = 0; number < runs.Count; number++)
         {
-            var (options, bytes) = (runs[number], MemoryEstimate.Of(runs[number]));
+            var options = runs[number];
+            var bytes = MemoryEstimate.Of(runs[number]);
             while (running.Count > 0 && (running.Count >= runs.Min(each => each.Threads) || Reserved() + bytes > memoryBytes))
                 running.RemoveAt(Task.WaitAny([.. running.Select(each => each.Task)], CancellationToken.None));
             if (end.IsCancellationRequested)

@@ -63,7 +63,8 @@ internal sealed record ObjectLayout(bool IsImmutable, Action<IReferenceVisitor, 
         var method = new DynamicMethod(
             type.Name, returnType: null, [typeof(IReferenceVisitor), typeof(object)], typeof(ObjectLayout), skipVisibility: true);
         var code = method.GetILGenerator();
-        var (index, next) = (code.DeclareLocal(typeof(int)), code.DefineLabel());
+        var index = code.DeclareLocal(typeof(int));
+        var next = code.DefineLabel();
         code.MarkLabel(next);
         foreach (var path in references)
         {

@@ -40,7 +40,7 @@ internal sealed class DurableChecker(ServiceHistory history)
     /// <summary>Checks that each unconfirmed message has all its copies, if no fault has happened for a while.</summary>
     public void CheckCopies(int replicas, Instant now)
     {
-        var since = now + -RepairTime;
+        var since = now - RepairTime;
         var running = history.Processes.FindAll(process => process.EndedAt >= since);
         if (!running.TrueForAll(process => process.IsHealthy(since, now)))
             return;
@@ -85,11 +85,11 @@ internal sealed class DurableChecker(ServiceHistory history)
     ];
 
     private int CountSuccessors(ProcessHistory stopped) => history.Processes.Count(other =>
-        other.IsHealthy(stopped.StoppingAt + -JoinTime, stopped.EndedAt) && IsConnectedDuringStop(other, stopped)
+        other.IsHealthy(stopped.StoppingAt - JoinTime, stopped.EndedAt) && IsConnectedDuringStop(other, stopped)
         && !(other.File?.UnwritableUntil > stopped.StoppingAt));
 
     private bool IsConnectedDuringStop(ProcessHistory process, ProcessHistory stopped) =>
-        !history.HasOutageBesidesJoining(process, stopped.StoppingAt + -history.SettleTime, stopped.EndedAt);
+        !history.HasOutageBesidesJoining(process, stopped.StoppingAt - history.SettleTime, stopped.EndedAt);
 
     /// <summary>A reader's cache may only just have brought a lost message back, so it takes two checks.</summary>
     private void OnTooFewCopies(MessageHistory message, int count, Instant now)

@@ -62,7 +62,7 @@ internal sealed class GuaranteeExemptions(ServiceHistory history, SubscriptionKi
         return _freshStarts is [.., var (creator, createdAt)] && !history.HasOutageBesidesJoining(next, Instant.Zero, at)
             && (history.IsCluster || next.HasHadLink)
             && creator.IsHealthy(createdAt, createdAt + history.SettleTime)
-            && !history.HasOutageBesidesJoining(creator, at + -history.SettleTime, at)
+            && !history.HasOutageBesidesJoining(creator, at - history.SettleTime, at)
             && history.Processes.Exists(keeper => keeper.IsHealthy(createdAt, at));
     }
 
@@ -76,12 +76,12 @@ internal sealed class GuaranteeExemptions(ServiceHistory history, SubscriptionKi
             return true;
 
         var end = Instant.Min(Instant.Min(last.StoppingAt, last.EndedAt), at);
-        if (!SharesCursors || last.HasOutage(end + -history.SettleTime, Instant.Min(last.EndedAt, at)))
+        if (!SharesCursors || last.HasOutage(end - history.SettleTime, Instant.Min(last.EndedAt, at)))
             return false;
         if (history.HasOutageBesidesJoining(next, Instant.Zero, at))
             return false;
 
-        var healthyOthers = history.Processes.Count(keeper => keeper != last && keeper.IsHealthy(end + -history.SettleTime, at));
+        var healthyOthers = history.Processes.Count(keeper => keeper != last && keeper.IsHealthy(end - history.SettleTime, at));
         var nodes = history.Processes.DistinctBy(process => process.Node).Count();
         var nodesWithoutCursor = Math.Max(0, nodes - MaxNodesThatAllKeepCursors);
         return healthyOthers > nodesWithoutCursor || history.IsOnlyRollingRestart(end, at, exceptNode: last.Node);
@@ -97,7 +97,8 @@ internal sealed class GuaranteeExemptions(ServiceHistory history, SubscriptionKi
     public Instant ExpectedSince(List<SubscriptionRun> runs)
     {
         // A lineage is a series of consecutive runs. A start without a cursor ends it, unless a file holds a cursor of one of its runs.
-        var (since, lineageStart) = (Instant.Zero, 0);
+        var since = Instant.Zero;
+        var lineageStart = 0;
         foreach (var (_, at) in _freshStarts.Skip(1))
         {
             var next = runs.FindIndex(run => run.StartedAt >= at) is >= 0 and var index ? index : runs.Count;
@@ -105,7 +106,10 @@ internal sealed class GuaranteeExemptions(ServiceHistory history, SubscriptionKi
             if (lineage.Find(FileHasCursor) is { } kept)
                 since = Instant.Max(since, LastFreshStartBetween(lineage[0].StartedAt, kept.StartedAt));
             else
-                (since, lineageStart) = (Instant.Max(since, at), next);
+            {
+                since = Instant.Max(since, at);
+                lineageStart = next;
+            }
         }
 
         return since;
@@ -126,7 +130,7 @@ internal sealed class GuaranteeExemptions(ServiceHistory history, SubscriptionKi
             return Exemption.TwoHalves;
 
         // No node has an empty name, so the check for a rolling restart covers all nodes.
-        var isCursorKept = history.Processes.Exists(keeper => keeper.IsHealthy(earlierAt + -history.SettleTime, at))
+        var isCursorKept = history.Processes.Exists(keeper => keeper.IsHealthy(earlierAt - history.SettleTime, at))
             || history.IsOnlyRollingRestart(earlierAt, at, exceptNode: "");
         return isCursorKept ? null : Exemption.LastSaveAway;
     }
@@ -164,7 +168,8 @@ internal sealed class GuaranteeExemptions(ServiceHistory history, SubscriptionKi
     /// </summary>
     public bool MustReachPlainSubscriber(MessageHistory message, ProcessHistory subscriber)
     {
-        var (from, publisher) = (message.At + -history.SettleTime, message.Publisher);
+        var from = message.At - history.SettleTime;
+        var publisher = message.Publisher;
         if (subscriber.IsHealthy(from, message.At + (3 * history.SettleTime)) && publisher.IsHealthy(from, message.At + history.SettleTime))
             return true;
 
@@ -223,5 +228,5 @@ internal sealed class GuaranteeExemptions(ServiceHistory history, SubscriptionKi
         outage.From <= to && Instant.Min(outage.To, process.EndedAt) + (2 * LongOutage) >= from
         && (Instant.Min(outage.To, process.EndedAt) - outage.From > LongOutage
             || (outage.To - outage.From > history.SettleTime / 4
-                && history.Processes.Exists(each => each.StartedAt > outage.From + -history.SettleTime && each.StartedAt < outage.To)));
+                && history.Processes.Exists(each => each.StartedAt > outage.From - history.SettleTime && each.StartedAt < outage.To)));
 }

@@ -59,7 +59,7 @@ internal sealed class ServiceHistory
 
     /// <summary>Whether two processes have been healthy for long enough to know each other's state at the given time.</summary>
     public bool AreInSync(ProcessHistory one, ProcessHistory other, Instant at) =>
-        one.IsHealthy(at + -SettleTime, at) && other.IsHealthy(at + -SettleTime, at);
+        one.IsHealthy(at - SettleTime, at) && other.IsHealthy(at - SettleTime, at);
 
     /// <summary>Whether two processes were both healthy for a whole <see cref="SettleTime"/> at some point after the given time.</summary>
     public bool HaveSyncedAfter(ProcessHistory one, ProcessHistory other, Instant after) =>
@@ -74,13 +74,13 @@ internal sealed class ServiceHistory
     public bool IsOnlyRollingRestart(Instant from, Instant to, string exceptNode)
     {
         var others = Processes.FindAll(
-            process => process.Node != exceptNode && process.StartedAt <= to && process.EndedAt >= from + -SettleTime);
-        return others.Exists(process => process.IsHealthy(from + -SettleTime, from)) && others.TrueForAll(process =>
-            !HasOutageBesidesJoining(process, from + -SettleTime, to)
+            process => process.Node != exceptNode && process.StartedAt <= to && process.EndedAt >= from - SettleTime);
+        return others.Exists(process => process.IsHealthy(from - SettleTime, from)) && others.TrueForAll(process =>
+            !HasOutageBesidesJoining(process, from - SettleTime, to)
             && (Instant.Min(process.StoppingAt, process.EndedAt) > to || (process.HasStoppedGracefully && HasSuccessor(process))));
 
         bool HasSuccessor(ProcessHistory leaving) =>
-            others.Exists(other => other.IsHealthy(leaving.StoppingAt + -(SettleTime / 2), leaving.EndedAt));
+            others.Exists(other => other.IsHealthy(leaving.StoppingAt - (SettleTime / 2), leaving.EndedAt));
     }
 }
 

@@ -21,10 +21,10 @@ internal sealed class SubscriptionChecker(ServiceHistory history, SubscriptionKi
     public const string FewNeedlessMarks = "marks cover a few seconds";
 
     /// <summary>
-    /// An upper bound on the time that a lease covers. A lease is the range of messages that a subscription may deliver before it saves its
+    /// An upper bound on the time that a limit covers. A limit is the range of messages that a subscription may deliver before it saves its
     /// cursor again.
     /// </summary>
-    private static readonly TimeSpan LeaseTime = TimeSpan.FromSeconds(6);
+    private static readonly TimeSpan LimitTime = TimeSpan.FromSeconds(6);
 
     private readonly Queue<Instant> _recentUnmarkedAt = [];
     private readonly Dictionary<MessageHistory, Receipt> _receipts = [];
@@ -44,7 +44,7 @@ internal sealed class SubscriptionChecker(ServiceHistory history, SubscriptionKi
     private readonly List<ReportedGap> _gaps = [];
     private readonly List<SubscriptionRun> _runs = [];
     private readonly GuaranteeExemptions _exemptions = new(history, kind);
-    private int _peakMessagesPerLease;
+    private int _peakMessagesPerLimit;
     private int _needlessMarks;
     private bool _isRewound;
 
@@ -217,7 +217,7 @@ internal sealed class SubscriptionChecker(ServiceHistory history, SubscriptionKi
     private Instant DeliverFrom =>
         kind == SubscriptionKind.Group ? Instant.Max(_runs[0].DeliverFrom, _exemptions.CreatedAt) : _runs[0].DeliverFrom;
 
-    /// <summary>A lease has one end, so it also covers the messages of a blocked key that other keys have overtaken.</summary>
+    /// <summary>A limit has one end, so it also covers the messages of a blocked key that other keys have overtaken.</summary>
     private bool MayHaveWaited(MessageHistory message) => KeyOf is not null && _failedOrSlow.Any(each => KeyOf(each) == KeyOf(message));
 
     private bool MayBeSetAside(MessageHistory message) => _setAside.Contains(message) || MayHaveCrashed(message, onlyLastAttempt: true)
@@ -265,8 +265,8 @@ internal sealed class SubscriptionChecker(ServiceHistory history, SubscriptionKi
                 || (isMarked && (_exemptions.HasRestartedWithoutCursor || _isRewound || _failedOrSlow.Contains(message)
                     || MayHaveCrashed(message, onlyLastAttempt: false))),
             SubscriptionKind.Plain =>
-                process.HasOutage(message.At + -history.SettleTime, at) || !message.Publisher.IsHealthy(message.At, at)
-                || history.HasOutageBesidesJoining(message.Publisher, message.At + -history.SettleTime, at),
+                process.HasOutage(message.At - history.SettleTime, at) || !message.Publisher.IsHealthy(message.At, at)
+                || history.HasOutageBesidesJoining(message.Publisher, message.At - history.SettleTime, at),
             _ => true,
         };
         if (message.Number < latest && !mayGoBack)
@@ -288,7 +288,7 @@ internal sealed class SubscriptionChecker(ServiceHistory history, SubscriptionKi
     }
 
     /// <summary>
-    /// Checks that few first deliveries are marked. A restart that finds the last saved cursor marks only the messages that its lease
+    /// Checks that few first deliveries are marked. A restart that finds the last saved cursor marks only the messages that its limit
     /// covers, for each publisher.
     /// </summary>
     private void CheckMarks(ProcessHistory process, bool isMarked, Instant at)
@@ -296,14 +296,14 @@ internal sealed class SubscriptionChecker(ServiceHistory history, SubscriptionKi
         _needlessMarks = isMarked ? _needlessMarks + 1 : 0;
         if (!isMarked)
             _recentUnmarkedAt.Enqueue(at);
-        while (_recentUnmarkedAt.TryPeek(out var oldest) && at - oldest > LeaseTime)
+        while (_recentUnmarkedAt.TryPeek(out var oldest) && at - oldest > LimitTime)
             _recentUnmarkedAt.Dequeue();
 
-        _peakMessagesPerLease = Math.Max(_peakMessagesPerLease, _recentUnmarkedAt.Count);
+        _peakMessagesPerLimit = Math.Max(_peakMessagesPerLimit, _recentUnmarkedAt.Count);
         var hasLatestCursor = !_exemptions.HasRestartedWithoutCursor && (process.File is null
             ? history.Processes.TrueForAll(each => each.File is null)
             : _runs.TrueForAll(run => run.Process.File == process.File));
-        if (hasLatestCursor && _needlessMarks > _peakMessagesPerLease + (2 * new LogSettings().SubscriberWindow * _firstReceiptOf.Count))
+        if (hasLatestCursor && _needlessMarks > _peakMessagesPerLimit + (2 * new LogSettings().SubscriberWindow * _firstReceiptOf.Count))
             history.RecordViolation(FewNeedlessMarks, at, $"{name} on {process} gets {_needlessMarks} marked messages for the first time");
     }
 
@@ -328,7 +328,7 @@ internal sealed class SubscriptionChecker(ServiceHistory history, SubscriptionKi
         /// <summary>Whether the message was confirmed in time for the last cursor save of a graceful shutdown.</summary>
         public bool IsFinal(ServiceHistory history) =>
             Process.HasStoppedGracefully && ConfirmedAt < Process.StoppingAt + (new LogSettings().DrainTimeout * 0.9)
-            && !Process.HasOutage(Process.StoppingAt + -history.SettleTime, Process.EndedAt);
+            && !Process.HasOutage(Process.StoppingAt - history.SettleTime, Process.EndedAt);
     }
 }
 

@@ -51,7 +51,10 @@ internal sealed class ClaimLog
         _contradictions = new Claim?[options.SecondClaims];
         _notifiedAt = new Instant[options.SecondClaims][];
         for (var i = 0; i < _notifiedAt.Length; i++)
-            Array.Fill(_notifiedAt[i] = new Instant[options.Peers], Instant.Never);
+        {
+            _notifiedAt[i] = new Instant[options.Peers];
+            Array.Fill(_notifiedAt[i], Instant.Never);
+        }
     }
 
     /// <summary>The number of claims, contradictions and searches that have begun and not ended.</summary>
@@ -72,7 +75,10 @@ internal sealed class ClaimLog
         var author = _authors[(number + (isContradiction ? 1 : 0)) % _authors.Length];
         var claim = Claim.Sign(author, KeyOf(_options, number), [], DateTimeOffset.UnixEpoch + (now - Instant.Zero) + Lifetime);
         if (isContradiction)
-            (_contradictions[number], _contradictedAt[number]) = (claim, now);
+        {
+            _contradictions[number] = claim;
+            _contradictedAt[number] = now;
+        }
         else
             _states[number] = ClaimState.Making;
 

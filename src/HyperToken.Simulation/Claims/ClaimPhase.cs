@@ -23,7 +23,9 @@ internal sealed class ClaimPhase
 
     public ClaimPhase(SimulationWorld world, ProgressMeter progress, CancellationToken stop)
     {
-        (_world, _progress, _stop) = (world, progress, stop);
+        _world = world;
+        _progress = progress;
+        _stop = stop;
         _random = new RandomSource(world.Options.Seed ^ StatelessRandom.Salt("claim phase"));
         world.Claims = _log = new ClaimLog(world.Options);
     }

@@ -25,9 +25,14 @@ internal sealed class EventCalendar
     /// <summary>Adds an event. Its window must be later than the last one taken.</summary>
     public void Add(long window, in SimulatedEvent item)
     {
-        ref var last = ref window - _window < RingSize
-            ? ref _near[window % RingSize]
-            : ref CollectionsMarshal.GetValueRefOrAddDefault(_far, window, out _);
+        if (window - _window < RingSize)
+            Append(ref _near[window % RingSize], item);
+        else
+            Append(ref CollectionsMarshal.GetValueRefOrAddDefault(_far, window, out _), item);
+    }
+
+    private void Append(ref EventChunk? last, in SimulatedEvent item)
+    {
         if (last is null || last.IsFull)
             last = _pool.TakeAfter(last);
 
@@ -89,7 +94,8 @@ internal sealed class EventChunk
     public void Clear()
     {
         Array.Clear(_events, 0, Count);
-        (Count, Previous) = (0, null);
+        Count = 0;
+        Previous = null;
     }
 }
 

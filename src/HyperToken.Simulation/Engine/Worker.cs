@@ -66,8 +66,11 @@ internal sealed class Worker
         Post(new SimulatedEvent(at, Receiver: peer, Sender: peer, Sequence: 0, Content: null));
 
     /// <summary>Counts a frame as sent (+1) or arrived (-1). Only payload and control frames of broadcasts count.</summary>
-    public void CountInFlight(Frame frame, int change) =>
-        FramesInFlight += Measures.FramePurposes.BelongsToBroadcast(frame.Kind) ? change : 0;
+    public void CountInFlight(Frame frame, int change)
+    {
+        if (Measures.FramePurposes.BelongsToBroadcast(frame.Kind))
+            FramesInFlight += change;
+    }
 
     /// <summary>Collects the events of a window from all workers. Call this only while the workers are paused.</summary>
     public void Prepare(long window, ReadOnlySpan<Worker> workers, int self)

@@ -20,15 +20,18 @@ internal static class LoadStatistics
             return null;
 
         // The first third of the calls fills the queues.
-        var (from, to) = (log.CalledAt(calls[calls.Length / 3]), log.CalledAt(calls[^1]));
-        var (latencies, bytes) = (new List<int>(), 0L);
+        var from = log.CalledAt(calls[calls.Length / 3]);
+        var to = log.CalledAt(calls[^1]);
+        var latencies = new List<int>();
+        var bytes = 0L;
         foreach (var peer in receivers)
         {
             foreach (var number in calls.Where(number => log.LatencyMicros(peer.Index, number) > 0))
             {
                 var arrival = log.PublishedAt(number) + TimeSpan.FromMicroseconds(log.LatencyMicros(peer.Index, number));
                 latencies.Add(int.CreateSaturating(arrival.Micros - log.CalledAt(number).Micros));
-                bytes += arrival >= from && arrival < to ? world.PayloadOf(number).Length : 0;
+                if (arrival >= from && arrival < to)
+                    bytes += world.PayloadOf(number).Length;
             }
         }
 

@@ -92,7 +92,10 @@ internal static class ResultBuilder
             for (var bucket = table.LowestBucket; bucket < PeerId.Bits; bucket++)
             {
                 foreach (ref readonly var entry in table.Bucket(bucket))
-                    bad += hostile.Contains(world.Directory.IndexOf(entry.Contact.Id)) ? 1 : 0;
+                {
+                    if (hostile.Contains(world.Directory.IndexOf(entry.Contact.Id)))
+                        bad++;
+                }
             }
         }
 

@@ -65,7 +65,8 @@ internal sealed class Traffic
     /// <summary>Counts a frame, whether or not it arrives.</summary>
     public void CountSent(Frame frame, bool crossesRegions = false)
     {
-        var (kind, length) = (frame.Kind, FrameCodec.LengthOf(frame));
+        var kind = frame.Kind;
+        var length = FrameCodec.LengthOf(frame);
         var proofs = frame switch
         {
             BroadcastFrame => 1,
@@ -136,7 +137,10 @@ internal sealed class Traffic
     {
         var sum = 0L;
         for (var kind = 0; kind < Kinds; kind++)
-            sum += FramePurposes.Of((FrameKind)kind) == purpose ? counts[kind] : 0;
+        {
+            if (FramePurposes.Of((FrameKind)kind) == purpose)
+                sum += counts[kind];
+        }
 
         return sum;
     }

@@ -26,7 +26,7 @@ internal sealed class AccessLine(long bandwidth)
     private Dictionary<PeerId, long>? _sentBytes;
 
     /// <summary>The time at which <see cref="TakeDeparted"/> has to be called next.</summary>
-    public Instant NextDeparture { get; private set; } = Instant.Never;
+    public Instant NextSendAt { get; private set; } = Instant.Never;
 
     /// <summary>The frames that will never depart. The caller empties this queue.</summary>
     public Queue<(Contact To, Frame Frame)> Dropped { get; } = [];
@@ -66,7 +66,7 @@ internal sealed class AccessLine(long bandwidth)
         var frame = link.Batch.Dequeue();
         _sentBytes?[link.To.Id] = _sentBytes.GetValueOrDefault(link.To.Id) + frame.Length;
         Schedule(link);
-        SendNext(NextDeparture);
+        SendNext(NextSendAt);
         return (link.To, frame.Decoded!);
     }
 
@@ -98,7 +98,7 @@ internal sealed class AccessLine(long bandwidth)
 
     private void SendNext(Instant now)
     {
-        NextDeparture = _waiting.TryDequeue(out _sending, out var turn) ? now + DurationOf(_sending.Batch.Peek().Length) : Instant.Never;
+        NextSendAt = _waiting.TryDequeue(out _sending, out var turn) ? now + DurationOf(_sending.Batch.Peek().Length) : Instant.Never;
         _virtualBytes = turn.FinishBytes;
     }
 

@@ -65,7 +65,8 @@ internal sealed class RegionDistribution : ILatencyDistribution
     /// <param name="regions">Maps peers to rows, or null if each peer has its own row.</param>
     public RegionDistribution(int[,] micros, RegionMap? regions)
     {
-        (_micros, _regions) = (micros, regions);
+        _micros = micros;
+        _regions = regions;
         MinMicros = Math.Max(1_000, Shortest(micros) * 9L / 10);
     }
 

@@ -31,7 +31,11 @@ internal sealed class Partition
     public Instant HealsAt => _end;
 
     /// <summary>Heals the partition permanently.</summary>
-    public void End() => (_start, _end) = (Instant.Never, Instant.Never);
+    public void End()
+    {
+        _start = Instant.Never;
+        _end = Instant.Never;
+    }
 
     /// <summary>Whether a frame between two peers gets through at a time.</summary>
     public bool Passes(int sender, int receiver, Instant at)

@@ -44,7 +44,8 @@ internal sealed class HostileFilter
         switch (frame)
         {
             case FindNodeFrame find:
-                (_lookupTarget, _contactsWanted) = (find.Target, find.Count);
+                _lookupTarget = find.Target;
+                _contactsWanted = find.Count;
                 return frame;
             case ServeFrame serve:
                 _requestedHeight = (ushort)(PeerId.Bits - serve.Length);

@@ -31,7 +31,7 @@ internal struct NetworkAdapter(SimulationWorld world, Worker worker, int index)
     private uint _sent;
 
     /// <summary>The time at which <see cref="Depart"/> has to be called next.</summary>
-    public readonly Instant NextDeparture => _line?.NextDeparture ?? Instant.Never;
+    public readonly Instant NextSendAt => _line?.NextSendAt ?? Instant.Never;
 
     /// <summary>How far the peer's clock is behind the simulation's: by a sleep that it has not noticed.</summary>
     public TimeSpan ClockLag { get; set; }
@@ -49,7 +49,7 @@ internal struct NetworkAdapter(SimulationWorld world, Worker worker, int index)
     public readonly int? OpenLinkCount(Instant now) => _links?.CountOpen(now);
 
     /// <summary>Converts a time of the simulation to the peer's clock.</summary>
-    public readonly Instant OwnTime(Instant time) => time + -ClockLag;
+    public readonly Instant OwnTime(Instant time) => time - ClockLag;
 
     /// <summary>Connects a peer that has just started. It has no links yet.</summary>
     public void Attach(LocalPeer peer)
@@ -74,7 +74,9 @@ internal struct NetworkAdapter(SimulationWorld world, Worker worker, int index)
 
         _line?.Abort();
         TakeDropped();
-        (_peer, _line, _unannounced) = (null, null, null);
+        _peer = null;
+        _line = null;
+        _unannounced = null;
         foreach (var id in _blockedDials?.Keys.ToArray() ?? [])
             TakeBlockedFrames(id);
     }
@@ -268,7 +270,8 @@ internal struct NetworkAdapter(SimulationWorld world, Worker worker, int index)
     {
         if (!(_blockedDials ??= []).TryGetValue(contact.Id, out var frames))
         {
-            _blockedDials.Add(contact.Id, frames = []);
+            frames = [];
+            _blockedDials.Add(contact.Id, frames);
             var wait = contact.IsDialable ? LinkBreak.Timeout : TimeSpan.FromMicroseconds(world.Links.MinMicros);
             PostToSelf(worker.Now + wait, index, new DialTimedOut(contact));
         }

@@ -77,7 +77,7 @@ internal sealed class SimulatedPeer : IPeerOutput
     public int PendingBroadcasts => (_gate?.Waiting ?? 0) + (_peer?.Peer.OwnUnacknowledged ?? 0);
 
     public Instant NextDeadline => _suspension is null
-        ? Instant.Min(Instant.Min(PeerDeadline, _network.NextDeparture), _gate?.NextDeadline ?? Instant.Never)
+        ? Instant.Min(Instant.Min(PeerDeadline, _network.NextSendAt), _gate?.NextDeadline ?? Instant.Never)
         : Instant.Never;
 
     private Instant PeerDeadline => (_peer?.NextDeadline ?? Instant.Never) + _network.ClockLag;
@@ -137,7 +137,7 @@ internal sealed class SimulatedPeer : IPeerOutput
     public void Advance(Instant now)
     {
         _traceHash = StatelessRandom.Mix(_traceHash ^ (ulong)now.Micros);
-        if (_network.NextDeparture <= now)
+        if (_network.NextSendAt <= now)
             _network.Depart();
         else if (PeerDeadline <= now)
             _peer!.Advance(_network.OwnTime(now));

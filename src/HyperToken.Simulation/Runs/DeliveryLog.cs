@@ -48,7 +48,11 @@ internal sealed class DeliveryLog
     /// <summary>The time at which the application asked for the broadcast, which may then have waited or been refused.</summary>
     public Instant CalledAt(int number) => _calledAt[number];
 
-    public void RecordCall(int number, int origin, Instant now) => (_calledAt[number], _origins[number]) = (now, origin);
+    public void RecordCall(int number, int origin, Instant now)
+    {
+        _calledAt[number] = now;
+        _origins[number] = origin;
+    }
 
     public void RecordPublished(int number, int origin, Instant now)
     {

@@ -80,7 +80,8 @@ internal sealed class ExpectedDeliveries
         if (log.LatencyMicros(_peer, _number) != 0 || !log.IsPublished(_number) || log.OriginOf(_number) == _peer)
             return false;
 
-        var (peer, publishedAt) = (_world.Peers[_peer], log.PublishedAt(_number));
+        var peer = _world.Peers[_peer];
+        var publishedAt = log.PublishedAt(_number);
         return peer is { IsUp: true, IsHostile: false }
             && peer.UpSince <= publishedAt
             && !_world.ExplainsMiss(_peer, _number, _latestEnd);

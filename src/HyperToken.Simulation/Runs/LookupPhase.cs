@@ -69,7 +69,10 @@ internal sealed class LookupPhase
         lock (_totalsLock)
         {
             if (!_startTimes.TryGetValue((requester.Index, target), out var begun))
-                _startTimes.Add((requester.Index, target), begun = new Queue<Instant>());
+            {
+                begun = new Queue<Instant>();
+                _startTimes.Add((requester.Index, target), begun);
+            }
 
             begun.Enqueue(now);
         }
@@ -88,7 +91,8 @@ internal sealed class LookupPhase
             _rounds += result.Rounds;
             _sought += truth.Length;
             _found += truth.Count(found.Contains);
-            _nearestFound += truth.Length == 0 || found.Contains(truth[0]) ? 1 : 0;
+            if (truth.Length == 0 || found.Contains(truth[0]))
+                _nearestFound++;
         }
     }
 
@@ -107,7 +111,8 @@ internal sealed class LookupPhase
             _rounds += result.Rounds;
             _sought += truth.Length;
             _found += found;
-            _nearestFound += found > 0 ? 1 : 0;
+            if (found > 0)
+                _nearestFound++;
         }
     }
 
@@ -160,7 +165,8 @@ internal sealed class ClosestPeers
             if (nextLast - nextFirst < count + 1)
                 break;
 
-            (first, last) = (nextFirst, nextLast);
+            first = nextFirst;
+            last = nextLast;
         }
 
         return

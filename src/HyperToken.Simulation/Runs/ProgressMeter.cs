@@ -31,7 +31,8 @@ internal sealed class ProgressMeter
 
         var events = _world.Events;
         var rate = (events - _lastEvents) / (now - _lastTime).TotalSeconds;
-        (_lastTime, _lastEvents) = (now, events);
+        _lastTime = now;
+        _lastEvents = events;
         _progress.Report(new SimulationProgress(phase, done, events, rate, now));
     }
 }

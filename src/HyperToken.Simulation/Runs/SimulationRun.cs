@@ -214,8 +214,10 @@ internal sealed class SimulationRun
 
         var start = _world.Loop.Now;
         var times = new BroadcastTimes(_options);
-        var (earliestEnd, latestEnd) = (start + times.EarliestEnd, start + times.LatestEnd);
-        (FirstBroadcastAt, LatestEnd) = (start, latestEnd);
+        var earliestEnd = start + times.EarliestEnd;
+        var latestEnd = start + times.LatestEnd;
+        FirstBroadcastAt = start;
+        LatestEnd = latestEnd;
         _world.Deliveries = new DeliveryLog(_options.Peers, _options.Broadcasts);
         _world.Links.Partition?.ScheduleRelativeTo(start);
         if (_world.Links.Sleep is { } sleep)
@@ -229,7 +231,8 @@ internal sealed class SimulationRun
 
         ScheduleBroadcasts(upAtStart, start, times);
         var over = new EndOfBroadcasts(_world, earliestEnd, latestEnd);
-        var (events, allocated) = (_world.Events, GC.GetTotalAllocatedBytes());
+        var events = _world.Events;
+        var allocated = GC.GetTotalAllocatedBytes();
         _world.Loop.RunUntil(() =>
         {
             _progress.Report(SimulationPhase.Broadcasting, Math.Min(1, (_world.Loop.Now - start) / (latestEnd - start)));

@@ -11,7 +11,11 @@ public sealed class Expectations
     /// <summary>No expectations.</summary>
     public static readonly Expectations None = new([], null);
 
-    internal Expectations(IReadOnlyList<Limit> limits, Comparison? comparison) => (Limits, Comparison) = (limits, comparison);
+    internal Expectations(IReadOnlyList<Limit> limits, Comparison? comparison)
+    {
+        Limits = limits;
+        Comparison = comparison;
+    }
 
     /// <summary>The limits for figures.</summary>
     public IReadOnlyList<Limit> Limits { get; }

@@ -24,7 +24,8 @@ internal sealed class AddressRun(ulong seed)
 
     public IReadOnlyList<FaultFinding> Run()
     {
-        var (on, off) = (Play(checksReachability: true), Play(checksReachability: false));
+        var on = Play(checksReachability: true);
+        var off = Play(checksReachability: false);
         var findings = new Findings(new SimulationOptions { Seed = seed, Peers = on.Run.Network.Peers.Count });
         void Require(bool holds, string invariant, string figures) =>
             findings.Require(holds, invariant, $"{figures}, in the seed's sites [{on.Description}]");

@@ -57,7 +57,8 @@ internal static class DeliveryInvariants
 
                 expected++;
                 var isMissing = log.LatencyMicros(peer.Index, number) == 0;
-                missed += isMissing ? 1 : 0;
+                if (isMissing)
+                    missed++;
             }
         }
 
@@ -124,7 +125,8 @@ internal static class RepairInvariants
             var holders = Array.FindAll(alive, peer => Holds(world, peer, number));
             foreach (var peer in alive)
             {
-                var (origin, publishedAt) = (log.OriginOf(number), log.PublishedAt(number));
+                var origin = log.OriginOf(number);
+                var publishedAt = log.PublishedAt(number);
                 if (origin == peer.Index || peer.UpSince > publishedAt
                     || AbsenceInvariants.MayMiss(world, peer.Index, number)
                     || WasCutOffTooLong(world, origin, peer.Index, publishedAt, healedAt)
@@ -157,6 +159,6 @@ internal static class RepairInvariants
 
     private static bool WasCutOffTooLong(SimulationWorld world, int origin, int peer, Instant publishedAt, Instant healedAt) =>
         publishedAt < healedAt
-        && healedAt > publishedAt + world.Settings.Broadcast.Repair.Window + -TimeToReconcile
+        && healedAt > publishedAt + world.Settings.Broadcast.Repair.Window - TimeToReconcile
         && world.Links.Partition?.AreOnOppositeSides(origin, peer) == true;
 }

@@ -180,7 +180,9 @@ internal static class CapacityInvariants
             kept = Math.Max(kept, peer.Local.Peer.MessagesKept);
 
             // The simulated machine tracks its open links independently of the protocol.
-            disagree += peer.OpenLinkCount(world.Loop.Now) is { } counted && counted != neighbours.Linked.Count ? 1 : 0;
+            if (peer.OpenLinkCount(world.Loop.Now) is { } counted && counted != neighbours.Linked.Count)
+                disagree++;
+
             for (var index = neighbours.Table.LowestBucket; index < PeerId.Bits; index++)
                 bucket = Math.Max(bucket, neighbours.Table.Bucket(index).Length);
         }

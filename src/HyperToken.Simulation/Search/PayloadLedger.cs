@@ -30,7 +30,9 @@ internal sealed class PayloadLedger : IPayloadObserver
         _world = world;
         _broadcasts = world.Options.Broadcasts;
         var cells = world.Options.Peers * _broadcasts;
-        (_sent, _lost, _arrived) = (new int[cells], new int[cells], new int[cells]);
+        _sent = new int[cells];
+        _lost = new int[cells];
+        _arrived = new int[cells];
         _chunksArrived = new HashSet<int>?[cells];
         _notices = new List<PeerSignal>?[world.Options.Peers];
         _seeds = new IReadOnlyList<Contact>?[world.Options.Peers];

@@ -14,7 +14,7 @@ internal sealed class RandomDiskService
 {
     public const string PastStaysPast = "an old or empty file repeats no confirmed message";
     public const string BadDiskCostsOneNode = "a group goes on while one disk hangs";
-    public const string ConfirmedMakeRoom = "confirmed messages make room on a full disk";
+    public const string ConfirmedMakeSpace = "confirmed messages make room on a full disk";
 
     private const string Orders = SimulatedService.Topic;
     private const int OrderBytes = 1100, MinNodes = 3, MaxNodes = 5;
@@ -155,7 +155,7 @@ internal sealed class RandomDiskService
             var orders = Publish(4, Service.Nodes);
             Service.RunFor(TimeSpan.FromSeconds(2));
             if (Array.Find(orders, order => order.IsRefused) is { } refused)
-                Service.RecordViolation(ConfirmedMakeRoom, $"{refused} is refused");
+                Service.RecordViolation(ConfirmedMakeSpace, $"{refused} is refused");
         }
 
         Service.Nodes.ForEach(node => node.Store!.DurableCapacity = long.MaxValue);

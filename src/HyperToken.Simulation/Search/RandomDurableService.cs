@@ -73,7 +73,7 @@ internal sealed class RandomDurableService
         var hasDrafts = _dice.Chance(20);
         if (hasDrafts)
             KeepPublishing(Drafts, maxPause: 10, bytes: 200, largePercent: 0);
-        KeepCheckingCopies(checksWithRoom: 0);
+        KeepCheckingCopies(checksWithSpace: 0);
 
         var workersDelay = _dice.UpTo(_dice.OneOf(1, 20, 100));
         _faults.Record("no workers", workersDelay);
@@ -95,7 +95,11 @@ internal sealed class RandomDurableService
         // Until now, the other subscription of their pattern has only passed over the drafts.
         _readsDrafts = hasDrafts;
         SubscribeAgain(Service.Nodes[0]);
-        Service.After(_dice.UpTo(20), () => (_isPublishing, _handlers.AreCalm) = (false, true));
+        Service.After(_dice.UpTo(20), () =>
+        {
+            _isPublishing = false;
+            _handlers.AreCalm = true;
+        });
         Settling.RunToEnd(Service, _faults, _handlers, () => _isPublishing);
         CheckThatPublishingResumes();
     }
@@ -133,11 +137,13 @@ internal sealed class RandomDurableService
 
     private void FillDisk()
     {
-        var (node, length) = (_dice.OneOf([.. Service.Nodes]), _dice.UpTo(40));
+        var node = _dice.OneOf([.. Service.Nodes]);
+        var length = _dice.UpTo(40);
         if (node.Store is not { } disk)
             return;
         _faults.Record($"the disk of {node} full", length);
-        (disk.IsFull, _disksWorkAt) = (true, Instant.Max(_disksWorkAt, Service.Now + length + TimeSpan.FromSeconds(10)));
+        disk.IsFull = true;
+        _disksWorkAt = Instant.Max(_disksWorkAt, Service.Now + length + TimeSpan.FromSeconds(10));
         node.Process.History.File!.UnwritableUntil = _disksWorkAt;
         Service.After(length, () => disk.IsFull = false);
     }
@@ -147,7 +153,8 @@ internal sealed class RandomDurableService
         var (adds, removes) = Service.Nodes.Count < 3 ? (true, false) : _dice.OneOf((true, false), (false, true), (true, true));
         if (removes)
         {
-            var (node, grace) = (_dice.OneOf([.. Service.Nodes]), TimeSpan.FromSeconds(_dice.OneOf(0, 10)));
+            var node = _dice.OneOf([.. Service.Nodes]);
+            var grace = TimeSpan.FromSeconds(_dice.OneOf(0, 10));
             _faults.Record($"{node} removed", grace);
             node.Stop();
             Service.After(grace, () => _deployments.Retire(node));
@@ -174,12 +181,12 @@ internal sealed class RandomDurableService
     });
 
     /// <summary>Full replicas take no copies, so nothing is checked while a topic is full.</summary>
-    private void KeepCheckingCopies(int checksWithRoom) => Service.After(TimeSpan.FromSeconds(5), () =>
+    private void KeepCheckingCopies(int checksWithSpace) => Service.After(TimeSpan.FromSeconds(5), () =>
     {
         var isFull = IsAnyTopicFull() || Service.Now < _disksWorkAt;
-        if (!isFull && checksWithRoom > 2)
+        if (!isFull && checksWithSpace > 2)
             Service.History.Durable.CheckCopies(_orders.Replicas, Service.Now);
-        KeepCheckingCopies(isFull ? 0 : checksWithRoom + 1);
+        KeepCheckingCopies(isFull ? 0 : checksWithSpace + 1);
     });
 
     private bool IsAnyTopicFull() => Service.Nodes

@@ -22,7 +22,10 @@ internal sealed class RandomFaults
     /// <param name="publish">Publishes a message of the given size from a node.</param>
     public RandomFaults(SimulatedService service, Dice dice, Action<ServiceNode, int> publish)
     {
-        (_service, _dice, _publish, _changesAddresses) = (service, dice, publish, dice.Chance(25));
+        _service = service;
+        _dice = dice;
+        _publish = publish;
+        _changesAddresses = dice.Chance(25);
         service.Cluster.Downed = OnDowned;
         service.HandlerCrashed = node => RestartAfter(node, dice.UpTo(dice.OneOf(2, 40)));
         foreach (var node in service.Nodes.Where(_ => dice.Chance(15)))
@@ -40,7 +43,8 @@ internal sealed class RandomFaults
     {
         var node = _dice.OneOf([.. _service.Nodes]);
         var some = _dice.Chance(60) ? [node] : _service.Nodes.FindAll(each => each == node || _dice.Chance(60));
-        var (names, length) = (string.Join('+', some), _dice.UpTo(_dice.OneOf(2, 15, 15, 60, 200)));
+        var names = string.Join('+', some);
+        var length = _dice.UpTo(_dice.OneOf(2, 15, 15, 60, 200));
 
         // Nodes that one fault cuts off together can still reach each other, so each fault gets its own side of the partition.
         var side = _described.Count;

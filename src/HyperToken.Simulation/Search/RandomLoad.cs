@@ -32,7 +32,8 @@ internal sealed class RandomLoad(ulong seed)
     /// <summary>Offers limited lines 30 to 300 % of what they can carry, for long enough to fill all queues.</summary>
     private SimulationOptions WithFullLines(SimulationOptions scenario)
     {
-        var (bandwidth, size) = (Between(50, 150) * 1_000, Between(8_000, 60_000));
+        var bandwidth = Between(50, 150) * 1_000;
+        var size = Between(8_000, 60_000);
         var rate = Math.Round(Between(30, 300) / 100.0 * bandwidth / size, 2);
         return scenario with
         {

@@ -41,7 +41,8 @@ internal sealed class RandomService
         };
 
         _topic = _dice.Chance(85) ? SimulatedService.Topic : "";
-        var (isCluster, filePercent) = (_dice.Chance(75), _dice.OneOf(0, 40, 100));
+        var isCluster = _dice.Chance(75);
+        var filePercent = _dice.OneOf(0, 40, 100);
 
         // Without a cluster, the last node always has a file. Subscribe always gives that node a named subscription.
         for (var nodes = 2 + _dice.Random.Next(4); nodes > 0; nodes--)
@@ -72,7 +73,11 @@ internal sealed class RandomService
         if (Service.History.IsCluster && _deploymentDice.Chance(30))
             new RandomDeployments(Service, _deploymentDice, _faults, JoinGroup).Deploy();
 
-        Service.After(_dice.UpTo(20), () => (_isPublishing, _handlers.AreCalm) = (false, true));
+        Service.After(_dice.UpTo(20), () =>
+        {
+            _isPublishing = false;
+            _handlers.AreCalm = true;
+        });
         Settling.RunToEnd(Service, _faults, _handlers, () => _isPublishing);
     }
 

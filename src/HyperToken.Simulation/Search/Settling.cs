@@ -43,12 +43,16 @@ internal static class Settling
     {
         var heldUp = service.History.Subscriptions.Where(_ => service.LogSettings.MaxUnconfirmed is null)
             .SelectMany(each => each.HeldUp(handlers.IsHealthy, handlers.IsReadable), (each, message) => (Subscription: each, message));
-        var (progress, since) = ((Waiting: 0, Confirmed: 0), service.Now);
+        var progress = (Waiting: 0, Confirmed: 0);
+        var since = service.Now;
         for (; heldUp.ToArray() is [var (subscription, message), ..] all; service.RunFor(Step))
         {
             // A subscription may first work off messages that it could have lost with an excuse.
             if (progress != (all.Length, subscription.ConfirmedCount))
-                (progress, since) = ((all.Length, subscription.ConfirmedCount), service.Now);
+            {
+                progress = (all.Length, subscription.ConfirmedCount);
+                since = service.Now;
+            }
 
             if (service.Now >= Instant.Max(since, faults.EndAt) + StallTimeout)
             {

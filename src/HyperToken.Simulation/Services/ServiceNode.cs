@@ -109,7 +109,8 @@ internal sealed class ServiceNode(SimulatedService service, string label, bool i
     public void ReplaceFile(MemoryStore store)
     {
         FileHistory!.LostAt = service.Now;
-        (Store, FileHistory) = (store, new FileHistory());
+        Store = store;
+        FileHistory = new FileHistory();
     }
 
     /// <summary>Gives the next process an empty disk, as a deployment does.</summary>

@@ -34,7 +34,11 @@ internal sealed class SimulatedService
     public PeerSettings PeerSettings
     {
         get;
-        set => (field, History.Retention) = (value, value.Broadcast.Repair.Window);
+        set
+        {
+            field = value;
+            History.Retention = value.Broadcast.Repair.Window;
+        }
     } = new();
 
     public LogSettings LogSettings { get; set; } = new();

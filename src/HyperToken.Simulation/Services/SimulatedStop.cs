@@ -92,7 +92,7 @@ internal sealed class SimulatedStop(SimulatedProcess process) : IStopHost<Func<b
         return () => process.Application.OpenDurableCalls == 0 || isOverdue();
     }
 
-    public Func<bool> StopTopics(Instant deadline) => Await(onLeft => Node.TellTopics(topics => topics.Leave(deadline, onLeft)));
+    public Func<bool> StopTopics(Instant deadline) => Await(onLeft => Node.TellTopics(topics => topics.Stop(deadline, onLeft)));
 
     public Func<bool> NotifyOperators() => Done;
 

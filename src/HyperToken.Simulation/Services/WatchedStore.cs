@@ -16,7 +16,9 @@ internal sealed class WatchedStore : IDurableStore
 
     public WatchedStore(SimulatedService service, SimulatedProcess process, MemoryStore disk)
     {
-        (_service, _process, _disk) = (service, process, disk);
+        _service = service;
+        _process = process;
+        _disk = disk;
         OnStored(disk.DurableContent().Added);
     }
 

@@ -33,7 +33,8 @@ internal sealed class SiteNetwork
     /// </summary>
     public (SitePeer Listener, IPAddress Source)? Route(Host from, string address)
     {
-        var (ip, port) = (AddressNetwork.IpOf(address)!, new Uri(address).Port);
+        var ip = AddressNetwork.IpOf(address)!;
+        var port = new Uri(address).Port;
         var listeners = Peers.Where(peer => peer.IsUp && AreConnected(from, peer.Host));
         if (listeners.FirstOrDefault(peer => AreInOneSite(from, peer.Host) && IsAt(peer.Host)) is { } inside)
             return (inside, from.Address);

@@ -22,7 +22,9 @@ internal sealed class SitePeer : IPeerOutput
     /// <summary>Starts a peer, which has not joined yet.</summary>
     public SitePeer(SiteNetwork network, Host host, PeerId id, PeerSettings settings, RandomSource random)
     {
-        (_network, Host, _checksReachability) = (network, host, settings.ChecksReachability);
+        _network = network;
+        Host = host;
+        _checksReachability = settings.ChecksReachability;
         settings = settings with { LocalAddress = host.LocalAddress, MaxCostlyLinks = SimulationOptions.LiveMaxLinks };
         Links = new SiteLinks(this, network, random.Fork());
         Local = new LocalPeer(new Contact(id, host.LocalAddress), settings, incarnation: 1, random, network.Now, this);

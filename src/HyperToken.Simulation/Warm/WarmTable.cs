@@ -20,7 +20,9 @@ internal sealed class WarmTable : IBucketSource
     /// <param name="buckets">The peers in each bucket, farthest bucket first.</param>
     public WarmTable(Network network, int owner, List<int[]> buckets)
     {
-        (_network, _owner, DepthCount) = (network, owner, buckets.Count);
+        _network = network;
+        _owner = owner;
+        DepthCount = buckets.Count;
         _data = new UInt24[DepthCount + 1 + buckets.Sum(bucket => bucket.Length)];
         var place = DepthCount + 1;
         for (var depth = 0; depth < DepthCount; depth++)

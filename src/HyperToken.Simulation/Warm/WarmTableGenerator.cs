@@ -79,7 +79,8 @@ internal sealed class WarmTableGenerator
         var all = _generations[^1];
         var prefix = _world.Contacts[peer].Id.Prefix;
         var buckets = new List<int[]>();
-        var (ownEarly, ownAll) = (early.Root, all.Root);
+        var ownEarly = early.Root;
+        var ownAll = all.Root;
         for (var depth = 0; ownAll.Count > 1; depth++)
         {
             (ownEarly, var otherEarly) = early.Split(ownEarly, prefix, depth);

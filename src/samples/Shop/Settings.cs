@@ -26,7 +26,9 @@ internal static class Settings
     /// <summary>Returns HOCON with the addresses of this node and of the seed nodes.</summary>
     public static string ClusterHocon(this IConfiguration settings)
     {
-        var (host, port, seeds) = (settings["cluster-host"] ?? "127.0.0.1", settings["cluster-port"] ?? "4053", settings.Words("seeds"));
+        var host = settings["cluster-host"] ?? "127.0.0.1";
+        var port = settings["cluster-port"] ?? "4053";
+        var seeds = settings.Words("seeds");
 
         // The first seed node forms a cluster when all other seed nodes respond that they are in none, or after this time-out. Make it
         // practically infinite there: after that node restarts, the others often cannot respond within the default of 5 s, which would

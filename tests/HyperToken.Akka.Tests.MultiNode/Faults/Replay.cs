@@ -47,7 +47,7 @@ internal sealed class Replay
 
     /// <summary>Whether all processes that have not ended have been calm for somewhat longer than they need to find each other.</summary>
     public bool IsHealthy(Instant at) =>
-        History.Processes.TrueForAll(each => each.EndedAt != Instant.Never || each.IsHealthy(at + -(1.2 * History.SettleTime), at));
+        History.Processes.TrueForAll(each => each.EndedAt != Instant.Never || each.IsHealthy(at - (1.2 * History.SettleTime), at));
 
     /// <summary>Lists the figures of the run.</summary>
     public override string ToString() =>

@@ -151,9 +151,9 @@ public sealed class TopicRouterTests
     {
         var network = new RouterNetwork();
         var nodes = network.Start(2);
-        nodes[1].Do(router => router.OnLegacyNeighbour(default));
+        nodes[1].Do(router => router.LegacyNeighbours.Add(default));
         network.Run(1);
-        nodes[1].Do(router => router.ForgetLegacyPeer(default));
+        nodes[1].Do(router => router.LegacyNeighbours.Remove(default));
         network.Run(100);
         nodes[0].Publish("tea", "still");
         network.Run(30);
@@ -279,7 +279,7 @@ public sealed class TopicRouterTests
         network.Run(5);
         stopping.Publish("tea", "unsent");
 
-        var departure = new TopicDeparture(stopping.Context, stopping.Router);
+        var departure = new TopicStop(stopping.Context, stopping.Router);
         departure.Begin(Instant.Never, onLeft: static () => { });
         network.RunUntil(() =>
         {

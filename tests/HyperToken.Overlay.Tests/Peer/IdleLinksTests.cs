@@ -46,6 +46,6 @@ public sealed class IdleLinksTests
         Assert.Throws<ArgumentOutOfRangeException>(() => IdleLinks.Due([], TimeSpan.Zero, Now, RoutingStrategy.Kademlia));
 
     private static IEnumerable<PeerId> Due(RoutingStrategy strategy, RoleSnapshot? role, params (int Index, TimeSpan Unused)[] links) =>
-        IdleLinks.Due(links.Select(link => (Ids.Peer(link.Index), Now + -link.Unused)), Timeout, Now, strategy, role).Select(contact =>
+        IdleLinks.Due(links.Select(link => (Ids.Peer(link.Index), Now - link.Unused)), Timeout, Now, strategy, role).Select(contact =>
             contact.Id);
 }

@@ -75,7 +75,7 @@ public sealed class RelayServerTests
         await client.SendAsync((Opcode)7, [1, 2, 3]);
         var (opcode, content) = await client.ReadAsync();
         Assert.Equal((Opcode.Close, 0x03, 0xea), (opcode, content[0], content[1]));
-        await Poll.UntilAsync(() => relay.Counters.ClosedCount(CloseReason.Misspoken) == 1, "the reason is counted");
+        await Poll.UntilAsync(() => relay.Counters.ClosedCount(CloseReason.ProtocolViolation) == 1, "the reason is counted");
     }
 
     [Theory]

@@ -30,7 +30,8 @@ internal static class BatchParts
         T[] SliceNext<T>(IReadOnlyCollection<T> changes)
         {
             T[] part = [.. changes.Take(to).Skip(from)];
-            (from, to) = (from - changes.Count, to - changes.Count);
+            from = from - changes.Count;
+            to = to - changes.Count;
             return part;
         }
     }

@@ -102,7 +102,7 @@ internal sealed class BatchWriter(LogTables tables, DiskSpace space, StoreWarnin
             .Sum(length => RowBytes + SizeOf(length));
         var reserve = batch.Added.Count > 0 ? DurableTables.ReserveBytes : 0;
         space.RewindWal();
-        MakeRoomFor(bytes, now, reserve);
+        MakeSpaceFor(bytes, now, reserve);
         tables.Commit(batch with { Removed = [] }, now);
 
         var added = batch.Added.Select(entry => (entry.Stream, entry.Last));
@@ -122,7 +122,8 @@ internal sealed class BatchWriter(LogTables tables, DiskSpace space, StoreWarnin
 
     private void WriteInParts(LogBatch batch, Instant now)
     {
-        var (bytes, canSplit) = (SizeOf(batch), BatchParts.Count(batch) > 1);
+        var bytes = SizeOf(batch);
+        var canSplit = BatchParts.Count(batch) > 1;
         var shouldTryWhole = !canSplit || bytes <= Math.Min(space.WalBytes, space.FileBytes) / 2;
         if (shouldTryWhole && TryCommit(batch, bytes, canSplit, now))
             return;
@@ -139,7 +140,7 @@ internal sealed class BatchWriter(LogTables tables, DiskSpace space, StoreWarnin
     private bool TryCommit(LogBatch batch, long bytes, bool canSplit, Instant now)
     {
         space.RewindWal();
-        MakeRoomFor(bytes, now);
+        MakeSpaceFor(bytes, now);
         try
         {
             tables.Commit(batch, now, StepBytes);
@@ -160,7 +161,7 @@ internal sealed class BatchWriter(LogTables tables, DiskSpace space, StoreWarnin
     private bool IsKnownTooLarge(LogBatch batch) => batch.Entries is [var entry] && _refused.Contains((entry.Stream, entry.Last))
         && space.WalBytes >= DiskSpace.MinWalBytes && space.FileBytes >= MinFileBytes;
 
-    private void MakeRoomFor(long bytes, Instant now, long reserve = 0)
+    private void MakeSpaceFor(long bytes, Instant now, long reserve = 0)
     {
         var needed = bytes + SlackBytes + reserve;
         if (space.TryGrow(tables.Bytes + needed) || (space.TryShrinkWal() && space.TryGrow(tables.Bytes + needed)))

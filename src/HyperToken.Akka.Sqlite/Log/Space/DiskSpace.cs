@@ -29,8 +29,11 @@ internal sealed class DiskSpace
     /// <param name="maxWalBytes">The size of the -wal file at which SQLite runs a checkpoint.</param>
     public DiskSpace(SqliteConnection connection, Statements sql, long maxWalBytes)
     {
-        (_connection, _sql, _walPath) = (connection, sql, $"{connection.DataSource}-wal");
-        (_maxWalBytes, PageBytes) = (Math.Max(maxWalBytes, MinWalBytes), connection.QueryInt64("PRAGMA page_size"));
+        _connection = connection;
+        _sql = sql;
+        _walPath = $"{connection.DataSource}-wal";
+        _maxWalBytes = Math.Max(maxWalBytes, MinWalBytes);
+        PageBytes = connection.QueryInt64("PRAGMA page_size");
         FileBytes = TryAllocateForCheckpoint(connection) ? ReadSize().Total : 0;
 
         // Without this reservation the file can still be read, and a write reports the full disk.

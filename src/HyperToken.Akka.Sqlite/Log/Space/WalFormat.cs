@@ -24,7 +24,9 @@ internal static class WalFormat
         if (wal.ReadAtLeast(header, HeaderBytes, throwOnEndOfStream: false) < HeaderBytes || (ReadUInt32BigEndian(header) & ~1) != Magic)
             return 0;
 
-        var (sum1, sum2, committed) = (0u, 0u, 0L);
+        var sum1 = 0u;
+        var sum2 = 0u;
+        var committed = 0L;
         AddToChecksum(header.AsSpan(..24));
         if (!MatchesChecksum(header.AsSpan(24)))
             return 0;

@@ -19,7 +19,8 @@ internal sealed record RejoinContacts(IReadOnlyList<Contact>? Contacts)
         if (memory.Seeds is not { } seeds)
             return new RejoinContacts(Contacts: null);
 
-        var (self, table) = (memory.Self.Id, memory.Table);
+        var self = memory.Self.Id;
+        var table = memory.Table;
         if (memory.Role is not { } role)
             return new RejoinContacts(seeds.Count > 0 ? seeds : table.Closest(self, table.K));
 

@@ -45,7 +45,8 @@ internal sealed class SignalRouter(
     public void NoticeSleep(TimeSpan slept, Instant dueAt, Instant now)
     {
         var length = slept > _slept ? slept - _slept : SleepRule.Standstill(dueAt > _ranAt ? dueAt : _ranAt, now);
-        (_slept, _ranAt) = (slept, now);
+        _slept = slept;
+        _ranAt = now;
         if (length == TimeSpan.Zero)
             return;
 

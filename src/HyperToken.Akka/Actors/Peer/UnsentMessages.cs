@@ -32,7 +32,8 @@ internal sealed class UnsentMessages(PeerComponent peer, PublishQueue publicatio
             var own = link.OwnPayloads;
             pending += own.PendingBytes;
             confirmed += own.ConfirmedBytes;
-            timeOfLinks += own.PendingBytes > 0 ? TimePerLink : TimeSpan.Zero;
+            if (own.PendingBytes > 0)
+                timeOfLinks += TimePerLink;
         }
 
         return new SendProgress(pending, confirmed, Longer(patience, Congestion.Capped(timeOfLinks)));

@@ -111,7 +111,8 @@ internal sealed class HandlerSet(HandlerRequest first)
         lock (_lock)
         {
             var stopped = StopOutdatedAsync(_begun);
-            return (stopped, _begun = BeginAsync(stopped));
+            _begun = BeginAsync(stopped);
+            return (stopped, _begun);
         }
     }
 

@@ -119,7 +119,8 @@ internal sealed class SubscriberHost : ISubscriberHost
                 if (Take(previous) is var next && (next is not null || Core.IsClosed))
                     return next;
 
-                _waiting.Enqueue(waiting = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously));
+                waiting = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+                _waiting.Enqueue(waiting);
             }
 
             await waiting.Task.ConfigureAwait(false);
@@ -190,7 +191,8 @@ internal sealed class SubscriberHost : ISubscriberHost
         var extraWait = Key.IsGroup ? Timeout.InfiniteTimeSpan : TimeSpan.Zero;
         try
         {
-            await Context.Requester.CallUnlessStoppedAsync(onKnown => Core.Subscribe(Now, lookback, onKnown), extraWait).ConfigureAwait(false);
+            await Context.Requester.CallUnlessStoppedAsync(onKnown => Core.Subscribe(Now, lookback, onKnown), extraWait)
+                .ConfigureAwait(false);
         }
         catch (AskTimeoutException failure) when (Core is PlainSubscriber)
         {

@@ -33,7 +33,7 @@ internal sealed class DurableCalls(PublishSettings settings)
 
         void Check()
         {
-            if (HangAt(clock.Now + -settings.MaxWait) is { } hang)
+            if (HangAt(clock.Now - settings.MaxWait) is { } hang)
                 EndOpenCalls(DurableOutcome.TimedOut, $"{hang} The message may still be delivered.");
         }
     }

@@ -56,7 +56,11 @@ internal sealed class SelectiveBroadcast : Publication
     /// <param name="payload">The object.</param>
     /// <param name="caller">The publication that completes with this broadcast; null if the object was published earlier.</param>
     public SelectiveBroadcast(ReadOnlyMemory<byte> payload, RoutedPublication? caller)
-        : base(TopicMessage.MessageType, payload) => (_caller, WaitsIndefinitely) = (caller, true);
+        : base(TopicMessage.MessageType, payload)
+    {
+        _caller = caller;
+        WaitsIndefinitely = true;
+    }
 
     public override void Succeed(EnvelopeBody message, int sentTo) => _caller?.Succeed(message, sentTo);
 

@@ -109,7 +109,7 @@ internal sealed class TopicHost : ComponentHost, ITopicHost
             case Stop stop:
                 RouteAdmitted(now);
                 _topics.BeginInput(now);
-                _topics.Leave(stop.Deadline, stop.OnStopped);
+                _topics.Stop(stop.Deadline, stop.OnStopped);
                 return true;
             case SendAdmitted request:
                 RouteAdmitted(now);
@@ -227,7 +227,7 @@ internal sealed class TopicHost : ComponentHost, ITopicHost
     /// <summary>Ends an actor's subscriptions when it stops.</summary>
     internal sealed record Watch(IActorRef Subscriber) : IDeadLetterSuppression, INoSerializationVerificationNeeded;
 
-    /// <summary>Routes the admitted objects, and then calls <see cref="TopicComponent.Leave"/>.</summary>
+    /// <summary>Routes the admitted objects, and then calls <see cref="TopicComponent.Stop"/>.</summary>
     internal sealed record Stop(Instant Deadline, Action OnStopped) : IDeadLetterSuppression, INoSerializationVerificationNeeded;
 
     /// <summary>The last request before the peer stops.</summary>

@@ -8,6 +8,7 @@ using Akka.Serialization;
 using HyperToken.Overlay.Topics;
 using HyperToken.Runtime;
 using HyperToken.Serialization;
+using AkkaSerialization = Akka.Serialization.Serialization;
 
 namespace HyperToken.Components;
 
@@ -55,7 +56,8 @@ internal sealed class TopicReader(ExtendedActorSystem system, bool repliesWithFa
 
         var content = JsonFor(message) is { } json
             ? json.Fast.TryRead(message.Content.Span)
-                ?? Akka.Serialization.Serialization.WithTransport(system, (json, bytes: BytesOf(message)), static state => state.json.Read(state.bytes))
+                ?? AkkaSerialization.WithTransport(
+                    system, (json, bytes: BytesOf(message)), static state => state.json.Read(state.bytes))
             : system.Serialization.Deserialize(BytesOf(message), message.SerializerId, message.Manifest);
         return content is IPossiblyHarmful or ISystemMessage
             ? throw new SerializationException($"{content.GetType()} is for Akka.NET itself.")

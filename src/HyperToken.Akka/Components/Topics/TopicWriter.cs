@@ -6,6 +6,7 @@ using HyperToken.Overlay.Topics;
 using HyperToken.Runtime;
 using HyperToken.Serialization;
 using HyperToken.Topics;
+using AkkaSerialization = Akka.Serialization.Serialization;
 
 namespace HyperToken.Components;
 
@@ -54,14 +55,14 @@ internal sealed class TopicWriter(ExtendedActorSystem system)
             return ("", serializer.ToBinary(message));
 
         // Actor references get the address at which other nodes reach this one.
-        return Akka.Serialization.Serialization.WithTransport(system, (message, serializer, json), static state =>
+        return AkkaSerialization.WithTransport(system, (message, serializer, json), static state =>
         {
             var (message, serializer, json) = state;
             var content = json is null ? serializer.ToBinary(message) : JsonTypeNames.ToStableNames(json.Write(message));
-            return (Akka.Serialization.Serialization.ManifestFor(serializer, message), content);
+            return (AkkaSerialization.ManifestFor(serializer, message), content);
         });
     }
 
     private string PathOf(IActorRef? sender) =>
-        sender is null || sender.IsNobody() ? "" : Akka.Serialization.Serialization.WithTransport(system, sender, Akka.Serialization.Serialization.SerializedActorPath);
+        sender is null || sender.IsNobody() ? "" : AkkaSerialization.WithTransport(system, sender, AkkaSerialization.SerializedActorPath);
 }

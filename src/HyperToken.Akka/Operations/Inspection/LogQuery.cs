@@ -46,7 +46,8 @@ internal sealed record LogView(
 
     public static LogView Of(PeerReport report, LogSettings settings, string? stallReason)
     {
-        var (log, nodeName) = (report.Log, settings.NodeName);
+        var log = report.Log;
+        var nodeName = settings.NodeName;
         return new LogView(
             report.Self.Id.ToString(), nodeName.Length > 0 ? nodeName : null, log.HasDuplicateName, log.FileBytes, log.FileFailure,
             [.. log.Subscriptions.Select(SubscriptionView.Of)], log.Counters)

@@ -23,8 +23,12 @@ internal sealed class StatusActor : UntypedActor
     /// <param name="peer">The peer.</param>
     /// <param name="describe">Returns the peer's status.</param>
     /// <param name="onPeerEvent">Called when neighbours connect or disconnect, and with the goodbyes of other peers.</param>
-    public StatusActor(HyperTokenPeer peer, Func<Task<NodeStatus>> describe, Action<IPeerEvent> onPeerEvent) =>
-        (_peer, _describe, _onPeerEvent) = (peer, describe, onPeerEvent);
+    public StatusActor(HyperTokenPeer peer, Func<Task<NodeStatus>> describe, Action<IPeerEvent> onPeerEvent)
+    {
+        _peer = peer;
+        _describe = describe;
+        _onPeerEvent = onPeerEvent;
+    }
 
     protected override void PreStart() => Context.Watch(_peer.Actor);
 

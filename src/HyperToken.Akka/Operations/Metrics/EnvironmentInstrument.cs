@@ -12,7 +12,9 @@ internal sealed record EnvironmentInstrument(
         new(InstrumentKind.Gauge, "hypertoken.info", "{peer}", "Always 1. Its labels give the name and version of the process.",
             health =>
             [
-                new Reading(1, [new("name", NetworkStatus.Of(health.Peer)?.Name ?? Environment.MachineName), new("version", NetworkStatus.Version)]),
+                new Reading(
+                    1,
+                    [new("name", NetworkStatus.Of(health.Peer)?.Name ?? Environment.MachineName), new("version", NetworkStatus.Version)]),
             ]),
         new(
             InstrumentKind.UpDownCounter,

@@ -41,7 +41,9 @@ internal static class PeerMeter
     /// </param>
     public static void AddInstrument<TReport>(Instrument<TReport> instrument, Func<IEnumerable<(string Peer, TReport Report)>> reports)
     {
-        var (name, unit, description) = (instrument.Name, instrument.Unit, instrument.Description);
+        var name = instrument.Name;
+        var unit = instrument.Unit;
+        var description = instrument.Description;
         switch (instrument.Kind)
         {
             case InstrumentKind.Counter:

@@ -263,7 +263,10 @@ internal sealed record ReportInstrument(
         for (var bucket = table.LowestBucket; bucket < Overlay.Identity.PeerId.Bits; bucket++)
         {
             foreach (ref readonly var entry in table.Bucket(bucket))
-                suspects += entry.IsSuspect ? 1 : 0;
+            {
+                if (entry.IsSuspect)
+                    suspects++;
+            }
         }
 
         return suspects;

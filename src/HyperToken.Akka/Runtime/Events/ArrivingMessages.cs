@@ -19,7 +19,8 @@ internal sealed class ArrivingMessages
             if (subscribers.Count == 0)
                 return;
 
-            _contents.Add(part.Id, content = new ArrivingContent());
+            content = new ArrivingContent();
+            _contents.Add(part.Id, content);
             foreach (var subscriber in subscribers)
                 subscriber.Tell(new MessageArriving(part.Id, part.Origin, part.Type, part.Length, new ContentStream(content)));
         }

@@ -31,7 +31,8 @@ internal sealed class JsonOutput : IDisposable
 
     public static JsonOutput Rent()
     {
-        (var output, _idle) = (_idle ?? new JsonOutput(), null);
+        var output = _idle ?? new JsonOutput();
+        _idle = null;
         return output;
     }
 
@@ -78,6 +79,8 @@ internal sealed class JsonOutput : IDisposable
         Json.Reset();
         _buffer.ResetWrittenCount();
         _first.Clear();
-        (_all, HasNewType, _idle) = (null, false, _buffer.Capacity <= MaxKeptBytes ? this : null);
+        _all = null;
+        HasNewType = false;
+        _idle = _buffer.Capacity <= MaxKeptBytes ? this : null;
     }
 }

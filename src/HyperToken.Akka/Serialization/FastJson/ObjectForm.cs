@@ -27,7 +27,8 @@ internal sealed class ObjectForm<T> : JsonForm<T>, IMessageForm
         _maxDefaultsLength = _names.Sum(name => name.Length + 1);
         Expression[] members = [.. type.Members.Select((member, i) => Constant(Activator.CreateInstance(
             typeof(MemberForm<>).MakeGenericType(member.Type), member.Info.Name, member.IsComputed ? 0 : 1UL << i, forms[i])))];
-        (_write, _read) = (CompileWriting(type, members), CompileReading(type, members));
+        _write = CompileWriting(type, members);
+        _read = CompileReading(type, members);
     }
 
     private delegate bool Writing(JsonOutput output, T value, ref ulong omitted);
@@ -69,7 +70,9 @@ internal sealed class ObjectForm<T> : JsonForm<T>, IMessageForm
 
     private static Writing CompileWriting(PlainType type, Expression[] forms)
     {
-        var (output, value, omitted) = (Parameter(typeof(JsonOutput)), Parameter(typeof(T)), Parameter(typeof(ulong).MakeByRefType()));
+        var output = Parameter(typeof(JsonOutput));
+        var value = Parameter(typeof(T));
+        var omitted = Parameter(typeof(ulong).MakeByRefType());
         var writes = type.Members.Select((member, i) =>
             Call(forms[i], nameof(MemberForm<>.TryWrite), null, output, MakeMemberAccess(value, member.Info), omitted));
         return Lambda<Writing>(All(writes), output, value, omitted).Compile();
@@ -78,7 +81,8 @@ internal sealed class ObjectForm<T> : JsonForm<T>, IMessageForm
     /// <summary>The code reads all members, calls the constructor, assigns the rest, and checks that each argument was kept.</summary>
     private Reading CompileReading(PlainType type, Expression[] forms)
     {
-        var (reader, value) = (Parameter(typeof(Utf8JsonReader).MakeByRefType()), Parameter(typeof(T).MakeByRefType()));
+        var reader = Parameter(typeof(Utf8JsonReader).MakeByRefType());
+        var value = Parameter(typeof(T).MakeByRefType());
         var omitted = Variable(typeof(ulong));
         var members = type.Members
             .Select((each, i) => (Plain: each, Form: forms[i], Read: Variable(each.Type), Held: MakeMemberAccess(value, each.Info)))
@@ -139,7 +143,8 @@ internal sealed class MemberForm<T>(string name, ulong bit, JsonForm<T> form)
         if (reader.TryEnter(_name.EncodedUtf8Bytes))
             return form.TryRead(ref reader, out value) && reader.Read();
 
-        (value, omitted) = (default!, omitted | bit);
+        value = default!;
+        omitted = omitted | bit;
         return true;
     }
 

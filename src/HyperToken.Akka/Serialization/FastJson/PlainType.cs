@@ -27,7 +27,8 @@ internal sealed record PlainType(ConstructorInfo? Constructor, PlainMember[] Mem
             || WebCallbacks.AreImplementedBy(type) || !TryChooseConstructor(type, out var constructor))
             return null;
 
-        var (fields, parameters) = (TypeMembers.FieldsOf(type).ToList(), constructor?.GetParameters() ?? []);
+        var fields = TypeMembers.FieldsOf(type).ToList();
+        var parameters = constructor?.GetParameters() ?? [];
         var declared = fields.Concat<MemberInfo>(TypeMembers.PropertiesOf(type))
             .ToLookup(member => member.Name, StringComparer.OrdinalIgnoreCase);
         List<PlainMember> members = [];

@@ -11,8 +11,14 @@ internal sealed class AddedProperty : JsonProperty, IValueProvider
 
     public AddedProperty(string name, Type type, Func<object, object?> get, Action<object, object>? set = null)
     {
-        (_get, _set) = (get, set);
-        (PropertyName, UnderlyingName, PropertyType, ValueProvider, Readable, Writable) = (name, name, type, this, true, true);
+        _get = get;
+        _set = set;
+        PropertyName = name;
+        UnderlyingName = name;
+        PropertyType = type;
+        ValueProvider = this;
+        Readable = true;
+        Writable = true;
         Required = Required.Default;
         NullValueHandling = Newtonsoft.Json.NullValueHandling.Ignore;
         DefaultValueHandling = Newtonsoft.Json.DefaultValueHandling.Include;

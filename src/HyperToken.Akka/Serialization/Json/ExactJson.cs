@@ -50,7 +50,9 @@ internal sealed class ExactJson
 
     private ExactJson(NewtonSoftJsonSerializer akka, ActorSystem system)
     {
-        (_akka, _system, _log) = (akka, system, Logging.GetLogger(system, typeof(ExactJson)));
+        _akka = akka;
+        _system = system;
+        _log = Logging.GetLogger(system, typeof(ExactJson));
         _writing = new JsonContracts(this, isReading: false);
         _reading = new JsonContracts(this, isReading: true);
         _trials = new NonPublicTrials(this);

@@ -60,8 +60,10 @@ internal static class JsonDefaults
     /// <summary>Makes Json.NET omit no value but the zero of the member's type.</summary>
     private static Omission OmitOnlyZero(JsonMember member, JsonSerializer settings)
     {
-        var (property, type) = (member.Property, member.Type);
-        var (shouldSerialize, isSpecified) = (property.ShouldSerialize, property.GetIsSpecified);
+        var property = member.Property;
+        var type = member.Type;
+        var shouldSerialize = property.ShouldSerialize;
+        var isSpecified = property.GetIsSpecified;
         var zero = type is { IsValueType: true, IsByRefLike: false } && Nullable.GetUnderlyingType(type) is null
             ? RuntimeHelpers.GetUninitializedObject(type)
             : null;
@@ -85,7 +87,8 @@ internal static class JsonDefaults
     /// <summary>The alternative for a type whose reader would refuse or collect an unknown property.</summary>
     private static void WriteAlways(Omission omission)
     {
-        var (member, property) = (omission.Member, omission.Member.Property);
+        var member = omission.Member;
+        var property = omission.Member.Property;
         if ((member.Type.IsValueType && !JsonValues.IsSimple(member.Type)) || property.Converter is { CanRead: true })
             return;
 

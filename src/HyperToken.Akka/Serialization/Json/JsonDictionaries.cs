@@ -20,7 +20,8 @@ internal static class JsonDictionaries
 
     public static void Adjust(JsonDictionaryContract contract, bool isReading, bool hasConverter)
     {
-        var (key, value) = (contract.DictionaryKeyType ?? typeof(object), contract.DictionaryValueType ?? typeof(object));
+        var key = contract.DictionaryKeyType ?? typeof(object);
+        var value = contract.DictionaryValueType ?? typeof(object);
         var isEscaped = !hasConverter && key.IsAssignableFrom(typeof(string));
         if (isReading)
         {
@@ -68,7 +69,8 @@ internal static class JsonDictionaries
         contract.DictionaryKeyResolver = key =>
         {
             var writer = MessageWriter.Current;
-            (var isFirst, writer.IsAtFirstKey) = (writer.IsAtFirstKey, false);
+            var isFirst = writer.IsAtFirstKey;
+            writer.IsAtFirstKey = false;
             if (key.StartsWith(Escape, StringComparison.Ordinal) && Escaped.ContainsValue(key))
                 writer.Warn(contract.UnderlyingType, "has a reserved key", $"it arrives as {key[Escape.Length..]}, near '{writer.Path}'.");
 

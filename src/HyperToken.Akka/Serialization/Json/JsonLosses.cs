@@ -21,7 +21,8 @@ internal static class JsonLosses
             if (isKnown || MessageWriter.Current is not { ReportsLosses: true } writer)
                 return;
 
-            (isKnown, writer.NeedsTrialRead) = (true, true);
+            isKnown = true;
+            writer.NeedsTrialRead = true;
             WarnOfMembers(writer, type, shape);
         });
 
@@ -42,7 +43,8 @@ internal static class JsonLosses
     /// <summary>Returns the path of a value that a copy has changed. It ignores order, which many collections do not keep.</summary>
     public static string? FirstDifference(string sent, string copy)
     {
-        var (one, other) = (ValuesOf(sent), ValuesOf(copy));
+        var one = ValuesOf(sent);
+        var other = ValuesOf(copy);
         return one.Concat(other).FirstOrDefault(same => one[same.Key].Count() != other[same.Key].Count())?.First();
     }
 

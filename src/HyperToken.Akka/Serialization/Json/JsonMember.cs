@@ -27,7 +27,10 @@ internal sealed class JsonMember : IValueProvider
 
     public JsonMember(MemberInfo info, JsonProperty property, Func<object, object, bool> haveSameJson)
     {
-        (Info, Property, _accessors, _haveSameJson) = (info, property, property.ValueProvider!, haveSameJson);
+        Info = info;
+        Property = property;
+        _accessors = property.ValueProvider!;
+        _haveSameJson = haveSameJson;
         _isSimple = JsonValues.IsSimple(Type);
         _hasCustomSetter = info is PropertyInfo { SetMethod: { } setter } && !setter.IsDefined(typeof(CompilerGeneratedAttribute));
         Field = info as FieldInfo ?? FieldOf((PropertyInfo)info);

@@ -48,11 +48,13 @@ internal sealed class MessageWriter : JsonTextWriter, IReferenceResolver
 
     public string Write(object message, JsonSerializer serializer, JsonContracts contracts)
     {
-        (serializer.Formatting, serializer.ContractResolver) = (Formatting.None, contracts);
+        serializer.Formatting = Formatting.None;
+        serializer.ContractResolver = contracts;
         if (!contracts.HasOwnReferenceResolver)
             serializer.ReferenceResolver = this;
 
-        (var outer, _current) = (_current, this);
+        var outer = _current;
+        _current = this;
         try
         {
             JsonValues.Untyped.WriteJson(this, message, serializer);
@@ -83,10 +85,14 @@ internal sealed class MessageWriter : JsonTextWriter, IReferenceResolver
     /// <summary>Writes a value that a reader may skip, and forgets its objects, because a reference to one would arrive as null.</summary>
     public void WriteSkippable(Action write, bool reportsLosses)
     {
-        var (known, wasInside, warn) = (_ids.Count, IsInSkippableValue, _warn);
-        (IsInSkippableValue, _warn) = (true, reportsLosses ? warn : null);
+        var known = _ids.Count;
+        var wasInside = IsInSkippableValue;
+        var warn = _warn;
+        IsInSkippableValue = true;
+        _warn = reportsLosses ? warn : null;
         write();
-        (IsInSkippableValue, _warn) = (wasInside, warn);
+        IsInSkippableValue = wasInside;
+        _warn = warn;
         while (!wasInside && _ids.Count > known)
             _ids.RemoveAt(_ids.Count - 1);
     }

@@ -24,7 +24,8 @@ internal sealed class ObjectShape
 
     public ObjectShape(JsonObjectContract contract, Type type, Func<ConstructorInfo, IList<JsonProperty>> parametersOf)
     {
-        (Contract, Type) = (contract, type);
+        Contract = contract;
+        Type = type;
         Members = [.. contract.Properties.Select(property => (JsonMember)property.ValueProvider!)];
         ChoosesConstructor = !TypeMembers.IsBuiltIn(type) && !type.IsAbstract && !type.IsAssignableTo(typeof(Exception))
             && contract.MemberSerialization != MemberSerialization.Fields

@@ -44,7 +44,8 @@ internal static class WebConverters
 
     private static void ConvertObject(ObjectShape shape, bool isReading)
     {
-        var (contract, options) = (shape.Contract, new Lazy<JsonSerializerOptions>(JsonSerializerOptions.Web));
+        var contract = shape.Contract;
+        var options = new Lazy<JsonSerializerOptions>(JsonSerializerOptions.Web);
         var added = new AddedProperty(Name, typeof(string), value => TryWrite(value, shape.Type, options));
         contract.Properties.Add(added);
         shape.LostFields.Clear();
@@ -52,7 +53,8 @@ internal static class WebConverters
             return;
 
         // All members become parameters, so that Json.NET assigns none to the converter's result, which may be a singleton.
-        var (construct, count) = (contract.OverrideCreator, contract.CreatorParameters.Count);
+        var construct = contract.OverrideCreator;
+        var count = contract.CreatorParameters.Count;
         var assigned = shape.Assigned.ToArray();
         foreach (var property in assigned.Select(member => member.Property).Append(added))
             contract.CreatorParameters.Add(property);

@@ -9,7 +9,9 @@ public sealed record SubscriptionId
     {
         ArgumentNullException.ThrowIfNull(topic);
         ArgumentException.ThrowIfNullOrEmpty(name);
-        (Topic, Name, IsPattern) = (topic, name, TopicOrPattern.HasWildcard(topic));
+        Topic = topic;
+        Name = name;
+        IsPattern = TopicOrPattern.HasWildcard(topic);
     }
 
     /// <summary>The topic or the pattern; empty for a peer's broadcasts.</summary>

@@ -45,7 +45,9 @@ public sealed record SubscriptionStatus
 
     internal static SubscriptionStatus Of(SurveyedSubscription found)
     {
-        var (info, name, topic) = (found.Info, found.Info.Name, TopicOrPattern.ToDisplayName(found.Info.Name.Topic));
+        var info = found.Info;
+        var name = found.Info.Name;
+        var topic = TopicOrPattern.ToDisplayName(found.Info.Name.Topic);
         var id = name.IsGroup ? SubscriptionId.Group(topic, name.Name) : SubscriptionId.Named(topic, name.Name) with { Node = name.Node };
         return new SubscriptionStatus
         {

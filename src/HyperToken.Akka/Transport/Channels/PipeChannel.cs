@@ -31,7 +31,8 @@ internal sealed class PipeChannel : IByteChannel
             pauseWriterThreshold: bufferBytes,
             resumeWriterThreshold: bufferBytes / 2,
             useSynchronizationContext: false);
-        var (nearToFar, farToNear) = (new Pipe(options), new Pipe(options));
+        var nearToFar = new Pipe(options);
+        var farToNear = new Pipe(options);
         return (new PipeChannel(far, farToNear.Reader, nearToFar.Writer), new PipeChannel(near, nearToFar.Reader, farToNear.Writer));
     }
 

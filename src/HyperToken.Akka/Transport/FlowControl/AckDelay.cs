@@ -30,7 +30,9 @@ internal sealed class AckDelay : IDisposable
         {
             // Count only while the writer sleeps: a writer that is awake sends the acknowledgement anyway.
             var isWriterAsleep = isFirst || _held > 0;
-            _held += isWriterAsleep ? 1 : 0;
+            if (isWriterAsleep)
+                _held++;
+
             if (now >= _busyUntil || _held >= AckPolicy.MaxDelayed)
                 Release();
             else if (isFirst)
@@ -52,7 +54,8 @@ internal sealed class AckDelay : IDisposable
     {
         lock (_lock)
         {
-            (var wereHeld, _held) = (_held > 0, 0);
+            var wereHeld = _held > 0;
+            _held = 0;
             return wereHeld;
         }
     }

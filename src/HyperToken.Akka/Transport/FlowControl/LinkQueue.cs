@@ -96,12 +96,12 @@ internal sealed class LinkQueue
     public long Dropped => Volatile.Read(ref _dropped);
 
     /// <summary>The payload bytes that may be written now. A queue that fills up spills into the socket before it drops any.</summary>
-    private long PayloadRoom =>
+    private long PayloadSpace =>
         Window is null || !_hasLeaf || _hasPacingEnded || _closeReason is not null || _frames.IsAtHighWatermark
             ? long.MaxValue
-            : Window.Room;
+            : Window.Space;
 
-    private bool HasFramesToWrite => _frames.HasControlFrames || (_frames.Count > 0 && PayloadRoom > 0);
+    private bool HasFramesToWrite => _frames.HasControlFrames || (_frames.Count > 0 && PayloadSpace > 0);
 
     /// <summary>Queues a frame. A payload frame evicts older payload frames if the queue is full.</summary>
     public AddResult Add(in EncodedFrame frame)
@@ -115,7 +115,9 @@ internal sealed class LinkQueue
             if (!_frames.TryAdd(frame))
                 return AddResult.Overflow;
 
-            _ownBytes += IsOwnWithoutAck(frame) ? frame.Length : 0;
+            if (IsOwnWithoutAck(frame))
+                _ownBytes += frame.Length;
+
             if (_dropped > droppedBefore && !_isOverrun)
             {
                 _isOverrun = true;
@@ -209,7 +211,7 @@ internal sealed class LinkQueue
     {
         lock (_lock)
         {
-            var batch = WithMarks(_frames.TakeBatch(PayloadRoom));
+            var batch = WithMarks(_frames.TakeBatch(PayloadSpace));
             var freesCapacity = _isPublisherWaiting && _frames.IsAtLowWatermark;
             _isPublisherWaiting &= !freesCapacity;
             var isLast = _frames.Count == 0;
@@ -254,7 +256,9 @@ internal sealed class LinkQueue
         {
             _marked.Add(frame);
             var isOwn = IsOwnWithoutAck(frame);
-            _ownBytes -= isOwn ? frame.Length : 0;
+            if (isOwn)
+                _ownBytes -= frame.Length;
+
             if ((isOwn || (_hasLeaf && SendQueuePolicy.IsPayload(frame))) && Window.OnSent(frame.Length, isOwn) is { } mark)
                 _marked.Add(mark);
         }
@@ -276,7 +280,9 @@ internal sealed class LinkQueue
 
     private void RecordDrop(EncodedFrame dropped)
     {
-        _ownBytes -= IsOwnWithoutAck(dropped) ? dropped.Length : 0;
+        if (IsOwnWithoutAck(dropped))
+            _ownBytes -= dropped.Length;
+
         CountDrop(dropped);
     }
 

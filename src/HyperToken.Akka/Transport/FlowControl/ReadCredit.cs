@@ -60,7 +60,10 @@ internal sealed class ReadCredit
 
             // The waiting frame is already counted. Resume only at half capacity, so that the reader is not woken for every frame.
             if (_waiting is not null && (_frames == 1 || (_frames - 1 <= _maxFrames / 2 && _bytes <= _maxBytes / 2)))
-                (released, _waiting) = (_waiting, null);
+            {
+                released = _waiting;
+                _waiting = null;
+            }
         }
 
         released?.TrySetResult();
@@ -73,7 +76,8 @@ internal sealed class ReadCredit
         lock (_lock)
         {
             _isAborted = true;
-            (released, _waiting) = (_waiting, null);
+            released = _waiting;
+            _waiting = null;
         }
 
         released?.TrySetResult();

@@ -43,7 +43,7 @@ internal sealed class SendWindow(TimeProvider time)
     private ulong _nextRequest = FirstRequest + (ulong)Random.Shared.NextInt64(long.MaxValue);
 
     /// <summary>The payload bytes that may be sent now.</summary>
-    public long Room => _size - (_sent.Bytes - _confirmed.Bytes);
+    public long Space => _size - (_sent.Bytes - _confirmed.Bytes);
 
     public long ConfirmedBytes => _confirmed.Bytes;
 
@@ -80,7 +80,7 @@ internal sealed class SendWindow(TimeProvider time)
     /// that has been replaced.
     /// </summary>
     public EncodedFrame? MarkIfStuck() =>
-        Room <= 0 && (_marks.Count == 0 || time.GetElapsedTime(_latest.SentAt) >= MarkTimeout) ? AddMark() : null;
+        Space <= 0 && (_marks.Count == 0 || time.GetElapsedTime(_latest.SentAt) >= MarkTimeout) ? AddMark() : null;
 
     /// <summary>Records the answer to a mark, which confirms the earlier ones too.</summary>
     public void OnAnswered(ulong request)

@@ -26,7 +26,8 @@ internal abstract class SocketChannel : IByteChannel
     /// <param name="pieceBytes">The approximate size of one send or receive.</param>
     protected SocketChannel(string remoteName, int bufferBytes, int pieceBytes)
     {
-        (RemoteName, _pieceBytes) = (remoteName, pieceBytes);
+        RemoteName = remoteName;
+        _pieceBytes = pieceBytes;
         RemoteEndPoint = IPEndPoint.TryParse(remoteName, out var endPoint) ? endPoint : null;
 
         // The readers of both pipes run inline: they only hand bytes on, which takes less time than waking another thread.
@@ -34,7 +35,8 @@ internal abstract class SocketChannel : IByteChannel
             readerScheduler: PipeScheduler.Inline, pauseWriterThreshold: bufferBytes, resumeWriterThreshold: bufferBytes / 2,
             minimumSegmentSize: pieceBytes,
             useSynchronizationContext: false);
-        (_in, _out) = (new Pipe(options), new Pipe(options));
+        _in = new Pipe(options);
+        _out = new Pipe(options);
     }
 
     public string RemoteName { get; }

@@ -18,7 +18,8 @@ internal sealed class WebSocketChannel : SocketChannel, IByteChannel
     public WebSocketChannel(WebSocket socket, string remoteName, int bufferBytes, bool isSecure)
         : base(remoteName, bufferBytes, PieceBytes)
     {
-        (_socket, Carrier) = (socket, Carrier.WebSocket(isSecure));
+        _socket = socket;
+        Carrier = Carrier.WebSocket(isSecure);
         Start();
     }
 

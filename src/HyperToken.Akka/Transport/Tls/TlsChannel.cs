@@ -25,7 +25,9 @@ internal sealed class TlsChannel : SocketChannel, IByteChannel
     public TlsChannel(SslStream stream, PeerId remote, IByteChannel? inner, string remoteName, int bufferBytes)
         : base(remoteName, bufferBytes, PieceBytes)
     {
-        (_stream, Remote, _inner) = (stream, remote, inner);
+        _stream = stream;
+        Remote = remote;
+        _inner = inner;
         Carrier = (inner?.Carrier ?? Carrier.Tcp) with { Encryption = stream.SslProtocol >= SslProtocols.Tls13 ? "tls1.3" : "tls1.2" };
         Start();
     }

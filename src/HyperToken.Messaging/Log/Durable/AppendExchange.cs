@@ -128,7 +128,8 @@ internal sealed class AppendExchange(
     private void OnFailed(AppendProgress progress, DurableStream stream)
     {
         progress.SkipTo(stream.Last + 1);
-        context.WakeAt(progress.RetryAt = context.Now + RetryAfter);
+        progress.RetryAt = context.Now + RetryAfter;
+        context.WakeAt(progress.RetryAt);
     }
 
     /// <summary>Returns the entries that a page completes, or null if it does not follow the last one or is malformed.</summary>

@@ -14,7 +14,8 @@ internal sealed class CursorSpreader(LogContext context, DurableMembers members)
         {
             foreach (var copy in topic.Cursors.TakeWhile(_ => members.MaySendTo(member)))
             {
-                var (edition, sent) = (CursorEdition.Of(copy.Cursor), member.SentCursors.GetValueOrDefault(copy.Cursor.Name));
+                var edition = CursorEdition.Of(copy.Cursor);
+                var sent = member.SentCursors.GetValueOrDefault(copy.Cursor.Name);
 
                 // A running subscription saves its cursor to the replicas by itself.
                 var needsPosition = topic.OtherReplicas.Contains(member) && context.Now - copy.At > CursorKeepers.IdleAfter;
@@ -27,7 +28,7 @@ internal sealed class CursorSpreader(LogContext context, DurableMembers members)
 
     private void Send(Cursor cursor, DurableMember to)
     {
-        // The receiver may get no later saves, so the leases in its copy prove nothing.
+        // The receiver may get no later saves, so the limits in its copy prove nothing.
         var sent = cursor.IsRunning ? new Cursor(cursor) { MarkUntil = long.MaxValue } : cursor;
         if (to.SentCursors.Count > KeptCursors.MaxCursors)
             to.SentCursors.Clear();

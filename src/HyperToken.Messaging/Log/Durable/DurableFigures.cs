@@ -8,7 +8,9 @@ internal sealed class DurableFigures(LogContext context, DurableMembers members,
     /// <summary>Adds the figures of this node's copy to a report.</summary>
     public DurableTopicReport Complete(DurableTopic topic, DurableTopicReport report)
     {
-        var (unconfirmed, missing, oldest) = (0L, 0L, context.Now);
+        var unconfirmed = 0L;
+        var missing = 0L;
+        var oldest = context.Now;
         var vacancies = Math.Max(0, Math.Min(topic.Declaration.Replicas, members.Count) - 1 - topic.OtherReplicas.Length);
         foreach (var stream in topic.IsReplica ? topic.Streams : [])
         {

@@ -30,7 +30,8 @@ internal sealed class DurableHoles(LogContext context, DurableFetcher fetcher, A
             // The messages may have moved between two members while those were asked, or a read of the file may have failed.
             hole.LackingPeers.Clear();
             track.LastSearchState = default;
-            context.WakeAt(hole.AskAt = context.Now + RetryInterval);
+            hole.AskAt = context.Now + RetryInterval;
+            context.WakeAt(hole.AskAt);
             return false;
         }
 

@@ -50,7 +50,8 @@ internal sealed class DurableMember(LogPeer peer, ulong ownEpoch)
     {
         if (_epoch != 0 && _epoch != epoch)
         {
-            (Profile, SentProfile) = (null, null);
+            Profile = null;
+            SentProfile = null;
             _copies.Clear();
             SentCursors.Clear();
         }

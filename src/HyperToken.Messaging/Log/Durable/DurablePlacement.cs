@@ -151,7 +151,10 @@ internal sealed class DurablePlacement(LogContext context, StreamCatalog catalog
         var replicas = regular.All(IsAvailable) ? regular : Choose([.. candidates.Where(IsAvailable)]);
 
         if (!_reportedRoles.TryGetValue(topic, out var wasRegular) || wasRegular != regular.Contains(null))
-            context.Output.OnDurableRoleChanged(topic.Declaration, _reportedRoles[topic] = regular.Contains(null));
+        {
+            _reportedRoles[topic] = regular.Contains(null);
+            context.Output.OnDurableRoleChanged(topic.Declaration, _reportedRoles[topic]);
+        }
 
         DurableMember[] others = [.. replicas.OfType<DurableMember>()];
         topic.IsRegularReplica = regular.Contains(null);

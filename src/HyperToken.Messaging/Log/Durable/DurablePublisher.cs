@@ -115,7 +115,8 @@ internal sealed class DurablePublisher(
                 Refuse(call, $"another member's hypertoken.broadcast.max-payload is only {members.MaxPayloadBytes} bytes");
             else
                 calls.Add(call);
-            bytes += call.HasEnded ? 0 : call.Payload.Length;
+            if (!call.HasEnded)
+                bytes += call.Payload.Length;
         }
 
         if (calls.Count == 0)

@@ -54,7 +54,7 @@ internal sealed class DurableRetention(
             return;
         }
 
-        var cause = !(IsFull || IsRoomTakenByBacklog()) ? ""
+        var cause = !(IsFull || IsSpaceTakenByBacklog()) ? ""
             : topic.IsReplica ? _backlog.DescribeObstacle(topic.Streams)
             : "its replicas take no more copies";
         if (cause.Length > 0 && cause != topic.FullBecause && !isDraining)
@@ -85,8 +85,8 @@ internal sealed class DurableRetention(
         }
     }
 
-    /// <inheritdoc cref="DurableStorage.TryMakeRoom"/>
-    public bool TryMakeRoom()
+    /// <inheritdoc cref="DurableStorage.TryMakeSpace"/>
+    public bool TryMakeSpace()
     {
         // The cursors in this node's own file may lack a new or a rewound subscription.
         if (context.Now < members.KnownSince + CursorWait)
@@ -107,17 +107,21 @@ internal sealed class DurableRetention(
 
         var backlog = new DurableBacklog(topic, topic.Cursors);
         var hasNewSubscription = backlog.Names.Except(_backlog.Names).Any();
-        (_backlog, _backlogOf) = (backlog, (topic.Cursors, topic.Streams.Count));
+        _backlog = backlog;
+        _backlogOf = (topic.Cursors, topic.Streams.Count);
         topic.IsWhollyRead = backlog.IsWhollyRead;
         foreach (var stream in topic.Streams)
-            (stream.Confirmed, stream.Unclaimed) = (backlog.ConfirmedOf(stream), hasNewSubscription ? new RangeSet() : stream.Unclaimed);
+        {
+            stream.Confirmed = backlog.ConfirmedOf(stream);
+            stream.Unclaimed = hasNewSubscription ? new RangeSet() : stream.Unclaimed;
+        }
     }
 
     /// <summary>
     /// Whether this replica will be full when it has fetched the backlog. If publishers took that room, the old replicas could not hand
     /// over. Inventories list no sizes, so the messages that this node has give the average.
     /// </summary>
-    private bool IsRoomTakenByBacklog()
+    private bool IsSpaceTakenByBacklog()
     {
         var lacking = !topic.IsReplica ? 0 : topic.Streams.Sum(stream => stream.Unconfirmed(members.LackingOf(stream)).Count);
         topic.LacksBacklog = lacking > 0;
@@ -134,7 +138,7 @@ internal sealed class DurableRetention(
         if (DeleteObsolete())
             return true;
         if (storage.IsFailing)
-            TryMakeRoom();
+            TryMakeSpace();
 
         var mayRelyOnOthers = topic.OtherReplicas.Length >= topic.Declaration.Copies && (!storage.IsFile || topic.HasOtherReplicaWithFile);
         if (!topic.IsReplica)
@@ -157,7 +161,7 @@ internal sealed class DurableRetention(
             return false;
 
         // Age alone is no reason to hurry, so it waits for every member's cursors.
-        var expiredBefore = _unheard.Addresses is [] ? context.Now + -KeepFor : Instant.Zero;
+        var expiredBefore = _unheard.Addresses is [] ? context.Now - KeepFor : Instant.Zero;
         if (Release(stream => stream.Confirmed, excess, expiredBefore))
             return true;
 

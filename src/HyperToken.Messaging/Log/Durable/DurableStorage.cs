@@ -27,7 +27,7 @@ internal sealed class DurableStorage(LogContext context, StreamCatalog catalog, 
     public bool IsFile => isFile;
 
     /// <summary>Deletes some confirmed messages, after a commit has failed. Returns false if that has freed nothing.</summary>
-    public Func<bool> TryMakeRoom { private get; set; } = static () => false;
+    public Func<bool> TryMakeSpace { private get; set; } = static () => false;
 
     /// <summary>The cause while <see cref="IsFailing"/>, otherwise null.</summary>
     public IOException? Failure
@@ -85,7 +85,8 @@ internal sealed class DurableStorage(LogContext context, StreamCatalog catalog, 
 
     public void Remove(DurableStream stream, EntryHeader header)
     {
-        var (change, entry) = (ChangeOf(stream), header.Entry);
+        var change = ChangeOf(stream);
+        var entry = header.Entry;
         change.Held.Remove(entry.First, entry.Last);
         change.Bytes -= SizeOf(header);
         _removed.Add(entry);
@@ -137,17 +138,17 @@ internal sealed class DurableStorage(LogContext context, StreamCatalog catalog, 
         // Making room takes commits of its own, whose outcomes are not for these callers.
         var waiting = _waiting;
         _waiting = [];
-        var failure = HasChanges ? WriteOrMakeRoom() : null;
+        var failure = HasChanges ? WriteOrMakeSpace() : null;
         waiting.ForEach(report => report(failure));
     }
 
     /// <summary>The disk may be full before the topics' budgets are. Confirmed messages then make room for new ones.</summary>
-    private IOException? WriteOrMakeRoom()
+    private IOException? WriteOrMakeSpace()
     {
         var failure = Write(out var refused);
-        while (refused is not [] && TryMakeRoom())
+        while (refused is not [] && TryMakeSpace())
         {
-            context.Warn(nameof(TryMakeRoom), $"{failure!.Message} So it deletes confirmed durable messages before their time.");
+            context.Warn(nameof(TryMakeSpace), $"{failure!.Message} So it deletes confirmed durable messages before their time.");
             Array.ForEach(refused, entry => Add((DurableStream)catalog.Find(entry.Stream)!, entry));
             failure = Write(out refused);
         }

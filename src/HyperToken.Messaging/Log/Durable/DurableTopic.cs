@@ -95,8 +95,8 @@ internal sealed class DurableTopic(DurableDeclaration declaration)
     public DurableMember[] Needed(IEnumerable<DurableMember> replicas)
     {
         DurableMember[] all = [.. replicas];
-        var withRoom = Array.FindAll(all, member => !member.CopyOf(this).IsFull);
-        return withRoom.Length >= Declaration.Copies ? withRoom : all;
+        var withSpace = Array.FindAll(all, member => !member.CopyOf(this).IsFull);
+        return withSpace.Length >= Declaration.Copies ? withSpace : all;
     }
 
     /// <summary>Puts a stream into the next inventories.</summary>

@@ -46,7 +46,7 @@ internal sealed class DurableTopics
         Fetcher = new DurableFetcher(context, Members, pages);
         Purges = new DurablePurges(context, catalog, partners, Members, storage);
         pages.Lacking = Fetcher.OnLacking;
-        storage.TryMakeRoom = TryMakeRoom;
+        storage.TryMakeSpace = TryMakeSpace;
         _placement = new DurablePlacement(context, catalog, Members, storage);
         _holding = new DurableHolding(context, catalog, Members, storage);
         _inventories = new InventoryExchange(context, catalog, Members, storage, _holding, requests);
@@ -169,7 +169,8 @@ internal sealed class DurableTopics
         if (isHandOverDue)
         {
             var goesOn = _isLeaving || Measure() is { IsSettled: false, Successors: not Successors.None };
-            _context.WakeAt(_handOverAt = goesOn ? _context.Now + HandOverInterval : Instant.Never);
+            _handOverAt = goesOn ? _context.Now + HandOverInterval : Instant.Never;
+            _context.WakeAt(_handOverAt);
         }
 
         foreach (var topic in _catalog.DurableTopics)
@@ -225,12 +226,12 @@ internal sealed class DurableTopics
         _inventories.Send(topic, isTick);
     }
 
-    private bool TryMakeRoom()
+    private bool TryMakeSpace()
     {
         foreach (var topic in _catalog.DurableTopics.OrderByDescending(each => each.Bytes))
         {
             UpdateCursors(topic);
-            if (_cursors.AreAllKnown && RetentionOf(topic).TryMakeRoom())
+            if (_cursors.AreAllKnown && RetentionOf(topic).TryMakeSpace())
                 return true;
         }
 

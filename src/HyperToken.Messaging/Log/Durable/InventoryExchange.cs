@@ -50,16 +50,26 @@ internal sealed class InventoryExchange(
             if (isDue && !copy.AwaitsReceipt && members.MaySendTo(member))
                 Send(member, topic, role, wantsStreams);
             else if (isDue && !copy.AwaitsReceipt)
-                (copy.Sent, topic.NeedsReview) = (copy.Sent with { IsComplete = false }, true);
+            {
+                copy.Sent = copy.Sent with { IsComplete = false };
+                topic.NeedsReview = true;
+            }
         }
     }
 
     public void OnInventory(DurableMember from, DurableTopic topic, LogMessage request)
     {
-        var (inventory, copy, receipt) = (request.Inventory, from.CopyOf(topic), new InventoryReceipt());
+        var inventory = request.Inventory;
+        var copy = from.CopyOf(topic);
+        var receipt = new InventoryReceipt();
         if ((inventory.Role.IsReading && !copy.Role.IsReading) || (inventory.Role.IsReplica && !copy.Role.IsReplica))
-            (copy.Sent, topic.NeedsReview) = (copy.Sent with { Version = 0, IsComplete = false }, true);
-        (copy.Role, copy.HasListedAll) = (inventory.Role, copy.HasListedAll || inventory.IsComplete);
+        {
+            copy.Sent = copy.Sent with { Version = 0, IsComplete = false };
+            topic.NeedsReview = true;
+        }
+
+        copy.Role = inventory.Role;
+        copy.HasListedAll = copy.HasListedAll || inventory.IsComplete;
 
         foreach (var retired in inventory.Retired)
             storage.Retire(topic, retired);
@@ -109,7 +119,8 @@ internal sealed class InventoryExchange(
 
     private void Send(DurableMember to, DurableTopic topic, TopicRole role, bool withStreams)
     {
-        var (copy, replicas) = (to.CopyOf(topic), topic.OtherReplicas);
+        var copy = to.CopyOf(topic);
+        var replicas = topic.OtherReplicas;
         var inventory = new Inventory { Topic = topic.Name, Role = role, IsComplete = withStreams };
         var before = copy.Sent;
         var version = before.Version;
@@ -124,10 +135,12 @@ internal sealed class InventoryExchange(
             }
 
             inventory.Streams.Add(Describe(stream, stream.Held.Between(1, stream.Last), context));
-            (version, bytes) = (stream.InventoryVersion, bytes + inventory.Streams[^1].CalculateSize());
+            version = stream.InventoryVersion;
+            bytes = bytes + inventory.Streams[^1].CalculateSize();
         }
 
-        (copy.Sent, copy.AwaitsReceipt) = ((role, version, inventory.IsComplete), true);
+        copy.Sent = (role, version, inventory.IsComplete);
+        copy.AwaitsReceipt = true;
         members.Ask(to, new LogMessage { Inventory = inventory }, answer =>
         {
             copy.AwaitsReceipt = false;
@@ -170,7 +183,8 @@ internal sealed class InventoryExchange(
 
     private DurableStream? Merge(DurableTopic topic, StreamCopy theirs, RemoteCopy copy)
     {
-        var (head, released) = (theirs.Head, RangeSet.Of(theirs.Released));
+        var head = theirs.Head;
+        var released = RangeSet.Of(theirs.Released);
         var rememberFor = TimeSpan.FromMicroseconds(Math.Min(head.RememberFor, context.Settings.RememberStreamsFor.TotalMicroseconds));
 
         // This node may have just forgotten the stream, and its subscriptions would take it for one that they have missed.

@@ -77,7 +77,9 @@ internal sealed class HeadExchange(
         if (catalog.Find(head.Stream.ToStreamId()) is null && !catalog.Admits(forgetAt))
         {
             // A stream that was due to be forgotten anyway does not count as dropped.
-            context.Counters.Dropped += head.RememberFor > 0 ? 1 : 0;
+            if (head.RememberFor > 0)
+                context.Counters.Dropped++;
+
             return;
         }
 
@@ -144,7 +146,7 @@ internal sealed class HeadExchange(
             return true;
         }
 
-        var since = Instant.Max(requester.ReportedName?.FirstAt ?? context.Now, context.Now + (-2 * Interval));
+        var since = Instant.Max(requester.ReportedName?.FirstAt ?? context.Now, context.Now - (2 * Interval));
         requester.ReportedName = (name, since, context.Now);
         return partners.KnownPeers.Any(other =>
             other != requester && other.ReportedName is { } named && named.Name == name && named.LastAt > since);

@@ -47,7 +47,8 @@ internal sealed class LogExchange
         switch (message)
         {
             case { ListHeads: not null } or { CheckDisk: not null }:
-                _context.Counters.Dropped += _pendingQueries.ContainsKey((from, message.SaysCase)) ? 1 : 0;
+                if (_pendingQueries.ContainsKey((from, message.SaysCase)))
+                    _context.Counters.Dropped++;
                 _pendingQueries[(from, message.SaysCase)] = message;
                 break;
             case { Read: not null }:

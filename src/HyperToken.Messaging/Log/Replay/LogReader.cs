@@ -49,7 +49,8 @@ internal sealed class LogReader(
     {
         if (!_tracks.TryGetValue(stream, out var track))
         {
-            _tracks.Add(stream, track = new Track(stream));
+            track = new Track(stream);
+            _tracks.Add(stream, track);
             if (Start != default && Start.SinceFor(stream) == Instant.Zero && stream is DurableStream { Released: var released })
                 track.ConfirmedAhead = released.Clone();
         }
@@ -252,7 +253,8 @@ internal sealed class LogReader(
             var entry = ReadAhead(track);
             if (entry?.First <= track.Next)
             {
-                (track.Hole, track.PositionTime) = (null, entry.At);
+                track.Hole = null;
+                track.PositionTime = entry.At;
                 return entry;
             }
 
@@ -336,8 +338,11 @@ internal sealed class LogReader(
             track.HeadWhenHoleFound = track.HeadWhenHoleFound with { At = context.Now };
 
         // The file is searched again too, because a read may have failed.
-        (track.LastSearchState, track.HasAskedAllPartners) = (default, true);
-        context.WakeAt(OpenHole(track).AskAt = context.Now + RetryInterval);
+        track.LastSearchState = default;
+        track.HasAskedAllPartners = true;
+        var askAt = context.Now + RetryInterval;
+        OpenHole(track).AskAt = askAt;
+        context.WakeAt(askAt);
         return false;
     }
 

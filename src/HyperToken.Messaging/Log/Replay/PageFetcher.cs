@@ -67,7 +67,7 @@ internal sealed class PageFetcher(
 
         // Allow for the round trip, so that transit time does not make a wanted message look too old.
         if (hole.Since > Instant.Zero && partialEntry is null)
-            read.MaxAge = context.AgeOf(hole.Since + -LogRequests.Timeout);
+            read.MaxAge = context.AgeOf(hole.Since - LogRequests.Timeout);
 
         var askedAt = context.Now;
         _reading.Add(peer, hole.Stream);
@@ -84,7 +84,8 @@ internal sealed class PageFetcher(
 
     private void OnPage(LogPeer from, Hole hole, Page page, ArrayBufferWriter<byte>? partialEntry)
     {
-        (hole.LastEvicted, hole.AwaitsOfflinePeer) = (Math.Max(hole.LastEvicted, page.Expired), hole.AwaitsOfflinePeer || page.AwaitsFile);
+        hole.LastEvicted = Math.Max(hole.LastEvicted, page.Expired);
+        hole.AwaitsOfflinePeer = hole.AwaitsOfflinePeer || page.AwaitsFile;
 
         // Nothing proves such a note, so a stranger could hide a gap with it.
         if (page.Evicted is { } notes && (context.IsClusterMember || context.IsPrivateNetwork))

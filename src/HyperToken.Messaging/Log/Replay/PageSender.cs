@@ -96,7 +96,8 @@ internal sealed class PageSender(
             context.PeerSettings.IsInClosedCluster && stream.NeedsSignatures && !reader.Abilities.HasFlag(LinkAbilities.ClosedCluster);
         var sendable = entries.TakeWhile(each => each.First <= read.Last && mayPassOn(each) && (!needsSignatures || each.HasSignature));
         var page = Fill(sendable, read.Offset, Math.Min(bytes, context.MaxPageBytes - (notes?.CalculateSize() ?? 0)), context);
-        (page.Expired, page.Evicted) = (stream.LastEvicted.Number, notes);
+        page.Expired = stream.LastEvicted.Number;
+        page.Evicted = notes;
         if (page.Rest > 0)
             _partialEntry = entries[0];
         else if (ReferenceEquals(entries.FirstOrDefault(), _partialEntry))

@@ -26,7 +26,9 @@ internal sealed class StreamEnds
 
     public StreamEnds(LogContext context, StreamCatalog catalog, LogPartners partners)
     {
-        (_context, _catalog, _partners) = (context, catalog, partners);
+        _context = context;
+        _catalog = catalog;
+        _partners = partners;
         catalog.Changed += OnChanged;
         catalog.Forgotten += stream => _watched.Remove(stream);
         foreach (var stream in catalog.All)
@@ -127,7 +129,7 @@ internal sealed class StreamEnds
     {
         // A publisher that has not responded yet gets a backdated time, so that ClassifyEnd does not wait out CrashThreshold for it.
         if (stream.End == StreamEnd.Watched)
-            _watched.TryAdd(stream, (null, _context.Now + -CrashThreshold));
+            _watched.TryAdd(stream, (null, _context.Now - CrashThreshold));
         else
             _watched.Remove(stream);
     }

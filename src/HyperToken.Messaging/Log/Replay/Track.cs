@@ -71,11 +71,11 @@ internal sealed class Track(LogStream stream)
     /// <summary>The messages that the reader has passed over for now. See <see cref="DeferredMessages"/>.</summary>
     public RangeSet Deferred { get; set; } = new();
 
-    /// <summary>The deferred messages that no subscriber has seen, although the <see cref="Lease"/> covers them.</summary>
+    /// <summary>The deferred messages that no subscriber has seen, although the <see cref="DeliveryLimit"/> covers them.</summary>
     public RangeSet Unseen { get; set; } = new();
 
     /// <summary>The last message that may have been in flight when an earlier run crashed.</summary>
-    public ulong LeaseAtCrash { get; set; }
+    public ulong LimitAtCrash { get; set; }
 
     /// <summary>The failures of an earlier run, until the reader reaches their messages.</summary>
     public Dictionary<ulong, Failure> RestoredFailures { get; } = [];
@@ -86,7 +86,7 @@ internal sealed class Track(LogStream stream)
     /// <summary>Whether the subscriber has received messages of this stream, and so must be notified if the stream's end is lost.</summary>
     public bool AwaitsEnd { get; set; }
 
-    public Lease Lease { get; } = new();
+    public DeliveryLimit Limit { get; } = new();
 
     public void BeginAfter(ulong number) => Seek(Position with { LastSkipped = StartsAfter = number });
 

@@ -31,7 +31,8 @@ internal sealed class LocalSubscriptions(LogContext context, StreamCatalog catal
 
     private static FailedMessage Describe(Delivery delivery)
     {
-        var (failure, message) = (delivery.Failure!, TopicMessage.TryRead(delivery.Message));
+        var failure = delivery.Failure!;
+        var message = TopicMessage.TryRead(delivery.Message);
         var content = message?.Content ?? delivery.Message.Payload;
         var shown = content[..Math.Min(content.Length, MaxShownBytes)];
 
@@ -132,7 +133,8 @@ internal sealed class LocalSubscriptions(LogContext context, StreamCatalog catal
     private (long Behind, Instant Oldest) BacklogOf(Cursor cursor)
     {
         var saved = cursor.Streams.ToDictionary(each => each.Stream.ToStreamId());
-        var (behind, oldest) = (0.0, context.Now);
+        var behind = 0.0;
+        var oldest = context.Now;
         foreach (var stream in catalog.ReadBy(cursor.Name.Topic).Where(each => each is DurableStream || each.LastAt.Micros >= cursor.Since))
         {
             var read = saved.TryGetValue(stream.Id, out var place)
@@ -141,8 +143,10 @@ internal sealed class LocalSubscriptions(LogContext context, StreamCatalog catal
                 : 0;
             read = Math.Max(read, (stream as DurableStream)?.Obsolete.EndOfRangeWith(read + 1) ?? 0);
             if (stream.Last > read)
-                (behind, oldest) =
-                    (behind + stream.Last - read, Instant.Min(oldest, Instant.Max(stream.FirstAt, new Instant(cursor.Saved))));
+            {
+                behind = behind + stream.Last - read;
+                oldest = Instant.Min(oldest, Instant.Max(stream.FirstAt, new Instant(cursor.Saved)));
+            }
         }
 
         return ((long)behind, oldest);

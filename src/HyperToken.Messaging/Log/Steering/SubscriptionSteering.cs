@@ -125,7 +125,7 @@ internal sealed class SubscriptionSteering(
 
     private void Rewind(RewindSubscription request, SurveyedSubscription found, FailedMessage[] failed)
     {
-        var since = Instant.Max(Instant.Zero, Instant.Min(context.Now, context.Now + -request.Lookback));
+        var since = Instant.Max(Instant.Zero, Instant.Min(context.Now, context.Now - request.Lookback));
         if (failed.Count(message => message.IsParked && message.PublishedAt < since.Micros) is > 0 and var parked)
             Refuse(request, $"That could drop {parked} parked messages of the {request.Name.Describe()}. Retry or skip them first.");
         else

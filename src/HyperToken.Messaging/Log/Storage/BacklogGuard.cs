@@ -83,7 +83,9 @@ internal sealed class BacklogGuard(LogContext context, StreamCatalog catalog, Ke
         if (_backlogsOf == (cursors.Version, known.Length))
             return;
 
-        (var before, _backlogs, _backlogsOf) = (_backlogs, new Backlogs(known), (cursors.Version, known.Length));
+        var before = _backlogs;
+        _backlogs = new Backlogs(known);
+        _backlogsOf = (cursors.Version, known.Length);
         foreach (var (stream, byTopic) in _kept)
         {
             foreach (var (topic, ranges) in byTopic.ToArray())

@@ -21,18 +21,23 @@ internal sealed class ChunkCollector(LogContext context)
         var body = Envelope.FromChecked(part.Bytes).OpenAll()[0];
 
         // Chunks travel in a stream of their own. The entry belongs to the paired stream, which numbers the whole messages.
-        var (header, stream) = (body.Chunk!, StreamId.Of(body.Origin, Chunk.PairedIncarnation(body.Incarnation)));
+        var header = body.Chunk!;
+        var stream = StreamId.Of(body.Origin, Chunk.PairedIncarnation(body.Incarnation));
         if (header.MessageSequence is 0 or >= EnvelopeBody.FirstDirectSequence)
             return null;
 
         if (!_messages.TryGetValue((stream, header.MessageSequence), out var chunks))
         {
             Expire();
-            _messages.Add((stream, header.MessageSequence), chunks = new Chunks(header, IsOwn: body.Origin == context.Self.Id));
+            chunks = new Chunks(header, IsOwn: body.Origin == context.Self.Id);
+            _messages.Add((stream, header.MessageSequence), chunks);
         }
 
         if (header.IsOfSameMessage(chunks.Header))
-            (chunks.Envelopes[header.Index], chunks.LastArrivalAt) = (part.Bytes, context.Now);
+        {
+            chunks.Envelopes[header.Index] = part.Bytes;
+            chunks.LastArrivalAt = context.Now;
+        }
 
         if (chunks.Envelopes.Count != chunks.Header.Count)
             return null;

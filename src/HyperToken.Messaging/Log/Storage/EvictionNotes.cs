@@ -34,7 +34,8 @@ internal sealed class EvictionNotes
             return;
         _rangeCount -= ranges.Ranges.Count;
         ranges.Add(first, last);
-        (_rangeCount, IsSaved) = (_rangeCount + ranges.Ranges.Count, false);
+        _rangeCount = _rangeCount + ranges.Ranges.Count;
+        IsSaved = false;
     }
 
     /// <summary>Drops the notes that all subscriptions to a topic have read past.</summary>
@@ -80,6 +81,7 @@ internal sealed class EvictionNotes
         if (bytes is null || ProtobufReader.TryParse(ForeignRanges.Parser, bytes) is not { } notes || !LogFrame.IsValid(notes))
             return;
         Merge(notes);
-        (WithoutTopics, IsSaved) = (notes.WithoutTopics, true);
+        WithoutTopics = notes.WithoutTopics;
+        IsSaved = true;
     }
 }

@@ -9,7 +9,7 @@ internal sealed class FileBackfill
     public FileBackfill(LogContext context, LogFile file, LogReaders readers)
     {
         _file = file;
-        var start = new ReaderStart(Instant.Max(Instant.Zero, context.Now + -context.Settings.KeepFor), context.Now);
+        var start = new ReaderStart(Instant.Max(Instant.Zero, context.Now - context.Settings.KeepFor), context.Now);
         _reader = readers.Open(topic: null, start, onGap: static _ => { });
         foreach (var track in _reader.Tracks)
             track.MarkRead(track.Stream.FileCompleteUpTo);

@@ -37,7 +37,11 @@ internal sealed class LocalLog(LogContext context, StreamCatalog catalog, LogMem
         var stream = entry.IsSignedOrVouchedFor && context.ChecksSignatures ? catalog.GetSigned(entry.Stream) : catalog.Get(entry.Stream);
         stream.IsSigned ??= entry.IsSignedOrVouchedFor;
         if (stream.EntriesAdded == 0 && entry.Envelopes().First().TryOpenAll(out var messages))
-            (stream.Publisher, stream.IsOwn) = (messages[0].Origin, stream.IsOwn || messages[0].Origin == context.Self.Id);
+        {
+            stream.Publisher = messages[0].Origin;
+            stream.IsOwn = stream.IsOwn || messages[0].Origin == context.Self.Id;
+        }
+
         if (!memory.TryAdd(stream, entry))
             return stream;
 
@@ -95,11 +99,12 @@ internal sealed class LocalLog(LogContext context, StreamCatalog catalog, LogMem
     public IReadOnlyCollection<LogEntry> ReadOwnRecent()
     {
         var limits = context.PeerSettings.Broadcast.Repair;
-        var (recent, bytes) = (new Queue<LogEntry>(), 0L);
+        var recent = new Queue<LogEntry>();
+        var bytes = 0L;
         foreach (var stream in catalog.All.Where(each => each.IsOwn).OrderBy(each => each.LastAt))
         {
             var last = Math.Max(
-                LastBefore(stream, context.Now + -limits.Window).Number, stream.Last - Math.Min(stream.Last, (ulong)limits.MaxMessages));
+                LastBefore(stream, context.Now - limits.Window).Number, stream.Last - Math.Min(stream.Last, (ulong)limits.MaxMessages));
             for (; last < stream.Last && Read(stream, last + 1, context.MaxPageBytes) is [.., var end] page; last = end.Last)
             {
                 page.ForEach(recent.Enqueue);

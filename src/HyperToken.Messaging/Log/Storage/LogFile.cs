@@ -30,7 +30,8 @@ internal sealed class LogFile
     /// <exception cref="IOException">The store cannot be read.</exception>
     public LogFile(LogContext context, ILogStore store, StreamCatalog catalog)
     {
-        (_context, _store) = (context, store);
+        _context = context;
+        _store = store;
         foreach (var head in store.ReadHeads())
         {
             _storedStreams.Add(head.Stream);
@@ -127,7 +128,8 @@ internal sealed class LogFile
         if (_waiting.Count == 0)
             return;
 
-        (var waiting, _waiting) = (_waiting, []);
+        var waiting = _waiting;
+        _waiting = [];
         waiting.ForEach(report => report(Failure));
     }
 
@@ -155,12 +157,15 @@ internal sealed class LogFile
         {
             Array.ForEach(streams, stream => stream.EvictionNotes.IsSaved = false);
             _heads.UnionWith(streams);
-            (Failure, _writeAt) = (failure, _context.Now + RetryAfter);
+            Failure = failure;
+            _writeAt = _context.Now + RetryAfter;
             _context.OnFileFailure(failure);
             return;
         }
 
-        (Failure, _writeAt, _pendingBytes) = (null, _context.Now + (_heads.Count > 0 ? Linger : MaxWriteInterval), 0);
+        Failure = null;
+        _writeAt = _context.Now + (_heads.Count > 0 ? Linger : MaxWriteInterval);
+        _pendingBytes = 0;
         _storedStreams.UnionWith(streams.Select(stream => stream.Id));
         _entries.Clear();
         _forgotten.Clear();

@@ -104,6 +104,10 @@ internal sealed class RecentCount
     {
         var second = now.Micros / TimeSpan.MicrosecondsPerSecond;
         if (second != _second)
-            (_previous, _current, _second) = (second == _second + 1 ? _current : 0, 0, second);
+        {
+            _previous = second == _second + 1 ? _current : 0;
+            _current = 0;
+            _second = second;
+        }
     }
 }

@@ -137,7 +137,9 @@ internal sealed class StreamCatalog(LogContext context)
         stream.FirstAt = Instant.Min(stream.FirstAt, message.At);
         if (message.Number > stream.Last)
         {
-            (stream.Last, stream.LastAt, stream.GrewAt) = (message.Number, message.At, context.Now);
+            stream.Last = message.Number;
+            stream.LastAt = message.At;
+            stream.GrewAt = context.Now;
 
             // A new message disproves the recorded end. A publisher that was presumed gone is watched again.
             stream.End = stream.End is StreamEnd.Watched or StreamEnd.Lost ? StreamEnd.Watched : StreamEnd.Unknown;
@@ -163,7 +165,9 @@ internal sealed class StreamCatalog(LogContext context)
     {
         if (id == 0 || stream.EvictionNotes.WithoutTopics != 0 || Find(stream.Id) != stream)
             return;
-        (stream.EvictionNotes.WithoutTopics, stream.EvictionNotes.IsSaved, stream.Version) = (id, false, ++_version);
+        stream.EvictionNotes.WithoutTopics = id;
+        stream.EvictionNotes.IsSaved = false;
+        stream.Version = ++_version;
         Changed?.Invoke(stream);
     }
 
@@ -173,15 +177,18 @@ internal sealed class StreamCatalog(LogContext context)
         if (stream.End == end || Find(stream.Id) != stream)
             return;
 
-        (stream.End, stream.Version) = (end, ++_version);
+        stream.End = end;
+        stream.Version = ++_version;
         Changed?.Invoke(stream);
     }
 
     public void Restore(StreamHead head)
     {
         var stream = head.IsSigned ? GetSigned(head.Stream) : Get(head.Stream);
-        (stream.Publisher, stream.FirstAt, stream.FileCompleteUpTo, stream.IsOwn) =
-            (head.Publisher, head.FirstAt, head.FileCompleteUpTo, head.IsOwn);
+        stream.Publisher = head.Publisher;
+        stream.FirstAt = head.FirstAt;
+        stream.FileCompleteUpTo = head.FileCompleteUpTo;
+        stream.IsOwn = head.IsOwn;
         Extend(stream, new TimestampedSequence(head.Last, head.LastAt), head.ForgetAt);
         stream.End = head.End;
         stream.EvictionNotes.Restore(head.EvictionNotes);

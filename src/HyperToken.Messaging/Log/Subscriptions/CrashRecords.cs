@@ -38,7 +38,10 @@ internal sealed class CrashRecords(LogContext context)
 
         _unsaved.Remove(delivery);
         if (_recorded.Remove(delivery))
-            (delivery.FailureIfCrashed, Version) = (null, Version + 1);
+        {
+            delivery.FailureIfCrashed = null;
+            Version = Version + 1;
+        }
     }
 
     /// <summary>Ends all records, and returns the runs that may begin without one.</summary>
@@ -61,7 +64,9 @@ internal sealed class CrashRecords(LogContext context)
             _waiting.RemoveAt(0);
             _recorded.Add(delivery);
             _unsaved.Add(delivery);
-            (delivery.FailureIfCrashed, Version, _hasHadTurn) = (ifCrashed, Version + 1, true);
+            delivery.FailureIfCrashed = ifCrashed;
+            Version = Version + 1;
+            _hasHadTurn = true;
         }
 
         if (savedVersion != Version || _unsaved.Count == 0)

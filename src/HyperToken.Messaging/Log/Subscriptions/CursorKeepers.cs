@@ -80,7 +80,8 @@ internal sealed class CursorKeepers(
         // KeepOwn returns the copy that it keeps instead of this cursor, if any.
         OnOtherCopy(kept.KeepOwn(cursor));
         var keepers = CurrentKeepersOf(cursor.Name).ToArray();
-        var (open, isSaved) = (keepers.Length + 1, false);
+        var open = keepers.Length + 1;
+        var isSaved = false;
         foreach (var keeper in keepers)
         {
             requests.Ask(keeper, new LogMessage { KeepCursor = cursor }, answer =>

@@ -32,7 +32,10 @@ internal sealed class CursorLineage
     /// <param name="found">Its best copy, or null to begin a new lineage at the reader's start.</param>
     public CursorLineage(LogContext context, StreamCatalog catalog, LogReader reader, CursorSearch search, Cursor? found)
     {
-        (_context, _catalog, _reader, _isCreatedHere) = (context, catalog, reader, found is null);
+        _context = context;
+        _catalog = catalog;
+        _reader = reader;
+        _isCreatedHere = found is null;
         _head = new Cursor
         {
             Name = search.Name,
@@ -58,7 +61,7 @@ internal sealed class CursorLineage
 
     /// <summary>
     /// Messages up to this time are marked as possible duplicates, because an earlier run may have delivered beyond the limits in the
-    /// cursor that was found (see <see cref="Lease"/>).
+    /// cursor that was found (see <see cref="DeliveryLimit"/>).
     /// </summary>
     public Instant MarkDuplicatesUntil { get; private set; }
 
@@ -75,9 +78,11 @@ internal sealed class CursorLineage
         // After a partition with two dispatchers, the surviving dispatcher has to win.
         _head.Version = Math.Max(_head.Version + 1, _head.Name.IsGroup ? (ulong)_context.Now.Micros : 0);
         var cursor = _head.Clone();
-        (cursor.Saved, cursor.IsRunning, cursor.ForgottenUntil) = (_context.Now.Micros, isRunning, _reader.ForgottenUntil.Micros);
+        cursor.Saved = _context.Now.Micros;
+        cursor.IsRunning = isRunning;
+        cursor.ForgottenUntil = _reader.ForgottenUntil.Micros;
 
-        // A dispatcher that has not stopped gracefully may be partitioned, and may save longer leases on its side of the partition.
+        // A dispatcher that has not stopped gracefully may be partitioned, and may save higher limits on its side of the partition.
         cursor.MarkUntil = !cursor.Name.IsGroup ? 0 : isRunning ? long.MaxValue : MarkDuplicatesUntil.Micros;
         return cursor;
     }
@@ -100,7 +105,7 @@ internal sealed class CursorLineage
         var saved = other.Streams.ToDictionary(each => FollowSavedStream(each, other));
         _head.Version = Math.Min(Math.Max(_head.Version, other.Version), long.MaxValue - VersionsPerRun);
         foreach (var (track, theirs) in saved)
-            track.Lease.Use(Math.Max(theirs.Lease, theirs.Read));
+            track.Limit.Use(Math.Max(theirs.DeliveryLimit, theirs.Read));
 
         foreach (var track in _reader.Tracks)
             track.Unseen = new RangeSet();
@@ -127,7 +132,8 @@ internal sealed class CursorLineage
             return false;
 
         _reader.ForgetStart();
-        (_head.Since, _head.MayHaveLostEarlier) = (Math.Min(_head.Since, other.Since), false);
+        _head.Since = Math.Min(_head.Since, other.Since);
+        _head.MayHaveLostEarlier = false;
         foreach (var track in _reader.Tracks.Where(each => each is not { Stream: DurableStream, StartsAfter: 0 }).ToArray())
             Rewind(track, saved.GetValueOrDefault(track) ?? new CursorStream());
 
@@ -147,7 +153,7 @@ internal sealed class CursorLineage
         }
 
         // The earlier lineage may have delivered more than its copy records, so replayed messages are marked as possible duplicates.
-        track.Lease.Use(track.StartsAfter);
+        track.Limit.Use(track.StartsAfter);
         track.ConfirmedAhead.Add(track.StartsAfter + 1, track.Position.LastRead);
         track.StartsAfter = earlier.Start;
         track.Seek(position);
@@ -159,14 +165,15 @@ internal sealed class CursorLineage
         MarkDuplicatesUntil = Instant.Max(MarkDuplicatesUntil, new Instant(Math.Min(cursor.MarkUntil, _context.Now.Micros)));
         _reader.ForgottenUntil = Instant.Max(_reader.ForgottenUntil, new Instant(Math.Min(cursor.ForgottenUntil, _context.Now.Micros)));
 
-        // The maximum means that the cursor's leases are no limit, so any known message may have been delivered.
+        // The maximum means that the cursor's limits do not hold, so any known message may have been delivered.
         foreach (var track in cursor.MarkUntil == long.MaxValue ? _reader.Tracks : [])
-            track.Lease.Use(track.Stream.Last);
+            track.Limit.Use(track.Stream.Last);
     }
 
     private Track FollowSavedStream(CursorStream saved, Cursor cursor)
     {
-        var (id, savedAt) = (saved.Stream.ToStreamId(), new Instant(Math.Min(cursor.Saved, _context.Now.Micros)));
+        var id = saved.Stream.ToStreamId();
+        var savedAt = new Instant(Math.Min(cursor.Saved, _context.Now.Micros));
         var stream = saved.DurableTopic.Length > 0 ? _catalog.GetDurable(id, saved.DurableTopic)
             : saved.IsSigned ? _catalog.GetSigned(id)
             : _catalog.Get(id);

@@ -3,8 +3,8 @@ using HyperToken.Overlay.Wire.Messages;
 namespace HyperToken.Messaging.Log;
 
 /// <summary>
-/// Saves one subscription's cursor. Each position is saved with a lease, the highest sequence number that the subscription may deliver
-/// before it saves again. After a crash, the messages between position and lease are therefore the only ones that may be delivered twice.
+/// Saves one subscription's cursor. Each position is saved with a limit: the highest sequence number that the subscription may deliver
+/// before it saves again. After a crash, the messages between position and limit are therefore the only ones that may be delivered twice.
 /// </summary>
 internal sealed class CursorWriter(
     LogContext context, CursorKeepers keepers, CursorLineage lineage, LogReader reader, DeliveryWindow window, OpenGaps gaps)
@@ -53,14 +53,20 @@ internal sealed class CursorWriter(
     }
 
     /// <summary>Starts the next save immediately, even if the last one has failed or still waits for a keeper.</summary>
-    public void RestartSave() => (_saved, _saving, HasFailed, _saveAt) = (IsSaving ? null : _saved, null, false, Instant.Zero);
+    public void RestartSave()
+    {
+        _saved = IsSaving ? null : _saved;
+        _saving = null;
+        HasFailed = false;
+        _saveAt = Instant.Zero;
+    }
 
     /// <summary>
     /// Forces the next save even if nothing has changed, because a keeper has another copy, and so may have rejected the last save.
     /// </summary>
     public void ForceNextSave() => _saved = null;
 
-    /// <param name="isDelivering">Whether the subscription keeps delivering. Otherwise it releases the unused part of its leases.</param>
+    /// <param name="isDelivering">Whether the subscription keeps delivering. Otherwise it releases the unused part of its limits.</param>
     public void Advance(bool isDelivering)
     {
         if (context.Now < NextDeadline)
@@ -71,11 +77,11 @@ internal sealed class CursorWriter(
         var unconfirmed = window.All.ToLookup(delivery => delivery.Track);
         foreach (var track in Tracks)
         {
-            // A shorter lease applies immediately, and a longer one only when it is saved.
-            var lease = track.Lease;
+            // A lower limit applies immediately, and a higher one only when it is saved.
+            var limit = track.Limit;
             var handedOut = unconfirmed[track].Where(each => each.IsInFlight || isDelivering).Select(each => each.Message.Sequence);
-            lease.RequestedUpTo = handedOut.Append(lease.UsedUpTo).Append(isDelivering ? Forecast(track) : 0).Max();
-            lease.GrantedUpTo = Math.Min(lease.GrantedUpTo, lease.RequestedUpTo);
+            limit.RequestedUpTo = handedOut.Append(limit.UsedUpTo).Append(isDelivering ? Forecast(track) : 0).Max();
+            limit.GrantedUpTo = Math.Min(limit.GrantedUpTo, limit.RequestedUpTo);
             cursor.Streams.Add(SavedTrack.Of(track, [.. unconfirmed[track]]));
         }
 
@@ -132,7 +138,7 @@ internal sealed class CursorWriter(
     /// <summary>Estimates how far the subscription will advance in one or two seconds, at its own pace and at the publisher's.</summary>
     private ulong Forecast(Track track)
     {
-        var byReader = track.Next - 1 + Math.Max(track.Lease.RecentReads.At(context.Now), (ulong)context.Settings.SubscriberWindow);
+        var byReader = track.Next - 1 + Math.Max(track.Limit.RecentReads.At(context.Now), (ulong)context.Settings.SubscriberWindow);
         var byPublisher = track.Stream.Last + track.Stream.Arrivals.At(context.Now);
         return Math.Min(Math.Min(byReader, byPublisher), long.MaxValue);
     }
@@ -143,25 +149,27 @@ internal sealed class CursorWriter(
             return;
 
         _saved = isSaved ? (cursor, Array.FindAll(asked, keeper => !keeper.IsSilent), context.Now) : null;
-        (_saving, HasFailed) = (null, !isSaved);
+        _saving = null;
+        HasFailed = !isSaved;
         if (HasFailed)
             return;
 
-        (HasSavedOnce, _crashRecordsVersion.Saved) = (true, _crashRecordsVersion.Saving);
+        HasSavedOnce = true;
+        _crashRecordsVersion.Saved = _crashRecordsVersion.Saving;
         foreach (var track in Tracks)
-            track.Lease.GrantedUpTo = track.Lease.RequestedUpTo;
+            track.Limit.GrantedUpTo = track.Limit.RequestedUpTo;
     }
 }
 
 /// <summary>How far a subscription may deliver in one stream.</summary>
-internal sealed class Lease
+internal sealed class DeliveryLimit
 {
     /// <summary>The last message that a subscriber may have seen, apart from those that are in flight.</summary>
     public ulong UsedUpTo { get; private set; }
 
     public ulong GrantedUpTo { get; set; }
 
-    /// <summary>The lease in the latest save. It becomes <see cref="GrantedUpTo"/> when that save succeeds.</summary>
+    /// <summary>The limit in the latest save. It becomes <see cref="GrantedUpTo"/> when that save succeeds.</summary>
     public ulong RequestedUpTo { get; set; }
 
     /// <summary>Counts the messages that the subscription has read.</summary>

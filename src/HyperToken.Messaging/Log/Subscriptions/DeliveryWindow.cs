@@ -56,7 +56,12 @@ internal sealed class DeliveryWindow(LogContext context)
     /// <summary>The time at which the oldest open message became the oldest. Before that, it may only have waited for its turn.</summary>
     public Instant OldestSince { get; private set; }
 
-    public void Add(Delivery delivery) => Link(_byNumber[delivery.Number] = new LinkedListNode<Delivery>(delivery));
+    public void Add(Delivery delivery)
+    {
+        var node = new LinkedListNode<Delivery>(delivery);
+        _byNumber[delivery.Number] = node;
+        Link(node);
+    }
 
     /// <summary>Returns a delivery, or null if it is confirmed or belongs to an earlier run of the subscription.</summary>
     public Delivery? Find(long number) => _byNumber.GetValueOrDefault(number)?.Value;
@@ -74,7 +79,9 @@ internal sealed class DeliveryWindow(LogContext context)
         var node = _byNumber[delivery.Number];
         if (delivery.IsParked == failure.IsParked)
         {
-            FailingCount += delivery.Failure is null ? 1 : 0;
+            if (delivery.Failure is null)
+                FailingCount++;
+
             delivery.Failure = failure;
             return;
         }
@@ -101,8 +108,14 @@ internal sealed class DeliveryWindow(LogContext context)
 
     private void UpdateTotals(Delivery delivery, int step)
     {
-        (delivery.IsParked ? ref _bytes.Parked : ref _bytes.Open) += step * delivery.Message.Payload.Length;
-        FailingCount += delivery.Failure is { IsParked: false } ? step : 0;
+        var bytes = step * delivery.Message.Payload.Length;
+        if (delivery.IsParked)
+            _bytes.Parked += bytes;
+        else
+            _bytes.Open += bytes;
+
+        if (delivery.Failure is { IsParked: false })
+            FailingCount += step;
     }
 }
 

@@ -331,18 +331,18 @@ internal sealed class NamedSubscription
     }
 
     /// <summary>
-    /// Delivers the matching messages. Returns false if the window is full or the <see cref="Lease"/> ends before the messages do.
+    /// Delivers the matching messages. Returns false if the window is full or the <see cref="DeliveryLimit"/> ends before the messages do.
     /// </summary>
     private bool TryDeliver(ReadOnlySpan<EnvelopeBody> messages, Instant at, Track track, Running running)
     {
-        var lease = track.Lease;
+        var limit = track.Limit;
         foreach (var message in messages)
         {
             if (_filter.Wants(message) && IsForSubscriber(message, at, track, running.Reader.Start))
             {
-                if (message.Sequence > lease.GrantedUpTo)
+                if (message.Sequence > limit.GrantedUpTo)
                     running.Writer.SaveSoon();
-                if (message.Sequence > lease.GrantedUpTo || !_window.HasCapacity)
+                if (message.Sequence > limit.GrantedUpTo || !_window.HasCapacity)
                     return false;
 
                 OpenDelivery(message, at, track, running);
@@ -351,7 +351,7 @@ internal sealed class NamedSubscription
             // The gap of a durable pattern may have included this message, whatever its topic.
             track.Unreadable.Remove(message.Sequence, message.Sequence);
             track.MarkRead(message.Sequence);
-            lease.RecentReads.Add(1, _context.Now);
+            limit.RecentReads.Add(1, _context.Now);
             if (track.SkipConfirmed())
                 break;
         }
@@ -361,7 +361,7 @@ internal sealed class NamedSubscription
 
     private void OpenDelivery(EnvelopeBody message, Instant at, Track track, Running running)
     {
-        var isMarked = (message.Sequence <= track.Lease.UsedUpTo && !track.Unseen.Contains(message.Sequence, message.Sequence))
+        var isMarked = (message.Sequence <= track.Limit.UsedUpTo && !track.Unseen.Contains(message.Sequence, message.Sequence))
             || at < running.Lineage.MarkDuplicatesUntil
             || (track.Stream is DurableStream && at < running.Reader.ForgottenUntil);
         var delivery = new Delivery(_context.NextDeliveryNumber(), message, at, track) { IsPossibleDuplicate = isMarked };
@@ -380,7 +380,7 @@ internal sealed class NamedSubscription
         if (Key.Topic.Length == 0 || LateBroadcast.Of(message.Payload) is not var (delay, dropped))
             return true;
 
-        var isTooOld = at + -delay < (dropped > 0 ? start.CreatedAt : start.Since);
+        var isTooOld = at - delay < (dropped > 0 ? start.CreatedAt : start.Since);
         var hasDeliveredFromStream = track.AwaitsEnd;
         if (isTooOld && !hasDeliveredFromStream)
             track.StartsAfter = message.Sequence;

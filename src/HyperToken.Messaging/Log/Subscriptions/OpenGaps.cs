@@ -69,7 +69,14 @@ internal sealed class OpenGaps(LogContext context, DeliveryWindow window)
         _open.Find(each => !each.IsDelivered && (each.Latest == gap || each.Gap == gap))?.IsDelivered = true;
 
     /// <summary>Marks all gaps as undelivered, because the subscriber is new.</summary>
-    public void Reset() => _open.ForEach(open => (open.IsDelivered, open.ReachedAt) = (false, Instant.Never));
+    public void Reset()
+    {
+        foreach (var open in _open)
+        {
+            open.IsDelivered = false;
+            open.ReachedAt = Instant.Never;
+        }
+    }
 
     /// <summary>Removes the gaps that the subscriber has processed. Call it only while a subscriber is attached.</summary>
     /// <param name="isEnding">Whether the subscription is stopping gracefully, and cannot wait for the grace period.</param>

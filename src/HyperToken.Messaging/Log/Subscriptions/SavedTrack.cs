@@ -43,7 +43,7 @@ internal static class SavedTrack
             Stream = track.Stream.Id.ToBytes(),
             Read = position.LastRead,
             Skipped = position.LastSkipped,
-            Lease = track.Lease.RequestedUpTo,
+            DeliveryLimit = track.Limit.RequestedUpTo,
             IsSigned = track.Stream.IsSigned == true,
             Start = track.StartsAfter,
             AwaitsEnd = track.AwaitsEnd,
@@ -52,7 +52,7 @@ internal static class SavedTrack
             Unreadable = { track.Unreadable.Bounds },
             Failures = { failures },
             LastSuspect = unconfirmed.Where(each => each.WasInFlightAtCrash).Select(each => each.Message.Sequence)
-                .Append(track.LeaseAtCrash >= track.Next ? track.LeaseAtCrash : 0).Max(),
+                .Append(track.LimitAtCrash >= track.Next ? track.LimitAtCrash : 0).Max(),
         };
     }
 
@@ -69,7 +69,8 @@ internal static class SavedTrack
             var plain = ShareOf(MaxPlainRanges);
             saved.Done.Clear();
             saved.Done.Add(bounds[..plain]);
-            for (var (i, end) = (plain, ShareOf(MaxPlainRanges + maxPackedRanges)); i < end; i++)
+            var end = ShareOf(MaxPlainRanges + maxPackedRanges);
+            for (var i = plain; i < end; i++)
                 saved.DoneSteps.Add(bounds[i] - bounds[i - 1]);
 
             int ShareOf(long ranges) => (int)Math.Min(bounds.Length, 2 * (1 + (bounds.Length / 2 * ranges / total)));
@@ -92,10 +93,12 @@ internal static class SavedTrack
         track.Seek(new Position(saved.Read, saved.Skipped));
 
         // An earlier release does not record where the subscription began, so it may have skipped everything up to its position.
-        (track.StartsAfter, track.AwaitsEnd) = (cursor.HasStarts ? saved.Start : track.Position.Next - 1, saved.AwaitsEnd);
+        track.StartsAfter = cursor.HasStarts ? saved.Start : track.Position.Next - 1;
+        track.AwaitsEnd = saved.AwaitsEnd;
         track.ConfirmedAhead = ConfirmedAheadOf(saved).Union(RangeSet.Of(PackedBoundsOf(saved)));
-        (track.Unreadable, track.LeaseAtCrash) = (RangeSet.Of(saved.Unreadable), cursor.IsRunning ? saved.Lease : saved.LastSuspect);
-        track.Lease.Use(saved.Lease);
+        track.Unreadable = RangeSet.Of(saved.Unreadable);
+        track.LimitAtCrash = cursor.IsRunning ? saved.DeliveryLimit : saved.LastSuspect;
+        track.Limit.Use(saved.DeliveryLimit);
         foreach (var failure in saved.Failures)
             track.RestoredFailures[failure.Number] = Read(failure);
 

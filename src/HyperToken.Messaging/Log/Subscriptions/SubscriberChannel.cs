@@ -40,7 +40,7 @@ internal sealed class SubscriberChannel(LogContext context, SubscriptionKey key,
 
     public bool HasOrderingKeys => _subscriber?.KeyOf is not null;
 
-    /// <summary>Whether returned messages wait until a save of the cursor extends their <see cref="Lease"/>.</summary>
+    /// <summary>Whether returned messages wait until a save of the cursor extends their <see cref="DeliveryLimit"/>.</summary>
     public bool HasPendingRedeliveries => _redeliveries.Count > 0;
 
     public bool IsStalled => window.IsFullOfParked
@@ -105,7 +105,7 @@ internal sealed class SubscriberChannel(LogContext context, SubscriptionKey key,
             delivery.IsPossibleDuplicate = true;
         }
 
-        delivery.WasInFlightAtCrash = number <= track.LeaseAtCrash;
+        delivery.WasInFlightAtCrash = number <= track.LimitAtCrash;
         window.Add(delivery);
         if (failure is { Crashes: > 0, At.Micros: 0 })
             OnFailed(delivery, failure with { At = context.Now });
@@ -150,8 +150,8 @@ internal sealed class SubscriberChannel(LogContext context, SubscriptionKey key,
             if (window.Find(next.Number) is not { IsInFlight: false, IsParked: false })
                 continue;
 
-            // The lease was released while there was no subscriber.
-            if (next.Message.Sequence > next.Track.Lease.GrantedUpTo)
+            // The limit was released while there was no subscriber.
+            if (next.Message.Sequence > next.Track.Limit.GrantedUpTo)
                 return false;
 
             Offer(next);
@@ -183,7 +183,7 @@ internal sealed class SubscriberChannel(LogContext context, SubscriptionKey key,
             return;
 
         delivery.IsPossibleDuplicate = true;
-        delivery.Track.Lease.Use(delivery.Message.Sequence);
+        delivery.Track.Limit.Use(delivery.Message.Sequence);
         switch (outcome.Kind)
         {
             case OutcomeKind.Confirmed or OutcomeKind.Unwanted:
@@ -219,7 +219,7 @@ internal sealed class SubscriberChannel(LogContext context, SubscriptionKey key,
     /// <summary>Skips a message as if it were confirmed.</summary>
     public void Skip(Delivery delivery)
     {
-        delivery.Track.Lease.Use(delivery.Message.Sequence);
+        delivery.Track.Limit.Use(delivery.Message.Sequence);
         Remove(delivery, notifiesSubscriber: true);
     }
 
@@ -323,7 +323,9 @@ internal sealed class SubscriberChannel(LogContext context, SubscriptionKey key,
         var wasProbe = delivery.IsProbe;
         _lastProgressAt = window.FailingCount == 0 ? context.Now : _lastProgressAt;
         window.SetFailure(delivery, failure);
-        window.CrashRecords.Version += failure.Crashes > 0 ? 1 : 0;
+        if (failure.Crashes > 0)
+            window.CrashRecords.Version++;
+
         delivery.AvailableSince = context.Now + failure.RetryDelay;
         delivery.WasInFlightAtCrash = false;
         FailureCount++;

@@ -24,7 +24,7 @@ internal sealed class SubscriptionTable(
         }
 
         var at = request.At + context.ClockOffset;
-        var start = new ReaderStart(Instant.Max(Instant.Zero, Instant.Min(at, at + -request.Lookback)), at)
+        var start = new ReaderStart(Instant.Max(Instant.Zero, Instant.Min(at, at - request.Lookback)), at)
         {
             IsDefault = request.Lookback == TimeSpan.Zero,
         };

@@ -54,7 +54,7 @@ internal sealed class GroupMembers(TopicContext context, IRouterOutput output, S
         };
         var (capacity, lastDispatcher) = _capacities.GetValueOrDefault(lease.Member, (Capacity: 1, Dispatcher: null));
         _capacities[lease.Member] = (capacity, dispatcher);
-        var needsCapacityReport = task.AsksRoom || lastDispatcher != dispatcher;
+        var needsCapacityReport = task.AsksCapacity || lastDispatcher != dispatcher;
         if (needsCapacityReport)
             OnCapacityChanged(lease.Member, capacity);
 
@@ -72,7 +72,8 @@ internal sealed class GroupMembers(TopicContext context, IRouterOutput output, S
 
         _capacities[member] = known with { Capacity = capacity };
         if (known.Dispatcher is { SupportsWorkers: true, IsGone: false } dispatcher)
-            sessions.Send(dispatcher, new SessionItem { Room = new() { Member = member.ToMessage(), Room = capacity, ReadsLog = true } });
+            sessions.Send(
+                dispatcher, new SessionItem { Capacity = new() { Member = member.ToMessage(), Capacity = capacity, ReadsLog = true } });
     }
 
     public void Settle(MemberLease lease, Outcome outcome)

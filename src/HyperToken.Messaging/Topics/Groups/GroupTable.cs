@@ -27,11 +27,14 @@ internal sealed class GroupTable(
 
     public void OnResult(TopicNode from, GroupTaskResult result) => _assigner.OnResult(from, result);
 
-    public void OnCapacityChanged(TopicNode from, MemberRoom update)
+    public void OnCapacityChanged(TopicNode from, MemberCapacity update)
     {
         if (registry.Find(from, Registration.Of(update.Member)) is { Registration: var (_, topic, name, _) } member
             && Find(topic, name)?.Jobs?.LoadOf(member) is { } load)
-            (load.Capacity, load.ReadsLog) = (update.Room, update.ReadsLog);
+        {
+            load.Capacity = update.Capacity;
+            load.ReadsLog = update.ReadsLog;
+        }
     }
 
     public void Advance()

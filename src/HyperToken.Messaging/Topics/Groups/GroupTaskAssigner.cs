@@ -211,7 +211,9 @@ internal sealed class GroupTaskAssigner(TopicContext context, SessionTable sessi
 
         owner.LoadOf(member).OpenTaskCount++;
         member.LastChosenRound = (long)assignment.Number;
-        context.Counters.Repeated += job.IsPossibleDuplicate ? 1 : 0;
+        if (job.IsPossibleDuplicate)
+            context.Counters.Repeated++;
+
         return assignment;
     }
 
@@ -235,7 +237,7 @@ internal sealed class GroupTaskAssigner(TopicContext context, SessionTable sessi
             Failures = job.Failures,
             IsOrdered = assignment.Owner.IsOrdered,
             NeedsSingleRun = job.Suspicion != Suspicion.None,
-            AsksRoom = load.Capacity is null,
+            AsksCapacity = load.Capacity is null,
             Id = stamp.Id,
             PublishedAt = stamp.PublishedAt.Micros,
         };
@@ -258,7 +260,9 @@ internal sealed class GroupTaskAssigner(TopicContext context, SessionTable sessi
 
     private static void SetRevoked(Assignment assignment)
     {
-        assignment.Owner.LoadOf(assignment.Member).OpenTaskCount -= assignment.State == AssignmentState.Revoked ? 0 : 1;
+        if (assignment.State != AssignmentState.Revoked)
+            assignment.Owner.LoadOf(assignment.Member).OpenTaskCount--;
+
         assignment.State = AssignmentState.Revoked;
     }
 

@@ -25,7 +25,8 @@ internal sealed class DiskFence(TopicContext context, TopicRouter router, LocalC
         if (context.Disk is not { } disk || router.Groups.Count + _fenced.Count == 0 || !context.IsDueElseSchedule(_checkAt))
             return;
 
-        context.WakeAt(_checkAt = context.Now + CheckInterval);
+        _checkAt = context.Now + CheckInterval;
+        context.WakeAt(_checkAt);
         if (disk.StateAt(context.Now) is { Hangs: true } hanging)
             Leave(hanging);
         else

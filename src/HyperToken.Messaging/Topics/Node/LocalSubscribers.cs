@@ -27,7 +27,8 @@ internal sealed class LocalSubscribers(TopicRouter router)
     {
         if (!_byRegistration.TryGetValue(registration, out var subscriberSet))
         {
-            _byRegistration.Add(registration, subscriberSet = new SubscriberSet());
+            subscriberSet = new SubscriberSet();
+            _byRegistration.Add(registration, subscriberSet);
             if (registration.Kind == RegistrationKind.Pattern)
                 _patterns.Add(registration.Name, registration);
         }
@@ -45,7 +46,9 @@ internal sealed class LocalSubscribers(TopicRouter router)
 
         var subscriberSet = _byRegistration[registration];
         subscriberSet.Subscribers.Remove(subscriber, out var wasUnordered);
-        _unorderedCount -= wasUnordered ? 1 : 0;
+        if (wasUnordered)
+            _unorderedCount--;
+
         if (_bySubscriber[subscriber].Remove(registration) && _bySubscriber[subscriber].Count == 0)
             _bySubscriber.Remove(subscriber);
         if (subscriberSet.Subscribers.Count == 0 && _byRegistration.Remove(registration) && registration.Kind == RegistrationKind.Pattern)
@@ -127,6 +130,10 @@ internal sealed class LocalSubscribers(TopicRouter router)
         /// <summary>The subscribers under one registration, and whether each is unordered.</summary>
         public OrderedDictionary<IReceiver, bool> Subscribers { get; } = [];
 
-        public IReceiver Next() => Subscribers.GetAt(_turn = (_turn + 1) % Subscribers.Count).Key;
+        public IReceiver Next()
+        {
+            _turn = (_turn + 1) % Subscribers.Count;
+            return Subscribers.GetAt(_turn).Key;
+        }
     }
 }

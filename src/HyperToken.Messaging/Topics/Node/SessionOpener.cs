@@ -22,7 +22,7 @@ internal sealed class SessionOpener(TopicContext context, TopicRouter router)
         if (SupportsSessions(linked))
             router.OnNeighbour(linked.Contact.Id, isNewLink);
         else if (router.IsStarted)
-            router.OnLegacyNeighbour(linked.Contact.Id);
+            router.LegacyNeighbours.Add(linked.Contact.Id);
     }
 
     /// <summary>
@@ -66,7 +66,8 @@ internal sealed class SessionOpener(TopicContext context, TopicRouter router)
             Introduce(linked, isNewLink: false);
 
         var lacksSession = context.Members.Neighbours.Any(linked => SupportsSessions(linked) && !router.HasSessionWith(linked.Contact.Id));
-        context.WakeAt(_ensureSessionsAt = lacksSession ? context.Now + RetryInterval : Instant.Never);
+        _ensureSessionsAt = lacksSession ? context.Now + RetryInterval : Instant.Never;
+        context.WakeAt(_ensureSessionsAt);
     }
 
     private static bool SupportsSessions(Neighbour linked) => linked.Abilities.HasFlag(LinkAbilities.Sessions);

@@ -67,7 +67,8 @@ internal sealed class Registry(TopicContext context)
         {
             for (var i = 0; i < listeners.Length; i++)
             {
-                var (node, registration) = (listeners[i].Node, listeners[i].Registration);
+                var node = listeners[i].Node;
+                var registration = listeners[i].Registration;
                 if (registration.NeedsBroadcast)
                     needsBroadcast = true;
                 else if (node != context.Self && registration.Covers(topic))
@@ -112,7 +113,9 @@ internal sealed class Registry(TopicContext context)
 
         // If the table is full, all topics are broadcast, so that the log still misses nothing.
         topic = _offlineLogTopics.Count < MaxAbsentLogs || _offlineLogTopics.ContainsKey(topic) ? topic : AllTopics;
-        LogsVersion += HasOfflineLog(topic) ? 0 : 1;
+        if (!HasOfflineLog(topic))
+            LogsVersion++;
+
         _offlineLogTopics[topic] = Instant.Max(_offlineLogTopics.GetValueOrDefault(topic), context.Now + stillFor);
     }
 
@@ -125,7 +128,8 @@ internal sealed class Registry(TopicContext context)
 
     private bool TryAdd(Listener listener)
     {
-        var (node, registration) = (listener.Node, listener.Registration);
+        var node = listener.Node;
+        var registration = listener.Registration;
         if (_count >= MaxListeners && node != context.Self)
         {
             context.ReportDropped(
@@ -145,7 +149,9 @@ internal sealed class Registry(TopicContext context)
             (_byName[registration.Name] = ListenersOf(registration.Name)).Add(listener);
 
         CountChange(registration);
-        LogsVersion += IsOfLog(listener) ? 1 : 0;
+        if (IsOfLog(listener))
+            LogsVersion++;
+
         node.Session?.KeepsProbing |= registration.Kind == RegistrationKind.Member;
         return true;
     }
@@ -168,8 +174,11 @@ internal sealed class Registry(TopicContext context)
                 registration.Kind == RegistrationKind.OlderPeer ? context.RepairSettings.Window : context.LogSettings.KeepFor);
     }
 
-    private void CountChange(Registration registration) =>
-        GroupsVersion += registration.Kind is RegistrationKind.Member or RegistrationKind.Dispatcher or RegistrationKind.Durable ? 1 : 0;
+    private void CountChange(Registration registration)
+    {
+        if (registration.Kind is RegistrationKind.Member or RegistrationKind.Dispatcher or RegistrationKind.Durable)
+            GroupsVersion++;
+    }
 }
 
 /// <summary>A registration of one node.</summary>

@@ -87,8 +87,9 @@ internal sealed class RegistryExchange(TopicContext context, SessionTable sessio
 
     public void OnHello(TopicNode from, NodeHello hello)
     {
-        (from.Name, from.ClusterAddress, from.SupportsWorkers) =
-            (hello.Name[..Math.Min(hello.Name.Length, MaxNameLength)], hello.Member, hello.HasWorkers);
+        from.Name = hello.Name[..Math.Min(hello.Name.Length, MaxNameLength)];
+        from.ClusterAddress = hello.Member;
+        from.SupportsWorkers = hello.HasWorkers;
         from.Contact =
             ContactCodec.Read(hello.Contact) is { } contact && contact.Id == from.Id && (!context.Contact.IsSigned || contact.Verify())
                 ? contact

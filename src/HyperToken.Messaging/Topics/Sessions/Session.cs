@@ -143,7 +143,8 @@ internal sealed class Session(TopicContext context, IRouterOutput output, PeerId
     /// <summary>Asks the other side which segments it has received.</summary>
     public void Probe()
     {
-        (_probePendingSince, _probeAt) = (Instant.Min(_probePendingSince, context.Now), context.Now + ProbeInterval);
+        _probePendingSince = Instant.Min(_probePendingSince, context.Now);
+        _probeAt = context.Now + ProbeInterval;
         Send(_sent, segment: null, isProbe: true);
     }
 
@@ -188,7 +189,8 @@ internal sealed class Session(TopicContext context, IRouterOutput output, PeerId
         while (_unacknowledged.Count > 0 && _sent - (ulong)_unacknowledged.Count < packet.Received)
         {
             var (segment, sentAt) = _unacknowledged.Dequeue();
-            (_unacknowledgedBytes, LastAckedSendTime) = (_unacknowledgedBytes - segment.Length, Instant.Max(LastAckedSendTime, sentAt));
+            _unacknowledgedBytes = _unacknowledgedBytes - segment.Length;
+            LastAckedSendTime = Instant.Max(LastAckedSendTime, sentAt);
         }
 
         while (_inFlight.TryPeek(out var oldest) && oldest.LastSegment <= packet.Received)
@@ -198,7 +200,11 @@ internal sealed class Session(TopicContext context, IRouterOutput output, PeerId
         if (packet.IsAnswer && _probePendingSince != Instant.Never)
             LastAckedSendTime = Instant.Max(LastAckedSendTime, _probePendingSince);
         if (packet.IsAnswer || _unacknowledged.Count < before || (IsAllAcknowledged && _probePendingSince == Instant.Never))
-            (_probePendingSince, _probeAt) = (Instant.Never, context.Now + (_unacknowledged.Count == 0 ? IdleInterval : ProbeInterval));
+        {
+            _probePendingSince = Instant.Never;
+            _probeAt = context.Now + (_unacknowledged.Count == 0 ? IdleInterval : ProbeInterval);
+        }
+
         if (KeepsProbing && _probePendingSince == Instant.Never)
             _probeAt = Instant.Min(_probeAt, LastAckedSendTime + IdleInterval);
         if (!packet.HasGap)
@@ -272,6 +278,7 @@ internal sealed class Session(TopicContext context, IRouterOutput output, PeerId
             HasGap = _due.Gap,
             IsLast = isLast,
         });
-        (_due, _pendingAck) = (default, (0, 0, Instant.Never));
+        _due = default;
+        _pendingAck = (0, 0, Instant.Never);
     }
 }

@@ -130,7 +130,8 @@ internal sealed class SessionTable(TopicContext context, IRouterOutput output, I
             return;
 
         var isNew = !node.IsOpen;
-        (node.Incarnation, session.RemoteNumber) = (packet.Life, packet.From);
+        node.Incarnation = packet.Life;
+        session.RemoteNumber = packet.From;
         if (isNew)
         {
             // Process only the clock for now: the handler needs the other side's clock, and must send its hello before any response.

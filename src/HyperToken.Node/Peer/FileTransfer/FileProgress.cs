@@ -19,7 +19,8 @@ internal sealed class FileProgress(string name, EventWriter output) : IProgress<
         if (!isDue && value.Bytes < value.Length)
             return;
 
-        (_reportedAt, _reportedBytes) = (Stopwatch.GetTimestamp(), value.Bytes);
+        _reportedAt = Stopwatch.GetTimestamp();
+        _reportedBytes = value.Bytes;
         output.Report(new FileProgressEvent(name, value.Bytes, value.Length));
     }
 }

@@ -18,7 +18,7 @@ internal sealed class HashTree
     public HashTree(ReadOnlySpan<byte> payload, int chunkSize)
     {
         var leaves = new byte[(payload.Length + chunkSize - 1) / chunkSize * HashBytes];
-        for (var (at, hash) = (0, 0); at < payload.Length; at += chunkSize, hash += HashBytes)
+        for (int at = 0, hash = 0; at < payload.Length; at += chunkSize, hash += HashBytes)
             HashLeaf(payload.Slice(at, Math.Min(chunkSize, payload.Length - at)), leaves.AsSpan(hash));
 
         AddLevels(leaves);
@@ -92,7 +92,10 @@ internal sealed class HashTree
     {
         _levels.Add(level);
         while (level.Length > HashBytes)
-            _levels.Add(level = ParentLevel(level));
+        {
+            level = ParentLevel(level);
+            _levels.Add(level);
+        }
     }
 
     private static byte[] ParentLevel(byte[] level)

@@ -21,7 +21,13 @@ internal sealed class LargeMessages
     private readonly PeerCounters _counters;
     private ulong _nextChunk = 1;
 
-    public LargeMessages(BroadcastSettings settings, MessageMemory memory, Congestion congestion, BroadcastSignatures signatures, RandomSource random, PeerCounters counters)
+    public LargeMessages(
+        BroadcastSettings settings,
+        MessageMemory memory,
+        Congestion congestion,
+        BroadcastSignatures signatures,
+        RandomSource random,
+        PeerCounters counters)
     {
         _congestion = congestion;
         _signatures = signatures;

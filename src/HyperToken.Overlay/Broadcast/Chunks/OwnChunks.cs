@@ -57,13 +57,16 @@ internal sealed class OwnChunks(Congestion congestion)
     /// <summary>Takes the next chunk to send. Returns false if too many are in flight or none is left.</summary>
     public bool TryNext([NotNullWhen(true)] out EnvelopeBody? chunk, [NotNullWhen(true)] out OwnLargeMessage? message)
     {
-        (chunk, message) = (null, null);
+        chunk = null;
+        message = null;
         if (_sending is null || _inFlight >= _sending.Window.Size || !_sending.Waiting.TryPeek(out message))
             return false;
 
         chunk = message.NextChunk();
         _inFlight += SlotsOf(chunk);
-        WaitingBytes -= chunk.Chunk!.IsParity ? 0 : chunk.Payload.Length;
+        if (!chunk.Chunk!.IsParity)
+            WaitingBytes -= chunk.Payload.Length;
+
         if (message.IsSent)
             _sending.Waiting.Dequeue();
 
@@ -183,6 +186,7 @@ internal sealed class OwnLargeMessage
     public void OnHandedOver(EnvelopeBody chunk)
     {
         _handedOver++;
-        HandedOverBytes += chunk.Chunk!.IsParity ? 0 : chunk.Payload.Length;
+        if (!chunk.Chunk!.IsParity)
+            HandedOverBytes += chunk.Payload.Length;
     }
 }

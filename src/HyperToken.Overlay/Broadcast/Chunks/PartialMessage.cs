@@ -78,7 +78,9 @@ internal sealed class PartialMessage
     public void Add(EnvelopeBody chunk, Instant now, bool isRepair = false)
     {
         ref var slot = ref _chunks[chunk.Chunk!.Index];
-        Missing -= slot.IsEmpty && !chunk.Chunk.IsParity ? 1 : 0;
+        if (slot.IsEmpty && !chunk.Chunk.IsParity)
+            Missing--;
+
         slot = chunk.Payload;
         _headers[chunk.Chunk.Index] = chunk.Chunk;
         LastArrivalAt = now;

@@ -188,7 +188,10 @@ internal sealed class PartialMessages
 
             var roundTrip = neighbours.Table.RoundTripTo(contact.Id) ?? TimeSpan.MaxValue;
             if (nearest is null || roundTrip < shortest)
-                (nearest, shortest) = (contact, roundTrip);
+            {
+                nearest = contact;
+                shortest = roundTrip;
+            }
         }
 
         return nearest;

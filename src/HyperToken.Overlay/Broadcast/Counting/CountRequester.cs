@@ -8,7 +8,8 @@ using HyperToken.Overlay.Wire;
 namespace HyperToken.Overlay.Broadcast.Counting;
 
 /// <summary>Asks a contact for its count until it answers or seems dead. On the wire, such a request is an offer of the message.</summary>
-internal sealed class CountRequester(Congestion congestion, BroadcastSignatures signatures, ResponseTimeouts timeouts, PeerCounters counters)
+internal sealed class CountRequester(
+    Congestion congestion, BroadcastSignatures signatures, ResponseTimeouts timeouts, PeerCounters counters)
 {
     /// <summary>A contact seems dead once it has ignored this many offers, and sent nothing for <see cref="SilenceLimit"/>.</summary>
     private const int MinOffers = 4;
@@ -68,7 +69,8 @@ internal sealed class CountRequester(Congestion congestion, BroadcastSignatures 
             return;
 
         // A legacy peer would report at once, and never for the subtree that a late branch of the tree may still give it.
-        if (request.Payloads < MaxPayloads && !RollCall.IsLegacy(request.Contact, turn.Neighbours) && signatures.TryPrepareForward(held))
+        if (request.Payloads < MaxPayloads && !LegacyCounts.IsLegacy(request.Contact, turn.Neighbours)
+            && signatures.TryPrepareForward(held))
             SendPayload(held, request, turn);
         else
             held.Reach!.Record(request, CountState.Partial, reached: 0);

@@ -49,11 +49,13 @@ internal sealed class ReachCounts(MessageMemory memory, RollCall rollCall, Count
     /// <summary>Makes a contact that asks for the count this peer's parent, unless this peer is counted already.</summary>
     public void OnAsked(HeldMessage held, Contact from, ushort height, Turn turn)
     {
-        if (held.Reach is not null || RollCall.IsCountedUnasked(turn.Neighbours))
+        if (held.Reach is not null || LegacyCounts.IsCountedUnasked(turn.Neighbours))
             return;
 
-        var tally = new ReachTally(from, height, turn.Now + memory.Keeps) { IsParentLegacy = RollCall.IsLegacy(from, turn.Neighbours) };
-        OwedToLeaves += from.Mode == ContactMode.Leaf ? 1 : 0;
+        var tally = new ReachTally(from, height, turn.Now + memory.Keeps) { IsParentLegacy = LegacyCounts.IsLegacy(from, turn.Neighbours) };
+        if (from.Mode == ContactMode.Leaf)
+            OwedToLeaves++;
+
         Begin(held, tally, turn.Now);
     }
 
@@ -113,8 +115,10 @@ internal sealed class ReachCounts(MessageMemory memory, RollCall rollCall, Count
 
         if (tally.RollCall == RollCallStage.NotBegun)
         {
-            OwnAwaited += tally.Parent is null ? 1 : 0;
-            tally.Add(RollCall.CountLegacyLeaves(held, turn.Neighbours));
+            if (tally.Parent is null)
+                OwnAwaited++;
+
+            tally.Add(LegacyCounts.CountLegacyLeaves(held, turn.Neighbours));
         }
 
         if (rollCall.StageFor(tally, turn.Now) is var stage && stage > tally.RollCall)
@@ -236,10 +240,14 @@ internal sealed class ReachCounts(MessageMemory memory, RollCall rollCall, Count
     {
         var tally = held.Reach!;
         tally.Close(isCutShort);
-        OwedToLeaves -= tally.Parent?.Mode == ContactMode.Leaf ? 1 : 0;
+        if (tally.Parent?.Mode == ContactMode.Leaf)
+            OwedToLeaves--;
+
         if (tally.Parent is null)
         {
-            OwnAwaited -= tally.RollCall == RollCallStage.NotBegun ? 0 : 1;
+            if (tally.RollCall != RollCallStage.NotBegun)
+                OwnAwaited--;
+
             turn.Signal(new ReachKnown(held.WholeId, Math.Min(int.MaxValue, tally.Sum), IsComplete: !tally.IsPartial));
         }
         else if (tally.IsParentWaiting)

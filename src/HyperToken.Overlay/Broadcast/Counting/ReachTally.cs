@@ -87,11 +87,15 @@ internal sealed class ReachTally(Contact? parent, ushort height, Instant deadlin
         if (request is { State: CountState.Answered, Reached: > 0 })
             return;
 
-        OpenRequests -= request.IsOpen ? 1 : 0;
+        if (request.IsOpen)
+            OpenRequests--;
+
         Sum -= request.Reached;
         request.State = state;
         request.Reached = reached;
-        OpenRequests += request.IsOpen ? 1 : 0;
+        if (request.IsOpen)
+            OpenRequests++;
+
         Sum += request.Reached;
     }
 

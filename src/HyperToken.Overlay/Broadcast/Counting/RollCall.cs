@@ -3,7 +3,6 @@ using HyperToken.Overlay.Broadcast.Tree;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Peer;
 using HyperToken.Overlay.Strategy;
-using HyperToken.Overlay.Wire;
 
 namespace HyperToken.Overlay.Broadcast.Counting;
 
@@ -22,19 +21,6 @@ internal sealed class RollCall(ResponseTimeouts timeouts, bool isInCluster)
 
     private Instant _hasNewcomersUntil;
 
-    /// <summary>Whether this peer is a leaf that its supernode counts without asking, as earlier releases do.</summary>
-    public static bool IsCountedUnasked(PeerNeighbours neighbours) =>
-        neighbours.Role?.Primary is { } primary && IsLegacy(primary, neighbours);
-
-    /// <summary>Returns the number of leaves that cannot answer a roll call, and so count unasked.</summary>
-    public static int CountLegacyLeaves(HeldMessage held, PeerNeighbours neighbours)
-    {
-        Contact[] leaves = [.. neighbours.Role?.PrimaryLeaves.Where(leaf => IsLegacy(leaf, neighbours)) ?? []];
-        return leaves is not [] && held.Envelope.TryOpen(out var message)
-            ? leaves.Count(leaf => leaf.Id != message.Origin && held.MaySendTo(leaf.Plans))
-            : 0;
-    }
-
     public void OnContactAdded(Contact contact, Turn turn)
     {
         var table = turn.Neighbours.Table;
@@ -50,13 +36,9 @@ internal sealed class RollCall(ResponseTimeouts timeouts, bool isInCluster)
     public IEnumerable<Contact> Choose(HeldMessage held, RollCallStage stage, PeerNeighbours neighbours) =>
         LeavesOf(neighbours).Concat(NeighboursOf(neighbours, stage)).Where(contact => held.MaySendTo(contact.Plans));
 
-    /// <summary>Whether a neighbour runs a release without roll calls.</summary>
-    public static bool IsLegacy(Contact contact, PeerNeighbours neighbours) =>
-        neighbours.HasLink(contact.Id) && !neighbours.AbilitiesOf(contact.Id).HasFlag(LinkAbilities.RollCall);
-
     /// <summary>Standby leaves are asked too: their primary supernode may have crashed, or they may be moving here.</summary>
     private static IEnumerable<Contact> LeavesOf(PeerNeighbours neighbours) => neighbours.Role is { } role
-        ? role.PrimaryLeaves.Concat(role.StandbyLeaves).Where(leaf => !IsLegacy(leaf, neighbours))
+        ? role.PrimaryLeaves.Concat(role.StandbyLeaves).Where(leaf => !LegacyCounts.IsLegacy(leaf, neighbours))
         : [];
 
     /// <summary>

@@ -51,7 +51,10 @@ internal sealed class ClusterOverloadDetector
 
         _late = (_late.Arrivals == 0 ? now : _late.Since, _late.Arrivals + 1, _late.Sum + delay);
         if (now - _late.Since >= Interval && _late.Arrivals >= MinArrivals)
-            (_overload, _late) = ((_late.Sum / _late.Arrivals, now + OverloadDuration), default);
+        {
+            _overload = (_late.Sum / _late.Arrivals, now + OverloadDuration);
+            _late = default;
+        }
     }
 
     /// <summary>Returns how much longer a message has taken than the fastest of its origin.</summary>

@@ -83,7 +83,7 @@ internal sealed class Congestion(MessageMemory memory, RandomSource random)
     /// How much longer than usual to wait for a missing message. It is at most half the time for which messages are kept now, so that
     /// others still have the message afterwards.
     /// </summary>
-    public TimeSpan RepairPatience => Shorter(Patience, memory.ReallyKeeps / 2);
+    public TimeSpan RepairPatience => Shorter(Patience, memory.ActualKeepTime / 2);
 
     /// <summary>How long a payload that is queued now may wait, on this peer's line or on those of its receivers.</summary>
     public TimeSpan LongestWait => Longer(Uplink.LongestWaitOf(default), Patience / 4);
@@ -207,7 +207,11 @@ internal sealed class Congestion(MessageMemory memory, RandomSource random)
         RaisePeak(OwnDelay, turn.Now);
         Tally(turn);
         if (_reports?.AreAllIdle == true)
-            (_reports, _throttle, _network) = (null, null, default);
+        {
+            _reports = null;
+            _throttle = null;
+            _network = default;
+        }
 
         NextDeadline = _reports is null && OwnPeak == TimeSpan.Zero ? Instant.Never : turn.Now + Tick;
         if (NextDeadline == Instant.Never)

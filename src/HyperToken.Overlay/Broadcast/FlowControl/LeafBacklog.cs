@@ -53,7 +53,8 @@ internal sealed class LeafBacklog
             delay = Longer(delay, probeTime - IdleRoundTrip);
 
         Delay = Congestion.Capped(delay);
-        (_previous, _previousAt) = (queued == 0 ? [] : queues.ToDictionary(queue => queue.To), sample.At);
+        _previous = queued == 0 ? [] : queues.ToDictionary(queue => queue.To);
+        _previousAt = sample.At;
         _unsampledBytes = queued * queues.Count;
         HighestRate = Math.Max(HighestRate, Rate ?? 0);
     }

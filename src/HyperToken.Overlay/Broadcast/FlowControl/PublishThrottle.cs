@@ -46,12 +46,17 @@ internal sealed class PublishThrottle(RandomSource random)
     /// <param name="now">The current time.</param>
     public void Update(TimeSpan delay, TimeSpan coming, Instant lastMessageAt, Instant now)
     {
-        (_delay, _coming) = (delay, coming);
+        _delay = delay;
+        _coming = coming;
         _isPacing |= delay > TargetDelay;
         if (Longer(delay, coming) > TargetDelay && now >= _redrawAt)
-            (_tolerance, _redrawAt) = (-Math.Log((1.0 + random.Next(int.MaxValue)) / int.MaxValue) * DelayStep, now + RedrawInterval);
+        {
+            _tolerance = -Math.Log((1.0 + random.Next(int.MaxValue)) / int.MaxValue) * DelayStep;
+            _redrawAt = now + RedrawInterval;
+        }
 
-        var (limit, isPaused) = (TargetDelay + _tolerance, now + Congestion.Tick < _pausedUntil);
+        var limit = TargetDelay + _tolerance;
+        var isPaused = now + Congestion.Tick < _pausedUntil;
         HoldsMessages = now - lastMessageAt < MaxSilence && (isPaused || Longer(delay, coming) > limit);
         HoldsChunks = isPaused || delay > limit + (TargetDelay / 2);
     }
@@ -60,8 +65,10 @@ internal sealed class PublishThrottle(RandomSource random)
     public void OnPublished(int bytes, bool isChunk, Instant now)
     {
         var weight = _recentBytes == 0 ? 1 : Math.Exp((_publishedAt - now) / RateSpan);
-        (_recentBytes, _recentTime) = ((weight * _recentBytes) + bytes, (weight * _recentTime) + ((1 - weight) * RateSpan));
-        (_publishedAt, _redrawAt) = (now, now);
+        _recentBytes = (weight * _recentBytes) + bytes;
+        _recentTime = (weight * _recentTime) + ((1 - weight) * RateSpan);
+        _publishedAt = now;
+        _redrawAt = now;
         if (_isPacing || (isChunk && _delay > MaxPause))
             _pausedUntil = Instant.Max(now, _pausedUntil) + Shorter(MaxPause, bytes / (2 * _recentBytes) * _recentTime);
 

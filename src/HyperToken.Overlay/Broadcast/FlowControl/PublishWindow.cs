@@ -90,7 +90,10 @@ internal sealed class PublishWindow
     private void Recalibrate(TimeSpan delay, Instant now)
     {
         if (_lateSince == Instant.Never)
-            (_lateSince, _minLateDelay) = (now, delay);
+        {
+            _lateSince = now;
+            _minLateDelay = delay;
+        }
 
         _minLateDelay = delay < _minLateDelay ? delay : _minLateDelay;
         if (now - _lateSince < RecalibrateAfter)

@@ -71,14 +71,17 @@ internal sealed class SendBuffer
 
     private int CountOfNextPack(int maxBytes = Pack.MaxBytes)
     {
-        var (count, bytes, last) = (0, 0, (EnvelopeBody?)null);
+        var count = 0;
+        var bytes = 0;
+        var last = (EnvelopeBody?)null;
         foreach (var message in _messages)
         {
             bytes += PackCodec.LengthOf(message, last);
             if (last is not null && (count == Pack.MaxMessages || bytes > maxBytes || !Pack.MayFollow(message, last)))
                 break;
 
-            (count, last) = (count + 1, message);
+            count = count + 1;
+            last = message;
         }
 
         return count;

@@ -25,7 +25,9 @@ internal sealed class UnconfirmedMessages
     public void Settle(int count, long bytes, bool isConfirmed)
     {
         Remove(count, bytes);
-        ConfirmedBytes += isConfirmed ? bytes : 0;
+        if (isConfirmed)
+            ConfirmedBytes += bytes;
+
         GivenUp = isConfirmed ? 0 : GivenUp + count;
     }
 }

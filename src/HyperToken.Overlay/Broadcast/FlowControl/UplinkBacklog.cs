@@ -38,10 +38,18 @@ internal sealed class UplinkBacklog
     /// <summary>Returns the time that the line needs for these bytes, or zero until it has been measured.</summary>
     public TimeSpan TimeFor(long bytes) => TimeFor(bytes, _microsPerByte);
 
-    public QueuedPayload Add(int length) => new(length, Ahead: Bytes += length, _removedBytes);
+    public QueuedPayload Add(int length)
+    {
+        Bytes += length;
+        return new QueuedPayload(length, Ahead: Bytes, _removedBytes);
+    }
 
     /// <summary>Removes a payload that was acknowledged or counts as lost.</summary>
-    public void Remove(QueuedPayload payload) => (Bytes, _removedBytes) = (Bytes - payload.Length, _removedBytes + payload.Length);
+    public void Remove(QueuedPayload payload)
+    {
+        Bytes = Bytes - payload.Length;
+        _removedBytes = _removedBytes + payload.Length;
+    }
 
     /// <summary>Returns the longest that a payload may have waited. Links share the line, so later payloads count too.</summary>
     public TimeSpan LongestWaitOf(QueuedPayload payload) =>

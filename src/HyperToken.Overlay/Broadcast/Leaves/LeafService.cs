@@ -22,7 +22,8 @@ internal sealed class LeafService
     private readonly PeerCounters _counters;
     private readonly ResendBudget _budget;
 
-    public LeafService(RepairSettings settings, MessageMemory memory, Congestion congestion, BroadcastSignatures signatures, PeerCounters counters)
+    public LeafService(
+        RepairSettings settings, MessageMemory memory, Congestion congestion, BroadcastSignatures signatures, PeerCounters counters)
     {
         _congestion = congestion;
         _signatures = signatures;

@@ -238,7 +238,9 @@ internal sealed class LeafUplink
     {
         LeaveBacklog(pending);
         pending.Held.IsInUplink = false;
-        Count -= _waiting.Remove(pending) ? pending.Held.Count : 0;
+        if (_waiting.Remove(pending))
+            Count -= pending.Held.Count;
+
         _chunks.OnHandedOver(pending.Held, isGivenUp: pending.IsUnconfirmed, now);
         Settle(pending, isConfirmed: false);
     }
@@ -305,7 +307,7 @@ internal sealed class LeafUplink
             Hops: 1,
             Height: PeerId.Bits,
             WantsReach: pending.Held.Reach?.TryExpect(to, PeerId.Bits, turn.Now) == true,
-            pending.Held.AgeForHeader(turn.Now + -pending.Uncounted));
+            pending.Held.AgeForHeader(turn.Now - pending.Uncounted));
         turn.Send(to, new BroadcastFrame(header, pending.Held.Envelope));
     }
 

@@ -1,8 +1,6 @@
 using System.Buffers;
-using System.Runtime.CompilerServices;
 using HyperToken.Overlay.Broadcast.Chunks;
 using HyperToken.Overlay.Broadcast.Signatures;
-using HyperToken.Overlay.Wire;
 
 namespace HyperToken.Overlay.Broadcast.Packs;
 
@@ -23,12 +21,6 @@ internal static class Pack
 
     /// <summary>Longer messages travel alone, so that short ones can overtake them on a link.</summary>
     private const int MaxMessageBytes = 8 << 10;
-
-    /// <summary>
-    /// Caches the results of <see cref="Unpack"/> until the next garbage collection. A supernode may unpack the same pack for hundreds of
-    /// leaves.
-    /// </summary>
-    private static readonly ConditionalWeakTable<Envelope, WeakReference<(MessageId Id, byte[] Bytes)[]>> Unpacked = [];
 
     /// <summary>Whether a message is short enough to share an envelope.</summary>
     public static bool IsPackable(EnvelopeBody message) => message.Payload.Length + (message.ClientId?.Length ?? 0) <= MaxMessageBytes;
@@ -57,27 +49,5 @@ internal static class Pack
         }
 
         return new HashTree(hashes);
-    }
-
-    /// <summary>Returns a frame for each message of a pack, with the origin's signature. Any other frame is returned unchanged.</summary>
-    public static BroadcastFrame[] Unpack(BroadcastFrame frame)
-    {
-        if (frame.Envelope.Count == 1)
-            return [frame];
-
-        if (!Unpacked.TryGetValue(frame.Envelope, out var cached) || !cached.TryGetTarget(out var singles))
-            Unpacked.AddOrUpdate(frame.Envelope, new(singles = SinglesOf(frame.Envelope.OpenAll())));
-
-        return Array.ConvertAll(
-            singles, single => new BroadcastFrame(frame.Header with { Id = single.Id }, Envelope.FromWire(single.Bytes)));
-    }
-
-    private static (MessageId Id, byte[] Bytes)[] SinglesOf(EnvelopeBody[] messages)
-    {
-        var tree = messages[0].Proof is null ? null : HashTreeOf(messages);
-        return [.. messages.Select((message, i) => (message.Id, EnvelopeCodec.Wrap(EnvelopeCodec.EncodeBody(message), ProofOf(i))))];
-
-        MessageProof? ProofOf(int i) =>
-            tree is null ? null : messages[i].Proof! with { Index = i, Count = messages.Length, Path = tree.PathOf(i) };
     }
 }

@@ -98,7 +98,8 @@ internal static class PackCodec
     private static bool TryReadHead(
         ReadOnlyMemory<byte> pack, MessageProof? proof, [NotNullWhen(true)] out EnvelopeBody? head, out int count)
     {
-        (head, count) = (null, 0);
+        head = null;
+        count = 0;
         ReadOnlySpan<byte> origin = [];
         ulong incarnation = 0, first = 0, created = 0;
         var reader = new FieldReader(pack.Span);
@@ -136,7 +137,9 @@ internal static class PackCodec
 
     private static EnvelopeBody? ReadMessage(ReadOnlyMemory<byte> fields, EnvelopeBody previous)
     {
-        var (type, payload, clientId) = (previous.Type, ReadOnlyMemory<byte>.Empty, (string?)null);
+        var type = previous.Type;
+        var payload = ReadOnlyMemory<byte>.Empty;
+        var clientId = (string?)null;
         var reader = new FieldReader(fields.Span);
         while (reader.MoveNext())
         {

@@ -85,7 +85,10 @@ internal sealed class DigestBuilder
     private void Sort(MessageRing window)
     {
         if (_sorted.Length < _included.Count)
-            (_sorted, _sequences) = (new int[2 * _included.Count], new ulong[2 * _included.Count]);
+        {
+            _sorted = new int[2 * _included.Count];
+            _sequences = new ulong[2 * _included.Count];
+        }
 
         Span<int> next = _sizes.Count <= 256 ? stackalloc int[_sizes.Count] : new int[_sizes.Count];
         for (var group = 1; group < next.Length; group++)
@@ -94,7 +97,8 @@ internal sealed class DigestBuilder
         foreach (var (group, position) in _included)
         {
             var index = next[group]++;
-            (_sorted[index], _sequences[index]) = (position, window.EntryAt(position).Range.First);
+            _sorted[index] = position;
+            _sequences[index] = window.EntryAt(position).Range.First;
         }
 
         var start = 0;
@@ -121,18 +125,24 @@ internal sealed class DigestBuilder
     /// <summary>Lists the messages of one stream, with a separate entry for each group of similar age.</summary>
     private void AddStream(MessageRing window, ReadOnlySpan<int> positions, Instant now)
     {
-        var (first, youngest, oldest) = (0, long.MaxValue, 0L);
+        var first = 0;
+        var youngest = long.MaxValue;
+        var oldest = 0L;
         for (var i = 0; i < positions.Length; i++)
         {
             var age = window.EntryAt(positions[i]).AgeAt(now).Ticks;
-            var (newYoungest, newOldest) = (Math.Min(youngest, age), Math.Max(oldest, age));
+            var newYoungest = Math.Min(youngest, age);
+            var newOldest = Math.Max(oldest, age);
             if (i > first && newOldest - newYoungest > Math.Max(MinAgeSpread.Ticks, newYoungest / AgeSpreadDivisor))
             {
                 AddEntry(window, positions[first..i], youngest, oldest);
-                (first, newYoungest, newOldest) = (i, age, age);
+                first = i;
+                newYoungest = age;
+                newOldest = age;
             }
 
-            (youngest, oldest) = (newYoungest, newOldest);
+            youngest = newYoungest;
+            oldest = newOldest;
         }
 
         AddEntry(window, positions[first..], youngest, oldest);

@@ -35,7 +35,7 @@ internal sealed class DigestComparer
         return FindMissing(
             digest,
             window,
-            checksAll ? first : Math.Max(first, window.FirstIndexSince(now + -MinAge) - SampleSize),
+            checksAll ? first : Math.Max(first, window.FirstIndexSince(now - MinAge) - SampleSize),
             maxCount: 1,
             now,
             accepted ?? PlanSet.All).Count > 0;
@@ -70,7 +70,7 @@ internal sealed class DigestComparer
     private IReadOnlyList<int> FindMissing(
         DigestFrame digest, MessageRing window, int first, int maxCount, Instant now, AcceptedForms accepted)
     {
-        var before = now + -MinAge;
+        var before = now - MinAge;
         var end = window.FirstIndexSince(before);
         if (first >= end)
             return [];
@@ -215,7 +215,8 @@ internal static class AscendingRanges
 
     private static SequenceRange? FirstEndingAtOrAfter(IReadOnlyList<SequenceRange> ranges, ulong sequence)
     {
-        var (low, high) = (0, ranges.Count);
+        var low = 0;
+        var high = ranges.Count;
         while (low < high)
         {
             var middle = (low + high) / 2;

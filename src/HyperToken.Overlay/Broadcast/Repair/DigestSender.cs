@@ -7,7 +7,14 @@ namespace HyperToken.Overlay.Broadcast.Repair;
 
 /// <summary>Sends this peer's digests, as lists or as summaries. <see cref="RepairExchange"/> decides when, and to whom.</summary>
 internal sealed class DigestSender(
-    RepairSettings settings, MessageMemory memory, Congestion congestion, BroadcastSignatures signatures, AbsenceDetector absence, RandomSource random, PeerCounters counters, PeerScratch scratch)
+    RepairSettings settings,
+    MessageMemory memory,
+    Congestion congestion,
+    BroadcastSignatures signatures,
+    AbsenceDetector absence,
+    RandomSource random,
+    PeerCounters counters,
+    PeerScratch scratch)
 {
     /// <summary>A list of fewer streams is so short that a summary is not worth the round trip that it adds to a repair.</summary>
     private const int MinStreamsToSummarize = 12;
@@ -33,7 +40,8 @@ internal sealed class DigestSender(
     /// <summary>Whether either half of the period of a digest of the latest messages has more than such a digest can list.</summary>
     public bool IsBurst(Instant now)
     {
-        var (first, middle) = (EndOfSettled(now + -settings.ActiveFor), EndOfSettled(now + (-settings.ActiveFor / 2)));
+        var first = EndOfSettled(now - settings.ActiveFor);
+        var middle = EndOfSettled(now - (settings.ActiveFor / 2));
         return MinAge < settings.ActiveFor && Math.Max(middle - first, EndOfSettled(now) - middle) > settings.MaxLatestMessages;
     }
 
@@ -46,8 +54,9 @@ internal sealed class DigestSender(
     /// <summary>Sends a digest of the latest messages. The very latest are left out, because they are still spreading.</summary>
     public void SendLatest(Contact to, bool maySummarize, Turn turn)
     {
-        var since = turn.Now + -settings.ActiveFor;
-        var (first, settled) = (Window.FirstIndexSince(since + -congestion.RepairPatience), EndOfSettled(turn.Now));
+        var since = turn.Now - settings.ActiveFor;
+        var first = Window.FirstIndexSince(since - congestion.RepairPatience);
+        var settled = EndOfSettled(turn.Now);
         if (settled - first > settings.MaxLatestMessages)
         {
             first = settled - settings.MaxLatestMessages;
@@ -144,7 +153,8 @@ internal sealed class DigestSender(
         var first = (int)Math.Max(0, cursor.Listed - Window.RemovedCount);
         var settled = EndOfAll(turn.Now);
         var end = Math.Min(settled, first + settings.MaxDigestMessages);
-        (cursor.Listed, cursor.LastPartAt) = (Window.RemovedCount + Math.Max(first, end), turn.Now);
+        cursor.Listed = Window.RemovedCount + Math.Max(first, end);
+        cursor.LastPartAt = turn.Now;
         var streams = List(first, end, cursor.Contact, turn.Now);
 
         // Nobody asks for the part after an empty one.
@@ -168,7 +178,7 @@ internal sealed class DigestSender(
     /// A full digest claims to be complete only for the last 7/8 of the window. Other peers may still keep messages that have just expired
     /// here, and would think that this peer lacks them.
     /// </summary>
-    private Instant StartOfFullSpan(Instant now) => now + (-settings.Window * 7 / 8);
+    private Instant StartOfFullSpan(Instant now) => now - (settings.Window * 7 / 8);
 
     /// <summary>
     /// Returns the time in milliseconds for which a digest that begins at <paramref name="since"/> is complete. Messages from
@@ -178,8 +188,8 @@ internal sealed class DigestSender(
         (uint)Math.Clamp((now - Instant.Max(since, memory.CompleteSince)).TotalMilliseconds, 0, uint.MaxValue);
 
     /// <summary>Returns the window index after the last settled message: one that should have reached all peers by now.</summary>
-    private int EndOfSettled(Instant now) => EndOfAll(now + -congestion.RepairPatience);
+    private int EndOfSettled(Instant now) => EndOfAll(now - congestion.RepairPatience);
 
     /// <summary>Returns the window index after the last message that a digest considers.</summary>
-    private int EndOfAll(Instant now) => Window.FirstIndexSince(now + -settings.DigestAge + TimeSpan.FromMicroseconds(1));
+    private int EndOfAll(Instant now) => Window.FirstIndexSince(now - settings.DigestAge + TimeSpan.FromMicroseconds(1));
 }

@@ -60,7 +60,10 @@ internal sealed class DigestSummarizer
 
             var fingerprint = FingerprintOf(message, summary.Salt);
             if (_isMatched.TryGetValue(fingerprint, out var wasMatched))
-                (_isMatched[fingerprint], unknown) = (true, wasMatched ? unknown : unknown - 1);
+            {
+                _isMatched[fingerprint] = true;
+                unknown = wasMatched ? unknown : unknown - 1;
+            }
             else if (message.ReceivedAt >= since && message.ReceivedAt < until && message.MaySendTo(accepted))
                 _omitted.Add(index);
         }

@@ -15,7 +15,11 @@ internal struct FetchBuilder
     /// <summary>Creates an empty request.</summary>
     /// <param name="capacity">The maximum number of messages to request. Zero or less means none.</param>
     /// <param name="from">The neighbour to ask.</param>
-    public FetchBuilder(int capacity, in PeerId from) => (_capacity, _from) = (capacity, from);
+    public FetchBuilder(int capacity, in PeerId from)
+    {
+        _capacity = capacity;
+        _from = from;
+    }
 
     /// <summary>The number of missing messages, including those that were not requested.</summary>
     public ulong Missing { get; private set; }

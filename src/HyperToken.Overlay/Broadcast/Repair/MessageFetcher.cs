@@ -41,7 +41,13 @@ internal sealed class MessageFetcher
     private List<DigestPage>? _pages;
 
     public MessageFetcher(
-        BroadcastSettings settings, MessageMemory memory, Congestion congestion, NeighbourScores scores, PartialMessages partial, DigestComparer comparer, PeerCounters counters)
+        BroadcastSettings settings,
+        MessageMemory memory,
+        Congestion congestion,
+        NeighbourScores scores,
+        PartialMessages partial,
+        DigestComparer comparer,
+        PeerCounters counters)
     {
         _congestion = congestion;
         _scores = scores;
@@ -105,7 +111,8 @@ internal sealed class MessageFetcher
         if (_pages is null)
             return;
 
-        var (pending, lowWatermark) = (_memory.PendingFetches.Count, BatchSize / 4);
+        var pending = _memory.PendingFetches.Count;
+        var lowWatermark = BatchSize / 4;
         // Fetch when nothing is pending, or when the envelope that has just arrived took the count down to the watermark or below.
         if (pending == 0 || (pending <= lowWatermark && _memory.Count > 0 && pending + _memory.Window[^1].Count > lowWatermark))
             FetchMore(turn);
@@ -154,14 +161,14 @@ internal sealed class MessageFetcher
     /// </summary>
     private bool PredatesStart(Instant startedAt, in StreamRanges stream, Instant receivedAt)
     {
-        var oldest = receivedAt + -TimeSpan.FromMilliseconds(stream.AgeMillis);
+        var oldest = receivedAt - TimeSpan.FromMilliseconds(stream.AgeMillis);
         if (stream.Ranges is [var only] && only.First == only.Last)
             return oldest < startedAt;
         if (oldest + DigestBuilder.MinAgeSpread >= startedAt)
             return false;
 
         // NewestAgeMillis is 0 if all messages are within MinAgeSpread of the oldest, so the newest predates the start too.
-        var newest = receivedAt + -TimeSpan.FromMilliseconds(stream.NewestAgeMillis);
+        var newest = receivedAt - TimeSpan.FromMilliseconds(stream.NewestAgeMillis);
         return stream.NewestAgeMillis == 0 || newest < startedAt || _memory.Knows(stream.Stream);
     }
 
@@ -181,7 +188,7 @@ internal sealed class MessageFetcher
             if (stream.Ranges is [var only] && !_memory.TryNextMissing(stream.Stream, only.First, only.Last, onlyLater: false, out _))
                 continue;
 
-            var publishedAt = receivedAt + -TimeSpan.FromMilliseconds(stream.AgeMillis);
+            var publishedAt = receivedAt - TimeSpan.FromMilliseconds(stream.AgeMillis);
             var onlyLater = !_catchesUp && _memory.StartedAt is { } startedAt && PredatesStart(startedAt, stream, receivedAt);
             for (var j = 0; j < stream.Ranges.Count; j++)
             {

@@ -120,7 +120,7 @@ internal sealed class RepairExchange : IPeerFeature
             if (message.ForwardingState is TreeMessage { IsOwnUnacknowledged: true }
                 || message.IsInUplink
                 || (message.Hops == 0 && message.Form != MessageForm.Reassembled && message.ReceivedAt >= Absence.LastHeardAt))
-                _memory.Reprieve(message, slept);
+                _memory.DiscountSleep(message, slept);
         }
 
         _memory.Expire(turn.Now);
@@ -258,7 +258,8 @@ internal sealed class RepairExchange : IPeerFeature
     /// </summary>
     private void SendLatest(Turn turn)
     {
-        _nextLatestDigestAt = turn.Now < _memory.LastArrivalAt + _settings.ActiveFor + _congestion.RepairPatience || _congestion.IsOwnLineBusy
+        var activeUntil = _memory.LastArrivalAt + _settings.ActiveFor + _congestion.RepairPatience;
+        _nextLatestDigestAt = turn.Now < activeUntil || _congestion.IsOwnLineBusy
             ? turn.Now + Jittered(_settings.DigestInterval)
             : Instant.Never;
         var round = _round++;
@@ -298,7 +299,7 @@ internal sealed class RepairExchange : IPeerFeature
     /// contacts, so one may not come for a long time unless this peer asks. On full lines, summaries do that job at less cost.
     /// </summary>
     private bool NeedsFullDigest(Instant now) =>
-        !_congestion.IsCongested && _sender.IsBurst(now) && _memory.Losses?.IsStalledSince(now + -DigestComparer.MinAge) == true;
+        !_congestion.IsCongested && _sender.IsBurst(now) && _memory.Losses?.IsStalledSince(now - DigestComparer.MinAge) == true;
 
     private void SendToReconnected(Turn turn)
     {
@@ -335,11 +336,13 @@ internal sealed class RepairExchange : IPeerFeature
             return;
         }
 
-        var (since, until) = (turn.Now + -span, turn.Now + -(DigestComparer.MinAge + _congestion.RepairPatience));
-        var (hasUnknown, omitted) = _scratch.DigestSummarizer.Compare(summary, _memory.Window, since, until, _signatures.FormsAcceptedBy(from));
+        var since = turn.Now - span;
+        var until = turn.Now - (DigestComparer.MinAge + _congestion.RepairPatience);
+        var (hasUnknown, omitted) = _scratch.DigestSummarizer.Compare(
+            summary, _memory.Window, since, until, _signatures.FormsAcceptedBy(from));
 
         // Only a list shows whether the sender just lags behind. Messages that are much older leave no such doubt.
-        var margin = Durations.Shorter(_settings.ActiveFor, _memory.ReallyKeeps / 12);
+        var margin = Durations.Shorter(_settings.ActiveFor, _memory.ActualKeepTime / 12);
         var overdue = omitted.Take(_settings.MaxDigestMessages)
             .TakeWhile(index => until - _memory.Window[index].ReceivedAt > margin).ToArray();
         if (overdue.Length > 0)
@@ -366,8 +369,9 @@ internal sealed class RepairExchange : IPeerFeature
         if (_congestion.IsCongested)
             return false;
 
-        var (isFull, accepted) = (span > _settings.ActiveFor, _signatures.FormsAcceptedBy(server));
-        if (!_scratch.DigestComparer.IsMissingAny(digest, _memory.Window, turn.Now + -span, isFull, turn.Now, accepted))
+        var isFull = span > _settings.ActiveFor;
+        var accepted = _signatures.FormsAcceptedBy(server);
+        if (!_scratch.DigestComparer.IsMissingAny(digest, _memory.Window, turn.Now - span, isFull, turn.Now, accepted))
             return false;
 
         if (!isFull || !_sender.TrySendExtraFull(server, wantsReply: false, turn))
@@ -383,7 +387,7 @@ internal sealed class RepairExchange : IPeerFeature
     private bool TryOfferToLeaf(Contact leaf, DigestFrame digest, TimeSpan span, Turn turn)
     {
         var lacking = _scratch.DigestComparer.FindMissing(
-            digest, _memory.Window, turn.Now + -span, _settings.MaxDigestMessages, turn.Now, leaf.Plans);
+            digest, _memory.Window, turn.Now - span, _settings.MaxDigestMessages, turn.Now, leaf.Plans);
         if (lacking.Count > 0)
             _sender.SendSelected(leaf, lacking, turn);
 

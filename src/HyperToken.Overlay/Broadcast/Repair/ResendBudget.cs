@@ -21,9 +21,14 @@ internal sealed class ResendBudget(RepairSettings settings)
     public bool TryConsume(in PeerId neighbour, int bytes, long lineRate, Instant now)
     {
         if (now - _since >= Period)
-            (_since, _total, _used) = (now, default, null);
+        {
+            _since = now;
+            _total = default;
+            _used = null;
+        }
 
-        ref var used = ref CollectionsMarshal.GetValueRefOrAddDefault(_used ??= [], neighbour, out _);
+        _used ??= [];
+        ref var used = ref CollectionsMarshal.GetValueRefOrAddDefault(_used, neighbour, out _);
         if (!used.HasCapacity(bytes, settings.MaxServed, settings.MaxServedBytes)
             || !_total.HasCapacity(bytes, settings.MaxServedTotal, Math.Min(settings.MaxServedTotalBytes, lineRate)))
             return false;

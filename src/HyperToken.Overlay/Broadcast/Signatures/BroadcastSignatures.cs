@@ -3,7 +3,9 @@ using HyperToken.Overlay.Identity;
 
 namespace HyperToken.Overlay.Broadcast.Signatures;
 
-/// <summary>Decides in which forms a peer may pass on the broadcasts that it keeps, and catches up on signatures that it has put off.</summary>
+/// <summary>
+/// Decides in which forms a peer may pass on the broadcasts that it keeps, and catches up on signatures that it has put off.
+/// </summary>
 /// <param name="checks">Verifies the signatures of received messages, or null if peers do not sign.</param>
 internal sealed class BroadcastSignatures(SignatureChecks? checks)
 {

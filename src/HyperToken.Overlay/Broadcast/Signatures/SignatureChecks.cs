@@ -77,7 +77,8 @@ internal sealed class SignatureChecks(ContactVerifier verifier, SignaturePolicy 
     /// </summary>
     public PeerId? TakeOriginToRecheck(Instant now)
     {
-        (var originToRecheck, _originToRecheck) = (_originToRecheck, null);
+        var originToRecheck = _originToRecheck;
+        _originToRecheck = null;
         if (originToRecheck is null || now < _nextRecheckAt)
             return null;
 
@@ -122,7 +123,10 @@ internal sealed class SignatureChecks(ContactVerifier verifier, SignaturePolicy 
         }
 
         if (_recent.Count >= HalfCapacity)
-            (_earlier, _recent) = (_recent, []);
+        {
+            _earlier = _recent;
+            _recent = [];
+        }
 
         _recent[origin] = author;
         return author;

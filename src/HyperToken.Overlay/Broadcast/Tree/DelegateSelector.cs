@@ -66,7 +66,10 @@ internal static class DelegateSelector
         var ties = 0;
         var left = 0;
         foreach (ref readonly var candidate in candidates)
-            left += candidate.Trust == Trust.Trusted ? 1 : 0;
+        {
+            if (candidate.Trust == Trust.Trusted)
+                left++;
+        }
 
         // Selection sampling (Knuth, algorithm S): every trusted candidate has the same chance.
         var wanted = Math.Min(sampleSize, left);

@@ -8,7 +8,7 @@ using HyperToken.Overlay.Wire;
 namespace HyperToken.Overlay.Broadcast.Tree;
 
 /// <summary>
-/// Divides the peers that a message has to reach into subtrees, and chooses a delegate for each. <see cref="SubtreeFailover"/> then handles
+/// Divides the peers that a message has to reach into subtrees, and chooses a delegate for each. <see cref="SubtreeSender"/> then handles
 /// retries. Every header here is that of the next hop. To "serve" a subtree is to get the message to all its peers. A "height" h stands for
 /// the routing table's buckets below h. An "offer" sends only the message's id, so that the receiver can request the payload.
 /// </summary>
@@ -20,7 +20,7 @@ internal sealed class Delegator(
     NeighbourScores scores,
     SubtreeSplit split,
     ResponseTimeouts timeouts,
-    SubtreeFailover failover,
+    SubtreeSender sender,
     RandomSource random,
     PeerCounters counters)
 {
@@ -61,14 +61,14 @@ internal sealed class Delegator(
 
     /// <summary>Delegates the whole network to another peer for one message.</summary>
     public void DelegateWholeNetwork(Contact firstHop, HeldMessage held, in HopHeader header, Turn turn) =>
-        failover.Begin(
+        sender.Begin(
             new SubtreeTask(TreeMessage.GetOrCreate(held, header), firstHop, prefixLength: 0, areAllPeersKnown: false), firstHop, turn);
 
     /// <summary>Gives a subtree that was acknowledged and not served to a contact in it that lacks the message.</summary>
     public void ServeAgain(SubtreeTask lost, Contact successor, Turn turn)
     {
         var message = TreeMessage.GetOrCreate(lost.Message.Held, lost.Message.Header);
-        failover.Begin(
+        sender.Begin(
             new SubtreeTask(message, successor, lost.Subtree.PrefixLength, lost.AreAllPeersKnown) { Scope = lost.Scope }, successor, turn);
     }
 
@@ -83,7 +83,7 @@ internal sealed class Delegator(
 
             var message = TreeMessage.GetOrCreate(held, header);
             var task = new SubtreeTask(message, entry.Contact, subtree.PrefixLength, areAllPeersKnown: false) { Scope = header.Scope };
-            failover.Begin(task, turn);
+            sender.Begin(task, turn);
             return task;
         }
 
@@ -117,7 +117,10 @@ internal sealed class Delegator(
     {
         // An out-of-scope delegate serves another region's tree. That must not count as served in the tree of its own region.
         if (header.Scope.Includes(turn.Neighbours.Region))
-            (held.ServedHeight, held.Scope) = ((ushort)Math.Max(held.ServedHeight, below), held.Scope ?? header.Scope);
+        {
+            held.ServedHeight = (ushort)Math.Max(held.ServedHeight, below);
+            held.Scope = held.Scope ?? header.Scope;
+        }
 
         var filter = new ReceiverFilter(held.RequiredPlans, header.Scope, held.IsChunk || header.Scope is null ? origin : null);
         split.Divide(turn.Neighbours.Table, timeouts, from, below, settings, FanOutOf(held, header, below, turn), filter);
@@ -161,11 +164,11 @@ internal sealed class Delegator(
     private void Begin(SubtreeTask task, ReadOnlySpan<Candidate> candidates, ServeMode mode, Turn turn)
     {
         if (DelegateSelector.Choose(candidates, settings, turn, random, scores, congestion.IsCongested) is not { } chosen)
-            failover.Begin(task, turn);
+            sender.Begin(task, turn);
         else if (mode == ServeMode.Send)
-            failover.Begin(task, chosen, turn);
+            sender.Begin(task, chosen, turn);
         else
-            failover.BeginWithOffer(task, chosen, turn);
+            sender.BeginWithOffer(task, chosen, turn);
     }
 
     private int FanOutOf(HeldMessage held, in HopHeader header, int below, Turn turn)
@@ -177,7 +180,7 @@ internal sealed class Delegator(
         if (held.Hops > 0 || table.Count > table.K)
         {
             fanOut = congestion.LimitFanOut(fanOut, held.Length);
-            fanOut = FanOutBudget.Of(fanOut, failover.Load.Read(turn.Now), timeouts.MeanLoad, header.Hops, below);
+            fanOut = FanOutBudget.Of(fanOut, sender.Load.Read(turn.Now), timeouts.MeanLoad, header.Hops, below);
         }
 
         return held.IsChunk ? FanOutBudget.OfChunk(fanOut, timeouts.Lateness) : fanOut;

@@ -24,7 +24,10 @@ internal sealed class OfferRound
         {
             var pending = 0;
             foreach (ref readonly var recipient in CollectionsMarshal.AsSpan(_recipients))
-                pending += recipient is { IsInRound: true, Response: Response.None } ? 1 : 0;
+            {
+                if (recipient is { IsInRound: true, Response: Response.None })
+                    pending++;
+            }
 
             return pending;
         }
@@ -80,7 +83,10 @@ internal sealed class OfferRound
     {
         var count = 0;
         foreach (ref readonly var recipient in CollectionsMarshal.AsSpan(_recipients))
-            count += recipient.Response == response && recipient.Contact.Id != except?.Id ? 1 : 0;
+        {
+            if (recipient.Response == response && recipient.Contact.Id != except?.Id)
+                count++;
+        }
 
         return count;
     }

@@ -73,8 +73,10 @@ internal sealed class OwnBroadcasts
 
         var expected = message.ExpectedAcks;
         if (expected == 0)
-            (message.IsInReceiverBacklog, ReceiverBacklog) =
-                (false, (ReceiverBacklog.Envelopes - 1, ReceiverBacklog.Bytes - message.Held.Length));
+        {
+            message.IsInReceiverBacklog = false;
+            ReceiverBacklog = (ReceiverBacklog.Envelopes - 1, ReceiverBacklog.Bytes - message.Held.Length);
+        }
 
         // A majority of the subtrees is enough for the window, so that a few slow peers make no difference to it.
         if (!message.IsOwnInFlight || 2 * expected >= message.Subtrees.Count)
@@ -89,7 +91,9 @@ internal sealed class OwnBroadcasts
     /// <summary>Records that all subtrees of a message are served.</summary>
     public void OnAllServed(TreeMessage message, Instant now)
     {
-        PendingFromLeaves -= message.IsPendingFromLeaf ? 1 : 0;
+        if (message.IsPendingFromLeaf)
+            PendingFromLeaves--;
+
         message.IsPendingFromLeaf = false;
         if (!message.IsOwnUnacknowledged)
             return;

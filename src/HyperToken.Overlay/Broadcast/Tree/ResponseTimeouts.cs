@@ -145,7 +145,10 @@ internal sealed class ResponseTimeouts
         else if (estimate.LateSince == default)
             estimate.LateSince = now;
         else if (now - estimate.LateSince >= PathChangedAfter)
-            (estimate.Shortest, estimate.LateSince) = (micros, default);
+        {
+            estimate.Shortest = micros;
+            estimate.LateSince = default;
+        }
 
         var late = micros - estimate.Shortest;
         _lateness = late > _lateness ? late : _lateness + ((late - _lateness) / 16);
@@ -156,7 +159,8 @@ internal sealed class ResponseTimeouts
     {
         MeanLoad += (load - MeanLoad) / LoadSmoothing;
         ref var estimate = ref GetOrAdd(contact);
-        (estimate.Load, estimate.HasLoad) = (load, true);
+        estimate.Load = load;
+        estimate.HasLoad = true;
     }
 
     /// <summary>Records that a contact did not answer in time.</summary>
@@ -164,7 +168,10 @@ internal sealed class ResponseTimeouts
     {
         ref var estimate = ref GetOrAdd(contact);
         if (estimate.ConsecutiveTimeouts == 0)
-            (SuspectCount, estimate.SilentSince) = (SuspectCount + 1, now);
+        {
+            SuspectCount = SuspectCount + 1;
+            estimate.SilentSince = now;
+        }
 
         estimate.ConsecutiveTimeouts = (byte)Math.Min(byte.MaxValue, estimate.ConsecutiveTimeouts + 1);
     }
@@ -179,7 +186,9 @@ internal sealed class ResponseTimeouts
         if (Unsafe.IsNullRef(ref estimate))
             return;
 
-        SuspectCount -= estimate.ConsecutiveTimeouts > 0 ? 1 : 0;
+        if (estimate.ConsecutiveTimeouts > 0)
+            SuspectCount--;
+
         estimate.ConsecutiveTimeouts = 0;
         estimate.FrameCount++;
     }

@@ -31,7 +31,13 @@ internal sealed class SubtreeChecks
     private Instant _alertUntil;
 
     public SubtreeChecks(
-        TreeSettings settings, ResponseTimeouts timeouts, MessageMemory memory, Congestion congestion, NeighbourScores scores, RandomSource random, PeerCounters counters)
+        TreeSettings settings,
+        ResponseTimeouts timeouts,
+        MessageMemory memory,
+        Congestion congestion,
+        NeighbourScores scores,
+        RandomSource random,
+        PeerCounters counters)
     {
         _congestion = congestion;
         _settings = settings;

@@ -88,7 +88,9 @@ internal sealed class SubtreeSplit
         var live = 0;
         foreach (ref readonly var entry in table.Bucket(bucket))
         {
-            live += timeouts.TrustIn(entry) == Trust.Dead ? 0 : 1;
+            if (timeouts.TrustIn(entry) != Trust.Dead)
+                live++;
+
             if (!isAlreadyServed && filter.Accept(entry.Contact) && filter.Scope.Includes(entry.Contact.Region))
                 _candidates.Add(timeouts.ToCandidate(table.Self, entry));
         }
@@ -181,7 +183,10 @@ internal sealed class SubtreeSplit
     {
         var count = 0;
         foreach (ref readonly var candidate in candidates)
-            count += candidate.Trust == Trust.Trusted ? 1 : 0;
+        {
+            if (candidate.Trust == Trust.Trusted)
+                count++;
+        }
 
         return count;
     }

@@ -15,7 +15,7 @@ internal sealed class SubtreeTracker(
     Congestion congestion,
     ResponseTimeouts timeouts,
     SubtreeTimers timers,
-    SubtreeFailover failover,
+    SubtreeSender sender,
     Delegator delegator,
     SubtreeChecks checks,
     OwnBroadcasts own,
@@ -27,7 +27,7 @@ internal sealed class SubtreeTracker(
     public Instant NextDeadline => Instant.Min(timers.NextDeadline, checks.NextDeadline);
 
     /// <summary>The number of unserved subtrees over all messages.</summary>
-    public int OpenSubtrees => failover.OpenSubtreeCount;
+    public int OpenSubtrees => sender.OpenSubtreeCount;
 
     /// <summary>Processes the acknowledgement of a payload or of a request to serve a subtree.</summary>
     public void OnAck(Contact from, AckFrame ack, Turn turn)
@@ -50,7 +50,7 @@ internal sealed class SubtreeTracker(
             if (task.Payload.MayWait)
                 congestion.OnAcknowledged(task.Payload, roundTrip - timeouts.ShortestOf(from, task.CanMeasureRoundTrip), turn.Now);
             if (task.CanMeasureRoundTrip)
-                failover.RecordRoundTrip(from, roundTrip, turn, mayHaveWaited: delaysAcks);
+                sender.RecordRoundTrip(from, roundTrip, turn, mayHaveWaited: delaysAcks);
         }
 
         // The roll call of a counted message finds the peers that a delegate has left out.
@@ -72,7 +72,7 @@ internal sealed class SubtreeTracker(
         }
         else if (have.Served < task.Height && !task.IsRepairOffer)
         {
-            failover.OnServesPart(task, from, turn);
+            sender.OnServesPart(task, from, turn);
             ReportIfClosed(task, turn);
         }
         else
@@ -90,7 +90,7 @@ internal sealed class SubtreeTracker(
             return;
         }
 
-        failover.OnUnreachable(task, from, turn);
+        sender.OnUnreachable(task, from, turn);
         ReportIfClosed(task, turn);
     }
 
@@ -112,7 +112,7 @@ internal sealed class SubtreeTracker(
             return;
         }
 
-        failover.OnWant(task, from, turn);
+        sender.OnWant(task, from, turn);
         ReportIfClosed(task, turn);
     }
 
@@ -141,7 +141,7 @@ internal sealed class SubtreeTracker(
         if (task is null)
             return;
 
-        failover.OnUnreachable(task, contact, turn);
+        sender.OnUnreachable(task, contact, turn);
         ReportIfClosed(task, turn);
     }
 
@@ -154,7 +154,7 @@ internal sealed class SubtreeTracker(
         for (var i = 0; i < memory.Window.Count; i++)
         {
             if (memory.Window[i].ForwardingState is TreeMessage { IsOwnUnacknowledged: true } message)
-                message.Subtrees.ForEach(task => failover.SendIfOnlyOffered(task, turn));
+                message.Subtrees.ForEach(task => sender.SendIfOnlyOffered(task, turn));
         }
     }
 
@@ -165,9 +165,9 @@ internal sealed class SubtreeTracker(
         {
             // Receivers may have forgotten a message this old, and would deliver it again.
             if (task.Message.Held.AgeAt(turn.Now) >= memory.Keeps)
-                failover.GiveUp(task);
+                sender.GiveUp(task);
             else
-                failover.OnTimeout(task, turn);
+                sender.OnTimeout(task, turn);
 
             if (task.IsSilent)
                 own.OnProgress(task.Message, hasAnswered: false, turn.Now);
@@ -188,7 +188,7 @@ internal sealed class SubtreeTracker(
 
     private void CloseSubtree(SubtreeTask task, Turn turn)
     {
-        failover.Close(task);
+        sender.Close(task);
         ReportProgress(task.Message, hasAnswered: true, turn);
     }
 

@@ -47,12 +47,13 @@ internal sealed class TreeBroadcasts
         Timeouts = new ResponseTimeouts(settings) { Congestion = congestion };
 
         var timers = new SubtreeTimers();
-        var failover = new SubtreeFailover(settings, Timeouts, congestion, timers, random, counters);
+        var sender = new SubtreeSender(settings, Timeouts, congestion, timers, random, counters);
         var checks = new SubtreeChecks(settings, Timeouts, memory, congestion, scores, random, counters);
-        _load = failover.Load;
-        _delegator = new Delegator(settings, meshFanOut, congestion, signatures, scores, split, Timeouts, failover, random, counters);
-        Counts = new ReachCounts(memory, new RollCall(Timeouts, isInCluster: delaysAcks), new CountRequester(congestion, signatures, Timeouts, counters));
-        Subtrees = new SubtreeTracker(memory, congestion, Timeouts, timers, failover, _delegator, checks, own, Counts, counters, delaysAcks);
+        _load = sender.Load;
+        _delegator = new Delegator(settings, meshFanOut, congestion, signatures, scores, split, Timeouts, sender, random, counters);
+        Counts = new ReachCounts(
+            memory, new RollCall(Timeouts, isInCluster: delaysAcks), new CountRequester(congestion, signatures, Timeouts, counters));
+        Subtrees = new SubtreeTracker(memory, congestion, Timeouts, timers, sender, _delegator, checks, own, Counts, counters, delaysAcks);
     }
 
     /// <summary>The round-trip estimates for this peer's contacts.</summary>

@@ -54,7 +54,10 @@ internal sealed class TreeMessage
         {
             var expected = 0;
             foreach (var subtree in Subtrees)
-                expected += subtree is { IsSilent: false, IsOpen: true } ? 1 : 0;
+            {
+                if (subtree is { IsSilent: false, IsOpen: true })
+                    expected++;
+            }
 
             return expected;
         }

@@ -39,7 +39,10 @@ internal static class JavaScriptDate
 
         var (days, ofDay) = Math.DivRem((long)milliseconds, MillisecondsPerDay);
         if (ofDay < 0)
-            (days, ofDay) = (days - 1, ofDay + MillisecondsPerDay);
+        {
+            days = days - 1;
+            ofDay = ofDay + MillisecondsPerDay;
+        }
 
         // The calendar repeats every 400 years, or 146,097 days. Shift the date into the range that .NET supports.
         var cycles = (long)Math.Floor(days / 146_097.0) - 1;

@@ -238,7 +238,8 @@ internal static class JsonEnvelope
     private static byte[] Without(ReadOnlySpan<byte> bytes, List<(int Start, int End)> parts)
     {
         var left = new byte[bytes.Length - parts.Sum(part => part.End - part.Start)];
-        var (from, to) = (0, 0);
+        var from = 0;
+        var to = 0;
         foreach (var (start, end) in parts)
         {
             bytes[from..start].CopyTo(left.AsSpan(to));

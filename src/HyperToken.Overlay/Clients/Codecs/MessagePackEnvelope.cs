@@ -32,7 +32,8 @@ internal static class MessagePackEnvelope
         if (hasBrokenText)
         {
             body = MessagePackRepair.WithValidText(body);
-            (fields, scan) = (new EnvelopeFields { HasModule = hasModule }, new SenderScan());
+            fields = new EnvelopeFields { HasModule = hasModule };
+            scan = new SenderScan();
             if (Read(body, ref fields, ref scan, ref hasBrokenText) is { } repairError)
                 return repairError;
         }
@@ -226,7 +227,8 @@ internal static class MessagePackRepair
 
         // Keep the length of the map's header, so that offsets before the removed pairs stay valid. Write the new count into it: a
         // one-byte header is 0x80 | count, and a longer one is a type byte followed by the big-endian count.
-        for (var (at, count) = (head.Length - 1, left); at >= 0; at--, count >>= 8)
+        var count = left;
+        for (var at = head.Length - 1; at >= 0; at--, count >>= 8)
             head[at] = at > 0 ? (byte)count : head.Length == 1 ? (byte)(0x80 | count) : head[0];
 
         var writer = new ArrayBufferWriter<byte>(body.Length);

@@ -87,7 +87,10 @@ internal sealed class LeafRouter(PeerId self, LeafLocator locator)
     private List<Route> GetOrAddSearchWaiters(in PeerId leaf)
     {
         if (!_awaitingSearch.TryGetValue(leaf, out var waiting))
-            _awaitingSearch.Add(leaf, waiting = []);
+        {
+            waiting = [];
+            _awaitingSearch.Add(leaf, waiting);
+        }
 
         return waiting;
     }

@@ -33,7 +33,9 @@ internal sealed class PendingRoutes(int maxRoutes)
     public void Add(Route route)
     {
         _routes.Add(route.Frame.Id, route);
-        OwnCount += route.From is null ? 1 : 0;
+        if (route.From is null)
+            OwnCount++;
+
         _deadlines.Enqueue(route);
     }
 
@@ -69,7 +71,9 @@ internal sealed class PendingRoutes(int maxRoutes)
     /// <summary>Removes a message. Its deadline stays queued until it is the oldest, or until the queue is compacted.</summary>
     public void Remove(Route route)
     {
-        OwnCount -= _routes.Remove(route.Frame.Id) && route.From is null ? 1 : 0;
+        if (_routes.Remove(route.Frame.Id) && route.From is null)
+            OwnCount--;
+
         route.HasEnded = true;
         while (_deadlines.TryPeek(out var oldest) && oldest.HasEnded)
             _deadlines.Dequeue();

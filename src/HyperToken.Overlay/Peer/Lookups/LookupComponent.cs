@@ -33,7 +33,10 @@ public sealed class LookupComponent
     {
         ArgumentNullException.ThrowIfNull(request);
         ArgumentNullException.ThrowIfNull(settings);
-        (_self, _request, _settings, Number) = (self, request, settings, request.Number);
+        _self = self;
+        _request = request;
+        _settings = settings;
+        Number = request.Number;
         _widener = request.Range is { } range ? new LookupWidener(self, request, range) : null;
         _steps = request.Purpose == LookupPurpose.Application ? [] : null;
         _lookup = Begin(request.Width);

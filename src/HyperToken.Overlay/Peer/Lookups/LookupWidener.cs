@@ -27,7 +27,10 @@ internal sealed class LookupWidener
 
     public LookupWidener(in PeerId self, LookupRequested request, LookupRange range)
     {
-        (_self, _request, _range, Width) = (self, request, range, request.Width);
+        _self = self;
+        _request = request;
+        _range = range;
+        Width = request.Width;
         AddContacts(request.Seeds);
     }
 

@@ -130,7 +130,9 @@ internal sealed class RoundOfProbes
             return false;
 
         var isRetry = _failures.ContainsKey(contact.Id);
-        Pinged += isRetry ? 0 : 1;
+        if (!isRetry)
+            Pinged++;
+
         _awaitingPong.Add(contact.Id);
         return true;
     }

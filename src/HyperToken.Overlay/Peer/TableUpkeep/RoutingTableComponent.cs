@@ -157,7 +157,7 @@ public sealed class RoutingTableComponent
 
             _suspects.PingAll(_probes, now, output);
             ProbeStale(now, output);
-            if (_table.UntouchedSince(now + -_settings.BucketRefresh) is >= 0 and var bucket)
+            if (_table.UntouchedSince(now - _settings.BucketRefresh) is >= 0 and var bucket)
             {
                 _table.Touch(bucket, now);
                 output.Signal(new BucketStale(bucket));

@@ -29,7 +29,8 @@ internal sealed class RemovedUsers(
     /// <returns>False if the list is full. The user is then disconnected, but not refused.</returns>
     public bool TryRemove(string user, TimeSpan refusal, RelayTurn turn)
     {
-        var (date, previous) = (DateOf(turn.Now), _removals.GetValueOrDefault(user) ?? new UserRemoval());
+        var date = DateOf(turn.Now);
+        var previous = _removals.GetValueOrDefault(user) ?? new UserRemoval();
 
         // Without a refusal there is no date, which would lie in the future for a relay whose clock is behind.
         var refuseUntil = refusal == TimeSpan.Zero ? 0 : date + (long)refusal.TotalMilliseconds;
@@ -62,15 +63,18 @@ internal sealed class RemovedUsers(
             evictions.Add(client, EvictionReason.UserRemoved, now);
 
         sequencer.IsInUse = true;
-        if (known is not null || TryMakeRoom(now))
-            (_removals[removal.User], profile.Removals) = (removal, profile.Removals ^ HashOf(known) ^ HashOf(removal));
+        if (known is not null || TryMakeSpace(now))
+        {
+            _removals[removal.User] = removal;
+            profile.Removals = profile.Removals ^ HashOf(known) ^ HashOf(removal);
+        }
         else
             counters.OverLimit++;
     }
 
     private static ulong HashOf(UserRemoval? removal) => removal is null ? 0 : RoomState.HashOf(removal.User, (ulong)removal.At);
 
-    private bool TryMakeRoom(Instant now)
+    private bool TryMakeSpace(Instant now)
     {
         if (_removals.Count < Capacity)
             return true;

@@ -76,6 +76,6 @@ internal sealed class TokenExpiry(RelaySettings settings, ClientList clients, Ev
         var expiresAt = client.Traits.ExpiresAt;
         client.RenewalDueAt = expiresAt <= now
             ? now + RetryAfterExpiry
-            : Instant.Max(now + ((expiresAt - now) / 2), expiresAt + -RenewalLead);
+            : Instant.Max(now + ((expiresAt - now) / 2), expiresAt - RenewalLead);
     }
 }

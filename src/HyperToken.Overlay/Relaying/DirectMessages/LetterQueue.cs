@@ -26,8 +26,11 @@ internal sealed class LetterQueue
     private long _waitingBytes;
     private bool _wantsRoster;
 
-    public LetterQueue(RelaySettings settings) =>
-        (_maxWaitingBytes, _batchBytes) = (settings.MaxWaitingBytes, Math.Min(MaxBatchBytes, settings.MaxPayloadBytes / 2));
+    public LetterQueue(RelaySettings settings)
+    {
+        _maxWaitingBytes = settings.MaxWaitingBytes;
+        _batchBytes = Math.Min(MaxBatchBytes, settings.MaxPayloadBytes / 2);
+    }
 
     /// <summary>The receiving relay, or null until it is found.</summary>
     public PeerId? Relay { get; set; }
@@ -56,7 +59,11 @@ internal sealed class LetterQueue
         return true;
     }
 
-    public void DropRoomLetters() => (_waiting, RoomBytes) = (new(_waiting.Where(each => !each.Letter.IsAboutRoom)), 0);
+    public void DropRoomLetters()
+    {
+        _waiting = new(_waiting.Where(each => !each.Letter.IsAboutRoom));
+        RoomBytes = 0;
+    }
 
     /// <summary>Makes the next batch ask the other relay to publish its roster, the full list of its clients.</summary>
     public void RequestRoster() => _wantsRoster = true;

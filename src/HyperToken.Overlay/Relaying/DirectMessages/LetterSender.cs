@@ -126,7 +126,8 @@ internal sealed class LetterSender(RelaySettings settings, PresencePublisher pre
             if (relay is null && _lookups >= MaxLookups)
                 return null;
 
-            _queues.Add(home, letters = new LetterQueue(settings));
+            letters = new LetterQueue(settings);
+            _queues.Add(home, letters);
             if (relay is null)
             {
                 _lookups++;
@@ -143,7 +144,9 @@ internal sealed class LetterSender(RelaySettings settings, PresencePublisher pre
     /// <summary>A relay that is gone needs no news of rooms.</summary>
     private void OnLost(Letter letter, RemoteRelay? to)
     {
-        counters.LettersLost += letter.IsAboutRoom && to is null ? 0 : 1;
+        if (!letter.IsAboutRoom || to is not null)
+            counters.LettersLost++;
+
         to?.NeedsReset |= letter.IsAboutRoom;
     }
 

@@ -25,7 +25,9 @@ internal sealed class ForwardedPayload(ServerMessage news, long offset, Forwardi
 
     public void RetainFor(TreePage page)
     {
-        context.RetainedBytes += IsRetained ? 0 : Length;
+        if (!IsRetained)
+            context.RetainedBytes += Length;
+
         _waiting.Add(page);
     }
 

@@ -90,7 +90,10 @@ internal sealed class ForwardingTree
 
         // While planning is suspended, keep the flag set, so that the tree is planned once the room is large enough.
         if (roomSize < MinRoomSize || _pages.Count == 0)
-            (_planAt, _needsPlanning) = (Instant.Never, true);
+        {
+            _planAt = Instant.Never;
+            _needsPlanning = true;
+        }
         else if (_planAt <= now)
             Plan(now);
         else if (_needsPlanning)
@@ -135,7 +138,8 @@ internal sealed class ForwardingTree
     {
         _planner.Plan(now);
         var retryAt = Instant.EarliestOf(_pages.Values, page => page.RetryAt > now ? page.RetryAt : Instant.Never);
-        (_planAt, _needsPlanning) = (Instant.Max(now + PlanDelay, Instant.Min(retryAt, now + MaxPlanInterval)), false);
+        _planAt = Instant.Max(now + PlanDelay, Instant.Min(retryAt, now + MaxPlanInterval));
+        _needsPlanning = false;
         CheckSoon(now);
     }
 

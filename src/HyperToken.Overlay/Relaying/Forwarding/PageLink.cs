@@ -37,7 +37,10 @@ internal sealed class PageLink
 
     private PageLink(ForwardingContext context, TreePage parent, TreePage child, Instant now)
     {
-        (Id, Parent, Child, _openDeadline) = (context.NextNumber(), parent, child, now + OpenTimeout);
+        Id = context.NextNumber();
+        Parent = parent;
+        Child = child;
+        _openDeadline = now + OpenTimeout;
         _window = _maxWindow = context.MaxLagBytes;
     }
 
@@ -62,7 +65,13 @@ internal sealed class PageLink
         child.Send(ForwardingNotices.Link(link.Id, isParent: false));
     }
 
-    public void NoteOpen(TreePage end) => (end == Parent ? ref _isOpenAtParent : ref _isOpenAtChild) = true;
+    public void NoteOpen(TreePage end)
+    {
+        if (end == Parent)
+            _isOpenAtParent = true;
+        else
+            _isOpenAtChild = true;
+    }
 
     /// <summary>Passes a signal to the other end.</summary>
     /// <returns>False if the link's signalling limit would be exceeded.</returns>

@@ -24,7 +24,8 @@ internal sealed class PayloadSender(ForwardingContext context)
     public bool Admit(ServerMessage news, int items, Urgency urgency)
     {
         var length = news.In(MessageFormat.Json).Length;
-        (_start, _end) = (_end, _end + length + (items * RoomPost.Overhead));
+        _start = _end;
+        _end = _end + length + (items * RoomPost.Overhead);
         while (_retained.TryPeek(out var oldest) && (!oldest.IsRetained || _end - oldest.Offset > context.MaxLagBytes))
             _retained.Dequeue().RepairAll();
 
@@ -80,7 +81,8 @@ internal sealed class PayloadSender(ForwardingContext context)
     /// </summary>
     private static (HashSet<TreePage> Pages, HashSet<PageLink> Links) FindRoutes(IReadOnlyList<TreePage> receivers, int length)
     {
-        var (pages, links) = (new HashSet<TreePage>(), new HashSet<PageLink>());
+        var pages = new HashSet<TreePage>();
+        var links = new HashSet<PageLink>();
         foreach (var receiver in receivers)
         {
             var page = receiver;

@@ -55,7 +55,11 @@ internal sealed class TreePage(RelayClient client, Instant joinedAt)
         return SupernodeScore.Of(new NodeStats(now - joinedAt, Bandwidth, failureRate, links), ScoreThresholds);
     }
 
-    public void UpdateStatistics(PageStatistics statistics) => (Bandwidth, _loss) = (statistics.Bandwidth ?? Bandwidth, statistics.Loss);
+    public void UpdateStatistics(PageStatistics statistics)
+    {
+        Bandwidth = statistics.Bandwidth ?? Bandwidth;
+        _loss = statistics.Loss;
+    }
 
     /// <summary>
     /// Records that this page's uplink has failed. The relay cannot see which end is at fault, so it penalises the parent. The more often a

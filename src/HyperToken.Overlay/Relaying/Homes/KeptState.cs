@@ -16,7 +16,8 @@ internal readonly record struct KeptState(ulong Fingerprint, int Bytes, int Char
     /// <summary>Describes a file. Its retention restarts, because no clock reliably tells how long the relay was down.</summary>
     public static KeptState Of(RoomWrites file, Instant now)
     {
-        var (state, retention) = (new RoomState(), Room.RetentionFromMilliseconds(file.KeepMs));
+        var state = new RoomState();
+        var retention = Room.RetentionFromMilliseconds(file.KeepMs);
         foreach (var entry in file.Entries)
             state.Set(entry);
 

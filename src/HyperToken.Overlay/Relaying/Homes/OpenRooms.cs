@@ -24,7 +24,8 @@ internal sealed class OpenRooms(RelaySettings settings, RoomPlacement placement,
                 return null;
             }
 
-            _rooms.Add(code, open = new OpenRoom(code, now) { Homes = placement.HomesOf(code), ViewVersion = placement.Version });
+            open = new OpenRoom(code, now) { Homes = placement.HomesOf(code), ViewVersion = placement.Version };
+            _rooms.Add(code, open);
         }
 
         open.KeepOpen(now);
@@ -34,7 +35,11 @@ internal sealed class OpenRooms(RelaySettings settings, RoomPlacement placement,
     public Homes HomesOf(OpenRoom open)
     {
         if (open.ViewVersion != placement.Version)
-            (open.Homes, open.ViewVersion, open.IsMoving) = (placement.HomesOf(open.Code), placement.Version, true);
+        {
+            open.Homes = placement.HomesOf(open.Code);
+            open.ViewVersion = placement.Version;
+            open.IsMoving = true;
+        }
 
         return open.Homes;
     }

@@ -243,7 +243,8 @@ internal sealed class RoomArchive(RoomSettings settings, RoomList rooms, RoomSna
         _stored.Add(code, state);
         _storedCodes[RoomEnds.IdOf(code)] = code;
         _storedBytes += Math.Max(MinStoredBytes, state.Characters);
-        (_nextExpiry, sequencer.IsInUse) = (Instant.Min(_nextExpiry, state.ExpiresAt), true);
+        _nextExpiry = Instant.Min(_nextExpiry, state.ExpiresAt);
+        sequencer.IsInUse = true;
     }
 
     private void Remove(string code)

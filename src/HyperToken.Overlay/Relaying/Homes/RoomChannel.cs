@@ -38,7 +38,10 @@ internal sealed class RoomChannel(RelaySettings settings, LetterSender letters)
 
         Letter? letter = null;
         foreach (var relay in to)
-            letters.Enqueue(relay, letter ??= new Letter { IsAboutRoom = true, Message = message.ToByteString() }, now);
+        {
+            letter ??= new Letter { IsAboutRoom = true, Message = message.ToByteString() };
+            letters.Enqueue(relay, letter, now);
+        }
     }
 
     /// <summary>Sends messages that are made only when the line has room for them.</summary>

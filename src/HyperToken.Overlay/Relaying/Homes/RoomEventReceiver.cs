@@ -55,7 +55,8 @@ internal sealed class RoomEventReceiver(
             return;
 
         Release(open, holder, skipsGaps: true, now);
-        (holder.PartialRoster, holder.NextEvent) = (null, page.Version + 1);
+        holder.PartialRoster = null;
+        holder.NextEvent = page.Version + 1;
         foreach (var client in roster.Clients.Values)
             Apply(open, holder, client, now);
 
@@ -87,7 +88,8 @@ internal sealed class RoomEventReceiver(
         while (holder.Early.TryPeek(out var message, out var number) && (skipsGaps || number <= holder.NextEvent))
         {
             _earlyBytes -= holder.Early.Dequeue().CalculateSize();
-            (holder.NextEvent, holder.GapEndsAt) = (number + 1, Instant.Never);
+            holder.NextEvent = number + 1;
+            holder.GapEndsAt = Instant.Never;
             Apply(open, holder, message, now);
         }
 
@@ -136,7 +138,9 @@ internal sealed class RoomEventReceiver(
         {
             holder.Clients[state.Id] = client ??= new RemoteClient(state.Id, state.Module);
             client.PlainUser = state.User;
-            holder.Relay.ClientsInOpenRooms += isNew ? 1 : 0;
+            if (isNew)
+                holder.Relay.ClientsInOpenRooms++;
+
             rooms.Bind(rooms.GetOrCreate(open.Code), state.NameDigest, now);
             moves.Move(client, open.Code, state.Member, Departure.Graceful, now);
             seats.OnEntered(open.Code, state.Member);

@@ -42,7 +42,8 @@ internal sealed class RoomExchange(
 
     public void OnFetch(OpenRoom open, RemoteRelay from, RoomMessage message, Instant now)
     {
-        var (fetch, known) = (message.Fetch, open.Find(from));
+        var fetch = message.Fetch;
+        var known = open.Find(from);
         var holder = known ?? new Holder(from);
         if (known is null)
             open.Holders.Add(holder);
@@ -63,7 +64,8 @@ internal sealed class RoomExchange(
         if (holder.UnservedFetch is null)
             channel.SendLazily(holder.Relay, Serve(open, holder, now));
 
-        (holder.UnservedFetch, holder.FetchBeforeRoster) = (holder.FetchBeforeRoster ?? holder.UnservedFetch, null);
+        holder.UnservedFetch = holder.FetchBeforeRoster ?? holder.UnservedFetch;
+        holder.FetchBeforeRoster = null;
     }
 
     public void OnCopy(OpenRoom open, Holder holder, ulong number, RoomCopy copy, Instant now)
@@ -105,8 +107,11 @@ internal sealed class RoomExchange(
     private void Fetch(OpenRoom open, Holder holder, RoomFetch fetch, Instant now)
     {
         var room = rooms.Find(open.Code);
-        (holder.LastFetch, holder.FetchedAt, holder.IsStale) = (channel.NextNumber(now), now, false);
-        (fetch.WantsMembers, fetch.Fingerprint) = (!open.IsLive, room?.Fingerprint ?? 0);
+        holder.LastFetch = channel.NextNumber(now);
+        holder.FetchedAt = now;
+        holder.IsStale = false;
+        fetch.WantsMembers = !open.IsLive;
+        fetch.Fingerprint = room?.Fingerprint ?? 0;
         fetch.IsForHome = !fetch.IsResponse && openRooms.HomesOf(open).Others.Contains(holder.Relay);
 
         // The posts of authors that do not fit come again, and are dropped as duplicates.

@@ -59,7 +59,8 @@ internal sealed class RoomHandOver(
     {
         if (HasWork && _viewVersion != placement.Version)
         {
-            (_viewVersion, _offeredBytes) = (placement.Version, 0);
+            _viewVersion = placement.Version;
+            _offeredBytes = 0;
             _offers.Clear();
             _unsettled.Clear();
             _copied.Clear();
@@ -88,7 +89,8 @@ internal sealed class RoomHandOver(
 
     public void OnOffer(RemoteRelay from, RoomMessage message, Instant now)
     {
-        var (code, offer) = (message.Room, message.Offer);
+        var code = message.Room;
+        var offer = message.Offer;
         var response = new RoomMessage { Room = code, Number = message.Number };
         _offers.GetValueOrDefault(code)?.IsTakenForHome = true;
         if (offer.Part is null && archive.Describe(code, now)?.Fingerprint != offer.Fingerprint)
@@ -159,7 +161,8 @@ internal sealed class RoomHandOver(
     /// <summary>Returns whether this relay has now taken all parts up to this one.</summary>
     private bool TryMerge(RemoteRelay from, RoomMessage message, Instant now)
     {
-        var (code, offer) = (message.Room, message.Offer);
+        var code = message.Room;
+        var offer = message.Offer;
         var before = archive.Describe(code, now)?.Fingerprint;
         offer.Part.Room = code;
         if ((offer.Index > 0 && from.LastOfferedPart != (message.Number, offer.Index - 1))
@@ -197,7 +200,11 @@ internal sealed class RoomHandOver(
             Unsettle(code);
     }
 
-    private void Withdraw(string code) => _offeredBytes -= _offers.Remove(code, out var offer) ? offer.State.Bytes : 0;
+    private void Withdraw(string code)
+    {
+        if (_offers.Remove(code, out var offer))
+            _offeredBytes -= offer.State.Bytes;
+    }
 
     private sealed record Offer(ulong Number, KeptState State, bool IsHome, List<RemoteRelay> Awaited)
     {

@@ -30,7 +30,11 @@ internal sealed class RoomHomes
         PeerId self, RelaySettings settings, RelayProfile profile, RoomList rooms, RoomMoves moves, RoomSnapshots snapshots,
         RoomArchive archive, RemotePosts posts, RemoteRelayList relays, LetterSender letters, RelayStartup start, RelayCounters counters)
     {
-        (_self, _profile, _rooms, Archive, _counters) = (self, profile, rooms, archive, counters);
+        _self = self;
+        _profile = profile;
+        _rooms = rooms;
+        Archive = archive;
+        _counters = counters;
         Placement = new RoomPlacement(self, profile, relays);
         Missing = new MissingRelays(self, profile, relays, Placement);
         Unmet = new UnmetRelays(self, settings, relays, Placement, Missing, start);

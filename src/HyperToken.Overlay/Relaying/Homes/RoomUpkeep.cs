@@ -58,7 +58,8 @@ internal sealed class RoomUpkeep(
 
     private void Review(OpenRoom open, Instant now)
     {
-        var (room, homes) = (rooms.Find(open.Code), openRooms.HomesOf(open));
+        var room = rooms.Find(open.Code);
+        var homes = openRooms.HomesOf(open);
         var isInUse = room is not null && (!room.IsEmpty || room.AwaitsMembers(now));
         open.IsLive &= room?.IsEmpty == false;
         if (isInUse)

@@ -20,7 +20,8 @@ internal sealed class Seats(RoomSettings settings, OpenRooms openRooms, RoomList
     /// <summary>Returns whether a member has a seat, or null while it has to wait.</summary>
     public bool? Request(OpenRoom open, EnterRequest enter, bool skipsHome, Instant now)
     {
-        var (room, key) = (rooms.Find(open.Code), (open.Code, enter.Id, enter.Number));
+        var room = rooms.Find(open.Code);
+        var key = (open.Code, enter.Id, enter.Number);
         if (settings.MaxMembers - (room?.Size ?? 0) > PlentyOfSeats || room?.Members.Find(enter.Id) is not null)
             return true;
         if (skipsHome || openRooms.HomesOf(open).First is not { } home)
@@ -74,7 +75,8 @@ internal sealed class Seats(RoomSettings settings, OpenRooms openRooms, RoomList
 
     private bool TryReserve(string code, string member, Instant now)
     {
-        var (room, reserved) = (rooms.Find(code), _reservedUntil.GetValueOrDefault(code) ?? (_reservedUntil[code] = []));
+        var room = rooms.Find(code);
+        var reserved = _reservedUntil.GetValueOrDefault(code) ?? (_reservedUntil[code] = []);
         if (room?.Members.Find(member) is not null)
             return true;
         if (!reserved.ContainsKey(member) && (room?.Size ?? 0) + reserved.Count >= settings.MaxMembers)

@@ -63,7 +63,8 @@ internal sealed class PresencePublisher(RelaySettings settings, ClientList clien
     /// <summary>Begins or stops to publish what legacy relays need.</summary>
     public void ListEverything(bool isWanted, Instant now)
     {
-        (var begins, _listsEverything) = (isWanted && !_listsEverything, isWanted);
+        var begins = isWanted && !_listsEverything;
+        _listsEverything = isWanted;
         foreach (var client in begins ? clients.All : [])
             List(client, now);
     }
@@ -119,7 +120,8 @@ internal sealed class PresencePublisher(RelaySettings settings, ClientList clien
     private void PublishRoster(RelayTurn turn)
     {
         PublishChanges(turn);
-        (_rosterAt, _rosterNotBefore) = (Instant.Never, turn.Now + RosterInterval);
+        _rosterAt = Instant.Never;
+        _rosterNotBefore = turn.Now + RosterInterval;
         foreach (var page in Pagination.RosterOf(clients.All.Select(each => each.ListedState).OfType<ClientState>(), Version, PageBytes))
             turn.Publish(new RelayMessage { Roster = page });
     }

@@ -36,7 +36,8 @@ internal sealed class RemoteClientList(
         }
         else if (!state.HasLeft && relay.Clients.Count < settings.MaxRemoteClients)
         {
-            relay.Clients.Add(state.Id, client = new RemoteClient(state.Id, state.Module));
+            client = new RemoteClient(state.Id, state.Module);
+            relay.Clients.Add(state.Id, client);
             Count++;
             if (!settings.IsStrict)
                 Announce(client);

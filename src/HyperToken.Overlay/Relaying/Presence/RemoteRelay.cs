@@ -113,7 +113,11 @@ internal sealed class RemoteClient
 {
     private ServerMessage? _joined;
 
-    public RemoteClient(string id, int moduleVersion) => (Id, ModuleVersion) = (id, moduleVersion);
+    public RemoteClient(string id, int moduleVersion)
+    {
+        Id = id;
+        ModuleVersion = moduleVersion;
+    }
 
     public string Id { get; }
 

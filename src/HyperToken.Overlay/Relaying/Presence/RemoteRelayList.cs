@@ -61,7 +61,10 @@ internal sealed class RemoteRelayList(
         }
 
         if (relay is null && _relays.Count < settings.MaxRelays)
-            _relays.Add(message.Origin.Prefix, relay = new RemoteRelay(message.Origin, message.Incarnation));
+        {
+            relay = new RemoteRelay(message.Origin, message.Incarnation);
+            _relays.Add(message.Origin.Prefix, relay);
+        }
 
         if (relay?.Id != message.Origin)
         {
@@ -82,7 +85,8 @@ internal sealed class RemoteRelayList(
     public void Classify(RemoteRelay relay, RelayMessage message, Instant now)
     {
         relay.PlacesRooms ??= message.PlacesRooms;
-        publisher.ListEverything(HasLegacy |= relay.PlacesRooms == false, now);
+        HasLegacy |= relay.PlacesRooms == false;
+        publisher.ListEverything(HasLegacy, now);
     }
 
     /// <summary>Removes a relay that is gone, together with its clients.</summary>
@@ -93,9 +97,12 @@ internal sealed class RemoteRelayList(
         _relays.Remove(relay.Id.Prefix);
 
         // A draining relay was no home. Starting all hand-overs anew at each farewell would hold up the relays that stop together.
-        ViewVersion += relay.Profile?.IsLeaving == true ? 0 : 1;
+        if (relay.Profile?.IsLeaving != true)
+            ViewVersion++;
+
         var legacy = _relays.Values.Where(other => other.PlacesRooms == false).ToArray();
-        publisher.ListEverything(HasLegacy = legacy.Length > 0, now);
+        HasLegacy = legacy.Length > 0;
+        publisher.ListEverything(HasLegacy, now);
         Removed?.Invoke(relay, departure, now);
         SetAddress(relay, address: null);
 
@@ -178,14 +185,18 @@ internal sealed class RemoteRelayList(
 
         var hasSameRole = relay.Profile is { } known
             && (profile.Start, profile.IsLeaving, profile.HasFolder) == (known.Start, known.IsLeaving, known.HasFolder);
-        ViewVersion += hasSameRole ? 0 : 1;
+        if (!hasSameRole)
+            ViewVersion++;
+
         relay.Profile = profile;
         ProfileReceived?.Invoke(relay, profile, now);
     }
 
     private void SetAddress(RemoteRelay relay, string? address)
     {
-        AddressesVersion += relay.Address == address ? 0 : 1;
+        if (relay.Address != address)
+            AddressesVersion++;
+
         relay.Address = address;
     }
 

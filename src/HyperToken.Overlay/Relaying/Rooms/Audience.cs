@@ -19,7 +19,8 @@ internal sealed class Audience
 
     public void Add(RelayClient client)
     {
-        (client.Audience, client.AudienceIndex) = (this, _members.Count);
+        client.Audience = this;
+        client.AudienceIndex = _members.Count;
         _members.Add(client);
     }
 

@@ -146,7 +146,10 @@ internal sealed class MemberList(RoomNews news, RoomBudget budget)
         if (departure.Grace == TimeSpan.Zero)
             Remove(member, departure.IsLost, now);
         else if (now + departure.Grace < member.LeavesAt)
-            _inGracePeriod.Enqueue(member, member.LeavesAt = now + departure.Grace);
+        {
+            member.LeavesAt = now + departure.Grace;
+            _inGracePeriod.Enqueue(member, member.LeavesAt);
+        }
     }
 
     /// <summary>Removes the members whose grace period has expired.</summary>

@@ -23,7 +23,9 @@ internal sealed class MemberRequests(
     /// <returns>The reason for a rejection, or null.</returns>
     public string? TryEnter(RelayClient client, RoomRequest request, bool isProvisional, Instant now)
     {
-        var (enter, permit, existingRoom) = (request.Entry!, request.Permit, rooms.Find(request.Code));
+        var enter = request.Entry!;
+        var permit = request.Permit;
+        var existingRoom = rooms.Find(request.Code);
         var keepMs = (ulong)Math.Max(0, RetentionOf(request).TotalMilliseconds);
         if (CheckIdentity(client, enter, existingRoom) is { } identityError)
         {
@@ -54,7 +56,8 @@ internal sealed class MemberRequests(
         };
         var room = moves.Move(client, request, member, now);
         room.TryExtendRetention(member.KeepMs, isOwn: true);
-        (client.Permit, client.ReceivesNews) = (permit, true);
+        client.Permit = permit;
+        client.ReceivesNews = true;
         client.ProvisionalStay = isProvisional ? new ProvisionalStay(enter, now.ToDate(module.TimeOrigin)) : null;
         client.LastErasedStamp = LastErasedStampOf(enter, room);
         room.News.NoteNewcomer(client.Audience!);
@@ -103,7 +106,9 @@ internal sealed class MemberRequests(
     /// <summary>Sends a member's broadcast to the other relays and to the local clients, through the history if it is numbered.</summary>
     public void Broadcast(RelayClient client, ClientMessage message, RelayTurn turn)
     {
-        var (member, room, forwarded) = (client.Member!, rooms.Find(client.Room!)!, message.From(client.Id));
+        var member = client.Member!;
+        var room = rooms.Find(client.Room!)!;
+        var forwarded = message.From(client.Id);
         Place? place = null;
         if (message.Post is { } numbers)
         {
@@ -200,7 +205,8 @@ internal sealed class MemberRequests(
     /// </summary>
     private double RankOf(EnterRequest enter, Room? room, bool hasLeft, Instant now)
     {
-        var (claimed, last) = (enter.Profile.Rank, room?.Members.LastRank ?? 0);
+        var claimed = enter.Profile.Rank;
+        var last = room?.Members.LastRank ?? 0;
         return hasLeft || !RoomState.IsPlausible(claimed, last)
             ? RoomState.StampAfter(last, now.ToDate(module.TimeOrigin), secrets())
             : Math.Max(claimed, room?.Members.Find(enter.Id)?.State.Rank ?? 0);

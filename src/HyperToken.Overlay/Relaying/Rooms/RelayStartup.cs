@@ -41,7 +41,8 @@ internal sealed class RelayStartup(RelaySettings settings, RemoteRelayList relay
 
     public void Begin(Instant now, bool hasNetwork)
     {
-        (_startedAt, _rediscoveryDeadline) = (now, now + RediscoveryTimeout);
+        _startedAt = now;
+        _rediscoveryDeadline = now + RediscoveryTimeout;
         if (!hasNetwork)
             return;
 
@@ -82,7 +83,9 @@ internal sealed class RelayStartup(RelaySettings settings, RemoteRelayList relay
         if (!areRoomsCopied && now - _startedAt < (LinkedAt == Instant.Never ? settings.AloneTimeout : SyncTimeout))
             return false;
 
-        (IsSynchronizing, MayFetchSnapshots, NextDeadline) = (false, true, Instant.Never);
+        IsSynchronizing = false;
+        MayFetchSnapshots = true;
+        NextDeadline = Instant.Never;
         posts.Release(now);
         return true;
     }

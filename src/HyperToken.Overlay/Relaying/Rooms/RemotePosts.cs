@@ -18,7 +18,8 @@ internal sealed class RemotePosts(RelaySettings settings, RoomList rooms, RelayC
         if (rooms.Find(broadcast.Room) is not { } room)
             return;
 
-        var (isFromMember, bytes) = (broadcast.Author.Length > 0, broadcast.Message.Memory);
+        var isFromMember = broadcast.Author.Length > 0;
+        var bytes = broadcast.Message.Memory;
         var usesJsModule = isFromMember || sender?.ModuleVersion > 0;
         if (RemoteMessageReader.TryRead(broadcast.Client, bytes, relay.Id, settings.MaxUnpackedBytes, usesJsModule) is not { } read)
         {

@@ -131,7 +131,8 @@ internal sealed class Room
     /// <returns>The entries that were applied, and those that exceeded a limit.</returns>
     public (List<StateEntry> Taken, List<StateEntry> Refused) Write(IEnumerable<StateEntry> entries, string author, string user, bool isOwn)
     {
-        var (taken, refused) = (new List<StateEntry>(), new List<StateEntry>());
+        var taken = new List<StateEntry>();
+        var refused = new List<StateEntry>();
         foreach (var entry in entries.Where(State.IsNewer))
         {
             var fits = !IsTooLarge(entry, isOwn)

@@ -57,6 +57,7 @@ internal sealed class RoomBudget(RoomSettings settings)
     public void Add(long bytes, bool isRetained)
     {
         Bytes += bytes;
-        RetainedBytes += isRetained ? bytes : 0;
+        if (isRetained)
+            RetainedBytes += bytes;
     }
 }

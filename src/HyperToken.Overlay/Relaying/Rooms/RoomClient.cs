@@ -27,7 +27,9 @@ internal sealed class RoomClient
 
     public RoomClient(RoomJoinOptions joinOptions, IRoomClientOutput output, Func<ulong> secrets)
     {
-        (_joinOptions, _output, _secrets) = (joinOptions, output, secrets);
+        _joinOptions = joinOptions;
+        _output = output;
+        _secrets = secrets;
         _view = new RoomView(output);
     }
 
@@ -135,7 +137,10 @@ internal sealed class RoomClient
     private void Enter(JsonElement welcome)
     {
         if (Id.Length == 0)
-            (_view.OwnId, _key) = (TextOf(welcome, "peerId")!, TextOf(welcome, "key")!);
+        {
+            _view.OwnId = TextOf(welcome, "peerId")!;
+            _key = TextOf(welcome, "key")!;
+        }
 
         _view.BeginJoin();
         var writer = new JsonWriter(_joinOptions.ProfileJson.Length + RoomNotices.OverheadBytes);
@@ -158,7 +163,9 @@ internal sealed class RoomClient
 
     private void Entered(JsonElement response, JsonElement member, Instant now)
     {
-        (IsInRoom, _rank, _view.OwnUser) = (true, member.GetProperty("rank").GetDouble(), TextOf(member, "user"));
+        IsInRoom = true;
+        _rank = member.GetProperty("rank").GetDouble();
+        _view.OwnUser = TextOf(member, "user");
 
         // A relay that does not know this member cannot report what is missing. In that case, skip the broadcasts made more than a
         // grace period before the last message arrived on the old connection.

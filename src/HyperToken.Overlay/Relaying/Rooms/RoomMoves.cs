@@ -22,7 +22,9 @@ internal sealed class RoomMoves(
             return;
 
         Leave([client], _ => Departure.Graceful, now);
-        (client.Room, client.Member, client.Permit) = (null, null, client.Traits.LobbyPermit);
+        client.Room = null;
+        client.Member = null;
+        client.Permit = client.Traits.LobbyPermit;
         presence.NoteChange(client, now);
     }
 
@@ -54,7 +56,8 @@ internal sealed class RoomMoves(
     /// <param name="now">The current time.</param>
     public Room Move(RelayClient client, RoomRequest request, MemberState? member, Instant now)
     {
-        var (code, wantsMemberList) = (request.Code, request.Entry?.WantsMemberList == true);
+        var code = request.Code;
+        var wantsMemberList = request.Entry?.WantsMemberList == true;
         var stays = client.Room == code && client.Member?.Id == member?.Id;
         if (stays && member is null)
             return rooms.Find(code)!;
@@ -125,7 +128,8 @@ internal sealed class RoomMoves(
             rooms.AdvanceRoom(oldRoom, now);
         }
 
-        (client.Room, client.Member) = (code, null);
+        client.Room = code;
+        client.Member = null;
         if (code is null)
             return;
 
@@ -190,7 +194,8 @@ internal sealed class RoomMoves(
             && oldClient.Room == room.Code)
         {
             Leave([oldClient], _ => Departure.Graceful, now);
-            (oldClient.Room, oldClient.Member) = (null, null);
+            oldClient.Room = null;
+            oldClient.Member = null;
             oldClient.Permit = oldClient.Traits.LobbyPermit;
             presence.NoteReconnected(oldClient, now);
         }

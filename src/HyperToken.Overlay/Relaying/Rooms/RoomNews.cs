@@ -86,7 +86,8 @@ internal sealed class RoomNews(Room room, RelayCounters counters)
             Flush();
 
         Add(new NewsItem(item, author, urgency, IsMemberChange: false));
-        (_isBatchClosed, _directRecipients) = (_isBatchClosed || isUnbatched, directRecipients);
+        _isBatchClosed = _isBatchClosed || isUnbatched;
+        _directRecipients = directRecipients;
         if (stream is not null)
             _streams.Add(stream.Value);
     }
@@ -97,9 +98,13 @@ internal sealed class RoomNews(Room room, RelayCounters counters)
     /// </summary>
     public void NoteNewcomer(Audience audience)
     {
-        ref var lastSent = ref audience == MemberListAudience ? ref _sentToListAudience : ref _sentToCountAudience;
         var summary = RoomSummary.Of(room);
-        lastSent = audience.Count == 1
+        if (audience == MemberListAudience)
+            _sentToListAudience = KnownToAll(_sentToListAudience);
+        else
+            _sentToCountAudience = KnownToAll(_sentToCountAudience);
+
+        RoomSummary KnownToAll(RoomSummary lastSent) => audience.Count == 1
             ? summary
             : new RoomSummary(lastSent.Size == summary.Size ? lastSent.Size : -1, lastSent.Host == summary.Host ? lastSent.Host : ("", 0));
     }
@@ -130,7 +135,10 @@ internal sealed class RoomNews(Room room, RelayCounters counters)
 
         _items.Clear();
         _streams.Clear();
-        (_bytes, _isBatchClosed, _directRecipients, HasPendingMemberChange) = (0, false, null, false);
+        _bytes = 0;
+        _isBatchClosed = false;
+        _directRecipients = null;
+        HasPendingMemberChange = false;
     }
 
     private static TimeSpan Min(TimeSpan one, TimeSpan other) => one < other ? one : other;

@@ -24,7 +24,11 @@ internal sealed class RoomPost
     /// <param name="message">The message in JSON, with its sender's address. Empty if it is no longer kept.</param>
     public RoomPost(string author, string user, Place place, PostNumbers numbers, ReadOnlySpan<byte> message)
     {
-        (Author, User, Place, Numbers, _messageLength) = (author, user, place, numbers, message.Length);
+        Author = author;
+        User = user;
+        Place = place;
+        Numbers = numbers;
+        _messageLength = message.Length;
         _newsItem = message.IsEmpty ? default : RoomNotices.BroadcastItem(author, user, numbers, message);
     }
 

@@ -75,7 +75,8 @@ internal sealed class RoomRequests(
         _pollAt = now + PollInterval;
         foreach (var client in _waiting.OrderBy(client => client.PendingRoomRequest!.Since).ToArray())
         {
-            var (pending, place) = (client.PendingRoomRequest!, client.Audience);
+            var pending = client.PendingRoomRequest!;
+            var place = client.Audience;
             if (!TryRespond(client, pending, now))
                 continue;
 

@@ -160,7 +160,9 @@ internal sealed class RoomSnapshots(RelaySettings settings, RoomList rooms, Rela
     private bool CheckSizeAndCountTooLong(IMessage part)
     {
         var fits = part.CalculateSize() <= settings.MaxPayloadBytes - EnvelopeBytes;
-        counters.TooLong += fits ? 0 : 1;
+        if (!fits)
+            counters.TooLong++;
+
         return fits;
     }
 

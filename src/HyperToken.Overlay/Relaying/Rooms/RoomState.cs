@@ -145,7 +145,9 @@ internal sealed class RoomState
     private void Account(StateEntry entry, int sign)
     {
         Characters += sign * LengthOf(entry);
-        _tombstoneCharacters += entry.Value.Length == 0 ? sign * entry.Key.Length : 0;
+        if (entry.Value.Length == 0)
+            _tombstoneCharacters += sign * entry.Key.Length;
+
         Digest ^= HashOf(entry.Key, HashOf(entry.Value, BitConverter.DoubleToUInt64Bits(entry.Stamp)));
         _snapshot = null;
     }

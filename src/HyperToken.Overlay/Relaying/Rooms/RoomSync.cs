@@ -56,7 +56,8 @@ internal sealed class RoomSync(
             return;
 
         // Base the number on the clock, so that a restarted relay does not reuse numbers.
-        (queue.Source, _syncNumber) = (relay, Math.Max(_syncNumber + 1, (ulong)turn.Now.Micros));
+        queue.Source = relay;
+        _syncNumber = Math.Max(_syncNumber + 1, (ulong)turn.Now.Micros);
         var known = States.Select(state => state.Fingerprint).Take(relay.PlacesRooms == true ? 0 : PageBytes / sizeof(ulong));
         var request = new SyncStart { Known = { known }, WantsHistory = start.IsSynchronizing && !_hasCompletedSync, Offers = offers };
         request.RoomEnds = rooms.Ends.Hash;
@@ -65,7 +66,8 @@ internal sealed class RoomSync(
 
     private void SendRequest(SyncMessage message, RelayTurn turn)
     {
-        (message.Number, _nextAt) = (_syncNumber, turn.Now + ResponseTimeout);
+        message.Number = _syncNumber;
+        _nextAt = turn.Now + ResponseTimeout;
         Send(queue.Source!, message, turn);
     }
 
@@ -101,12 +103,14 @@ internal sealed class RoomSync(
         var pages = removals.Concat(
             requester.PlacesRooms == true ? ends.Select(page => new SyncPage { RoomEnds = page }) : RoomsFor(requester, request, now));
         requester.OfferedRemovals = removedUsers.Hash;
-        (requester.OutgoingSync, requester.HasSynchronized) = ((number, pages.GetEnumerator()), true);
+        requester.OutgoingSync = (number, pages.GetEnumerator());
+        requester.HasSynchronized = true;
     }
 
     private IEnumerable<SyncPage> RoomsFor(RemoteRelay requester, SyncStart request, Instant now)
     {
-        var (own, known) = (States.ToArray(), request.Known.ToHashSet());
+        var own = States.ToArray();
+        var known = request.Known.ToHashSet();
 
         // If the requester offers states that this relay lacks, fetch them in return. Offer nothing back, so that the exchange ends.
         if (request.Offers && !known.IsSubsetOf(own.Select(state => state.Fingerprint)))
@@ -143,7 +147,10 @@ internal sealed class RoomSync(
         snapshots.Merge(page, turn.Now);
         _hasCompletedSync |= page.IsLast && queue.Source!.PlacesRooms == false;
         if (page.IsLast)
-            (queue.Source, _nextAt) = (null, start.IsSynchronizing ? turn.Now : turn.Now + SyncInterval);
+        {
+            queue.Source = null;
+            _nextAt = start.IsSynchronizing ? turn.Now : turn.Now + SyncInterval;
+        }
         else
             SendRequest(new SyncMessage { WantsMore = true }, turn);
     }

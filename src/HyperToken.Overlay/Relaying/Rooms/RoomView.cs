@@ -129,7 +129,11 @@ internal sealed class RoomView(IRoomClientOutput output)
     private void ApplyHeader(JsonElement message)
     {
         if (message.TryGetProperty("size", out var size))
-            (Size, HostPageId) = (size.GetInt32(), TextOf(FieldOf(message, "host"), "id"));
+        {
+            Size = size.GetInt32();
+            HostPageId = TextOf(FieldOf(message, "host"), "id");
+        }
+
         if (message.TryGetProperty("provisional", out var stamp))
             NewKeyStamp = stamp.GetDouble();
         if (Positions is null || !message.TryGetProperty("at", out var at))
@@ -141,7 +145,9 @@ internal sealed class RoomView(IRoomClientOutput output)
 
     private void ApplyItem(JsonElement item)
     {
-        var (from, user, post) = (TextOf(item, "from"), TextOf(item, "user"), NumbersOf(FieldOf(item, "post")));
+        var from = TextOf(item, "from");
+        var user = TextOf(item, "user");
+        var post = NumbersOf(FieldOf(item, "post"));
         if (item.TryGetProperty("id", out _))
             Put(PeerOf(item));
         else if (TextOf(item, "left") is { } id)
@@ -158,7 +164,8 @@ internal sealed class RoomView(IRoomClientOutput output)
 
     private void OnMessage(string from, string? user, JsonElement message, (ulong Stay, ulong Number)? post)
     {
-        var (type, payload) = (TextOf(message, "type"), FieldOf(message, "payload"));
+        var type = TextOf(message, "type");
+        var payload = FieldOf(message, "payload");
         var isBroadcast = string.IsNullOrEmpty(TextOf(message, "targetPeerId"));
         if (!isBroadcast && type == "p2p")
         {
@@ -199,7 +206,10 @@ internal sealed class RoomView(IRoomClientOutput output)
         if (missed > 0)
             output.Missed(author, missed);
         if (_lastByAuthor.Count >= MaxAuthors)
-            (_olderLastByAuthor, _lastByAuthor) = (_lastByAuthor, []);
+        {
+            _olderLastByAuthor = _lastByAuthor;
+            _lastByAuthor = [];
+        }
 
         _lastByAuthor[author] = numbers;
         return true;
@@ -232,7 +242,10 @@ internal sealed class RoomView(IRoomClientOutput output)
     {
         var before = _peers.GetValueOrDefault(peer.Id);
         if (peer.Id != OwnId && peer != before)
-            output.PeerChanged(before, _peers[peer.Id] = peer);
+        {
+            _peers[peer.Id] = peer;
+            output.PeerChanged(before, _peers[peer.Id]);
+        }
     }
 
     private void Remove(string id)

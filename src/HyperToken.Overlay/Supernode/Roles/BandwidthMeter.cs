@@ -40,17 +40,23 @@ internal sealed class BandwidthMeter
             return;
 
         var (latest, saturatedLinks) = SincePrevious(sample);
-        (_previous, _previousAt) = (sample.Queues.ToDictionary(queue => queue.To), sample.At);
+        _previous = sample.Queues.ToDictionary(queue => queue.To);
+        _previousAt = sample.At;
         _saturation = saturatedLinks >= MinSaturatedLinks ? _saturation + latest : default;
         if (2 * _saturation.SaturatedBytes > _saturation.Bytes)
-            (_capacity, _validUntil) = (_saturation.Rate, sample.At + ValidFor);
+        {
+            _capacity = _saturation.Rate;
+            _validUntil = sample.At + ValidFor;
+        }
         else if (latest.Rate > _capacity)
             _capacity += RecoveryWeight * (latest.Rate - _capacity);
     }
 
     private (Period Period, int SaturatedLinks) SincePrevious(SendQueuesSampled sample)
     {
-        var (all, ofSaturated, saturatedLinks) = (0L, 0L, 0);
+        var all = 0L;
+        var ofSaturated = 0L;
+        var saturatedLinks = 0;
         foreach (var queue in sample.Queues)
         {
             // A counter that has decreased belongs to a new link.
@@ -60,7 +66,10 @@ internal sealed class BandwidthMeter
             var sent = queue.SentBytes - before.SentBytes;
             all += sent;
             if (sent < before.QueuedBytes && queue.QueuedBytes > 0)
-                (saturatedLinks, ofSaturated) = (saturatedLinks + 1, ofSaturated + sent);
+            {
+                saturatedLinks = saturatedLinks + 1;
+                ofSaturated = ofSaturated + sent;
+            }
         }
 
         return (new Period(sample.At - _previousAt, all, ofSaturated), saturatedLinks);

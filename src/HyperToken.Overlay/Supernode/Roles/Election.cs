@@ -85,7 +85,10 @@ internal sealed class Candidacy
         if (!_yetToVote.Remove(from))
             return;
 
-        _for += isConfirmed ? 1 : 0;
-        _against += isConfirmed ? 0 : 1;
+        if (isConfirmed)
+            _for++;
+
+        if (!isConfirmed)
+            _against++;
     }
 }

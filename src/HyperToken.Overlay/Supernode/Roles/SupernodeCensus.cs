@@ -23,7 +23,8 @@ internal readonly record struct SupernodeCensus(double Supernodes, double Leaves
     {
         double supernodes = NetworkSize.Estimate(table);
         double leaves = primaryLeafCount;
-        var (estimates, loads) = (1, 1);
+        var estimates = 1;
+        var loads = 1;
         foreach (var known in reports)
         {
             leaves += known.PrimaryLeaves;

@@ -24,7 +24,8 @@ internal sealed partial class CellNumberParser
 
         foreach (var (mark, (number, line)) in _firstAmbiguous.Where(each => !_decimalMarks.Contains(each.Key)))
         {
-            var (found, whole) = ($"has '{number}' in line {line}", Without(mark, number));
+            var found = $"has '{number}' in line {line}";
+            var whole = Without(mark, number);
 
             // Only exactly three digits after the mark are ambiguous, so suggest 1.2 for 1.200, and 1.2340 for 1.234.
             var remedy = $"write {whole} or {(number.EndsWith('0') ? number.TrimEnd('0').TrimEnd(mark) : $"{number}0")}";

@@ -34,7 +34,8 @@ internal sealed class CsvTable
 
         // If no row matches, assume that the table starts at the first line, because errors about that line are the most useful.
         (var first, Separator) = starts.FirstOrDefault() ?? (0, SeparatorOfFirst(lines, separators));
-        (_firstLine, _hasTitle) = (lines[first].Number, first > 0);
+        _firstLine = lines[first].Number;
+        _hasTitle = first > 0;
         FirstRow = CellsOf(lines[first]);
     }
 

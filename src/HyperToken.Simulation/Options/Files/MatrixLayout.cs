@@ -33,7 +33,8 @@ internal static class MatrixLayout
             return (names, false);
 
         // Without names, the top left cell is part of the diagonal, and looks like the other diagonal cells.
-        var (corner, diagonal) = (RoundTripIn(first[0]), RoundTripIn(second.ElementAtOrDefault(column + 1) ?? ""));
+        var corner = RoundTripIn(first[0]);
+        var diagonal = RoundTripIn(second.ElementAtOrDefault(column + 1) ?? "");
         var isLikeDiagonal = (corner is null, corner is 0) == (diagonal is null, diagonal is 0);
         if (!isLikeDiagonal || AreConsecutive(names, from: 0) || AreConsecutive(names, from: 1))
             return (names, IsInDoubt: corner is not null);

@@ -17,7 +17,8 @@ internal sealed class MatrixReader
     /// <exception cref="SimulationOptionsException">The file is not a valid table.</exception>
     public MatrixReader(CsvFile file)
     {
-        (_file, _table) = (file, new CsvTable(file, MatrixLayout.IsFirstRow));
+        _file = file;
+        _table = new CsvTable(file, MatrixLayout.IsFirstRow);
         (_names, _isHeaderAmbiguous) = MatrixLayout.Of(_table.FirstRow, _table.Rows().ElementAtOrDefault(1).Cells ?? []);
         _parser = new CellNumberParser(
             file, _table.Separator, Rows, [.. Enumerable.Range(HeaderSize, _names?.Length ?? _table.FirstRow.Length)]);

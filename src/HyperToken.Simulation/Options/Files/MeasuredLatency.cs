@@ -12,7 +12,9 @@ internal sealed record MeasuredLatency : LatencyOptions
     private MeasuredLatency(CsvFile file)
     {
         var reader = new MatrixReader(file);
-        (_file, Micros, Warnings) = (file, reader.ReadMicros(), [.. reader.Warnings]);
+        _file = file;
+        Micros = reader.ReadMicros();
+        Warnings = [.. reader.Warnings];
     }
 
     public string Path => _file.Path;

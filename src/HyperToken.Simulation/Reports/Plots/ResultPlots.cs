@@ -157,7 +157,8 @@ public static class ResultPlots
         if (next == 0 || next == distribution.Count)
             return next == 0 ? 0 : distribution[^1].Share;
 
-        var (before, after) = (distribution[next - 1], distribution[next]);
+        var before = distribution[next - 1];
+        var after = distribution[next];
         return before.Share + ((after.Share - before.Share) * (time - before.Milliseconds) / (after.Milliseconds - before.Milliseconds));
     }
 

@@ -99,7 +99,7 @@ public sealed class PackCodecTests
     }
 
     private static IEnumerable<EnvelopeBody> Unpack(Envelope envelope) =>
-        Pack.Unpack(new BroadcastFrame(new HopHeader(envelope.Id, BroadcastPlan.Tree, 1, 1), envelope)).Select(frame =>
+        LegacyPacks.Unpack(new BroadcastFrame(new HopHeader(envelope.Id, BroadcastPlan.Tree, 1, 1), envelope)).Select(frame =>
             Assert.Single(frame.Envelope.OpenAll()));
 
     private static string Describe(EnvelopeBody message) =>

@@ -82,7 +82,7 @@ public sealed class MessageMemoryTests
     {
         var memory = Memory();
         var envelope = Message(1, 1);
-        memory.PendingFetches.Add(envelope.Stream, 1, publishedAt: At(0) + -TimeSpan.FromSeconds(0.3), At(0));
+        memory.PendingFetches.Add(envelope.Stream, 1, publishedAt: At(0) - TimeSpan.FromSeconds(0.3), At(0));
         Assert.True(envelope.TryOpen(out var body));
         memory.TryHold(envelope, body, At(0), out var held, TimeSpan.FromSeconds(toldSeconds));
 

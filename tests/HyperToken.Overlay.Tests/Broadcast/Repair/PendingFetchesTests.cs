@@ -28,7 +28,7 @@ public sealed class PendingFetchesTests
             Assert.True(asked.TryTake(Stream, sequence, now, out _));
         }
 
-        now = asked.NextDeadline + -TimeSpan.FromMilliseconds(1);
+        now = asked.NextDeadline - TimeSpan.FromMilliseconds(1);
         Assert.False(asked.Expire(blames: true, now));
         Assert.True(asked.TryTake(Stream, 102, now, out _));
 

@@ -81,7 +81,8 @@ internal sealed class SubscriptionsQuery(HyperTokenPeer peer) : IInspectionQuery
     private async Task<VerbView> RunOnAsync(
         SubscriptionId subscription, SubscriptionCommand command, DateTimeOffset now, CancellationToken stop)
     {
-        var (verb, name) = (command.Verb, SubscriptionSelector.Describe(subscription));
+        var verb = command.Verb;
+        var name = SubscriptionSelector.Describe(subscription);
         stop.ThrowIfCancellationRequested();
         if (verb == SubscriptionVerb.Failed)
             return new FailedView(name, [.. (await _admin.FailedAsync(subscription).ConfigureAwait(false)).Select(FailedLine.Of)]);

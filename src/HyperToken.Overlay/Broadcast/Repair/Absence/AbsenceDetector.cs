@@ -67,7 +67,7 @@ internal sealed class AbsenceDetector(MessageMemory memory, TimeSpan heartbeatIn
 
         // A peer may have started with contacts, and have heard none of them yet.
         if (LastHeardAt == Instant.Never)
-            LastHeardAt = _firstHeardAt = memory.StartedAt ?? turn.Now + -slept;
+            LastHeardAt = _firstHeardAt = memory.StartedAt ?? turn.Now - slept;
 
         (_outages ??= new Outages()).Slept += slept;
     }
@@ -76,7 +76,7 @@ internal sealed class AbsenceDetector(MessageMemory memory, TimeSpan heartbeatIn
     public void OnEvicted(Contact contact, PeerNeighbours neighbours)
     {
         if (neighbours.Table.EntryOf(contact.Id) is { } entry)
-            (_outages ??= new Outages()).Lost.Add(contact.Id, entry.LastSeen + -LastSeenTolerance);
+            (_outages ??= new Outages()).Lost.Add(contact.Id, entry.LastSeen - LastSeenTolerance);
     }
 
     public void OnDigest(Contact from, DigestFrame digest, Turn turn)
@@ -108,7 +108,7 @@ internal sealed class AbsenceDetector(MessageMemory memory, TimeSpan heartbeatIn
             return;
 
         // The position needs no clock, so it also holds for a virtual machine that was paused.
-        var publishedAt = turn.Now + -age;
+        var publishedAt = turn.Now - age;
         var wasOwed = publishedAt >= _firstHeardAt + AgeTolerance || memory.HasSkipped(expired.Stream, expired.Sequence);
         if (!wasOwed || publishedAt <= _outages?.ReportedUntil)
             return;

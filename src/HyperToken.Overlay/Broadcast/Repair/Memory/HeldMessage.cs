@@ -115,8 +115,11 @@ public sealed class HeldMessage
     internal void PostponeSignature() => Form = MessageForm.OwnUnsigned;
 
     /// <summary>Adds the postponed signature. This replaces the envelope, because links may be reading the old one.</summary>
-    internal void Sign(MessageSigner signer) =>
-        (_envelope, Form) = (_envelope.WithBuffer(signer.SignLate(Envelope).Bytes, isArchived: false), MessageForm.Whole);
+    internal void Sign(MessageSigner signer)
+    {
+        _envelope = _envelope.WithBuffer(signer.SignLate(Envelope).Bytes, isArchived: false);
+        Form = MessageForm.Whole;
+    }
 
     /// <summary>
     /// Releases the message's space in the archive. The bytes are copied out only if the message is still being forwarded or counted.

@@ -30,14 +30,15 @@ internal sealed class LossDetector(MessageMemory memory)
     {
         // After a message from before this peer's start, the gap may predate the start too.
         var before = memory.Find(MessageId.Of(message.Origin, message.Incarnation, previous));
-        if (memory.StartedAt is { } startedAt && (before is null || now + -before.AgeAt(now) >= startedAt))
+        if (memory.StartedAt is { } startedAt && (before is null || now - before.AgeAt(now) >= startedAt))
             Expect(message.Origin, message.Incarnation, new SequenceRange(previous + 1, message.Sequence - 1), now);
     }
 
     /// <summary>Records that a large message was dropped. A peer without chunk support may still send it whole.</summary>
     public void OnAbandoned(PartialMessage message, Instant now)
     {
-        var (incarnation, number) = (Chunk.PairedIncarnation(message.Incarnation), message.Header.MessageSequence);
+        var incarnation = Chunk.PairedIncarnation(message.Incarnation);
+        var number = message.Header.MessageSequence;
 
         // A peer that joins in the middle of a message is not owed its earlier chunks.
         if (message.FirstArrivalAt - memory.StartedAt > JoinTime || !message.LacksOnlyBeginning)
@@ -120,7 +121,10 @@ internal sealed class LossDetector(MessageMemory memory)
     {
         NextDeadline = Instant.Min(NextDeadline, now + CheckInterval);
         if (!_streams.TryGetValue(stream, out var missing) && _streams.Count < limit)
-            _streams.Add(stream, missing = new MissingNumbers(stream, memory));
+        {
+            missing = new MissingNumbers(stream, memory);
+            _streams.Add(stream, missing);
+        }
 
         return missing;
     }

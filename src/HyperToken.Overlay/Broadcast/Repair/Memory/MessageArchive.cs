@@ -39,7 +39,10 @@ internal sealed class MessageArchive(MessageRing window)
     public void OnRemoved(HeldMessage message)
     {
         if (window.RemovedCount > _firstYoung)
-            (_firstYoung, _youngBytes) = (window.RemovedCount, _youngBytes - message.Length);
+        {
+            _firstYoung = window.RemovedCount;
+            _youngBytes = _youngBytes - message.Length;
+        }
 
         message.LeaveArchive();
         if (!_blocks.TryPeek(out var oldest) || oldest.End > window.RemovedCount)
@@ -91,7 +94,8 @@ internal sealed class MessageArchive(MessageRing window)
             _blocks.Enqueue(_last);
         }
 
-        (_last.Used, _last.End) = (_last.Used + length, _firstYoung);
+        _last.Used = _last.Used + length;
+        _last.End = _firstYoung;
         return _last.Bytes.AsMemory(_last.Used - length, length);
     }
 

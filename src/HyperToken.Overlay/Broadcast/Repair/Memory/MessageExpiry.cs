@@ -11,7 +11,7 @@ internal sealed class MessageExpiry
     private static readonly TimeSpan MaxArrivalAge = TimeSpan.FromSeconds(10);
 
     // The time that each has slept through. These messages are in the window, which bounds their number.
-    private Dictionary<HeldMessage, TimeSpan>? _reprieved;
+    private Dictionary<HeldMessage, TimeSpan>? _sleptThrough;
     private StreamId _stream;
     private ulong _sequence;
     private Instant _publishedAt;
@@ -22,20 +22,20 @@ internal sealed class MessageExpiry
         : new ExpiredMessage(_stream, _sequence, uint.CreateSaturating((now - _publishedAt).TotalMilliseconds));
 
     /// <summary>Does not count a sleep towards the age of a kept message, because no other peer may have that message.</summary>
-    public void Reprieve(HeldMessage message, TimeSpan slept)
+    public void DiscountSleep(HeldMessage message, TimeSpan slept)
     {
-        _reprieved ??= [];
-        _reprieved[message] = _reprieved.GetValueOrDefault(message) + slept;
+        _sleptThrough ??= [];
+        _sleptThrough[message] = _sleptThrough.GetValueOrDefault(message) + slept;
     }
 
     /// <summary>Returns the time that does not count towards a message's age, and forgets it.</summary>
-    public TimeSpan TakeReprieve(HeldMessage message)
+    public TimeSpan TakeSleep(HeldMessage message)
     {
-        if (_reprieved is null || !_reprieved.Remove(message, out var slept))
+        if (_sleptThrough is null || !_sleptThrough.Remove(message, out var slept))
             return TimeSpan.Zero;
 
-        if (_reprieved.Count == 0)
-            _reprieved = null;
+        if (_sleptThrough.Count == 0)
+            _sleptThrough = null;
 
         return slept;
     }
@@ -49,6 +49,6 @@ internal sealed class MessageExpiry
 
         _stream = message.Stream;
         _sequence = message.Range.Last;
-        _publishedAt = now + -message.AgeAt(now);
+        _publishedAt = now - message.AgeAt(now);
     }
 }

@@ -1,6 +1,5 @@
 using HyperToken.Overlay.Broadcast.Chunks;
 using HyperToken.Overlay.Broadcast.Signatures;
-using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Peer;
 using HyperToken.Overlay.Wire;
 
@@ -95,16 +94,17 @@ public sealed class MessageMemory
     internal Instant CompleteSince => StartedAt is { } startedAt && startedAt > _evictedUntil ? startedAt : _evictedUntil;
 
     /// <summary>Less than <see cref="Keeps"/> while messages are evicted early.</summary>
-    internal TimeSpan ReallyKeeps =>
+    internal TimeSpan ActualKeepTime =>
         _evictedUntil == Instant.Zero || _window.Count == 0 ? Keeps : Durations.Shorter(LastArrivalAt - _evictedUntil, Keeps);
 
     /// <summary>The messages that were requested from neighbours.</summary>
-    internal PendingFetches PendingFetches => field ??= new PendingFetches(_settings.FetchTimeout, new NeighbourScores(_settings.KeepsScores));
+    internal PendingFetches PendingFetches =>
+        field ??= new PendingFetches(_settings.FetchTimeout, new NeighbourScores(_settings.KeepsScores));
 
     /// <summary>Null while no message is missing, as at most peers.</summary>
     internal LossDetector? Losses { get; set; }
 
-    /// <summary>Null until a message expires or is reprieved.</summary>
+    /// <summary>Null until a message expires or has its sleep discounted.</summary>
     internal MessageExpiry? Expiry { get; private set; }
 
     /// <summary>The time at which the latest kept message arrived, or zero if none is kept.</summary>
@@ -268,11 +268,11 @@ public sealed class MessageMemory
     /// <inheritdoc cref="MessageArchive.Advance" path="/summary"/>
     internal void Archive() => _archive?.Advance(areShared: NewForLog is not null);
 
-    /// <inheritdoc cref="MessageExpiry.Reprieve"/>
-    internal void Reprieve(HeldMessage message, TimeSpan slept)
+    /// <inheritdoc cref="MessageExpiry.DiscountSleep"/>
+    internal void DiscountSleep(HeldMessage message, TimeSpan slept)
     {
         if (_window.Find(message.Id) == message)
-            (Expiry ??= new MessageExpiry()).Reprieve(message, slept);
+            (Expiry ??= new MessageExpiry()).DiscountSleep(message, slept);
     }
 
     /// <summary>Removes messages that have reached their maximum age.</summary>
@@ -281,7 +281,7 @@ public sealed class MessageMemory
         while (_window.Count > 0 && _window.EntryAt(0).AgeAt(now) >= _settings.Window)
         {
             var oldest = _window[0];
-            var age = oldest.AgeAt(now) - (Expiry ??= new MessageExpiry()).TakeReprieve(oldest);
+            var age = oldest.AgeAt(now) - (Expiry ??= new MessageExpiry()).TakeSleep(oldest);
             if (age < _settings.Window)
             {
                 // The window is in order of arrival, so the message arrives anew. The log has it already.
@@ -323,7 +323,8 @@ public sealed class MessageMemory
     /// <summary>Records a message's sequence number as received, and returns whether it was new.</summary>
     private MemoryVerdict Admit(in StreamId stream, EnvelopeBody body, Instant now)
     {
-        var (index, time) = (_streams.Find(stream), CoarseTime.Of(now));
+        var index = _streams.Find(stream);
+        var time = CoarseTime.Of(now);
         if (index < 0 && body.Sequence <= EvictedLastOf(stream))
             return MemoryVerdict.Known;
         if (index < 0)
@@ -332,7 +333,8 @@ public sealed class MessageMemory
             return MemoryVerdict.NoRoom;
 
         ref var record = ref _streams[index];
-        var (gapsBefore, previous) = (record.Received.GapCount, record.Received.Last);
+        var gapsBefore = record.Received.GapCount;
+        var previous = record.Received.Last;
         var wasSilent = time - record.LastReceivedAt >= _settings.Window;
         var verdict = record.Admit(body, time, MaxLateness(now));
         if (verdict != MemoryVerdict.New)
@@ -386,7 +388,7 @@ public sealed class MessageMemory
         {
             _evictedUntil = _window[0].ReceivedAt;
             Counters.ForgottenEarly += _window[0].Count;
-            Expiry?.TakeReprieve(_window[0]);
+            Expiry?.TakeSleep(_window[0]);
             RemoveOldest();
         }
 

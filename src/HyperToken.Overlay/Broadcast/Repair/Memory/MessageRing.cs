@@ -66,7 +66,11 @@ internal sealed class MessageRing
         Count--;
         RemovedCount++;
         if (Count == 0 && _ring.Length > KeptSize)
-            (_ring, _table, _oldest) = ([], [], 0);
+        {
+            _ring = [];
+            _table = [];
+            _oldest = 0;
+        }
 
         return message;
     }
@@ -74,7 +78,8 @@ internal sealed class MessageRing
     /// <summary>Returns the index of the first message that arrived at or after a time, or the count if there is none.</summary>
     public int FirstIndexSince(Instant time)
     {
-        var (low, high) = (0, Count);
+        var low = 0;
+        var high = Count;
         while (low < high)
         {
             var middle = (low + high) / 2;
@@ -93,7 +98,9 @@ internal sealed class MessageRing
         for (var i = 0; i < Count; i++)
             ring[i] = _ring[(_oldest + i) & (_ring.Length - 1)];
 
-        (_ring, _table, _oldest) = (ring, new int[2 * size], 0);
+        _ring = ring;
+        _table = new int[2 * size];
+        _oldest = 0;
         for (var position = 0; position < Count; position++)
             AddToIndex(position);
     }

@@ -80,7 +80,8 @@ internal sealed class MissingNumbers(StreamId stream, MessageMemory memory)
         {
             var count = (_unreported?.Count ?? 0) + (long)(lost.Last - lost.First + 1);
             _unreported = new BroadcastsLost(Origin, _unreported?.First ?? lost.First, lost.Last, count);
-            (_lastLost, _first) = (lost.Last, lost.Last + 1);
+            _lastLost = lost.Last;
+            _first = lost.Last + 1;
         }
 
         _marks.RemoveAll(mark => mark.Last <= last);
@@ -92,7 +93,8 @@ internal sealed class MissingNumbers(StreamId stream, MessageMemory memory)
         while (_marks.Count > 0 && _marks[0].DueAt <= now)
             GiveUp(_marks[0].Last);
 
-        (var lost, _unreported) = (_unreported, null);
+        var lost = _unreported;
+        _unreported = null;
         return lost;
     }
 

@@ -7,7 +7,8 @@ internal static class RecentMessages
 {
     public static List<Envelope> Copy(MessageMemory memory, int maxMessages)
     {
-        var (window, first) = (memory.Window, 0);
+        var window = memory.Window;
+        var first = 0;
         for (var left = memory.Count; left > maxMessages; first++)
             left -= window[first].Count;
 
@@ -33,7 +34,10 @@ internal static class RecentMessages
     {
         var key = (StreamId.Of(chunk.Origin, chunk.Incarnation), chunk.Chunk!.MessageSequence);
         if (!large.TryGetValue(key, out var message))
-            large.Add(key, message = new PartialMessage(chunk, Instant.Zero));
+        {
+            message = new PartialMessage(chunk, Instant.Zero);
+            large.Add(key, message);
+        }
 
         message.Add(chunk, Instant.Zero);
         return message.Missing == 0 ? message.Reassemble() : null;

@@ -63,7 +63,8 @@ internal struct SequenceSet
             return;
 
         _earlier!.RaiseFloor(floor);
-        (_earlier.Mark, _earlier.MarkedAt) = (Last, now);
+        _earlier.Mark = Last;
+        _earlier.MarkedAt = now;
     }
 
     /// <summary>Gives the gaps another retention time.</summary>

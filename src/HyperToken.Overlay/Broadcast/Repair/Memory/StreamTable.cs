@@ -88,7 +88,10 @@ internal sealed class StreamTable(RepairSettings settings)
         for (var position = 0; position < Count; position++)
         {
             if (position == OwnPosition)
-                _records[OwnPosition = kept++] = _records[position];
+            {
+                OwnPosition = kept++;
+                _records[OwnPosition] = _records[position];
+            }
             else if (now - _records[position].LastReceivedAt < settings.Retention)
                 _records[kept++] = _records[position];
             else
@@ -177,7 +180,8 @@ internal struct StreamRecord
     /// </summary>
     public MemoryVerdict Admit(EnvelopeBody body, CoarseTime now, TimeSpan maxLateness)
     {
-        var (sequence, created) = (body.Sequence, (Coarse(body.CreatedMicros) << 1) | (body.Chunk is null ? 0 : 1));
+        var sequence = body.Sequence;
+        var created = (Coarse(body.CreatedMicros) << 1) | (body.Chunk is null ? 0 : 1);
         if (Received.Contains(sequence))
             return MemoryVerdict.Known;
         if (sequence <= Received.Floor)

@@ -6,7 +6,7 @@ using HyperToken.Overlay.Wire;
 
 namespace HyperToken.Overlay.Tests.Broadcast.Tree;
 
-public sealed class SubtreeFailoverTests
+public sealed class SubtreeSenderTests
 {
     private const int Height = 255;
     private static readonly TreeSettings OneSubtree = new() { FanOut = 1 };

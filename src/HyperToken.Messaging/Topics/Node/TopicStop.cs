@@ -7,7 +7,7 @@ namespace HyperToken.Messaging.Topics;
 /// syncs its subscriptions with the other nodes (see <see cref="RegistryExchange"/>), waits for acknowledgements, and closes its sessions.
 /// At the deadline it skips any remaining wait.
 /// </summary>
-internal sealed class TopicDeparture(TopicContext context, TopicRouter router)
+internal sealed class TopicStop(TopicContext context, TopicRouter router)
 {
     private readonly List<(Action OnLeft, Instant Deadline)> _leavingGroups = [];
     private readonly List<Action> _leaveTopicsCallers = [];

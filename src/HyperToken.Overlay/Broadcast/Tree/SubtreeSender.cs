@@ -6,11 +6,11 @@ using HyperToken.Overlay.Wire;
 namespace HyperToken.Overlay.Broadcast.Tree;
 
 /// <summary>
-/// Makes sure that a subtree gets served: that some peer forwards the broadcast there. If the delegate is silent, several contacts are
-/// offered the message, which sends only its id. If one of them has served the subtree, nothing is left to do. Otherwise one that needs the
-/// message replaces the delegate.
+/// Sends a broadcast to the delegate of a subtree, and makes sure that the subtree gets served: that some peer forwards the broadcast
+/// there. If the delegate is silent, several contacts are offered the message, which sends only its id. If one of them has served the
+/// subtree, nothing is left to do. Otherwise one that needs the message replaces the delegate.
 /// </summary>
-internal sealed class SubtreeFailover
+internal sealed class SubtreeSender
 {
     /// <summary>
     /// The number of offers per contact. It is higher in a subtree whose peers are all known (usually a single peer), because
@@ -26,7 +26,7 @@ internal sealed class SubtreeFailover
     private readonly Substitutes _substitutes;
     private readonly PeerCounters _counters;
 
-    public SubtreeFailover(
+    public SubtreeSender(
         TreeSettings settings,
         ResponseTimeouts timeouts,
         Congestion congestion,
@@ -199,7 +199,8 @@ internal sealed class SubtreeFailover
     private void Enter(SubtreeTask task, SubtreePhase phase)
     {
         _congestion.Uplink.Remove(task.Payload);
-        (task.Phase, task.Payload) = (phase, task.Payload with { Length = 0 });
+        task.Phase = phase;
+        task.Payload = task.Payload with { Length = 0 };
     }
 
     private void Add(SubtreeTask task)

@@ -95,7 +95,8 @@ internal static class WalRescue
         DiskFlush.FlushFolderOf(frames.Name);
 
         // Page number 0 marks a frame that an interrupted rescue has cleared.
-        var (latest, seen) = (new List<(long, uint)>(), new HashSet<uint> { 0 });
+        var latest = new List<(long, uint)>();
+        var seen = new HashSet<uint> { 0 };
         for (var position = frames.Length - frameBytes; position >= WalFormat.HeaderBytes; position -= frameBytes)
         {
             var number = WalFormat.ReadPageNumber(frames, position);
