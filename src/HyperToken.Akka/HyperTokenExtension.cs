@@ -242,7 +242,7 @@ public sealed class HyperTokenExtension : IExtension
         return settings with
         {
             Link = settings.Link with { IsInClosedCluster = isInClosedCluster, HasOnlyClusterAddress = advertisesClusterAddress },
-            Log = settings.Log with { DrainTimeout = DrainPhase.DrainTimeoutFor(settings, System, LimitLog) },
+            Log = settings.Log with { DrainTimeout = DrainPhase.HandlerTimeFor(settings, System, LimitLog) },
             Publish = options.Cluster is null
                 ? settings.Publish
                 : settings.Publish.ForCluster(settings.Link.QueueFrames, settings.Link.QueueBytes),

@@ -26,7 +26,7 @@ internal sealed class PublishQueue(PublishSettings settings)
     private IAdmission? _admission;
     private PublishCapacity _capacity;
     private int _admittedBytes;
-    private bool _isLeaving;
+    private bool _isStopping;
     private IActorRef? _idleActor;
     private Timer? _expiry;
     private bool _isBackPressured;
@@ -148,10 +148,10 @@ internal sealed class PublishQueue(PublishSettings settings)
     }
 
     /// <summary>Records whether the peer has been asked to leave. It still sends its queued messages, and accepts nothing new.</summary>
-    public void SetStopping(bool isLeaving)
+    public void SetStopping(bool isStopping)
     {
         lock (_lock)
-            _isLeaving = isLeaving;
+            _isStopping = isStopping;
     }
 
     /// <summary>
@@ -231,7 +231,7 @@ internal sealed class PublishQueue(PublishSettings settings)
 
     private Exception? RefusalOf(Publication publication, bool isAlreadyAccepted)
     {
-        if (_closedBecause is not null || (_isLeaving && !isAlreadyAccepted))
+        if (_closedBecause is not null || (_isStopping && !isAlreadyAccepted))
             return new PeerUnavailableException(_closedBecause ?? "The peer is leaving its network, and takes no more messages.");
 
         return publication.WaitsIndefinitely || _waiting.Count - MaxWaiting < (_isBackPressured ? 0 : BurstCapacity)

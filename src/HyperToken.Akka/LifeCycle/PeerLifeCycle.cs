@@ -43,7 +43,7 @@ internal sealed class PeerLifeCycle
     public void SetCondition(ConditionSource source, string? text, bool blocksReadiness = false) =>
         Use((core, now) => core.Set(source, ConditionOf(source, text, blocksReadiness), now));
 
-    /// <summary>Has a part asked for its condition before each <see cref="Report"/>, because it changes unnoticed or very often.</summary>
+    /// <summary>Reads a condition that changes very often before each <see cref="Report"/>. Reading must not block.</summary>
     public void WatchCondition(ConditionSource source, Func<string?> read) => Use((_, _) => { _watched[source] = read; });
 
     /// <inheritdoc cref="NodeLifeCycle.Find"/>

@@ -45,7 +45,7 @@ internal static class DrainPhase
     /// <summary>
     /// Returns the time for a peer's handlers. It has to fit into the phase, or the peer would have no time left to stop.
     /// </summary>
-    public static TimeSpan DrainTimeoutFor(HyperTokenSettings settings, ActorSystem system, LimitLog log)
+    public static TimeSpan HandlerTimeFor(HyperTokenSettings settings, ActorSystem system, LimitLog log)
     {
         var wanted = settings.Log.WantedDrainTimeout ?? AllowedByHost(settings, system) ?? Defaults.DrainTimeout;
         var allowed = AllowedByPhase(system);

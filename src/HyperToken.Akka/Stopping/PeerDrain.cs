@@ -16,12 +16,22 @@ internal sealed class PeerDrain(PeerBlueprint peer, PeerRequester requester, Com
     private readonly PeerLifeCycle _lifeCycle = peer.LifeCycle;
     private readonly Lock _lock = new();
     private Task<TimeSpan>? _beforeStop;
+    private bool _isStopping;
 
     /// <summary>Begins to drain, or tries again. The task ends when the peer's actor knows.</summary>
     public Task BeginAsync()
     {
         LookForSuccessors();
         return SetDrainingAsync(true);
+    }
+
+    /// <summary>Begins a drain that cannot be undone. It never fails: a peer that has crashed fails the next step of its stop.</summary>
+    public async Task BeginForStopAsync()
+    {
+        lock (_lock)
+            _isStopping = true;
+
+        await BeginAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     /// <summary>Begins a <see cref="SuccessorSearch"/> if the peer needs one, and has bootstrap peers.</summary>
@@ -35,7 +45,7 @@ internal sealed class PeerDrain(PeerBlueprint peer, PeerRequester requester, Com
     public Task UndoAsync()
     {
         lock (_lock)
-            return _beforeStop is null ? SetDrainingAsync(false) : throw new PeerUnavailableException("The peer is stopping.");
+            return _isStopping ? throw new PeerUnavailableException("The peer is stopping.") : SetDrainingAsync(false);
     }
 
     /// <inheritdoc cref="HyperTokenPeer.DrainAsync(IProgress{DrainProgress}, CancellationToken)"/>
@@ -80,7 +90,11 @@ internal sealed class PeerDrain(PeerBlueprint peer, PeerRequester requester, Com
     public void OnStopFailed()
     {
         lock (_lock)
+        {
             _beforeStop = null;
+            _isStopping = false;
+        }
+
         _lifeCycle.SetDraining(false);
         requester.Actor.Tell(PeerRequests.FollowDrain.Instance, ActorRefs.NoSender);
     }
@@ -103,8 +117,8 @@ internal sealed class PeerDrain(PeerBlueprint peer, PeerRequester requester, Com
         var began = clock.Now;
         var wait = new DrainWait(began, limit) { LimitIfExpelled = peer.Settings.Publish.LeaveWait };
 
-        // A peer that has crashed or stopped fails the next step of its stop too, which reports that.
-        await BeginAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        // A drain that runs already begins again, so that it includes what the node has accepted since.
+        await BeginForStopAsync().ConfigureAwait(false);
         var logAt = began + ProgressInterval;
         while (!peer.Stopped.IsCancellationRequested && _lifeCycle.Remaining(wait) is { } remaining)
         {

@@ -3,6 +3,7 @@ using Akka.Event;
 using HyperToken.Actors;
 using HyperToken.Components;
 using HyperToken.Messaging;
+using HyperToken.Messaging.Log;
 using HyperToken.Overlay.Identity;
 using HyperToken.Runtime;
 
@@ -11,6 +12,9 @@ namespace HyperToken.Stopping;
 /// <summary>Stops a peer, at once or with a <see cref="GracefulStop"/>. Any thread may call it.</summary>
 internal sealed class PeerStop(PeerBlueprint peer, PeerRequester requester, PeerConnections connections, PeerDrain drain, StopSteps steps)
 {
+    /// <summary>A node that its cluster has expelled waits only this long in the <see cref="DrainPhase"/>: others redo its work.</summary>
+    private static readonly TimeSpan DrainPhaseIfExpelled = new LogSettings().StopTimeout;
+
     private readonly Lock _lock = new();
     private Task _stopping = Task.CompletedTask;
 
@@ -36,15 +40,19 @@ internal sealed class PeerStop(PeerBlueprint peer, PeerRequester requester, Peer
     public void BeginDrain()
     {
         if (!peer.Stopped.IsCancellationRequested && IsGracefulAtShutdown)
-            _ = BeginAsync();
-
-        // A peer that has crashed or stopped fails the next step of its stop too, which reports that.
-        async Task BeginAsync() => await drain.BeginAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            _ = drain.BeginForStopAsync();
     }
 
     /// <summary>Runs in the <see cref="DrainPhase"/>.</summary>
-    public Task DrainAtShutdownAsync() =>
-        IsGracefulAtShutdown ? Task.WhenAll(GracefulStop.Drain(peer.Host.Node, steps, DrainLimit)) : steps.StopSubscriptions();
+    public async Task DrainAtShutdownAsync()
+    {
+        var draining = IsGracefulAtShutdown
+            ? Task.WhenAll(GracefulStop.Drain(peer.Host.Node, steps, DrainLimit))
+            : steps.StopSubscriptions();
+        await draining.WaitAsync(DrainPhaseIfExpelled).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (peer.LifeCycle.ExpulsionReason is null || draining.IsCompleted)
+            await draining.ConfigureAwait(false);
+    }
 
     /// <summary>Kills the peer before the phase ends if its neighbours do not respond, as when the cluster has downed its node.</summary>
     public async Task StopAtShutdownAsync(StopPhase phase)
@@ -68,6 +76,7 @@ internal sealed class PeerStop(PeerBlueprint peer, PeerRequester requester, Peer
         }
     }
 
+    /// <summary>Ends the actors at once. A graceful stop ends with this too, when nothing is left to send.</summary>
     public async Task KillAsync()
     {
         // Send the buffered messages first, because their publish calls have already succeeded.

@@ -14,22 +14,17 @@ internal sealed class StopSteps(
     PeerBlueprint peer, PeerRequester requester, PeerSubscriptions subscriptions, PeerDrain drain, Companions companions)
     : IStopHost<Task>
 {
-    /// <summary>A node that its cluster has expelled waits only this long for its handlers, because others redo their work.</summary>
-    private static readonly TimeSpan HandlerTimeIfExpelled = new LogSettings().StopTimeout;
-
     public Instant Now => peer.Clock.Now;
 
     public bool HasRelay => companions.Find<IRelayCompanion>() is not null;
 
     public TimeSpan DrainTime { get; private set; }
 
-    private bool IsExpelled => peer.LifeCycle.ExpulsionReason is not null;
-
     public async Task Drain(TimeSpan limit) => DrainTime = await drain.DrainBeforeStopAsync(limit).ConfigureAwait(false);
 
     public async Task SendBacklog(TimeSpan limit)
     {
-        if (IsExpelled)
+        if (peer.LifeCycle.ExpulsionReason is not null)
             return;
 
         var progress = await MeasureAsync().ConfigureAwait(false);
@@ -43,13 +38,7 @@ internal sealed class StopSteps(
         Task<SendProgress> MeasureAsync() => requester.AskAsync<SendProgress>(PeerRequests.GetSendProgress.Instance);
     }
 
-    public async Task StopSubscriptions()
-    {
-        var stopping = subscriptions.StopAllAsync();
-        await stopping.WaitAsync(HandlerTimeIfExpelled).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        if (!IsExpelled || stopping.IsCompleted)
-            await stopping.ConfigureAwait(false);
-    }
+    public Task StopSubscriptions() => subscriptions.StopAllAsync();
 
     public void RefuseMessages()
     {

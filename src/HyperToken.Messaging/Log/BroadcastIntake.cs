@@ -45,7 +45,7 @@ internal sealed class BroadcastIntake(LogContext context, LogStorage storage, Lo
         readers.OnBroadcast(stream, entry);
         if (stream.IsOwn)
             exchange.DiskWaits.OnOwnEntry(entry);
-        if (stream.IsOwn && entry.At >= context.StartedAt && !drain.IsLeaving)
+        if (stream.IsOwn && entry.At >= context.StartedAt && !drain.IsStopping)
             exchange.Ends.OnOwnBroadcast(stream);
     }
 }

@@ -194,7 +194,7 @@ internal sealed class LogComponent : INodeComponent
 
         _survey.Advance();
         var hasMore = _backfill?.Advance() == true;
-        _exchange.HandOvers.Advance(_drain.IsDraining, _drain.IsLeaving);
+        _exchange.HandOvers.Advance(_drain.IsDraining, _drain.IsStopping);
         _storage.File?.Advance();
         Subscriptions.Advance();
         _durable.Fetcher.Replicate();

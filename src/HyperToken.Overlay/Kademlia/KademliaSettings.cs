@@ -21,21 +21,27 @@ public sealed record KademliaSettings(int K = 20, int Alpha = 3)
     /// <summary>
     /// The size of a bucket and of a lookup's result: 1 to 255, 20 by default. An explicit value does not adapt to failures.
     /// </summary>
-    public int K { get; init
+    public int K
     {
-        field = value;
-        AdaptsK = false;
-    } } = K;
+        get; init
+        {
+            field = value;
+            AdaptsK = false;
+        }
+    } = K;
 
     /// <summary>
     /// The number of queries that a lookup keeps in flight: 1 to 32, 3 by default. Near its target, a lookup may query all K closest peers
     /// at once. An explicit value does not adapt to failures.
     /// </summary>
-    public int Alpha { get; init
+    public int Alpha
     {
-        field = value;
-        AdaptsAlpha = false;
-    } } = Alpha;
+        get; init
+        {
+            field = value;
+            AdaptsAlpha = false;
+        }
+    } = Alpha;
 
     /// <summary>Whether lookups query more than the <see cref="K"/> closest contacts while queries fail.</summary>
     internal bool AdaptsK { get; private init; }

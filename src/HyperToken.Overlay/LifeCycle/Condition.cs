@@ -36,8 +36,6 @@ internal enum ConditionSource
     /// <summary>The node lacks some of the state that it should keep for others, or may lack it.</summary>
     Share,
 
-    Certificate,
-
     /// <summary>The node's subscriber knows why it does not go on.</summary>
     Subscriber,
 

@@ -19,7 +19,7 @@ internal sealed class RelayDrain(
     private bool _isFolderFailing;
     private Instant _probationEndsAt;
 
-    public bool IsDraining => presence.Profile.IsLeaving;
+    public bool IsDraining => presence.Profile.IsDraining;
 
     /// <summary>Whether the relays that stay have all rooms of this one, so that they need not expect it back.</summary>
     public bool HasHandedOver => homes.IsSettled
@@ -119,7 +119,7 @@ internal sealed class RelayDrain(
 
     private Holding MeasureRemovedUsers(Instant now)
     {
-        RemoteRelay[] staying = [.. relays.All.Where(relay => relay.Profile?.IsLeaving != true)];
+        RemoteRelay[] staying = [.. relays.All.Where(relay => relay.Profile?.IsDraining != true)];
         var isCopied = Array.Exists(
             staying, relay => relay.Profile?.Removals == removedUsers.Hash || relay.FetchedRemovals == removedUsers.Hash);
         var lastCopies = isCopied ? 0 : removedUsers.CountRefused(now);

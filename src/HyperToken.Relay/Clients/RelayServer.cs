@@ -83,11 +83,8 @@ public sealed class RelayServer : IAsyncDisposable
         ArgumentNullException.ThrowIfNull(peer);
         var log = Logging.GetLogger(peer.Extension.System, typeof(RelayServer));
         _certificate?.Watch(peer.Contact.Address, message => log.Warning("{Message}", message));
-        if (_certificate is { } certificate)
-        {
-            peer.Companions.Add(certificate);
-            peer.LifeCycle.WatchCondition(ConditionSource.Certificate, () => certificate.Dates().ProblemAt(DateTimeOffset.UtcNow));
-        }
+        if (_certificate is not null)
+            peer.Companions.Add(_certificate);
 
         settings = (settings ?? new ClientSettings()).WithAccessOf(peer.Extension.System.Settings.Config);
         AccessRules.GuardLinks(peer, settings.Relay.IsStrict);
@@ -107,7 +104,11 @@ public sealed class RelayServer : IAsyncDisposable
             await relay.DisposeAsync().ConfigureAwait(false);
 
         await _server.DisposeAsync().ConfigureAwait(false);
-        _certificate?.Dispose();
+        if (_certificate is null)
+            return;
+
+        Relay?.Shared.Peer.Companions.Remove(_certificate);
+        _certificate.Dispose();
     }
 
     /// <inheritdoc cref="ClientRelay.Reload"/>

@@ -79,6 +79,7 @@ public sealed class DrainTests
         await node.Topics.PublishAsync("invoices", new Order(7));
 
         Assert.True(node.Peer.LifeCycle.IsDraining);
+        await Assert.ThrowsAsync<PeerUnavailableException>(node.Peer.UndoDrainAsync);
         Assert.Equal(7, await handled.Task.WaitAsync(Poll.Timeout));
     }
 

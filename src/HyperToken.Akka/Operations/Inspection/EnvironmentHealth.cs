@@ -10,7 +10,7 @@ using HyperToken.Transport.Sockets;
 
 namespace HyperToken.Operations;
 
-/// <summary>Checks a peer's disks, file descriptors and neighbours, for metrics and <c>status</c>.</summary>
+/// <summary>Checks a peer's disks, file descriptors, certificate and neighbours, for metrics and <c>status</c>.</summary>
 internal sealed record EnvironmentHealth(HyperTokenPeer Peer, PeerReport Report)
 {
     private const int MaxSilent = 16;
@@ -44,7 +44,10 @@ internal sealed record EnvironmentHealth(HyperTokenPeer Peer, PeerReport Report)
             .Take(MaxSilent);
     }
 
-    /// <summary>Lists the node's conditions that need an operator, and what can only be found by measuring now.</summary>
+    /// <summary>
+    /// Lists the node's conditions that need an operator, and adds what only a measurement shows. That may wait for a disk, so no actor or
+    /// probe does it.
+    /// </summary>
     public IEnumerable<string> Problems()
     {
         foreach (var condition in Report.LifeCycle.Conditions.Where(condition => condition.IsTrouble))
@@ -57,6 +60,8 @@ internal sealed record EnvironmentHealth(HyperTokenPeer Peer, PeerReport Report)
         foreach (var (_, path, free) in Disks().Where(disk => disk.FreeBytes < LowDiskBytes))
             yield return Text($"The disk under {path} has {free >> 20} MiB left. Free space there.");
 
+        if (Peer.Companions.Find<ICertificateCompanion>()?.Dates().ProblemAt(DateTimeOffset.UtcNow) is { } problem)
+            yield return problem;
         if (OpenFiles.Limit() is { } limit && OpenFiles.Count() is { } open && open > OpenFilesThreshold * limit)
             yield return Text(
                 $"It has {open} of {limit} files open, and refuses connections near the limit. Raise ulimit -n or LimitNOFILE.");

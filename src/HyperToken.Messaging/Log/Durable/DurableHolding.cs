@@ -31,9 +31,9 @@ internal sealed class DurableHolding(LogContext context, StreamCatalog catalog, 
     };
 
     /// <summary>Measures a draining node. What it accepts meanwhile has its copies elsewhere, and counts only when it leaves.</summary>
-    public Holding OfDrainingNode(bool isLeaving)
+    public Holding OfDrainingNode(bool isStopping)
     {
-        Func<DurableStream, ulong> lastOf = isLeaving ? stream => stream.Last : stream => stream.LastAtDrain;
+        Func<DurableStream, ulong> lastOf = isStopping ? stream => stream.Last : stream => stream.LastAtDrain;
         var holding = Measure(lastOf);
         var unplaced = Streams.ToDictionary(stream => stream, stream => Own(stream, lastOf).Except(PlacedOf(stream)));
         var missing = unplaced.Values.Sum(messages => messages.Count);
@@ -109,7 +109,7 @@ internal sealed class DurableHolding(LogContext context, StreamCatalog catalog, 
     /// <summary>A member that does not respond may only be slow, so it counts until the cluster removes it.</summary>
     private Successors FindSuccessors(bool hasMessages)
     {
-        var staying = Array.FindAll(members.Listed, member => member.Profile is not ({ IsLeaving: true } or { IsDraining: true }));
+        var staying = Array.FindAll(members.Listed, member => member.Profile is not ({ IsStopping: true } or { IsDraining: true }));
         var unlinked = members.Count - 1 - members.Listed.Length;
         return staying.Length + unlinked == 0 ? Successors.None
             : hasMessages && unlinked == 0 && Array.TrueForAll(staying, member => member.Profile?.HasFile == false) ? Successors.InMemory

@@ -29,7 +29,7 @@ internal sealed class DurableMember(LogPeer peer, ulong ownEpoch)
     public bool IsResponsive => peer is { IsLinked: true, IsSilent: false } && Profile is not null && SentProfile is not null;
 
     /// <summary>Whether it can take over from a node that drains.</summary>
-    public bool IsStaying => IsResponsive && Profile is { IsLeaving: false, IsDraining: false };
+    public bool IsStaying => IsResponsive && Profile is { IsStopping: false, IsDraining: false };
 
     public string Name => Profile?.Name ?? peer.ClusterAddress ?? "";
 

@@ -29,7 +29,7 @@ internal sealed class DurablePlacement(LogContext context, StreamCatalog catalog
     public bool IsInUse(DurableTopic topic) =>
         topic.IsDeclared || topic.Bytes > 0 || members.Listed.Any(member => member.DeclarationOf(topic)?.IsDeclared == true);
 
-    public void Update(bool isDraining, bool isLeaving)
+    public void Update(bool isDraining, bool isStopping)
     {
         var hasChanged = members.Refresh();
         var sizes = (members.Count, members.Outdated.Length, catalog.DurableTopics.Count(topic => topic.IsActive));
@@ -43,7 +43,7 @@ internal sealed class DurablePlacement(LogContext context, StreamCatalog catalog
         {
             Name = context.Settings.NodeName,
             HasFile = storage.IsFile,
-            IsLeaving = isLeaving || hasResigned,
+            IsStopping = isStopping || hasResigned,
             IsDraining = isDraining,
             IsFailing = storage.IsFailing,
             MaxPayload = context.PeerSettings.Broadcast.MaxPayloadBytes,
@@ -145,7 +145,7 @@ internal sealed class DurablePlacement(LogContext context, StreamCatalog catalog
         // Null stands for this node. All members have to use the same number, even if their declarations conflict.
         var count = members.Listed.Select(member => member.DeclarationOf(topic)).Where(each => each?.IsDeclared == true)
             .Select(each => each!.Replicas).Append(topic.Declaration.Replicas).Max();
-        var candidates = members.Listed.Append(null).Where(member => ProfileOf(member)?.IsLeaving == false)
+        var candidates = members.Listed.Append(null).Where(member => ProfileOf(member)?.IsStopping == false)
             .OrderBy(member => member?.Peer.ClusterAddress ?? context.ClusterAddress, StringComparer.Ordinal).ToArray();
         var regular = Choose(candidates);
         var replicas = regular.All(IsAvailable) ? regular : Choose([.. candidates.Where(IsAvailable)]);

@@ -39,14 +39,14 @@ internal sealed class DurableRetention(
     /// <summary>Whether a topic has so many streams that some node may have forgotten released ones early.</summary>
     public static bool IsCrowded(DurableTopic topic) => topic.Streams.Count > MaxStreams / 8;
 
-    public void Review(bool isDraining, bool isLeaving)
+    public void Review(bool isDraining, bool isStopping)
     {
         _unheard.Update();
         if (topic.IsReplica || isDraining || storage.IsFailing)
             FollowCursors();
 
         // A node that has resigned may return with its file, so it deletes only to make room for what it still publishes.
-        var mayDelete = !isLeaving && !(topic.HasResigned && storage.IsFile && !topic.IsNearlyFull);
+        var mayDelete = !isStopping && !(topic.HasResigned && storage.IsFile && !topic.IsNearlyFull);
         if (mayDelete && Delete() && !storage.IsFailing)
         {
             topic.NeedsReview = true;

@@ -79,11 +79,11 @@ internal sealed class DurableTopics
     public void Publish(IDurableCall request) => _publishers[request.Declaration.Name].Add(request);
 
     /// <param name="isDraining">Whether this node hands its messages to the members that stay.</param>
-    /// <param name="isLeaving">Whether it does so for the last time, and is no replica even if publishers need one.</param>
-    public void SetDraining(bool isDraining, bool isLeaving)
+    /// <param name="isStopping">Whether it does so for the last time, and is no replica even if publishers need one.</param>
+    public void SetDraining(bool isDraining, bool isStopping)
     {
         _isDraining = isDraining;
-        _isLeaving = isLeaving;
+        _isLeaving = isStopping;
         _handOverAt = isDraining ? _context.Now : Instant.Never;
         Members.IsStale = true;
         foreach (var stream in _catalog.DurableTopics.SelectMany(topic => topic.Streams))
@@ -102,7 +102,7 @@ internal sealed class DurableTopics
             RetentionOf(topic).FollowCursors();
         }
 
-        return _isDraining ? _holding.OfDrainingNode(isLeaving: true) : _holding.OfAbruptEnd();
+        return _isDraining ? _holding.OfDrainingNode(isStopping: true) : _holding.OfAbruptEnd();
     }
 
     /// <summary>Sets the topics and patterns of the subscriptions that this node runs.</summary>

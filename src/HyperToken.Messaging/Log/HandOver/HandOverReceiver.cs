@@ -25,12 +25,12 @@ internal sealed class HandOverReceiver(
     }
 
     /// <param name="isDraining">Whether this node will not stay, so that the sender needs a further receiver.</param>
-    /// <param name="isLeaving">Whether this node leaves too. Then the messages are safe here only if it has a working file.</param>
-    public void Advance(bool isDraining, bool isLeaving)
+    /// <param name="isStopping">Whether this node leaves too. Then the messages are safe here only if it has a working file.</param>
+    public void Advance(bool isDraining, bool isStopping)
     {
         foreach (var (peer, fetch) in _fetches)
         {
-            var isRefused = isLeaving && file is not { Failure: null };
+            var isRefused = isStopping && file is not { Failure: null };
             if (peer.IsLinked && !isRefused && !TryFinish(peer, fetch))
                 continue;
 
@@ -40,7 +40,7 @@ internal sealed class HandOverReceiver(
             if (file is null || isRefused)
                 Finish(!isRefused);
             else
-                file.AfterCommit(failure => Finish(isAccepted: failure is null || !isLeaving));
+                file.AfterCommit(failure => Finish(isAccepted: failure is null || !isStopping));
 
             void Finish(bool isAccepted) =>
                 Answer(peer, fetch.Request, new HandedOver { IsAccepted = isAccepted, IsDraining = isDraining });

@@ -26,10 +26,10 @@ internal sealed class LogDrain(
     /// <summary>Whether the file's cursors could not be read, so that no round has handed them over.</summary>
     private bool _lacksStoredCursors;
 
-    public bool IsDraining => _isAskedToDrain || IsLeaving;
+    public bool IsDraining => _isAskedToDrain || IsStopping;
 
     /// <summary>Whether the peer has given the log its last broadcast.</summary>
-    public bool IsLeaving { get; private set; }
+    public bool IsStopping { get; private set; }
 
     public bool HasPeerLeft => _messagesAtGoodbye is not null;
 
@@ -38,14 +38,14 @@ internal sealed class LogDrain(
     public void SetDraining(bool isDraining)
     {
         _isAskedToDrain = isDraining;
-        if (!IsLeaving)
+        if (!IsStopping)
             Restart();
     }
 
-    /// <param name="isLeaving">False after a crash of the peer's actor, which may leave again later.</param>
-    public void SetStopping(bool isLeaving)
+    /// <param name="isStopping">False after a crash of the peer's actor, which may leave again later.</param>
+    public void SetStopping(bool isStopping)
     {
-        IsLeaving = isLeaving;
+        IsStopping = isStopping;
         Restart();
     }
 
@@ -63,7 +63,7 @@ internal sealed class LogDrain(
         {
             _result = _round;
             _round = null;
-            _nextRoundAt = IsLeaving ? Instant.Never : context.Now + LogRequests.Timeout;
+            _nextRoundAt = IsStopping ? Instant.Never : context.Now + LogRequests.Timeout;
             _reported = [];
         }
 
@@ -71,7 +71,7 @@ internal sealed class LogDrain(
         if (isTick || (isWaiting && context.IsDueElseSchedule(_reportAt)))
             Report();
 
-        if (!IsLeaving || _isHandedOver || _round is not null || !durable.IsHandedOver)
+        if (!IsStopping || _isHandedOver || _round is not null || !durable.IsHandedOver)
             return;
 
         _isHandedOver = true;
@@ -104,11 +104,11 @@ internal sealed class LogDrain(
     {
         _lacksStoredCursors = IsDraining && !cursors.TryLoadStored();
         _round = null;
-        _result = IsLeaving ? _result : null;
+        _result = IsStopping ? _result : null;
         _nextRoundAt = IsDraining ? context.Now : Instant.Never;
         _isHandedOver = false;
         _reported = [];
-        durable.SetDraining(IsDraining, IsLeaving);
+        durable.SetDraining(IsDraining, IsStopping);
     }
 
     private void Report()

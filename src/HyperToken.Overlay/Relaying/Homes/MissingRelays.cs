@@ -51,7 +51,7 @@ internal sealed class MissingRelays(PeerId self, RelayProfile own, RemoteRelayLi
     public void OnHeartbeat(RemoteRelay relay, RelayProfile profile, Instant now)
     {
         // While a relay has missed this one, or this one drains, rooms can come to it that this one knows nothing of.
-        var hasBeenLeftOut = own.IsLeaving || profile.Missing.Any(each => each.Prefix == self.Prefix);
+        var hasBeenLeftOut = own.IsDraining || profile.Missing.Any(each => each.Prefix == self.Prefix);
         var isSettled = profile.SettledView == placement.ViewHash;
         relay.HasSharedRooms = profile.HasNoRooms || (!hasBeenLeftOut && (relay.HasSharedRooms || isSettled));
 
@@ -66,7 +66,7 @@ internal sealed class MissingRelays(PeerId self, RelayProfile own, RemoteRelayLi
             return;
 
         // An entry for a relay that has handed over outweighs the older entries that others may still have.
-        var isDrained = relay.Profile is { IsLeaving: true } profile && profile.SettledView == placement.ViewHash;
+        var isDrained = relay.Profile is { IsDraining: true } profile && profile.SettledView == placement.ViewHash;
         var hasTimedOut = departure == Departure.RelayTimedOut;
         _missing.RemoveAll(each => each.Prefix == relay.Id.Prefix);
         Add(new MissingRelay(relay.Id.Prefix, relay.Address ?? "", now)
@@ -103,7 +103,7 @@ internal sealed class MissingRelays(PeerId self, RelayProfile own, RemoteRelayLi
         }
 
         _missing.RemoveAll(each => each.IsGivenUp ? now >= each.Since + WarningTime : each.IsOverdue(now));
-        var isSettled = !own.IsLeaving && own.SettledView == placement.ViewHash && !placement.Unsettled.Any();
+        var isSettled = !own.IsDraining && own.SettledView == placement.ViewHash && !placement.Unsettled.Any();
         if (isSettled && !Needed.Any() && !AreHalfOrMore)
         {
             foreach (var relay in Expected.ToArray())

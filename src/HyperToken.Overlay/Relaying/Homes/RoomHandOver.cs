@@ -185,7 +185,7 @@ internal sealed class RoomHandOver(
         Settle(code);
 
         // A legacy relay would send the room again, and this one may return. An open room is offered again when it closes.
-        if (offer.IsHome || relays.HasLegacy || placement.IsLeaving || _viewVersion != placement.Version
+        if (offer.IsHome || relays.HasLegacy || placement.IsDraining || _viewVersion != placement.Version
             || openRooms.Find(code) is not null)
             return;
 

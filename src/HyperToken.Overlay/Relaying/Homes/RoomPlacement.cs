@@ -18,7 +18,7 @@ internal sealed class RoomPlacement(PeerId self, RelayProfile own, RemoteRelayLi
     /// <summary>Changes whenever the view may have changed.</summary>
     public long Version => relays.ViewVersion;
 
-    public bool IsLeaving => own.IsLeaving;
+    public bool IsDraining => own.IsDraining;
 
     /// <summary>Whether this relay ranks as one with a folder.</summary>
     public bool OffersFolder => own.HasFolder;
@@ -28,7 +28,7 @@ internal sealed class RoomPlacement(PeerId self, RelayProfile own, RemoteRelayLi
     public IEnumerable<RemoteRelay> Others => relays.All.Where(relay => relay.Profile?.HasRooms == true);
 
     /// <summary>The other relays that can be homes.</summary>
-    public IEnumerable<RemoteRelay> Staying => Others.Where(relay => !relay.Profile!.IsLeaving);
+    public IEnumerable<RemoteRelay> Staying => Others.Where(relay => !relay.Profile!.IsDraining);
 
     /// <summary>The relays that may have a room which its homes lack.</summary>
     public IEnumerable<RemoteRelay> Unsettled
@@ -49,7 +49,7 @@ internal sealed class RoomPlacement(PeerId self, RelayProfile own, RemoteRelayLi
 
             _version = Version;
             Candidate[] others = [.. Staying.Select(CandidateOf)];
-            return _candidates = IsLeaving && others.Length > 0 ? others : [new Candidate(Relay: null, self.ToString(), own), .. others];
+            return _candidates = IsDraining && others.Length > 0 ? others : [new Candidate(Relay: null, self.ToString(), own), .. others];
         }
     }
 

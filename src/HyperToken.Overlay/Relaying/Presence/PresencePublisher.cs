@@ -93,9 +93,9 @@ internal sealed class PresencePublisher(RelaySettings settings, ClientList clien
             _rosterAt = now < _rosterNotBefore ? _rosterNotBefore : now;
     }
 
-    public void AnnounceLeaving(bool isLeaving)
+    public void AnnounceLeaving(bool isDraining)
     {
-        Profile.IsLeaving = isLeaving;
+        Profile.IsDraining = isDraining;
         _heartbeatAt = Instant.Zero;
     }
 

@@ -97,7 +97,7 @@ internal sealed class RemoteRelayList(
         _relays.Remove(relay.Id.Prefix);
 
         // A draining relay was no home. Starting all hand-overs anew at each farewell would hold up the relays that stop together.
-        if (relay.Profile?.IsLeaving != true)
+        if (relay.Profile?.IsDraining != true)
             ViewVersion++;
 
         var legacy = _relays.Values.Where(other => other.PlacesRooms == false).ToArray();
@@ -184,7 +184,7 @@ internal sealed class RemoteRelayList(
         }
 
         var hasSameRole = relay.Profile is { } known
-            && (profile.Start, profile.IsLeaving, profile.HasFolder) == (known.Start, known.IsLeaving, known.HasFolder);
+            && (profile.Start, profile.IsDraining, profile.HasFolder) == (known.Start, known.IsDraining, known.HasFolder);
         if (!hasSameRole)
             ViewVersion++;
 
