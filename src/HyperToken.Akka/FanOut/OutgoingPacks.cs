@@ -29,8 +29,8 @@ internal sealed class OutgoingPacks
     {
         if (Frames is not [.., var last] || last.Frame.Envelope != frame.Envelope)
         {
-            Count = Count + 1;
-            Bytes = Bytes + frame.Envelope.Length;
+            Count++;
+            Bytes += frame.Envelope.Length;
         }
 
         Frames.Add((link, frame));

@@ -2,7 +2,6 @@ using Akka.Actor;
 using HyperToken.Actors;
 using HyperToken.Components;
 using HyperToken.Messaging;
-using HyperToken.Messaging.Log;
 using HyperToken.Overlay;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Runtime;

@@ -99,7 +99,7 @@ internal readonly record struct KeeperRange(double Density)
             if (distances[i].BucketIndex != bucket)
             {
                 last = distances[i];
-                count = count + 1;
+                count++;
             }
         }
 

@@ -37,9 +37,9 @@ internal sealed class Tally
     public void AssumeFailing(int count)
     {
         var unseen = _failing > 0 ? Math.Max(0, count - _failing) : 0;
-        _all = _all + unseen;
-        _failing = _failing + unseen;
-        _cutOff = _cutOff + unseen;
+        _all += unseen;
+        _failing += unseen;
+        _cutOff += unseen;
     }
 
     /// <summary>Returns null if too many neighbours are unknown.</summary>

@@ -40,7 +40,7 @@ internal static class ProtobufReader
                 start = at;
                 end = reader.End;
                 content = reader.ContentIn(bytes);
-                count = count + 1;
+                count++;
             }
         }
 

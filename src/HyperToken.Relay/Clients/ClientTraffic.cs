@@ -25,8 +25,8 @@ internal sealed class ClientTraffic(Instant since)
 
     public void OnReceived(int bytes)
     {
-        Received = Received + 1;
-        ReceivedBytes = ReceivedBytes + bytes;
+        Received++;
+        ReceivedBytes += bytes;
     }
 
     /// <summary>Updates the rates.</summary>

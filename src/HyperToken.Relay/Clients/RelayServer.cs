@@ -2,7 +2,6 @@ using System.Net;
 using System.Security.Cryptography;
 using Akka.Event;
 using HyperToken.Overlay.Clients;
-using HyperToken.Overlay.LifeCycle;
 using HyperToken.Relay.Access;
 using HyperToken.Relay.Overlay;
 using HyperToken.Relay.Tls;

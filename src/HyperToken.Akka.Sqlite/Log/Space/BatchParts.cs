@@ -30,8 +30,8 @@ internal static class BatchParts
         T[] SliceNext<T>(IReadOnlyCollection<T> changes)
         {
             T[] part = [.. changes.Take(to).Skip(from)];
-            from = from - changes.Count;
-            to = to - changes.Count;
+            from -= changes.Count;
+            to -= changes.Count;
             return part;
         }
     }

@@ -73,8 +73,8 @@ internal sealed class EntryBlocks
         bytes.CopyTo(_current.Buffer.AsSpan(_current.Written));
         _places[stored] = (_current, _current.Written, bytes.Length);
         _current.Entries.Add(stored);
-        _current.Written = _current.Written + bytes.Length;
-        _current.Live = _current.Live + bytes.Length;
+        _current.Written += bytes.Length;
+        _current.Live += bytes.Length;
     }
 
     private byte[] Open(Block block)

@@ -136,7 +136,7 @@ internal sealed class InventoryExchange(
 
             inventory.Streams.Add(Describe(stream, stream.Held.Between(1, stream.Last), context));
             version = stream.InventoryVersion;
-            bytes = bytes + inventory.Streams[^1].CalculateSize();
+            bytes += inventory.Streams[^1].CalculateSize();
         }
 
         copy.Sent = (role, version, inventory.IsComplete);

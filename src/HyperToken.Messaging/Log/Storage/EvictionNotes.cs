@@ -34,7 +34,7 @@ internal sealed class EvictionNotes
             return;
         _rangeCount -= ranges.Ranges.Count;
         ranges.Add(first, last);
-        _rangeCount = _rangeCount + ranges.Ranges.Count;
+        _rangeCount += ranges.Ranges.Count;
         IsSaved = false;
     }
 

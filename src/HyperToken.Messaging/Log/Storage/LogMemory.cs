@@ -36,8 +36,8 @@ internal sealed class LogMemory(LogContext context, StreamCatalog catalog, Backl
         if (!stream.InMemory.TryAdd(entry))
             return false;
         _recent.Enqueue((stream, entry, context.Now));
-        _bytes = _bytes + entry.Bytes.Length;
-        _recentBytes = _recentBytes + entry.Bytes.Length;
+        _bytes += entry.Bytes.Length;
+        _recentBytes += entry.Bytes.Length;
         return true;
     }
 

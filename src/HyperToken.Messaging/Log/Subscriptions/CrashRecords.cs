@@ -40,7 +40,7 @@ internal sealed class CrashRecords(LogContext context)
         if (_recorded.Remove(delivery))
         {
             delivery.FailureIfCrashed = null;
-            Version = Version + 1;
+            Version++;
         }
     }
 
@@ -65,7 +65,7 @@ internal sealed class CrashRecords(LogContext context)
             _recorded.Add(delivery);
             _unsaved.Add(delivery);
             delivery.FailureIfCrashed = ifCrashed;
-            Version = Version + 1;
+            Version++;
             _hasHadTurn = true;
         }
 

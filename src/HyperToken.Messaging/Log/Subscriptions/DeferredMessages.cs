@@ -161,7 +161,7 @@ internal sealed class DeferredMessages(LogContext context, LogReader reader, Del
             backlog.Deferred.Remove(track);
 
         backlog.Batch = (track, batch.Last);
-        Count = Count - batch.Count;
+        Count -= batch.Count;
         reader.ReadAgain(track, batch);
     }
 

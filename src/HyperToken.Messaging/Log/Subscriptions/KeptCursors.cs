@@ -138,8 +138,8 @@ internal sealed class KeptCursors(LogContext context, StreamCatalog catalog, Log
 
     private void KeepStored(Cursor cursor)
     {
-        // The subscription may have advanced while this node was offline, so the stored delivery limits prove nothing. An
-        // earlier release, whose cursors lack HasStarts, records whether a subscription is running only for groups.
+        // The subscription may have advanced while this node was offline, so the stored delivery limits prove nothing.
+        // An earlier release, whose cursors lack HasStarts, records whether a subscription is running only for groups.
         if (cursor.IsRunning || !(cursor.HasStarts || cursor.Name.IsGroup))
             cursor.MarkUntil = long.MaxValue;
         KeepInMemory(cursor, from: null);
@@ -166,7 +166,7 @@ internal sealed class KeptCursors(LogContext context, StreamCatalog catalog, Log
     {
         var (name, oldest) = _copies.MinBy(each => (each.Value.Cursor.Version == 0, each.Value.At));
         _copies.Remove(name);
-        _bytes = _bytes - oldest.Bytes;
+        _bytes -= oldest.Bytes;
         _hasDropped = true;
         context.Counters.Dropped++;
         context.Warn(nameof(MaxCursors), $"This node keeps too many cursors, and drops the cursor of {name.Describe()}.");

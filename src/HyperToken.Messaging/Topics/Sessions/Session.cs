@@ -189,7 +189,7 @@ internal sealed class Session(TopicContext context, IRouterOutput output, PeerId
         while (_unacknowledged.Count > 0 && _sent - (ulong)_unacknowledged.Count < packet.Received)
         {
             var (segment, sentAt) = _unacknowledged.Dequeue();
-            _unacknowledgedBytes = _unacknowledgedBytes - segment.Length;
+            _unacknowledgedBytes -= segment.Length;
             LastAckedSendTime = Instant.Max(LastAckedSendTime, sentAt);
         }
 

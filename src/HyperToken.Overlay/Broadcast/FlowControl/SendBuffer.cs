@@ -80,7 +80,7 @@ internal sealed class SendBuffer
             if (last is not null && (count == Pack.MaxMessages || bytes > maxBytes || !Pack.MayFollow(message, last)))
                 break;
 
-            count = count + 1;
+            count++;
             last = message;
         }
 

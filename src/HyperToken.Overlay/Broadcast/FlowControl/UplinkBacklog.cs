@@ -47,8 +47,8 @@ internal sealed class UplinkBacklog
     /// <summary>Removes a payload that was acknowledged or counts as lost.</summary>
     public void Remove(QueuedPayload payload)
     {
-        Bytes = Bytes - payload.Length;
-        _removedBytes = _removedBytes + payload.Length;
+        Bytes -= payload.Length;
+        _removedBytes += payload.Length;
     }
 
     /// <summary>Returns the longest that a payload may have waited. Links share the line, so later payloads count too.</summary>

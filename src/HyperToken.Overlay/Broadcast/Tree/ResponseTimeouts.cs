@@ -169,7 +169,7 @@ internal sealed class ResponseTimeouts
         ref var estimate = ref GetOrAdd(contact);
         if (estimate.ConsecutiveTimeouts == 0)
         {
-            SuspectCount = SuspectCount + 1;
+            SuspectCount++;
             estimate.SilentSince = now;
         }
 

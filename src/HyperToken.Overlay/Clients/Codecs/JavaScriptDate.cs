@@ -40,8 +40,8 @@ internal static class JavaScriptDate
         var (days, ofDay) = Math.DivRem((long)milliseconds, MillisecondsPerDay);
         if (ofDay < 0)
         {
-            days = days - 1;
-            ofDay = ofDay + MillisecondsPerDay;
+            days--;
+            ofDay += MillisecondsPerDay;
         }
 
         // The calendar repeats every 400 years, or 146,097 days. Shift the date into the range that .NET supports.

@@ -67,8 +67,8 @@ internal sealed class BandwidthMeter
             all += sent;
             if (sent < before.QueuedBytes && queue.QueuedBytes > 0)
             {
-                saturatedLinks = saturatedLinks + 1;
-                ofSaturated = ofSaturated + sent;
+                saturatedLinks++;
+                ofSaturated += sent;
             }
         }
 

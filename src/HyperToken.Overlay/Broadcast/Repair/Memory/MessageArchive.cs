@@ -41,7 +41,7 @@ internal sealed class MessageArchive(MessageRing window)
         if (window.RemovedCount > _firstYoung)
         {
             _firstYoung = window.RemovedCount;
-            _youngBytes = _youngBytes - message.Length;
+            _youngBytes -= message.Length;
         }
 
         message.LeaveArchive();
@@ -94,7 +94,7 @@ internal sealed class MessageArchive(MessageRing window)
             _blocks.Enqueue(_last);
         }
 
-        _last.Used = _last.Used + length;
+        _last.Used += length;
         _last.End = _firstYoung;
         return _last.Bytes.AsMemory(_last.Used - length, length);
     }
