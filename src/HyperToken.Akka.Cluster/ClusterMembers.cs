@@ -1,6 +1,5 @@
 using Akka.Actor;
 using Akka.Cluster;
-using HyperToken.Bootstrap;
 using HyperToken.Seeds;
 
 namespace HyperToken.Clustering;

@@ -10,3 +10,10 @@ public interface ISeedSource
     /// <exception cref="SeedException">The source has no answer now. The peer asks again later.</exception>
     Task<IReadOnlyList<string>> FindAsync(CancellationToken stop);
 }
+
+/// <summary>
+/// Lists the members of a cluster from memory, so the peer can poll it in every round of its <see cref="SeedKeeper"/>. Membership changes
+/// are routine, and the cluster reports failures itself, so the peer warns only of repeated failures.
+/// </summary>
+/// <remarks>A released public type implements it, so it keeps its namespace.</remarks>
+internal interface IMemberSource : ISeedSource;
