@@ -31,7 +31,7 @@ internal sealed class ReachabilityCheck(OwnAddress address, RandomSource random)
     private TimeSpan _retryAfter = FirstRetry;
     private ulong _lastRequest;
 
-    /// <summary>What the latest check had to go on. A new link that adds to it makes another check worthwhile.</summary>
+    /// <summary>The vantages and candidates that the latest check started with. A link that adds one starts another check.</summary>
     private (Vantage[] Vantages, string[] Candidates) _covered = ([], []);
 
     private Queue<string> _untried = [];
