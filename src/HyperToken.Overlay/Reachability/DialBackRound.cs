@@ -45,6 +45,9 @@ internal sealed class DialBackRound
     /// <summary>The witnesses whose connections have brought the nonce. Their word alone confirms no address.</summary>
     public IEnumerable<Neighbour> Confirmers => Witnesses.Where(witness => _confirmed.Contains(witness.Contact.Id));
 
+    /// <summary>Whether there are witnesses, and all of them have declined, stayed silent, or had too little CPU time.</summary>
+    public bool IsUndecided => Witnesses.Count > 0 && !Witnesses.Any(each => HasReached(each.Contact.Id) || HasFailed(each.Contact.Id));
+
     public Instant NextDeadline => Instant.Min(_endsAt, _lateness.NextDeadline);
 
     /// <summary>Whether all have answered, or the time is up.</summary>

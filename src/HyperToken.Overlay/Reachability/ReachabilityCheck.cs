@@ -37,6 +37,10 @@ internal sealed class ReachabilityCheck(OwnAddress address, RandomSource random)
     private Queue<string> _untried = [];
     private IReadOnlyList<Contact> _siteMates = [];
     private bool _isAnotherCheckDue;
+
+    /// <summary>Whether the witnesses of a candidate have neither confirmed it in this check, nor reported a failure.</summary>
+    private bool _isCandidateUndecided;
+
     private ReachabilityMeasured? _verdict;
 
     /// <summary>The number of failing neighbours that has made the peer a leaf.</summary>
@@ -181,6 +185,7 @@ internal sealed class ReachabilityCheck(OwnAddress address, RandomSource random)
         _step = Step.Candidates;
         _beganAt = turn.Now;
         _isAnotherCheckDue = false;
+        _isCandidateUndecided = false;
     }
 
     private void Ask(string dialled, bool needsNonce, IEnumerable<Neighbour> witnesses, IEnumerable<Contact> siteMates, Turn turn)
@@ -196,6 +201,10 @@ internal sealed class ReachabilityCheck(OwnAddress address, RandomSource random)
             address.Confirm(round.Request.Address, round.Confirmers.Select(witness => witness.Ends?.Remote).OfType<IPAddress>());
             _announcer.Announce(turn);
             _untried.Clear();
+        }
+        else if (_step == Step.Candidates && round.IsUndecided)
+        {
+            _isCandidateUndecided = true;
         }
 
         if (_step == Step.Candidates)
@@ -214,6 +223,11 @@ internal sealed class ReachabilityCheck(OwnAddress address, RandomSource random)
             tally.AssumeFailing(_failingAtVerdict);
 
         var verdict = tally.Verdict(MayBecomeLeaf);
+
+        // That nobody can dial the listener's address says nothing about the candidate, which may work.
+        if (verdict == OwnReachability.Leaf && _isCandidateUndecided && !IsLeafByVerdict)
+            verdict = null;
+
         var isAsExpected = verdict == OwnReachability.Dialable || (verdict is not null && verdict == _verdict?.Reachability);
         if (_step == Step.Quick && round.Witnesses.Count > 0 && (!isAsExpected || (IsLeafByVerdict && round.NamedSiteMates.Count > 0)))
         {
@@ -247,7 +261,13 @@ internal sealed class ReachabilityCheck(OwnAddress address, RandomSource random)
         var isDialable = verdict == OwnReachability.Dialable;
         var pause = _isAnotherCheckDue ? FirstDelay : isDialable ? MaxInterval : _retryAfter;
         _nextRoundAt = hasNeighbours || _isAnotherCheckDue ? turn.Now + pause : Instant.Never;
-        _retryAfter = isDialable ? FirstRetry : _isAnotherCheckDue ? _retryAfter : Shorter(2 * _retryAfter, MaxInterval);
+
+        // A check without neighbours has asked nobody, and so is no reason to ask less often.
+        if (isDialable || !hasNeighbours)
+            _retryAfter = FirstRetry;
+        else if (!_isAnotherCheckDue)
+            _retryAfter = Shorter(2 * _retryAfter, MaxInterval);
+
         _step = Step.None;
         _siteMates = [];
         _covered = hasNeighbours ? _covered : ([], []);

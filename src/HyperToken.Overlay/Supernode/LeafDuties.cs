@@ -11,12 +11,10 @@ namespace HyperToken.Overlay.Supernode;
 internal sealed class LeafDuties(
     SupernodeSettings settings, OwnRole own, PeerNeighbours neighbours, SupernodeDirectory directory, RandomSource random)
 {
-    /// <summary>More announcements than a new supernode sends before the others know it.</summary>
-    private const int CallsForBridgeNeeded = 6;
-
     private const int MaxHeartbeatsBetweenRequests = 16;
 
     private readonly Election _election = new();
+    private readonly CutOffPeers _cutOff = new(settings.HeartbeatInterval, MaxHeartbeatsBetweenRequests);
     private Candidacy? _candidacy;
     private Instant? _leavingMeshSince;
     private HashSet<PeerId>? _expectedLeaves;
@@ -24,11 +22,6 @@ internal sealed class LeafDuties(
     private bool _isJoinReported;
 
     private int _heartbeatsWithTooFewSupernodes;
-
-    /// <summary>The number of announcements without a long pause that speak for <see cref="BridgeSupernodes"/>.</summary>
-    private int _callsForBridge;
-
-    private Instant _lastCallForBridge;
 
     /// <summary>The supernodes that the peer relies on.</summary>
     public ChosenSupernodes Supernodes { get; } = new(settings, random);
@@ -137,7 +130,9 @@ internal sealed class LeafDuties(
         if (own.Phase != RolePhase.Entering)
             Supernodes.RegisterUntilEnough(directory, turn);
 
-        BridgeSupernodes(from, announce, turn);
+        var isIsolated = announce.Supernodes < Math.Min(settings.MinSupernodes, directory.Fresh.Count());
+        if (from.Site.IsSet || isIsolated)
+            BridgeIfStillCutOff(from, turn);
     }
 
     /// <summary>
@@ -159,6 +154,8 @@ internal sealed class LeafDuties(
 
         var rival = known.Length == 0 && own.Self.IsDialable ? BestRival(turn.Now) : null;
         turn.Send(from, NotSupernodeResponse(networkSize, known, rival));
+        if (from.Site.IsSet && known.Length > 0 && directory.Count < settings.MinSupernodes)
+            BridgeIfStillCutOff(from, turn);
     }
 
     /// <summary>Forgets a contact that is gone.</summary>
@@ -294,22 +291,13 @@ internal sealed class LeafDuties(
     }
 
     /// <summary>
-    /// Becomes a supernode if the few that there are need a bridge: they are behind NAT, or they do not find each other although this leaf
-    /// names them to each other. All of them can reach this peer.
+    /// Becomes a supernode if a peer keeps turning to this leaf although it has been told the supernodes. It probably cannot dial them, and
+    /// would stay on an island. But it can reach this peer.
     /// </summary>
-    private void BridgeSupernodes(Contact from, AnnounceFrame announce, Turn turn)
+    private void BridgeIfStillCutOff(Contact from, Turn turn)
     {
-        var isIsolated = announce.Supernodes < Math.Min(settings.MinSupernodes, directory.Fresh.Count());
-        if (!from.Site.IsSet && !isIsolated)
-            return;
-
-        _callsForBridge = turn.Now < _lastCallForBridge + (3 * settings.HeartbeatInterval) ? _callsForBridge + 1 : 1;
-        _lastCallForBridge = turn.Now;
-        if (_callsForBridge < CallsForBridgeNeeded || own is not { Phase: RolePhase.Leaf, Self.IsDialable: true })
-            return;
-
-        _callsForBridge = 0;
-        EnterMesh(turn.Output);
+        if (own is { Phase: RolePhase.Leaf, Self.IsDialable: true } && _cutOff.RecordAndCheckLasting(from.Id, turn.Now))
+            EnterMesh(turn.Output);
     }
 
     /// <summary>Becomes a server again, until the next witnesses say otherwise.</summary>

@@ -101,10 +101,11 @@ internal sealed class AddressRun(ulong seed)
     /// <summary>Returns how many more sends to the peer are lost soon after its move than before.</summary>
     private static int Move(SitePeer peer, SiteRun run)
     {
+        var lostBefore = run.CountLostSends([peer]);
+
         // A server that the peer cannot dial notices its dead link only by the keep-alive.
         var canTellAll = peer.Links.Where(linked => linked.IsDialable)
             .All(linked => run.Network.Route(peer.Host, linked.Address)?.Listener.Id == linked.Id);
-        var lostBefore = run.CountLostSends([peer]);
         var bytes = peer.Host.Address.GetAddressBytes();
         bytes[^1] += 100;
         peer.Move(new IPAddress(bytes));

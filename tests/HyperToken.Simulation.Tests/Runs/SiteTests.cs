@@ -28,6 +28,23 @@ public sealed class SiteTests
         Assert.True(findings is [], string.Join('\n', findings.Select(each => $"seed {each.Seed}: {each.Invariant}: {each.Figures}")));
     }
 
+    [Theory]
+    [InlineData(1142)] // The only witness of a cloud VM is starved, and the VM then has no neighbour for a while.
+    [InlineData(4413)] // An office cannot dial the supernodes that another office has elected.
+    [InlineData(5768)] // An office cannot dial its own forwarded port, behind which the only other supernode is.
+    public void A_random_network_that_once_failed_should_keep_every_invariant(ulong seed) => Assert.Empty(new AddressRun(seed).Run());
+
+    [Fact]
+    public void A_cloud_VM_should_not_become_a_leaf_while_nobody_has_tried_its_outer_address()
+    {
+        Start(NewPublic()).StarvedDialBacks = 1;
+        var vm = Start(NewSite("10.0.0", count: 1, Host.Port)[0]);
+
+        RunFor(seconds: 60);
+
+        Assert.Equal((false, vm.Host.OuterAddress), (vm.HasEverWithheldAddress, vm.Contact.Address));
+    }
+
     [Fact]
     public void A_cloud_VM_should_stay_a_server_and_advertise_its_outer_address()
     {
