@@ -79,6 +79,16 @@ public sealed class RandomServiceTests
 
     [Fact]
     [Trait("Category", "Slow")]
+    public void A_lone_node_that_stops_accepts_no_more_than_its_successors_can_take()
+    {
+        var run = new RandomDurableService(433);
+        run.Run();
+
+        Assert.Empty(run.Service.History.Violations);
+    }
+
+    [Fact]
+    [Trait("Category", "Slow")]
     public void A_hung_broadcast_without_a_topic_holds_up_only_its_key() => Assert.Empty(Run(565).History.Violations);
 
     [Fact]

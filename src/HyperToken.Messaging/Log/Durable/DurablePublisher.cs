@@ -177,8 +177,8 @@ internal sealed class DurablePublisher(
         if (FindLackOfMembers() is { } lack)
             return lack;
 
-        var causes = topic.OtherReplicas.Select(WhyFull).Concat(topic.IsReplica ? [topic.FullBecause] : []).ToArray();
-        var cause = causes.Count(each => each.Length == 0) < NeededCopies ? causes.FirstOrDefault(each => each.Length > 0, "")
+        var causes = topic.OtherReplicas.Select(WhyFull).Concat(topic.KeepsNewMessages ? [topic.FullBecause] : []).ToArray();
+        var cause = causes.Count(each => each.Length == 0) < NeededCopies && Array.Find(causes, each => each.Length > 0) is { } full ? full
             : topic.Bytes >= 2 * topic.KeepBytes ? "its replicas have yet to take over this node's copies"
             : "";
         return cause.Length > 0 ? $"it is full, because {cause}" : null;

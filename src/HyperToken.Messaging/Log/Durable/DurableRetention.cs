@@ -55,7 +55,7 @@ internal sealed class DurableRetention(
         }
 
         var cause = !(IsFull || IsSpaceTakenByBacklog()) ? ""
-            : topic.IsReplica ? _backlog.DescribeObstacle(topic.Streams)
+            : topic.KeepsNewMessages ? _backlog.DescribeObstacle(topic.Streams)
             : "its replicas take no more copies";
         if (cause.Length > 0 && cause != topic.FullBecause && !isDraining)
         {

@@ -37,6 +37,12 @@ internal sealed class DurableTopic(DurableDeclaration declaration)
     /// <summary>The other replicas. The next member in rank stands in for one that does not respond.</summary>
     public DurableMember[] OtherReplicas { get; set; } = [];
 
+    /// <summary>
+    /// Whether new messages stay on this node, and so have to fit its budget. The last node is no replica while it stops, but later
+    /// replicas must have room for all that it accepts.
+    /// </summary>
+    public bool KeepsNewMessages => IsReplica || OtherReplicas is [];
+
     /// <summary>Whether the topic has had another replica with a file. That file may get ahead of this node's.</summary>
     public bool IsShared { get; set; }
 

@@ -33,6 +33,23 @@ public sealed class FullTopicTests : OrdersTest
     }
 
     [Fact]
+    public void A_full_topic_should_still_refuse_while_its_only_node_stops()
+    {
+        var node = Cluster(1, files: 1)[0];
+        Overfill(node);
+        var accepted = Published.Count(each => each.IsAccepted);
+        Order(node, 100, bytes: 1000, perSecond: 1000);
+        Stop(node);
+        Assert.Equal(accepted, Published.Count(each => each.IsAccepted));
+
+        Start(node);
+        var successor = Member(hasFile: true);
+        Stop(node);
+        Bill(successor);
+        AssertAllBilled(accepted);
+    }
+
+    [Fact]
     public void Deleting_the_subscription_in_the_way_should_make_room()
     {
         var nodes = Cluster(4);
