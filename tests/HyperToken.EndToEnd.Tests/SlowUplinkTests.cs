@@ -1,3 +1,4 @@
+using System.Text.Json;
 using HyperToken.EndToEnd.Tests.Applications;
 using Xunit.Abstractions;
 
@@ -14,6 +15,7 @@ public sealed class SlowUplinkTests(ITestOutputHelper output) : IDisposable
 
     private readonly Machines _machines = new(Others + 1);
     private readonly List<NodeProcess> _peers = [];
+    private readonly List<ApplicationProcess> _applications = [];
 
     [MachinesFact]
     [Trait("Run", "Nightly")]
@@ -85,13 +87,57 @@ public sealed class SlowUplinkTests(ITestOutputHelper output) : IDisposable
         Assert.Matches("accepted: [1-9][0-9]+, refused: [1-9][0-9]+", calls);
     }
 
+    [MachinesFact]
+    [Trait("Run", "Nightly")]
+    public Task Light_publishers_should_pass_a_heavy_one_on_slow_uplinks() => PassHeavyPublisherAsync(areDownlinksSlow: false);
+
+    [MachinesFact]
+    [Trait("Run", "Nightly")]
+    public Task Light_publishers_should_pass_a_heavy_one_on_slow_lines() => PassHeavyPublisherAsync(areDownlinksSlow: true);
+
     public void Dispose()
     {
         _peers.ForEach(peer => peer.Dispose());
+        _applications.ForEach(application => application.Dispose());
         _machines.Dispose();
     }
 
     private static string AddressOf(int machine) => $"{Machines.AddressOf(machine)}:4100";
+
+    private static T P99<T>(IEnumerable<T> values) => values.Order().ToArray() is var sorted ? sorted[sorted.Length * 99 / 100] : default!;
+
+    private async Task PassHeavyPublisherAsync(bool areDownlinksSlow)
+    {
+        const int SlowLine = 250_000;
+        for (var machine = 0; machine <= Own; machine++)
+        {
+            var seed = machine == 0 ? LastMessage.None : AddressOf(0);
+            var kind = machine == Own ? UnequalPublisher.Heavy : UnequalPublisher.Light;
+            _applications.Add(new ApplicationProcess(_machines.On(machine), nameof(UnequalPublisher), seed, AddressOf(machine), kind));
+            await _applications[machine].LineAsync("joined");
+        }
+
+        for (var machine = 0; machine <= Own; machine++)
+        {
+            var bytesPerSecond = machine == Own ? 2_000_000 : SlowLine;
+            LimitUplink(machine, bytesPerSecond);
+            if (areDownlinksSlow)
+                _machines.SlowDown(machine, kilobits: bytesPerSecond * 8 / 1000);
+        }
+
+        _applications.ForEach(application => application.Continue());
+        var lines = await Task.WhenAll(_applications.Select(application => application.LineAsync("report:")));
+
+        var reports = Array.ConvertAll(lines, line => JsonSerializer.Deserialize<UnequalPublisher.Report>(line["report:".Length..])!);
+        var light = reports[..Own];
+        output.WriteLine($"Light messages: p99 {P99(reports.SelectMany(each => each.Seconds)):0.00} s. Heavy messages at each peer: "
+            + $"{light.Average(each => each.HeavyAlone):0} alone, {light.Average(each => each.HeavyBesideLight):0} beside them.");
+        Assert.Equal((0, 0), (light.Sum(each => each.Refused), reports.Sum(each => each.Missing)));
+
+        // As many heavy messages as fill a slow line for two seconds. Unlike a time, that count does not grow on a busy machine.
+        var secondsOfLine = 2 * light.Average(each => each.HeavyBesideLight) / 30;
+        Assert.InRange(P99(light.SelectMany(each => each.HeavyAhead)), 0, secondsOfLine);
+    }
 
     private async Task LeaveAsync(string listen)
     {

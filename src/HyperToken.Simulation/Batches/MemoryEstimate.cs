@@ -21,7 +21,7 @@ internal static class MemoryEstimate
     public static long Of(SimulationOptions run)
     {
         var forEachBroadcast = run.EffectivePlan == BroadcastPlan.Epidemic ? 200L * run.EffectiveFanOut : 500;
-        var forEachPeer = (run.Broadcasts * forEachBroadcast) + (2L * run.MaxPayloadBytes) + (run.Settle > 0 ? 30_000 : 0);
+        var forEachPeer = (run.AllBroadcasts * forEachBroadcast) + (2L * run.MaxPayloadBytes) + (run.Settle > 0 ? 30_000 : 0);
         return OfNetwork(run) + (run.Peers * forEachPeer) + (20_000L * run.Claims);
     }
 }

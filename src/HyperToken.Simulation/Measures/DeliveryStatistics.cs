@@ -37,7 +37,7 @@ internal sealed record DeliveryStatistics
     public static DeliveryStatistics Of(SimulationWorld world, SimulatedPeer[] alive)
     {
         var numbersByIsLarge =
-            Enumerable.Range(0, world.Options.Broadcasts).Where(world.Deliveries!.IsPublished).ToLookup(world.IsLarge);
+            Enumerable.Range(0, world.Options.AllBroadcasts).Where(world.Deliveries!.IsPublished).ToLookup(world.IsLarge);
         var small = Count(world, alive, [.. numbersByIsLarge[false]]);
         var large = Count(world, alive, [.. numbersByIsLarge[true]]);
         var expected = small.Expected + large.Expected;

@@ -15,7 +15,7 @@ internal static class LoadStatistics
         if (isUnlimited || world.Deliveries is not { } log)
             return null;
 
-        var calls = Enumerable.Range(0, log.Broadcasts).Where(number => log.CalledAt(number) != Instant.Never).ToArray();
+        var calls = Enumerable.Range(0, world.Options.Broadcasts).Where(number => log.CalledAt(number) != Instant.Never).ToArray();
         if (calls.Length == 0)
             return null;
 
@@ -29,7 +29,7 @@ internal static class LoadStatistics
             foreach (var number in calls.Where(number => log.LatencyMicros(peer.Index, number) > 0))
             {
                 var arrival = log.PublishedAt(number) + TimeSpan.FromMicroseconds(log.LatencyMicros(peer.Index, number));
-                latencies.Add(int.CreateSaturating(arrival.Micros - log.CalledAt(number).Micros));
+                latencies.Add(log.MicrosFromCall(peer.Index, number));
                 if (arrival >= from && arrival < to)
                     bytes += world.PayloadOf(number).Length;
             }
@@ -46,6 +46,26 @@ internal static class LoadStatistics
             capacity > 0 ? bytes / capacity : null,
             DeliveryStatistics.Percentiles(latencies),
             traffic.DroppedFrames);
+    }
+
+    /// <returns>Null without light publishers.</returns>
+    public static LightFigures? OfLight(SimulationWorld world, SimulatedPeer[] receivers)
+    {
+        if (world.Options.Light is null || world.Deliveries is not { } log)
+            return null;
+
+        var calls = Enumerable.Range(world.Options.Broadcasts, world.Options.LightBroadcasts)
+            .Where(number => log.CalledAt(number) != Instant.Never)
+            .ToArray();
+        List<int> latencies =
+        [
+            .. from peer in receivers
+               from number in calls
+               where log.LatencyMicros(peer.Index, number) > 0
+               select log.MicrosFromCall(peer.Index, number),
+        ];
+        latencies.Sort();
+        return new LightFigures(calls.Length, calls.Count(number => !log.IsPublished(number)), DeliveryStatistics.Percentiles(latencies));
     }
 
     private static double FairnessOf(double[] shares) =>

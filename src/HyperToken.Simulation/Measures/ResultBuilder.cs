@@ -73,6 +73,7 @@ internal static class ResultBuilder
                 : null,
             WireBytesPerPeer = PerPeer(traffic.WireBytes),
             Load = LoadStatistics.Of(world, honest, traffic),
+            Light = LoadStatistics.OfLight(world, honest),
             Sends = world.Probes?.Figures(),
             TraceHash = TraceHashOf(world.Peers).ToString("x16"),
             IsPartial = isPartial,

@@ -58,6 +58,12 @@ public sealed record SimulationOptions
     public LargeBroadcastOptions? Large { get; init; }
 
     /// <summary>
+    /// Further publishers that send little, or null. Their delays are measured separately. With them, the <see cref="Publishers"/> are the
+    /// peers with the fastest lines.
+    /// </summary>
+    public LightPublisherOptions? Light { get; init; }
+
+    /// <summary>
     /// The maximum length of a payload that is broadcast in one piece, 16,384 to <see cref="MaxSize"/>. Longer ones are cut into chunks.
     /// </summary>
     public int MaxWholeBytes { get; init; } = Defaults.MaxWholeBytes;
@@ -240,7 +246,12 @@ public sealed record SimulationOptions
 
     internal bool HasFirewalls => Nat > 0 || BlockedPairs > 0;
 
-    internal int MaxPayloadBytes => Math.Max(Size, Large?.Size ?? 0);
+    internal int MaxPayloadBytes => Math.Max(Math.Max(Size, Large?.Size ?? 0), Light is null ? 0 : LightPublisherOptions.Size);
+
+    /// <summary>The broadcasts of all light publishers. Their numbers follow those of the other <see cref="Broadcasts"/>.</summary>
+    internal int LightBroadcasts => Light is null ? 0 : int.CreateSaturating(Math.Ceiling(Light.Count * Light.Rate * Broadcasts / Rate));
+
+    internal int AllBroadcasts => Broadcasts + LightBroadcasts;
 
     /// <summary>The expected share of peers that crash; with <see cref="CrashSupernodes"/>, the share of supernodes.</summary>
     internal double EffectiveCrashShare => CrashRegion ? 1.0 / (Regions ?? 1) : Math.Max(Crash, CrashSupernodes);

@@ -13,6 +13,8 @@ public static class SimulationOptionsValidator
     /// <summary>The maximum number of peers in a full mesh. Its links and frames grow with the square of the peers.</summary>
     public const int MaxPeersInFullMesh = 5_000;
 
+    private const int MaxLightBroadcasts = 100_000;
+
     /// <summary>Checks every option by itself, then their combinations.</summary>
     /// <exception cref="SimulationOptionsException">An option is out of range, contradicts another one, or is not supported.</exception>
     public static void Check(SimulationOptions options)
@@ -116,11 +118,20 @@ public static class SimulationOptionsValidator
                 $"1 to {MaxPeersInFullMesh} with this topology");
         }
 
-        if ((long)options.Peers * options.Broadcasts > Array.MaxLength)
+        if (options.LightBroadcasts > MaxLightBroadcasts)
+        {
+            throw new SimulationOptionsException(
+                "light",
+                $"makes {options.LightBroadcasts} broadcasts while the others are published",
+                $"a number of peers and a rate that make at most {MaxLightBroadcasts}");
+        }
+
+        var deliveries = (long)options.Peers * options.AllBroadcasts;
+        if (deliveries > Array.MaxLength)
         {
             throw new SimulationOptionsException(
                 "broadcasts",
-                $"is '{options.Broadcasts}' among {options.Peers} peers, {(long)options.Peers * options.Broadcasts} deliveries to record",
+                $"is '{options.Broadcasts}' among {options.Peers} peers, {deliveries} deliveries to record",
                 $"0 to {Array.MaxLength / options.Peers} with this many peers");
         }
     }

@@ -99,6 +99,12 @@ public static class ResultFigures
         Trailing("sendsConfirmedMsP90", result => result.Sends?.ConfirmedMs?.P90),
         Trailing("sendsConfirmedMsP99", result => result.Sends?.ConfirmedMs?.P99),
         Trailing("sendsConfirmedMsMax", result => result.Sends?.ConfirmedMs?.Max),
+        Trailing("lightCalls", result => result.Light?.Calls),
+        Trailing("lightUnpublished", result => result.Light?.Unpublished),
+        Trailing("lightFromCallMsP50", result => result.Light?.FromCallMs?.P50),
+        Trailing("lightFromCallMsP90", result => result.Light?.FromCallMs?.P90),
+        Trailing("lightFromCallMsP99", result => result.Light?.FromCallMs?.P99),
+        Trailing("lightFromCallMsMax", result => result.Light?.FromCallMs?.Max),
     ];
 
     /// <summary>Returns the figure with this name, or null.</summary>

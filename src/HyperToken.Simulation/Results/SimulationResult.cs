@@ -162,6 +162,10 @@ public sealed record SimulationResult
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public LoadFigures? Load { get; init; }
 
+    /// <summary>How the light publishers have fared. Null without <see cref="SimulationOptions.Light"/>.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public LightFigures? Light { get; init; }
+
     /// <summary>The outcome of the direct messages, or null if there were none.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public SendFigures? Sends { get; init; }
@@ -269,3 +273,10 @@ public sealed record LatencyPoint(double Milliseconds, double Share);
 /// <param name="DroppedFrames">The number of frames that did not fit into their link's queue.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record LoadFigures(int Refused, double Fairness, double? Goodput, Latencies? FromCallMs, long DroppedFrames);
+
+/// <summary>The figures of the light publishers.</summary>
+/// <param name="Calls">The number of broadcasts that they have asked for.</param>
+/// <param name="Unpublished">The number of these that were refused, or still waited at the end.</param>
+/// <param name="FromCallMs">The latency, including the time that the publisher has waited.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
+public sealed record LightFigures(int Calls, int Unpublished, Latencies? FromCallMs);

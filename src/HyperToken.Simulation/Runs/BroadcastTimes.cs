@@ -1,3 +1,4 @@
+using HyperToken.Overlay;
 using HyperToken.Simulation.Options;
 
 namespace HyperToken.Simulation.Runs;
@@ -16,7 +17,7 @@ internal sealed class BroadcastTimes(SimulationOptions options)
     {
         get
         {
-            var broadcast = Of(options.Broadcasts - 1);
+            var broadcast = Durations.Longer(Of(options.Broadcasts - 1), OfLight(options.LightBroadcasts - 1));
             var crash = options is { EffectiveCrashShare: > 0, CrashBefore: false } ? options.CrashWindow.To : TimeSpan.Zero;
             if (!options.CrashBefore && (options.CrashSupernodes > 0 || options.CrashRegion))
                 crash += TimeToReattach;
@@ -29,4 +30,8 @@ internal sealed class BroadcastTimes(SimulationOptions options)
     public TimeSpan LatestEnd => options.Duration ?? EarliestEnd + AfterLastBroadcast;
 
     public TimeSpan Of(int broadcast) => TimeSpan.FromMicroseconds((long)(broadcast * 1_000_000.0 / options.Rate));
+
+    /// <summary>Returns the time of a broadcast of the light publishers, which are counted from 0 here.</summary>
+    public TimeSpan OfLight(int broadcast) =>
+        options.Light is { } light ? TimeSpan.FromMicroseconds((long)(broadcast * 1_000_000.0 / (light.Count * light.Rate))) : default;
 }

@@ -76,6 +76,10 @@ internal sealed class DeliveryLog
 
     /// <summary>Returns the microseconds from publishing to delivery, or 0 if the broadcast did not arrive.</summary>
     public int LatencyMicros(int peer, int number) => _latencyMicros[((long)peer * _broadcasts) + number];
+
+    /// <summary>Returns the microseconds from the application's call to the delivery of a broadcast that has arrived.</summary>
+    public int MicrosFromCall(int peer, int number) =>
+        int.CreateSaturating(_publishedAt[number].Micros - _calledAt[number].Micros + LatencyMicros(peer, number));
 }
 
 /// <summary>Observes the fate of every broadcast frame, and the peers that join. Several workers call it at the same time.</summary>

@@ -16,7 +16,6 @@ namespace HyperToken.Simulation.Runs;
 internal sealed class SimulationRun
 {
     private static readonly TimeSpan BuildTimeout = TimeSpan.FromHours(6);
-    private static readonly TimeSpan TimeToJoin = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan RoleTimeout = TimeSpan.FromMinutes(2);
     private static readonly TimeSpan TaskTimeout = TimeSpan.FromMinutes(10);
 
@@ -218,7 +217,7 @@ internal sealed class SimulationRun
         var latestEnd = start + times.LatestEnd;
         FirstBroadcastAt = start;
         LatestEnd = latestEnd;
-        _world.Deliveries = new DeliveryLog(_options.Peers, _options.Broadcasts);
+        _world.Deliveries = new DeliveryLog(_options.Peers, _options.AllBroadcasts);
         _world.Links.Partition?.ScheduleRelativeTo(start);
         if (_world.Links.Sleep is { } sleep)
             ScheduleSleep(sleep, start);
@@ -229,7 +228,9 @@ internal sealed class SimulationRun
         if (_churn is not null)
             ScheduleChurn(_churn, upAtStart, start, latestEnd);
 
-        ScheduleBroadcasts(upAtStart, start, times);
+        // A peer that will crash publishes nothing, because its message could be lost with it.
+        var origins = Array.FindAll(upAtStart, index => SurvivesCrashes(index) && !_world.Peers[index].IsHostile);
+        new BroadcastSchedule(_world, _churn, _random, start).Add(origins);
         var over = new EndOfBroadcasts(_world, earliestEnd, latestEnd);
         var events = _world.Events;
         var allocated = GC.GetTotalAllocatedBytes();
@@ -239,47 +240,6 @@ internal sealed class SimulationRun
             return _stop.IsCancellationRequested || over.IsReached();
         });
         BroadcastCost = (_world.Events - events, GC.GetTotalAllocatedBytes() - allocated);
-    }
-
-    private void ScheduleBroadcasts(int[] upAtStart, Instant start, BroadcastTimes times)
-    {
-        // A peer that will crash publishes nothing, because its message could be lost with it.
-        var origins = upAtStart.Where(index => SurvivesCrashes(index) && !_world.Peers[index].IsHostile).ToArray();
-        if (_options.Publishers is { } publishers && publishers < origins.Length)
-        {
-            _random.Shuffle(origins.AsSpan());
-            origins = origins[..publishers];
-        }
-
-        for (var number = 0; number < _options.Broadcasts; number++)
-        {
-            var at = start + times.Of(number);
-            if (OriginAt(origins, start, at) is { } origin)
-                _world.Commands.Add(origin, at, new PeerCommand.Publish(number));
-        }
-    }
-
-    /// <summary>
-    /// Returns a random origin that is up at <paramref name="at"/>, or null if churn has taken all of them down. It prefers peers that have
-    /// had time to join after their return.
-    /// </summary>
-    private int? OriginAt(int[] origins, Instant start, Instant at) =>
-        OriginAt(origins, index => _churn?.IsUp(index, start, at, TimeToJoin) != false)
-        ?? OriginAt(origins, index => _churn!.IsUp(index, start, at, TimeSpan.Zero));
-
-    private int? OriginAt(int[] origins, Predicate<int> isEligible)
-    {
-        // Move rejected peers to the end, so that none is drawn twice.
-        for (var left = origins.Length; left > 0; left--)
-        {
-            var drawn = _random.Next(left);
-            if (isEligible(origins[drawn]))
-                return origins[drawn];
-
-            (origins[drawn], origins[left - 1]) = (origins[left - 1], origins[drawn]);
-        }
-
-        return null;
     }
 
     private void ScheduleSleep(SleepSchedule sleep, Instant start)

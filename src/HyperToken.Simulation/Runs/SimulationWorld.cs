@@ -136,12 +136,16 @@ internal sealed class SimulationWorld
     };
 
     /// <summary>Whether the broadcast with this number is a large one among small ones.</summary>
-    public bool IsLarge(int number) => Options.Large?.Includes(number) == true;
+    public bool IsLarge(int number) => !IsLight(number) && Options.Large?.Includes(number) == true;
+
+    /// <summary>Whether the broadcast with this number is that of a light publisher.</summary>
+    public bool IsLight(int number) => number >= Options.Broadcasts;
 
     /// <summary>
     /// Returns the payload of the broadcast with this number. Payloads differ, so that the fault search notices mixed-up bytes.
     /// </summary>
-    public ReadOnlyMemory<byte> PayloadOf(int number) => _payload.AsMemory(number, IsLarge(number) ? Options.Large!.Size : Options.Size);
+    public ReadOnlyMemory<byte> PayloadOf(int number) =>
+        _payload.AsMemory(number, IsLight(number) ? LightPublisherOptions.Size : IsLarge(number) ? Options.Large!.Size : Options.Size);
 
     /// <summary>
     /// Records when a peer crashes permanently. Call this ahead of time or while the workers are paused, because a worker may read the
@@ -178,7 +182,7 @@ internal sealed class SimulationWorld
     /// </summary>
     private static byte[] PayloadBytesOf(SimulationOptions options)
     {
-        var bytes = new byte[options.MaxPayloadBytes + options.Broadcasts + 1];
+        var bytes = new byte[options.MaxPayloadBytes + options.AllBroadcasts + 1];
         for (var i = 0; i < bytes.Length; i++)
             bytes[i] = (byte)StatelessRandom.Mix((ulong)i);
 

@@ -48,7 +48,7 @@ internal static class DeliveryInvariants
         long expected = 0, missed = 0, unaccounted = 0;
         foreach (var peer in world.Alive)
         {
-            for (var number = 0; number < world.Options.Broadcasts; number++)
+            for (var number = 0; number < world.Options.AllBroadcasts; number++)
             {
                 if (ledger.Sent(peer.Index, number) != ledger.Lost(peer.Index, number) + ledger.Arrived(peer.Index, number))
                     unaccounted++;
@@ -117,7 +117,7 @@ internal static class RepairInvariants
         var alive = world.Alive.ToArray();
         long expected = 0, missed = 0;
         var peersWithMisses = new HashSet<Peers.SimulatedPeer>();
-        for (var number = 0; number < world.Options.Broadcasts; number++)
+        for (var number = 0; number < world.Options.AllBroadcasts; number++)
         {
             if (!log.IsPublished(number))
                 continue;

@@ -188,7 +188,7 @@ internal static class CapacityInvariants
         }
 
         // Keepers announce conflicting claims in additional broadcasts.
-        var published = ledger.Contradictions + Enumerable.Range(0, world.Options.Broadcasts).Sum(number => PartsOf(world, number));
+        var published = ledger.Contradictions + Enumerable.Range(0, world.Options.AllBroadcasts).Sum(number => PartsOf(world, number));
         var maxLinks = world.Options.MaxLinks ?? world.Options.Peers - 1;
         findings.Require(links <= maxLinks, "links stay within their cap", $"{links} links, at most {maxLinks} allowed");
         findings.Require(disagree == 0, "machine and protocol know the same links", $"{disagree} peers differ");

@@ -28,7 +28,7 @@ internal sealed class PayloadLedger : IPayloadObserver
     public PayloadLedger(SimulationWorld world)
     {
         _world = world;
-        _broadcasts = world.Options.Broadcasts;
+        _broadcasts = world.Options.AllBroadcasts;
         var cells = world.Options.Peers * _broadcasts;
         _sent = new int[cells];
         _lost = new int[cells];

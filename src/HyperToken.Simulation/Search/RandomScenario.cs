@@ -114,6 +114,8 @@ internal static class RandomScenario
         Add(scenario.Publishers is not null, Text($"publishers {scenario.Publishers}"));
         if (scenario.Large is { } large)
             parts.Add($"large {LargeBroadcastsText.Write(large)}");
+        if (scenario.Light is { } light)
+            parts.Add($"light publishers {LightPublishersText.Write(light)}");
         Add(scenario.Claims > 0, Text($"{scenario.Claims} claims, {scenario.SecondClaims} contradicted"));
         Add(scenario.Build == NetworkBuild.Warm, "warm");
         Add(scenario.Regions is not null, Text($"{scenario.Regions} regions"));

@@ -1,5 +1,6 @@
 using Akka.Actor;
 using HyperToken.Overlay.Identity;
+using HyperToken.Relay.Overlay;
 
 namespace HyperToken.EndToEnd.Tests.Applications;
 
@@ -14,6 +15,16 @@ internal static class Embedded
         var leaf = await system.HyperToken().StartPeerAsync(new PeerOptions { Keys = KeyPair.Generate() });
         await leaf.JoinAsync(await leaf.IntroduceAsync($"ws://{seed}"));
         return leaf;
+    }
+
+    /// <summary>Starts a peer that others can dial. It founds the network if the seed is <see cref="LastMessage.None"/>.</summary>
+    public static async Task<HyperTokenPeer> ListenAsync(ActorSystem system, OverlayListener listener, string seed)
+    {
+        var peer = await system.HyperToken().StartPeerAsync(
+            new PeerOptions { Keys = KeyPair.Generate(), Address = $"ws://{listener.Endpoint}/overlay" });
+        listener.Serve(peer);
+        await peer.JoinAsync(seed == LastMessage.None ? [] : [await peer.IntroduceAsync($"ws://{seed}")]);
+        return peer;
     }
 
     /// <summary>Prints a line, and waits for <see cref="ApplicationProcess.Continue"/>. It exits if the test is gone.</summary>

@@ -1,6 +1,4 @@
 using System.Net;
-using Akka.Actor;
-using HyperToken.Overlay.Identity;
 using HyperToken.Relay.Overlay;
 
 namespace HyperToken.EndToEnd.Tests.Applications;
@@ -17,7 +15,7 @@ internal static class LastMessage
     {
         using var system = Embedded.CreateSystem();
         await using var listener = listen == None ? null : await OverlayListener.StartAsync(IPEndPoint.Parse(listen));
-        var peer = listener is null ? await Embedded.JoinAsLeafAsync(system, seed) : await ListenAsync(system, listener, seed);
+        var peer = await (listener is null ? Embedded.JoinAsLeafAsync(system, seed) : Embedded.ListenAsync(system, listener, seed));
         await Embedded.PauseAsync("joined");
 
         await peer.BroadcastAsync("line", System.Text.Encoding.UTF8.GetBytes(Text));
@@ -27,15 +25,6 @@ internal static class LastMessage
             await peer.DisposeAsync();
 
         await system.Terminate();
-    }
-
-    private static async Task<HyperTokenPeer> ListenAsync(ActorSystem system, OverlayListener listener, string seed)
-    {
-        var peer = await system.HyperToken().StartPeerAsync(
-            new PeerOptions { Keys = KeyPair.Generate(), Address = $"ws://{listener.Endpoint}/overlay" });
-        listener.Serve(peer);
-        await peer.JoinAsync(seed == None ? [] : [await peer.IntroduceAsync($"ws://{seed}")]);
-        return peer;
     }
 }
 

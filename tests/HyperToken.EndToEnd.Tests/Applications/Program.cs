@@ -8,6 +8,7 @@ internal static class Program
         [nameof(SlowHandler), var seed] => SlowHandler.RunAsync(seed),
         [nameof(LastMessage), var seed, var listen, var ending] => LastMessage.RunAsync(seed, listen, Enum.Parse<Ending>(ending)),
         [nameof(BusyLeaves), .. var seeds] => BusyLeaves.RunAsync(seeds),
+        [nameof(UnequalPublisher), var seed, var listen, var kind] => UnequalPublisher.RunAsync(seed, listen, kind),
         _ => throw new ArgumentException($"No such application: {string.Join(' ', arguments)}"),
     };
 }

@@ -203,6 +203,17 @@ internal static class BroadcastSettings
             LargeBroadcastsText.Read,
             LargeBroadcastsText.Write,
             LargeBroadcastsText.IsAllowed),
+        make.CustomOrNone(
+            "light",
+            "N@R",
+            "Meanwhile, N further peers each broadcast 100 bytes R times a second; their delay is reported separately. "
+                + "The --publishers are then the peers with the fastest lines",
+            LightPublishersText.Allowed,
+            o => o.Light,
+            (o, light) => o with { Light = light },
+            LightPublishersText.Read,
+            LightPublishersText.Write,
+            LightPublishersText.IsAllowed),
         make.Whole(
             "maxWhole",
             "Largest payload in bytes that is broadcast in one piece; larger payloads are split into chunks",
