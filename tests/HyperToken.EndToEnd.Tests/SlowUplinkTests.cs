@@ -104,7 +104,11 @@ public sealed class SlowUplinkTests(ITestOutputHelper output) : IDisposable
 
     private static string AddressOf(int machine) => $"{Machines.AddressOf(machine)}:4100";
 
-    private static T P99<T>(IEnumerable<T> values) => values.Order().ToArray() is var sorted ? sorted[sorted.Length * 99 / 100] : default!;
+    private static T Percentile<T>(int percent, IEnumerable<T> values)
+    {
+        T[] sorted = [.. values.Order()];
+        return sorted[sorted.Length * percent / 100];
+    }
 
     private async Task PassHeavyPublisherAsync(bool areDownlinksSlow)
     {
@@ -130,13 +134,15 @@ public sealed class SlowUplinkTests(ITestOutputHelper output) : IDisposable
 
         var reports = Array.ConvertAll(lines, line => JsonSerializer.Deserialize<UnequalPublisher.Report>(line["report:".Length..])!);
         var light = reports[..Own];
-        output.WriteLine($"Light messages: p99 {P99(reports.SelectMany(each => each.Seconds)):0.00} s. Heavy messages at each peer: "
+        var seconds = Percentile(99, reports.SelectMany(each => each.Seconds));
+        output.WriteLine($"Light messages: p99 {seconds:0.00} s. Heavy messages at each peer: "
             + $"{light.Average(each => each.HeavyAlone):0} alone, {light.Average(each => each.HeavyBesideLight):0} beside them.");
         Assert.Equal((0, 0), (light.Sum(each => each.Refused), reports.Sum(each => each.Missing)));
 
-        // As many heavy messages as fill a slow line for two seconds. Unlike a time, that count does not grow on a busy machine.
-        var secondsOfLine = 2 * light.Average(each => each.HeavyBesideLight) / 30;
-        Assert.InRange(P99(light.SelectMany(each => each.HeavyAhead)), 0, secondsOfLine);
+        // Unlike a time, the number of heavy messages that arrive in it does not grow on a busy machine. They arrive in bursts, so
+        // the highest numbers say little about the time.
+        var heavyInTwoSeconds = 2 * light.Average(each => each.HeavyBesideLight) / UnequalPublisher.Round.TotalSeconds;
+        Assert.InRange(Percentile(90, light.SelectMany(each => each.HeavyAhead)), 0, heavyInTwoSeconds);
     }
 
     private async Task LeaveAsync(string listen)

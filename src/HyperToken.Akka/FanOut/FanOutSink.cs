@@ -54,7 +54,7 @@ internal sealed class FanOutSink(PeerClock clock, Action<Action<ILink>> onFull, 
             packs.Send(_clock.Now, _onClosed);
             foreach (var (link, _) in packs.Frames)
             {
-                if (!_links.Contains(link))
+                if (!packs.AreLight && !_links.Contains(link))
                     _links.Add(link);
             }
 

@@ -25,6 +25,9 @@ internal sealed class OutgoingPacks
     /// <summary>The length of the packs, each counted once.</summary>
     public int Bytes { get; private set; }
 
+    /// <summary>Whether the packs pass the backlog of their links, which other origins have filled.</summary>
+    public bool AreLight { get; set; }
+
     public void Add(ILink link, BroadcastFrame frame)
     {
         if (Frames is not [.., var last] || last.Frame.Envelope != frame.Envelope)

@@ -44,6 +44,20 @@ internal sealed class PublishQueue(PublishSettings settings)
         }
     }
 
+    /// <summary>The length of the payload that has waited longest, or 0.</summary>
+    public int NextLength
+    {
+        get
+        {
+            lock (_lock)
+            {
+                return _waiting.TryPeek(out var next) ? next.Publication.Payload.Length
+                    : _waitingIndefinitely.TryPeek(out var patient) ? patient.Payload.Length
+                    : 0;
+            }
+        }
+    }
+
     /// <summary>Whether <c>SetPaused</c> holds the publications back.</summary>
     public bool IsPaused => Volatile.Read(ref _isPaused);
 
@@ -208,7 +222,7 @@ internal sealed class PublishQueue(PublishSettings settings)
 
     private bool TryAdmit(Publication publication)
     {
-        if (!_capacity.IsAvailable || !_admission!.TryAdmit(publication))
+        if (!_capacity.Admits(publication.Payload.Length) || !_admission!.TryAdmit(publication))
             return false;
 
         _admitted.Add(publication);

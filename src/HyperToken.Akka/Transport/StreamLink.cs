@@ -60,7 +60,7 @@ internal sealed class StreamLink : ILink, IThreadPoolWorkItem
         _queue = new LinkQueue(settings, dropped => self.Observer.ReportLost(dropped))
         {
             OnOverrun = () => _actor.Tell(new LinkActor.Overrun(), ActorRefs.NoSender),
-            Window = channel.Carrier is null || channel.Trust == LinkTrust.Cluster ? null : new SendWindow(TimeProvider.System),
+            Window = channel.Carrier is null || channel.Trust == LinkTrust.Cluster ? null : new SendWindow(Random.Shared.NextInt64()),
         };
         _writer = new FrameWriter(channel.Output, settings.BatchBytes);
         _reader = new LinkReader(this, self, new FrameReader(channel.Input, maxFrameBytes), settings);

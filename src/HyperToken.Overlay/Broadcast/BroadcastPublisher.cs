@@ -46,7 +46,7 @@ internal sealed class BroadcastPublisher(
     /// <summary>The number of messages in the send buffer.</summary>
     public int UnsentCount => memory.SendBuffer?.Count ?? 0;
 
-    private bool MustWait => large.OwnChunks.IsFull || congestion.HoldsPublisher;
+    private bool MustWait => large.OwnChunks.IsFull || congestion is { HoldsPublisher: true, LightAllowance: 0 };
 
     /// <summary>
     /// Whether this peer publishes faster than it can send several copies. Cluster members always send them themselves, because their
@@ -99,6 +99,9 @@ internal sealed class BroadcastPublisher(
 
         // One pack keeps filling while the window is full, so the busier the network, the more messages share a signature.
         var capacity = InFlight < WindowSize ? SendBuffer.Capacity : new PublishCapacity(Pack.MaxMessages, Pack.MaxBytes);
+        if (congestion.HoldsPublisher)
+            capacity = capacity with { MaxLength = congestion.LightAllowance };
+
         return capacity.Minus(UnsentCount, memory.SendBuffer?.Bytes ?? 0).AtMost(limits.MaxUnacknowledged - OwnUnacknowledged);
     }
 
@@ -122,8 +125,7 @@ internal sealed class BroadcastPublisher(
     /// <returns>The number of contacts that it was sent to.</returns>
     public int SendPack(BroadcastPlan plan, Turn turn)
     {
-        // On slow lines, each hop takes as long as a pack does, and smaller packs spread the work more evenly.
-        var messages = memory.SendBuffer!.Take(turn.Now, congestion.IsOwnLineSlow ? Pack.MaxBytes / 2 : Pack.MaxBytes);
+        var messages = memory.SendBuffer!.Take(turn.Now, congestion.MaxPackBytes(turn.Now));
 
         // Date the pack from now. Otherwise other cluster members would mistake its time in the send buffer for queueing delay, and all
         // would keep throttling each other.

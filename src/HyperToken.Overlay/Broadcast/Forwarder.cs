@@ -60,7 +60,9 @@ internal sealed class Forwarder(
             || !signatures.TryPrepareForward(held))
             return 0;
 
-        var sentTo = LeafService.SendToPrimaryLeaves(held, role, origin, from, turn);
+        // A leaf's link has measured its round trip itself, because it is always paced.
+        var pacing = congestion.PacingFor(held, Durations.IdleRoundTrip, turn.Now);
+        var sentTo = LeafService.SendToPrimaryLeaves(held, pacing, role, origin, from, turn);
         var extra = LeafService.SendToStandbyLeaves(held, role, origin, from, ExtraCopies?.AreWanted(held, turn.Now) == true, turn);
         congestion.OnSentToLeaves((long)(sentTo + extra) * held.Length, turn.Now);
         counters.PayloadsSent += (sentTo + extra) * held.Count;

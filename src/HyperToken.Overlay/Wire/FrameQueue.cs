@@ -1,43 +1,39 @@
 namespace HyperToken.Overlay.Wire;
 
 /// <summary>
-/// The frames that wait for a live or simulated link, with three FIFO priorities: control frames, small broadcasts, large broadcasts.
-/// Control frames and broadcasts are each bounded in count and in bytes.
+/// The frames that wait for a live or simulated link. Control frames go first, and the origins of broadcasts take turns. Both kinds are
+/// bounded in count and in bytes.
 /// </summary>
 /// <param name="limits">The bounds.</param>
 /// <param name="onDropped">Called for every payload frame dropped.</param>
 internal sealed class FrameQueue(SendQueueLimits limits, Action<EncodedFrame> onDropped)
 {
     private readonly Queue<EncodedFrame> _control = new();
-    private readonly Queue<EncodedFrame> _small = new();
-    private readonly Queue<EncodedFrame> _large = new();
+    private readonly FairQueue _payloads = new();
     private readonly List<EncodedFrame> _batch = [];
     private long _controlBytes;
-    private long _payloadBytes;
 
-    public int Count => _control.Count + Payloads;
+    public int Count => _control.Count + _payloads.Count;
 
-    public bool HasControlFrames => _control.Count > 0;
+    public long Bytes => _controlBytes + _payloads.Bytes;
 
-    public long Bytes => _controlBytes + _payloadBytes;
+    public bool IsAtHighWatermark => SendQueuePolicy.IsAtHighWatermark(_payloads.Count, _payloads.Bytes, limits);
 
-    public bool IsAtHighWatermark => SendQueuePolicy.IsAtHighWatermark(Payloads, _payloadBytes, limits);
+    public bool IsAtLowWatermark => SendQueuePolicy.IsAtLowWatermark(_payloads.Count, _payloads.Bytes, limits);
 
-    public bool IsAtLowWatermark => SendQueuePolicy.IsAtLowWatermark(Payloads, _payloadBytes, limits);
+    /// <summary>Returns whether <see cref="TakeBatch(long)"/> would take a frame.</summary>
+    public bool HasBatch(long payloadSpace) => _control.Count > 0 || HasPayloadFor(payloadSpace);
 
-    private int Payloads => _small.Count + _large.Count;
-
-    /// <summary>Queues a frame. If the queue is full, a payload frame evicts the oldest ones, large ones first.</summary>
+    /// <summary>Queues a frame. If the queue is full, a payload frame evicts others; see <see cref="FairQueue.Evict"/>.</summary>
     /// <returns>False if there is no room for a control frame, which must fail the link.</returns>
     public bool TryAdd(in EncodedFrame frame)
     {
         if (SendQueuePolicy.IsPayload(frame))
         {
-            while (SendQueuePolicy.Exceeds(Payloads, _payloadBytes, frame.Length, limits.QueueFrames, limits.QueueBytes))
-                DropOldest();
+            while (SendQueuePolicy.Exceeds(_payloads.Count, _payloads.Bytes, frame.Length, limits.QueueFrames, limits.QueueBytes))
+                onDropped(_payloads.Evict());
 
-            (SendQueuePolicy.IsLarge(frame) ? _large : _small).Enqueue(frame);
-            _payloadBytes += frame.Length;
+            _payloads.Add(frame);
             return true;
         }
 
@@ -52,7 +48,7 @@ internal sealed class FrameQueue(SendQueueLimits limits, Action<EncodedFrame> on
     /// <summary>Dequeues the frames for one write. The list is valid until the next call.</summary>
     public List<EncodedFrame> TakeBatch() => TakeBatch(payloadSpace: long.MaxValue);
 
-    /// <summary>Like <see cref="TakeBatch()"/>, but takes no more payloads once it has this many bytes of them.</summary>
+    /// <summary>Like <see cref="TakeBatch()"/>, but takes only light payloads once it has this many bytes of payloads.</summary>
     public List<EncodedFrame> TakeBatch(long payloadSpace)
     {
         _batch.Clear();
@@ -64,38 +60,25 @@ internal sealed class FrameQueue(SendQueueLimits limits, Action<EncodedFrame> on
             _batch.Add(frame);
         }
 
-        var payloadBytesBefore = _payloadBytes;
-        while (HasSpace() && _small.TryDequeue(out var frame))
-            bytes += TakePayload(frame);
-
-        // Every batch includes a large frame if one is queued, so that small frames cannot starve large ones.
-        for (var isFirst = payloadSpace > 0; (isFirst || HasSpace()) && _large.TryDequeue(out var frame); isFirst = false)
-            bytes += TakePayload(frame);
+        // Every batch includes a payload if one is queued, so that control frames cannot starve them.
+        var payloadBytes = 0L;
+        while (HasPayloadFor(payloadSpace - payloadBytes) && (payloadBytes == 0 || bytes + payloadBytes < limits.BatchBytes))
+        {
+            var frame = _payloads.TakeNext();
+            payloadBytes += frame.Length;
+            _batch.Add(frame);
+        }
 
         return _batch;
-
-        bool HasSpace() => bytes < limits.BatchBytes && payloadBytesBefore - _payloadBytes < payloadSpace;
     }
 
     public void DropAll()
     {
         _control.Clear();
         _controlBytes = 0;
-        while (Payloads > 0)
-            DropOldest();
+        while (_payloads.Count > 0)
+            onDropped(_payloads.TakeNext());
     }
 
-    private int TakePayload(in EncodedFrame frame)
-    {
-        _payloadBytes -= frame.Length;
-        _batch.Add(frame);
-        return frame.Length;
-    }
-
-    private void DropOldest()
-    {
-        var oldest = _large.Count > 0 ? _large.Dequeue() : _small.Dequeue();
-        _payloadBytes -= oldest.Length;
-        onDropped(oldest);
-    }
+    private bool HasPayloadFor(long space) => _payloads.Count > 0 && (space > 0 || _payloads.IsNextLight);
 }

@@ -149,6 +149,9 @@ public sealed record BroadcastFrame(HopHeader Header, Envelope Envelope) : Frame
 {
     /// <inheritdoc />
     public override FrameKind Kind => FrameKind.Broadcast;
+
+    /// <summary>Null unless lines are full. This is not on the wire.</summary>
+    internal Pacing? Pacing { get; init; }
 }
 
 /// <summary>The part of a broadcast frame that changes from hop to hop.</summary>

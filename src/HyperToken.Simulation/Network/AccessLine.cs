@@ -8,16 +8,21 @@ using HyperToken.Overlay.Wire;
 namespace HyperToken.Simulation.Network;
 
 /// <summary>
-/// A limited line between a peer and the network. Each link has the <see cref="FrameQueue"/> of a live one. The links share the line by
-/// self-clocked fair queueing (Golestani 1994), as in the fair queues of operating systems: a short frame overtakes the long ones of other
-/// links, but not the batch that its own link is writing.
+/// A limited line between a peer and the network. Its <see cref="SimulatedLink"/>s share the uplink by self-clocked fair queueing
+/// (Golestani 1994), as in the fair queues of operating systems: a short frame overtakes the long ones of other links, but not the batch
+/// that its own link is writing. The downlink is first in, first out.
 /// </summary>
 /// <param name="bandwidth">In bytes a second, in each direction.</param>
 internal sealed class AccessLine(long bandwidth)
 {
-    private readonly Dictionary<PeerId, Link> _links = [];
-    private readonly PriorityQueue<Link, (long FinishBytes, long Order)> _waiting = new();
-    private Link? _sending;
+    private readonly Dictionary<PeerId, SimulatedLink> _links = [];
+    private readonly PriorityQueue<SimulatedLink, (long FinishBytes, long Order)> _waiting = new();
+
+    /// <summary>The links that wait for their windows. An entry counts only while its time is the link's <c>StuckAt</c>.</summary>
+    private readonly PriorityQueue<SimulatedLink, (Instant At, long Order)> _stalled = new();
+
+    private SimulatedLink? _sending;
+    private Instant _departsAt = Instant.Never;
     private long _virtualBytes;
     private long _order;
     private Instant _receivingUntil;
@@ -25,48 +30,58 @@ internal sealed class AccessLine(long bandwidth)
     // Counted from the first sample on: only supernodes ask for samples.
     private Dictionary<PeerId, long>? _sentBytes;
 
-    /// <summary>The time at which <see cref="TakeDeparted"/> has to be called next.</summary>
-    public Instant NextSendAt { get; private set; } = Instant.Never;
+    /// <summary>The time at which <see cref="Advance"/> has to be called next.</summary>
+    public Instant NextSendAt => Instant.Min(_departsAt, _stalled.TryPeek(out _, out var first) ? first.At : Instant.Never);
 
     /// <summary>The frames that will never depart. The caller empties this queue.</summary>
     public Queue<(Contact To, Frame Frame)> Dropped { get; } = [];
 
     /// <summary>The links that have something to send, and how many of them push back.</summary>
-    public FanOutLoad Load => new(_links.Count, _links.Values.Count(link => link.Queue.IsAtHighWatermark));
+    public FanOutLoad Load => new(_links.Values.Count(link => !link.IsEmpty), _links.Values.Count(link => link.IsFull));
 
     /// <summary>Occupies the line, and returns the time at which the peer has received all of a frame.</summary>
     public Instant Receive(Instant arrival, Frame frame) =>
         _receivingUntil = Instant.Max(arrival, _receivingUntil + DurationOf(FrameCodec.LengthOf(frame)));
 
     /// <returns>False if the link has too many control frames queued. A live link then fails.</returns>
-    public bool TrySend(Contact to, Frame frame, Instant now)
+    public bool TrySend(Contact to, Frame frame, bool isOfLeaf, Instant now)
     {
-        var isIdle = !_links.TryGetValue(to.Id, out var link);
-        link ??= _links[to.Id] = new Link(to, Dropped);
-        if (!link.Queue.TryAdd(FrameCodec.Encode(frame) with { Decoded = frame }))
+        if (!_links.TryGetValue(to.Id, out var link))
         {
-            Dropped.Enqueue((to, frame));
-            while (link.Queue.TakeBatch() is { Count: > 0 } lost)
-                lost.ForEach(each => Dropped.Enqueue((to, each.Decoded!)));
-
-            return false;
+            link = new SimulatedLink(to, Dropped);
+            _links.Add(to.Id, link);
         }
 
-        if (isIdle)
-            Schedule(link);
-        if (_sending is null)
-            SendNext(now);
-
-        return true;
+        var isQueued = link.TryAdd(frame, isOfLeaf, now);
+        Wake(link, now);
+        return isQueued;
     }
 
-    public (Contact To, Frame Frame) TakeDeparted()
+    /// <summary>Records the answer to a mark of a link's <see cref="SendWindow"/>.</summary>
+    public void OnAnswered(in PeerId from, ulong request, Instant now)
     {
+        if (!_links.TryGetValue(from, out var link))
+            return;
+
+        link.OnAnswered(request, now);
+        Wake(link, now);
+    }
+
+    /// <summary>Does what is due at <see cref="NextSendAt"/>. Returns the frame that has left the line, if one has.</summary>
+    public (Contact To, Frame Frame)? Advance()
+    {
+        var now = NextSendAt;
+        if (now < _departsAt)
+        {
+            Unblock(_stalled.Dequeue(), now);
+            return null;
+        }
+
         var link = _sending!;
         var frame = link.Batch.Dequeue();
         _sentBytes?[link.To.Id] = _sentBytes.GetValueOrDefault(link.To.Id) + frame.Length;
-        Schedule(link);
-        SendNext(NextSendAt);
+        Schedule(link, now);
+        SendNext(now);
         return (link.To, frame.Decoded!);
     }
 
@@ -74,10 +89,7 @@ internal sealed class AccessLine(long bandwidth)
     public void Abort()
     {
         foreach (var link in _links.Values)
-        {
-            while (link.TryFillBatch())
-                Dropped.Enqueue((link.To, link.Batch.Dequeue().Decoded!));
-        }
+            link.DropAll();
     }
 
     public SendQueuesSampled Sample(Instant now)
@@ -88,39 +100,39 @@ internal sealed class AccessLine(long bandwidth)
         return new SendQueuesSampled([.. queues], now);
     }
 
-    private void Schedule(Link link)
+    private void Unblock(SimulatedLink link, Instant now)
     {
-        if (link.TryFillBatch())
+        if (link.StuckAt > now)
+            return;
+
+        link.ForgetWindow();
+        Wake(link, now);
+    }
+
+    private void Wake(SimulatedLink link, Instant now)
+    {
+        if (!link.IsScheduled)
+            Schedule(link, now);
+        if (_sending is null)
+            SendNext(now);
+    }
+
+    private void Schedule(SimulatedLink link, Instant now)
+    {
+        link.IsScheduled = link.TryFillBatch(now);
+        if (link.IsScheduled)
             _waiting.Enqueue(link, (_virtualBytes + link.Batch.Peek().Length, _order++));
-        else
+        else if (!link.IsEmpty)
+            _stalled.Enqueue(link, (Instant.Max(link.StuckAt, now), _order++));
+        else if (!link.HasWindow)
             _links.Remove(link.To.Id);
     }
 
     private void SendNext(Instant now)
     {
-        NextSendAt = _waiting.TryDequeue(out _sending, out var turn) ? now + DurationOf(_sending.Batch.Peek().Length) : Instant.Never;
+        _departsAt = _waiting.TryDequeue(out _sending, out var turn) ? now + DurationOf(_sending.Batch.Peek().Length) : Instant.Never;
         _virtualBytes = turn.FinishBytes;
     }
 
     private TimeSpan DurationOf(int bytes) => TimeSpan.FromMicroseconds(Math.Max(1, bytes * 1_000_000L / bandwidth));
-
-    private sealed class Link(Contact to, Queue<(Contact To, Frame Frame)> dropped)
-    {
-        public Contact To { get; } = to;
-
-        public FrameQueue Queue { get; } = new(SendQueueLimits.Default, frame => dropped.Enqueue((to, frame.Decoded!)));
-
-        /// <summary>The frames that the link is writing.</summary>
-        public Queue<EncodedFrame> Batch { get; } = [];
-
-        public long Bytes => Queue.Bytes + Batch.Sum(frame => frame.Length);
-
-        public bool TryFillBatch()
-        {
-            if (Batch.Count == 0)
-                Queue.TakeBatch().ForEach(Batch.Enqueue);
-
-            return Batch.Count > 0;
-        }
-    }
 }

@@ -145,7 +145,7 @@ internal struct NetworkAdapter(SimulationWorld world, Worker worker, int index)
         if (opensLink)
             (_unannounced ??= []).Add(receiver);
 
-        var hasOverflowed = !_line.TrySend(to, frame, now);
+        var hasOverflowed = !_line.TrySend(to, frame, isOfLeaf: to.Mode == ContactMode.Leaf || Mode != SenderMode.Server, now);
         worker.Traffic.DroppedFrames += _line.Dropped.Count;
         TakeDropped();
         if (hasOverflowed)
@@ -155,10 +155,22 @@ internal struct NetworkAdapter(SimulationWorld world, Worker worker, int index)
         }
     }
 
-    /// <summary>Puts the frame that has just left the line on its way.</summary>
+    /// <summary>Returns whether a frame is the answer to a link's mark, which the peer itself never sees.</summary>
+    public readonly bool TryTakeAnswer(Contact from, Frame frame)
+    {
+        if (SendWindow.RequestOf(frame) is not { } request)
+            return false;
+
+        _line?.OnAnswered(from.Id, request, worker.Now);
+        return true;
+    }
+
+    /// <summary>Puts the frame that has just left the line on its way, if one has.</summary>
     public void Depart()
     {
-        var (to, frame) = _line!.TakeDeparted();
+        if (_line!.Advance() is not var (to, frame))
+            return;
+
         var receiver = world.Directory.IndexOf(to.Id);
         Transmit(to, receiver, frame, opensLink: _unannounced?.Remove(receiver) == true && HasLink(to));
     }

@@ -362,7 +362,7 @@ internal sealed class SimulatedPeer : IPeerOutput
 
         if (_world.HostileKeepers?.ForgeResponse(Index, frame) is { } lie)
             ((IPeerOutput)this).Send(from, lie);
-        else
+        else if (!_network.TryTakeAnswer(from, frame))
             _peer!.Receive(from, _hostile?.FilterIncoming(frame) ?? frame, _network.OwnTime(item.Time));
 
         PublishWaiting(item.Time);
@@ -395,7 +395,7 @@ internal sealed class SimulatedPeer : IPeerOutput
     private void Call(int number, Instant now)
     {
         _world.Deliveries!.RecordCall(number, Index, now);
-        var verdict = (_gate ??= new PublishGate<int>(Publishing)).Enter(number, Load, now);
+        var verdict = (_gate ??= new PublishGate<int>(Publishing)).Enter(number, LoadFor(number), now);
         if (verdict == PublishVerdict.Publish)
             Publish(number, now);
         else if (verdict == PublishVerdict.Busy)
@@ -405,13 +405,16 @@ internal sealed class SimulatedPeer : IPeerOutput
     /// <summary>Publishes waiting broadcasts as far as flow control allows, as a live peer does.</summary>
     private void PublishWaiting(Instant now)
     {
-        while (_gate is { Waiting: > 0 } && _gate.TryRelease(Load, out var number))
+        while (_gate is { Waiting: > 0 } && _gate.TryRelease(LoadFor(_gate.Oldest), out var number))
             Publish(number, now);
         while (_gate?.TryExpire(now, out _) == true)
             _worker.Traffic.Refused++;
     }
 
-    private FanOutLoad Load => _peer!.Peer.CapacityToPublish(Publishing).IsAvailable ? _network.Load : new() { IsWindowFull = true };
+    private FanOutLoad LoadFor(int number) =>
+        !_peer!.Peer.CapacityToPublish(Publishing).Admits(_world.PayloadOf(number).Length) ? new() { IsWindowFull = true }
+        : _peer.Peer.IsLightOrigin ? default
+        : _network.Load;
 
     private void Publish(int number, Instant now)
     {

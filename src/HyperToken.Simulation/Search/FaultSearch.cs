@@ -97,7 +97,13 @@ public sealed class FaultSearch
         var scenario = RandomScenario.Of(seed);
         var invariantRun = new InvariantRun(scenario, stop);
         IReadOnlyList<FaultFinding> findings =
-            [.. invariantRun.Run(), .. new InternetRun(seed, stop).Run(), .. new AddressRun(seed).Run(), .. ExamineService(scenario)];
+        [
+            .. invariantRun.Run(),
+            .. new InternetRun(seed, stop).Run(),
+            .. new AddressRun(seed).Run(),
+            .. new FairShareRun(seed, stop).Run(),
+            .. ExamineService(scenario),
+        ];
         if (seed % (ulong)_options.CompareThreadsEvery != 0 || stop.IsCancellationRequested)
             return findings;
 

@@ -22,7 +22,11 @@ public sealed class SendWindowTests
 
     public SendWindowTests()
     {
-        _queue = new LinkQueue(HyperTokenSettings.Create(ConfigurationFactory.Empty).Link, _ => { }) { Window = new SendWindow(_time) };
+        _queue = new LinkQueue(HyperTokenSettings.Create(ConfigurationFactory.Empty).Link, _ => { })
+        {
+            Window = new SendWindow(salt: 0),
+            Time = _time,
+        };
         _queue.SetEnds(Supernode, Leaf);
     }
 

@@ -9,20 +9,21 @@ namespace HyperToken.EndToEnd.Tests.Applications;
 
 /// <summary>
 /// A heavy publisher, which broadcasts 8 KB in an awaited loop, or a light one, which broadcasts 100 bytes twice a second. A light one
-/// stays silent in the first of two rounds. Processes on one machine share the clock of <see cref="Stopwatch"/>.
+/// stays silent in the second of two rounds. Processes on one machine share the clock of <see cref="Stopwatch"/>.
 /// </summary>
 internal sealed class UnequalPublisher(HyperTokenPeer peer, string kind)
 {
     public const string Heavy = "heavy";
     public const string Light = "light";
-    public const int HeavyBytes = 8_000;
-    public const int LightPublishers = 3;
 
+    private const int LightPublishers = 3;
+    private const int HeavyBytes = 8_000;
     private const int LightBytes = 100;
     private const int LightCalls = 60;
 
     private static readonly TimeSpan LightInterval = TimeSpan.FromSeconds(0.5);
-    private static readonly TimeSpan Round = LightCalls * LightInterval;
+
+    public static TimeSpan Round { get; } = LightCalls * LightInterval;
 
     private readonly ConcurrentQueue<(string Kind, long CalledAt, long ArrivedAt)> _arrivals = new();
 
@@ -44,10 +45,10 @@ internal sealed class UnequalPublisher(HyperTokenPeer peer, string kind)
 
         var beganAt = Stopwatch.GetTimestamp();
         var refused = await (kind == Heavy ? PublishHeavyAsync() : PublishLightAsync());
-        var expected = LightCalls * (kind == Heavy ? LightPublishers : LightPublishers - 1);
-        for (var waited = Stopwatch.StartNew(); _arrivals.Count(each => each.Kind == Light) < expected && waited.Elapsed < Round;)
-            await Task.Delay(LightInterval);
+        if (kind == Light)
+            await Task.Delay(Round);
 
+        var expected = LightCalls * (kind == Heavy ? LightPublishers : LightPublishers - 1);
         await Embedded.PauseAsync($"report: {JsonSerializer.Serialize(Summarize(beganAt, refused, expected))}");
     }
 
@@ -62,7 +63,6 @@ internal sealed class UnequalPublisher(HyperTokenPeer peer, string kind)
 
     private async Task<int> PublishLightAsync()
     {
-        await Task.Delay(Round);
         List<Task<bool>> calls = [];
         using var pace = new PeriodicTimer(LightInterval);
         while (calls.Count < LightCalls && await pace.WaitForNextTickAsync())
@@ -96,15 +96,15 @@ internal sealed class UnequalPublisher(HyperTokenPeer peer, string kind)
             Missing: expected - light.Length,
             Seconds: Array.ConvertAll(light, each => Stopwatch.GetElapsedTime(each.CalledAt, each.ArrivedAt).TotalSeconds),
             HeavyAhead: Array.ConvertAll(light, each => heavy.Count(at => at > each.CalledAt && at < each.ArrivedAt)),
-            HeavyAlone: heavyByRound[0].Count(),
-            HeavyBesideLight: heavyByRound[1].Count());
+            HeavyBesideLight: heavyByRound[0].Count(),
+            HeavyAlone: heavyByRound[1].Count());
     }
 
     /// <param name="Refused">The calls of this publisher that were refused.</param>
     /// <param name="Missing">The light messages that have not arrived here.</param>
     /// <param name="Seconds">For each light message, the time from the call to its arrival.</param>
     /// <param name="HeavyAhead">For each light message, the heavy ones that have arrived during that time.</param>
-    /// <param name="HeavyAlone">The heavy messages that have arrived in the first round.</param>
-    /// <param name="HeavyBesideLight">Those of the second round.</param>
-    internal sealed record Report(int Refused, int Missing, double[] Seconds, int[] HeavyAhead, int HeavyAlone, int HeavyBesideLight);
+    /// <param name="HeavyBesideLight">The heavy messages that have arrived in the first round.</param>
+    /// <param name="HeavyAlone">Those of the second round.</param>
+    internal sealed record Report(int Refused, int Missing, double[] Seconds, int[] HeavyAhead, int HeavyBesideLight, int HeavyAlone);
 }

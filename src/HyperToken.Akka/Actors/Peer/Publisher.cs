@@ -59,9 +59,18 @@ internal sealed class Publisher(
     private bool IsElementFull => _packs.Bytes >= Math.Min(ElementBytes, blueprint.Settings.Link.QueueBytes / 4)
         || _packs.Count >= Math.Max(1, blueprint.Settings.Link.QueueFrames / 4);
 
-    private PublishCapacity Capacity => _stream is null || _lastNotice is PackStream.LinksFull || _messaging.Gateway?.MayPublish == false
-        ? PublishCapacity.None
-        : peer.CapacityToPublish(blueprint.Settings.Publish);
+    private PublishCapacity Capacity
+    {
+        get
+        {
+            if (_stream is null || _lastNotice is PackStream.LinksFull || _messaging.Gateway?.MayPublish == false)
+                return PublishCapacity.None;
+
+            // Messages keep their order, so one that is too long holds those behind it.
+            var capacity = peer.CapacityToPublish(blueprint.Settings.Publish);
+            return capacity.MaxLength is null || capacity.Admits(_queue.NextLength) ? capacity : PublishCapacity.None;
+        }
+    }
 
     /// <summary>
     /// Passes the admitted messages, whose publish calls have already completed, to the core. Call it before the actor handles any message,
@@ -148,6 +157,7 @@ internal sealed class Publisher(
         {
             _lastNotice = null;
             _pushed = _packs;
+            _pushed.AreLight = peer.IsLightOrigin;
             _packs = new OutgoingPacks();
             demand.Push(_pushed);
         }

@@ -1,6 +1,7 @@
 using HyperToken.FanOut;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Peer;
+using HyperToken.Overlay.Wire;
 using HyperToken.Transport;
 using static HyperToken.Overlay.Durations;
 

@@ -1,4 +1,5 @@
 using HyperToken.Configuration;
+using HyperToken.Overlay;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Strategy;
@@ -9,8 +10,9 @@ namespace HyperToken.Transport;
 
 /// <summary>
 /// A link's <see cref="FrameQueue"/>, made safe for any number of senders and one writer. It tracks whether the writer is awake, so only
-/// the first frame of a burst wakes it. On a link of a leaf, payloads wait here while the <see cref="SendWindow"/> is full, so that
-/// heartbeats overtake them. Otherwise a leaf would give up a supernode that is only slow, and fetch the same messages again from another.
+/// the first frame of a burst wakes it. A <em>paced</em> link keeps payloads here while its <see cref="SendWindow"/> is full, because
+/// nothing can overtake them in a socket. Links are paced while lines are full, so that light origins pass. A leaf's links always are:
+/// with late heartbeats, it would give up a supernode that is only slow, and fetch the same messages again from another.
 /// </summary>
 internal sealed class LinkQueue
 {
@@ -22,7 +24,6 @@ internal sealed class LinkQueue
 
     /// <summary>The queued bytes of this peer's own messages that their receiver will not acknowledge.</summary>
     private long _ownBytes;
-    private bool _hasLeaf;
     private bool _hasPacingEnded;
 
     /// <summary>Starts as true, so that no sender wakes the writer before the link has started it.</summary>
@@ -62,6 +63,9 @@ internal sealed class LinkQueue
     /// <summary>Null on links within a process or a cluster.</summary>
     public SendWindow? Window { private get; init; }
 
+    /// <summary>The clock of the <see cref="Window"/>.</summary>
+    public TimeProvider Time { private get; init; } = TimeProvider.System;
+
     /// <summary>How far this peer's own messages have come that their receiver will not acknowledge.</summary>
     public (long PendingBytes, long ConfirmedBytes) OwnPayloads
     {
@@ -95,13 +99,15 @@ internal sealed class LinkQueue
     /// <summary>The number of messages in the dropped payload frames. A pack holds several.</summary>
     public long Dropped => Volatile.Read(ref _dropped);
 
+    private Instant Now => Instant.Zero + Time.GetElapsedTime(startingTimestamp: 0);
+
     /// <summary>The payload bytes that may be written now. A queue that fills up spills into the socket before it drops any.</summary>
     private long PayloadSpace =>
-        Window is null || !_hasLeaf || _hasPacingEnded || _closeReason is not null || _frames.IsAtHighWatermark
+        Window is not { IsPacing: true } || _hasPacingEnded || _closeReason is not null || _frames.IsAtHighWatermark
             ? long.MaxValue
             : Window.Space;
 
-    private bool HasFramesToWrite => _frames.HasControlFrames || (_frames.Count > 0 && PayloadSpace > 0);
+    private bool HasFramesToWrite => _frames.HasBatch(PayloadSpace);
 
     /// <summary>Queues a frame. A payload frame evicts older payload frames if the queue is full.</summary>
     public AddResult Add(in EncodedFrame frame)
@@ -118,6 +124,7 @@ internal sealed class LinkQueue
             if (IsOwnWithoutAck(frame))
                 _ownBytes += frame.Length;
 
+            Window?.OnQueued(frame.Decoded);
             if (_dropped > droppedBefore && !_isOverrun)
             {
                 _isOverrun = true;
@@ -133,7 +140,7 @@ internal sealed class LinkQueue
     {
         lock (_lock)
         {
-            _hasLeaf = self.Mode == ContactMode.Leaf || remote.Mode == ContactMode.Leaf;
+            Window?.HasLeaf = self.Mode == ContactMode.Leaf || remote.Mode == ContactMode.Leaf;
             return HasFramesToWrite && TryMarkAwake();
         }
     }
@@ -153,7 +160,7 @@ internal sealed class LinkQueue
     {
         lock (_lock)
         {
-            Window?.OnAnswered(request);
+            Window?.OnAnswered(request, Now);
             return HasFramesToWrite && TryMarkAwake();
         }
     }
@@ -161,8 +168,11 @@ internal sealed class LinkQueue
     /// <summary>Returns the state of the payloads as the other side sees it: sent is what has arrived. Null without a window.</summary>
     public SendQueue? Sample(PeerId to)
     {
+        if (Window is null)
+            return null;
+
         lock (_lock)
-            return Window is null ? null : new SendQueue(to, Window.ConfirmedBytes, _frames.Bytes + Window.LateBytes, Window.OldestWait);
+            return new SendQueue(to, Window.ConfirmedBytes, _frames.Bytes + Window.LateBytes(Now), Window.OldestWait(Now));
     }
 
     /// <summary>Stops accepting frames. The queued frames are still written, followed by the close frame.</summary>
@@ -259,13 +269,14 @@ internal sealed class LinkQueue
             if (isOwn)
                 _ownBytes -= frame.Length;
 
-            if ((isOwn || (_hasLeaf && SendQueuePolicy.IsPayload(frame))) && Window.OnSent(frame.Length, isOwn) is { } mark)
-                _marked.Add(mark);
+            var isTracked = isOwn || (Window.IsPacing && SendQueuePolicy.IsPayload(frame));
+            if (isTracked && Window.OnSent(frame.Length, isOwn, Now) is { } mark)
+                _marked.Add(FrameCodec.Encode(mark));
         }
 
-        // Heartbeats bring the writer here regularly.
-        if (_hasLeaf && Window.MarkIfStuck() is { } again)
-            _marked.Add(again);
+        // Heartbeats and digests bring the writer here regularly.
+        if (Window.IsPacing && Window.MarkIfStuck(Now) is { } again)
+            _marked.Add(FrameCodec.Encode(again));
 
         return _marked;
     }

@@ -35,12 +35,25 @@ internal sealed class Congestion(MessageMemory memory, RandomSource random)
     /// <summary>No wait is longer, because a peer that lies about its queue gives no other evidence of a loss.</summary>
     private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(45);
 
+    /// <summary>Buffers that hold this much keep the lines as busy as unlimited ones do.</summary>
+    private static readonly TimeSpan LoosePacing = TimeSpan.FromSeconds(1);
+
+    /// <summary>Such short buffers leave lines idle now and then. That is worth it only if there are light messages to pass.</summary>
+    private static readonly TimeSpan TightPacing = TimeSpan.FromMilliseconds(200);
+
+    /// <summary>The time that a pack should occupy a line beside light messages.</summary>
+    private static readonly TimeSpan PackTime = TimeSpan.FromMilliseconds(10);
+
     private static readonly TimeSpan TargetDelay = PublishThrottle.TargetDelay;
 
     // Allocated on first use: most peers have no leaves, and see no congestion.
     private LeafBacklog? _leaves;
     private QueueReports? _reports;
     private PublishThrottle? _throttle;
+    private OriginShares? _shares;
+
+    private StreamId _ownStream;
+    private long _ownAllowance;
 
     private QueueReport _network;
 
@@ -67,9 +80,6 @@ internal sealed class Congestion(MessageMemory memory, RandomSource random)
     /// <summary>Whether they have waited longer than any path could explain.</summary>
     public bool IsOwnLineFull => OwnPeak > TargetDelay;
 
-    /// <summary>Whether the line is busy, and so slow that two full packs make a noticeable queue.</summary>
-    public bool IsOwnLineSlow => IsOwnLineBusy && Uplink.TimeFor(2 * Pack.MaxBytes) > Noticeable;
-
     /// <summary>Whether payloads have waited for this peer's line lately, or for those of many others.</summary>
     public bool IsCongested => IsOwnLineBusy || _network.Peak > TimeSpan.Zero;
 
@@ -91,8 +101,13 @@ internal sealed class Congestion(MessageMemory memory, RandomSource random)
     /// <summary>Whether this peer's next message has to wait, because the lines of most peers are full.</summary>
     public bool HoldsPublisher => _throttle?.HoldsMessages == true;
 
+    /// <summary>The bytes that this peer may publish on full lines without waiting, because it is a light origin. Otherwise 0.</summary>
+    public long LightAllowance => Math.Max(0, _ownAllowance);
+
     /// <inheritdoc cref="PublishThrottle.HoldsChunks"/>
     public bool HoldsChunks => _throttle?.HoldsChunks == true;
+
+    private OriginShares Shares => _shares ??= new OriginShares(memory.Window);
 
     /// <summary>A queue that was long a moment ago has only moved on to the next hop. But that alone must not hold publishers.</summary>
     private QueueReport OwnReport =>
@@ -114,6 +129,35 @@ internal sealed class Congestion(MessageMemory memory, RandomSource random)
     public long RepairRateFor(TimeSpan age) => IsCongested && LineRate is { } rate
         ? (long)(rate * Math.Max(age < memory.Keeps / 2 ? 0.2 : 1, 1 - (OwnDelay / TargetDelay)))
         : long.MaxValue;
+
+    /// <summary>Returns whether a message passes the queues of full lines, because its origin is light.</summary>
+    public bool IsLight(HeldMessage held, Instant now) =>
+        IsCongested && held.Length <= UplinkBacklog.BurstBytes && !held.IsChunk && Shares.AllowanceOf(held.Stream, now) > 0;
+
+    /// <summary>
+    /// Returns how a link should pace a payload, or null if it need not. A burst is paced before the line is known to be full, because it
+    /// would fill the sockets for seconds by then. A large message is a burst that must be quick on a fast line.
+    /// </summary>
+    public Pacing? PacingFor(HeldMessage held, TimeSpan roundTrip, Instant now)
+    {
+        if (IsCongested)
+            return new Pacing(roundTrip, Shares.HasLightOrigin(now) ? TightPacing : LoosePacing, IsLight(held, now));
+
+        return Uplink.Bytes > SendWindow.InitialBytes && !held.IsChunk ? new Pacing(roundTrip, TightPacing, IsLight: false) : null;
+    }
+
+    /// <summary>
+    /// Returns the size of this peer's next pack. On slow lines, each hop takes as long as a pack does, and smaller packs spread the work
+    /// more evenly. A light message also has to wait for the pack that its link is sending.
+    /// </summary>
+    public int MaxPackBytes(Instant now)
+    {
+        var isOwnLineSlow = IsOwnLineBusy && Uplink.TimeFor(2 * Pack.MaxBytes) > Noticeable;
+        var max = isOwnLineSlow ? Pack.MaxBytes / 2 : Pack.MaxBytes;
+        return IsCongested && Shares.HasLightOrigin(now)
+            ? (int)Math.Clamp(Shares.BytesPerSecond * PackTime.TotalSeconds, Pack.MaxBytes / 4, max)
+            : max;
+    }
 
     public static TimeSpan Capped(TimeSpan wait) => Shorter(wait, MaxWait);
 
@@ -164,9 +208,9 @@ internal sealed class Congestion(MessageMemory memory, RandomSource random)
     }
 
     /// <summary>Records a payload that its receiver will acknowledge.</summary>
-    public QueuedPayload OnSent(int length, Instant now)
+    public QueuedPayload OnSent(HeldMessage held, Instant now)
     {
-        var payload = Uplink.Add(length);
+        var payload = Uplink.Add(held.Length) with { IsLight = IsLight(held, now) };
         RaisePeak(Uplink.Delay, now);
         return payload;
     }
@@ -185,7 +229,13 @@ internal sealed class Congestion(MessageMemory memory, RandomSource random)
             Wake(now);
     }
 
-    public void OnPublished(HeldMessage held, Instant now) => _throttle?.OnPublished(held.Length, held.IsChunk, now);
+    public void OnPublished(HeldMessage held, Instant now)
+    {
+        _ownStream = held.Stream;
+        _ownAllowance -= held.Length;
+        _shares?.OnPublished(held);
+        _throttle?.OnPublished(held.Length, held.IsChunk, now);
+    }
 
     public void OnQueuesSampled(SendQueuesSampled sample, Turn turn)
     {
@@ -215,7 +265,12 @@ internal sealed class Congestion(MessageMemory memory, RandomSource random)
 
         NextDeadline = _reports is null && OwnPeak == TimeSpan.Zero ? Instant.Never : turn.Now + Tick;
         if (NextDeadline == Instant.Never)
+        {
             _leaves?.OnLinesIdle();
+            _shares = null;
+            _ownAllowance = 0;
+        }
+
         if (_leaves?.WantsSample == true)
             turn.Signal(new SendQueuesWanted(ForBroadcasts: true));
     }
@@ -235,6 +290,7 @@ internal sealed class Congestion(MessageMemory memory, RandomSource random)
         var weight = turn.Neighbours.Role is null ? 1 : 2;
         var delay = _leaves is null ? _network.Delay : DelayForLeaves;
         _throttle?.Update(weight * delay, ComingDelay(turn.Now), memory.LastArrivalAt, turn.Now);
+        _ownAllowance = IsCongested ? Shares.AllowanceOf(_ownStream, turn.Now) : 0;
     }
 
     /// <summary>

@@ -28,6 +28,9 @@ public sealed class PublishGate<TMessage>
     /// <summary>The time at which the oldest waiting message expires.</summary>
     public Instant NextDeadline => _waiting.TryPeek(out var oldest) ? oldest.Since + _settings.MaxWait : Instant.Never;
 
+    /// <summary>The oldest waiting message. There must be one.</summary>
+    internal TMessage Oldest => _waiting.Peek().Message;
+
     /// <summary>Decides what happens to a new message. It never overtakes waiting ones.</summary>
     public PublishVerdict Enter(TMessage message, in FanOutLoad load, Instant now)
     {

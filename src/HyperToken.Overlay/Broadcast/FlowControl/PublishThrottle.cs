@@ -4,7 +4,7 @@ namespace HyperToken.Overlay.Broadcast;
 
 /// <summary>
 /// Slows a publisher while the lines of most peers are full. As in random early detection, its chance to pass falls with the delay. All
-/// publishers have the same chance, however much they want to send, and they do not all resume at once.
+/// publishers have the same chance, and they do not all resume at once. <see cref="OriginShares"/> exempts the light ones.
 /// </summary>
 internal sealed class PublishThrottle(RandomSource random)
 {

@@ -57,6 +57,8 @@ internal sealed class UplinkBacklog
 
     public void OnAcknowledged(Contact receiver, QueuedPayload payload, Instant now)
     {
+        if (payload.IsLight)
+            return;
         if (_latestAcks?.Count is null or MaxReceivers)
             _latestAcks = [];
 
@@ -73,7 +75,7 @@ internal sealed class UplinkBacklog
     /// <summary>Records by how much an acknowledgement exceeded the round trip. The median ignores a few slow receivers.</summary>
     public void Measure(QueuedPayload payload, TimeSpan lateness, bool areLinesFull)
     {
-        if (!payload.MayWait)
+        if (!payload.MayWait || payload.IsLight)
             return;
 
         _samples ??= new Queue<float>(SampleCount);
@@ -104,6 +106,9 @@ internal sealed class UplinkBacklog
 /// <param name="RemovedBefore">The bytes that had left the backlog by then.</param>
 internal readonly record struct QueuedPayload(int Length, long Ahead, long RemovedBefore)
 {
+    /// <summary>Whether it passes the bytes ahead, so that its acknowledgement says nothing about them.</summary>
+    public bool IsLight { get; init; }
+
     public bool MayWait => Ahead > UplinkBacklog.BurstBytes;
 
     /// <summary>The bytes sent up to this payload's end.</summary>

@@ -297,7 +297,7 @@ internal sealed class LeafUplink
         }
 
         pending.RecordAttempt(to, turn.Now);
-        pending.Payload = _congestion.OnSent(pending.Held.Length, turn.Now);
+        pending.Payload = _congestion.OnSent(pending.Held, turn.Now);
         pending.DueAt = turn.Now + _timeouts.Of(to, turn.Neighbours);
         _counters.PayloadsSent += pending.Held.Count;
         var header = new HopHeader(

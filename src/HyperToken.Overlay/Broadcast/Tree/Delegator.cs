@@ -163,7 +163,8 @@ internal sealed class Delegator(
 
     private void Begin(SubtreeTask task, ReadOnlySpan<Candidate> candidates, ServeMode mode, Turn turn)
     {
-        if (DelegateSelector.Choose(candidates, settings, turn, random, scores, congestion.IsCongested) is not { } chosen)
+        var waitsInQueues = congestion.IsCongested && !congestion.IsLight(task.Message.Held, turn.Now);
+        if (DelegateSelector.Choose(candidates, settings, turn, random, scores, waitsInQueues) is not { } chosen)
             sender.Begin(task, turn);
         else if (mode == ServeMode.Send)
             sender.Begin(task, chosen, turn);
@@ -177,7 +178,8 @@ internal sealed class Delegator(
         var fanOut = header.Plan == BroadcastPlan.Supernode ? meshFanOut : settings.FanOut;
 
         // An origin that knows all peers sends to each directly. A lower fan-out would cost them a second hop and a signature check.
-        if (held.Hops > 0 || table.Count > table.K)
+        // The copies of a light message cost the line next to nothing, so it need not take further hops to spare it.
+        if ((held.Hops > 0 || table.Count > table.K) && !congestion.IsLight(held, turn.Now))
         {
             fanOut = congestion.LimitFanOut(fanOut, held.Length);
             fanOut = FanOutBudget.Of(fanOut, sender.Load.Read(turn.Now), timeouts.MeanLoad, header.Hops, below);

@@ -218,7 +218,7 @@ internal sealed class SubtreeSender
         task.CanMeasureRoundTrip = task.IsFirstTry && (_settings.DialRoundTrips == 0 || turn.Neighbours.HasLink(to.Id));
         task.Delegate = to;
         Enter(task, SubtreePhase.Sent);
-        task.Payload = _congestion.OnSent(task.Message.Held.Length, turn.Now);
+        task.Payload = _congestion.OnSent(task.Message.Held, turn.Now);
         task.SentAt = turn.Now;
         task.FrameCountAtSend = _timeouts.FrameCountFrom(to);
         task.DeadlineExtensions = 0;
@@ -238,7 +238,8 @@ internal sealed class SubtreeSender
             Scope = scope,
             WantsReach = held.Reach?.TryExpect(to, task.Height, turn.Now) == true,
         };
-        turn.Send(to, new BroadcastFrame(header, held.Envelope));
+        var pacing = _congestion.PacingFor(held, _timeouts.ShortestOf(to, hadLink: true), turn.Now);
+        turn.Send(to, new BroadcastFrame(header, held.Envelope) { Pacing = pacing });
     }
 
     private void BeginRound(SubtreeTask task, Turn turn)

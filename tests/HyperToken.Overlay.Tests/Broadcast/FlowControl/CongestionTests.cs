@@ -88,7 +88,7 @@ public sealed class CongestionTests
         var leaf = Ids.Peer(1);
         _rig.Neighbours.Role = new RoleSnapshot(PeerRole.Supernode, [], [leaf], []);
         congestion.OnSentToLeaves(bytes: 400_000, _rig.Now);
-        var payload = congestion.OnSent(16_000, _rig.Now);
+        var payload = congestion.Uplink.Add(16_000);
         congestion.OnAcknowledged(payload, lateness: TimeSpan.FromSeconds(6), _rig.Now);
         congestion.Uplink.Remove(payload);
 
