@@ -3,13 +3,14 @@ using HyperToken.Messaging.Log;
 using HyperToken.Overlay;
 using HyperToken.Overlay.Wire.Messages;
 using HyperToken.Simulation.Checking;
+using HyperToken.Simulation.Engine;
 using HyperToken.Simulation.Services;
 
 namespace HyperToken.Simulation.Search;
 
 /// <summary>
-/// Generates random handlers for a <see cref="RandomService"/>: some throw, hang, crash, park messages or cannot read them. Also acts as
-/// the operator, who retries parked messages, rewinds subscriptions, and finally deploys working handlers.
+/// Generates random handlers for a <see cref="RandomService"/>: some throw, hang, crash, postpone or park messages, or cannot read them.
+/// Also acts as the operator, who retries parked messages, rewinds subscriptions, and finally deploys working handlers.
 /// </summary>
 internal sealed class RandomHandlers(SimulatedService service, Dice dice)
 {
@@ -20,6 +21,10 @@ internal sealed class RandomHandlers(SimulatedService service, Dice dice)
     private readonly int _failurePercent = dice.OneOf(0, 2, 2, 10);
     private readonly int _rewindPercent = dice.OneOf(0, 0, 20);
     private readonly int _unreadableEvery = dice.OneOf(int.MaxValue, int.MaxValue, 7, 40);
+
+    /// <summary>Postponements draw from their own dice, so that a seed without them keeps its faults.</summary>
+    private readonly Dice _postponeDice = OwnDice(service, "postponements");
+    private readonly int _postponePercent = OwnDice(service, "share of postponements").OneOf(0, 0, 10, 60);
     private int _crashesLeft = dice.OneOf(0, 0, 2, 4);
     private int _hangsLeft = dice.OneOf(0, 1, 3);
     private Instant _outageUntil;
@@ -89,6 +94,9 @@ internal sealed class RandomHandlers(SimulatedService service, Dice dice)
         ScheduleOperatorActions();
     });
 
+    private static Dice OwnDice(SimulatedService service, string purpose) =>
+        new(new RandomSource(service.Seed ^ StatelessRandom.Salt(purpose)));
+
     private bool RunsOldRelease(SimulatedProcess process) =>
         _runsOldRelease.TryGetValue(process, out var isOld) ? isOld : _runsOldRelease[process] = dice.Chance(50);
 
@@ -103,6 +111,8 @@ internal sealed class RandomHandlers(SimulatedService service, Dice dice)
         { Outcome: AttemptOutcome.EndsProcess } when _crashesLeft-- <= 0 => new Reaction(AttemptOutcome.Throws),
         var poison when poison != default || AreCalm => poison,
         _ when service.Now < _outageUntil => new Reaction(AttemptOutcome.Throws),
+        _ when _postponeDice.Chance(_postponePercent) =>
+            new Reaction(AttemptOutcome.Postpones) { RetryDelay = _postponeDice.UpTo(_postponeDice.OneOf(2, 20, 150)) },
         _ => dice.Chance(_failurePercent) ? RandomFailure() : default,
     };
 

@@ -23,11 +23,14 @@ internal sealed class SimulatedService
 
     public SimulatedService(ulong seed = 1)
     {
+        Seed = seed;
         Random = new RandomSource(seed);
         Cluster = new SimulatedCluster(this);
     }
 
     public Instant Now { get; private set; }
+
+    public ulong Seed { get; }
 
     public RandomSource Random { get; }
 

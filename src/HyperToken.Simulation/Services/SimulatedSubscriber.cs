@@ -71,13 +71,20 @@ internal sealed record SimulatedHandler
 /// <summary>How and when a simulated handler ends an attempt.</summary>
 /// <param name="Outcome">The outcome of the attempt.</param>
 /// <param name="Duration">The duration of the attempt, or null for the subscriber's usual handling time.</param>
-internal readonly record struct Reaction(AttemptOutcome Outcome, TimeSpan? Duration = null);
+internal readonly record struct Reaction(AttemptOutcome Outcome, TimeSpan? Duration = null)
+{
+    /// <summary>The delay that a handler which <see cref="AttemptOutcome.Postpones"/> asks for.</summary>
+    public TimeSpan RetryDelay { get; init; }
+}
 
 internal enum AttemptOutcome
 {
     Confirms,
     Throws,
     Parks,
+
+    /// <summary>The handler asks for another attempt after a delay of its choice.</summary>
+    Postpones,
 
     /// <summary>The handler moves on to the next message without confirming or failing this one.</summary>
     Forgets,

@@ -234,6 +234,9 @@ internal sealed class SubscriberInstance : ISubscriberHost, IReceiver
                 case AttemptOutcome.Throws or AttemptOutcome.Hangs:
                     _core.Fail(attempt, "The handler has thrown.", pause: null);
                     break;
+                case AttemptOutcome.Postpones:
+                    _core.Fail(attempt, "The handler has asked for another attempt.", reaction.RetryDelay);
+                    break;
                 case AttemptOutcome.Parks:
                     _core.Park(attempt, "The handler has parked it.");
                     break;
