@@ -65,6 +65,8 @@ internal sealed class TopicOutput(MessagingNode node, CallBuffer<TopicComponent>
 
         public void Offer(Job job) => calls.Add(_ => dispatcher.Offer(job));
 
+        public void OnLoaded(long number, EnvelopeBody message) => calls.Add(_ => dispatcher.OnLoaded(number, message));
+
         public void Withdraw(long number) => calls.Add(_ => dispatcher.Withdraw(number));
 
         public void Recall(long number) => calls.Add(_ => dispatcher.Recall(number));

@@ -47,6 +47,31 @@ public sealed class ReleasedLogTests : IAsyncLifetime
         Assert.Equal(Enumerable.Range(2, 99).Select(value => (value, true)), repeated);
     }
 
+    [ReleasedTheory]
+    [Trait("Run", "Nightly")]
+    [InlineData(Libraries.BeforeDurableTopics)]
+    [InlineData(Libraries.LatestRelease)]
+    public async Task A_released_keeper_should_keep_the_delays_of_very_many_postponed_messages(Libraries release)
+    {
+        const int Postponed = 20_000;
+        var keeper = _service.Add("keeper", hasFile: true);
+        var member = _service.Add("member", isMember: true);
+        await _service.StartAsync(keeper, release, seed: keeper);
+        await _service.StartAsync(member, Libraries.Today, seed: keeper, $"{ServiceProgram.Postpones} = on");
+        for (var published = 1000; published <= Postponed; published += 1000)
+        {
+            keeper.Publish(1000);
+            await _service.UntilAsync("the member postpones them", () => member.AsMember.Count >= published);
+        }
+
+        await _service.StopAsync(member);
+        await _service.StartAsync(member, Libraries.Today, seed: keeper);
+        await _service.PublishAsync(keeper);
+        await _service.HandleAsync();
+
+        Assert.Equal(Enumerable.Range(1, Postponed + MixedService.BatchSize), member.AsMember.Select(each => each.Number.Value).Order());
+    }
+
     [ReleasedFact]
     [Trait("Run", "Nightly")]
     public async Task Cursors_that_members_keep_should_outlast_a_rolling_upgrade_and_a_rolling_rollback()

@@ -13,11 +13,23 @@ namespace HyperToken.Messaging.Handlers;
 /// </summary>
 internal sealed class Job
 {
+    /// <summary>A job is unloaded for a longer retry delay. For a shorter one, reading its message again would cost more.</summary>
+    public static readonly TimeSpan MaxLoadedDelay = TimeSpan.FromSeconds(1);
+
     /// <summary>The number of its delivery in the log, which a retry keeps. A subscriber gives all other jobs negative numbers.</summary>
     public long Number { get; set; }
 
     /// <summary>The message as the log has it. Null if the job is not from this node's log, or has been read.</summary>
     public EnvelopeBody? Broadcast { get; set; }
+
+    /// <summary>The length of its payload in the log. Null if the job is not from this node's log, and so cannot be unloaded.</summary>
+    public int? BytesInLog { get; init; }
+
+    /// <summary>Whether the job lets go of its message when it next enters its queue.</summary>
+    public bool IsToUnload { get; set; }
+
+    /// <summary>Whether it has let go of its message. It keeps its key and its place, and asks the log for the message when due.</summary>
+    public bool IsUnloaded { get; set; }
 
     /// <summary>The time of its arrival in the log, since 1970.</summary>
     public Instant ArrivedAt { get; init; }
@@ -96,6 +108,14 @@ internal sealed class Job
         Metadata = message.Metadata;
         Broadcast = null;
         Unread = null;
+    }
+
+    public void Unload()
+    {
+        Broadcast = null;
+        Object = default;
+        IsToUnload = false;
+        IsUnloaded = true;
     }
 }
 

@@ -3,6 +3,11 @@ namespace HyperToken.Messaging.Handlers;
 /// <summary>Decides which job starts next: the oldest whose retry delay is over, and whose key is free.</summary>
 internal sealed class JobQueue
 {
+    /// <summary>Retries become ready only up to this number, because each needs its message in memory, and very many may be due.</summary>
+    public const int MaxDueRetries = Log.DeliveryWindow.MaxOpen;
+
+    public const int MaxDueBytes = 4 << 20;
+
     /// <summary>Otherwise a few jobs that keep timing out would take turns, and later jobs would never begin.</summary>
     private const int FailuresToLosePlace = 3;
 
@@ -12,9 +17,16 @@ internal sealed class JobQueue
     /// <summary>The subscription answers within milliseconds, unless its disk stalls.</summary>
     private static readonly TimeSpan MaxWaitForRetries = TimeSpan.FromSeconds(5);
 
+    private static readonly Comparer<Job> ByDueTime =
+        Comparer<Job>.Create(static (one, other) => (one.NotBefore.Micros, one.Order).CompareTo((other.NotBefore.Micros, other.Order)));
+
     private readonly CircuitBreaker _breaker = new();
     private readonly PriorityQueue<Job, long> _ready = new();
-    private readonly PriorityQueue<Job, Instant> _awaitingRetry = new();
+    private readonly SortedSet<Job> _awaitingRetry = new(ByDueTime);
+
+    /// <summary>The jobs that have left <c>_awaitingRetry</c>, and are ready or wait for their messages.</summary>
+    private readonly HashSet<Job> _dueRetries = [];
+    private long _dueBytes;
 
     private readonly KeyQueue? _keys;
     private long _added;
@@ -31,15 +43,22 @@ internal sealed class JobQueue
     /// <summary>Whether probes are the newest jobs, which lie beyond a run of bad messages. Only a group may reorder so.</summary>
     public bool ProbesNewest { get; init; }
 
+    /// <summary>Asks the log for the message of an unloaded job. <see cref="OnLoaded"/> follows, unless the job is finished.</summary>
+    public Action<Job>? RequestMessage { get; init; }
+
     public Instant NextDeadline =>
         Instant.EarliestOf(NextRetryAt, _breaker.PausedUntil ?? Instant.Never, _awaitsRetriesUntil ?? Instant.Never);
 
     public bool HasReady => _ready.Count > 0 && _breaker.PausedUntil is null && _awaitsRetriesUntil is null;
 
-    private Instant NextRetryAt => _awaitingRetry.TryPeek(out _, out var at) ? at : Instant.Never;
+    private Instant NextRetryAt =>
+        _dueRetries.Count < MaxDueRetries && _dueBytes < MaxDueBytes && _awaitingRetry.Min is { } next ? next.NotBefore : Instant.Never;
 
     public void Add(Job job)
     {
+        if (job.IsToUnload)
+            job.Unload();
+
         job.Order = ++_added;
         if (_keys is null)
             Release(job);
@@ -56,10 +75,28 @@ internal sealed class JobQueue
 
         while (NextRetryAt <= now)
         {
-            var job = _awaitingRetry.Dequeue();
+            var job = _awaitingRetry.Min!;
+            _awaitingRetry.Remove(job);
+            _dueRetries.Add(job);
+            _dueBytes += job.BytesInLog ?? 0;
             job.Order = job.Failures < FailuresToLosePlace ? job.Order : ++_added;
-            MakeReady(job);
+            if (job.IsUnloaded)
+                RequestMessage!(job);
+            else
+                MakeReady(job);
         }
+    }
+
+    public bool AwaitsMessageOf(Job job) => job.IsUnloaded && _dueRetries.Contains(job);
+
+    /// <summary>Releases a job that has got its message back.</summary>
+    public void OnLoaded(Job job)
+    {
+        if (!AwaitsMessageOf(job))
+            return;
+
+        job.IsUnloaded = false;
+        MakeReady(job);
     }
 
     /// <summary>Returns the next job, or null. The job blocks later jobs with the same key until it is finished.</summary>
@@ -70,6 +107,7 @@ internal sealed class JobQueue
 
         var job = _breaker.IsOpen ? TakeProbe(now) : _ready.Dequeue();
         job.State = JobState.Taken;
+        RemoveDue(job);
         return job;
     }
 
@@ -77,6 +115,7 @@ internal sealed class JobQueue
     public Outcome Judge(Job job, Outcome outcome, Instant now)
     {
         _breaker.OnOutcome(job, outcome);
+        job.IsToUnload = job.BytesInLog is not null && outcome.Kind == OutcomeKind.Failed && outcome.RetryDelay > Job.MaxLoadedDelay;
         if (outcome.IsError)
         {
             _hasParkedWithKey |= outcome.Kind == OutcomeKind.Parked && job.OrderingKey is not null;
@@ -97,10 +136,11 @@ internal sealed class JobQueue
     public void OnRetriesOffered(Instant now)
     {
         _awaitsRetriesUntil = null;
-        Job[] released =
-            [.. _ready.UnorderedItems.Select(each => each.Element), .. _awaitingRetry.UnorderedItems.Select(each => each.Element)];
+        Job[] released = [.. _ready.UnorderedItems.Select(each => each.Element), .. _dueRetries.Where(AwaitsMessageOf), .. _awaitingRetry];
         _ready.Clear();
         _awaitingRetry.Clear();
+        _dueRetries.Clear();
+        _dueBytes = 0;
         _keys!.Sort(released);
         Advance(now);
     }
@@ -120,6 +160,8 @@ internal sealed class JobQueue
     {
         if (job.State != JobState.Taken)
             return;
+        if (job.IsToUnload)
+            job.Unload();
 
         job.NotBefore = notBefore;
         Release(job);
@@ -128,9 +170,10 @@ internal sealed class JobQueue
     /// <summary>Ends a job's retry delay.</summary>
     public void RetryNow(Job job)
     {
+        var wasWaiting = _awaitingRetry.Remove(job);
         job.NotBefore = Instant.Zero;
-        if (job.State == JobState.AwaitingRetry && _awaitingRetry.Remove(job, out _, out _))
-            MakeReady(job);
+        if (wasWaiting)
+            _awaitingRetry.Add(job);
     }
 
     /// <summary>Removes a job, wherever it is, and lets the next one with its key begin.</summary>
@@ -141,14 +184,17 @@ internal sealed class JobQueue
         if (state == JobState.Ready)
             _ready.Remove(job, out _, out _);
         else if (state == JobState.AwaitingRetry)
-            _awaitingRetry.Remove(job, out _, out _);
+            _awaitingRetry.Remove(job);
 
+        RemoveDue(job);
         _keys?.OnFinished(job, state);
     }
 
     private Job TakeProbe(Instant now)
     {
-        var probe = _ready.UnorderedItems.MinBy(each => (each.Element.Errors, ProbesNewest ? -each.Priority : each.Priority)).Element;
+        // Errors are forgotten in a restart, and failures are not.
+        var probe = _ready.UnorderedItems
+            .MinBy(each => (each.Element.Errors, each.Element.Failures, ProbesNewest ? -each.Priority : each.Priority)).Element;
         _ready.Remove(probe, out _, out _);
         _breaker.OnProbe(now);
         return probe;
@@ -156,14 +202,20 @@ internal sealed class JobQueue
 
     private void Release(Job job)
     {
-        if (job.NotBefore == Instant.Zero)
+        if (job.NotBefore == Instant.Zero && !job.IsUnloaded)
         {
             MakeReady(job);
             return;
         }
 
         job.State = JobState.AwaitingRetry;
-        _awaitingRetry.Enqueue(job, job.NotBefore);
+        _awaitingRetry.Add(job);
+    }
+
+    private void RemoveDue(Job job)
+    {
+        if (_dueRetries.Remove(job))
+            _dueBytes -= job.BytesInLog ?? 0;
     }
 
     private void MakeReady(Job job)

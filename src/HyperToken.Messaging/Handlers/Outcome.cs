@@ -15,6 +15,8 @@ internal readonly record struct Outcome(OutcomeKind Kind)
 
     public static Outcome Deferred => new(OutcomeKind.Deferred);
 
+    public static Outcome NeedsMessage => new(OutcomeKind.NeedsMessage);
+
     /// <summary>The reason for the operator, or empty. It is truncated, because cursors store it.</summary>
     public string Cause
     {
@@ -101,4 +103,7 @@ internal enum OutcomeKind
 
     /// <summary>The subscriber has moved on without an outcome, so a crash is no longer this message's fault.</summary>
     SingleRunEnded,
+
+    /// <summary>The next attempt at an unloaded job is due, and waits for <see cref="Log.IConsumer.OnLoaded"/>.</summary>
+    NeedsMessage,
 }

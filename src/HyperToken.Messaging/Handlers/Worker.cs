@@ -9,7 +9,7 @@ internal sealed class Worker(HandlerRules rules, bool isInGroup, IWorkerOutput o
     /// <summary>A group's message that has waited here this long goes back to the dispatcher, because another member may be idle.</summary>
     public static readonly TimeSpan MaxWait = TimeSpan.FromMilliseconds(250);
 
-    private readonly JobQueue _queue = new(keepsKeyOrder: !isInGroup);
+    private readonly JobQueue _queue = new(keepsKeyOrder: !isInGroup) { RequestMessage = job => output.Settle(job, Outcome.NeedsMessage) };
     private readonly Dictionary<long, Job> _jobs = [];
     private readonly OpenAttempts _attempts = new();
     private readonly Prefetch _prefetch = new();
@@ -147,6 +147,12 @@ internal sealed class Worker(HandlerRules rules, bool isInGroup, IWorkerOutput o
         if (_single is { Step: SingleRunStep.AwaitsRecord } && _single.Job.Number == number)
             _single.Step = SingleRunStep.Recorded;
     }
+
+    /// <summary>Returns the job with a number if it waits for its message to be loaded, or null.</summary>
+    public Job? FindAwaitingMessage(long number) => _jobs.TryGetValue(number, out var job) && _queue.AwaitsMessageOf(job) ? job : null;
+
+    /// <inheritdoc cref="JobQueue.OnLoaded"/>
+    public void OnLoaded(Job job) => _queue.OnLoaded(job);
 
     /// <summary>Ends the retry delay of a failed message.</summary>
     public void RetryNow(long number)

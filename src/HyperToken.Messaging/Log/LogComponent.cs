@@ -59,9 +59,9 @@ internal sealed class LogComponent : INodeComponent
         var readers = new LogReaders(context, catalog, _storage.Entries, _partners, _exchange.Fetcher, _storage.Chunks, _durable.Fetcher);
         _intake = new BroadcastIntake(context, _storage, _exchange, readers, _drain);
         _backfill = _storage.File is { } file ? new FileBackfill(context, file, readers) : null;
-        Subscriptions = new SubscriptionTable(context, catalog, _keepers, readers, _durable);
+        Subscriptions = new SubscriptionTable(context, catalog, _storage.Entries, _keepers, readers, _durable);
 
-        var local = new LocalSubscriptions(context, catalog, Subscriptions, cursors);
+        var local = new LocalSubscriptions(context, catalog, _storage.Entries, Subscriptions, cursors);
         _survey = new SubscriptionSurvey(context, local, _partners, requests);
         _steering = new SubscriptionSteering(context, _survey, local, _keepers, _partners, requests, _durable.Purges);
         _unattended = new UnattendedSubscriptionMonitor(context, _survey, local, _partners);

@@ -73,6 +73,10 @@ internal sealed class LogContext(NodeSetup setup, ILogOutput output, ILogHost ho
     /// <summary><see cref="LogSettings.MaxDeferred"/>, or fewer if the cursor would not fit into a frame.</summary>
     public int MaxDeferred => Math.Min(Settings.MaxDeferred, PeerSettings.Broadcast.MaxFramePayloadBytes / 16);
 
+    /// <summary><see cref="LogSettings.MaxFailing"/>, or fewer in a small heap, or if the cursor would not fit into a frame.</summary>
+    public int MaxFailing { get; } = Math.Min(
+        (int)Math.Ceiling(setup.Log.MaxFailing * (1 - setup.Peer.MemoryShare.Reduction)), setup.Peer.Broadcast.MaxFramePayloadBytes / 20);
+
     /// <inheritdoc cref="NodeSetup.Disk"/>
     public DiskWatch? Disk => setup.Disk;
 

@@ -38,6 +38,9 @@ internal sealed record LogSettings
     /// <summary>The number of messages that may wait in the log for failed ones with their keys. Each adds to the cursor.</summary>
     public int MaxDeferred { get; init; } = DeferredMessages.MaxDeferred;
 
+    /// <summary>The number of messages that may wait for their retries. Each adds to the cursor.</summary>
+    public int MaxFailing { get; init; } = DeliveryWindow.MaxFailing;
+
     public TimeSpan GapTimeout { get; init; } = TimeSpan.FromSeconds(30);
 
     public int ReplayBytesPerSecond { get; init; } = 16 << 20;

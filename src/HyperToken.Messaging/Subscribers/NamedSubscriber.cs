@@ -65,15 +65,31 @@ internal sealed class NamedSubscriber(MessagingNode node, SubscriptionKey key, S
     {
         var broadcast = job.Broadcast!;
         job.Stamp = ObjectStamp.Of(broadcast, job.ArrivedAt);
-        if (!HasTopic)
-            job.Object = new ReadObject(broadcast, Sender: null);
-        else if (TopicMessage.TryRead(broadcast) is { } message && Host.Read(message) is { } read)
-            job.SetObject(message, read);
-        else
+        if (!TryRead(job, broadcast))
             job = NoticeOfUnreadable(job.Number, broadcast);
 
         job.OrderingKey = job.IsNotice ? Settings.OrderingKeyOfGap : Settings.OrderingKeyOf(job.Object.Content);
         Add(job);
+    }
+
+    public void OnLoaded(long number, EnvelopeBody message)
+    {
+        Job? job;
+        using (Lock())
+            job = Worker.FindAwaitingMessage(number);
+
+        if (job is null)
+            return;
+
+        if (!TryRead(job, message))
+        {
+            Withdraw(number);
+            Add(NoticeOfUnreadable(number, message));
+            return;
+        }
+
+        using (Lock())
+            Worker.OnLoaded(job);
     }
 
     public void Recall(long number)
@@ -132,6 +148,19 @@ internal sealed class NamedSubscriber(MessagingNode node, SubscriptionKey key, S
         IsUnreadable = true,
         Gap = new LogGap(broadcast.Origin, broadcast.Sequence, broadcast.Sequence, IsUnreadable: true) { Message = broadcast },
     };
+
+    /// <summary>Deserializes a job's message. That runs code of the application, so call it without the lock.</summary>
+    private bool TryRead(Job job, EnvelopeBody broadcast)
+    {
+        if (!HasTopic)
+            job.Object = new ReadObject(broadcast, Sender: null);
+        else if (TopicMessage.TryRead(broadcast) is { } message && Host.Read(message) is { } read)
+            job.SetObject(message, read);
+        else
+            return false;
+
+        return true;
+    }
 
     /// <summary>The log defers messages by this key, so it must be the key that <see cref="Offer"/> gives their jobs.</summary>
     private object? KeyOf(EnvelopeBody broadcast)

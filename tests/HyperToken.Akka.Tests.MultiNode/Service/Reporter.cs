@@ -13,7 +13,9 @@ internal sealed class Reporter : ReceiveActor
     {
         var reportsConfirmations = Context.System.Settings.Config.GetBoolean(ServiceProgram.IsObserved);
         var forgotten = $"/{Context.System.Settings.Config.GetInt(ServiceProgram.Forgets)}";
-        if (work == TimeSpan.Zero)
+        if (Context.System.Settings.Config.GetBoolean(ServiceProgram.Postpones))
+            Receive<Confirmable>(number => Begin(number).Retry(TimeSpan.FromHours(1)));
+        else if (work == TimeSpan.Zero)
             Receive<Confirmable>(number => Confirm(Begin(number)));
         else
             ReceiveAsync<Confirmable>(WorkAsync);

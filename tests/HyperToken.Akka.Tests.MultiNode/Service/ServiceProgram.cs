@@ -40,6 +40,9 @@ internal sealed class ServiceProgram(ActorSystem system, HyperTokenTopics topics
     /// <summary>The setting with the value of the numbers that the subscribers never confirm.</summary>
     public const string Forgets = "service.forgets";
 
+    /// <summary>The setting that makes the subscribers ask for every message again in an hour.</summary>
+    public const string Postpones = "service.postpones";
+
     public const string Topic = "numbers";
     public const string Subscription = "reporter";
     public const string Group = "workers";

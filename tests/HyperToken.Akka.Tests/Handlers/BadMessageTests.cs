@@ -41,6 +41,54 @@ public sealed class BadMessageTests : HandlerTestKit
     }
 
     [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_group_should_bill_later_orders_behind_thousands_that_its_handler_postpones_or_throws_for(bool throws)
+    {
+        var topics = (await StartTopicsAsync(1))[0];
+        await topics.HandleAsync(Orders, new SubscriptionOptions<int> { Group = Billing }, (order, _) =>
+        {
+            if (order.Message >= 2100)
+                return Bill(order);
+            if (throws)
+                throw new InvalidOperationException("A bug.");
+
+            order.Retry(TimeSpan.FromHours(1));
+            return Task.CompletedTask;
+        });
+        for (var number = 0; number < 2120; number++)
+            await topics.PublishAsync(Orders, number);
+
+        await UntilAsync(() => Assert.Equal(Enumerable.Range(2100, 20), _billed.Order()));
+    }
+
+    [Fact]
+    public async Task A_strict_order_should_hold_behind_a_postponed_message()
+    {
+        var topics = (await StartTopicsAsync(1))[0];
+        var postponed = new TaskCompletionSource();
+        await topics.HandleAsync(Orders, new SubscriptionOptions<int> { Name = Billing }, (order, _) =>
+        {
+            if (postponed.TrySetResult())
+                order.Retry(TimeSpan.FromHours(1));
+            else
+                _billed.Enqueue(order.Message);
+
+            return Task.CompletedTask;
+        });
+        for (var number = 0; number < 200; number++)
+            await topics.PublishAsync(Orders, number);
+
+        await postponed.Task.WaitAsync(WaitTimeout);
+        var subscription = Assert.Single(await topics.Subscriptions.ListAsync()).Id;
+        await UntilAsync(async () => Assert.Single(await topics.Subscriptions.FailedAsync(subscription)));
+        Assert.Empty(_billed);
+
+        await topics.Subscriptions.RetryAsync(subscription, (await topics.Subscriptions.FailedAsync(subscription))[0].Id);
+        await UntilAsync(() => Assert.Equal(Enumerable.Range(0, 200), _billed));
+    }
+
+    [Theory]
     [MemberData(nameof(Kinds))]
     public async Task The_messages_that_an_outage_has_parked_should_be_retried_when_it_ends(string? name, string? group)
     {

@@ -44,6 +44,33 @@ public sealed class JobQueueTests
         }
     }
 
+    [Fact]
+    public void Jobs_should_let_go_of_their_objects_for_a_long_delay_and_ask_for_only_some_at_once()
+    {
+        List<Job> requested = [];
+        var queue = new JobQueue(keepsKeyOrder: true) { RequestMessage = requested.Add };
+        var now = new Instant(1);
+        var failed = new Outcome(OutcomeKind.Failed) { RetryDelay = TimeSpan.FromHours(1) };
+        for (var number = 1; number <= 5; number++)
+        {
+            queue.Add(new Job { Number = number, BytesInLog = JobQueue.MaxDueBytes / 2, Object = new("order", Sender: null) });
+            var job = queue.Take(now)!;
+            queue.Judge(job, failed, now);
+            queue.PutBack(job, now + failed.RetryDelay);
+            Assert.Null(job.Object.Content);
+        }
+
+        now += failed.RetryDelay;
+        queue.Advance(now);
+        Assert.Equal([1, 2], requested.Select(job => job.Number));
+        Assert.Null(queue.Take(now));
+
+        queue.OnLoaded(requested[1]);
+        Assert.Same(requested[1], queue.Take(now));
+        queue.Advance(now);
+        Assert.Equal([1, 2, 3], requested.Select(job => job.Number));
+    }
+
     private static bool WaitsFor(Job job, Job earlier) => job.OrderingKey == KeyQueue.UnknownKey
         || earlier.OrderingKey == KeyQueue.UnknownKey
         || (job.OrderingKey is not null && job.OrderingKey == earlier.OrderingKey);

@@ -9,6 +9,7 @@ namespace HyperToken.Topics;
 /// <summary>
 /// A message that is parked, or that has failed and will be redelivered. Its content is available only while its subscription runs.
 /// </summary>
+/// <remarks>Content is also missing if it is only on another node, and beyond the first few thousand messages of a list.</remarks>
 public sealed record FailedDelivery
 {
     /// <summary>Its <see cref="Confirmable.Id"/>.</summary>

@@ -23,6 +23,7 @@ public interface ISubscriptionAdmin
     Task RetryAsync(SubscriptionId subscription, string messageId);
 
     /// <summary>Redelivers all parked messages with a new attempt count, and returns how many there were.</summary>
+    /// <remarks>If the subscription is at its limit of messages that wait for their retries, it redelivers and counts those too.</remarks>
     Task<int> RetryParkedAsync(SubscriptionId subscription);
 
     /// <summary>Drops a message that is parked or unconfirmed, as if a handler had confirmed it.</summary>

@@ -280,7 +280,7 @@ internal sealed class LogReader(
         track.ReadAhead.Clear();
         var failures = context.Counters.FileFailures;
         if (track.IsBehind)
-            local.Read(stream, track.Next, ReadAheadBytes / _behind.Count).ForEach(track.ReadAhead.Enqueue);
+            local.Read(stream, track.Next, ReadAheadBytes / Math.Max(1, _behind.Count)).ForEach(track.ReadAhead.Enqueue);
 
         // A file that fails gets the whole gap time-out to recover, however old the messages are.
         if (context.Counters.FileFailures > failures && track.Hole is null)

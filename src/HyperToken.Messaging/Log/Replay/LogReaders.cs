@@ -29,6 +29,9 @@ internal sealed class LogReaders
         return reader;
     }
 
+    /// <summary>Creates a reader that follows no stream, and only reads the tracks that it is given. It needs no closing.</summary>
+    public LogReader CreateDetached(string topic, Action<LogGap> onGap) => _create(topic, default, onGap);
+
     public void Close(LogReader reader) => _readers.Remove(reader);
 
     public void OnBroadcast(LogStream stream, LogEntry entry)

@@ -6,10 +6,14 @@ using HyperToken.Overlay.Wire.Messages;
 namespace HyperToken.Messaging.Log;
 
 /// <summary>Answers operators' requests for the subscriptions that this node runs, and for the cursors that it keeps.</summary>
-internal sealed class LocalSubscriptions(LogContext context, StreamCatalog catalog, SubscriptionTable running, KeptCursors cursors)
+internal sealed class LocalSubscriptions(
+    LogContext context, StreamCatalog catalog, LocalLog local, SubscriptionTable running, KeptCursors cursors)
 {
     /// <summary>Operators see at most this many bytes of an object.</summary>
     private const int MaxShownBytes = 16 << 10;
+
+    /// <summary>Operators see the objects of this many failed messages, because the node that asks holds the whole list.</summary>
+    private const int MaxShownObjects = DeliveryWindow.MaxOpen + DeliveryWindow.MaxParked;
 
     /// <summary>Whether a cursor is behind or has parked messages, and may have no subscriber.</summary>
     public bool HasUnattendedCursor => Idle().Any(each => UnattendedSubscriptionMonitor.IsUnattended(each) || MayBeBehindElsewhere(each));
@@ -20,8 +24,8 @@ internal sealed class LocalSubscriptions(LogContext context, StreamCatalog catal
     {
         var page = new SubscriptionList();
         page.HasMore = request.FailedOf is not { } name
-            ? Fill(page.Subscriptions, Running().Concat(Idle()).Where(each => isVisible(each.Name)), request.Skip)
-            : isVisible(name) && Fill(page.Messages, FailedOf(name), request.Skip);
+            ? Fill(page.Subscriptions, Running().Concat(Idle()).Where(each => isVisible(each.Name)).Skip(request.Skip))
+            : isVisible(name) && Fill(page.Messages, FailedOf(name, request.Skip));
         return page;
     }
 
@@ -29,34 +33,38 @@ internal sealed class LocalSubscriptions(LogContext context, StreamCatalog catal
     public uint RetryOrSkip(Steer request) =>
         uint.CreateSaturating(Find(request.Name)?.RetryOrSkip(request.HasId ? request.Id : null, request.IsRetry) ?? 0);
 
-    private static FailedMessage Describe(Delivery delivery)
+    private FailedMessage Describe(Delivery delivery, bool showsObject)
     {
         var failure = delivery.Failure!;
-        var message = TopicMessage.TryRead(delivery.Message);
-        var content = message?.Content ?? delivery.Message.Payload;
-        var shown = content[..Math.Min(content.Length, MaxShownBytes)];
-
-        // A broadcast without a topic is wrapped in a blank topic message, so that the response has one format.
-        var wrapped = message ?? new TopicMessage(Topic: "", SerializerId: 0, Manifest: "", content, Sender: "");
-        var payload = wrapped with { Content = shown };
-        return new FailedMessage
+        var described = new FailedMessage
         {
             Id = failure.Id,
             Attempts = failure.Attempts,
             Cause = failure.Cause,
             IsParked = failure.IsParked,
             PublishedAt = delivery.Stamp.PublishedAt.Micros,
-            Payload = UnsafeByteOperations.UnsafeWrap(payload.ToPayload()),
-            ContentBytes = content.Length,
         };
+        if (!showsObject || (delivery.Message ?? local.FindMessage(delivery.Track.Stream, delivery.Sequence)) is not { } broadcast)
+            return described;
+
+        var message = TopicMessage.TryRead(broadcast);
+        var content = message?.Content ?? broadcast.Payload;
+        var shown = content[..Math.Min(content.Length, MaxShownBytes)];
+
+        // A broadcast without a topic is wrapped in a blank topic message, so that the response has one format.
+        var wrapped = message ?? new TopicMessage(Topic: "", SerializerId: 0, Manifest: "", content, Sender: "");
+        var payload = wrapped with { Content = shown };
+        described.Payload = UnsafeByteOperations.UnsafeWrap(payload.ToPayload());
+        described.ContentBytes = content.Length;
+        return described;
     }
 
     /// <summary>Fills one page of a response. Returns true if there are more items than fit into a page.</summary>
-    private bool Fill<T>(ICollection<T> page, IEnumerable<T> items, int skip)
+    private bool Fill<T>(ICollection<T> page, IEnumerable<T> items)
         where T : IMessage
     {
         var bytes = 0;
-        foreach (var item in items.Skip(skip))
+        foreach (var item in items)
         {
             if ((bytes += item.CalculateSize()) > context.MaxPageBytes / 2 && page.Count > 0)
                 return true;
@@ -73,10 +81,10 @@ internal sealed class LocalSubscriptions(LogContext context, StreamCatalog catal
 
     private NamedSubscription? Find(CursorName name) => running.All.FirstOrDefault(each => each.Name.Equals(name));
 
-    private IEnumerable<FailedMessage> FailedOf(CursorName name) => Find(name) is { } subscription
-        ? subscription.Failed.Select(Describe)
+    private IEnumerable<FailedMessage> FailedOf(CursorName name, int skip) => Find(name) is { } subscription
+        ? subscription.Failed.Skip(skip).Select((delivery, index) => Describe(delivery, showsObject: index < MaxShownObjects - skip))
         : cursors.Known.Where(copy => copy.Cursor.Name.Equals(name))
-            .SelectMany(copy => copy.Cursor.Streams).SelectMany(saved => saved.Failures)
+            .SelectMany(copy => copy.Cursor.Streams).SelectMany(saved => saved.Failures).Skip(skip)
             .Select(each => new FailedMessage { Id = each.Id, Attempts = each.Attempts, Cause = each.Cause, IsParked = each.IsParked });
 
     private IEnumerable<SubscriptionInfo> Running() =>
@@ -107,7 +115,7 @@ internal sealed class LocalSubscriptions(LogContext context, StreamCatalog catal
     {
         var cursor = copy.Cursor;
         var (behind, oldest) = BacklogOf(cursor);
-        var failures = cursor.Streams.SelectMany(saved => saved.Failures).ToArray();
+        var failures = cursor.Streams.SelectMany(saved => SavedTrack.FailuresOf(saved, cursor), (_, each) => each.Failure).ToArray();
 
         // A subscription that runs and is behind saves its cursor twice within half the repair window, so another node's recent save
         // suggests that it runs there. Cursors of an earlier release, which lack HasStarts, do not set IsRunning.

@@ -8,6 +8,10 @@ internal sealed class LocalLog(LogContext context, StreamCatalog catalog, LogMem
 {
     public bool HasFile => file is not null;
 
+    /// <summary>Whether a message stays available without a copy in memory, because a durable topic or a working file keeps it.</summary>
+    public bool Keeps(LogStream stream, ulong number) =>
+        stream is DurableStream || (file is { Failure: null } && number <= stream.FileCompleteUpTo);
+
     /// <summary>Adds an entry that another member has sent. Unless this node is to keep it, it is only cached for the readers.</summary>
     public void AddDurable(DurableStream stream, LogEntry entry, bool isToKeep)
     {
@@ -76,9 +80,11 @@ internal sealed class LocalLog(LogContext context, StreamCatalog catalog, LogMem
 
     /// <summary>Returns a message's payload, or no bytes.</summary>
     public ReadOnlyMemory<byte> PayloadOf(StreamId id, ulong number) =>
-        catalog.Find(id) is { } stream && Read(stream, number, bytes: 1) is [var entry, ..]
-            ? entry.DecodeMessages()?.FirstOrDefault(each => each.Sequence == number)?.Payload ?? default
-            : default;
+        catalog.Find(id) is { } stream && FindMessage(stream, number) is { } message ? message.Payload : default;
+
+    /// <summary>Returns a message, or null if this node lacks it.</summary>
+    public EnvelopeBody? FindMessage(LogStream stream, ulong number) =>
+        Read(stream, number, bytes: 1) is [var entry, ..] ? entry.DecodeMessages()?.FirstOrDefault(each => each.Sequence == number) : null;
 
     /// <summary>Returns the last message that is known to be from before a time, retained or not; the default if there is none.</summary>
     public TimestampedSequence LastBefore(LogStream stream, Instant time)

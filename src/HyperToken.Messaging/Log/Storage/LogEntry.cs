@@ -67,6 +67,9 @@ internal sealed record LogEntry(StreamId Stream, ulong First, ulong Last, Instan
             && StreamId.Of(first.Origin, first.Incarnation) == Stream ? messages : null;
     }
 
+    /// <summary>Whether its decoded messages have the numbers that the entry claims.</summary>
+    public bool IsFilledBy(EnvelopeBody[] messages) => messages[0].Sequence == First && messages[^1].Sequence == Last;
+
     private EnvelopeBody[]? JoinChunks()
     {
         PartialMessage? message = null;

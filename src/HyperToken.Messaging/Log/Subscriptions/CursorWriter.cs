@@ -14,6 +14,9 @@ internal sealed class CursorWriter(
     /// </summary>
     private const int MaxCauses = 128;
 
+    /// <summary>As many failures as an earlier release can hold. It reads no packed ones.</summary>
+    private const int MaxPlainFailures = DeliveryWindow.MaxOpen + DeliveryWindow.MaxParked;
+
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(500);
 
     private (Cursor Cursor, LogPeer[] Keepers, Instant At)? _saved;
@@ -38,6 +41,8 @@ internal sealed class CursorWriter(
     public long SavedCrashRecords => _crashRecordsVersion.Saved;
 
     public Instant NextDeadline => IsSaving ? Instant.Never : _saveAt;
+
+    private int FrameBytes => context.PeerSettings.Broadcast.MaxFramePayloadBytes;
 
     /// <summary>
     /// The reader's progress in each stream, including streams that the log has forgotten while a message is still parked.
@@ -79,16 +84,16 @@ internal sealed class CursorWriter(
         {
             // A lower limit applies immediately, and a higher one only when it is saved.
             var limit = track.Limit;
-            var handedOut = unconfirmed[track].Where(each => each.IsInFlight || isDelivering).Select(each => each.Message.Sequence);
+            var handedOut = unconfirmed[track].Where(each => each.IsInFlight || isDelivering).Select(each => each.Sequence);
             limit.RequestedUpTo = handedOut.Append(limit.UsedUpTo).Append(isDelivering ? Forecast(track) : 0).Max();
             limit.GrantedUpTo = Math.Min(limit.GrantedUpTo, limit.RequestedUpTo);
             cursor.Streams.Add(SavedTrack.Of(track, [.. unconfirmed[track]]));
         }
 
         _crashRecordsVersion.Saving = window.CrashRecords.Version;
-        SavedTrack.Pack(cursor, maxPackedRanges: 2 * context.MaxDeferred);
-        Shorten(cursor);
+        SavedTrack.Pack(cursor, maxPackedRanges: (2 * context.MaxDeferred) + context.MaxFailing);
         cursor.Gaps.Add(gaps.All.Select(gap => gap.ToSaved()));
+        Shorten(cursor);
         LogPeer[] currentKeepers = [.. keepers.CurrentKeepersOf(cursor.Name)];
         if (_saved is { } saved && HasSameContent(saved.Cursor, cursor) && saved.Keepers.SequenceEqual(currentKeepers)
             && !IsRefreshDue(saved.At, isDelivering))
@@ -105,24 +110,45 @@ internal sealed class CursorWriter(
     }
 
     /// <summary>
-    /// Drops the causes beyond <see cref="MaxCauses"/>. If the cursor still exceeds half a frame, keeps only the failures of parked
-    /// messages, without causes: keepers accept no cursor that is longer than a frame.
+    /// Keepers accept no cursor that is longer than a frame. So this drops the causes beyond <see cref="MaxCauses"/>, and packs failures.
     /// </summary>
     private void Shorten(Cursor cursor)
     {
         var failures = cursor.Streams.SelectMany(saved => saved.Failures).OrderBy(each => (each.Crashes == 0, !each.IsParked)).ToArray();
-        foreach (var failure in failures.Skip(MaxCauses))
-            failure.Cause = "";
-        if (failures.Length == 0 || cursor.CalculateSize() <= context.PeerSettings.Broadcast.MaxFramePayloadBytes / 2)
+        if (failures.Length == 0)
             return;
 
+        foreach (var failure in failures.Skip(MaxCauses))
+            failure.Cause = "";
+
+        var plain = ChoosePlain(cursor, failures);
         foreach (var saved in cursor.Streams)
-        {
-            CursorFailure[] parked =
-                [.. saved.Failures.Where(each => each.IsParked || each.Crashes > 0).Select(each => new CursorFailure(each) { Cause = "" })];
-            saved.Failures.Clear();
-            saved.Failures.Add(parked);
-        }
+            PackedFailures.Pack(saved, plain);
+        if (plain.Count == failures.Length || cursor.CalculateSize() <= FrameBytes)
+            return;
+
+        var name = cursor.Name.Describe();
+        context.Warn($"long cursor {name}", $"hypertoken.max-frame takes effect: the cursor of {name} has no room for "
+            + $"{failures.Length - plain.Count} failed messages. A restart would retry them at once, as first attempts.");
+        foreach (var saved in cursor.Streams)
+            saved.PackedFailures.Clear();
+    }
+
+    /// <summary>
+    /// Returns the first failures that have ids. If the cursor would exceed half a frame with those, returns only the ones of crashes and
+    /// of parked messages, and drops their causes.
+    /// </summary>
+    private HashSet<CursorFailure> ChoosePlain(Cursor cursor, CursorFailure[] failures)
+    {
+        HashSet<CursorFailure> plain = new(failures.Where(each => each.Id != 0).Take(MaxPlainFailures), ReferenceEqualityComparer.Instance);
+        if (cursor.CalculateSize() - failures.Where(each => !plain.Contains(each)).Sum(each => each.CalculateSize()) <= FrameBytes / 2)
+            return plain;
+
+        plain.RemoveWhere(each => !each.IsParked && each.Crashes == 0);
+        foreach (var failure in plain)
+            failure.Cause = "";
+
+        return plain;
     }
 
     private static bool HasSameContent(Cursor one, Cursor other) =>

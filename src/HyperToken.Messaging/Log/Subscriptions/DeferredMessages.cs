@@ -1,4 +1,3 @@
-using System.Runtime.CompilerServices;
 using HyperToken.Messaging.Handlers;
 
 namespace HyperToken.Messaging.Log;
@@ -36,12 +35,12 @@ internal sealed class DeferredMessages(LogContext context, LogReader reader, Del
     /// <summary>Defers a message that was just read if it has to wait. Otherwise the caller delivers it.</summary>
     public bool TryDefer(Delivery delivery)
     {
-        if (_backlogs.Count == 0 || delivery.Track.RestoredFailures.GetValueOrDefault(delivery.Message.Sequence) is { IsParked: true })
+        if (_backlogs.Count == 0 || delivery.Track.RestoredFailures.GetValueOrDefault(delivery.Sequence) is { IsParked: true })
             return false;
 
-        var key = KeyOf(delivery);
+        var key = subscriber.KeyOf(delivery);
         var backlog = key is null ? null : _backlogs.GetValueOrDefault(key);
-        var isInBatch = backlog?.Batch.Track == delivery.Track && delivery.Message.Sequence <= backlog.Batch.Last;
+        var isInBatch = backlog?.Batch.Track == delivery.Track && delivery.Sequence <= backlog.Batch.Last;
         if (!isInBatch && (key == KeyQueue.UnknownKey || _backlogs.ContainsKey(KeyQueue.UnknownKey)))
             backlog = BacklogOf(KeyQueue.UnknownKey);
         if (backlog is null || (isInBatch && !backlog.IsBlocked))
@@ -100,7 +99,7 @@ internal sealed class DeferredMessages(LogContext context, LogReader reader, Del
 
         _searchedState = state;
         _searchAt = context.Now + SearchInterval;
-        var byKey = window.Open.ToLookup(KeyOf);
+        var byKey = window.Open.ToLookup(subscriber.KeyOf);
         foreach (var ofKey in byKey.Where(each => each.Key is not null && !byKey.Contains(KeyQueue.UnknownKey)))
         {
             var waiting = ofKey.SkipWhile(each => each.Failure is null).Where(each => each.Failure is null).ToArray();
@@ -123,7 +122,7 @@ internal sealed class DeferredMessages(LogContext context, LogReader reader, Del
         _backlogs.Clear();
         Count = 0;
         _searchedState = default;
-        foreach (var delivery in window.All)
+        foreach (var delivery in window.All.Where(each => each.Message is not null))
             delivery.OrderingKey = null;
 
         foreach (var track in reader.Tracks.Where(each => !each.Deferred.IsEmpty))
@@ -134,8 +133,6 @@ internal sealed class DeferredMessages(LogContext context, LogReader reader, Del
         }
     }
 
-    private object? KeyOf(Delivery delivery) => (delivery.OrderingKey ??= new StrongBox<object?>(subscriber.KeyOf(delivery))).Value;
-
     private Backlog BacklogOf(object key) => _backlogs.GetValueOrDefault(key) ?? (_backlogs[key] = new Backlog());
 
     private bool IsCatchingUp(Backlog backlog) => backlog.Batch is ({ } track, var last) && track.Next <= last && reader.Follows(track);
@@ -143,7 +140,7 @@ internal sealed class DeferredMessages(LogContext context, LogReader reader, Del
     private void Defer(Delivery delivery, Backlog backlog)
     {
         var track = delivery.Track;
-        var number = delivery.Message.Sequence;
+        var number = delivery.Sequence;
         (backlog.Deferred.GetValueOrDefault(track) ?? (backlog.Deferred[track] = new RangeSet())).Add(number, number);
         Count++;
         track.Deferred.Add(number, number);

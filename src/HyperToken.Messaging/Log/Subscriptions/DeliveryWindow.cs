@@ -7,19 +7,29 @@ using HyperToken.Overlay.Topics;
 namespace HyperToken.Messaging.Log;
 
 /// <summary>The unconfirmed messages that a subscription has read. Each is either open (awaiting an outcome) or parked.</summary>
+/// <remarks>
+/// An open message that has failed is failing. Failing and parked messages have limits of their own, and take no room from the others. They
+/// can be unloaded: their payloads then stay in the log until <see cref="MessageLoader"/> reads them back.
+/// </remarks>
 internal sealed class DeliveryWindow(LogContext context)
 {
-    /// <summary>The maximum number of open messages, unless the user has set a limit.</summary>
+    /// <summary>The maximum number of open messages that have not failed, unless the user has set a limit.</summary>
     public const int MaxOpen = 2048;
+
+    /// <summary>With this many, and as many deferred messages, a cursor still fits into a frame of the default size.</summary>
+    public const int MaxFailing = 50_000;
 
     public const int MaxParked = 1000;
 
     private readonly int _maxBytes = context.PeerSettings.MemoryShare.Scale(16 << 20);
-    private readonly int _maxParkedBytes = context.PeerSettings.MemoryShare.Scale(64 << 20);
+    private readonly int _maxFailedBytes = context.PeerSettings.MemoryShare.Scale(64 << 20);
     private readonly LinkedList<Delivery> _open = [];
     private readonly LinkedList<Delivery> _parked = [];
     private readonly Dictionary<long, LinkedListNode<Delivery>> _byNumber = [];
-    private (long Open, long Parked) _bytes;
+    private (long Fresh, long Failing, long Parked) _bytes;
+
+    /// <summary>The number of open messages that <see cref="LookFurther"/> admits, whatever the <see cref="Size"/>.</summary>
+    private int _lookAhead;
 
     /// <summary>
     /// The number of open messages that the subscriber wants. Failed messages do not count, so they do not block later ones.
@@ -30,11 +40,18 @@ internal sealed class DeliveryWindow(LogContext context)
     /// Whether another message may be added. A limit that the user has set counts from the oldest open message on, so 1 gives a strict
     /// order.
     /// </summary>
-    public bool HasCapacity => _bytes.Open < _maxBytes && !IsFullOfParked && (context.Settings.MaxUnconfirmed is { } limit
-        ? TotalOpened - OldestOpenIndex < limit
-        : _open.Count - FailingCount < Size && _open.Count < MaxOpen);
+    public bool HasCapacity => _bytes.Fresh < _maxBytes && !IsFullOfParked && !IsFullOfFailing
+        && (context.Settings.MaxUnconfirmed is { } limit
+            ? TotalOpened - OldestOpenIndex < limit
+            : _open.Count - FailingCount < Math.Min(Size, MaxOpen) || _open.Count < Math.Min(_lookAhead, context.MaxFailing));
 
-    public bool IsFullOfParked => _parked.Count >= MaxParked || _bytes.Parked >= _maxParkedBytes;
+    public bool IsFullOfParked => _parked.Count >= MaxParked || _bytes.Parked >= _maxFailedBytes;
+
+    public bool IsFullOfFailing =>
+        _bytes.Failing >= _maxFailedBytes || (FailingCount >= context.MaxFailing && context.Settings.MaxUnconfirmed is null);
+
+    /// <summary>Whether so many messages are failing that they should be unloaded even if their retries are due.</summary>
+    public bool HasManyFailing => FailingCount > MaxOpen || _bytes.Failing > _maxBytes;
 
     /// <summary>The open messages, in the order in which they were opened.</summary>
     public IReadOnlyCollection<Delivery> Open => _open;
@@ -55,6 +72,14 @@ internal sealed class DeliveryWindow(LogContext context)
 
     /// <summary>The time at which the oldest open message became the oldest. Before that, it may only have waited for its turn.</summary>
     public Instant OldestSince { get; private set; }
+
+    /// <summary>
+    /// Admits further messages, so that the probes of an open <see cref="CircuitBreaker"/> find the end of a long run of bad ones. Those in
+    /// between get no attempt, but may yet fail, so they count towards the limit of failing messages.
+    /// </summary>
+    public void LookFurther() => _lookAhead = _open.Count + Size;
+
+    public void StopLookingAhead() => _lookAhead = 0;
 
     public void Add(Delivery delivery)
     {
@@ -79,16 +104,23 @@ internal sealed class DeliveryWindow(LogContext context)
         var node = _byNumber[delivery.Number];
         if (delivery.IsParked == failure.IsParked)
         {
-            if (delivery.Failure is null)
-                FailingCount++;
-
+            UpdateTotals(delivery, step: -1);
             delivery.Failure = failure;
+            UpdateTotals(delivery, step: 1);
             return;
         }
 
         Unlink(node);
         delivery.Failure = failure;
         Link(node);
+    }
+
+    /// <summary>Loads a message, or unloads it if that is null.</summary>
+    public void SetMessage(Delivery delivery, EnvelopeBody? message)
+    {
+        UpdateTotals(delivery, step: -1);
+        delivery.Message = message;
+        UpdateTotals(delivery, step: 1);
     }
 
     private void Link(LinkedListNode<Delivery> node)
@@ -108,11 +140,13 @@ internal sealed class DeliveryWindow(LogContext context)
 
     private void UpdateTotals(Delivery delivery, int step)
     {
-        var bytes = step * delivery.Message.Payload.Length;
+        var bytes = delivery.Message is null ? 0 : step * delivery.Bytes;
         if (delivery.IsParked)
             _bytes.Parked += bytes;
+        else if (delivery.Failure is null)
+            _bytes.Fresh += bytes;
         else
-            _bytes.Open += bytes;
+            _bytes.Failing += bytes;
 
         if (delivery.Failure is { IsParked: false })
             FailingCount += step;
@@ -126,9 +160,28 @@ internal sealed class DeliveryWindow(LogContext context)
 /// <param name="track">The reader's progress in the stream, positioned just before the message.</param>
 internal sealed class Delivery(long number, EnvelopeBody message, Instant arrivedAt, Track track)
 {
+    private ObjectStamp? _stamp;
+
     public long Number => number;
 
-    public EnvelopeBody Message => message;
+    /// <summary>The message, or null while it is unloaded. Only <see cref="DeliveryWindow"/> changes it.</summary>
+    public EnvelopeBody? Message
+    {
+        get;
+        set
+        {
+            _stamp = Stamp;
+            field = value;
+        }
+    } = message;
+
+    /// <summary>Whether <see cref="MessageLoader"/> has been asked for the message.</summary>
+    public bool IsLoading { get; set; }
+
+    public ulong Sequence { get; } = message.Sequence;
+
+    /// <summary>The length of the payload.</summary>
+    public int Bytes { get; } = message.Payload.Length;
 
     public Instant ArrivedAt => arrivedAt;
 
@@ -136,7 +189,7 @@ internal sealed class Delivery(long number, EnvelopeBody message, Instant arrive
 
     public Position PositionBefore { get; } = track.Position;
 
-    public ObjectStamp Stamp => ObjectStamp.Of(message, arrivedAt);
+    public ObjectStamp Stamp => _stamp ?? ObjectStamp.Of(Message!, arrivedAt);
 
     /// <summary>The value of <see cref="DeliveryWindow.TotalOpened"/> just before the message was opened, or 0 while parked.</summary>
     public long Index { get; set; }

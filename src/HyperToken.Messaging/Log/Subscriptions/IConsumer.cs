@@ -15,6 +15,9 @@ internal interface IConsumer
 
     void Offer(Job job);
 
+    /// <summary>Answers <see cref="OutcomeKind.NeedsMessage"/>. If the message is lost, its job is withdrawn instead.</summary>
+    void OnLoaded(long number, EnvelopeBody message);
+
     /// <summary>The subscription needs no outcome of a job any more.</summary>
     void Withdraw(long number);
 

@@ -21,6 +21,7 @@ internal sealed class NamedSubscription
     private readonly CursorSearch _search;
     private readonly DeliveryWindow _window;
     private readonly SubscriberChannel _channel;
+    private readonly MessageLoader _loader;
     private readonly MessageFilter _filter;
 
     /// <summary>Null until the cursor search has enough responses.</summary>
@@ -34,7 +35,8 @@ internal sealed class NamedSubscription
     private bool _hadCursor;
 
     public NamedSubscription(
-        LogContext context, SubscriptionKey key, ReaderStart start, StreamCatalog catalog, CursorKeepers keepers, LogReaders readers)
+        LogContext context, SubscriptionKey key, ReaderStart start, StreamCatalog catalog, LocalLog local, CursorKeepers keepers,
+        LogReaders readers)
     {
         _context = context;
         Key = key;
@@ -46,7 +48,8 @@ internal sealed class NamedSubscription
         var name = new CursorName { Node = node, Topic = key.Topic, Name = key.Name, IsGroup = key.IsGroup };
         _search = keepers.BeginSearch(name);
         _window = new DeliveryWindow(context);
-        _channel = new SubscriberChannel(context, key, _window);
+        _loader = new MessageLoader(readers.CreateDetached(key.Topic, gap => Subscriber.OnGap(gap)), catalog, local, _window);
+        _channel = new SubscriberChannel(context, key, _window, _loader);
         _filter = new MessageFilter(key.Topic);
     }
 
@@ -89,13 +92,19 @@ internal sealed class NamedSubscription
             _channel.Settle(number, outcome);
     }
 
-    /// <summary>Retries or skips one message, or all that are parked or unreadable. Returns the number of messages affected.</summary>
+    /// <summary>
+    /// Retries or skips one message, or all that are parked or unreadable. If failing messages have stalled the subscription, retrying all
+    /// ends their delays too. Returns the number of messages affected.
+    /// </summary>
     public long RetryOrSkip(ulong? id, bool isRetry)
     {
-        Delivery[] chosen = [.. _window.All.Where(each => id is null ? each.IsParked || each.IsProbe : each.Stamp.Id == id)];
+        var includesFailing = isRetry && _window.IsFullOfFailing;
+        Delivery[] chosen = [.. _window.All.Where(each => id is null ? IsAmongAll(each) : each.Stamp.Id == id)];
         Array.ForEach(chosen, isRetry ? _channel.Retry : _channel.Skip);
         _running?.Writer.SaveSoon();
         return chosen.Length + (_running is null ? 0 : _channel.Unreadable.RetryOrSkip(_running.Reader, id, isRetry));
+
+        bool IsAmongAll(Delivery each) => each.IsParked || each.IsProbe || (includesFailing && each.Failure is not null);
     }
 
     /// <summary>Stops delivering, waits for pending confirmations, and saves the cursor.</summary>
@@ -262,7 +271,10 @@ internal sealed class NamedSubscription
         var reader = running.Reader;
         var writer = running.Writer;
         if (writer.HasSavedOnce && _channel.IsAttached)
+        {
             Deliver(running);
+            _needsAnotherTurn |= _loader.HasWork;
+        }
 
         _channel.BeginSingleRuns(_window.CrashRecords.Advance(writer.SavedCrashRecords));
         var hasUnsavedRecords = writer.SavedCrashRecords != _window.CrashRecords.Version;
@@ -291,6 +303,7 @@ internal sealed class NamedSubscription
             _channel.Consumer?.OnBegun(_hadCursor);
 
         _isAnnounced = true;
+        _loader.Advance(_channel);
         _channel.RetryAfterOutage();
         if (!_channel.TryRedeliver())
         {
@@ -308,6 +321,13 @@ internal sealed class NamedSubscription
             _context.Warn($"deferred {Key}", $"Subscription {Key} stalls, because {_context.MaxDeferred} messages wait behind failed ones "
                 + "with their keys. 'hypertoken subscriptions failed' lists those.");
         }
+
+        if (_window.IsFullOfFailing)
+        {
+            _context.Warn($"failing {Key}", $"Subscription {Key} stalls, because {_window.FailingCount} messages wait for their retries. "
+                + $"'hypertoken subscriptions failed {Key.Name}' shows why, and 'hypertoken subscriptions retry {Key.Name} all' "
+                + "retries them now.");
+        }
     }
 
     private void Read(Running running)
@@ -321,7 +341,7 @@ internal sealed class NamedSubscription
             if (!ReferenceEquals(_decoded?.Entry, entry))
                 _decoded = (entry, entry.DecodeMessages());
 
-            if (_decoded!.Value.Messages is not { } messages || (messages[0].Sequence, messages[^1].Sequence) != (entry.First, entry.Last))
+            if (_decoded!.Value.Messages is not { } messages || !entry.IsFilledBy(messages))
                 running.Reader.Skip(track, entry.Last);
             else if (!TryDeliver(messages.AsSpan((int)(track.Next - entry.First)), entry.At, track, running))
                 return;

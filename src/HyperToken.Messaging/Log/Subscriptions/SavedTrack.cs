@@ -20,8 +20,10 @@ internal static class SavedTrack
         var confirmed = track.ConfirmedAhead.Union(track.Unreadable);
         confirmed.Add(1, track.Position.LastRead);
         confirmed.Remove(track.Deferred);
-        foreach (var delivery in unconfirmed)
-            confirmed.Remove(delivery.Message.Sequence, delivery.Message.Sequence);
+
+        // In any other order, each removal would move all later ranges.
+        foreach (var number in unconfirmed.Select(delivery => delivery.Sequence).Order())
+            confirmed.Remove(number, number);
 
         var position = unconfirmed.Select(delivery => delivery.PositionBefore).Append(track.Position).MinBy(each => each.Next);
         if (track.Deferred.First < position.Next)
@@ -35,7 +37,7 @@ internal static class SavedTrack
         }
 
         var failures = unconfirmed.Where(each => (each.FailureIfCrashed ?? each.Failure) is not null)
-            .Select(each => Write(each.Message.Sequence, each.FailureIfCrashed ?? each.Failure!))
+            .Select(each => Write(each.Sequence, each.FailureIfCrashed ?? each.Failure!))
             .Concat(track.RestoredFailures.Where(each => each.Key >= track.Next || track.Deferred.Contains(each.Key, each.Key))
                 .Select(each => Write(each.Key, each.Value)));
         return new CursorStream
@@ -51,14 +53,14 @@ internal static class SavedTrack
             Done = { confirmed.Bounds },
             Unreadable = { track.Unreadable.Bounds },
             Failures = { failures },
-            LastSuspect = unconfirmed.Where(each => each.WasInFlightAtCrash).Select(each => each.Message.Sequence)
+            LastSuspect = unconfirmed.Where(each => each.WasInFlightAtCrash).Select(each => each.Sequence)
                 .Append(track.LimitAtCrash >= track.Next ? track.LimitAtCrash : 0).Max(),
         };
     }
 
     /// <summary>
-    /// Packs the ranges beyond <see cref="MaxPlainRanges"/>, which only deferred messages cause, into two or three bytes each. A cursor
-    /// names those messages and not their keys, because the release that fixes the handler may compute other keys.
+    /// Packs the ranges beyond <see cref="MaxPlainRanges"/>, which deferred and failing messages cause, into two or three bytes each. A
+    /// cursor names deferred messages and not their keys, because the release that fixes the handler may compute other keys.
     /// </summary>
     public static void Pack(Cursor cursor, int maxPackedRanges)
     {
@@ -99,11 +101,15 @@ internal static class SavedTrack
         track.Unreadable = RangeSet.Of(saved.Unreadable);
         track.LimitAtCrash = cursor.IsRunning ? saved.DeliveryLimit : saved.LastSuspect;
         track.Limit.Use(saved.DeliveryLimit);
-        foreach (var failure in saved.Failures)
-            track.RestoredFailures[failure.Number] = Read(failure);
+        foreach (var (number, failure) in FailuresOf(saved, cursor))
+            track.RestoredFailures[number] = failure;
 
         track.ReadAgain(track.Unreadable);
     }
+
+    /// <summary>Returns a stream's failures, plain and packed, with the numbers of their messages.</summary>
+    public static IEnumerable<(ulong Number, Failure Failure)> FailuresOf(CursorStream saved, Cursor cursor) =>
+        saved.Failures.Select(each => (each.Number, Read(each))).Concat(PackedFailures.Unpack(saved, new Instant(cursor.Saved)));
 
     /// <summary>Returns the messages that a subscription needs no more: none if its cursor does not know the stream.</summary>
     public static RangeSet FinishedOf(CursorStream? saved)

@@ -36,6 +36,6 @@ internal sealed class SettledElsewhere(
         foreach (var delivery in window.All.Where(IsDropped).Reverse())
             subscriber.Skip(delivery);
 
-        bool IsDropped(Delivery each) => each.Track == track && numbers.Contains(each.Message.Sequence, each.Message.Sequence);
+        bool IsDropped(Delivery each) => each.Track == track && numbers.Contains(each.Sequence, each.Sequence);
     }
 }

@@ -1,4 +1,6 @@
+using System.Runtime.CompilerServices;
 using HyperToken.Messaging.Handlers;
+using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Status;
 
 namespace HyperToken.Messaging.Log;
@@ -7,7 +9,7 @@ namespace HyperToken.Messaging.Log;
 /// Offers one subscription's messages and gaps to its current subscriber, and records the outcomes. The next subscriber receives the
 /// messages that the previous one handed back.
 /// </summary>
-internal sealed class SubscriberChannel(LogContext context, SubscriptionKey key, DeliveryWindow window)
+internal sealed class SubscriberChannel(LogContext context, SubscriptionKey key, DeliveryWindow window, MessageLoader loader)
 {
     /// <summary>A subscription is stalled when messages wait behind a failed one, and none was confirmed for this long.</summary>
     private static readonly TimeSpan StalledAfter = TimeSpan.FromSeconds(5);
@@ -41,7 +43,7 @@ internal sealed class SubscriberChannel(LogContext context, SubscriptionKey key,
     public bool HasOrderingKeys => _subscriber?.KeyOf is not null;
 
     /// <summary>Whether returned messages wait until a save of the cursor extends their <see cref="DeliveryLimit"/>.</summary>
-    public bool HasPendingRedeliveries => _redeliveries.Count > 0;
+    public bool HasPendingRedeliveries => _redeliveries.TryPeek(out var next) && !next.IsLoading;
 
     public bool IsStalled => window.IsFullOfParked
         || (HasOnlyFailedLately && (window.Open.Count > window.FailingCount || !window.HasCapacity || _isSlowedDown));
@@ -53,7 +55,7 @@ internal sealed class SubscriberChannel(LogContext context, SubscriptionKey key,
     /// </summary>
     public StuckMessage? FindStuck()
     {
-        if (_subscriber is null || window.Open.FirstOrDefault() is not { IsInFlight: true } oldest)
+        if (_subscriber is null || window.Open.FirstOrDefault() is not { IsInFlight: true, Message: not null } oldest)
             return null;
 
         var timeout = _subscriber.Timeout > context.Settings.ConfirmTimeout ? _subscriber.Timeout.Value : context.Settings.ConfirmTimeout;
@@ -61,7 +63,30 @@ internal sealed class SubscriberChannel(LogContext context, SubscriptionKey key,
         return waited >= 2 * timeout ? new StuckMessage(oldest.Stamp.Id, waited) : null;
     }
 
-    public object? KeyOf(Delivery delivery) => _subscriber!.KeyOf?.Invoke(delivery.Message);
+    /// <summary>Returns a message's ordering key. That of an unloaded message was determined before.</summary>
+    public object? KeyOf(Delivery delivery) =>
+        (delivery.OrderingKey ??= new StrongBox<object?>(_subscriber?.KeyOf?.Invoke(delivery.Message!))).Value;
+
+    public void OnLoaded(Delivery delivery, EnvelopeBody message)
+    {
+        window.SetMessage(delivery, message);
+
+        // A new subscriber may compute another key.
+        delivery.OrderingKey = null;
+        if (delivery.IsInFlight)
+            Consumer?.OnLoaded(delivery.Number, message);
+    }
+
+    /// <summary>Gives up an unloaded message that was reported as a gap. A durable one is still delivered if it turns up.</summary>
+    public void OnLost(Delivery delivery)
+    {
+        Skip(delivery);
+        if (delivery.Track.Stream is not DurableStream)
+            return;
+
+        delivery.Track.Unreadable.Add(delivery.Sequence, delivery.Sequence);
+        delivery.Track.Lost.Add(delivery.Sequence, delivery.Sequence);
+    }
 
     public void Attach(ConsumerRequest subscriber)
     {
@@ -96,19 +121,21 @@ internal sealed class SubscriberChannel(LogContext context, SubscriptionKey key,
     public void Deliver(Delivery delivery)
     {
         var track = delivery.Track;
-        var number = delivery.Message.Sequence;
+        var number = delivery.Sequence;
         track.Unreadable.Remove(number, number);
         track.Unseen.Remove(number, number);
         if (track.RestoredFailures.Remove(number, out var failure))
         {
-            delivery.Failure = failure;
+            delivery.Failure = failure with { Id = delivery.Stamp.Id };
             delivery.IsPossibleDuplicate = true;
         }
 
-        delivery.WasInFlightAtCrash = number <= track.LimitAtCrash;
+        // A message whose retry is not due even now was with no handler.
+        var isPostponed = failure is { IsParked: false } && failure.RemainingDelayAt(context.Now) > TimeSpan.Zero;
+        delivery.WasInFlightAtCrash = number <= track.LimitAtCrash && !isPostponed;
         window.Add(delivery);
         if (failure is { Crashes: > 0, At.Micros: 0 })
-            OnFailed(delivery, failure with { At = context.Now });
+            OnFailed(delivery, delivery.Failure! with { At = context.Now });
         if (failure is { MayBeOutage: true })
             _recovery.OnMarked();
         if (!delivery.IsParked)
@@ -151,8 +178,13 @@ internal sealed class SubscriberChannel(LogContext context, SubscriptionKey key,
                 continue;
 
             // The limit was released while there was no subscriber.
-            if (next.Message.Sequence > next.Track.Limit.GrantedUpTo)
+            if (next.Sequence > next.Track.Limit.GrantedUpTo)
                 return false;
+            if (next.Message is null)
+            {
+                loader.RequestFirstOf(_redeliveries);
+                return false;
+            }
 
             Offer(next);
         }
@@ -169,6 +201,11 @@ internal sealed class SubscriberChannel(LogContext context, SubscriptionKey key,
         _owesRetriesOffered |= outcome.AwaitsRetries;
         if (window.Find(number) is not { } delivery)
             return;
+        if (outcome.Kind == OutcomeKind.NeedsMessage)
+        {
+            OnMessageNeeded(delivery);
+            return;
+        }
 
         window.CrashRecords.End(delivery);
         delivery.WasInFlightAtCrash |= outcome.WasInFlightAtCrash;
@@ -183,13 +220,14 @@ internal sealed class SubscriberChannel(LogContext context, SubscriptionKey key,
             return;
 
         delivery.IsPossibleDuplicate = true;
-        delivery.Track.Limit.Use(delivery.Message.Sequence);
+        delivery.Track.Limit.Use(delivery.Sequence);
         switch (outcome.Kind)
         {
             case OutcomeKind.Confirmed or OutcomeKind.Unwanted:
                 if (outcome.Kind == OutcomeKind.Confirmed)
                 {
                     _isSlowedDown = false;
+                    window.StopLookingAhead();
                     _recovery.OnConfirmed(delivery);
                 }
 
@@ -219,7 +257,7 @@ internal sealed class SubscriberChannel(LogContext context, SubscriptionKey key,
     /// <summary>Skips a message as if it were confirmed.</summary>
     public void Skip(Delivery delivery)
     {
-        delivery.Track.Limit.Use(delivery.Message.Sequence);
+        delivery.Track.Limit.Use(delivery.Sequence);
         Remove(delivery, notifiesSubscriber: true);
     }
 
@@ -270,10 +308,13 @@ internal sealed class SubscriberChannel(LogContext context, SubscriptionKey key,
         delivery.IsInFlight = true;
         delivery.OfferCount++;
         delivery.AvailableSince = context.Now + retryDelay;
+        var unloads = retryDelay > Job.MaxLoadedDelay || (delivery.Failure is not null && window.HasManyFailing);
         Consumer?.Offer(new Job
         {
             Number = delivery.Number,
             Broadcast = delivery.Message,
+            BytesInLog = delivery.Bytes,
+            IsToUnload = unloads,
             ArrivedAt = delivery.ArrivedAt,
             IsPossibleDuplicate = delivery.IsPossibleDuplicate,
             IsProbe = delivery.IsProbe,
@@ -282,6 +323,27 @@ internal sealed class SubscriberChannel(LogContext context, SubscriptionKey key,
             Suspicion = delivery.Failure?.Crashes > 0 ? Suspicion.Strong : delivery.WasInFlightAtCrash ? Suspicion.WasInFlight : default,
             NotBefore = retryDelay > TimeSpan.Zero ? context.ToPeerTime(delivery.AvailableSince) : Instant.Zero,
         });
+        if (unloads)
+            UnloadIfKept(delivery);
+    }
+
+    private void UnloadIfKept(Delivery delivery)
+    {
+        if (delivery.Message is null || !loader.CanLoad(delivery))
+            return;
+        if (HasOrderingKeys)
+            KeyOf(delivery);
+
+        window.SetMessage(delivery, message: null);
+    }
+
+    private void OnMessageNeeded(Delivery delivery)
+    {
+        delivery.AvailableSince = context.Now;
+        if (delivery.Message is { } message)
+            Consumer?.OnLoaded(delivery.Number, message);
+        else
+            loader.Request(delivery);
     }
 
     private void Remove(Delivery delivery, bool notifiesSubscriber)
@@ -307,6 +369,9 @@ internal sealed class SubscriberChannel(LogContext context, SubscriptionKey key,
                 $"outage {key}", $"Every message of subscription {key} fails, so it slows down until one succeeds. {outcome.Cause}");
 
         _isSlowedDown |= outcome.IsSlowedDown;
+        if (outcome.IsSlowedDown && key.IsGroup)
+            window.LookFurther();
+
         var wasOutage = _recovery.IsOutage;
         var mayBeOutage = outcome.IsError && _recovery.OnError(delivery, isParked: outcome.Kind == OutcomeKind.Parked);
         if (_recovery.IsOutage && !wasOutage && outcome.HasAttemptLimit)
@@ -315,7 +380,11 @@ internal sealed class SubscriberChannel(LogContext context, SubscriptionKey key,
                 $"messages that it parks meanwhile, once one of them succeeds. {outcome.Cause}");
         }
 
+        // Far more messages may be failing than parked, and all of them may use up their attempts.
+        var unloads = outcome.Kind == OutcomeKind.Parked ? window.IsFullOfParked : outcome.RetryDelay > Job.MaxLoadedDelay;
         OnFailed(delivery, delivery.FailureAfter(outcome, context.Now) with { MayBeOutage = mayBeOutage });
+        if (unloads)
+            UnloadIfKept(delivery);
     }
 
     private void OnFailed(Delivery delivery, Failure failure)
@@ -353,11 +422,12 @@ internal sealed class SubscriberChannel(LogContext context, SubscriptionKey key,
     /// <summary>Skips the message, because it would block all later ones. The next process may be able to read it.</summary>
     private void OnUnreadable(Delivery delivery)
     {
-        var message = delivery.Message;
+        var number = delivery.Sequence;
+        var publisher = delivery.Message?.Origin ?? delivery.Track.Stream.Publisher;
         var unreadable = delivery.Track.Unreadable;
         Remove(delivery, notifiesSubscriber: false);
         Unreadable.Add(delivery, context.Now);
-        unreadable.Add(message.Sequence, message.Sequence);
+        unreadable.Add(number, number);
         if (unreadable.Ranges.Count > Track.MaxUnreadableRanges)
         {
             unreadable.Remove(unreadable.First, unreadable.Ranges[0].Last);
@@ -366,7 +436,7 @@ internal sealed class SubscriberChannel(LogContext context, SubscriptionKey key,
         }
 
         // The worker of a named subscription has already given its subscriber a gap in place of the message. A group has yet to get one.
-        var gap = new LogGap(message.Origin, message.Sequence, message.Sequence, IsUnreadable: true) { Message = message };
+        var gap = new LogGap(publisher, number, number, IsUnreadable: true) { Message = delivery.Message };
         GapCount++;
         Gaps.Add(gap);
         if (!key.IsGroup)

@@ -4,7 +4,7 @@ namespace HyperToken.Messaging.Log;
 
 /// <summary>Holds the named subscriptions of one node, and carries out the requests of their subscribers.</summary>
 internal sealed class SubscriptionTable(
-    LogContext context, StreamCatalog catalog, CursorKeepers keepers, LogReaders readers, DurableTopics durable)
+    LogContext context, StreamCatalog catalog, LocalLog local, CursorKeepers keepers, LogReaders readers, DurableTopics durable)
 {
     public const int MaxSubscriptions = 256;
 
@@ -29,7 +29,7 @@ internal sealed class SubscriptionTable(
             IsDefault = request.Lookback == TimeSpan.Zero,
         };
         if (!_subscriptions.ContainsKey(key))
-            _subscriptions.Add(key, new NamedSubscription(context, key, start, catalog, keepers, readers));
+            _subscriptions.Add(key, new NamedSubscription(context, key, start, catalog, local, keepers, readers));
 
         _subscriptions[key].Attach(request);
         durable.OnSubscriptionsChanged(_subscriptions.Keys.Select(each => each.Topic));

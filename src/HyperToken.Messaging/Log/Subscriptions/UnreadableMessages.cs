@@ -22,7 +22,7 @@ internal sealed class UnreadableMessages
     {
         _listed.RemoveAll(each => !IsUnreadable(each));
         delivery.Failure = new Failure(delivery.Stamp.Id, Attempts: 1, Cause, now, RetryDelay: TimeSpan.Zero, IsParked: true);
-        if (_listed.Count < MaxListed && _listed.Sum(each => each.Message.Payload.Length) < MaxListedBytes)
+        if (_listed.Count < MaxListed && _listed.Sum(each => each.Bytes) < MaxListedBytes)
             _listed.Add(delivery);
     }
 
@@ -34,7 +34,7 @@ internal sealed class UnreadableMessages
         (Track Track, RangeSet Numbers)[] chosen = id is null
             ? [.. reader.Tracks.Select(track => (track, Of(track)))]
             : [.. Listed.Where(each => each.Stamp.Id == id)
-                .Select(each => (each.Track, each.Track.Unreadable.Between(each.Message.Sequence, each.Message.Sequence)))];
+                .Select(each => (each.Track, each.Track.Unreadable.Between(each.Sequence, each.Sequence)))];
         _listed.RemoveAll(each => id is null || each.Stamp.Id == id);
         foreach (var (track, numbers) in chosen.Where(each => !each.Numbers.IsEmpty))
         {
@@ -47,7 +47,7 @@ internal sealed class UnreadableMessages
         return chosen.Sum(each => each.Numbers.Count);
     }
 
-    private static bool IsUnreadable(Delivery each) => each.Track.Unreadable.Contains(each.Message.Sequence, each.Message.Sequence);
+    private static bool IsUnreadable(Delivery each) => each.Track.Unreadable.Contains(each.Sequence, each.Sequence);
 
     /// <summary>Those ahead of the reader are being retried.</summary>
     private static RangeSet Of(Track track) => track.Unreadable.Between(1, track.Next - 1).Except(track.Lost);

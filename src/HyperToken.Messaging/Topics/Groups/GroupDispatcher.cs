@@ -1,5 +1,6 @@
 using HyperToken.Messaging.Handlers;
 using HyperToken.Messaging.Log;
+using HyperToken.Overlay.Broadcast;
 
 namespace HyperToken.Messaging.Topics;
 
@@ -112,6 +113,8 @@ internal sealed class GroupDispatcher(
         job.OrderingKey = _orderedBy?.KeyOf(job.Broadcast!);
         Jobs?.Add(job);
     }
+
+    public void OnLoaded(long number, EnvelopeBody message) => Jobs?.OnLoaded(number, message);
 
     public void Withdraw(long number) => Jobs?.Withdraw(number);
 

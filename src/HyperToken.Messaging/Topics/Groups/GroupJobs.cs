@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using HyperToken.Messaging.Handlers;
+using HyperToken.Overlay.Broadcast;
 
 namespace HyperToken.Messaging.Topics;
 
@@ -9,7 +10,12 @@ namespace HyperToken.Messaging.Topics;
 /// </summary>
 internal sealed class GroupJobs(TopicContext context, GroupTaskAssigner assigner, GroupDispatcher group)
 {
-    private readonly JobQueue _queue = new(keepsKeyOrder: true) { ProbesNewest = true };
+    private readonly JobQueue _queue = new(keepsKeyOrder: true)
+    {
+        ProbesNewest = true,
+        RequestMessage = job => context.Output.Settle(group.Key, job.Number, Outcome.NeedsMessage),
+    };
+
     private readonly Dictionary<long, Job> _byDelivery = [];
     private readonly Dictionary<Job, Setbacks> _setbacks = [];
 
@@ -50,6 +56,15 @@ internal sealed class GroupJobs(TopicContext context, GroupTaskAssigner assigner
         _queue.Add(job);
         if (IsStopping)
             Settle(job, Outcome.Returned);
+    }
+
+    public void OnLoaded(long delivery, EnvelopeBody message)
+    {
+        if (_byDelivery.TryGetValue(delivery, out var job) && _queue.AwaitsMessageOf(job))
+        {
+            job.Broadcast = message;
+            _queue.OnLoaded(job);
+        }
     }
 
     public void Withdraw(long delivery)
@@ -292,9 +307,14 @@ internal sealed class GroupJobs(TopicContext context, GroupTaskAssigner assigner
     {
         Report(job, outcome);
         if (outcome.Kind == OutcomeKind.Parked)
+        {
             _queue.Finish(job);
+            job.Unload();
+        }
         else if (outcome.Kind != OutcomeKind.Failed)
+        {
             End(job);
+        }
     }
 
     private void HandBack(Job job) => Settle(

@@ -24,6 +24,9 @@ internal sealed class GroupTaskAssigner(TopicContext context, SessionTable sessi
     /// <summary>The maximum number of attempts at one message whose late confirmation still counts.</summary>
     private const int MaxAssignments = 16;
 
+    /// <summary>With more assignments than this, only the last attempt at each message can be confirmed late.</summary>
+    private const int ManyAssignments = MaxAssignments * DeliveryWindow.MaxOpen;
+
     private static readonly TimeSpan PayloadsAfterMiss = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan RenewInterval = TimeSpan.FromSeconds(1);
 
@@ -197,7 +200,7 @@ internal sealed class GroupTaskAssigner(TopicContext context, SessionTable sessi
 
     private Assignment AddAssignment(GroupJobs owner, Job job, Listener member, Instant until)
     {
-        if (Of(job).Count == MaxAssignments)
+        while (Of(job).Count >= (_assignments.Count < ManyAssignments ? MaxAssignments : 1))
             Remove(Of(job)[0]);
 
         var assignment = new Assignment(++_lastNumber, owner, job, member)

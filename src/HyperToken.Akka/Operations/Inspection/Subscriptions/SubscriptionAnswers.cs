@@ -76,7 +76,8 @@ internal sealed record FailedMessageView(
         if (isContentUnavailable)
             return view with
             {
-                Note = "The content is available only while the subscription runs. 'hypertoken log' finds the id in a file.",
+                Note = "The content is available only while the subscription runs. 'hypertoken log' finds the id in a file. "
+                    + "A running subscription may leave it in the log until the retry.",
             };
 
         var isCut = failed.Content.Length < failed.ContentLength;
