@@ -1,8 +1,9 @@
 // Lets pages pass large broadcasts on to each other. docs/reference/browser-protocol.md describes the protocol. Bundle.targets joins this
-// file and those in forwarding/ into the one that relays serve, so no two of them may declare the same name.
+// file and its imports into the one that relays serve, so no two of them may declare the same name.
 //
 // The module stands between the client and its WebSocket, and restores the stream of messages that the relay would have sent. So order,
 // rights and recovery from a lost relay remain the business of the client and the relay.
+import { askForParts, joinParts } from "./client/parts.js";
 import { Session } from "./forwarding/session.js";
 
 /** Implements the part of the WebSocket interface that the client uses. */
@@ -16,6 +17,7 @@ export class ForwardingSocket {
 
   constructor(address) {
     const url = new URL(address);
+    askForParts(url);
 
     // Pages without HTTPS cannot compute hashes.
     if (globalThis.RTCPeerConnection && globalThis.crypto?.subtle)
@@ -23,7 +25,7 @@ export class ForwardingSocket {
 
     this.#socket = new WebSocket(url.href);
     this.#session = new Session(text => this.send(text), data => this.onmessage?.({ data }));
-    this.#socket.onmessage = ({ data }) => this.#session.receive(data);
+    this.#socket.onmessage = joinParts(text => this.#session.receive(text));
     this.#socket.onerror = event => this.onerror?.(event);
     this.#socket.onclose = event => {
       this.#session.end();

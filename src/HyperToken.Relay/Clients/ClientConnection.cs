@@ -74,6 +74,9 @@ internal sealed class ClientConnection : IClientPort, IClientTraits
     /// <summary>The version of <c>hypertoken.js</c> that the client has declared, or 0.</summary>
     public int ModuleVersion { get; set; }
 
+    /// <summary>Whether the client has declared that it joins the parts of long messages.</summary>
+    public bool JoinsParts { get; set; }
+
     /// <summary>Whether the client has declared support for claims.</summary>
     public bool HasClaims { get; set; }
 
@@ -95,13 +98,18 @@ internal sealed class ClientConnection : IClientPort, IClientTraits
     public bool HasOverflowed { get; private set; }
 
     /// <summary>Whether the queue is more than half full while a write is pending.</summary>
-    public bool IsCongested => _isWriting && _outbox.Bytes > _settings.QueueBytes / 2;
+    public bool IsCongested => _isWriting && _outbox.IsOverHalfFull;
 
     /// <summary>Completes when reading has ended and everything has been sent.</summary>
     public Task Ended => _ended.Task;
 
     /// <summary>Sets the writer that sends the client's messages.</summary>
-    public void Open(ClientWriter writer) => _writer = writer;
+    public void Open(ClientWriter writer)
+    {
+        _writer = writer;
+        _outbox.Framer.SendsParts = JoinsParts;
+        _outbox.Framer.AddsPings = ModuleVersion > 0;
+    }
 
     public void Send(ReadOnlyMemory<byte> message, MessageFormat format, Urgency urgency)
     {
@@ -196,7 +204,7 @@ internal sealed class ClientConnection : IClientPort, IClientTraits
     }
 
     /// <summary>Pings a silent client, and aborts a connection whose ping or close has timed out. Called once a second.</summary>
-    /// <returns>Whether the client is too slow: a write has been pending for the stall limit.</returns>
+    /// <returns>Whether the client is too slow: it has made no progress with a pending write for the stall limit.</returns>
     public bool CheckHealth(Instant now)
     {
         if (ClosingReason is not null)
@@ -213,7 +221,12 @@ internal sealed class ClientConnection : IClientPort, IClientTraits
         else if (KeepAlive.HasTimedOut(now))
             Abort(CloseReason.Silent);
 
-        return _isWriting && now - _writingSince >= _settings.StallLimit;
+        if (_outbox.IsEmpty)
+            ConfirmUpload();
+
+        // A page answers the pings in its data as it reads, and disconnects by itself if it receives nothing.
+        var progressAt = _outbox.Framer.AddsPings ? Instant.Max(_writingSince, KeepAlive.LastActivityAt) : _writingSince;
+        return _isWriting && now - progressAt >= _settings.StallLimit;
     }
 
     /// <summary>Writes queued frames until the queue is empty or a write does not complete synchronously.</summary>
@@ -262,6 +275,13 @@ internal sealed class ClientConnection : IClientPort, IClientTraits
 
         ClosingReason ??= CloseReason.Lost;
         _outbox.Clear();
+    }
+
+    /// <summary>Tells a page that its data is arriving, because its own request for an echo waits behind that data.</summary>
+    private void ConfirmUpload()
+    {
+        if (KeepAlive.TryConfirmUpload() && ServerNotices.KeepAlive(ModuleVersion, JoinsParts) is { IsEmpty: false } notice)
+            Send(notice.ToArray(), Opcode.Text, Urgency.Certain);
     }
 
     /// <summary>Writes to the stream. If the connection has ended, the returned task fails; the call itself never throws.</summary>

@@ -211,6 +211,7 @@ internal sealed class ClientEndpoint
         var connection = context.Features.GetRequiredFeature<ClientConnection>();
         connection.Traits = traits;
         connection.ModuleVersion = ModuleVersionOf(context.Request);
+        connection.JoinsParts = context.Request.Query["hypertoken-parts"].FirstOrDefault() == "1";
         connection.SessionSecret = SessionSecretOf(context.Request);
         connection.SharedToken = _admission.Token is null ? null : AccessToken.ReadFrom(context.Request);
         connection.HasClaims = context.Request.Query["hypertoken-claims"].FirstOrDefault() == "1";

@@ -2,21 +2,43 @@ using HyperToken.Overlay;
 
 namespace HyperToken.Relay.Clients;
 
-/// <summary>Decides when to ping a silent client, and when its connection has timed out.</summary>
+/// <summary>Decides when to ping a silent client, when its connection has timed out, and when to confirm that its data arrives.</summary>
 internal sealed class ClientKeepAlive
 {
+    /// <summary>So much data earns a confirmation. A client that sends only short messages thus gets few.</summary>
+    public const int BytesPerConfirmation = 4 << 10;
+
     private readonly TimeSpan _interval;
     private int _reads;
     private int _readsSeen;
+    private long _bytes;
+    private long _confirmedBytes;
     private bool _isPingPending;
-    private Instant _lastActivityAt;
 
     /// <param name="interval">How long the client may be silent before it is pinged, and how long it may take to answer.</param>
     /// <param name="now">The time.</param>
     public ClientKeepAlive(TimeSpan interval, Instant now)
     {
         _interval = interval;
-        _lastActivityAt = now;
+        LastActivityAt = now;
+    }
+
+    /// <summary>When <see cref="TryStartPing"/> last found activity.</summary>
+    public Instant LastActivityAt { get; private set; }
+
+    /// <summary>Records bytes of a message, which need not be whole yet. The reader calls this, on any thread.</summary>
+    public void RecordUpload(int bytes) => Volatile.Write(ref _bytes, _bytes + bytes);
+
+    /// <summary>Marks the received bytes as confirmed, if there are enough of them.</summary>
+    /// <returns>Whether the caller must send the confirmation now.</returns>
+    public bool TryConfirmUpload()
+    {
+        var bytes = Volatile.Read(ref _bytes);
+        if (bytes - _confirmedBytes < BytesPerConfirmation)
+            return false;
+
+        _confirmedBytes = bytes;
+        return true;
     }
 
     /// <summary>Records activity from the client. The reader calls this, on any thread.</summary>
@@ -30,11 +52,11 @@ internal sealed class ClientKeepAlive
         if (reads != _readsSeen)
         {
             _readsSeen = reads;
-            _lastActivityAt = now;
+            LastActivityAt = now;
             _isPingPending = false;
         }
 
-        if (_isPingPending || now - _lastActivityAt < _interval)
+        if (_isPingPending || now - LastActivityAt < _interval)
             return false;
 
         _isPingPending = true;
@@ -42,5 +64,5 @@ internal sealed class ClientKeepAlive
     }
 
     /// <summary>Whether the client has not answered a ping in time.</summary>
-    public bool HasTimedOut(Instant now) => _isPingPending && now - _lastActivityAt >= 2 * _interval;
+    public bool HasTimedOut(Instant now) => _isPingPending && now - LastActivityAt >= 2 * _interval;
 }

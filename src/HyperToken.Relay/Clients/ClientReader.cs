@@ -77,10 +77,13 @@ internal sealed class ClientReader
     {
         for (var length = 0; ;)
         {
-            var received = await socket.ReceiveAsync(_buffer.AsMemory(length), default).ConfigureAwait(false);
+            // The WebSocket returns only when it has filled the memory, which would hide the progress of a slow upload.
+            var free = _buffer.AsMemory(length, Math.Min(_buffer.Length - length, ClientKeepAlive.BytesPerConfirmation));
+            var received = await socket.ReceiveAsync(free, default).ConfigureAwait(false);
             if (received.MessageType == WebSocketMessageType.Close)
                 return null;
 
+            _connection.KeepAlive.RecordUpload(received.Count);
             length += received.Count;
             _refusal = length > _maxBytes ? CloseReason.TooLong : null;
             if (received.EndOfMessage || _refusal is not null)

@@ -67,7 +67,10 @@ public sealed record ClientSettings
     /// </summary>
     public int QueueBytes { get; init; } = 4 << 20;
 
-    /// <summary>How long a write to a client may stall before the relay closes the connection with 1013.</summary>
+    /// <summary>
+    /// How long a write to a client may stall before the relay closes the connection with 1013. For a web page, the time counts only while
+    /// the page sends nothing either.
+    /// </summary>
     public TimeSpan StallLimit { get; init; } = TimeSpan.FromSeconds(30);
 
     /// <summary>How long a congested client that has stopped reading holds up the other clients.</summary>

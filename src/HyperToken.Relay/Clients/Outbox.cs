@@ -1,4 +1,3 @@
-using HyperToken.Overlay.Clients;
 using HyperToken.Overlay.Relaying;
 
 namespace HyperToken.Relay.Clients;
@@ -25,9 +24,6 @@ internal sealed class Outbox
     private long _bytes;
     private long _number;
 
-    /// <summary>The part of the last dequeued frame that did not fit into the write buffer.</summary>
-    private ReadOnlyMemory<byte> _rest;
-
     /// <param name="maxBytes">
     /// The capacity. Each frame counts as its length plus 64 bytes. While the queue is less than half full, any frame fits.
     /// </param>
@@ -38,10 +34,16 @@ internal sealed class Outbox
         _counters = counters;
     }
 
-    public bool IsEmpty => _rest.IsEmpty && _broadcasts.Count == 0 && _certain.Count == 0;
+    /// <summary>Writes the dequeued messages.</summary>
+    public Framer Framer { get; } = new();
 
-    /// <summary>An upper bound for the number of queued bytes.</summary>
-    public long Bytes => _bytes + _rest.Length;
+    public bool IsEmpty => Framer.RemainingBytes == 0 && _broadcasts.Count == 0 && _certain.Count == 0;
+
+    /// <summary>The number of queued bytes, including the rest of the message that is being written.</summary>
+    public long Bytes => _bytes + Framer.RemainingBytes;
+
+    /// <summary>Whether a long message might not fit. The message that is being written takes no capacity.</summary>
+    public bool IsOverHalfFull => _bytes > _maxBytes / 2;
 
     public long Dropped { get; private set; }
 
@@ -75,8 +77,8 @@ internal sealed class Outbox
     public bool TryTakeShared(out ReadOnlyMemory<byte> bytes)
     {
         bytes = default;
-        if (!_rest.IsEmpty || !_certain.TryPeek(out var next) || next.Opcode != Opcode.AlreadyFramed || next.Content.Length < MinSharedBytes
-            || !IsCertainNext(next))
+        if (Framer.RemainingBytes > 0 || !_certain.TryPeek(out var next) || next.Opcode != Opcode.AlreadyFramed
+            || next.Content.Length < MinSharedBytes || !IsCertainNext(next))
             return false;
 
         _certain.Dequeue();
@@ -92,14 +94,8 @@ internal sealed class Outbox
         var free = buffer;
         while (true)
         {
-            var part = _rest.Span;
-            if (part.Length > free.Length)
-                part = part[..free.Length];
-
-            part.CopyTo(free);
-            free = free[part.Length..];
-            _rest = _rest[part.Length..];
-            if (free.Length < WebSocketHead.MaxBytes || !TryDequeue(out var frame))
+            free = free[Framer.Continue(free)..];
+            if (!Framer.CanBeginIn(free) || !TryDequeue(out var frame))
             {
                 Shrink(_certain);
                 Shrink(_broadcasts);
@@ -107,8 +103,7 @@ internal sealed class Outbox
             }
 
             _bytes -= frame.Cost;
-            _rest = frame.Content;
-            free = free[WriteHeader(free, frame)..];
+            free = free[Framer.Begin(free, frame.Content, frame.Opcode)..];
         }
     }
 
@@ -117,6 +112,7 @@ internal sealed class Outbox
     {
         _broadcasts.Clear();
         _certain.Clear();
+        Framer.DropLaterParts();
         _bytes = 0;
     }
 
@@ -125,9 +121,6 @@ internal sealed class Outbox
         if (queue.Count == 0 && queue.Capacity > TrimThreshold)
             queue.TrimExcess();
     }
-
-    private static int WriteHeader(Span<byte> head, in Frame frame) =>
-        frame.Opcode == Opcode.AlreadyFramed ? 0 : WebSocketHead.Write(head, (byte)frame.Opcode, frame.Content.Length);
 
     private bool TryDequeue(out Frame frame)
     {

@@ -4,6 +4,9 @@ namespace HyperToken.Overlay.Clients;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class ServerNotices
 {
+    /// <summary>Earlier versions of <c>hypertoken.js</c> would pass <c>relay:relays</c> on to the application.</summary>
+    internal const int FirstVersionWithRelayUpdates = 2;
+
     /// <summary>Whether only relays may use a message type. A client that uses it would impersonate a relay.</summary>
     /// <param name="type">The message's type.</param>
     public static bool IsReserved(string? type) =>
@@ -118,6 +121,14 @@ public static class ServerNotices
         EndWith(relays, writer);
         return new ServerMessage(MessageFormat.Json, writer.Written);
     }
+
+    /// <summary>Returns the JSON of a message that only proves that the connection works; empty if the client understands none.</summary>
+    /// <param name="moduleVersion">The client's version of <c>hypertoken.js</c>, or 0.</param>
+    /// <param name="joinsParts">Whether it joins the parts of long messages. An earlier module gets an empty list of relays to add.</param>
+    internal static ReadOnlySpan<byte> KeepAlive(int moduleVersion, bool joinsParts) =>
+        joinsParts ? "{}"u8
+        : moduleVersion >= FirstVersionWithRelayUpdates ? """{"type":"relay:relays","relays":[]}"""u8
+        : [];
 
     private static void EndWith(IReadOnlyList<string> relays, JsonWriter writer)
     {

@@ -15,9 +15,6 @@ internal sealed class Greeter(
     /// <summary>How many other relays a welcome names. A client needs one that works, and welcomes should stay short.</summary>
     private const int RelaysInWelcome = 5;
 
-    /// <summary>Earlier versions of <c>hypertoken.js</c> would pass <c>relay:relays</c> on to the application.</summary>
-    private const int FirstVersionWithRelayUpdates = 2;
-
     private static readonly TimeSpan RelayUpdateInterval = TimeSpan.FromSeconds(1);
 
     private (long Version, Instant NotBefore) _relayUpdate;
@@ -38,7 +35,7 @@ internal sealed class Greeter(
             return;
 
         var notice = ServerNotices.Relays(addresses);
-        foreach (var client in own.All.Where(each => each.ModuleVersion >= FirstVersionWithRelayUpdates))
+        foreach (var client in own.All.Where(each => each.ModuleVersion >= ServerNotices.FirstVersionWithRelayUpdates))
             client.Send(notice, Urgency.Certain);
     }
 

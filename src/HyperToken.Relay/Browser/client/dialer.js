@@ -1,3 +1,4 @@
+import { askForParts } from "./parts.js";
 import { ignore, DEFAULT_TIMEOUT, randomText, VERSION } from "./shared.js";
 
 const MAX_RELAYS = 16;
@@ -137,6 +138,10 @@ export class Dialer {
     try {
       if (!this.#Socket)
         throw new Error('There is no WebSocket. In Node.js 20, pass that of the package "ws" as the option WebSocket.');
+
+      // A class that only wraps a WebSocket lacks its constants. It may read the messages, so it decides whether they come in parts.
+      if (this.#Socket.OPEN)
+        askForParts(relay.url);
 
       const socket = relay.socket = new this.#Socket(relay.url.href);
       relay.timer = setTimeout(() => this.#failed(relay), CONNECT_TIMEOUT);

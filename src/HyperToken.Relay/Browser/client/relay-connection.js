@@ -1,4 +1,5 @@
 import { Dialer } from "./dialer.js";
+import { joinParts, KEEP_ALIVE } from "./parts.js";
 import { ECHO, MAX_IN_FLIGHT, DEFAULT_TIMEOUT, toPeer } from "./shared.js";
 
 /** The time-out for an echo (a message to this client itself) in milliseconds after the network or the page's visibility has changed. */
@@ -116,7 +117,7 @@ export class RelayConnection {
   #opened(socket, welcome) {
     const { peerId, rateLimit = { maxMessages: 100, windowMs: 1000 }, relays = [] } = welcome;
     const downtime = Date.now() - this.#lastReceivedAt;
-    socket.onmessage = ({ data }) => this.#received(JSON.parse(data));
+    socket.onmessage = joinParts(text => this.#received(text));
     socket.onclose = ({ reason }) => this.#disconnected(reason, false);
     this.#socket = socket;
     this.#peerId = peerId;
@@ -130,9 +131,12 @@ export class RelayConnection {
     this.#dialer.addAdvertised(relays);
   }
 
-  #received(message) {
+  #received(text) {
+    const message = JSON.parse(text);
     this.#recordActivity();
-    if (message.type === "relay:relays" && !message.fromPeerId)
+    if (text === KEEP_ALIVE)
+      this.#client.rooms.restartTimeout();
+    else if (message.type === "relay:relays" && !message.fromPeerId)
       this.#dialer.addAdvertised(message.relays);
     else if (message.type === "relay:token" && !message.fromPeerId)
       this.#renewToken(this.#socket);

@@ -72,7 +72,7 @@ export class Rooms {
    * where that list begins. A request without a type stays in the lobby, and sends only the echo.
    */
   ask(request) {
-    request.sentAt = Date.now();
+    request.waitingSince = Date.now();
     this.#request = request;
     const { address, kept, room: current } = this.#client;
     const { type, room, name, create } = request;
@@ -107,9 +107,15 @@ export class Rooms {
     }
   }
 
+  /** On a slow line, the request or its response may be behind a long message, or be one. */
+  restartTimeout() {
+    if (this.#request)
+      this.#request.waitingSince = Date.now();
+  }
+
   /** Times out the page's own requests only. The automatic request after a new connection keeps waiting. */
   tick(now) {
-    if (!this.#request?.isManual || now - this.#request.sentAt <= DEFAULT_TIMEOUT)
+    if (!this.#request?.isManual || now - this.#request.waitingSince <= DEFAULT_TIMEOUT)
       return;
 
     this.#handleResponse({ type: "room:error" });

@@ -1,8 +1,7 @@
+import { KEEP_ALIVE } from "../client/parts.js";
+
 /** How many characters may wait behind a missing payload. Needed because the relay limits only news (room updates), not other messages. */
 const MAX_HELD = 16 << 20;
-
-/** A keep-alive. The client ignores its content, but takes it as proof that the relay is alive. */
-const KEEP_ALIVE = "{}";
 
 /**
  * Keeps the relay's messages in order. A payload is a large message that another page, the parent, forwards. Messages behind a missing

@@ -1,3 +1,4 @@
+import { KEEP_ALIVE } from "../client/parts.js";
 import { Downlink } from "./downlink.js";
 import { Inbox } from "./inbox.js";
 import { Reporter } from "./reporter.js";
@@ -13,6 +14,7 @@ export class Session {
   #links = new Map();
   #uplink = null;
   #iceServers = null;
+  #toClient;
   #inbox;
   #reporter;
 
@@ -20,11 +22,16 @@ export class Session {
   #announced = null;
 
   constructor(toRelay, toClient) {
+    this.#toClient = toClient;
     this.#inbox = new Inbox(toClient, (id, bytes) => this.#links.get(id)?.send(bytes));
     this.#reporter = new Reporter(toRelay, this.#links);
   }
 
   receive(text) {
+    // Each part of a payload yields one, after the notice that has announced the payload.
+    if (text === KEEP_ALIVE)
+      return this.#toClient(text);
+
     // The first message is the relay's welcome.
     this.#iceServers ??= stunServersOf(JSON.parse(text));
     const announced = this.#announced;
