@@ -24,7 +24,7 @@ public sealed class Browser : IAsyncLifetime
     ];
 
     private readonly string _launcher = Path.GetTempFileName();
-    private Machines? _machine;
+    private Machines? _machines;
     private IPlaywright? _playwright;
     private IBrowser? _browser;
 
@@ -40,12 +40,15 @@ public sealed class Browser : IAsyncLifetime
     public static string? SkipReason { get; } = Find(Program) is null ? $"{Program} is not installed" : Machines.SkipReason;
 
     /// <summary>The prefix that runs a command on the browser's machine.</summary>
-    internal string[] Machine => _machine!.On(0);
+    internal string[] Machine => _machines!.On(0);
 
     /// <summary>
     /// The address of the browser's machine. Pages have no other, because browsers do not tell their peers of loopback addresses.
     /// </summary>
     internal static string Address => Machines.AddressOf(0);
+
+    /// <summary>The browser's machine, and a second one for relays that pages reach over a line.</summary>
+    internal Machines Machines => _machines!;
 
     private static string Program => IsFirefox ? Firefox : "chromium";
 
@@ -66,7 +69,7 @@ public sealed class Browser : IAsyncLifetime
             return;
         }
 
-        _machine = new Machines(1);
+        _machines = new Machines(2);
 
         // WebRTC offers only the address that leads to the default route.
         Run("ip", "route", "add", "default", "dev", "eth0");
@@ -80,7 +83,7 @@ public sealed class Browser : IAsyncLifetime
             await _browser.DisposeAsync();
 
         _playwright?.Dispose();
-        _machine?.Dispose();
+        _machines?.Dispose();
         File.Delete(_launcher);
     }
 

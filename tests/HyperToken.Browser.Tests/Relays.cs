@@ -1,11 +1,12 @@
 namespace HyperToken.Browser.Tests;
 
 /// <summary>
-/// Relays on the browser's machine that act as one. They have the usual settings, also the limit for messages of a client.
+/// Relays that act as one. They have the usual settings, also the limit for messages of a client.
 /// </summary>
 /// <param name="browser">The browser whose pages use them.</param>
 /// <param name="address">Where they listen.</param>
-internal sealed class Relays(Browser browser, string address) : IDisposable
+/// <param name="machine">Where they run. The browser runs on machine 0.</param>
+internal sealed class Relays(Browser browser, string address, int machine = 0) : IDisposable
 {
     private readonly List<NodeProcess> _relays = [];
 
@@ -17,7 +18,7 @@ internal sealed class Relays(Browser browser, string address) : IDisposable
         for (var i = 0; i < count; i++)
         {
             string[] join = _relays.Count == 0 ? [] : ["--join", (await _relays[0].ReadyAsync()).GetProperty("address").GetString()!];
-            _relays.Add(NodeProcess.StartOn(browser.Machine, ["relay", "--listen", $"{address}:0", .. join, .. options]));
+            _relays.Add(NodeProcess.StartOn(browser.Machines.On(machine), ["relay", "--listen", $"{address}:0", .. join, .. options]));
             await _relays[^1].ReadyAsync();
         }
 

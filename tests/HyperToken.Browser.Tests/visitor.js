@@ -61,6 +61,12 @@ export async function count(numbers, peer, text) {
     await Promise.all(sent);
 }
 
+export function write(key, length) {
+    client.state[key] = 'x'.repeat(length);
+}
+
+export const lengthOf = key => client.state[key]?.length ?? 0;
+
 /** Says two hundred numbers a second until it is told to stop. */
 export function startCounting(peer) {
     speaking = setInterval(() => count(2, peer), 10);

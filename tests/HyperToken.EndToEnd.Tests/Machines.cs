@@ -63,6 +63,9 @@ internal sealed class Machines : IDisposable
     public void SlowDown(int machine, int kilobits) =>
         Ip($"netns exec {_name} tc qdisc replace dev port{machine} root tbf rate {kilobits}kbit burst 16kb latency 500ms");
 
+    /// <summary>Removes the limit of <see cref="SlowDown"/>.</summary>
+    public void SpeedUp(int machine) => Ip($"netns exec {_name} tc qdisc del dev port{machine} root");
+
     /// <summary>Loses a share of all packets.</summary>
     public void Lose(int percent)
     {

@@ -1,13 +1,48 @@
 import { once } from 'node:events';
 import { connect, createServer } from 'node:net';
+import { Transform } from 'node:stream';
 import { after } from 'node:test';
 
 // Pages wait long for the end of a connection that is dead.
 const accepted = [];
 after(() => accepted.forEach(socket => socket.destroy()));
 
-/** The way from one page to a relay, which a test can break. */
+/** One direction of a network, in which a test decides how many bytes pass. */
+class Valve {
+    #allowed = Infinity;
+    #held = [];
+
+    /** How many bytes have passed. */
+    passed = 0;
+
+    /** Lets so many further bytes pass, and holds the rest back. */
+    allow(bytes) {
+        this.#allowed = bytes;
+        this.#held.splice(0).forEach(resume => resume());
+    }
+
+    createStream() {
+        const transform = (bytes, encoding, done) => {
+            const length = Math.min(bytes.length, this.#allowed);
+            this.#allowed -= length;
+            this.passed += length;
+            if (length > 0)
+                stream.push(bytes.subarray(0, length));
+            if (length < bytes.length)
+                this.#held.push(() => transform(bytes.subarray(length), encoding, done));
+            else
+                done();
+        };
+        const stream = new Transform({ transform });
+        return stream;
+    }
+}
+
+/** The way from one page to a relay, which a test can break or slow down. */
 export class Network {
+    toPage = new Valve();
+    toRelay = new Valve();
+
     #server = createServer(socket => this.#proxy(socket)).unref();
     #sockets = [];
     #port;
@@ -40,7 +75,7 @@ export class Network {
             return;
 
         const relay = connect(this.#port, '127.0.0.1').on('error', () => page.destroy());
-        page.pipe(relay).pipe(page);
+        page.pipe(this.toRelay.createStream()).pipe(relay).pipe(this.toPage.createStream()).pipe(page);
         this.#sockets.push([page, relay]);
     }
 }
