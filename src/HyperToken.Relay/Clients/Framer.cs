@@ -40,7 +40,7 @@ internal sealed class Framer
     /// <summary>Whether a buffer holds what may precede a frame's content. A part's header and mark are below the longest header.</summary>
     public bool CanBeginIn(ReadOnlySpan<byte> free) => free.Length >= WebSocketHead.MaxBytes + (AddsPings ? WebSocketHead.LengthFor(0) : 0);
 
-    /// <summary>Begins a message, after the previous one has been written. The buffer must pass <see cref="CanBeginIn"/>.</summary>
+    /// <summary>Writes as much of the next message as the buffer holds, which must pass <see cref="CanBeginIn"/>.</summary>
     /// <returns>The number of bytes written.</returns>
     public int Begin(Span<byte> free, ReadOnlyMemory<byte> content, Opcode opcode)
     {
@@ -50,12 +50,19 @@ internal sealed class Framer
         if (isSplit)
         {
             _laterParts = content;
-            return BeginPart(free);
+            return Continue(free);
         }
 
         var length = WritePingIfDue(free, content.Length);
+        if (opcode != Opcode.AlreadyFramed)
+            length += WebSocketHead.Write(free[length..], (byte)opcode, content.Length);
+
+        // Most messages are short, and go to many clients. Storing each in a field would slow the relay down.
+        if (content.Span.TryCopyTo(free[length..]))
+            return length + content.Length;
+
         _rest = content;
-        return opcode == Opcode.AlreadyFramed ? length : length + WebSocketHead.Write(free[length..], (byte)opcode, content.Length);
+        return length + Continue(free[length..]);
     }
 
     /// <summary>Writes as much of the current message as the buffer holds.</summary>

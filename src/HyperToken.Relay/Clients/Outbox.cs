@@ -91,20 +91,16 @@ internal sealed class Outbox
     /// <returns>The number of bytes.</returns>
     public int Take(Span<byte> buffer)
     {
-        var free = buffer;
-        while (true)
+        var free = buffer[Framer.Continue(buffer)..];
+        while (Framer.CanBeginIn(free) && TryDequeue(out var frame))
         {
-            free = free[Framer.Continue(free)..];
-            if (!Framer.CanBeginIn(free) || !TryDequeue(out var frame))
-            {
-                Shrink(_certain);
-                Shrink(_broadcasts);
-                return buffer.Length - free.Length;
-            }
-
             _bytes -= frame.Cost;
             free = free[Framer.Begin(free, frame.Content, frame.Opcode)..];
         }
+
+        Shrink(_certain);
+        Shrink(_broadcasts);
+        return buffer.Length - free.Length;
     }
 
     /// <summary>Drops all queued frames, except the rest of a partly written frame.</summary>
