@@ -215,3 +215,20 @@ test('a class that wraps a WebSocket gets whole messages', async t => {
     await assertHeard(page, textOf(500_000));
     assert.ok(texts.every(text => text.startsWith('{')));
 });
+
+test('a subclass of WebSocket gets whole messages', async t => {
+    const texts = [];
+    class Reading extends WebSocket {
+        constructor(address) {
+            super(address);
+            this.addEventListener('message', event => texts.push(event.data));
+        }
+    }
+
+    const sender = await enter(t, 'DERIVED');
+    const page = new Page(relay.ready.clients, { room: 'DERIVED', WebSocket: Reading });
+    await page.client.ready;
+    sayWithChat(sender, textOf(500_000));
+    await assertHeard(page, textOf(500_000));
+    assert.ok(texts.every(text => text.startsWith('{')));
+});

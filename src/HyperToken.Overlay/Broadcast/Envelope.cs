@@ -57,7 +57,9 @@ public sealed class Envelope
     /// <exception cref="InvalidOperationException">The bytes are not a valid envelope; see <see cref="TryOpen"/>.</exception>
     public ulong Sequence => Ids.Sequence;
 
-    /// <summary>The <see cref="Stream"/> if it has been read before, as for every message that a peer keeps. This decodes nothing.</summary>
+    /// <summary>
+    /// The <see cref="Stream"/> if it has been read before, as for every message that a peer keeps. This decodes nothing.
+    /// </summary>
     internal StreamId? KnownStream => _ids?.Stream;
 
     /// <summary>Whether the envelope claims to hold a pack. This decodes nothing.</summary>

@@ -35,8 +35,12 @@ public sealed class LinkQueueTests
         for (byte i = 3; i < 7; i++)
             queue.Add(Payload(i, 500));
 
-        Assert.Equal([3, 4, 5, 1], Numbers(queue.Take()));
-        Assert.Equal([6, 2], Numbers(queue.Take()));
+        Assert.Equal([3, 4, 5], Numbers(queue.Take()));
+        Assert.Equal([6, 1], Numbers(queue.Take()));
+        for (byte i = 7; i < 47; i++)
+            queue.Add(Payload(i, 500));
+
+        Assert.Equal(19, Enumerable.Range(0, 20).SelectMany(_ => Numbers(queue.Take())).TakeWhile(number => number != 2).Count());
     }
 
     [Fact]

@@ -19,6 +19,7 @@ public sealed class SendWindowTests
     private readonly FakeTimeProvider _time = new();
     private readonly LinkQueue _queue;
     private readonly List<ulong> _marks = [];
+    private Pacing? _pacing;
 
     public SendWindowTests()
     {
@@ -120,10 +121,23 @@ public sealed class SendWindowTests
         Assert.Equal(30, Send(payloads: 30));
     }
 
-    private static EncodedFrame Payload()
+    [Fact]
+    public void On_full_lines_a_link_between_forwarding_peers_should_hold_back_all_but_light_payloads()
     {
-        var body = new EnvelopeBody(Supernode.Id, 1, 1, 0, "line", new byte[16 << 10]);
-        var frame = new BroadcastFrame(new HopHeader(body.Id, BroadcastPlan.Supernode, TimeToLive: 0, Hops: 1), Envelope.Seal(body));
+        _queue.SetEnds(Supernode, Leaf.With(ContactMode.Server));
+        _pacing = new Pacing(RoundTrip: TimeSpan.FromMilliseconds(10), Delay: TimeSpan.FromMilliseconds(200), IsLight: false);
+        Assert.Equal(2, Send(payloads: 30));
+
+        _pacing = _pacing with { IsLight = true };
+        Assert.Equal(LinkQueue.AddResult.Wake, _queue.Add(Payload(bytes: 100)));
+        Assert.Equal(1, Write());
+    }
+
+    private EncodedFrame Payload(int bytes = 16 << 10)
+    {
+        var body = new EnvelopeBody(Supernode.Id, 1, 1, 0, "line", new byte[bytes]);
+        var header = new HopHeader(body.Id, BroadcastPlan.Supernode, TimeToLive: 0, Hops: 1);
+        var frame = new BroadcastFrame(header, Envelope.Seal(body)) { Pacing = _pacing };
         return FrameCodec.Encode(frame) with { Decoded = frame };
     }
 

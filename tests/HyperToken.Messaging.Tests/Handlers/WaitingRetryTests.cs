@@ -1,6 +1,5 @@
 using HyperToken.Messaging.Handlers;
 using HyperToken.Messaging.Log;
-using HyperToken.Overlay;
 using HyperToken.Overlay.Wire.Messages;
 using HyperToken.Simulation.Services;
 

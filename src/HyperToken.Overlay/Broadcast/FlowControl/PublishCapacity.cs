@@ -8,7 +8,9 @@ internal readonly record struct PublishCapacity(int Messages, int Bytes)
 {
     public static PublishCapacity None => default;
 
-    /// <summary>Limited only while lines are full, and the peer may publish because it sends little. Longer payloads have to wait.</summary>
+    /// <summary>
+    /// Limited only while lines are full, and the peer may publish because it sends little. Longer payloads have to wait.
+    /// </summary>
     public long? MaxLength { get; init; }
 
     public bool IsAvailable => Messages > 0 && Bytes > 0 && MaxLength is not <= 0;

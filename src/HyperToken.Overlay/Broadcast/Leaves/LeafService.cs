@@ -33,7 +33,8 @@ internal sealed class LeafService
     }
 
     /// <summary>Sends a new message, and returns the number of leaves that got it.</summary>
-    public static int SendToPrimaryLeaves(HeldMessage held, Pacing? pacing, RoleSnapshot role, in PeerId origin, in PeerId from, Turn turn) =>
+    public static int SendToPrimaryLeaves(
+        HeldMessage held, Pacing? pacing, RoleSnapshot role, in PeerId origin, in PeerId from, Turn turn) =>
         Send(PayloadOf(held, turn.Now) with { Pacing = pacing }, role.PrimaryLeaves, held, origin, from, turn);
 
     /// <summary>Announces a new message or sends <see cref="ExtraCopies"/> of it, and returns the number of copies.</summary>

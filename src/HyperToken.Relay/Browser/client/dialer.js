@@ -139,8 +139,8 @@ export class Dialer {
       if (!this.#Socket)
         throw new Error('There is no WebSocket. In Node.js 20, pass that of the package "ws" as the option WebSocket.');
 
-      // A class that only wraps a WebSocket lacks its constants. It may read the messages, so it decides whether they come in parts.
-      if (this.#Socket.OPEN)
+      // A page's own class may read the messages. It inherits or lacks the constants of a WebSocket, and decides itself about parts.
+      if (this.#Socket === globalThis.WebSocket || Object.hasOwn(this.#Socket, "OPEN"))
         askForParts(relay.url);
 
       const socket = relay.socket = new this.#Socket(relay.url.href);

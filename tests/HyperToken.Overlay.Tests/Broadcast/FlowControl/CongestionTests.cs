@@ -1,3 +1,4 @@
+using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Peer;
 using HyperToken.Overlay.Supernode;
 using HyperToken.Overlay.Tests.Broadcast.Tree;
@@ -100,6 +101,43 @@ public sealed class CongestionTests
         }
 
         Assert.Equal(200_000, congestion.RepairRateFor(age: TimeSpan.FromSeconds(10)));
+    }
+
+    [Theory]
+    [InlineData(1, true)]
+    [InlineData(200, false)]
+    public void A_short_message_should_not_wait_for_full_lines_unless_all_origins_send_as_little(int origins, bool isAdmitted)
+    {
+        ReceiveLoad(origins, bytes: origins == 1 ? 8_000 : 100);
+
+        Assert.Equal(isAdmitted, Capacity.Admits(100));
+        Assert.False(Capacity.Admits(1_000_000));
+    }
+
+    [Fact]
+    public void A_light_origin_should_wait_like_the_others_once_it_has_used_its_allowance()
+    {
+        ReceiveLoad(origins: 1, bytes: 8_000);
+
+        var published = 0;
+        for (; published < 200 && Capacity.Admits(8_000); published++)
+        {
+            _rig.Publish(8_000);
+            _rig.TakePayloads().ForEach(sent => _rig.Acknowledge(sent.To, sent.Frame));
+        }
+
+        Assert.InRange(published, 20, 200 / 8);
+    }
+
+    private PublishCapacity Capacity => _rig.Router.Publisher.CapacityWithin(new PublishSettings());
+
+    /// <summary>Receives 200 messages, and then reports that most lines are full.</summary>
+    private void ReceiveLoad(int origins, int bytes)
+    {
+        for (var i = 0; i < 200; i++)
+            _rig.Receive(_rig.Neighbours.Linked.First(), _rig.Body(Ids.Peer(1 + (i % origins)).Id, bytes), height: 0);
+
+        ReportFrom(20);
     }
 
     private void ReportFrom(int liars)
