@@ -38,15 +38,13 @@ internal sealed class BroadcastPublisher(
         tree.Own.Unacknowledged + tree.Counts.OwnAwaited + uplink.Count + large.OwnChunks.PendingMessageCount + UnsentCount;
 
     /// <inheritdoc cref="BroadcastRouter.IsWindowFull"/>
-    public bool IsWindowFull => InFlight >= WindowSize || MustWait;
+    public bool IsWindowFull => InFlight >= WindowSize || large.OwnChunks.IsFull || congestion.HoldsPublisher;
 
     /// <summary>A full line may deliver nothing for seconds, while TCP recovers from a loss.</summary>
     private static readonly TimeSpan StallTime = TimeSpan.FromSeconds(10);
 
     /// <summary>The number of messages in the send buffer.</summary>
     public int UnsentCount => memory.SendBuffer?.Count ?? 0;
-
-    private bool MustWait => large.OwnChunks.IsFull || congestion is { HoldsPublisher: true, LightAllowance: 0 };
 
     /// <summary>
     /// Whether this peer publishes faster than it can send several copies. Cluster members always send them themselves, because their
@@ -94,7 +92,7 @@ internal sealed class BroadcastPublisher(
     public PublishCapacity CapacityWithin(PublishSettings limits)
     {
         var backlog = tree.Own.ReceiverBacklog;
-        if (MustWait || limits.MaxReceiverBacklog?.Minus(backlog.Envelopes, backlog.Bytes).IsAvailable == false)
+        if (large.OwnChunks.IsFull || limits.MaxReceiverBacklog?.Minus(backlog.Envelopes, backlog.Bytes).IsAvailable == false)
             return PublishCapacity.None;
 
         // One pack keeps filling while the window is full, so the busier the network, the more messages share a signature.

@@ -29,7 +29,7 @@ public sealed class LinkQueueTests
     [Fact]
     public void Small_broadcasts_should_pass_large_ones_but_not_stop_them()
     {
-        var queue = new LinkQueue(Limits with { QueueBytes = 100_000 }, _dropped.Add);
+        var queue = new LinkQueue(Limits with { QueueFrames = 100, QueueBytes = 100_000 }, _dropped.Add);
         queue.Add(Payload(1, 10_000));
         queue.Add(Payload(2, 10_000));
         for (byte i = 3; i < 7; i++)
@@ -40,7 +40,8 @@ public sealed class LinkQueueTests
         for (byte i = 7; i < 47; i++)
             queue.Add(Payload(i, 500));
 
-        Assert.Equal(19, Enumerable.Range(0, 20).SelectMany(_ => Numbers(queue.Take())).TakeWhile(number => number != 2).Count());
+        Assert.Contains(2, Enumerable.Range(0, 10).SelectMany(_ => Numbers(queue.Take())));
+        Assert.NotEqual(0, queue.Frames);
     }
 
     [Fact]

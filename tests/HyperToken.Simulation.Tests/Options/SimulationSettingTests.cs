@@ -21,6 +21,7 @@ public sealed class SimulationSettingTests
         { "size", "1024", new() { Size = 1024 } },
         { "large", "1000000@10", new() { Large = new LargeBroadcastOptions(1_000_000, 10) } },
         { "large", "none", new() },
+        { "light", "50@0.2", new() { Light = new LightPublisherOptions(50, 0.2) } },
         { "maxWhole", "16777216", new() { MaxWholeBytes = 16_777_216 } },
         { "latency", "1.5..20", new() { Latency = new UniformLatency(TimeSpan.FromMilliseconds(1.5), TimeSpan.FromMilliseconds(20)) } },
         { "latency", "lognormal:40,0.5", new() { Latency = new LogNormalLatency(TimeSpan.FromMilliseconds(40), 0.5) } },
@@ -150,6 +151,9 @@ public sealed class SimulationSettingTests
     [InlineData("large", "1e6@10")]
     [InlineData("large", "5000000000@10")]
     [InlineData("large", "1000000@1")]
+    [InlineData("light", "50")]
+    [InlineData("light", "0@1")]
+    [InlineData("light", "50@0")]
     [InlineData("seed", "-1")]
     [InlineData("duration", "soon")]
     public void An_invalid_text_is_refused_with_the_allowed_values(string name, string text)
