@@ -144,8 +144,8 @@ public sealed class PeerComponent
     /// <summary>The peer's own messages that no other peer has acknowledged.</summary>
     internal UnconfirmedMessages Unconfirmed => _features.Broadcasts.Congestion.Unconfirmed;
 
-    /// <summary>Whether lines are full of other origins' messages, which this peer's pass. Full links then need not hold it up.</summary>
-    internal bool IsLightOrigin => _features.Broadcasts.Congestion.LightAllowance > 0;
+    /// <inheritdoc cref="Congestion.LightAllowance"/>
+    internal long LightAllowance => _features.Broadcasts.Congestion.LightAllowance;
 
     /// <inheritdoc cref="Congestion.OwnPeak"/>
     internal TimeSpan LineDelay => _features.Broadcasts.Congestion.OwnPeak;

@@ -15,6 +15,8 @@ internal sealed class FrameQueue(SendQueueLimits limits, Action<EncodedFrame> on
 
     public int Count => _control.Count + _payloads.Count;
 
+    public bool HasPayloads => _payloads.Count > 0;
+
     public long Bytes => _controlBytes + _payloads.Bytes;
 
     public bool IsAtHighWatermark => SendQueuePolicy.IsAtHighWatermark(_payloads.Count, _payloads.Bytes, limits);

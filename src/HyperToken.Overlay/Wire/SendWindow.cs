@@ -1,4 +1,3 @@
-using HyperToken.Overlay.Strategy;
 using static HyperToken.Overlay.Durations;
 
 namespace HyperToken.Overlay.Wire;
@@ -61,6 +60,9 @@ internal sealed class SendWindow(long salt)
     /// <summary>The bytes of this peer's own messages that a mark will confirm. The few behind the last mark count as sent.</summary>
     public long UnconfirmedOwnBytes => _latest.Position.OwnBytes - _confirmed.OwnBytes;
 
+    /// <summary>Whether the window is full, and no answer will open it. That happens if it has shrunk since the latest mark.</summary>
+    public bool NeedsMark => IsPacing && Space <= 0 && _marks.Count == 0;
+
     /// <summary>The time from which a full window counts as stuck, unless an answer arrives.</summary>
     public Instant StuckAt => _latest.SentAt + MarkTimeout;
 
@@ -83,10 +85,12 @@ internal sealed class SendWindow(long salt)
     /// <inheritdoc cref="RequestOf(in EncodedFrame)"/>
     public static ulong? RequestOf(Frame? frame) => frame is PongFrame { Request: >= FirstRequest } pong ? pong.Request : null;
 
-    /// <summary>Follows the <see cref="BroadcastFrame.Pacing"/> of a frame that is queued. Repair does not set it.</summary>
-    public void OnQueued(Frame? frame)
+    /// <summary>Follows the <see cref="BroadcastFrame.Pacing"/> of a frame that is about to be queued.</summary>
+    /// <param name="frame">The frame.</param>
+    /// <param name="hasBacklog">Whether payloads wait. A frame without pacing, such as one of repair, must not flush them.</param>
+    public void OnQueued(Frame? frame, bool hasBacklog)
     {
-        if (frame is not BroadcastFrame { Header.Plan: not BroadcastPlan.Repair, Pacing: var pacing })
+        if (frame is not BroadcastFrame { Pacing: var pacing } || (pacing is null && hasBacklog))
             return;
 
         _pacedDelay = pacing?.Delay;

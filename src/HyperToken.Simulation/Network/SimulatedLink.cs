@@ -41,7 +41,7 @@ internal sealed class SimulatedLink(Contact to, Queue<(Contact To, Frame Frame)>
             _window ??= new SendWindow(salt: now.Micros << 16);
 
         _window?.HasLeaf = isOfLeaf;
-        _window?.OnQueued(frame);
+        _window?.OnQueued(frame, _queue.HasPayloads);
         if (_queue.TryAdd(FrameCodec.Encode(frame) with { Decoded = frame }))
             return true;
 

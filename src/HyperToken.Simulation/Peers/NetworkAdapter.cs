@@ -158,10 +158,10 @@ internal struct NetworkAdapter(SimulationWorld world, Worker worker, int index)
     /// <summary>Returns whether a frame is the answer to a link's mark, which the peer itself never sees.</summary>
     public readonly bool TryTakeAnswer(Contact from, Frame frame)
     {
-        if (SendWindow.RequestOf(frame) is not { } request)
+        if (_line is null || SendWindow.RequestOf(frame) is not { } request)
             return false;
 
-        _line?.OnAnswered(from.Id, request, worker.Now);
+        _line.OnAnswered(from.Id, request, worker.Now);
         return true;
     }
 

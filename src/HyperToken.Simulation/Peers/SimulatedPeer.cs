@@ -411,10 +411,15 @@ internal sealed class SimulatedPeer : IPeerOutput
             _worker.Traffic.Refused++;
     }
 
-    private FanOutLoad LoadFor(int number) =>
-        !_peer!.Peer.CapacityToPublish(Publishing).Admits(_world.PayloadOf(number).Length) ? new() { IsWindowFull = true }
-        : _peer.Peer.IsLightOrigin ? default
-        : _network.Load;
+    private FanOutLoad LoadFor(int number)
+    {
+        var length = _world.PayloadOf(number).Length;
+        if (!_peer!.Peer.CapacityToPublish(Publishing).Admits(length))
+            return new FanOutLoad { IsWindowFull = true };
+
+        // A light message passes the backlog of its links.
+        return length < _peer.Peer.LightAllowance ? default : _network.Load;
+    }
 
     private void Publish(int number, Instant now)
     {

@@ -96,6 +96,33 @@ public sealed class SendWindowTests
     }
 
     [Fact]
+    public void A_window_that_shrinks_below_the_bytes_behind_its_last_mark_should_get_another_mark()
+    {
+        Send(payloads: 2);
+        Answer(after: TimeSpan.FromMilliseconds(10));
+        Assert.Equal(9, Send(payloads: 9));
+        _time.Advance(TimeSpan.FromSeconds(10));
+        _queue.OnAnswered(_marks[^1]);
+        _marks.Clear();
+
+        Assert.Equal(LinkQueue.AddResult.Wake, _queue.Add(Payload()));
+        Assert.Equal(0, Write());
+        Assert.True(_queue.OnAnswered(Assert.Single(_marks)));
+    }
+
+    [Fact]
+    public void A_payload_without_pacing_should_not_flush_the_backlog()
+    {
+        _queue.SetEnds(Supernode, Leaf.With(ContactMode.Server));
+        _pacing = new Pacing(RoundTrip: TimeSpan.Zero, Delay: TimeSpan.FromSeconds(1), IsLight: false);
+        Send(payloads: 30);
+
+        _pacing = null;
+
+        Assert.Equal(0, Send(payloads: 1));
+    }
+
+    [Fact]
     public void A_queue_should_spill_into_its_connection_before_it_drops_a_payload()
     {
         Send(payloads: 500);

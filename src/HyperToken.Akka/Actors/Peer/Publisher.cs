@@ -157,7 +157,7 @@ internal sealed class Publisher(
         {
             _lastNotice = null;
             _pushed = _packs;
-            _pushed.AreLight = peer.IsLightOrigin;
+            _pushed.AreLight = peer.LightAllowance > 0;
             _packs = new OutgoingPacks();
             demand.Push(_pushed);
         }

@@ -107,7 +107,7 @@ internal sealed class LinkQueue
             ? long.MaxValue
             : Window.Space;
 
-    private bool HasFramesToWrite => _frames.HasBatch(PayloadSpace);
+    private bool HasFramesToWrite => _frames.HasBatch(PayloadSpace) || (_frames.HasPayloads && Window is { NeedsMark: true });
 
     /// <summary>Queues a frame. A payload frame evicts older payload frames if the queue is full.</summary>
     public AddResult Add(in EncodedFrame frame)
@@ -117,6 +117,7 @@ internal sealed class LinkQueue
             if (_isClosed || _closeReason is not null)
                 return AddResult.Closed;
 
+            Window?.OnQueued(frame.Decoded, _frames.HasPayloads);
             var droppedBefore = _dropped;
             if (!_frames.TryAdd(frame))
                 return AddResult.Overflow;
@@ -124,7 +125,6 @@ internal sealed class LinkQueue
             if (IsOwnWithoutAck(frame))
                 _ownBytes += frame.Length;
 
-            Window?.OnQueued(frame.Decoded);
             if (_dropped > droppedBefore && !_isOverrun)
             {
                 _isOverrun = true;

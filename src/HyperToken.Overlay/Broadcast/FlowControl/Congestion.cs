@@ -132,7 +132,7 @@ internal sealed class Congestion(MessageMemory memory, RandomSource random)
 
     /// <summary>Returns whether a message passes the queues of full lines, because its origin is light.</summary>
     public bool IsLight(HeldMessage held, Instant now) =>
-        IsCongested && held.Length <= UplinkBacklog.BurstBytes && !held.IsChunk && Shares.AllowanceOf(held.Stream, now) > 0;
+        IsCongested && held.Length <= UplinkBacklog.BurstBytes && !held.IsChunk && Shares.IsLight(held, now);
 
     /// <summary>
     /// Returns how a link should pace a payload, or null if it need not. A burst is paced before the line is known to be full, because it

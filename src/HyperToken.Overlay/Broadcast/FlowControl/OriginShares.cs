@@ -32,6 +32,11 @@ internal sealed class OriginShares(MessageRing messages)
         return _lightBytes - _bytes.GetValueOrDefault(origin);
     }
 
+    /// <summary>
+    /// Returns whether a message's origin is light. The latest count may lack the message, so its own length matters too.
+    /// </summary>
+    public bool IsLight(HeldMessage held, Instant now) => AllowanceOf(held.Stream, now) > 0 && held.Length < _lightBytes;
+
     /// <summary>Returns whether a light origin has published lately.</summary>
     public bool HasLightOrigin(Instant now)
     {

@@ -66,8 +66,9 @@ internal sealed class UplinkBacklog
     }
 
     /// <summary>
-    /// Returns when a payload's time-out starts. A link keeps its order, so the payload is still queued as long as its receiver
-    /// acknowledges earlier ones (RFC 6298, section 5.3). A busy link gets only a share of the line, and can lag far behind the others.
+    /// Returns when a payload's time-out starts. A link keeps the order of each origin, so the payload is probably still queued as long
+    /// as its receiver acknowledges earlier ones (RFC 6298, section 5.3). A busy link gets only a share of the line, and can lag far behind
+    /// the others.
     /// </summary>
     public Instant StartOfTimeout(Contact receiver, QueuedPayload payload, Instant sentAt) =>
         _latestAcks?.GetValueOrDefault(receiver.Id) is { } ack && ack.Position < payload.Position ? Instant.Max(sentAt, ack.At) : sentAt;

@@ -129,6 +129,19 @@ public sealed class CongestionTests
         Assert.InRange(published, 20, 200 / 8);
     }
 
+    [Theory]
+    [InlineData(100, true)]
+    [InlineData(8_000, false)]
+    public void Among_equal_origins_a_new_one_should_be_light_only_with_a_far_shorter_message(int bytes, bool isLight)
+    {
+        ReceiveLoad(origins: 200, bytes: 8_000);
+        var body = _rig.Body(Ids.Peer(201).Id, bytes);
+
+        _rig.Receive(_rig.Neighbours.Linked.First(), body, height: 0);
+
+        Assert.Equal(isLight, _rig.Router.Congestion.IsLight(_rig.Memory.Find(body.Id)!, _rig.Now));
+    }
+
     private PublishCapacity Capacity => _rig.Router.Publisher.CapacityWithin(new PublishSettings());
 
     /// <summary>Receives 200 messages, and then reports that most lines are full.</summary>
