@@ -39,7 +39,10 @@ internal sealed class Congestion(MessageMemory memory, RandomSource random)
     private static readonly TimeSpan LoosePacing = TimeSpan.FromSeconds(1);
 
     /// <summary>Such short buffers leave lines idle now and then. That is worth it only if there are light messages to pass.</summary>
-    private static readonly TimeSpan TightPacing = TimeSpan.FromMilliseconds(200);
+    private static readonly TimeSpan TightPacing = TimeSpan.FromMilliseconds(100);
+
+    /// <summary>Nearly a <see cref="Noticeable"/> delay, so a line that keeps up is not slowed.</summary>
+    private static readonly TimeSpan BurstPacing = TimeSpan.FromMilliseconds(200);
 
     /// <summary>The time that a pack should occupy a line beside light messages.</summary>
     private static readonly TimeSpan PackTime = TimeSpan.FromMilliseconds(10);
@@ -143,7 +146,7 @@ internal sealed class Congestion(MessageMemory memory, RandomSource random)
         if (IsCongested)
             return new Pacing(roundTrip, Shares.HasLightOrigin(now) ? TightPacing : LoosePacing, IsLight(held, now));
 
-        return Uplink.Bytes > SendWindow.InitialBytes && !held.IsChunk ? new Pacing(roundTrip, TightPacing, IsLight: false) : null;
+        return Uplink.Bytes > SendWindow.InitialBytes && !held.IsChunk ? new Pacing(roundTrip, BurstPacing, IsLight: false) : null;
     }
 
     /// <summary>
