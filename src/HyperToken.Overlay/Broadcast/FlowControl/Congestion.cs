@@ -35,8 +35,8 @@ internal sealed class Congestion(MessageMemory memory, RandomSource random)
     /// <summary>No wait is longer, because a peer that lies about its queue gives no other evidence of a loss.</summary>
     private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(45);
 
-    /// <summary>Buffers that hold this much keep the lines as busy as unlimited ones do.</summary>
-    private static readonly TimeSpan LoosePacing = TimeSpan.FromSeconds(1);
+    /// <summary>Buffers that hold this much keep the lines nearly as busy as unlimited ones do.</summary>
+    private static readonly TimeSpan LoosePacing = TimeSpan.FromSeconds(2);
 
     /// <summary>Such short buffers leave lines idle now and then. That is worth it only if there are light messages to pass.</summary>
     private static readonly TimeSpan TightPacing = TimeSpan.FromMilliseconds(100);
@@ -139,14 +139,18 @@ internal sealed class Congestion(MessageMemory memory, RandomSource random)
 
     /// <summary>
     /// Returns how a link should pace a payload, or null if it need not. A burst is paced before the line is known to be full, because it
-    /// would fill the sockets for seconds by then. A large message is a burst that must be quick on a fast line.
+    /// would fill the sockets for seconds by then. Chunks keep changing their links, whose windows would have no time to grow.
     /// </summary>
     public Pacing? PacingFor(HeldMessage held, TimeSpan roundTrip, Instant now)
     {
+        if (IsCongested && Shares.HasLightOrigin(now))
+            return new Pacing(roundTrip, TightPacing, IsLight(held, now));
+        if (held.IsChunk)
+            return null;
         if (IsCongested)
-            return new Pacing(roundTrip, Shares.HasLightOrigin(now) ? TightPacing : LoosePacing, IsLight(held, now));
+            return new Pacing(roundTrip, LoosePacing, IsLight(held, now));
 
-        return Uplink.Bytes > SendWindow.InitialBytes && !held.IsChunk ? new Pacing(roundTrip, BurstPacing, IsLight: false) : null;
+        return Uplink.Bytes > SendWindow.InitialBytes ? new Pacing(roundTrip, BurstPacing, IsLight: false) : null;
     }
 
     /// <summary>
