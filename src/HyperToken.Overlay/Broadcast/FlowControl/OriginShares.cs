@@ -65,6 +65,9 @@ internal sealed class OriginShares(MessageRing messages)
         var typical = total == 0 ? 0 : _bytes.Values.Sum(bytes => (double)bytes * bytes) / total;
         _lightBytes = (long)(LightShare * typical);
         BytesPerSecond = total == 0 ? 0 : total / Durations.Longer(now - messages[first].ReceivedAt, Congestion.Tick).TotalSeconds;
-        _hasLightOrigin = _bytes.Values.Any(bytes => bytes < _lightBytes);
+
+        // The first or last few chunks of a large message only look light.
+        _hasLightOrigin = Enumerable.Range(first, messages.Count - first)
+            .Any(index => !messages[index].IsChunk && _bytes[messages[index].Stream] < _lightBytes);
     }
 }
