@@ -181,9 +181,14 @@ public sealed class ClusterPeer : IAsyncDisposable
         if (SingleProcess.Is(system))
             SingleProcess.Start(system);
 
-        var peer =
-            await StartPeerAsync(system, new PeerOptions { Keys = options.Keys, Settings = options.Settings, Address = options.Address })
-                .ConfigureAwait(false);
+        var peerOptions = new PeerOptions
+        {
+            Keys = options.Keys,
+            Settings = options.Settings,
+            Address = options.Address,
+            Validator = options.Validator,
+        };
+        var peer = await StartPeerAsync(system, peerOptions).ConfigureAwait(false);
         try
         {
             var topics = await HyperTokenTopics.StartAsync(peer).ConfigureAwait(false);

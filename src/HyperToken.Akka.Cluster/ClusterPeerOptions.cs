@@ -1,4 +1,5 @@
 using HyperToken.Configuration;
+using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Identity;
 
 namespace HyperToken.Clustering;
@@ -23,4 +24,7 @@ public sealed record ClusterPeerOptions
 
     /// <summary>The settings of the peer. By default, those of the actor system's configuration.</summary>
     public HyperTokenSettings? Settings { get; init; }
+
+    /// <inheritdoc cref="PeerOptions.Validator"/>
+    public Func<EnvelopeBody, CancellationToken, ValueTask<MessageVerdict>>? Validator { get; init; }
 }

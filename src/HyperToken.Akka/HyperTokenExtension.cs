@@ -166,6 +166,9 @@ public sealed class HyperTokenExtension : IExtension
             Diallers = Diallers(options, authentication, settings.Link),
             RandomSeed = options.RandomSeed ?? BinaryPrimitives.ReadUInt64LittleEndian(RandomNumberGenerator.GetBytes(8)),
             Observer = options.Observer,
+            Validator = options.Validator is { } validate
+                ? new ApplicationValidator(validate, settings.Peer.Broadcast.Validation.Timeout, LimitLog)
+                : null,
             ClaimFile = claimFile,
             Memory = { InitialClaims = claims },
         };

@@ -1,5 +1,6 @@
 using HyperToken.Configuration;
 using HyperToken.LifeCycle;
+using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Identity;
 using HyperToken.Peers;
 using HyperToken.Transport;
@@ -41,6 +42,13 @@ public sealed record PeerOptions
 
     /// <summary>The settings of this peer. By default, those of the actor system's configuration.</summary>
     public HyperTokenSettings? Settings { get; init; }
+
+    /// <summary>
+    /// Judges each of the application's broadcasts, this peer's own too, before it is delivered or forwarded. Topics and direct messages do
+    /// not pass it. It must be thread-safe, and may be asked about a message more than once. Its token is cancelled after
+    /// <c>hypertoken.broadcast.validation.timeout</c>. A time-out or an exception counts as <see cref="MessageVerdict.Ignore"/>.
+    /// </summary>
+    public Func<EnvelopeBody, CancellationToken, ValueTask<MessageVerdict>>? Validator { get; init; }
 
     /// <summary>Creates a dialler for addresses that are not WebSocket URLs.</summary>
     internal Func<PeerAuthentication, LinkSettings, IDialler>? Dialler { get; init; }

@@ -73,6 +73,11 @@ internal sealed class PeerActor : UntypedActor, IWithTimers, IPeerOutput
         memory.Self = _peer.Self;
         _peer.RestoreClaims(memory.InitialClaims, blueprint.Clock.Now);
         memory.InitialClaims = [];
+        if (blueprint.Validator is not null)
+            _peer.UseValidator();
+        if (!memory.Bans.IsEmpty)
+            _peer.UseBans(memory.Bans);
+
         _publisher = new Publisher(blueprint, _peer, _book, Self, this, _log);
         _unsent = new UnsentMessages(_peer, blueprint.Publications, _book);
         _stopWait = new StopWaitHost(memory.Self.Id.ShortId, _publisher, _blueprint.Host, _unsent, _log);
@@ -129,7 +134,8 @@ internal sealed class PeerActor : UntypedActor, IWithTimers, IPeerOutput
         _links = new PeerLinks(_blueprint, _book, _peer, endpoint, _children.Transport, this, limitLog, _log);
         _frames = new FrameReceiver(_blueprint, _peer, _links, this);
         _signals = new SignalRouter(
-            _blueprint, _peer, _children, _links, endpoint, _requestHandler, _publisher, _claims, this, limitLog, _log);
+            _blueprint, _peer, _children, _links, endpoint, _requestHandler, _publisher, _claims, new ValidationHost(_blueprint, Self, _log),
+            this, limitLog, _log);
         Host.OnPeerStarted(Self, _book, new PeerCallbacks(
             Output: this,
             OnLogStarted: () => _peer.OnLogStarted(_blueprint.Clock.Now, this),
@@ -371,6 +377,8 @@ internal sealed class PeerActor : UntypedActor, IWithTimers, IPeerOutput
         LatestLoss = _signals.LatestLoss,
         SubscriberBacklogBytes = _blueprint.Subscribers.LongestBacklogBytes,
         DroppedForSubscribers = _blueprint.Subscribers.Dropped,
+        Validation = new ValidationReport(
+            _blueprint.Validator is not null, _peer.HeldBackCount, _blueprint.OwnValidation?.Refused ?? 0, [.. _blueprint.Memory.Bans.At(_now)]),
         Region = _blueprint.Settings.RegionName,
         Log = Host.Side.LogReport,
         Topics = Host.TopicReport,

@@ -72,6 +72,26 @@ internal sealed class PeerBlueprint
 
     public IPeerObserver? Observer { get; init; }
 
+    /// <summary>Null if the application has none. So are <see cref="OwnValidation"/> and <see cref="ValidatorLoop"/> then.</summary>
+    public ApplicationValidator? Validator
+    {
+        get;
+        init
+        {
+            if (value is null)
+                return;
+
+            var maxWaiting = Settings.Peer.Broadcast.Validation.MaxWaiting;
+            field = value;
+            OwnValidation = new OwnValidation(Self.Id, value, maxWaiting, Publications);
+            ValidatorLoop = new ValidatorLoop(value, maxWaiting, Clock, Stopped);
+        }
+    }
+
+    public OwnValidation? OwnValidation { get; private init; }
+
+    public ValidatorLoop? ValidatorLoop { get; private init; }
+
     /// <summary>Persists the peer's claims across restarts of the process; null if they are not persisted.</summary>
     public IActorRef? ClaimFile { get; init; }
 

@@ -35,4 +35,11 @@ internal sealed class LimitLog(ILoggingAdapter log, TimeProvider? time = null)
         log.Warning("{Message}", message);
         return true;
     }
+
+    /// <summary>Logs a failure with its cause, at most once a minute for each kind of failure.</summary>
+    public void WarnOf(string kind, Exception cause, string message)
+    {
+        if (_limit.TryAcquire(kind))
+            log.Warning(cause, "{Message}", message);
+    }
 }

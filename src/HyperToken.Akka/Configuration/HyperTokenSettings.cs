@@ -1,9 +1,11 @@
 using Akka.Configuration;
 using HyperToken.Messaging.Log;
 using HyperToken.Overlay.Broadcast;
+using HyperToken.Overlay.Broadcast.Packs;
 using HyperToken.Overlay.Broadcast.Repair;
 using HyperToken.Overlay.Broadcast.Signatures;
 using HyperToken.Overlay.Broadcast.Tree;
+using HyperToken.Overlay.Broadcast.Validation;
 using HyperToken.Overlay.Claims;
 using HyperToken.Overlay.Handshake;
 using HyperToken.Overlay.Identity;
@@ -288,6 +290,15 @@ public sealed record HyperTokenSettings
         CatchUp = reader.Flag("catch-up"),
         Linger = reader.Duration("linger", TimeSpan.Zero, TimeSpan.FromSeconds(1)),
         Repair = ReadRepair(reader.Section("repair")),
+        Validation = ReadValidation(reader.Section("validation")),
+    };
+
+    private static ValidationSettings ReadValidation(SettingsReader reader) => new()
+    {
+        Timeout = reader.Duration("timeout", TimeSpan.FromMilliseconds(10), TimeSpan.FromMinutes(1)),
+        MaxWaiting = reader.Int("max-waiting", Pack.MaxMessages, 1_000_000),
+        MuteAfter = reader.IntOrOff("mute-after", 1, 1_000_000) ?? 0,
+        MuteFor = reader.Duration("mute-for", TimeSpan.FromSeconds(1), TimeSpan.FromDays(1)),
     };
 
     private static TreeSettings ReadTree(SettingsReader reader)

@@ -135,7 +135,7 @@ public sealed class RoutedPeerManager : IAsyncDisposable
 
         try
         {
-            var options = new PeerOptions { Id = LocalId, Keys = _keys, Settings = _settings };
+            var options = new PeerOptions { Id = LocalId, Keys = _keys, Settings = _settings, Validator = _options.Validator };
             var joined = await session.OpenAsync(_extension, options, Raise, seeds, _relay).ConfigureAwait(false);
             ObjectDisposedException.ThrowIf(_isDisposed, this);
             return joined;
@@ -165,6 +165,7 @@ public sealed class RoutedPeerManager : IAsyncDisposable
     /// </returns>
     /// <exception cref="ArgumentException">Type or payload is too long.</exception>
     /// <exception cref="PeerBusyException">The message was not published, because too many earlier messages are queued.</exception>
+    /// <exception cref="BroadcastRejectedException">The peer's <see cref="PeerOptions.Validator"/> has not accepted the message.</exception>
     public Task<BroadcastReceipt> BroadcastAsync(string type, ReadOnlyMemory<byte> payload) =>
         RequirePeer().BroadcastAsync(type, payload);
 

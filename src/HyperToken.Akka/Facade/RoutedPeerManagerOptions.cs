@@ -1,3 +1,4 @@
+using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Strategy;
 
@@ -45,4 +46,7 @@ public sealed record RoutedPeerManagerOptions
     /// <see cref="Keys"/>.
     /// </summary>
     public PeerId? LocalPeerId { get; init; }
+
+    /// <inheritdoc cref="PeerOptions.Validator"/>
+    public Func<EnvelopeBody, CancellationToken, ValueTask<MessageVerdict>>? Validator { get; init; }
 }

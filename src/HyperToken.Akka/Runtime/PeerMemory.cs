@@ -2,6 +2,7 @@ using HyperToken.Configuration;
 using HyperToken.Overlay;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Broadcast.Repair;
+using HyperToken.Overlay.Broadcast.Validation;
 using HyperToken.Overlay.Claims;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Kademlia;
@@ -25,6 +26,7 @@ internal sealed class PeerMemory
     private volatile RoutingStrategy _strategy;
     private volatile bool _isStrategyAutomatic;
     private volatile bool _mustStayServer;
+    private volatile BanList _bans = BanList.Empty;
     private ulong _roleIncarnation;
     private ulong _incarnation = ClockSequenceNumber;
 
@@ -100,6 +102,12 @@ internal sealed class PeerMemory
     {
         get => _roleMetrics;
         set => _roleMetrics = value;
+    }
+
+    public BanList Bans
+    {
+        get => _bans;
+        set => _bans = value;
     }
 
     /// <summary>The routing table as last published.</summary>

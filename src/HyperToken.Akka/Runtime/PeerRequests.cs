@@ -56,6 +56,12 @@ internal static class PeerRequests
     /// <summary>Answered with <see cref="Done"/>.</summary>
     internal sealed record SwitchStrategy(RoutingStrategy Strategy) : IInternalMessage;
 
+    /// <summary>Answered with <see cref="Done"/>.</summary>
+    internal sealed record Ban(PeerId Peer, TimeSpan Duration) : IInternalMessage;
+
+    /// <summary>Answered with whether the peer was banned.</summary>
+    internal sealed record Unban(PeerId Peer) : IInternalMessage;
+
     /// <summary>Answered with <see cref="PeerReport"/>.</summary>
     internal sealed record GetReport : IInternalMessage
     {

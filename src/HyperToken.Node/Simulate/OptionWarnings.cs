@@ -60,7 +60,7 @@ internal static partial class OptionWarnings
         "crashWindow" or "crashBefore" when run is { Crash: 0, CrashSupernodes: 0, CrashRegion: false } => "nobody crashes without --crash",
         "ignoreRegions" when run.Regions is null => "there are none without --regions",
         "claimTime" or "hostileKeepers" when run.Claims == 0 => "nothing is claimed without --claims",
-        "size" or "publishers" or "light" or "sleep" when run.Broadcasts == 0 => "nothing is broadcast",
+        "size" or "publishers" or "light" or "junk" or "validators" or "sleep" when run.Broadcasts == 0 => "nothing is broadcast",
         "publishers" when run.Publishers >= run.Peers => "all peers may publish anyway",
         "rate" when run.Broadcasts < 2 => "there is no second broadcast",
         "large" when run.Large is null || run.Large.Every > run.Broadcasts => "the broadcasts end before the first large one",

@@ -3,6 +3,7 @@ using HyperToken.Overlay.Broadcast.Leaves;
 using HyperToken.Overlay.Broadcast.Repair;
 using HyperToken.Overlay.Broadcast.Signatures;
 using HyperToken.Overlay.Broadcast.Tree;
+using HyperToken.Overlay.Broadcast.Validation;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Peer;
 using HyperToken.Overlay.Strategy;
@@ -26,6 +27,7 @@ public sealed class BroadcastRouter : IPeerFeature
     private readonly SubtreeTracker _subtrees;
     private readonly LeafUplink _uplink;
     private readonly LargeMessages _large;
+    private readonly Forwarder _forwarder;
 
     // Allocated on first use: only supernodes need it.
     private LeafService? _leaves;
@@ -88,16 +90,16 @@ public sealed class BroadcastRouter : IPeerFeature
             : null;
         _uplink = new LeafUplink(_tree.Timeouts, congestion, counters, window, _large.OwnChunks) { ExtraCopies = extraCopies };
 
-        var forwarder = new Forwarder(settings, _tree, congestion, signatures, random, counters, scratch) { ExtraCopies = extraCopies };
+        _forwarder = new Forwarder(settings, _tree, congestion, signatures, random, counters, scratch) { ExtraCopies = extraCopies };
         var overloadDetector = delaysAcks ? new ClusterOverloadDetector() : null;
         Publisher = new BroadcastPublisher(
-            settings, memory, congestion, signatures, _tree, forwarder, _uplink, _large, window, random, counters)
+            settings, memory, congestion, signatures, _tree, _forwarder, _uplink, _large, window, random, counters)
         {
             Signer = signer,
             OverloadDetector = overloadDetector,
         };
         Receiver = new PayloadReceiver(
-            settings, memory, congestion, signatures, scores, _tree, forwarder, _large, supernode?.AnnouncementWait ?? default, random,
+            settings, memory, congestion, signatures, scores, _tree, _forwarder, _large, supernode?.AnnouncementWait ?? default, random,
             counters)
         {
             OnConflict = onConflict,
@@ -205,6 +207,13 @@ public sealed class BroadcastRouter : IPeerFeature
             case not null when _tree.Counts.TryMatch(from, frame, turn):
             case AckFrame ack when _uplink.TryMatchAck(from, ack, turn):
             case DoneFrame served when _uplink.TryMatchDone(served, turn):
+            case DeclineFrame decline when _uplink.TryMatchDecline(from, decline, turn):
+                break;
+            case OfferFrame offer when Receiver.Filter?.TryAnswerOffer(from, offer.Id, isRollCall: offer.Height == 0, turn) == true:
+            case ServeFrame serve when Receiver.Filter?.TryAnswerOffer(from, serve.Id, isRollCall: false, turn) == true:
+                break;
+            case DeclineFrame decline:
+                _subtrees.OnDecline(from, decline, turn);
                 break;
             case AckFrame ack:
                 _subtrees.OnAck(from, ack, turn);
@@ -287,6 +296,24 @@ public sealed class BroadcastRouter : IPeerFeature
         _large.Advance(turn);
         _memory.Losses?.Advance(turn);
         Publisher.PublishChunks(turn);
+    }
+
+    /// <summary>Creates the filter through which the broadcasts of other peers pass from now on.</summary>
+    /// <param name="onPassed">Is called after a message that was held back has been delivered.</param>
+    internal BroadcastFilter StartFilter(Action<Turn> onPassed)
+    {
+        var offenders = new Offenders(_settings.Validation, _signatures, _counters);
+        var declines = new Declines(_tree);
+        var declined = new DeclinedMessages(_memory, _forwarder, declines, offenders, _counters);
+        Receiver.Filter = new BroadcastFilter(_settings.Validation, _memory, offenders, declines, declined, Pass, _counters);
+        _memory.HeldBack = Receiver.Filter.Queue;
+        return Receiver.Filter;
+
+        void Pass(ValidationTask task, Turn turn)
+        {
+            Receiver.OnPassed(task, turn);
+            onPassed(turn);
+        }
     }
 
     /// <inheritdoc cref="LeafUplink.OnSupernodeLeft"/>

@@ -1,5 +1,6 @@
 using HyperToken.Overlay.Broadcast.Repair;
 using HyperToken.Overlay.Broadcast.Tree;
+using HyperToken.Overlay.Broadcast.Validation;
 using HyperToken.Overlay.Strategy;
 
 namespace HyperToken.Overlay.Broadcast;
@@ -26,6 +27,9 @@ public sealed record BroadcastSettings
 
     /// <summary>Duplicate detection and repair.</summary>
     public RepairSettings Repair { get; init; } = new();
+
+    /// <summary>The limits that apply if the application has a validator.</summary>
+    internal ValidationSettings Validation { get; init; } = new();
 
     /// <summary>
     /// Whether a peer that has just started asks for messages published before, as far as other peers still keep them. Off by

@@ -53,21 +53,12 @@ internal sealed class Forwarder(
     }
 
     /// <summary>Returns the number of primary leaves that got the payload.</summary>
-    public int SendToLeaves(HeldMessage held, in PeerId origin, in PeerId from, Turn turn)
-    {
-        if (turn.Neighbours.Role is not { } role
-            || (role.PrimaryLeaves.Count == 0 && role.StandbyLeaves.Count == 0)
-            || !signatures.TryPrepareForward(held))
-            return 0;
+    public int SendToLeaves(HeldMessage held, in PeerId origin, in PeerId from, Turn turn) =>
+        SendToLeaves(held, origin, from, isKept: true, turn);
 
-        // A leaf's link has measured its round trip itself, because it is always paced.
-        var pacing = congestion.PacingFor(held, Durations.IdleRoundTrip, turn.Now);
-        var sentTo = LeafService.SendToPrimaryLeaves(held, pacing, role, origin, from, turn);
-        var extra = LeafService.SendToStandbyLeaves(held, role, origin, from, ExtraCopies?.AreWanted(held, turn.Now) == true, turn);
-        congestion.OnSentToLeaves((long)(sentTo + extra) * held.Length, turn.Now);
-        counters.PayloadsSent += (sentTo + extra) * held.Count;
-        return sentTo;
-    }
+    /// <summary>Passes on a message that this peer does not keep. Standby leaves are not told of it: they could not fetch it.</summary>
+    public void SendToPrimaryLeaves(HeldMessage message, in PeerId origin, in PeerId from, Turn turn) =>
+        SendToLeaves(message, origin, from, isKept: false, turn);
 
     public void Forward(HeldMessage held, in HopHeader header, EnvelopeBody body, Contact from, Turn turn)
     {
@@ -122,6 +113,24 @@ internal sealed class Forwarder(
         var sentTo = chosen.Count;
         chosen.Clear();
         counters.PayloadsSent += sentTo * held.Count;
+        return sentTo;
+    }
+
+    private int SendToLeaves(HeldMessage held, in PeerId origin, in PeerId from, bool isKept, Turn turn)
+    {
+        if (turn.Neighbours.Role is not { } role
+            || (role.PrimaryLeaves.Count == 0 && role.StandbyLeaves.Count == 0)
+            || !signatures.TryPrepareForward(held))
+            return 0;
+
+        // A leaf's link has measured its round trip itself, because it is always paced.
+        var pacing = congestion.PacingFor(held, Durations.IdleRoundTrip, turn.Now);
+        var sentTo = LeafService.SendToPrimaryLeaves(held, pacing, role, origin, from, turn);
+        var extra = isKept
+            ? LeafService.SendToStandbyLeaves(held, role, origin, from, ExtraCopies?.AreWanted(held, turn.Now) == true, turn)
+            : 0;
+        congestion.OnSentToLeaves((long)(sentTo + extra) * held.Length, turn.Now);
+        counters.PayloadsSent += (sentTo + extra) * held.Count;
         return sentTo;
     }
 

@@ -23,6 +23,9 @@ public sealed record MessageVerdict
 
     internal VerdictKind Kind { get; }
 
+    /// <summary>What the validator has thrown, if that is known.</summary>
+    internal Exception? Cause { get; init; }
+
     /// <summary>The message is junk. It goes no further, and counts against its author.</summary>
     /// <param name="reason">What is wrong with it. The author and the log may get this text.</param>
     public static MessageVerdict Reject(string reason)

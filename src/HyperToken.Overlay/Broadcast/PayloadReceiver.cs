@@ -4,6 +4,7 @@ using HyperToken.Overlay.Broadcast.Packs;
 using HyperToken.Overlay.Broadcast.Repair;
 using HyperToken.Overlay.Broadcast.Signatures;
 using HyperToken.Overlay.Broadcast.Tree;
+using HyperToken.Overlay.Broadcast.Validation;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Peer;
 using HyperToken.Overlay.Strategy;
@@ -11,7 +12,7 @@ using HyperToken.Overlay.Wire;
 
 namespace HyperToken.Overlay.Broadcast;
 
-/// <summary>Validates, deduplicates and delivers the broadcasts of other peers, and passes them to the <see cref="Forwarder"/>.</summary>
+/// <summary>Verifies, deduplicates and delivers the broadcasts of other peers, and passes them to the <see cref="Forwarder"/>.</summary>
 internal sealed class PayloadReceiver(
     BroadcastSettings settings,
     MessageMemory memory,
@@ -36,12 +37,18 @@ internal sealed class PayloadReceiver(
     /// <inheritdoc cref="BroadcastPublisher.OverloadDetector"/>
     public ClusterOverloadDetector? OverloadDetector { get; init; }
 
+    /// <summary>Null while the peer has neither a validator nor a ban.</summary>
+    public BroadcastFilter? Filter { get; set; }
+
     /// <summary>The time at which <see cref="Advance"/> has to be called next.</summary>
     public Instant NextDeadline => _announcements?.NextDeadline ?? Instant.Never;
 
     /// <summary>Records that a supernode has announced a message that this leaf lacks.</summary>
-    public void OnAnnounced(Contact from, MessageId id, Instant now) =>
-        (_announcements ??= new Announcements(announcementWait, memory, congestion, counters)).OnHave(from, id, now);
+    public void OnAnnounced(Contact from, MessageId id, Instant now)
+    {
+        if (Filter?.Knows(id) != true)
+            (_announcements ??= new Announcements(announcementWait, memory, congestion, counters)).OnHave(from, id, now);
+    }
 
     /// <summary>Requests the announced messages that have not arrived in time.</summary>
     public void Advance(Turn turn) => _announcements?.Advance(turn);
@@ -58,6 +65,8 @@ internal sealed class PayloadReceiver(
         var known = memory.Find(header.Id);
         if (known is not null && (!envelope.IsPack || known.Count > 1))
             return OnDuplicate(from, header, known, envelope.IsPack ? known.Count : 1, turn);
+        if (Filter?.TryTakeDuplicate(from, frame, turn) == true)
+            return ReceiveOutcome.Duplicate;
 
         if (!envelope.TryOpenAll(out var messages)
             || envelope.Id != header.Id
@@ -79,7 +88,29 @@ internal sealed class PayloadReceiver(
         if (messages[0].Chunk is not null && !large.Accepts(messages[0]))
             return Refuse(count: 1, isSendersFault: false);
 
-        return Accept(from, frame, messages, form, turn);
+        var arrival = new Arrival(from, frame, messages, form, turn.Now) { NeedsNoAnswer = turn.Output is WithoutAnswers };
+        if (Filter?.TryHoldBack(arrival, turn) != true)
+            return Accept(arrival, turn);
+
+        _announcements?.OnPayload(from, header.Id, turn.Now);
+        return ReceiveOutcome.Refused;
+    }
+
+    /// <summary>Goes on with an envelope that the <see cref="Filter"/> has held back, and lets pass now.</summary>
+    public void OnPassed(ValidationTask task, Turn turn)
+    {
+        var arrival = task.Arrival;
+        if (task.IsLarge)
+        {
+            Deliver(task.Messages[0], arrival.Header.Hops, turn);
+            return;
+        }
+
+        // Some messages of a pack may have arrived singly meanwhile.
+        foreach (var part in arrival.Messages.Length > 1 && memory.HasPartOf(arrival.Envelope) ? arrival.Unpack() : [arrival])
+            Accept(part, part.Within(turn));
+        foreach (var (from, header) in task.Duplicates ?? [])
+            OnDuplicate(from, header, memory.Find(header.Id), arrival.Messages.Length, turn);
     }
 
     /// <summary>
@@ -105,11 +136,12 @@ internal sealed class PayloadReceiver(
     private bool IsMember(Contact from, LinkTrust trust) => trust == LinkTrust.Cluster && signatures.Cluster?.Includes(from.Id) == true;
 
     /// <summary>Keeps, delivers and forwards the messages of a valid envelope, if they are new.</summary>
-    private ReceiveOutcome Accept(Contact from, BroadcastFrame frame, EnvelopeBody[] messages, MessageForm? form, Turn turn)
+    private ReceiveOutcome Accept(in Arrival arrival, Turn turn)
     {
+        var (from, frame, messages, form, _) = arrival;
         var header = frame.Header;
         var first = messages[0];
-        var verdict = memory.TryHold(frame.Envelope, messages, turn.Now, out var held, AgeIn(header), form);
+        var verdict = memory.TryHold(frame.Envelope, messages, turn.Now, out var held, arrival.AgeAt(turn.Now), form);
         if (verdict is MemoryVerdict.New or MemoryVerdict.Known)
             _announcements?.OnPayload(from, header.Id, turn.Now);
         if (verdict == MemoryVerdict.Known)
@@ -124,10 +156,15 @@ internal sealed class PayloadReceiver(
 
         held.Hops = header.Hops;
         if (first.Origin == from.Id && first.Chunk is null && header.Plan != BroadcastPlan.Repair)
-            OverloadDetector?.OnArrived(first, turn.Now);
+            OverloadDetector?.OnArrived(first, arrival.At);
 
         foreach (var message in messages)
-            Deliver(message, header, turn);
+        {
+            if (message.Chunk is null)
+                Deliver(message, header.Hops, turn);
+            else
+                OnChunk(message, arrival, turn);
+        }
 
         forwarder.SendToLeaves(held, first.Origin, from.Id, turn);
         if (header.Plan != BroadcastPlan.Repair)
@@ -147,7 +184,7 @@ internal sealed class PayloadReceiver(
     private ReceiveOutcome AcceptOneByOne(Contact from, BroadcastFrame pack, LinkTrust trust, Turn turn)
     {
         var outcome = ReceiveOutcome.Duplicate;
-        var silent = turn with { Output = new WithoutAcks(turn.Output) };
+        var silent = WithoutAnswers.Of(turn);
         foreach (var single in LegacyPacks.Unpack(pack))
         {
             var next = OnPayload(from, single, trust, single.Header.Id == pack.Header.Id ? turn : silent);
@@ -222,36 +259,23 @@ internal sealed class PayloadReceiver(
         return false;
     }
 
-    /// <summary>Delivers a message to the application. A large message is delivered when its last chunk has arrived.</summary>
-    private void Deliver(EnvelopeBody body, in HopHeader header, Turn turn)
+    /// <summary>A large message is delivered when its last chunk has arrived. Nobody reads its parts before a validator has.</summary>
+    private void OnChunk(EnvelopeBody chunk, in Arrival arrival, Turn turn)
     {
-        if ((body.Chunk is null ? body : large.Add(body, header.Plan == BroadcastPlan.Repair, turn)) is not { } whole)
-            return;
+        var isRepair = arrival.Header.Plan == BroadcastPlan.Repair;
+        var showsParts = Filter?.HasValidator != true;
+        if (large.Add(chunk, isRepair, showsParts, turn) is { } whole && Filter?.TryHoldBackLarge(whole, arrival, turn) != true)
+            Deliver(whole, arrival.Header.Hops, turn);
+    }
 
+    private void Deliver(EnvelopeBody whole, int hops, Turn turn)
+    {
         counters.Delivered++;
         if (whole is { Type: InternalMessageTypes.Status or InternalMessageTypes.Relay, ClientId: null })
             counters.HousekeepingDelivered++;
         if (whole is { Type: ClaimConflict.MessageType, ClientId: null })
             OnConflict?.Invoke(whole, turn);
 
-        turn.Output.Deliver(whole, header.Hops);
-    }
-
-    /// <summary>Returns the message's age. A repair header carries it in the <c>TimeToLive</c> field.</summary>
-    private static TimeSpan AgeIn(in HopHeader header) =>
-        TimeSpan.FromSeconds((long)(header.Plan == BroadcastPlan.Repair ? header.TimeToLive : header.Age));
-
-    /// <summary>Drops acknowledgements. The sender of a pack expects only one, and one for each message could overflow the link.</summary>
-    private sealed class WithoutAcks(IPeerOutput output) : IPeerOutput
-    {
-        public void Send(Contact to, Frame frame)
-        {
-            if (frame is not AckFrame)
-                output.Send(to, frame);
-        }
-
-        public void Signal(PeerSignal signal) => output.Signal(signal);
-
-        public void Deliver(EnvelopeBody body, int hops) => output.Deliver(body, hops);
+        turn.Output.Deliver(whole, hops);
     }
 }

@@ -19,8 +19,8 @@ public enum ReceiveOutcome
     Repaired,
 
     /// <summary>
-    /// The message was not delivered, but the sender is not at fault. For example, it is too old for duplicate detection, or lacks a
-    /// required signature.
+    /// The message was not delivered, but the sender is not at fault. For example, it is too old for duplicate detection, lacks a
+    /// required signature, or has yet to pass the application's validator.
     /// </summary>
     Refused,
 }

@@ -191,7 +191,12 @@ internal sealed class OriginOrder<TItem>
 
     private void Hold(Stream stream, ulong sequence, TItem item, Instant now, Action<TItem> next)
     {
+        // A placeholder may have come first, for a message that the validator accepted only later.
+        var isKnown = stream.Held.ContainsKey(sequence);
         stream.Held[sequence] = item;
+        if (isKnown)
+            return;
+
         stream.Arrivals.Enqueue((sequence, now));
         _held++;
         if (_held > _maxHeld)

@@ -1,6 +1,7 @@
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Broadcast.Repair;
 using HyperToken.Overlay.Broadcast.Signatures;
+using HyperToken.Overlay.Broadcast.Validation;
 using HyperToken.Overlay.Claims;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Joining;
@@ -140,6 +141,12 @@ public sealed class PeerComponent
 
     /// <inheritdoc cref="BroadcastPublisher.UnsentCount"/>
     internal int UnsentCount => _memory.SendBuffer?.Count ?? 0;
+
+    /// <inheritdoc cref="BroadcastRouter.Scores"/>
+    internal NeighbourScores Scores => _features.Broadcasts.Scores;
+
+    /// <summary>The number of messages that wait for the validator.</summary>
+    internal int HeldBackCount => _memory.HeldBack?.Count ?? 0;
 
     /// <summary>The peer's own messages that no other peer has acknowledged.</summary>
     internal UnconfirmedMessages Unconfirmed => _features.Broadcasts.Congestion.Unconfirmed;
@@ -318,6 +325,12 @@ public sealed class PeerComponent
         ArgumentNullException.ThrowIfNull(claims);
         _features.RestoreClaims(claims, now);
     }
+
+    /// <summary>Holds the application's broadcasts back from now on, until the host has answered <see cref="ValidationWanted"/>.</summary>
+    internal void UseValidator() => _features.Filter.HasValidator = true;
+
+    /// <summary>Drops the broadcasts of these peers from now on, in place of those that were banned before.</summary>
+    internal void UseBans(BanList bans) => _features.Filter.Offenders.Bans = bans;
 
     /// <summary>Keeps the peer from becoming a leaf if nobody can dial it, because it keeps state for others.</summary>
     internal void StayServer() => _features.Reachability?.MayBecomeLeaf = false;

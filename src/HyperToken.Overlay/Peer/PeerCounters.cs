@@ -1,10 +1,14 @@
 using HyperToken.Overlay.Broadcast.Repair;
+using HyperToken.Overlay.Broadcast.Validation;
 
 namespace HyperToken.Overlay.Peer;
 
 /// <summary>A peer's counters since it started.</summary>
 public sealed class PeerCounters
 {
+    // Allocated on first use: most peers have no validator.
+    private long[]? _validations;
+
     /// <summary>Valid frames received.</summary>
     public long FramesReceived { get; internal set; }
 
@@ -229,6 +233,18 @@ public sealed class PeerCounters
     /// <summary>Dials that this peer has not made, because the private address belongs to another network.</summary>
     public long PrivateDialsSkipped { get; internal set; }
 
+    /// <summary>Times that this peer has muted an author or an address for its junk.</summary>
+    internal long Mutes { get; set; }
+
+    /// <summary>Times that a neighbour has declined to forward a broadcast that it got from this peer.</summary>
+    internal long Declined { get; set; }
+
+    /// <summary>Returns the number of attempts to validate a message of another peer that have ended in one way.</summary>
+    internal long ValidationsWith(ValidationOutcome outcome) => _validations?[(int)outcome] ?? 0;
+
+    internal void CountValidation(ValidationOutcome outcome, int count = 1) =>
+        (_validations ??= new long[Enum.GetValues<ValidationOutcome>().Length])[(int)outcome] += count;
+
     /// <summary>Counts messages that the <see cref="MessageMemory"/> has refused.</summary>
     internal void CountRefused(MemoryVerdict verdict, int count = 1)
     {
@@ -240,5 +256,10 @@ public sealed class PeerCounters
     }
 
     /// <summary>Returns a copy that later changes do not affect.</summary>
-    public PeerCounters Copy() => (PeerCounters)MemberwiseClone();
+    public PeerCounters Copy()
+    {
+        var copy = (PeerCounters)MemberwiseClone();
+        copy._validations = _validations?.ToArray();
+        return copy;
+    }
 }

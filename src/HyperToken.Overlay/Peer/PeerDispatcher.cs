@@ -194,9 +194,6 @@ internal sealed class PeerDispatcher(
         lookups.Start(LookupPurpose.Maintenance, id, settings.Kademlia.RefreshWidth, neighbours, output);
     }
 
-    /// <summary>
-    /// Processes a broadcast frame. A repaired broadcast schedules digests like a new one, because other peers may still lack it too.
-    /// </summary>
     private FrameVerdict DispatchPayload(Contact from, BroadcastFrame frame, LinkTrust trust, Turn turn)
     {
         var outcome = _payloads.OnPayload(from, frame, trust, turn);
@@ -204,8 +201,7 @@ internal sealed class PeerDispatcher(
         switch (outcome)
         {
             case ReceiveOutcome.Delivered or ReceiveOutcome.Repaired:
-                features.Repair.OnNewMessage(turn);
-                features.Broadcasts.Archive();
+                features.OnNewMessage(turn);
                 return FrameVerdict.NewPayload;
             case ReceiveOutcome.Duplicate or ReceiveOutcome.Refused:
                 return FrameVerdict.DuplicatePayload;

@@ -2,6 +2,7 @@ using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Broadcast.Repair;
 using HyperToken.Overlay.Broadcast.Signatures;
 using HyperToken.Overlay.Broadcast.Tree;
+using HyperToken.Overlay.Broadcast.Validation;
 using HyperToken.Overlay.Claims;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Reachability;
@@ -107,6 +108,8 @@ internal sealed class PeerFeatures
 
     public BroadcastOutbox Outbox { get; }
 
+    public BroadcastFilter Filter => Broadcasts.Receiver.Filter ?? Start(Broadcasts.StartFilter(OnNewMessage));
+
     public ChunkSender DirectSender => _directSender ??= Start(new ChunkSender(_settings.Broadcast, DirectRouter, Records));
 
     public ClaimExchange Claims => _claims ??= Start(
@@ -151,7 +154,7 @@ internal sealed class PeerFeatures
     /// <summary>Returns the feature that handles a frame, or null. The first frame about claims starts <see cref="Claims"/>.</summary>
     public IPeerFeature? FeatureOf(Frame frame) => frame switch
     {
-        BroadcastFrame or AckFrame or OfferFrame or HaveFrame or WantFrame or ServeFrame or DoneFrame => Broadcasts,
+        BroadcastFrame or AckFrame or OfferFrame or HaveFrame or WantFrame or ServeFrame or DoneFrame or DeclineFrame => Broadcasts,
         DigestFrame or FetchFrame => Repair,
         RouteFrame or RouteResultFrame => DirectRouter,
         StoreFrame or StoreReplyFrame or FindRecordFrame or FindRecordReplyFrame => Records,
@@ -195,6 +198,13 @@ internal sealed class PeerFeatures
         _deadline = null;
         if (claims.Count > 0)
             Claims.Restore(claims, now);
+    }
+
+    /// <summary>Schedules digests for a broadcast of another peer, even a repaired one: other peers may still lack it too.</summary>
+    public void OnNewMessage(Turn turn)
+    {
+        Repair.OnNewMessage(turn);
+        Broadcasts.Archive();
     }
 
     private void OnLeafLocated(LocateResult located, Turn turn)

@@ -1,3 +1,5 @@
+using HyperToken.Overlay.Broadcast.Validation;
+
 namespace HyperToken.Overlay.Peer;
 
 /// <summary>
@@ -64,6 +66,10 @@ public static class PeerWiring
         Broadcast.Repair.PeerWoke => PeerPart.Peer,
         Broadcast.Repair.AbsenceNoticed => PeerPart.Application,
         KeptClaimsChanged => PeerPart.Storage,
+
+        // The host calls the application's validator, which may take its time.
+        ValidationWanted or BroadcastsDeclined or AuthorMuted => PeerPart.Application,
+        Validated => PeerPart.Peer,
         _ => throw new ArgumentOutOfRangeException(nameof(signal), signal, "This signal is not wired to any component."),
     };
 }

@@ -82,6 +82,8 @@ public static class FrameCodec
                 return Head(TreeFrameCodec.Encode(ack));
             case OfferFrame offer:
                 return Head(TreeFrameCodec.Encode(offer));
+            case DeclineFrame decline:
+                return Head(TreeFrameCodec.Encode(decline));
             case HaveFrame have:
                 return Head(TreeFrameCodec.Encode(have));
             case WantFrame want:
@@ -152,6 +154,7 @@ public static class FrameCodec
             DoneFrame => TreeFrameCodec.DoneBytes,
             OfferFrame or HaveFrame => TreeFrameCodec.OfferBytes,
             WantFrame => TreeFrameCodec.WantBytes,
+            DeclineFrame => TreeFrameCodec.DeclineBytes,
             ServeFrame => TreeFrameCodec.ServeBytes,
             DigestFrame digest => RepairFrameCodec.LengthOf(digest),
             FetchFrame fetch => RepairFrameCodec.LengthOf(fetch),
@@ -212,6 +215,8 @@ public static class FrameCodec
                 return TreeFrameCodec.DecodeWithHeight((FrameKind)head[1], encoded, out frame);
             case FrameKind.Want:
                 return TreeFrameCodec.DecodeWant(encoded, out frame);
+            case FrameKind.Decline:
+                return TreeFrameCodec.DecodeDecline(encoded, out frame);
             case FrameKind.Serve:
                 return TreeFrameCodec.DecodeServe(encoded, out frame);
             case FrameKind.Digest:

@@ -115,4 +115,9 @@ public enum FrameKind : byte
 
     /// <summary>Answers a DialBack. Protobuf.</summary>
     DialBackResult = 39,
+
+    /// <summary>
+    /// Tree plan: the sender does not forward a message. Fixed layout. Sent only to peers that advertise support in their hello.
+    /// </summary>
+    Decline = 40,
 }

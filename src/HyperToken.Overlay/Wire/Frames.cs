@@ -79,7 +79,11 @@ internal enum LinkAbilities : ulong
     /// <summary>Chunks in the <see cref="Broadcast.Chunks.ChunkLayout"/> of a cluster. All members must have this flag.</summary>
     WideChunks = 2048,
 
-    All = Packs | Log | Sessions | HandOver | Steering | LateAcks | Summaries | DurableTopics | DialBack | RollCall | WideChunks,
+    /// <summary><see cref="DeclineFrame"/>. Peers without this flag find out by a time-out.</summary>
+    Declines = 4096,
+
+    All = Packs | Log | Sessions | HandOver | Steering | LateAcks | Summaries | DurableTopics | DialBack | RollCall | WideChunks
+        | Declines,
 
     /// <summary>
     /// Broadcasts without a signature, from other members of a <see cref="Broadcast.Signatures.ClosedCluster"/>. It depends on settings, so

@@ -7,4 +7,9 @@ internal static class InternalMessageTypes
     public const string Status = "hypertoken:status";
     public const string Conflict = "hypertoken:conflict";
     public const string Relay = "hypertoken:relay";
+
+    /// <summary>Whether a message is for the application, and not an internal message of relays, topics, status or claims.</summary>
+    /// <remarks>A message with a client id comes from a relay's client, so the relays' own type does not make it internal.</remarks>
+    public static bool IsForApplication(string type, string? clientId) =>
+        type is not (Topic or Status or Conflict) && (type != Relay || clientId is not null);
 }

@@ -55,6 +55,16 @@ public sealed record WantFrame(MessageId Id) : Frame
     public override FrameKind Kind => FrameKind.Want;
 }
 
+/// <summary>
+/// Tree plan: answers a payload, an offer or a request to serve. The sender does not forward the message, and wants no further copy.
+/// </summary>
+/// <param name="Id">The message's id.</param>
+/// <param name="IsJunk">Whether the sender has rejected the message. Otherwise it cannot judge it, or has banned its origin.</param>
+internal sealed record DeclineFrame(MessageId Id, bool IsJunk) : Frame
+{
+    public override FrameKind Kind => FrameKind.Decline;
+}
+
 /// <summary>Tree plan: asks a peer that has a message to serve a subtree. The response is an <see cref="AckFrame"/>.</summary>
 /// <param name="Id">The message's id.</param>
 /// <param name="Point">Any id within the subtree.</param>
@@ -93,6 +103,7 @@ public sealed record DoneFrame(MessageId Id, ushort Height, uint Reached) : Fram
 /// <item><term>Done</term><description>height 2, message id 16, reached 4: 24 bytes</description></item>
 /// <item><term>Offer, Have</term><description>height 2, message id 16: 20 bytes</description></item>
 /// <item><term>Want</term><description>message id 16: 18 bytes</description></item>
+/// <item><term>Decline</term><description>message id 16, flags 1: 19 bytes</description></item>
 /// <item><term>Serve</term><description>message id 16, point 32, length 2: 52 bytes</description></item>
 /// </list>
 /// </summary>
@@ -103,9 +114,11 @@ internal static class TreeFrameCodec
     private const int ReachedAt = IdAt + MessageId.Size;
     private const int LoadAt = ReachedAt + FrameLayout.PeerCountBytes;
     private const int LoadBytes = 2;
-    private const int WantOrServeIdAt = FrameLayout.PrefixBytes;
-    private const int PointAt = WantOrServeIdAt + MessageId.Size;
+    private const int LeadingIdAt = FrameLayout.PrefixBytes;
+    private const int PointAt = LeadingIdAt + MessageId.Size;
     private const int LengthAt = PointAt + PeerId.Size;
+    private const int FlagsAt = LeadingIdAt + MessageId.Size;
+    private const byte JunkFlag = 1;
 
     /// <summary>Stands for an unknown number of peers reached.</summary>
     private const uint ReachedUnknown = uint.MaxValue;
@@ -113,7 +126,8 @@ internal static class TreeFrameCodec
     public const int DoneBytes = ReachedAt + FrameLayout.PeerCountBytes;
     public const int AckBytes = LoadAt + LoadBytes;
     public const int OfferBytes = IdAt + MessageId.Size;
-    public const int WantBytes = WantOrServeIdAt + MessageId.Size;
+    public const int WantBytes = LeadingIdAt + MessageId.Size;
+    public const int DeclineBytes = FlagsAt + 1;
     public const int ServeBytes = LengthAt + FrameLayout.HeightBytes;
 
     public static byte[] Encode(AckFrame ack)
@@ -132,14 +146,22 @@ internal static class TreeFrameCodec
     public static byte[] Encode(WantFrame want)
     {
         var bytes = FrameLayout.CreateFrame(FrameKind.Want, WantBytes);
-        want.Id.Write(bytes.AsSpan(WantOrServeIdAt));
+        want.Id.Write(bytes.AsSpan(LeadingIdAt));
+        return bytes;
+    }
+
+    public static byte[] Encode(DeclineFrame decline)
+    {
+        var bytes = FrameLayout.CreateFrame(FrameKind.Decline, DeclineBytes);
+        decline.Id.Write(bytes.AsSpan(LeadingIdAt));
+        bytes[FlagsAt] = decline.IsJunk ? JunkFlag : (byte)0;
         return bytes;
     }
 
     public static byte[] Encode(ServeFrame serve)
     {
         var bytes = FrameLayout.CreateFrame(FrameKind.Serve, ServeBytes);
-        serve.Id.Write(bytes.AsSpan(WantOrServeIdAt));
+        serve.Id.Write(bytes.AsSpan(LeadingIdAt));
         serve.Point.Write(bytes.AsSpan(PointAt));
         FrameLayout.WriteHeight(bytes.AsSpan(LengthAt), serve.Length);
         return bytes;
@@ -174,7 +196,15 @@ internal static class TreeFrameCodec
     public static FrameError DecodeWant(in EncodedFrame encoded, out Frame? frame)
     {
         var error = FrameLayout.CheckLength(encoded, WantBytes);
-        frame = error == FrameError.None ? new WantFrame(MessageId.Read(encoded.Head.Span[WantOrServeIdAt..])) : null;
+        frame = error == FrameError.None ? new WantFrame(MessageId.Read(encoded.Head.Span[LeadingIdAt..])) : null;
+        return error;
+    }
+
+    public static FrameError DecodeDecline(in EncodedFrame encoded, out Frame? frame)
+    {
+        var error = FrameLayout.CheckLength(encoded, DeclineBytes);
+        var bytes = encoded.Head.Span;
+        frame = error == FrameError.None ? new DeclineFrame(MessageId.Read(bytes[LeadingIdAt..]), (bytes[FlagsAt] & JunkFlag) != 0) : null;
         return error;
     }
 
@@ -189,7 +219,7 @@ internal static class TreeFrameCodec
         if (!FrameLayout.TryReadHeight(bytes[LengthAt..], out var length))
             return FrameError.Malformed;
 
-        frame = new ServeFrame(MessageId.Read(bytes[WantOrServeIdAt..]), new PeerId(bytes.Slice(PointAt, PeerId.Size)), length);
+        frame = new ServeFrame(MessageId.Read(bytes[LeadingIdAt..]), new PeerId(bytes.Slice(PointAt, PeerId.Size)), length);
         return FrameError.None;
     }
 

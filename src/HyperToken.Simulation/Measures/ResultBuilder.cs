@@ -74,6 +74,7 @@ internal static class ResultBuilder
             WireBytesPerPeer = PerPeer(traffic.WireBytes),
             Load = LoadStatistics.Of(world, honest, traffic),
             Light = LoadStatistics.OfLight(world, honest),
+            Junk = options.Junk is null ? null : world.Validation?.Figures(),
             Sends = world.Probes?.Figures(),
             TraceHash = TraceHashOf(world.Peers).ToString("x16"),
             IsPartial = isPartial,

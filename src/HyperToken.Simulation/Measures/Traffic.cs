@@ -165,16 +165,16 @@ internal enum FramePurpose
 /// <summary>Maps the kinds of frames to their purpose.</summary>
 internal static class FramePurposes
 {
-    /// <summary>All kinds of control frames, ordered by number.</summary>
+    /// <summary>The kinds of control frames that results list, by number. A further one would shift the columns of the CSV.</summary>
     public static readonly IReadOnlyList<FrameKind> ControlKinds =
-        [.. Enum.GetValues<FrameKind>().Where(kind => Of(kind) == FramePurpose.Control)];
+        [.. Enum.GetValues<FrameKind>().Where(kind => Of(kind) == FramePurpose.Control && kind != FrameKind.Decline)];
 
     /// <summary>Returns the purpose of a kind of frame.</summary>
     public static FramePurpose Of(FrameKind kind) => kind switch
     {
         FrameKind.Broadcast => FramePurpose.Payload,
-        FrameKind.Ack or FrameKind.Offer or FrameKind.Have or FrameKind.Want or FrameKind.Serve or FrameKind.Done or FrameKind.Fetch =>
-            FramePurpose.Control,
+        FrameKind.Ack or FrameKind.Offer or FrameKind.Have or FrameKind.Want or FrameKind.Serve or FrameKind.Done or FrameKind.Fetch
+            or FrameKind.Decline => FramePurpose.Control,
         FrameKind.Digest => FramePurpose.Digest,
         _ => FramePurpose.Other,
     };

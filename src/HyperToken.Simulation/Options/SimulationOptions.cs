@@ -63,6 +63,18 @@ public sealed record SimulationOptions
     /// </summary>
     public LightPublisherOptions? Light { get; init; }
 
+    /// <summary>Further publishers that send junk, or null. Their messages count in the traffic, but not among the deliveries.</summary>
+    public JunkOptions? Junk { get; init; }
+
+    /// <summary>The share of the peers that have a validator, 0 to 1. It rejects junk, and accepts all other broadcasts.</summary>
+    public double Validators { get; init; }
+
+    /// <summary>
+    /// The share of the peers that ban others, and of the validators that disagree, fail or are slow. The publishers of junk then publish
+    /// other broadcasts too, and some broadcasts are the overlay's own.
+    /// </summary>
+    internal double OddValidators { get; init; }
+
     /// <summary>
     /// The maximum length of a payload that is broadcast in one piece, 16,384 to <see cref="MaxSize"/>. Longer ones are cut into chunks.
     /// </summary>
@@ -250,6 +262,8 @@ public sealed record SimulationOptions
 
     /// <summary>The broadcasts of all light publishers. Their numbers follow those of the other <see cref="Broadcasts"/>.</summary>
     internal int LightBroadcasts => Light is null ? 0 : int.CreateSaturating(Math.Ceiling(Light.Count * Light.Rate * Broadcasts / Rate));
+
+    internal int JunkBroadcasts => Junk is null ? 0 : int.CreateSaturating(Math.Ceiling(Junk.Count * Junk.Rate * Broadcasts / Rate));
 
     internal int AllBroadcasts => Broadcasts + LightBroadcasts;
 

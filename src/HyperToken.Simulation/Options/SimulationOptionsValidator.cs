@@ -14,6 +14,7 @@ public static class SimulationOptionsValidator
     public const int MaxPeersInFullMesh = 5_000;
 
     private const int MaxLightBroadcasts = 100_000;
+    private const int MaxJunkBroadcasts = 1_000_000;
 
     /// <summary>Checks every option by itself, then their combinations.</summary>
     /// <exception cref="SimulationOptionsException">An option is out of range, contradicts another one, or is not supported.</exception>
@@ -124,6 +125,14 @@ public static class SimulationOptionsValidator
                 "light",
                 $"makes {options.LightBroadcasts} broadcasts while the others are published",
                 $"a number of peers and a rate that make at most {MaxLightBroadcasts}");
+        }
+
+        if (options.Junk?.Count >= options.Peers || options.JunkBroadcasts > MaxJunkBroadcasts)
+        {
+            throw new SimulationOptionsException(
+                "junk",
+                $"makes {options.Junk!.Count} peers publish {options.JunkBroadcasts} broadcasts",
+                $"fewer than all peers, and a rate that makes at most {MaxJunkBroadcasts}");
         }
 
         var deliveries = (long)options.Peers * options.AllBroadcasts;

@@ -45,6 +45,12 @@ internal abstract record PeerCommand
     /// <summary>Publishes the broadcast with this number.</summary>
     internal sealed record Publish(int Number) : PeerCommand;
 
+    /// <summary>Publishes one junk message, unless flow control refuses it.</summary>
+    internal sealed record PublishJunk : PeerCommand
+    {
+        public static readonly PublishJunk Instance = new();
+    }
+
     /// <summary>Stops the peer without notice.</summary>
     internal sealed record Crash : PeerCommand
     {

@@ -1,12 +1,14 @@
 using HyperToken.Overlay;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Broadcast.Repair;
+using HyperToken.Overlay.Broadcast.Validation;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Kademlia;
 using HyperToken.Overlay.Peer;
 using HyperToken.Overlay.Wire;
 using HyperToken.Simulation.Engine;
 using HyperToken.Simulation.Runs;
+using HyperToken.Simulation.Validation;
 
 namespace HyperToken.Simulation.Peers;
 
@@ -95,6 +97,18 @@ internal sealed class SimulatedPeer : IPeerOutput
         ScheduleTimer(before: Instant.Zero);
     }
 
+    /// <summary>Gives the peer the validator and the bans of its application, if that has any.</summary>
+    public void StartValidator()
+    {
+        if (_world.Validators is not { } validators)
+            return;
+
+        if (validators.ConductOf(Index) != ValidatorConduct.None)
+            _peer!.Peer.UseValidator();
+        if (validators.BansOf(Index) is { IsEmpty: false } bans)
+            _peer!.Peer.UseBans(bans);
+    }
+
     /// <summary>Processes an event. Returns false if the peer is asleep, or is down and the event is not a command.</summary>
     public bool TryProcess(in SimulatedEvent item)
     {
@@ -126,6 +140,8 @@ internal sealed class SimulatedPeer : IPeerOutput
             OnFrame(item, frame);
         else if (item.Content is DelayedBroadcast delayed)
             _peer!.Receive(_world.Contacts[item.Sender], delayed.Frame, _network.OwnTime(item.Time));
+        else if (item.Content is Validated verdicts)
+            _peer!.Handle(verdicts, _network.OwnTime(item.Time));
         else
             _network.OnLinkEvent(item);
 
@@ -176,6 +192,7 @@ internal sealed class SimulatedPeer : IPeerOutput
         {
             PayloadsSent += broadcast.Envelope.Count;
             _world.Observer?.Sent(receiver, broadcast);
+            _world.Validation?.OnSent(Index, Contact.Id, broadcast);
         }
 
         _network.Send(to, receiver, frame);
@@ -224,6 +241,15 @@ internal sealed class SimulatedPeer : IPeerOutput
             case AbsenceNoticed or BroadcastsLost:
                 _world.Observer?.Told(Index, signal);
                 break;
+            case ValidationWanted request:
+                Validate(request);
+                break;
+            case BroadcastsDeclined declined:
+                _world.Validation!.OnDeclined(declined);
+                break;
+            case AuthorMuted muted:
+                _world.Validation!.OnMuted(Index, muted);
+                break;
             case JoinCompleted or MaintenanceCompleted:
                 PendingOperations--;
                 break;
@@ -235,6 +261,12 @@ internal sealed class SimulatedPeer : IPeerOutput
         if (body.Type is ClaimConflict.MessageType or Probes.MessageType)
             return;
 
+        if (Junk.Is(body))
+        {
+            _world.Validation!.OnJunkDelivered(Index);
+            return;
+        }
+
         _world.Observer?.Delivered(body);
         _worker.Traffic.CountDelivered(hops, _world.Deliveries!.RecordDelivery(Index, DeliveryLog.NumberOf(body), _worker.Now));
     }
@@ -245,6 +277,18 @@ internal sealed class SimulatedPeer : IPeerOutput
         UpSince = now;
         _peer = new LocalPeer(Contact, _world.Settings, ++_starts, random, now, this, table, _worker.Scratch);
         _network.Attach(_peer);
+        StartValidator();
+    }
+
+    private void Validate(ValidationWanted request)
+    {
+        if (_world.Validators!.Answer(Index, request, _worker.Now) is not var (answer, delay))
+            return;
+
+        if (delay == TimeSpan.Zero)
+            _peer!.Handle(answer, _network.OwnTime(_worker.Now));
+        else
+            _network.PostToSelf(_worker.Now + delay, Index, answer);
     }
 
     private void Resume(Instant since, Instant now, NeighbourSnapshot table)
@@ -322,6 +366,10 @@ internal sealed class SimulatedPeer : IPeerOutput
                 break;
             case PeerCommand.Publish publish when IsUp:
                 Call(publish.Number, now);
+                break;
+            case PeerCommand.PublishJunk when IsUp && _peer!.Peer.CapacityToPublish(Publishing).Admits(Junk.Payload.Length):
+                _world.Validation!.OnJunkPublished(Index);
+                _peer.BroadcastPacked(Junk.MessageType, Junk.Payload, ownNow);
                 break;
         }
     }
@@ -424,7 +472,10 @@ internal sealed class SimulatedPeer : IPeerOutput
     private void Publish(int number, Instant now)
     {
         _world.Deliveries!.RecordPublished(number, Index, now);
-        _peer!.BroadcastPacked(DeliveryLog.MessageTypeOf(number), _world.PayloadOf(number), _network.OwnTime(now));
+        if (_world.Validators?.IsInternal(number) == true)
+            _peer!.BroadcastPacked(InternalMessageTypes.Topic, DeliveryLog.InternalPayloadOf(number), _network.OwnTime(now));
+        else
+            _peer!.BroadcastPacked(DeliveryLog.MessageTypeOf(number), _world.PayloadOf(number), _network.OwnTime(now));
     }
 
     private void NotifyObserver(in SimulatedEvent item)

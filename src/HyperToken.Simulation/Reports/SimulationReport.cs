@@ -30,6 +30,7 @@ public static class SimulationReport
             Titled("The cost and the reach of a broadcast", TrafficTable.Format(results)),
             Titled("On the wire", LoadTable.Format(results)),
             Titled("Light publishers", LightTable.Format(results)),
+            Titled("Junk", JunkTable.Format(results)),
             Titled("Large messages", LargeBroadcastTable.Format(results)),
             Titled("Lookups", LookupTable.Format(results)),
             Titled("Direct messages", SendTable.Format(results)),

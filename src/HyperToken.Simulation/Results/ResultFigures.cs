@@ -105,6 +105,10 @@ public static class ResultFigures
         Trailing("lightFromCallMsP90", result => result.Light?.FromCallMs?.P90),
         Trailing("lightFromCallMsP99", result => result.Light?.FromCallMs?.P99),
         Trailing("lightFromCallMsMax", result => result.Light?.FromCallMs?.Max),
+        Trailing("junkPublished", result => result.Junk?.Published),
+        Trailing("junkDelivered", result => result.Junk?.Delivered),
+        Trailing("junkForwarded", result => result.Junk?.Forwarded),
+        Trailing("junkMutes", result => result.Junk?.Mutes),
     ];
 
     /// <summary>Returns the figure with this name, or null.</summary>

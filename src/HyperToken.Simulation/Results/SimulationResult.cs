@@ -166,6 +166,10 @@ public sealed record SimulationResult
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public LightFigures? Light { get; init; }
 
+    /// <summary>How far the junk has got. Null without <see cref="SimulationOptions.Junk"/>.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public JunkFigures? Junk { get; init; }
+
     /// <summary>The outcome of the direct messages, or null if there were none.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public SendFigures? Sends { get; init; }
@@ -280,3 +284,11 @@ public sealed record LoadFigures(int Refused, double Fairness, double? Goodput, 
 /// <param name="FromCallMs">The latency, including the time that the publisher has waited.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record LightFigures(int Calls, int Unpublished, Latencies? FromCallMs);
+
+/// <summary>The figures of the junk.</summary>
+/// <param name="Published">The number of junk messages. Flow control may have refused further ones.</param>
+/// <param name="Delivered">The number of times that an application has got one.</param>
+/// <param name="Forwarded">The number of copies that have travelled beyond their first hop.</param>
+/// <param name="Mutes">The number of times that a peer has muted an origin.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
+public sealed record JunkFigures(long Published, long Delivered, long Forwarded, long Mutes);

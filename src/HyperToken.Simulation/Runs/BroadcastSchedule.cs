@@ -14,6 +14,14 @@ internal sealed class BroadcastSchedule(SimulationWorld world, ChurnSchedule? ch
     public void Add(int[] candidates)
     {
         var options = world.Options;
+        if (options.Junk is { } junk && candidates.Length > 1)
+        {
+            random.Shuffle(candidates.AsSpan());
+            var count = Math.Min(junk.Count, candidates.Length - 1);
+            AddJunk(candidates[..count]);
+            candidates = options.OddValidators > 0 ? candidates : candidates[count..];
+        }
+
         if (options.Publishers < candidates.Length || options.Light is not null)
             random.Shuffle(candidates.AsSpan());
 
@@ -49,6 +57,12 @@ internal sealed class BroadcastSchedule(SimulationWorld world, ChurnSchedule? ch
             if (HasJoined(origin, at))
                 world.Commands.Add(origin, at, new PeerCommand.Publish(world.Options.Broadcasts + turn));
         }
+    }
+
+    private void AddJunk(int[] origins)
+    {
+        for (var turn = 0; turn < world.Options.JunkBroadcasts; turn++)
+            world.Commands.Add(origins[turn % origins.Length], start + _times.OfJunk(turn), PeerCommand.PublishJunk.Instance);
     }
 
     private bool HasJoined(int peer, Instant at) => churn?.IsUp(peer, start, at, TimeToJoin) != false;

@@ -22,16 +22,20 @@ internal sealed class BroadcastTimes(SimulationOptions options)
             if (!options.CrashBefore && (options.CrashSupernodes > 0 || options.CrashRegion))
                 crash += TimeToReattach;
             var returned = options.Sleep is { } sleep ? sleep.Start + sleep.Length + TimeToReattach : TimeSpan.Zero;
-            return new[] { broadcast, crash, returned }.Max();
+            return new[] { broadcast, OfJunk(options.JunkBroadcasts - 1), crash, returned }.Max();
         }
     }
 
     /// <summary>The time at which the phase ends at the latest.</summary>
     public TimeSpan LatestEnd => options.Duration ?? EarliestEnd + AfterLastBroadcast;
 
-    public TimeSpan Of(int broadcast) => TimeSpan.FromMicroseconds((long)(broadcast * 1_000_000.0 / options.Rate));
+    public TimeSpan Of(int broadcast) => TimeOf(broadcast, options.Rate);
 
     /// <summary>Returns the time of a broadcast of the light publishers, which are counted from 0 here.</summary>
-    public TimeSpan OfLight(int broadcast) =>
-        options.Light is { } light ? TimeSpan.FromMicroseconds((long)(broadcast * 1_000_000.0 / (light.Count * light.Rate))) : default;
+    public TimeSpan OfLight(int broadcast) => options.Light is { } light ? TimeOf(broadcast, light.Count * light.Rate) : default;
+
+    /// <summary>Returns the time of a junk message, which are counted from 0 here.</summary>
+    public TimeSpan OfJunk(int broadcast) => options.Junk is { } junk ? TimeOf(broadcast, junk.Count * junk.Rate) : default;
+
+    private static TimeSpan TimeOf(int broadcast, double rate) => TimeSpan.FromMicroseconds((long)(broadcast * 1_000_000.0 / rate));
 }

@@ -33,8 +33,12 @@ internal sealed class DeliveryLog
     /// <summary>Returns the message type that carries a broadcast's number. The protocol does not interpret it.</summary>
     public static string MessageTypeOf(int number) => TypePrefix + number.ToString(CultureInfo.InvariantCulture);
 
-    public static int NumberOf(EnvelopeBody body) =>
-        int.Parse(body.Type.AsSpan(TypePrefix.Length), NumberStyles.None, CultureInfo.InvariantCulture);
+    /// <summary>Returns the content of a broadcast of the overlay's own type, which has to carry its number.</summary>
+    public static byte[] InternalPayloadOf(int number) => BitConverter.GetBytes(number);
+
+    public static int NumberOf(EnvelopeBody body) => body.Type == InternalMessageTypes.Topic
+        ? BitConverter.ToInt32(body.Payload.Span)
+        : int.Parse(body.Type.AsSpan(TypePrefix.Length), NumberStyles.None, CultureInfo.InvariantCulture);
 
     /// <summary>The number of planned broadcasts.</summary>
     public int Broadcasts => _broadcasts;

@@ -8,6 +8,7 @@ using HyperToken.Simulation.Network;
 using HyperToken.Simulation.Options;
 using HyperToken.Simulation.Peers;
 using HyperToken.Simulation.Results;
+using HyperToken.Simulation.Validation;
 using HyperToken.Simulation.Warm;
 
 namespace HyperToken.Simulation.Runs;
@@ -224,6 +225,9 @@ internal sealed class SimulationRun
         if (_options is { EffectiveCrashShare: > 0, CrashBefore: false })
             ScheduleCrashes(start);
 
+        if (_options.Validators > 0 || _options.Junk is not null)
+            StartValidators(start);
+
         var upAtStart = _world.Alive.Select(peer => peer.Index).ToArray();
         if (_churn is not null)
             ScheduleChurn(_churn, upAtStart, start, latestEnd);
@@ -240,6 +244,14 @@ internal sealed class SimulationRun
             return _stop.IsCancellationRequested || over.IsReached();
         });
         BroadcastCost = (_world.Events - events, GC.GetTotalAllocatedBytes() - allocated);
+    }
+
+    private void StartValidators(Instant start)
+    {
+        _world.Validators = new SimulatedValidators(_options, _world.Contacts, start);
+        _world.Validation = new ValidationLog(_options.Peers, _options.AllBroadcasts);
+        foreach (var peer in _world.Alive)
+            peer.StartValidator();
     }
 
     private void ScheduleSleep(SleepSchedule sleep, Instant start)

@@ -10,6 +10,7 @@ using HyperToken.Simulation.Measures;
 using HyperToken.Simulation.Network;
 using HyperToken.Simulation.Options;
 using HyperToken.Simulation.Peers;
+using HyperToken.Simulation.Validation;
 
 namespace HyperToken.Simulation.Runs;
 
@@ -87,6 +88,11 @@ internal sealed class SimulationWorld
 
     public DeliveryLog? Deliveries { get; set; }
 
+    /// <summary>Null before the broadcasts, and if there are neither validators nor junk. So is <see cref="Validation"/>.</summary>
+    public SimulatedValidators? Validators { get; set; }
+
+    public ValidationLog? Validation { get; set; }
+
     public LookupPhase? Lookups { get; set; }
 
     public Probes? Probes { get; set; }
@@ -155,12 +161,15 @@ internal sealed class SimulationWorld
 
     public bool HasCrashedPermanently(int peer, Instant now) => _crashTimes[peer] <= now;
 
-    /// <summary>Whether a peer is cut off from a broadcast until the end, or sleeps until then or until it expires.</summary>
+    /// <summary>
+    /// Whether a peer is cut off from a broadcast until the end, sleeps until then or until it expires, or does not accept it.
+    /// </summary>
     public bool ExplainsMiss(int peer, int number, Instant end)
     {
         var publishedAt = Deliveries!.PublishedAt(number);
         return Links.Partition?.Separates(Deliveries.OriginOf(number), peer, publishedAt, end) == true
-            || Links.Sleep?.SleepsThrough(peer, publishedAt, Instant.Min(end, publishedAt + Settings.Broadcast.Repair.Window)) == true;
+            || Links.Sleep?.SleepsThrough(peer, publishedAt, Instant.Min(end, publishedAt + Settings.Broadcast.Repair.Window)) == true
+            || Validators?.Accepts(peer, number, Deliveries.OriginOf(number)) == false;
     }
 
     /// <summary>Returns the broadcast traffic of all peers.</summary>

@@ -102,6 +102,7 @@ public sealed class FaultSearch
             .. new InternetRun(seed, stop).Run(),
             .. new AddressRun(seed).Run(),
             .. new FairShareRun(seed, stop).Run(),
+            .. new ValidationRun(seed, stop).Run(),
             .. ExamineService(scenario),
         ];
         if (seed % (ulong)_options.CompareThreadsEvery != 0 || stop.IsCancellationRequested)

@@ -115,7 +115,7 @@ internal static class RandomScenario
         if (scenario.Large is { } large)
             parts.Add($"large {LargeBroadcastsText.Write(large)}");
         if (scenario.Light is { } light)
-            parts.Add($"light publishers {LightPublishersText.Write(light)}");
+            parts.Add($"light publishers {PublishersText.Write(light.Count, light.Rate)}");
         Add(scenario.Claims > 0, Text($"{scenario.Claims} claims, {scenario.SecondClaims} contradicted"));
         Add(scenario.Build == NetworkBuild.Warm, "warm");
         Add(scenario.Regions is not null, Text($"{scenario.Regions} regions"));
@@ -137,6 +137,8 @@ internal static class RandomScenario
             parts.Add(Text($"churn {churn.MeanSession.TotalSeconds} s up, {churn.MeanDowntime.TotalSeconds} s down, shape {churn.Shape}"));
         Add(scenario.MaxLinks is not null, Text($"at most {scenario.MaxLinks} links"));
         Add(scenario.DialCost, "dial cost");
+        Add(scenario.Validators > 0, Text($"validators {scenario.Validators}, {scenario.OddValidators} of them odd"));
+        Add(scenario.Junk is not null, Text($"junk {scenario.Junk?.Count}@{scenario.Junk?.Rate}"));
         Add(scenario.Nat > 0, Text($"NAT {scenario.Nat}"));
         Add(scenario.BlockedPairs > 0, Text($"blocked pairs {scenario.BlockedPairs}"));
         Add(scenario.Bandwidth is not null, Text($"{scenario.Bandwidth} bytes per second"));

@@ -40,10 +40,14 @@ internal sealed class PeerSender(PeerBlueprint peer, PeerRequester requester, Fu
     /// <summary>Queues a message for the peer's stream of broadcasts.</summary>
     public void Publish(Publication publication) => _queue.Add(publication);
 
-    /// <inheritdoc cref="Publish"/>
+    /// <summary>Queues a message, once the validator has accepted it if it is the application's.</summary>
     public Task<TResult> PublishAsync<TResult>(Publication<TResult> publication)
     {
-        _queue.Add(publication);
+        if (peer.OwnValidation is { } validation && InternalMessageTypes.IsForApplication(publication.Type, publication.ClientId))
+            validation.Submit(publication);
+        else
+            _queue.Add(publication);
+
         return publication.Task;
     }
 

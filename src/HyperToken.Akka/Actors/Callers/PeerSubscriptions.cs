@@ -15,6 +15,8 @@ namespace HyperToken.Actors;
 /// <summary>Starts and stops the subscriptions to a peer's events and to its log. Any thread may call it.</summary>
 internal sealed class PeerSubscriptions(PeerBlueprint peer, PeerRequester requester, IActorRef guardian)
 {
+    private static readonly TimeSpan ValidationRetryDelay = TimeSpan.FromSeconds(1);
+
     private readonly TimeSpan _askTimeout = peer.Settings.AskTimeout;
 
     public SubscriberContext Context { get; } = new(peer.Self.Id, peer.Runtime, peer.Host.Node, peer.Log, requester);
@@ -63,7 +65,9 @@ internal sealed class PeerSubscriptions(PeerBlueprint peer, PeerRequester reques
         var setup = new SubscriberSetup(rules, peer.Log.Settings.SubscriberWindow) { Start = start, IsStrictlyOrdered = true };
         // A subscription to the peer's broadcasts has no topic.
         var subscriber = new SubscriberHost(Context, topics: null, new SubscriptionKey(Topic: "", name), setup);
-        return new HandlerRunner(subscriber, TypedHandler.Of<EnvelopeBody>((message, _) => handler(message), onGap)).StartAsync();
+        return new HandlerRunner(subscriber, TypedHandler.Of<EnvelopeBody>(HandleAsync, onGap)).StartAsync();
+
+        Task HandleAsync(Confirmable<EnvelopeBody> message, CancellationToken stop) => HandleIfValidAsync(message, handler);
     }
 
     /// <inheritdoc cref="MessagingNode.StopSubscriptions"/>
@@ -80,6 +84,26 @@ internal sealed class PeerSubscriptions(PeerBlueprint peer, PeerRequester reques
     /// <summary>Returns the peer's topics, and starts them unless they run.</summary>
     public async ValueTask<TopicsHandle> StartTopicsAsync() =>
         peer.Host.Topics ?? await requester.AskAsync<TopicsHandle>(PeerRequests.StartTopics.Instance).ConfigureAwait(false);
+
+    /// <summary>
+    /// The log holds messages that the peer has not delivered: those that it has dropped, and those from the logs of other peers. So each
+    /// passes the bans and the validator here. One on which there is no verdict is tried again while peers retain it, and then parked.
+    /// </summary>
+    private async Task HandleIfValidAsync(Confirmable<EnvelopeBody> message, Func<Confirmable<EnvelopeBody>, Task> handler)
+    {
+        if (peer.Memory.Bans.Covers(message.Message, peer.Clock.Now))
+            return;
+
+        var verdict = peer.Validator is null ? MessageVerdict.Accept : await peer.Validator.JudgeAsync(message.Message).ConfigureAwait(false);
+        if (verdict?.Kind == VerdictKind.Accept)
+            await handler(message).ConfigureAwait(false);
+        else if (verdict?.Kind == VerdictKind.Reject)
+            message.Confirm();
+        else if (peer.Clock.WallClock.GetUtcNow() - message.PublishedAt < peer.Settings.Peer.Broadcast.Repair.Window)
+            message.Retry(ValidationRetryDelay);
+        else
+            message.Park(peer.Validator!.Describe(verdict));
+    }
 
     private Task<T> AskTopicsAsync<T>(Func<TopicComponent, T> ask, T withoutTopics) => Context.Node.HasTopics
         ? requester.CallAsync<T>(answer => Context.Node.TellTopics(topics => answer(ask(topics))))

@@ -61,6 +61,8 @@ public sealed record PeerReport(
     /// <inheritdoc cref="Subscribers.Dropped"/>
     internal long DroppedForSubscribers { get; init; }
 
+    internal ValidationReport Validation { get; init; } = ValidationReport.None;
+
     /// <summary>The name of the peer's region, or null.</summary>
     internal string? Region { get; init; }
 

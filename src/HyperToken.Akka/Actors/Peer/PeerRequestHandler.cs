@@ -2,6 +2,7 @@ using Akka.Actor;
 using HyperToken.Components;
 using HyperToken.Overlay;
 using HyperToken.Overlay.Broadcast;
+using HyperToken.Overlay.Broadcast.Validation;
 using HyperToken.Overlay.Peer;
 using HyperToken.Peers;
 using HyperToken.Runtime;
@@ -209,6 +210,16 @@ internal sealed class PeerRequestHandler
                 _memory.Strategy = _peer.Strategy;
                 caller.Tell(PeerRequests.Done.Instance);
                 return true;
+            case PeerRequests.Ban ban:
+                UseBans(_memory.Bans.With(ban.Peer, now + ban.Duration, now)
+                    ?? throw new ArgumentException($"A peer can ban at most {BanList.MaxBans} others. Let its validator reject the rest."));
+                caller.Tell(PeerRequests.Done.Instance);
+                return true;
+            case PeerRequests.Unban unban:
+                var wasBanned = _memory.Bans.Contains(unban.Peer, now);
+                UseBans(_memory.Bans.Without(unban.Peer));
+                caller.Tell(wasBanned);
+                return true;
             case PeerRequests.StartTopics:
                 caller.Tell(_host.StartTopics());
                 return true;
@@ -223,6 +234,12 @@ internal sealed class PeerRequestHandler
             default:
                 return false;
         }
+    }
+
+    private void UseBans(BanList bans)
+    {
+        _memory.Bans = bans;
+        _peer.UseBans(bans);
     }
 
     private static void Answer(List<IActorRef> callers, object answer)

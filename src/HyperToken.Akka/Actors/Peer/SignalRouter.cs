@@ -17,8 +17,8 @@ namespace HyperToken.Actors;
 /// <summary>Queues the signals inside a peer's actor, and dispatches each to the parts that <see cref="PeerWiring"/> names.</summary>
 internal sealed class SignalRouter(
     PeerBlueprint blueprint, PeerComponent peer, PeerChildren children, PeerLinks links, InProcessEndpoint endpoint,
-    PeerRequestHandler requestHandler, Publisher publisher, ClaimReporter claims, IPeerOutput output, LimitLog limitLog,
-    ILoggingAdapter log)
+    PeerRequestHandler requestHandler, Publisher publisher, ClaimReporter claims, ValidationHost validation, IPeerOutput output,
+    LimitLog limitLog, ILoggingAdapter log)
 {
     private readonly Queue<PeerSignal> _signals = [];
     private TimeSpan _slept = blueprint.Clock.Slept;
@@ -152,6 +152,7 @@ internal sealed class SignalRouter(
                 break;
         }
 
+        validation.Handle(signal);
         requestHandler.Handle(signal);
     }
 

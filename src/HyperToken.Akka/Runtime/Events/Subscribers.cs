@@ -1,11 +1,7 @@
 using Akka.Actor;
 using HyperToken.Common;
-using HyperToken.Messaging.Log;
 using HyperToken.Overlay.Broadcast;
-using HyperToken.Overlay.Peer;
-using HyperToken.Overlay.Relaying;
-using HyperToken.Overlay.Status;
-using HyperToken.Overlay.Topics;
+using HyperToken.Overlay.Wire;
 using HyperToken.Peers;
 
 namespace HyperToken.Runtime;
@@ -51,6 +47,16 @@ internal sealed class Subscribers
         }
     }
 
+    /// <summary>Hands the companions that follow every origin's order a message that stands for one which they do not get.</summary>
+    public void DeliverPlaceholder(EnvelopeBody placeholder)
+    {
+        foreach (var subscriber in _all.Values)
+        {
+            if (subscriber.Interest is { IsCompanion: true, OnlyType: null })
+                subscriber.Recipient.Deliver(placeholder, hops: 1);
+        }
+    }
+
     public void Flush()
     {
         foreach (var subscriber in _all.Values)
@@ -85,7 +91,7 @@ internal sealed class Subscribers
     /// <summary>Reports a broadcast by the application to the companions that receive all types. Skips internal messages.</summary>
     public void NotifyOwnBroadcast(string type, ReadOnlyMemory<byte> payload)
     {
-        if (type is TopicMessage.MessageType or RelayComponent.MessageType or StatusQuestion.MessageType or ClaimConflict.MessageType)
+        if (Interest.IsInternal(type, clientId: null))
             return;
 
         foreach (var (actor, subscriber) in _all)
@@ -106,7 +112,7 @@ internal readonly record struct Interest(bool IsCompanion = false, string? OnlyT
     public bool Covers(string type, string? clientId) => OnlyType is null ? IsCompanion || !IsInternal(type, clientId) : OnlyType == type;
 
     /// <summary>Whether a message belongs to relays, topics, status or claims.</summary>
-    public static bool IsInternal(string type, string? clientId) => !MessageFilter.IsForApplication(type, clientId);
+    public static bool IsInternal(string type, string? clientId) => !InternalMessageTypes.IsForApplication(type, clientId);
 }
 
 /// <summary>Wraps an event for a companion. A companion may stop before its peer, and that must not log dead letters.</summary>

@@ -76,16 +76,17 @@ internal sealed class LargeMessages
     /// <summary>Adds a new chunk.</summary>
     /// <param name="chunk">The chunk.</param>
     /// <param name="isRepair">Whether this peer has requested the chunk, or another peer has offered it.</param>
+    /// <param name="showsParts">Whether the application may read the chunk before the message is whole.</param>
     /// <param name="turn">The current turn.</param>
     /// <returns>The whole message if it is complete now and was not received before, otherwise null.</returns>
-    public EnvelopeBody? Add(EnvelopeBody chunk, bool isRepair, Turn turn)
+    public EnvelopeBody? Add(EnvelopeBody chunk, bool isRepair, bool showsParts, Turn turn)
     {
         // A neighbour without chunk support may have sent the whole message meanwhile, and parity chunks often arrive last.
         var isComplete = _memory.HasReceived(
             StreamId.Of(chunk.Origin, Chunk.PairedIncarnation(chunk.Incarnation)), chunk.Chunk!.MessageSequence);
         if (chunk.Chunk.IsParity && isComplete)
             return null;
-        if (!chunk.Chunk.IsParity && !isComplete)
+        if (showsParts && !chunk.Chunk.IsParity && !isComplete)
             turn.Signal(PartReceived.Of(chunk));
         if (PartialMessages.Add(chunk, turn.Now, turn.Output, isRepair) is not { } whole)
             return null;

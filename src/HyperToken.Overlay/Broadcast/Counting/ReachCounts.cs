@@ -161,6 +161,7 @@ internal sealed class ReachCounts(MessageMemory memory, RollCall rollCall, Count
         OfferFrame offer => offer.Id,
         HaveFrame have => have.Id,
         WantFrame want => want.Id,
+        DeclineFrame decline => decline.Id,
         _ => null,
     };
 
@@ -189,6 +190,9 @@ internal sealed class ReachCounts(MessageMemory memory, RollCall rollCall, Count
                 return true;
             case AckFrame { Reached: { } reached } ack when IsCount(ack, request):
                 tally.Record(request, CountState.Answered, reached);
+                return true;
+            case DeclineFrame:
+                tally.Record(request, CountState.Answered, reached: 0);
                 return true;
             case HaveFrame or WantFrame when request.IsOpen && !IsForwarding(held):
                 requester.OnNothingOwed(held, request, hasMessage: frame is HaveFrame, turn);

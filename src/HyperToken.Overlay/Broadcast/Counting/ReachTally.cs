@@ -35,6 +35,9 @@ internal sealed class ReachTally(Contact? parent, ushort height, Instant deadlin
     /// <summary>Whether there are signs that the tree has left peers near this one uncounted.</summary>
     public bool IsTreeInDoubt { get; set; } = height == 0;
 
+    /// <summary>Whether a subtree was left out, because its contacts have rejected the message.</summary>
+    public bool HasSkippedPeers { get; set; }
+
     /// <summary>Whether the parent runs a release that would misread <see cref="Wire.DoneFrame.PartialFlag"/>.</summary>
     public bool IsParentLegacy { get; init; }
 
@@ -110,7 +113,7 @@ internal sealed class ReachTally(Contact? parent, ushort height, Instant deadlin
     public void Close(bool isCutShort)
     {
         IsReported = true;
-        IsPartial = isCutShort || Requests.Any(request => request.State == CountState.Partial);
+        IsPartial = isCutShort || HasSkippedPeers || Requests.Any(request => request.State == CountState.Partial);
         _requests.Clear();
         _requests.TrimExcess();
     }

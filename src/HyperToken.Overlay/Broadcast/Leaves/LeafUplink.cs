@@ -156,6 +156,28 @@ internal sealed class LeafUplink
         return true;
     }
 
+    /// <summary>Turns to the next supernode, because one does not forward a message. If none is left, only repair can spread it.</summary>
+    /// <returns>Whether the frame belongs to a waiting message.</returns>
+    public bool TryMatchDecline(Contact from, DeclineFrame decline, Turn turn)
+    {
+        if (Find(decline.Id) is not { } pending)
+            return false;
+
+        _counters.Declined++;
+        pending.RecordDecline(from);
+        if ((decline.IsJunk && pending.Rejections.IsConfirmedBy(from)) || SupernodesOf(turn.Neighbours).All(pending.IsDeclinedBy))
+        {
+            GiveUp(pending, turn);
+        }
+        else if (pending.To?.Id == from.Id)
+        {
+            Send(pending, turn);
+            NextDeadline = Instant.Min(NextDeadline, pending.DueAt);
+        }
+
+        return true;
+    }
+
     /// <summary>Retries immediately, because a supernode cannot be reached.</summary>
     public void OnSendFailed(Contact contact, MessageId id, Instant now)
     {
@@ -232,6 +254,9 @@ internal sealed class LeafUplink
         }
     }
 
+    private static IReadOnlyList<Contact> SupernodesOf(PeerNeighbours neighbours) =>
+        neighbours.IsLeaf ? neighbours.Role!.Supernodes : neighbours.Table.Closest(neighbours.Table.Self, MaxStandIns);
+
     private PendingMessage? Find(MessageId id) => _waiting.Find(pending => pending.Held.Id == id);
 
     private void Remove(PendingMessage pending, Instant now)
@@ -286,9 +311,7 @@ internal sealed class LeafUplink
     private void Send(PendingMessage pending, Turn turn)
     {
         LeaveBacklog(pending);
-        var table = turn.Neighbours.Table;
-        var supernodes = turn.Neighbours.IsLeaf ? turn.Neighbours.Role!.Supernodes : table.Closest(table.Self, MaxStandIns);
-        pending.To = supernodes.Count == 0 ? null : supernodes[pending.Tries % supernodes.Count];
+        pending.To = pending.NextAmong(SupernodesOf(turn.Neighbours));
         if (pending.To is not { } to)
         {
             pending.Restart(turn.Now);
@@ -314,6 +337,7 @@ internal sealed class LeafUplink
     private sealed class PendingMessage(HeldMessage held)
     {
         private readonly List<(PeerId Supernode, Instant At)> _attempts = new(1);
+        private HashSet<PeerId>? _declinedBy;
 
         public HeldMessage Held { get; } = held;
 
@@ -327,6 +351,8 @@ internal sealed class LeafUplink
 
         /// <summary>Whether the message is the application's, and has been neither acknowledged nor given up.</summary>
         public bool IsUnconfirmed { get; set; } = !held.IsOwnHousekeeping;
+
+        public Rejections Rejections => field ??= new Rejections();
 
         public Instant LastSentAt => _attempts[^1].At;
 
@@ -342,6 +368,24 @@ internal sealed class LeafUplink
         private bool IsKept => IsUnconfirmed && !Held.IsChunk;
 
         public void Restart(Instant now) => Uncounted = IsKept ? now - Held.ReceivedAt : TimeSpan.Zero;
+
+        public bool IsDeclinedBy(Contact supernode) => _declinedBy?.Contains(supernode.Id) == true;
+
+        /// <summary>Only a supernode that got the message can decline it, which bounds the set.</summary>
+        public void RecordDecline(Contact supernode)
+        {
+            if (_attempts.Exists(attempt => attempt.Supernode == supernode.Id))
+                (_declinedBy ??= []).Add(supernode.Id);
+        }
+
+        /// <summary>Takes the supernodes in turn, and skips those that have declined while there are others.</summary>
+        public Contact? NextAmong(IReadOnlyList<Contact> supernodes)
+        {
+            if (_declinedBy is not null && !supernodes.All(IsDeclinedBy))
+                supernodes = [.. supernodes.Where(supernode => !IsDeclinedBy(supernode))];
+
+            return supernodes.Count == 0 ? null : supernodes[Tries % supernodes.Count];
+        }
 
         public void RecordAttempt(Contact supernode, Instant now)
         {

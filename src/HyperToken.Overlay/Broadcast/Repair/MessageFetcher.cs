@@ -188,6 +188,7 @@ internal sealed class MessageFetcher
             if (stream.Ranges is [var only] && !_memory.TryNextMissing(stream.Stream, only.First, only.Last, onlyLater: false, out _))
                 continue;
 
+            var heldBack = _memory.HeldBack?.NumbersOf(stream.Stream);
             var publishedAt = receivedAt - TimeSpan.FromMilliseconds(stream.AgeMillis);
             var onlyLater = !_catchesUp && _memory.StartedAt is { } startedAt && PredatesStart(startedAt, stream, receivedAt);
             for (var j = 0; j < stream.Ranges.Count; j++)
@@ -196,6 +197,13 @@ internal sealed class MessageFetcher
                 var next = range.First;
                 while (_memory.TryNextMissing(stream.Stream, next, range.Last, onlyLater, out var missing))
                 {
+                    if (heldBack?.EndOfRangeWith(missing.First) is { } lastHeldBack)
+                    {
+                        next = lastHeldBack + 1;
+                        continue;
+                    }
+
+                    missing = missing with { Last = Math.Min(missing.Last, (heldBack?.StartOfNextRange(missing.First) - 1) ?? missing.Last) };
                     if (turn.Now - publishedAt >= LastResortAge && publishedAt >= _memory.StartedAt)
                         _memory.WatchLosses().OnListed(stream.Stream, missing, from, turn);
 

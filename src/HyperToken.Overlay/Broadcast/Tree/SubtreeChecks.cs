@@ -18,6 +18,12 @@ internal sealed class SubtreeChecks
     /// <summary>How long a peer checks every subtree after a delegate has failed a check.</summary>
     private static readonly TimeSpan AlertFor = TimeSpan.FromMinutes(5);
 
+    /// <summary>The maximum number of disputed streams. Beyond it, the one whose dispute ends first is forgotten.</summary>
+    private const int MaxDisputes = 256;
+
+    /// <summary>How long a stream stays disputed after a contact has declined one of its messages.</summary>
+    private static readonly TimeSpan DisputeFor = TimeSpan.FromMinutes(1);
+
     private readonly TreeSettings _settings;
     private readonly ResponseTimeouts _timeouts;
     private readonly MessageMemory _memory;
@@ -28,6 +34,7 @@ internal sealed class SubtreeChecks
 
     // Allocated on first use: most peers forward to few others.
     private List<SubtreeCheck>? _open;
+    private Dictionary<StreamId, Instant>? _disputedUntil;
     private Instant _alertUntil;
 
     public SubtreeChecks(
@@ -87,10 +94,37 @@ internal sealed class SubtreeChecks
         if (Take(from, id) is not { } check)
             return null;
 
+        if (now < _disputedUntil?.GetValueOrDefault(check.Task.Message.Held.Stream))
+            return check.Task;
+
         _counters.RegionsNotServed++;
         _scores.RecordFault(check.Delegate.Id, now);
         _alertUntil = now + AlertFor;
         return check.Task;
+    }
+
+    /// <summary>Processes the response of a contact that has refused the message.</summary>
+    /// <returns>Whether the response belongs to a check.</returns>
+    public bool TryMatchDecline(Contact from, MessageId id, Instant now)
+    {
+        if (Take(from, id) is not { } check)
+            return false;
+
+        OnDisputed(check.Task.Message.Held.Stream, now);
+        return true;
+    }
+
+    /// <summary>
+    /// Records that a contact has declined a message. Peers further down may decline its stream too, so a failed check then proves
+    /// nothing against the delegate. Its subtree is still served again.
+    /// </summary>
+    public void OnDisputed(in StreamId stream, Instant now)
+    {
+        _disputedUntil ??= [];
+        if (_disputedUntil.Count == MaxDisputes && !_disputedUntil.ContainsKey(stream))
+            _disputedUntil.Remove(_disputedUntil.MinBy(dispute => dispute.Value).Key);
+
+        _disputedUntil[stream] = now + DisputeFor;
     }
 
     /// <summary>Begins the checks that are due, and ends those that nobody has answered.</summary>

@@ -158,6 +158,22 @@ internal sealed class SubtreeSender
         }
     }
 
+    /// <summary>Replaces a contact that does not forward the message, unless the subtree has rejected it often enough.</summary>
+    public void OnDecline(SubtreeTask task, Contact contact, bool isJunk, Turn turn)
+    {
+        _counters.Declined++;
+        if (isJunk && task.Rejections.IsConfirmedBy(contact))
+        {
+            task.Delegate = null;
+            task.Message.Held.Reach?.HasSkippedPeers = true;
+            Close(task);
+            return;
+        }
+
+        task.Offers?.MarkUnreachable(contact);
+        OnUnreachable(task, contact, turn);
+    }
+
     /// <summary>Handles the time-out of a subtree.</summary>
     public void OnTimeout(SubtreeTask task, Turn turn)
     {

@@ -86,6 +86,8 @@ internal sealed class SubtreeTask
     /// <summary>The offers (of the message's id) made before the payload or after the delegate was silent, or null.</summary>
     public OfferRound? Offers { get; set; }
 
+    public Rejections Rejections => field ??= new Rejections();
+
     public bool IsOpen => Phase != SubtreePhase.Served;
 
     public bool CanExtendDeadline(Instant now) => DeadlineExtensions < MaxDeadlineExtensions && now < SentAt + MaxExtendedWait;

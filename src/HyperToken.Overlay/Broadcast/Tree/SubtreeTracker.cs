@@ -94,6 +94,23 @@ internal sealed class SubtreeTracker(
         ReportIfClosed(task, turn);
     }
 
+    /// <summary>Handles a contact that does not forward a message, because of its validator or a ban.</summary>
+    public void OnDecline(Contact from, DeclineFrame decline, Turn turn)
+    {
+        if (checks.TryMatchDecline(from, decline.Id, turn.Now))
+            return;
+
+        if (MessageOf(decline.Id)?.SubtreeOf(from) is not { } task)
+        {
+            counters.LateAnswers++;
+            return;
+        }
+
+        checks.OnDisputed(task.Message.Held.Stream, turn.Now);
+        sender.OnDecline(task, from, decline.IsJunk, turn);
+        ReportIfClosed(task, turn);
+    }
+
     /// <summary>Handles a contact that needs an offered message.</summary>
     public void OnWant(Contact from, WantFrame want, Turn turn)
     {

@@ -1,5 +1,6 @@
 using HyperToken.Overlay.Broadcast.Chunks;
 using HyperToken.Overlay.Broadcast.Signatures;
+using HyperToken.Overlay.Broadcast.Validation;
 using HyperToken.Overlay.Peer;
 using HyperToken.Overlay.Wire;
 
@@ -101,6 +102,9 @@ public sealed class MessageMemory
     internal PendingFetches PendingFetches =>
         field ??= new PendingFetches(_settings.FetchTimeout, new NeighbourScores(_settings.KeepsScores));
 
+    /// <summary>The messages that have arrived and wait for the validator, or null if the peer has no filter.</summary>
+    internal ValidationQueue? HeldBack { get; set; }
+
     /// <summary>Null while no message is missing, as at most peers.</summary>
     internal LossDetector? Losses { get; set; }
 
@@ -201,10 +205,10 @@ public sealed class MessageMemory
     }
 
     /// <summary>Records a message as received without keeping it, so that repair does not ask for it again.</summary>
-    internal void MarkReceived(in StreamId stream, EnvelopeBody message, Instant now)
+    internal MemoryVerdict MarkReceived(in StreamId stream, EnvelopeBody message, Instant now)
     {
         CompleteRequests(stream, [message], now);
-        Admit(stream, message, now);
+        return Admit(stream, message, now);
     }
 
     /// <summary>Marks a large message as received, after this peer has reassembled or published it.</summary>
@@ -308,7 +312,7 @@ public sealed class MessageMemory
     /// Completes the requests for messages that have arrived, and returns their age according to the digest that listed them. With this
     /// age, a repaired message expires at the same time everywhere, and cannot circulate forever between peers that repair each other.
     /// </summary>
-    private TimeSpan CompleteRequests(in StreamId stream, ReadOnlySpan<EnvelopeBody> messages, Instant now)
+    internal TimeSpan CompleteRequests(in StreamId stream, ReadOnlySpan<EnvelopeBody> messages, Instant now)
     {
         var age = TimeSpan.Zero;
         foreach (var message in messages)

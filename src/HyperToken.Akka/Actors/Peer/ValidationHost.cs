@@ -1,0 +1,56 @@
+using Akka.Actor;
+using Akka.Event;
+using HyperToken.Common;
+using HyperToken.Overlay.Broadcast.Validation;
+using HyperToken.Overlay.Peer;
+
+namespace HyperToken.Actors;
+
+/// <summary>Acts on the signals of the core's <see cref="BroadcastFilter"/>, inside the peer's actor.</summary>
+internal sealed class ValidationHost(PeerBlueprint blueprint, IActorRef self, ILoggingAdapter log)
+{
+    /// <summary>Each mute is logged, unless new ids come so fast that they would fill the log.</summary>
+    private const int MaxMutesAtOnce = 100;
+
+    private const string Section = "hypertoken.broadcast.validation";
+
+    private ValidationSettings Settings => blueprint.Settings.Peer.Broadcast.Validation;
+
+    private WarningLimit MuteWarnings => field ??= new WarningLimit(TimeProvider.System, MaxMutesAtOnce);
+
+    public void Handle(PeerSignal signal)
+    {
+        if (signal is ValidationWanted request)
+            blueprint.ValidatorLoop!.Post(request, self);
+        else if (signal is BroadcastsDeclined declined)
+            OnDeclined(declined);
+        else if (signal is AuthorMuted muted && MuteWarnings.TryAcquire(nameof(AuthorMuted)))
+            Report(muted);
+    }
+
+    private void OnDeclined(BroadcastsDeclined declined)
+    {
+        foreach (var placeholder in declined.Placeholders)
+        {
+            blueprint.Host.Side.OnMessage(placeholder);
+            blueprint.Subscribers.DeliverPlaceholder(placeholder);
+        }
+
+        var limitLog = blueprint.Runtime.LimitLog;
+        if (declined.Cause == ValidationOutcome.TimedOut)
+            limitLog.WarnOfLimit($"{Section}.timeout", "the validator has given no verdict in time, and will be asked again");
+        else if (declined.Cause == ValidationOutcome.Overflow)
+            limitLog.WarnOfLimit($"{Section}.max-waiting", "the validator cannot keep up, so further broadcasts are fetched again later");
+    }
+
+    private void Report(AuthorMuted muted)
+    {
+        var (origin, clientId) = muted.Author;
+        var who = muted.IsWholeAddress ? $"all peers at the address of peer {origin}"
+            : clientId is null ? $"peer {origin}"
+            : $"client {clientId} of relay {origin}";
+        log.Warning(
+            "Peer {Peer} mutes {Author} for {Seconds} s, because the validator has rejected too many broadcasts. The last: {Reason}",
+            blueprint.Self.Id.ShortId, who.ReplaceLineEndings(" "), Settings.MuteFor.TotalSeconds, muted.Reason.ReplaceLineEndings(" "));
+    }
+}

@@ -1,0 +1,63 @@
+using HyperToken.Common;
+using HyperToken.Overlay.Broadcast;
+
+namespace HyperToken.Runtime;
+
+/// <summary>Calls the application's validator, limits its time, and logs its failures. Any thread may call it.</summary>
+internal sealed class ApplicationValidator(
+    Func<EnvelopeBody, CancellationToken, ValueTask<MessageVerdict>> validate, TimeSpan timeout, LimitLog limitLog)
+{
+    /// <summary>Returns the verdict, or null if there is none in time. It never throws.</summary>
+    public ValueTask<MessageVerdict?> JudgeAsync(EnvelopeBody message)
+    {
+        // It needs no disposal, because it has no timer. Most calls complete at once, and a timer would cost more than they do.
+        var stop = new CancellationTokenSource();
+        try
+        {
+            var call = validate(message, stop.Token);
+            return call.IsCompleted ? ValueTask.FromResult<MessageVerdict?>(Require(call.Result)) : AwaitAsync(call.AsTask(), message, stop);
+        }
+        catch (Exception failure)
+        {
+            return ValueTask.FromResult<MessageVerdict?>(OnFailed(failure, message));
+        }
+    }
+
+    /// <summary>Says in words why a message was not accepted.</summary>
+    public string Describe(MessageVerdict? verdict) => verdict?.Kind switch
+    {
+        VerdictKind.Reject => $"The validator has rejected the message: {verdict.Reason}",
+        VerdictKind.Ignore => "The validator cannot judge the message now.",
+        VerdictKind.Failure => $"The validator has failed: {verdict.Cause?.Message}",
+        _ => $"The validator has given no verdict within {timeout.TotalSeconds} s.",
+    };
+
+    private static MessageVerdict Require(MessageVerdict? verdict) =>
+        verdict ?? throw new InvalidOperationException("The validator has returned null.");
+
+    private async ValueTask<MessageVerdict?> AwaitAsync(Task<MessageVerdict> call, EnvelopeBody message, CancellationTokenSource stop)
+    {
+        await ((Task)call).WaitAsync(timeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (!call.IsCompleted)
+        {
+            // Unlike Cancel, CancelAsync does not throw the exceptions of the application's callbacks here.
+            _ = stop.CancelAsync();
+            return null;
+        }
+
+        try
+        {
+            return Require(await call.ConfigureAwait(false));
+        }
+        catch (Exception failure)
+        {
+            return OnFailed(failure, message);
+        }
+    }
+
+    private MessageVerdict OnFailed(Exception failure, EnvelopeBody message)
+    {
+        limitLog.WarnOf(nameof(ApplicationValidator), failure, $"The validator has failed on a broadcast of peer {message.Origin.ShortId}.");
+        return MessageVerdict.Failure with { Cause = failure };
+    }
+}

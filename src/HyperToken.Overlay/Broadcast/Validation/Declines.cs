@@ -1,0 +1,60 @@
+using HyperToken.Overlay.Broadcast.Tree;
+using HyperToken.Overlay.Identity;
+using HyperToken.Overlay.Peer;
+using HyperToken.Overlay.Wire;
+
+namespace HyperToken.Overlay.Broadcast.Validation;
+
+/// <summary>
+/// Tells senders that this peer does not forward a message, so that they choose another, and remembers the envelopes that it has dropped.
+/// It acknowledges none of them to a peer that makes spot checks, which would take that for a lie.
+/// </summary>
+internal sealed class Declines(TreeBroadcasts tree)
+{
+    /// <summary>The number of remembered envelopes. Copies and offers follow the first copy within seconds.</summary>
+    private const int MaxDropped = 4096;
+
+    private readonly Dictionary<MessageId, (int Count, bool IsJunk)> _dropped = [];
+    private readonly Queue<MessageId> _order = [];
+
+    /// <summary>Returns the number of messages in a dropped envelope, and whether they are junk. Null for any other envelope.</summary>
+    public (int Count, bool IsJunk)? FindDropped(in MessageId id) => _dropped.TryGetValue(id, out var dropped) ? dropped : null;
+
+    public void OnDropped(Envelope envelope, bool isJunk)
+    {
+        if (!_dropped.ContainsKey(envelope.Id))
+            _order.Enqueue(envelope.Id);
+
+        _dropped[envelope.Id] = (envelope.Count, isJunk);
+        if (_order.Count > MaxDropped)
+            _dropped.Remove(_order.Dequeue());
+    }
+
+    /// <summary>Answers everybody who has sent an envelope that was held back.</summary>
+    public void AnswerSenders(ValidationTask task, Turn turn)
+    {
+        var isJunk = task.LacksOnlyJunk;
+        AnswerPayload(task.Arrival.From, task.Arrival.Header, isJunk, task.Arrival.Within(turn));
+        foreach (var (from, header) in task.Duplicates ?? [])
+            AnswerPayload(from, header, isJunk, turn);
+    }
+
+    /// <summary>Answers a payload. A peer of an earlier release gets no answer, and so fails over after its time-out.</summary>
+    public void AnswerPayload(Contact to, in HopHeader header, bool isJunk, Turn turn)
+    {
+        if (!Forwarder.TryAcceptSubtree(to, header, turn))
+            return;
+
+        // A leaf would send its junk again and again.
+        if (Understands(to, turn))
+            turn.Send(to, new DeclineFrame(header.Id, isJunk));
+        else if (isJunk && to.Mode == ContactMode.Leaf)
+            tree.AcknowledgeOnly(to, header, turn);
+    }
+
+    /// <summary>Answers an offer, or a request to serve a subtree.</summary>
+    public static void AnswerOffer(Contact to, MessageId id, bool isJunk, Turn turn) =>
+        turn.Send(to, Understands(to, turn) ? new DeclineFrame(id, isJunk) : new HaveFrame(id, Served: 0));
+
+    private static bool Understands(Contact contact, Turn turn) => turn.Neighbours.AbilitiesOf(contact.Id).HasFlag(LinkAbilities.Declines);
+}

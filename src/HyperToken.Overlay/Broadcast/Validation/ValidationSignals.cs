@@ -1,0 +1,40 @@
+using HyperToken.Overlay.Identity;
+using HyperToken.Overlay.Peer;
+using HyperToken.Overlay.Wire;
+
+namespace HyperToken.Overlay.Broadcast.Validation;
+
+/// <summary>Asks the host to call the application's validator, and to answer with <see cref="Validated"/>.</summary>
+/// <param name="Task">What the answer belongs to. The host must not read it.</param>
+/// <param name="Messages">The messages to judge. Any thread may read them.</param>
+/// <param name="Deadline">When the peer stops waiting. It still uses a later verdict.</param>
+internal sealed record ValidationWanted(ValidationTask Task, EnvelopeBody[] Messages, Instant Deadline) : PeerSignal;
+
+/// <summary>Brings the verdict on each message of a request, or null where the validator has given none in time.</summary>
+internal sealed record Validated(ValidationWanted Request, MessageVerdict?[] Verdicts) : PeerSignal;
+
+/// <summary>These broadcasts are not delivered, or not now. Whatever restores their origin's order must not wait for them.</summary>
+/// <param name="Messages">The messages.</param>
+/// <param name="Cause">The outcome for the first of them.</param>
+internal sealed record BroadcastsDeclined(EnvelopeBody[] Messages, ValidationOutcome Cause) : PeerSignal
+{
+    /// <summary>Returns messages with the same numbers and no content. Topics and relays skip their type.</summary>
+    public IEnumerable<EnvelopeBody> Placeholders =>
+        Messages.Select(message => message with { Type = InternalMessageTypes.Status, Payload = default, ClientId = null });
+}
+
+/// <summary>The peer begins to drop an author's broadcasts, or those from its address, without asking the validator.</summary>
+/// <param name="Author">The author of the last rejected message.</param>
+/// <param name="IsWholeAddress">Whether all origins at the author's address are muted, and not the author alone.</param>
+/// <param name="Reason">Why that message was rejected.</param>
+internal sealed record AuthorMuted(Author Author, bool IsWholeAddress, string Reason) : PeerSignal;
+
+/// <summary>Who has written a broadcast: a peer, or one client of a relay, which signs for all its clients.</summary>
+internal readonly record struct Author(PeerId Origin, string? ClientId)
+{
+    /// <summary>No relay gives its clients longer ids. A hostile origin could fill the memory with them.</summary>
+    private const int MaxClientIdLength = 128;
+
+    public static Author Of(EnvelopeBody message) =>
+        new(message.Origin, message.ClientId is { Length: > MaxClientIdLength } id ? id[..MaxClientIdLength] : message.ClientId);
+}
