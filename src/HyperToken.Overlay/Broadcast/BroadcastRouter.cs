@@ -229,6 +229,8 @@ public sealed class BroadcastRouter : IPeerFeature
                 _uplink.OnSendFailed(from, have.Id, turn.Now);
                 _subtrees.OnDelegateIsLeaf(from, have.Id, turn);
                 break;
+            case HaveFrame { Served: 0 } have when _uplink.TryAwaitVerdict(from, have.Id, _settings.Tree.MaxTimeout):
+                break;
             case HaveFrame have:
                 _subtrees.OnHave(from, have, turn);
                 break;

@@ -62,4 +62,11 @@ public abstract class FaultTestKit : LiveTestKit
 
     /// <summary>The actor of a child, watched by the test.</summary>
     protected async Task<IActorRef> WatchChildAsync(HyperTokenPeer peer, string name) => Watch(await ChildOf(peer, name));
+
+    /// <summary>Ends when the peer answers again.</summary>
+    protected static async Task CrashAsync(HyperTokenPeer peer)
+    {
+        peer.Actor.Tell(Kill.Instance);
+        await peer.InspectAsync();
+    }
 }

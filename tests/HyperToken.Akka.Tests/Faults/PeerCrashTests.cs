@@ -191,13 +191,6 @@ public sealed class PeerCrashTests : FaultTestKit
         return FrameCodec.Encode(new BroadcastFrame(new HopHeader(body.Id, BroadcastPlan.Epidemic, 0, 1), Envelope.Seal(body)));
     }
 
-    /// <summary>Ends when the peer answers again.</summary>
-    private static async Task CrashAsync(HyperTokenPeer peer)
-    {
-        peer.Actor.Tell(Kill.Instance);
-        await peer.InspectAsync();
-    }
-
     private sealed class CrashingObserver : IPeerObserver
     {
         public void Delivered(EnvelopeBody body, int hops)

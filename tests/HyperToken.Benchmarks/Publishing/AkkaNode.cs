@@ -3,6 +3,7 @@ using Akka.Cluster;
 using Akka.Cluster.Tools.PublishSubscribe;
 using Akka.Configuration;
 using HyperToken.Clustering;
+using HyperToken.Overlay.Broadcast;
 using HyperToken.Peers;
 using Membership = Akka.Cluster.Cluster;
 
@@ -39,8 +40,9 @@ internal sealed class AkkaNode(Contender contender, string hocon)
         if (contender == Contender.Mediator)
             return await UseAsync(HyperTokenPubSub.Get(_system).Mediator, topic, inboxes);
 
-        var node = await ClusterPeer.StartAsync(_system);
-        if (contender == Contender.Broadcast)
+        var node = await ClusterPeer.StartAsync(
+            _system, new ClusterPeerOptions { Validator = contender == Contender.Validated ? (_, _) => new(MessageVerdict.Accept) : null });
+        if (contender.UsesBroadcasts)
             return await UseAsync(node.Peer, topic, inboxes);
 
         await Task.WhenAll(inboxes.Select(inbox => node.Topics.SubscribeAsync(inbox.Topic, SubscriberFor(inbox))));

@@ -14,21 +14,24 @@ internal sealed record Contender(string Name, string Title, params Contender[] B
     public static readonly Contender Selective = new("selective", "selective topics", PubSub);
     public static readonly Contender Mediator = new("mediator", "mediator", PubSub);
     public static readonly Contender Broadcast = new("broadcast", "broadcasts", PubSub);
+    public static readonly Contender Validated = new("validated", "with a validator", Broadcast);
 
     public static readonly IReadOnlyList<Contender> Usual = [Topics, PubSub, Direct, Nats, NatsTls];
 
-    public static readonly IReadOnlyList<Contender> All = [.. Usual, Selective, Mediator, Broadcast];
+    public static readonly IReadOnlyList<Contender> All = [.. Usual, Selective, Mediator, Broadcast, Validated];
 
     private const int AkkaRemoteFrameBytes = 128_000;
 
     public bool IsNats => this == Nats || this == NatsTls;
+
+    public bool UsesBroadcasts => this == Broadcast || this == Validated;
 
     public static Contender? Named(string name) => All.FirstOrDefault(contender => contender.Name == name);
 
     /// <summary>
     /// Whether the system supports a case. DistributedPubSub drops messages that exceed a frame, and a broadcast has no serializer.
     /// </summary>
-    public bool Supports(Case load) => load.IsRecord ? this != Broadcast : this != PubSub || load.Bytes < AkkaRemoteFrameBytes;
+    public bool Supports(Case load) => load.IsRecord ? !UsesBroadcasts : this != PubSub || load.Bytes < AkkaRemoteFrameBytes;
 }
 
 /// <summary>A system and one of its baselines.</summary>

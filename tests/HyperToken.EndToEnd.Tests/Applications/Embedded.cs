@@ -18,10 +18,10 @@ internal static class Embedded
     }
 
     /// <summary>Starts a peer that others can dial. It founds the network if the seed is <see cref="LastMessage.None"/>.</summary>
-    public static async Task<HyperTokenPeer> ListenAsync(ActorSystem system, OverlayListener listener, string seed)
+    public static async Task<HyperTokenPeer> ListenAsync(ActorSystem system, OverlayListener listener, string seed, PeerOptions? options = null)
     {
         var peer = await system.HyperToken().StartPeerAsync(
-            new PeerOptions { Keys = KeyPair.Generate(), Address = $"ws://{listener.Endpoint}/overlay" });
+            (options ?? new PeerOptions()) with { Keys = KeyPair.Generate(), Address = $"ws://{listener.Endpoint}/overlay" });
         listener.Serve(peer);
         await peer.JoinAsync(seed == LastMessage.None ? [] : [await peer.IntroduceAsync($"ws://{seed}")]);
         return peer;

@@ -9,6 +9,7 @@ internal static class Program
         [nameof(LastMessage), var seed, var listen, var ending] => LastMessage.RunAsync(seed, listen, Enum.Parse<Ending>(ending)),
         [nameof(BusyLeaves), .. var seeds] => BusyLeaves.RunAsync(seeds),
         [nameof(UnequalPublisher), var seed, var listen, var kind] => UnequalPublisher.RunAsync(seed, listen, kind),
+        [nameof(ValidatingPeer), var seed] => ValidatingPeer.RunAsync(seed),
         _ => throw new ArgumentException($"No such application: {string.Join(' ', arguments)}"),
     };
 }

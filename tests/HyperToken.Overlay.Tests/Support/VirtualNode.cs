@@ -1,5 +1,6 @@
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Broadcast.Repair;
+using HyperToken.Overlay.Broadcast.Validation;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Peer;
 using HyperToken.Overlay.Strategy;
@@ -21,6 +22,7 @@ internal sealed class VirtualNode : IPeerOutput
     private Instant _armed = Instant.Never;
     private Instant _tickedAt;
     private int _ticksNow;
+    private Action<ValidationWanted>? _onValidationWanted;
 
     public VirtualNode(VirtualNetwork network, int index, PeerSettings settings, PlanSet abilities, PeerId? id)
     {
@@ -114,9 +116,22 @@ internal sealed class VirtualNode : IPeerOutput
         _network.Carry(() => Arrive(to, frame, encoded));
     }
 
+    /// <summary>Gives the peer a validator that answers after a delay. A null verdict stands for a call that hangs.</summary>
+    public void Validate(Func<EnvelopeBody, MessageVerdict?> validator, TimeSpan delay = default)
+    {
+        Peer.Peer.UseValidator();
+        _onValidationWanted = request => _network.After(delay, () => Do(peer =>
+        {
+            if (Array.ConvertAll(request.Messages, message => validator(message)) is var verdicts && !verdicts.Contains(null))
+                peer.Handle(new Validated(request, verdicts), _network.Now);
+        }));
+    }
+
     public void Signal(PeerSignal signal)
     {
         _signals[signal.GetType()] = signal;
+        if (signal is ValidationWanted request)
+            _onValidationWanted!(request);
         if (signal is LinkWanted wanted)
             _network.After(TimeSpan.Zero, () => Link(wanted.Contact));
         else if (signal is LinkUnwanted unwanted)

@@ -99,6 +99,7 @@ public sealed class FrameFuzzTests
         FrameKind.Offer => new OfferFrame(ArbitraryId(random), ArbitraryHeight(random)),
         FrameKind.Have => new HaveFrame(ArbitraryId(random), ArbitraryHeight(random)),
         FrameKind.Want => new WantFrame(ArbitraryId(random)),
+        FrameKind.Decline => new DeclineFrame(ArbitraryId(random), IsJunk: random.Next(2) == 0),
         FrameKind.Serve => new ServeFrame(ArbitraryId(random), PeerId.Random(random), ArbitraryHeight(random)),
         FrameKind.Done => new DoneFrame(ArbitraryId(random), ArbitraryHeight(random), (uint)random.NextBits()),
         FrameKind.Digest => new DigestFrame(ArbitraryStreams(random), random.Next(2) == 0, random.Next(2) == 0, (uint)random.Next(100_000))

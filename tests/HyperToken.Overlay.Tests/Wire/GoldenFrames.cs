@@ -67,6 +67,9 @@ internal static class GoldenFrames
         [FrameKind.Serve] = (
             new ServeFrame(ForAll.Id, B, 5),
             "010ee3a3d2c88555556d4d4180017dd7e14d202122232425262728292a2b2c2d2e2f303132333435363738393a3b3c3d3e3f0005"),
+        [FrameKind.Decline] = (
+            new DeclineFrame(ForAll.Id, IsJunk: true),
+            "0128e3a3d2c88555556d4d4180017dd7e14d01"),
         [FrameKind.Done] = (
             new DoneFrame(ForAll.Id, 255, 9),
             "010f00ffe3a3d2c88555556d4d4180017dd7e14d00000009"),

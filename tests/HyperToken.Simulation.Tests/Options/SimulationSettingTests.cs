@@ -21,6 +21,8 @@ public sealed class SimulationSettingTests
         { "size", "1024", new() { Size = 1024 } },
         { "large", "1000000@10", new() { Large = new LargeBroadcastOptions(1_000_000, 10) } },
         { "large", "none", new() },
+        { "junk", "50@100", new() { Junk = new JunkOptions(50, 100) } },
+        { "validators", "0.5", new() { Validators = 0.5 } },
         { "light", "50@0.2", new() { Light = new LightPublisherOptions(50, 0.2) } },
         { "maxWhole", "16777216", new() { MaxWholeBytes = 16_777_216 } },
         { "latency", "1.5..20", new() { Latency = new UniformLatency(TimeSpan.FromMilliseconds(1.5), TimeSpan.FromMilliseconds(20)) } },

@@ -132,7 +132,7 @@ internal sealed class LeafUplink
             _window.OnAcknowledged(pending.Held.ReceivedAt, turn.Now, InFlight);
 
         // Measure the round trip only if this supernode got one copy. Otherwise it is unclear which copy it acknowledges.
-        if (pending.SentAt(from) is { } sentAt)
+        if (!pending.AwaitsVerdict && pending.SentAt(from) is { } sentAt)
         {
             _congestion.OnAcknowledged(pending.Payload, turn.Now - sentAt - _timeouts.ShortestOf(from, hadLink: true), turn.Now);
             _timeouts.RecordRoundTrip(from, turn.Now - sentAt, turn.Neighbours.Table, turn.Now);
@@ -153,6 +153,18 @@ internal sealed class LeafUplink
 
         Settle(pending, isConfirmed: true);
         Remove(pending, turn.Now);
+        return true;
+    }
+
+    /// <summary>Gives a supernode time for its validator.</summary>
+    /// <returns>Whether the supernode has yet to acknowledge this message.</returns>
+    public bool TryAwaitVerdict(Contact from, MessageId id, TimeSpan patience)
+    {
+        if (Find(id) is not { } pending || pending.To?.Id != from.Id)
+            return false;
+
+        pending.DueAt = Instant.Max(pending.DueAt, pending.LastSentAt + patience);
+        pending.AwaitsVerdict = true;
         return true;
     }
 
@@ -351,6 +363,9 @@ internal sealed class LeafUplink
 
         /// <summary>Whether the message is the application's, and has been neither acknowledged nor given up.</summary>
         public bool IsUnconfirmed { get; set; } = !held.IsOwnHousekeeping;
+
+        /// <summary>Whether a slow validator delays the acknowledgement, which then says nothing about the line.</summary>
+        public bool AwaitsVerdict { get; set; }
 
         public Rejections Rejections => field ??= new Rejections();
 

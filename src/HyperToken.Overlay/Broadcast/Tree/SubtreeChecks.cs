@@ -115,8 +115,8 @@ internal sealed class SubtreeChecks
     }
 
     /// <summary>
-    /// Records that a contact has declined a message. Peers further down may decline its stream too, so a failed check then proves
-    /// nothing against the delegate. Its subtree is still served again.
+    /// Records that a contact has declined a message, or needs time to validate it. Peers further down may do the same with its stream,
+    /// so a failed check then proves nothing against the delegate. Its subtree is still served again.
     /// </summary>
     public void OnDisputed(in StreamId stream, Instant now)
     {

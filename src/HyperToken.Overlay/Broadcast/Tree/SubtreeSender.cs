@@ -158,6 +158,13 @@ internal sealed class SubtreeSender
         }
     }
 
+    /// <summary>Gives a delegate the longest time-out for its validator. That time says nothing about the network.</summary>
+    public void AwaitVerdict(SubtreeTask task)
+    {
+        task.IsFirstTry = false;
+        _timers.Set(task, Instant.Max(task.Deadline, task.SentAt + _settings.MaxTimeout));
+    }
+
     /// <summary>Replaces a contact that does not forward the message, unless the subtree has rejected it often enough.</summary>
     public void OnDecline(SubtreeTask task, Contact contact, bool isJunk, Turn turn)
     {

@@ -60,13 +60,18 @@ internal sealed class SubtreeTracker(
         CloseSubtree(task, turn);
     }
 
-    /// <summary>Handles a contact that already has a message that was offered to it by id.</summary>
+    /// <summary>Handles a contact that has an offered message, or a delegate whose validator needs time.</summary>
     public void OnHave(Contact from, HaveFrame have, Turn turn)
     {
         if (checks.TryMatchHave(from, have.Id, turn.Now))
             return;
 
-        if (MessageOf(have.Id)?.OfferedSubtreeOf(from) is not { } task)
+        if (have.Served == 0 && MessageOf(have.Id)?.SubtreeOf(from) is { Phase: SubtreePhase.Sent } sent && sent.WasSentTo(from))
+        {
+            checks.OnDisputed(sent.Message.Held.Stream, turn.Now);
+            sender.AwaitVerdict(sent);
+        }
+        else if (MessageOf(have.Id)?.OfferedSubtreeOf(from) is not { } task)
         {
             counters.LateAnswers++;
         }

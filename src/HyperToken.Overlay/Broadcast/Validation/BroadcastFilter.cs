@@ -31,6 +31,12 @@ internal sealed class BroadcastFilter(
 
     private static readonly TimeSpan FirstPause = TimeSpan.FromSeconds(1);
 
+    /// <summary>A sender's time-out allows for a validator that is faster than this.</summary>
+    private static readonly TimeSpan SlowVerdict = TimeSpan.FromMilliseconds(20);
+
+    /// <summary>The longest that recent verdicts have taken, or zero if the last one has not come at all.</summary>
+    private TimeSpan _verdictTime;
+
     /// <summary>Whether the host answers <see cref="ValidationWanted"/>. Otherwise only bans apply.</summary>
     public bool HasValidator { get; set; }
 
@@ -102,6 +108,9 @@ internal sealed class BroadcastFilter(
         if (!ReferenceEquals(task.Request, request) && !verdicts.Any(verdict => verdict?.Kind is VerdictKind.Accept or VerdictKind.Reject))
             return;
 
+        if (turn.Now < request.Deadline)
+            _verdictTime = Durations.Longer(settings.Timeout - (request.Deadline - turn.Now), _verdictTime * 7 / 8);
+
         for (var i = 0; i < verdicts.Length; i++)
         {
             if (verdicts[i] is { } verdict)
@@ -139,6 +148,8 @@ internal sealed class BroadcastFilter(
         {
             memory.CompleteRequests(arrival.Envelope.Stream, arrival.Messages, turn.Now);
             Ask(task, turn);
+            if (_verdictTime > SlowVerdict && !task.IsLarge)
+                Declines.AskForPatience(arrival, turn);
         }
         else
         {
@@ -215,6 +226,8 @@ internal sealed class BroadcastFilter(
 
             task.Outcomes[i] = ofTheRest;
             counters.CountValidation(ofTheRest);
+            if (ofTheRest == ValidationOutcome.TimedOut)
+                _verdictTime = TimeSpan.Zero;
         }
 
         Queue.Remove(task);

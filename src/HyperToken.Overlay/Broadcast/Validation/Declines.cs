@@ -52,6 +52,16 @@ internal sealed class Declines(TreeBroadcasts tree)
             tree.AcknowledgeOnly(to, header, turn);
     }
 
+    /// <summary>
+    /// Tells a sender that the payload is here, and that its acknowledgement will be late. Another delegate would probably be as slow.
+    /// Earlier releases ignore this.
+    /// </summary>
+    public static void AskForPatience(in Arrival arrival, Turn turn)
+    {
+        if (Forwarder.UsesTree(arrival.Header.Plan) && !turn.Neighbours.IsLeaf && !arrival.NeedsNoAnswer)
+            turn.Send(arrival.From, new HaveFrame(arrival.Header.Id, Served: 0));
+    }
+
     /// <summary>Answers an offer, or a request to serve a subtree.</summary>
     public static void AnswerOffer(Contact to, MessageId id, bool isJunk, Turn turn) =>
         turn.Send(to, Understands(to, turn) ? new DeclineFrame(id, isJunk) : new HaveFrame(id, Served: 0));

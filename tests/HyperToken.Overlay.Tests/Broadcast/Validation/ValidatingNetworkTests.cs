@@ -1,0 +1,307 @@
+using HyperToken.Overlay.Broadcast;
+using HyperToken.Overlay.Broadcast.Repair;
+using HyperToken.Overlay.Broadcast.Validation;
+using HyperToken.Overlay.Identity;
+using HyperToken.Overlay.Peer;
+using HyperToken.Overlay.Strategy;
+using HyperToken.Overlay.Supernode;
+using HyperToken.Overlay.Tests.Support;
+using HyperToken.Overlay.Wire;
+
+namespace HyperToken.Overlay.Tests.Broadcast.Validation;
+
+/// <summary>Whole networks in which the last peer publishes, and has no validator of its own.</summary>
+public sealed class ValidatingNetworkTests
+{
+    /// <summary>Repair begins later, so whatever arrives by then has come along the tree.</summary>
+    private static readonly TimeSpan BeforeRepair = TimeSpan.FromMilliseconds(900);
+
+    private static readonly TimeSpan BeyondRetention = TimeSpan.FromMinutes(5);
+    private static readonly MessageVerdict Junk = MessageVerdict.Reject("junk");
+
+    private VirtualNetwork _network = null!;
+
+    private VirtualNode Origin => _network.Nodes[^1];
+
+    private IEnumerable<VirtualNode> Others => _network.Nodes.SkipLast(1);
+
+    [Fact]
+    public void Junk_should_stop_at_its_first_hop_and_be_neither_fetched_again_nor_missed_there()
+    {
+        Join(120);
+        var asked = new List<VirtualNode>();
+        Others.ToList().ForEach(node => node.Validate(_ =>
+        {
+            asked.Add(node);
+            return Junk;
+        }));
+
+        Broadcast();
+        _network.RunFor(BeyondRetention);
+
+        Assert.All(Others, node => Assert.Equal((0, 0), (node.Delivered.Count, node.Counters.PayloadsSent)));
+        Assert.Equal(asked.Distinct(), asked);
+        Assert.All(asked, node => Assert.Equal((1, 0), (node.Counters.PayloadsReceived, node.Counters.Missed)));
+        Assert.NotEmpty(asked);
+    }
+
+    [Theory]
+    [InlineData("ignore")]
+    [InlineData("fail")]
+    [InlineData("hang")]
+    [InlineData("ban")]
+    public void Peers_that_do_not_forward_should_cut_nobody_off_and_lose_no_trust(string how)
+    {
+        Join(120);
+        var (declining, others) = (Others.Where((_, index) => index % 4 == 0).ToList(), Others.Where((_, index) => index % 4 > 0));
+        declining.ForEach(node => Decline(node, how));
+
+        Broadcast();
+        _network.RunFor(BeforeRepair);
+
+        Assert.All(others, node => Assert.Equal((1, 0), (node.Delivered.Count, node.Counters.Repaired)));
+        _network.RunFor(TimeSpan.FromSeconds(30));
+        Assert.All(declining, node => Assert.Equal((0, 0), (node.Delivered.Count, node.Counters.PayloadsSent)));
+        Assert.All(_network.Nodes, node => Assert.Equal(0, node.Peer.Peer.Scores.Count));
+    }
+
+    [Fact]
+    public void One_peer_that_rejects_should_not_cut_off_its_subtree()
+    {
+        Join(200);
+        var sent = new List<(Contact To, Frame Frame)>();
+        _network.Sent = (to, frame) => sent.Add((to, frame));
+        Broadcast();
+        var hostile = _network.Find(sent.MaxBy(each => (each.Frame as BroadcastFrame)?.Header.Height).To.Id);
+        hostile.Validate(_ => Junk);
+
+        _network.RunFor(BeforeRepair);
+
+        Assert.Equal([hostile], Others.Where(node => node.Delivered.Count == 0));
+    }
+
+    [Fact]
+    public void Peers_that_forward_junk_in_good_faith_should_lose_no_trust()
+    {
+        Join(200);
+        Others.Where((_, index) => index % 2 == 0).ToList().ForEach(node => node.Validate(_ => Junk));
+
+        for (var i = 0; i < 100; i++)
+        {
+            Broadcast();
+            _network.RunFor(TimeSpan.FromMilliseconds(200));
+        }
+
+        _network.RunFor(TimeSpan.FromSeconds(10));
+        Assert.All(_network.Nodes, node => Assert.Equal(0, node.Counters.RegionsNotServed));
+    }
+
+    [Fact]
+    public void Slow_validators_everywhere_should_lose_nothing_and_cost_few_copies()
+    {
+        const int Messages = 60;
+        Join(200);
+        Others.ToList().ForEach(node => node.Validate(_ => MessageVerdict.Accept, delay: TimeSpan.FromMilliseconds(400)));
+
+        for (var i = 0; i < Messages; i++)
+        {
+            Broadcast();
+            _network.RunFor(TimeSpan.FromMilliseconds(500));
+        }
+
+        _network.RunFor(TimeSpan.FromSeconds(10));
+        Assert.All(Others, node => Assert.Equal(Messages, node.Delivered.Count));
+        Assert.InRange(Others.Average(node => node.Counters.PayloadsReceived) / Messages, 1, 1.2);
+        Assert.All(_network.Nodes, node => Assert.Equal(0, node.Counters.RegionsNotServed));
+    }
+
+    [Fact]
+    public void A_message_should_be_delivered_once_the_validator_can_judge_it()
+    {
+        Join(10);
+        var isUp = false;
+        var node = _network.Nodes[0];
+        node.Validate(_ => isUp ? MessageVerdict.Accept : MessageVerdict.Ignore);
+        Broadcast();
+        _network.RunFor(TimeSpan.FromSeconds(60));
+        Assert.Empty(node.Delivered);
+
+        isUp = true;
+        _network.RunFor(BeyondRetention);
+
+        Assert.Single(node.Delivered);
+        Assert.Equal((1, 0), (node.Counters.PayloadsReceived, node.Counters.Missed));
+    }
+
+    [Fact]
+    public void A_message_that_is_never_judged_should_be_reported_as_missed_once()
+    {
+        Join(10);
+        var node = _network.Nodes[0];
+        node.Validate(_ => MessageVerdict.Ignore);
+
+        Broadcast();
+        _network.RunFor(BeyondRetention);
+
+        Assert.Equal(new BroadcastsLost(Origin.Id, First: 1, Last: 1, Count: 1), node.Last<BroadcastsLost>());
+        Assert.Equal((1, 0), (node.Counters.Missed, node.Peer.Peer.HeldBackCount));
+    }
+
+    [Fact]
+    public void Messages_beyond_the_limit_should_arrive_by_repair()
+    {
+        var few = new BroadcastSettings { Validation = new ValidationSettings { MaxWaiting = 4 } };
+        Join(5, new PeerSettings { Broadcast = few });
+        var node = _network.Nodes[0];
+        node.Validate(_ => MessageVerdict.Accept, delay: TimeSpan.FromMilliseconds(50));
+
+        for (var i = 0; i < 20; i++)
+            Broadcast();
+        _network.RunUntil(() => node.Counters.ValidationsWith(ValidationOutcome.Overflow) > 0);
+        Assert.Equal(4, node.Peer.Peer.HeldBackCount);
+        _network.RunFor(BeyondRetention);
+
+        Assert.Equal(Enumerable.Range(1, 20), node.Delivered.Select(message => (int)message.Sequence).Order());
+        Assert.Equal(0, node.Peer.Peer.Scores.Count);
+    }
+
+    [Theory]
+    [InlineData("reject")]
+    [InlineData("ignore")]
+    [InlineData("hang")]
+    [InlineData("ban")]
+    public void The_overlays_own_messages_should_pass_even_in_a_pack_with_junk(string how)
+    {
+        Join(80);
+        Others.ToList().ForEach(node => Decline(node, how));
+        var hasSentPack = false;
+        _network.Sent = (_, frame) => hasSentPack |= frame is BroadcastFrame { Envelope.Count: > 2 };
+
+        for (var i = 0; i < 30; i++)
+            Origin.Do(peer => peer.BroadcastPacked(i % 3 == 1 ? InternalMessageTypes.Topic : "line", new byte[10], _network.Now));
+        _network.RunFor(TimeSpan.FromSeconds(30));
+
+        Assert.True(hasSentPack);
+        Assert.All(Others, node => Assert.Equal(Enumerable.Repeat(InternalMessageTypes.Topic, 10), node.Delivered.Select(each => each.Type)));
+    }
+
+    [Theory]
+    [InlineData("ignore", 1)]
+    [InlineData("hang", 1)]
+    [InlineData("ban", 1)]
+    [InlineData("reject", 0)]
+    public void Leaves_should_get_what_their_supernodes_have_not_found_to_be_junk(string how, int expected)
+    {
+        Join(30, new PeerSettings { Strategy = RoutingStrategy.Supernode, Supernode = SupernodePreset.Quick.Settings });
+        var supernodes = _network.Nodes.Where(node => !node.Peer.Peer.Neighbours.IsLeaf).ToList();
+        var origin = supernodes[0];
+        var ownLeaves = origin.Peer.Peer.Neighbours.Role!;
+        var leaves = _network.Nodes.Except(supernodes)
+            .Where(leaf => ownLeaves.PrimaryLeaves.Concat(ownLeaves.StandbyLeaves).All(own => own.Id != leaf.Id)).ToList();
+        supernodes[1..].ForEach(node => Decline(node, how, origin));
+
+        origin.Do(peer => peer.Broadcast("line", new byte[10], _network.Now));
+        _network.RunFor(TimeSpan.FromSeconds(30));
+
+        Assert.NotEmpty(leaves);
+        Assert.All(leaves, leaf => Assert.Equal(expected, leaf.Delivered.Count));
+    }
+
+    [Fact]
+    public void A_leaf_should_turn_to_its_next_supernode_at_once_if_one_declines()
+    {
+        Join(30, new PeerSettings { Strategy = RoutingStrategy.Supernode, Supernode = SupernodePreset.Quick.Settings });
+        var leaf = _network.Nodes.First(node => node.Peer.Peer.Neighbours.IsLeaf);
+        var primary = _network.Find(leaf.Peer.Peer.Neighbours.Role!.Primary!.Id);
+        Decline(primary, "ban", leaf);
+
+        leaf.Do(peer => peer.Broadcast("line", new byte[10], _network.Now));
+        _network.RunFor(TimeSpan.FromMilliseconds(90));
+
+        Assert.Equal([primary], _network.Nodes.Where(node => node != leaf && node.Delivered.Count == 0));
+    }
+
+    [Fact]
+    public void A_count_should_leave_out_the_peers_that_decline_and_still_be_complete()
+    {
+        Join(60);
+        Others.Take(10).ToList().ForEach(node => Decline(node, "ban"));
+
+        Origin.Do(peer => peer.BroadcastAcknowledged("line", new byte[10], TimeSpan.FromSeconds(30), _network.Now));
+        _network.RunUntil(Origin.Has<ReachKnown>);
+
+        Assert.Equal((49, true), (Origin.Last<ReachKnown>().Reached, Origin.Last<ReachKnown>().IsComplete));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_large_message_should_be_validated_once_and_whole_before_anybody_reads_it(bool isGood)
+    {
+        Join(10);
+        var lengths = new List<int>();
+        var node = _network.Nodes[0];
+        node.Validate(message =>
+        {
+            lengths.Add(message.Payload.Length);
+            return isGood ? MessageVerdict.Accept : Junk;
+        });
+
+        Origin.Do(peer => peer.Broadcast("file", new byte[200_000], _network.Now));
+        _network.RunFor(BeyondRetention);
+
+        Assert.Equal([200_000], lengths);
+        Assert.False(node.Has<PartReceived>());
+        Assert.Equal((isGood ? 1 : 0, 0), (node.Delivered.Count, node.Counters.Missed));
+        Assert.All(Others.Skip(1), other => Assert.Single(other.Delivered));
+    }
+
+    [Fact]
+    public void A_ban_should_stop_the_chunks_of_a_large_message_too()
+    {
+        Join(10);
+        var node = _network.Nodes[0];
+        Decline(node, "ban");
+
+        Origin.Do(peer => peer.Broadcast("file", new byte[200_000], _network.Now));
+        _network.RunFor(BeyondRetention);
+
+        Assert.Equal((0, 0, 0), (node.Delivered.Count, node.Counters.PayloadsSent, node.Counters.Missed));
+        Assert.All(Others.Skip(1), other => Assert.Single(other.Delivered));
+    }
+
+    private void Join(int peers, PeerSettings? settings = null)
+    {
+        _network = new VirtualNetwork(settings);
+        _network.JoinAll(peers, every: TimeSpan.FromMilliseconds(100));
+        _network.RunFor(TimeSpan.FromSeconds(settings?.Strategy == RoutingStrategy.Supernode ? 60 : 5));
+        if (settings?.Strategy == RoutingStrategy.Supernode)
+            return;
+
+        // Only a link tells a peer that its neighbour understands a decline.
+        foreach (var (node, other) in _network.Nodes.SelectMany(_ => _network.Nodes, (node, other) => (node, other)))
+        {
+            if (node != other)
+                node.Do(peer => peer.Handle(new LinkOpened(other.Contact), _network.Now));
+        }
+    }
+
+    private void Broadcast() => Origin.Do(peer => peer.Broadcast("line", new byte[10], _network.Now));
+
+    private void Decline(VirtualNode node, string how, VirtualNode? origin = null)
+    {
+        if (how == "ban")
+        {
+            node.Peer.Peer.UseBans(BanList.Empty.With((origin ?? Origin).Id, Instant.Never, _network.Now)!);
+            return;
+        }
+
+        node.Validate(_ => how switch
+        {
+            "reject" => Junk,
+            "ignore" => MessageVerdict.Ignore,
+            "fail" => MessageVerdict.Failure,
+            _ => null,
+        });
+    }
+}

@@ -1,0 +1,38 @@
+using System.Globalization;
+using HyperToken.Simulation.Options;
+using HyperToken.Simulation.Runs;
+using HyperToken.Simulation.Search;
+
+namespace HyperToken.Simulation.Tests.Search;
+
+public sealed class ValidationSearchTests
+{
+    [Fact]
+    [Trait("Category", "Slow")]
+    public void No_validator_and_no_ban_should_cut_off_another_peer()
+    {
+        var count = int.Parse(Environment.GetEnvironmentVariable("HYPERTOKEN_VALIDATION_SEEDS") ?? "20", CultureInfo.InvariantCulture);
+        ValidationRun[] runs = [.. Enumerable.Range(101, count).Select(seed => new ValidationRun((ulong)seed, default))];
+
+        var findings = runs.AsParallel().SelectMany(run => run.Run()).ToArray();
+
+        Assert.True(findings is [], string.Join('\n', findings.Select(finding => finding.ToString())));
+        Assert.InRange(runs.Sum(run => run.Deliveries.Excused), 0, runs.Sum(run => run.Deliveries.Due) / 20);
+    }
+
+    [Theory]
+    [InlineData(Topology.Kademlia)]
+    [InlineData(Topology.Supernode)]
+    public void Junk_should_reach_everybody_without_validators_and_nobody_with_them(Topology topology)
+    {
+        var options = new SimulationOptions { Topology = topology, Peers = 60, Threads = 1, Broadcasts = 10, Junk = new JunkOptions(2, 20) };
+
+        var without = new SimulationRun(options, progress: null, default).Run();
+        var with = new SimulationRun(options with { Validators = 1 }, progress: null, default).Run();
+
+        Assert.Equal(without.Junk!.Published * (options.Peers - 1), without.Junk.Delivered);
+        Assert.InRange(without.Junk.Forwarded, 1, long.MaxValue);
+        Assert.Equal((without.Junk.Published, 0, 0), (with.Junk!.Published, with.Junk.Delivered, with.Junk.Forwarded));
+        Assert.Equal(1, with.DeliveryRate);
+    }
+}
