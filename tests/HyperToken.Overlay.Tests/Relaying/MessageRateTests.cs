@@ -14,5 +14,21 @@ public sealed class MessageRateTests
         Assert.Equal([true, true, true, false, false, true, true, false, true, false], admitted);
     }
 
+    [Fact]
+    public void After_a_pause_as_many_messages_may_come_at_once_as_the_limit_has_allowed_meanwhile()
+    {
+        _rate.NotePause(Instant.Zero, new Instant(2_500_000));
+
+        Assert.Equal(9, Enumerable.Repeat(2500, 20).Count(At));
+    }
+
+    [Fact]
+    public void A_pause_cannot_be_saved_for_later()
+    {
+        _rate.NotePause(Instant.Zero, new Instant(2_500_000));
+
+        Assert.Equal(3, Enumerable.Repeat(5000, 20).Count(At));
+    }
+
     private bool At(int milliseconds) => _rate.Admit(new Instant(milliseconds * 1000L));
 }
