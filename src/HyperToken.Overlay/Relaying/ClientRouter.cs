@@ -42,6 +42,18 @@ internal sealed class ClientRouter(
     public void ResolveRoomRequests(RelayTurn turn) =>
         requests.ResolvePending(turn.Now, (client, message) => HandleOrQueue(client, message, turn));
 
+    /// <summary>Passes on what the validator has accepted, and tells the client of the rest.</summary>
+    public void OnValidated(RelayClient client, Submission submission, RelayTurn turn)
+    {
+        // A member loses its room when it enters again over another connection. It then resends what the relay lacks.
+        if (client.Audience != submission.Audience)
+            counters.Forbidden++;
+        else if (submission is WriteSubmission writes)
+            members.OnValidated(client, writes, turn);
+        else
+            BroadcastAccepted(client, (BroadcastSubmission)submission, turn);
+    }
+
     /// <summary>
     /// Records the format that a client uses. A client that has sent a binary message also receives binary messages, if the
     /// relay is configured for them.
@@ -73,6 +85,11 @@ internal sealed class ClientRouter(
             counters.Forged++;
             client.Send(ServerNotices.Error($"Only the relay says '{message.Type}'."), Urgency.Certain);
         }
+        else if (client.Traits.IsValidated && message is { IsSignal: true, TargetPeerId: not null })
+        {
+            // Only a current hypertoken.js heeds the welcome. Other clients would connect directly, and broadcast past the validator.
+            counters.Forbidden++;
+        }
         else if (message.TargetPeerId is { } target)
         {
             SendTo(target, client, message, turn);
@@ -88,6 +105,10 @@ internal sealed class ClientRouter(
             // A client has no audience while it is neither in a room nor in the lobby.
             counters.Forbidden++;
             client.Send(ServerNotices.Error("This client may not broadcast here."), Urgency.Certain);
+        }
+        else if (client.Traits.IsValidated && !BroadcastSubmission.IsExempt(client, message))
+        {
+            client.Submission = new BroadcastSubmission(client, message);
         }
         else
         {
@@ -114,6 +135,15 @@ internal sealed class ClientRouter(
             letters.Deliver(letter, message, receiver);
         else
             overlay.Send(letter, client, message, turn);
+    }
+
+    private void BroadcastAccepted(RelayClient client, BroadcastSubmission submission, RelayTurn turn)
+    {
+        foreach (var refused in submission.Broadcasts.Where(broadcast => !broadcast.IsAccepted))
+            client.Send(ServerNotices.BroadcastRefused(refused.Reason, refused.Type), Urgency.Certain);
+
+        if (submission.Remainder() is { } remainder)
+            Broadcast(client, remainder, turn);
     }
 
     private void Broadcast(RelayClient client, ClientMessage message, RelayTurn turn)

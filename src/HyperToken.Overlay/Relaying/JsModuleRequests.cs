@@ -36,7 +36,7 @@ internal sealed class JsModuleRequests(RelaySettings settings, RelayCounters cou
         }
 
         writer.WriteField(",\"key\":"u8, client.Key ?? "");
-        if (client.Traits.RequiresAuthorization)
+        if (client.Traits.RequiresAuthorization || client.Traits.IsValidated)
             writer.Raw(",\"isChecked\":true"u8);
         if (Settings.IsStrict)
             writer.Raw(",\"isStrict\":true"u8);

@@ -115,6 +115,9 @@ public sealed class RelayClient
     /// <summary>The client's pending request to enter a room, or null.</summary>
     internal PendingRoomRequest? PendingRoomRequest { get; set; }
 
+    /// <summary>The client's message that waits for the host to validate it, or null.</summary>
+    internal Submission? Submission { get; set; }
+
     /// <summary>The room whose holders were last told that the client is in it.</summary>
     internal string? AnnouncedRoom { get; set; }
 
@@ -172,6 +175,9 @@ internal sealed record ClientTraits
 
     /// <summary>Whether the application authorizes the client's actions.</summary>
     public bool RequiresAuthorization => LobbyPermit is not null;
+
+    /// <summary>Whether the application's validator has to accept the client's broadcasts and writes.</summary>
+    public bool IsValidated { get; init; }
 
     public bool StartsInLobby => !SkipsLobby && LobbyPermit?.MayEnter != false;
 }

@@ -382,6 +382,14 @@ public sealed class RelayComponent
     public void Leave(Instant now, IRelayOutput output) =>
         new RelayTurn(now, output).Publish(new RelayMessage { Farewell = new Farewell { HasHandedOver = Drain.HasHandedOver } });
 
+    /// <summary>Processes a client's <see cref="RelayClient.Submission"/>, whose items now have their verdicts.</summary>
+    internal void Validated(RelayClient client, Submission submission, Instant now, IRelayOutput output)
+    {
+        var turn = new RelayTurn(now, output);
+        _router.OnValidated(client, submission, turn);
+        Homes.Flush(turn);
+    }
+
     /// <summary>Applies a new rate limit and TURN servers to future welcomes, and a new address to future heartbeats.</summary>
     internal void Reload(RelaySettings settings)
     {

@@ -29,7 +29,15 @@ internal static class JsonFields
     public static string? TextOf(JsonElement fields, string name) =>
         FieldOf(fields, name) is { ValueKind: JsonValueKind.String } text ? JsonText.Read(text) : null;
 
-    private static bool HasName(JsonProperty field, string name)
+    /// <summary>Returns an array of two whole numbers, such as the stay and the number of a broadcast.</summary>
+    public static (ulong First, ulong Second)? PairOf(JsonElement pair) =>
+        pair.ValueKind == JsonValueKind.Array && pair.GetArrayLength() == 2
+        && pair[0].ValueKind == JsonValueKind.Number && pair[0].TryGetUInt64(out var first)
+        && pair[1].ValueKind == JsonValueKind.Number && pair[1].TryGetUInt64(out var second)
+            ? (first, second)
+            : null;
+
+    public static bool HasName(JsonProperty field, string name)
     {
         var raw = JsonMarshal.GetRawUtf8PropertyName(field);
         if (!raw.Contains((byte)'\\'))

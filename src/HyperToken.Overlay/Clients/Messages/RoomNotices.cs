@@ -83,10 +83,14 @@ internal static class RoomNotices
     }
 
     /// <summary>Writes the notice that a member's writes were rejected, with the relay's entries for those keys.</summary>
-    public static ServerMessage WritesRefused(string reason, IEnumerable<StateEntry> refused, IEnumerable<StateEntry> valid)
+    public static ServerMessage WritesRefused(
+        string reason, IEnumerable<StateEntry> refused, IEnumerable<StateEntry> valid, bool byValidator = false)
     {
         var writer = new JsonWriter(OverheadBytes);
         writer.WriteField("{\"type\":\"room:refused\",\"message\":"u8, reason);
+        if (byValidator)
+            writer.Raw(",\"byValidator\":true"u8);
+
         writer.WriteEntries(",\"refused\":"u8, refused.Select(entry => new StateEntry { Key = entry.Key, Stamp = entry.Stamp }));
         writer.WriteEntries(",\"entries\":"u8, valid);
         return writer.ToMessage();

@@ -113,6 +113,16 @@ public static class ServerNotices
     /// <param name="message">The reason in one line.</param>
     public static ServerMessage Error(string message) => Notice("cmd"u8, "error"u8, "message"u8, message);
 
+    /// <summary>Answers a broadcast that the validator has refused. It is an <see cref="Error"/>, which every client knows.</summary>
+    internal static ServerMessage BroadcastRefused(string reason, string type)
+    {
+        var writer = new JsonWriter(RoomNotices.OverheadBytes);
+        writer.Raw(Error(reason).In(MessageFormat.Json).Span[..^1]);
+        writer.Raw(",\"refusedType\":"u8);
+        writer.String(type);
+        return writer.ToMessage();
+    }
+
     /// <summary>Lists the current addresses of other relays.</summary>
     internal static ServerMessage Relays(IReadOnlyList<string> relays)
     {

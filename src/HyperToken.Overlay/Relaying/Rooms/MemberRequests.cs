@@ -126,6 +126,19 @@ internal sealed class MemberRequests(
         rooms.AdvanceRoom(room, turn.Now);
     }
 
+    /// <summary>Applies the writes that the validator has accepted, and makes the member undo the others.</summary>
+    public void OnValidated(RelayClient client, WriteSubmission submission, RelayTurn turn)
+    {
+        var room = rooms.Find(client.Room!)!;
+        foreach (var refused in submission.RefusedByReason)
+        {
+            var notice = RoomNotices.WritesRefused(refused.Key, refused, room.State.CurrentEntriesFor(refused), byValidator: true);
+            client.Send(notice, Urgency.Certain);
+        }
+
+        Apply(client, room, submission.Accepted, submission.Message, turn);
+    }
+
     private static string? CheckIdentity(RelayClient client, EnterRequest enter, Room? room) =>
         !ClientId.IsProvenBy(enter.Id, enter.Key) ? "The key does not belong to this id"
         : room?.Members.Find(enter.Id) is { } member && member.State.User != client.Traits.User ? "This id belongs to another user"
@@ -262,8 +275,16 @@ internal sealed class MemberRequests(
             return;
         }
 
-        var member = client.Member!;
         entries = RefuseErased(client, room, entries);
+        if (client.Traits.IsValidated)
+            client.Submission = new WriteSubmission(client, message, entries, room.State);
+        else
+            Apply(client, room, entries, message, turn);
+    }
+
+    private void Apply(RelayClient client, Room room, StateEntry[] entries, ClientMessage message, RelayTurn turn)
+    {
+        var member = client.Member!;
         var restamped = client.ProvisionalStay?.Restamp(entries, room.State);
         var (accepted, refused) = room.Write(entries, member.Id, member.User, isOwn: true);
         if (restamped is { Count: > 0 })

@@ -198,8 +198,7 @@ internal sealed class Room
     public void Deliver(RoomPost post)
     {
         if (LocalPlainClients.Count > 0 && !post.Message.IsEmpty)
-            _counters.Direct += LocalPlainClients.Send(
-                new ServerMessage(MessageFormat.Json, post.Message), Urgency.Broadcast, directRecipients: post.DirectRecipients);
+            DeliverToPlainClients(post);
 
         News.Add(post.NewsItem, post.Author, Urgency.Certain, post.Place.Stream, post.DirectRecipients);
         post.DirectRecipients = null;
@@ -244,6 +243,20 @@ internal sealed class Room
         var others = OwnClients.Where(other => other != client).Select(other => other.RoomNotice);
         foreach (var joined in others.Concat(RemoteClients.Select(other => other.RoomNotice)))
             client.Send(joined, Urgency.Certain);
+    }
+
+    private void DeliverToPlainClients(RoomPost post)
+    {
+        var message = new ServerMessage(MessageFormat.Json, post.Message);
+        if (!Placeholder.Is(post.Message.Span))
+        {
+            _counters.Direct += LocalPlainClients.Send(message, Urgency.Broadcast, directRecipients: post.DirectRecipients);
+            return;
+        }
+
+        // The other clients do not count broadcasts.
+        foreach (var client in LocalPlainClients.Members.Where(client => client.UsesJsModule))
+            client.Send(message, Urgency.Broadcast);
     }
 
     private void AccountState()

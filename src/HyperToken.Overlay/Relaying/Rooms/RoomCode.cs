@@ -46,6 +46,12 @@ internal static class RoomCode
     /// <summary>Returns the code for the browser client's option <c>exactRoom</c>, a case-sensitive name.</summary>
     public static string OfExact(string name) => HashOf(name.Normalize());
 
+    /// <summary>
+    /// Whether a name leads to a code, as <c>room</c> or as <c>exactRoom</c>. Hashed codes are compared only with hashes. Otherwise a name
+    /// that spells another room's hash would stand for that room.
+    /// </summary>
+    public static bool IsCodeOf(string code, string name) => code == (IsHash(code) ? OfExact(name) : Of(name));
+
     /// <summary>Whether a code looks like a result of <see cref="HashOf"/>: 32 hex digits, less any leading zeros.</summary>
     public static bool IsHash(string code) => code is ['X', '-', ..] && code.Length > 18 && code[2..].All(char.IsAsciiHexDigit);
 

@@ -119,13 +119,6 @@ internal sealed class RoomView(IRoomClientOutput output)
     private static KnownPeer PeerOf(JsonElement member) =>
         new(TextOf(member, "id")!, TextOf(member, "user"), FieldOf(member, "me").GetRawText());
 
-    private static (ulong Stay, ulong Number)? NumbersOf(JsonElement pair) =>
-        pair.ValueKind == JsonValueKind.Array && pair.GetArrayLength() == 2
-        && pair[0].ValueKind == JsonValueKind.Number && pair[0].TryGetUInt64(out var stay)
-        && pair[1].ValueKind == JsonValueKind.Number && pair[1].TryGetUInt64(out var number)
-            ? (stay, number)
-            : null;
-
     private void ApplyHeader(JsonElement message)
     {
         if (message.TryGetProperty("size", out var size))
@@ -147,7 +140,7 @@ internal sealed class RoomView(IRoomClientOutput output)
     {
         var from = TextOf(item, "from");
         var user = TextOf(item, "user");
-        var post = NumbersOf(FieldOf(item, "post"));
+        var post = PairOf(FieldOf(item, "post"));
         if (item.TryGetProperty("id", out _))
             Put(PeerOf(item));
         else if (TextOf(item, "left") is { } id)
@@ -183,11 +176,11 @@ internal sealed class RoomView(IRoomClientOutput output)
 
         void DeliverIfNew(JsonElement item)
         {
-            if (post is null || TryAdvance(from, NumbersOf(FieldOf(item, "broadcast")) ?? post.Value, isLost: false))
+            if (post is null || TryAdvance(from, PairOf(FieldOf(item, "broadcast")) ?? post.Value, isLost: false))
                 Deliver(item);
         }
 
-        // Skip the internal messages that pages exchange for links, files and signalling.
+        // Skip the internal messages that pages exchange for links, files and signalling, and placeholders.
         void Deliver(JsonElement item)
         {
             if (TextOf(item, "type") is { } kind && !kind.StartsWith("hypertoken:", StringComparison.Ordinal))

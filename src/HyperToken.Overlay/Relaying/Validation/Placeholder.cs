@@ -1,0 +1,23 @@
+using HyperToken.Overlay.Clients;
+
+namespace HyperToken.Overlay.Relaying;
+
+/// <summary>
+/// The broadcast without content that replaces a refused one in a room. Relays of every version order, retain and replay it like any other,
+/// so no receiver sees a gap, and the sender does not resend the refused broadcast to its next relay.
+/// </summary>
+internal static class Placeholder
+{
+    /// <summary>An earlier <c>hypertoken.js</c> shows the message to its page, whose listener may read fields of the payload.</summary>
+    private static ReadOnlySpan<byte> Start => """{"type":"hypertoken:refused","payload":{}"""u8;
+
+    public static bool Is(ReadOnlySpan<byte> json) => json.StartsWith(Start);
+
+    /// <summary>Writes a placeholder without its closing brace.</summary>
+    public static void Begin(JsonWriter writer, (ulong Stay, ulong Number)? numbers)
+    {
+        writer.Raw(Start);
+        if (numbers is var (stay, number))
+            writer.Raw($",\"broadcast\":[{stay},{number}]");
+    }
+}
