@@ -67,6 +67,7 @@ for (const [compiler, module, resolution] of compilers) test(`the types fit how 
         const client = new HyperToken("wss://relay.example", { room: "K7QF-3MXA", relays: [], direct: true, WebSocket: ForwardingSocket });
         client.addEventListener("message", ({ detail }) => { const { from, isBroadcast }: Message = detail; });
         client.addEventListener("error", ({ detail }) => console.log(detail.message));
+        client.addEventListener("refused", ({ detail }) => console.log(detail.reason.length, detail.type ?? detail.key.length));
         await client.ready;
         await client.broadcast("photo", new Blob(), { onProgress: ({ sent, size }) => console.log(sent / size) });
         const code: string = await client.createRoom();
@@ -98,6 +99,7 @@ for (const [compiler, module, resolution] of compilers) test(`the types fit how 
             on: {
                 message: message => message.type === "chat" && message.payload.toUpperCase(),
                 joined: ({ id, me }, client) => client.send(id, "chat", "Hello " + me?.name),
+                refused: ({ key, reason }) => console.log(key?.length, reason.length),
             },
         });
         const names: (string | undefined)[] = [...room.peers.values()].map(peer => peer.me?.name);

@@ -140,6 +140,12 @@ export interface Events<Messages = AnyMessages, Me = any> {
     /** `count` messages from a peer are lost for good. */
     missed: { from: string; count: number };
 
+    /**
+     * The relay's validator has refused this client's broadcast of a `type`, or its write of a `key`. Nobody else has got it, and the write
+     * is undone already. An `error` with the reason follows.
+     */
+    refused: { reason: string; type: string; key?: undefined } | { reason: string; key: string; type?: undefined };
+
     /** The relay has responded to `askRelay`, or sent a message for which there is no other event. */
     relay: { type: string; [field: string]: unknown };
 

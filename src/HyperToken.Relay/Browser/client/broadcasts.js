@@ -5,6 +5,9 @@ import { MAX_PENDING, DEFAULT_TIMEOUT } from "./shared.js";
 const MAX_RETAINED = 2 << 20;
 const GAP_TIMEOUT = 500;
 
+/** The type of the message that only keeps the number of a broadcast which a relay's validator has refused. */
+const PLACEHOLDER = "hypertoken:refused";
+
 /** Numbers this client's broadcasts, and retains the recent ones for redelivery. */
 export class SendLog {
   last = 0;
@@ -206,7 +209,10 @@ export class ReorderBuffer {
       this.publisher.emitEvent("missed", { count });
   }
 
-  #emitMessage(item) { this.publisher.emitEvent("message", { type: item.type, payload: payloadOf(item), isBroadcast: true }); }
+  #emitMessage(item) {
+    if (item.type !== PLACEHOLDER)
+      this.publisher.emitEvent("message", { type: item.type, payload: payloadOf(item), isBroadcast: true });
+  }
 
   #deliver() {
     for (let item; (item = this.#buffered.get(this.#next)); this.#next++) {

@@ -69,7 +69,7 @@ export class Client {
       on(type, () => this.#relay.checkNow());
   }
 
-  /** Whether the relay authorizes clients. If so, no traffic may bypass it. */
+  /** Whether the relay authorizes clients or validates their messages. If so, no traffic may bypass it. */
   get requiresAuth() { return this.welcome.isChecked === true; }
 
   get canBeDirect() { return this.#wantsDirect && !this.requiresAuth; }
@@ -248,7 +248,7 @@ export class Client {
     else if (type === "relay:ice")
       this.welcome.iceServers = message.iceServers;
     else if (message.cmd === "error")
-      this.emit("error", new Error(message.message));
+      this.#handleError(message);
     else if (type?.startsWith("relay:"))
       this.emit("relay", message);
   }
@@ -260,6 +260,13 @@ export class Client {
     } catch (error) {
       this.emit("error", new Error(`${sender} has sent nonsense.`, { cause: error }));
     }
+  }
+
+  #handleError({ message: reason, refusedType }) {
+    if (refusedType !== undefined)
+      this.emit("refused", { type: refusedType, reason });
+
+    this.emit("error", new Error(reason));
   }
 
   /** Returns the Peer for an id, or undefined for an unknown client. */

@@ -115,8 +115,7 @@ export class KeptRoom {
     } else if (type === "room:letter") {
       client.guard(message.from, () => this.#dispatch(this.authorOf(message.from, message.user), message.message));
     } else if (type === "room:refused") {
-      client.state.rollBack(message.refused, entries);
-      client.emit("error", new Error(message.message));
+      this.#applyRefusal(message);
     } else {
       return false;
     }
@@ -182,6 +181,15 @@ export class KeptRoom {
       this.list.host = host;
       this.#client.presence.updateSoon();
     }
+  }
+
+  #applyRefusal({ message: reason, refused, entries, byValidator }) {
+    const client = this.#client;
+    client.state.rollBack(refused, entries);
+    if (byValidator)
+      refused.forEach(([key]) => client.emit("refused", { key, reason }));
+
+    client.emit("error", new Error(reason));
   }
 
   #applyItem(item) {

@@ -54,7 +54,7 @@ export class SharedState {
 
   /**
    * Merges a peer's writes. If they arrive before this client sees the peer in its room, the peer's state is fetched later. They are
-   * ignored if the relay authorizes clients, because they bypass it.
+   * ignored if the relay authorizes clients or validates writes, because they bypass it.
    */
   merge(peer, writes, room) {
     if (room !== this.#client.room || !peer.isPresent) {
