@@ -2,6 +2,7 @@ using System.Runtime.CompilerServices;
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.Event;
+using HyperToken.Overlay.Broadcast;
 using HyperToken.Relay.Access;
 using HyperToken.Relay.Clients;
 using HyperToken.Relay.Overlay;
@@ -47,6 +48,24 @@ public static class RelayMiddleware
     {
         ArgumentNullException.ThrowIfNull(authorize);
         return Use(application, path, config => ClientSettings.Create(config) with { Authorize = authorize });
+    }
+
+    /// <summary>
+    /// Accepts clients at a path and links from other peers, and validates the clients' broadcasts and writes with a callback. Call it
+    /// after <c>UseAuthentication</c>, which identifies the user. The settings come from the actor system's configuration.
+    /// </summary>
+    /// <param name="application">The application. Its services have the <see cref="ActorSystem"/>, as with Akka.Hosting.</param>
+    /// <param name="path">Where clients connect, such as <c>/relay</c>.</param>
+    /// <param name="authorize">See <see cref="ClientSettings.Authorize"/>. Null lets every client enter every room.</param>
+    /// <param name="validator">See <see cref="ClientSettings.Validator"/>.</param>
+    public static IApplicationBuilder UseHyperTokenRelay(
+        this IApplicationBuilder application,
+        string path,
+        Func<RoomAccessRequest, ValueTask<RoomAccess>>? authorize,
+        Func<ValidationRequest, CancellationToken, ValueTask<MessageVerdict>> validator)
+    {
+        ArgumentNullException.ThrowIfNull(validator);
+        return Use(application, path, config => ClientSettings.Create(config) with { Authorize = authorize, Validator = validator });
     }
 
     private static IApplicationBuilder Use(IApplicationBuilder application, string path, Func<Config, ClientSettings> settings)

@@ -32,6 +32,7 @@ internal sealed class ClientConnection : IClientPort, IClientTraits
     private readonly Action _abort;
     private readonly Outbox _outbox;
     private readonly TaskCompletionSource _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly CancellationTokenSource _aborted = new();
     private ClientWriter? _writer;
     private bool _isFlushScheduled;
     private bool _isWriting;
@@ -102,6 +103,9 @@ internal sealed class ClientConnection : IClientPort, IClientTraits
 
     /// <summary>Completes when reading has ended and everything has been sent.</summary>
     public Task Ended => _ended.Task;
+
+    /// <summary>Cancelled by <see cref="Abort()"/>.</summary>
+    public CancellationToken Aborted => _aborted.Token;
 
     /// <summary>Sets the writer that sends the client's messages.</summary>
     public void Open(ClientWriter writer)
@@ -194,6 +198,9 @@ internal sealed class ClientConnection : IClientPort, IClientTraits
     {
         _abort();
         Credit.Abort();
+
+        // Cancel asynchronously, so that the reader does not run on the thread of the relay's actor.
+        _ = _aborted.CancelAsync();
     }
 
     /// <summary>Records that reading from the client has ended.</summary>

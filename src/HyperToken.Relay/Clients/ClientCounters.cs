@@ -1,3 +1,5 @@
+using HyperToken.Relay.Validation;
+
 namespace HyperToken.Relay.Clients;
 
 /// <summary>Counts what happened to the clients of a relay since it started. Any thread may read the counts.</summary>
@@ -5,6 +7,7 @@ internal sealed class ClientCounters
 {
     private readonly long[] _closed = new long[Enum.GetValues<CloseReason>().Length];
     private readonly long[] _refused = new long[Enum.GetValues<RefusalReason>().Length];
+    private readonly long[] _validated = new long[Enum.GetValues<ValidationOutcome>().Length];
     private long _rateLimited;
 
     /// <summary>Clients that have connected. Only the actor writes this count and the next three.</summary>
@@ -28,9 +31,14 @@ internal sealed class ClientCounters
     /// <summary>How many clients were refused for this reason.</summary>
     public long RefusedCount(RefusalReason reason) => Interlocked.Read(ref _refused[(int)reason]);
 
+    /// <summary>How many broadcasts and writes had this outcome.</summary>
+    public long ValidatedCount(ValidationOutcome outcome) => Interlocked.Read(ref _validated[(int)outcome]);
+
     public void Count(CloseReason reason) => Interlocked.Increment(ref _closed[(int)reason]);
 
     public void Count(RefusalReason reason) => Interlocked.Increment(ref _refused[(int)reason]);
+
+    public void Count(ValidationOutcome outcome) => Interlocked.Increment(ref _validated[(int)outcome]);
 
     public void CountRateLimited() => Interlocked.Increment(ref _rateLimited);
 }

@@ -8,6 +8,7 @@ using HyperToken.Relay.Access;
 using HyperToken.Relay.Overlay;
 using HyperToken.Relay.Rooms;
 using HyperToken.Relay.Shutdown;
+using HyperToken.Relay.Validation;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Http;
@@ -202,6 +203,7 @@ internal sealed class ClientEndpoint
             User = authorizer.User,
             ExpiresAt = credentials.ExpiresAt,
             RenewsToken = credentials.IsRenewable,
+            IsValidated = _shared.Settings.Validator is not null,
             LobbyPermit = await authorizer.AuthorizeLobbyAsync().ConfigureAwait(false),
         };
 
@@ -216,7 +218,7 @@ internal sealed class ClientEndpoint
         connection.SharedToken = _admission.Token is null ? null : AccessToken.ReadFrom(context.Request);
         connection.HasClaims = context.Request.Query["hypertoken-claims"].FirstOrDefault() == "1";
         _relay.Tell(new RelayMessages.Connected(connection), ActorRefs.NoSender);
-        var end = await ReadAsync(socket, connection, authorizer, HostStoppingToken.Of(context)).ConfigureAwait(false);
+        var end = await ReadAsync(socket, connection, authorizer, context).ConfigureAwait(false);
         _relay.Tell(new RelayMessages.Disconnected(connection, end, CloseFramePayload.Of(socket)), ActorRefs.NoSender);
 
         // Give the client time to read the last frames. A relay that has stopped sends nothing more.
@@ -255,14 +257,14 @@ internal sealed class ClientEndpoint
     /// Reads until the client disconnects. The connection is aborted if the relay has stopped, and closed gracefully if the web server
     /// stops.
     /// </summary>
-    private async Task<ReadEnd> ReadAsync(
-        WebSocket socket, ClientConnection connection, RoomAuthorizer authorizer, CancellationToken hostStopping)
+    private async Task<ReadEnd> ReadAsync(WebSocket socket, ClientConnection connection, RoomAuthorizer authorizer, HttpContext context)
     {
         await using var abortOnStop = _shared.Stopped.Register(connection.Abort).ConfigureAwait(false);
-        await using var close = hostStopping
+        await using var close = HostStoppingToken.Of(context)
             .Register(() => _relay.Tell(new RelayMessages.CloseConnection(connection, CloseReason.Stopping), ActorRefs.NoSender))
             .ConfigureAwait(false);
-        return await new ClientReader(_shared, _relay, connection, authorizer).RunAsync(socket).ConfigureAwait(false);
+        var validation = connection.Traits.IsValidated ? new ClientValidation(_shared, _relay, connection, context) : null;
+        return await new ClientReader(_shared, _relay, connection, authorizer, validation).RunAsync(socket).ConfigureAwait(false);
     }
 
     private ClientStream WrapStream(HttpContext context, Stream stream, bool isInline, RequestAborter aborter, IPAddress address)

@@ -14,6 +14,7 @@ internal sealed class ClientKeepAlive
     private long _bytes;
     private long _confirmedBytes;
     private bool _isPingPending;
+    private volatile bool _isReaderBusy;
 
     /// <param name="interval">How long the client may be silent before it is pinged, and how long it may take to answer.</param>
     /// <param name="now">The time.</param>
@@ -26,15 +27,25 @@ internal sealed class ClientKeepAlive
     /// <summary>When <see cref="TryStartPing"/> last found activity.</summary>
     public Instant LastActivityAt { get; private set; }
 
+    /// <summary>
+    /// Whether the reader waits for the validator. The client's pongs and echo requests are not read meanwhile, so neither side may take
+    /// the silence for a dead connection. The reader sets this, on any thread.
+    /// </summary>
+    public bool IsReaderBusy
+    {
+        get => _isReaderBusy;
+        set => _isReaderBusy = value;
+    }
+
     /// <summary>Records bytes of a message, which need not be whole yet. The reader calls this, on any thread.</summary>
     public void RecordUpload(int bytes) => Volatile.Write(ref _bytes, _bytes + bytes);
 
-    /// <summary>Marks the received bytes as confirmed, if there are enough of them.</summary>
+    /// <summary>Marks the received bytes as confirmed, if there are enough of them or the reader is busy with them.</summary>
     /// <returns>Whether the caller must send the confirmation now.</returns>
     public bool TryConfirmUpload()
     {
         var bytes = Volatile.Read(ref _bytes);
-        if (bytes - _confirmedBytes < BytesPerConfirmation)
+        if (bytes - _confirmedBytes < BytesPerConfirmation && !IsReaderBusy)
             return false;
 
         _confirmedBytes = bytes;
@@ -49,7 +60,7 @@ internal sealed class ClientKeepAlive
     public bool TryStartPing(Instant now)
     {
         var reads = Volatile.Read(ref _reads);
-        if (reads != _readsSeen)
+        if (reads != _readsSeen || IsReaderBusy)
         {
             _readsSeen = reads;
             LastActivityAt = now;

@@ -4,6 +4,7 @@ using Akka.Actor;
 using HyperToken.Overlay.Clients;
 using HyperToken.Overlay.Relaying;
 using HyperToken.Relay.Rooms;
+using HyperToken.Relay.Validation;
 
 namespace HyperToken.Relay.Clients;
 
@@ -20,15 +21,18 @@ internal sealed class ClientReader
     private readonly IActorRef _relay;
     private readonly ClientConnection _connection;
     private readonly RoomAuthorizer _authorizer;
+    private readonly ClientValidation? _validation;
     private readonly int _maxBytes;
     private readonly MessageLimit? _limit;
     private readonly MessageRate? _rate;
     private byte[] _buffer = new byte[BufferBytes];
     private CloseReason? _refusal;
 
-    public ClientReader(SharedRelayState shared, IActorRef relay, ClientConnection connection, RoomAuthorizer authorizer)
+    public ClientReader(
+        SharedRelayState shared, IActorRef relay, ClientConnection connection, RoomAuthorizer authorizer, ClientValidation? validation)
     {
         _authorizer = authorizer;
+        _validation = validation;
         _shared = shared;
         _relay = relay;
         _connection = connection;
@@ -137,6 +141,12 @@ internal sealed class ClientReader
 
         _relay.Tell(
             new RelayMessages.Received(_connection, bytes.Length, ClientMessage.FormatOf(bytes.Span), message, error), ActorRefs.NoSender);
+        if (_validation is null || message is null || !_validation.Concerns(message))
+            return;
+
+        var pausedAt = _shared.Clock.Now;
+        await _validation.ValidateAsync().ConfigureAwait(false);
+        _rate?.NotePause(pausedAt, _shared.Clock.Now);
     }
 
     /// <summary>Closes the connection and waits for the client's close frame. Further messages are ignored.</summary>

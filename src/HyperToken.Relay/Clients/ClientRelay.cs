@@ -80,6 +80,7 @@ public sealed class ClientRelay : IAsyncDisposable, IRelayCompanion
             RoomFolder = running.RoomFolder,
             ClientPath = running.ClientPath,
             Authorize = running.Authorize,
+            Validator = running.Validator,
             Authenticator = settings.Authenticator ?? running.Authenticator,
             Relay = running.Relay with { Ice = settings.Relay.Ice },
         };

@@ -1,5 +1,6 @@
 using Akka.Configuration;
 using HyperToken.Configuration;
+using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Clients;
 using HyperToken.Overlay.Relaying;
 using HyperToken.Relay.Access;
@@ -45,6 +46,17 @@ public sealed record ClientSettings
     /// other's user ids. If the callback throws or takes over 8 seconds, the client is refused. Null allows everything.
     /// </summary>
     public Func<RoomAccessRequest, ValueTask<RoomAccess>>? Authorize { get; init; }
+
+    /// <summary>
+    /// Judges each broadcast of a client, and each write to a room's state, before anybody else gets it. Whatever it does not accept in
+    /// time is refused: the client is told, and undoes its write. Calls for one client come in order, and calls for different clients run
+    /// concurrently. Direct messages, requests, files, profiles and server code do not pass it. Every relay needs it, because relays trust
+    /// each other. With it, clients do not connect to each other by WebRTC. Null accepts everything.
+    /// </summary>
+    public Func<ValidationRequest, CancellationToken, ValueTask<MessageVerdict>>? Validator { get; init; }
+
+    /// <summary>How long a call of the <see cref="Validator"/> may take. Then its token is cancelled, and the message is refused.</summary>
+    public TimeSpan ValidatorTimeout { get; init; } = TimeSpan.FromSeconds(2);
 
     /// <summary>Authenticates users by their tokens. Without it, that is left to the web application.</summary>
     internal ITokenAuthenticator? Authenticator { get; init; }
@@ -110,6 +122,7 @@ public sealed record ClientSettings
             QueueBytes = reader.Size("queue", 1 << 10, 1 << 30),
             StallLimit = reader.Duration("stall-limit", TimeSpan.FromSeconds(1), TimeSpan.FromHours(1)),
             KeepAlive = reader.Duration("keep-alive", TimeSpan.FromSeconds(1), TimeSpan.FromHours(1)),
+            ValidatorTimeout = reader.Duration("validator-timeout", TimeSpan.FromMilliseconds(10), TimeSpan.FromHours(1)),
         }.WithAccessOf(config);
     }
 

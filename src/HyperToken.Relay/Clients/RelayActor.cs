@@ -247,7 +247,14 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
             _timer.Arm(Instant.EarliestOf(_relay.NextDeadline, _batcher.NextDeadline, _lifeCycle.NextDeadline, _maintenanceAt));
     }
 
-    private static bool IsMessage(IClientEvent clientEvent) => clientEvent is Received or LocalConnection.Submitted;
+    private static bool IsMessage(IClientEvent clientEvent) => clientEvent is Received or Validated or LocalConnection.Submitted;
+
+    private static Fetched TakeSubmission(RelayClient? client)
+    {
+        var fetched = new Fetched(client?.Submission, WaitsForRoom: client?.PendingRoomRequest?.QueuedMessages.Count > 0);
+        client?.Submission = null;
+        return fetched;
+    }
 
     private void Handle(IClientEvent clientEvent)
     {
@@ -255,6 +262,12 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
         {
             case Received received:
                 OnClientMessage(received);
+                break;
+            case FetchSubmission fetch:
+                fetch.Response.SetResult(TakeSubmission(fetch.From.Client));
+                break;
+            case Validated validated:
+                OnValidated(validated);
                 break;
             case CloseConnection close:
                 Close(close.Connection, close.Reason);
@@ -290,6 +303,22 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
         else
             _relay.Refuse(client, received.Format, received.Error!);
 
+        WarnIfTooLong(tooLongBefore);
+    }
+
+    private void OnValidated(Validated validated)
+    {
+        _batcher.Flush(_now);
+        if (validated.From.Client is not { } client)
+            return;
+
+        var tooLongBefore = _relay.Counters.TooLong;
+        _relay.Validated(client, validated.Submission, _now, _output);
+        WarnIfTooLong(tooLongBefore);
+    }
+
+    private void WarnIfTooLong(long tooLongBefore)
+    {
         if (_relay.Counters.TooLong > tooLongBefore)
             _shared.Peer.Extension.LimitLog.WarnOfLimit(
                 "hypertoken.broadcast.max-payload", "longer messages of clients do not reach the clients of other relays");

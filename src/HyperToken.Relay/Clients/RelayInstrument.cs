@@ -1,5 +1,6 @@
 using HyperToken.Operations;
 using HyperToken.Overlay.Relaying;
+using HyperToken.Relay.Validation;
 
 namespace HyperToken.Relay.Clients;
 
@@ -65,6 +66,12 @@ internal sealed record RelayInstrument(
             Message,
             "Messages that the overlay rejected, or that did not reach their target peer.",
             relay => [relay.Shared.Counters.ForwardFailures]),
+        new(
+            InstrumentKind.Counter,
+            "hypertoken.relay.message.validated",
+            Message,
+            "Broadcasts and writes of clients that needed the validator, by outcome.",
+            relay => Each<ValidationOutcome>("hypertoken.validation.outcome", relay.Shared.Counters.ValidatedCount)),
         Of("hypertoken.relay.message.received", "Messages of clients that could be read.", counters => counters.Received),
         Of("hypertoken.relay.message.unreadable", "Messages of clients that could not be read.", counters => counters.Unreadable),
         Of("hypertoken.relay.message.forged", "Messages of clients that impersonated the relay.", counters => counters.Forged),

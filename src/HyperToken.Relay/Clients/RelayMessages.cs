@@ -35,6 +35,16 @@ internal static class RelayMessages
     internal sealed record Received(ClientConnection From, int Bytes, MessageFormat Format, ClientMessage? Message, string? Error)
         : IClientEvent;
 
+    /// <summary>Asks whether the relay holds back the client's last message for the validator.</summary>
+    internal sealed record FetchSubmission(ClientConnection From, TaskCompletionSource<Fetched> Response) : IClientEvent;
+
+    /// <param name="Submission">What has to be validated, or null.</param>
+    /// <param name="WaitsForRoom">Whether the message is still queued behind a room request, so that the reader has to ask again.</param>
+    internal readonly record struct Fetched(Submission? Submission, bool WaitsForRoom);
+
+    /// <summary>A client's submission has its verdicts.</summary>
+    internal sealed record Validated(ClientConnection From, Submission Submission) : IClientEvent;
+
     /// <summary>Send a control frame to a client.</summary>
     internal sealed record ControlFrame(ClientConnection Connection, Opcode Opcode, ReadOnlyMemory<byte> Content) : IInternalMessage;
 

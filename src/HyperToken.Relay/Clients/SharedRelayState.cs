@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using System.Security.Cryptography;
 using HyperToken.Common;
 using HyperToken.Overlay.Relaying;
+using HyperToken.Relay.Validation;
 using HyperToken.Runtime;
 
 namespace HyperToken.Relay.Clients;
@@ -30,6 +31,8 @@ internal sealed class SharedRelayState
     public PeerClock Clock { get; } = new();
 
     public ClientCounters Counters { get; } = new();
+
+    public ValidatorThreads ValidatorThreads { get; } = new();
 
     /// <summary>The latest report, at most a second old.</summary>
     public RelayReport Report

@@ -79,9 +79,7 @@ public sealed class RoomAccessRequest(HttpContext http, string? code)
     public bool Is(string name)
     {
         ArgumentNullException.ThrowIfNull(name);
-
-        // Compare hashed codes only with hashes. Otherwise a name that spells another room's hash would grant access to that room.
-        if (code is null || code != (RoomCode.IsHash(code) ? RoomCode.OfExact(name) : RoomCode.Of(name)))
+        if (code is null || !RoomCode.IsCodeOf(code, name))
             return false;
 
         var isMatch = !IsStrict || (RoomCode.IsHash(code) ? name.Normalize() == ExactName : EnvelopeFields.NormalizeRoomCode(name) == code);

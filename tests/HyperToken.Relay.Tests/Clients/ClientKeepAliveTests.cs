@@ -20,6 +20,17 @@ public sealed class ClientKeepAliveTests
     }
 
     [Fact]
+    public void A_client_should_not_time_out_while_its_response_waits_behind_the_validator()
+    {
+        Assert.True(_pulse.TryStartPing(Start + Interval));
+
+        _pulse.IsReaderBusy = true;
+
+        Assert.False(_pulse.TryStartPing(Start + 3 * Interval));
+        Assert.False(_pulse.HasTimedOut(Start + 3 * Interval));
+    }
+
+    [Fact]
     public void A_client_that_responds_should_stay_connected_and_be_pinged_again()
     {
         for (var asked = Start + Interval; asked < Start + 10 * Interval; asked += 1.5 * Interval)

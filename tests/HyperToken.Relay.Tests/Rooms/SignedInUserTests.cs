@@ -1,6 +1,7 @@
 using System.Net;
 using System.Security.Claims;
 using System.Text.Json;
+using HyperToken.Overlay.Broadcast;
 using HyperToken.Relay.Rooms;
 using HyperToken.Relay.Tests.Overlay;
 using HyperToken.Relay.Tests.Protocol;
@@ -36,7 +37,7 @@ public sealed class SignedInUserTests : IAsyncLifetime
         _application.UseHyperTokenRelay("/relay", request => ValueTask.FromResult(
             request.User.FindAll("edits").Any(room => request.Is(room.Value)) ? RoomAccess.Full
             : request.User.FindAll("reads").Any(room => request.Is(room.Value)) ? RoomAccess.Read
-            : RoomAccess.None));
+            : RoomAccess.None), RefuseShouts);
         _application.MapGet("/sign-in/{user}/{right}/{room}", (HttpContext http, string user, string right, string room) =>
             http.SignInAsync(new ClaimsPrincipal(new ClaimsIdentity([new(ClaimTypes.NameIdentifier, user), new(right, room)], "test"))));
         await _application.StartAsync();
@@ -83,6 +84,16 @@ public sealed class SignedInUserTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task The_validator_sees_the_user_of_the_cookie()
+    {
+        using var ann = await AskToEnterAsync(await SignInAsync("ann/edits/plan"));
+
+        await ann.SendAsync("""{"type":"shout","user":"admin"}""");
+
+        Assert.Equal("Quiet, ann.", (await NextWithAsync(ann, "error")).GetProperty("message").GetString());
+    }
+
+    [Fact]
     public async Task Strangers_and_users_of_other_rooms_stay_outside()
     {
         var damaged = await SignInAsync("ann/edits/plan");
@@ -94,6 +105,11 @@ public sealed class SignedInUserTests : IAsyncLifetime
             Assert.Contains("may not enter", await page.NextAsync());
         }
     }
+
+    private static ValueTask<MessageVerdict> RefuseShouts(ValidationRequest request, CancellationToken token) => ValueTask.FromResult(
+        request.Type == "shout"
+            ? MessageVerdict.Reject($"Quiet, {request.User.FindFirstValue(ClaimTypes.NameIdentifier)}.")
+            : MessageVerdict.Accept);
 
     private static async Task<JsonElement> NextWithAsync(ProtocolClient page, string text)
     {
