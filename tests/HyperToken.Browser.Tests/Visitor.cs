@@ -129,7 +129,7 @@ internal sealed class Visitor
         }
     }
 
-    private Task DoAsync(string call) => AskAsync<JsonElement?>(call);
+    public Task DoAsync(string call) => AskAsync<JsonElement?>(call);
 
     private async Task UntilAsync(Func<Task<bool>> holds, string otherwise)
     {

@@ -25,23 +25,39 @@ globalThis.WebSocket = class extends WebSocket {
     }
 };
 
+/** How many data channels its client has tried to open. */
+export let directConnections = 0;
+
+const { createDataChannel } = RTCPeerConnection.prototype;
+RTCPeerConnection.prototype.createDataChannel = function (...options) {
+    directConnections++;
+    return createDataChannel.apply(this, options);
+};
+
+/** Each change of the room's state that it has seen. */
+export const changes = [];
+
 let client;
 let speaking;
 const heard = new Map();
 const events = [];
 const connections = [];
 
-/** Connects to the relay that served the page, with the key that the browser keeps if the module has keys. */
-export async function connect({ module = '/hypertoken.js', forwards, ...options }) {
+/** Connects, by default to the relay that served the page, with the key that the browser keeps if the module has keys. */
+export async function connect({ module = '/hypertoken.js', relay, forwards, defaults, ...options }) {
     const { HyperToken, loadKey } = await import(module);
     if (forwards)
         options.WebSocket = await loadForwarding();
     if (navigator.storage)
         navigator.storage.persist = async () => events.push({ type: 'persist' });
 
-    client = new HyperToken(location.origin.replace('http', 'ws'), { ...options, key: await loadKey?.() });
-    for (const type of ['open', 'away', 'message', 'joined', 'left', 'path', 'missed', 'error', 'contradiction'])
+    client = new HyperToken(relay ?? location.origin.replace('http', 'ws'), { ...options, key: await loadKey?.() });
+    for (const type of ['open', 'away', 'message', 'joined', 'left', 'path', 'missed', 'error', 'refused', 'contradiction'])
         client.addEventListener(type, note);
+
+    client.addEventListener('state', ({ detail: { key, value } }) => changes.push(`${key}=${value}`));
+    for (const [key, value] of Object.entries(defaults ?? {}))
+        client.state[key] = value;
 
     await client.ready;
 }
@@ -64,6 +80,16 @@ export async function count(numbers, peer, text) {
 export function write(key, length) {
     client.state[key] = 'x'.repeat(length);
 }
+
+/** Writes or deletes keys, each in a message of its own, without giving the relay the time to respond. */
+export async function writeEach(...writes) {
+    for (const [key, value] of writes) {
+        client.state[key] = value;
+        await null;
+    }
+}
+
+export const entries = () => Object.entries(client.state).map(([key, value]) => `${key}=${value}`).sort();
 
 export const lengthOf = key => client.state[key]?.length ?? 0;
 
@@ -109,6 +135,16 @@ export const stallUploads = () => changeUploads(() => new Uint8Array(1));
 export const corruptUploads = () => changeUploads(bytes => bytes.with(0, bytes[0] ^ 1));
 
 export const say = text => client.broadcast('text', text);
+
+/** Says texts at once, so that they share a message where that is possible. */
+export const sayAll = (...all) => Promise.all(all.map(say));
+
+const eventsOf = kind => events.filter(({ type }) => type === kind);
+
+export const payloads = () => eventsOf('text').map(({ payload }) => payload);
+export const errors = () => eventsOf('error').map(({ detail }) => detail);
+export const refusals = () =>
+    eventsOf('refused').map(({ detail: { type, key, reason } }) => `${type ? `type ${type}` : `key ${key}`}: ${reason}`);
 
 /** The texts that have come, each with the id of the key that has signed it. */
 export const texts = () => events.filter(({ type }) => type === 'text').map(({ author, payload }) => `${author}: ${payload}`);

@@ -99,9 +99,13 @@ internal sealed class NodeProcess : IDisposable
         HasExited = true;
     }
 
-    public static NodeProcess Launch(string[] machine, string folder, string[] arguments)
+    public static NodeProcess Launch(string[] machine, string folder, string[] arguments) =>
+        StartProgram(machine, Path.Combine(folder, "hypertoken.dll"), arguments);
+
+    /// <summary>Starts any assembly that reports its events as <c>hypertoken</c> does.</summary>
+    public static NodeProcess StartProgram(string[] machine, string assembly, string[] arguments)
     {
-        string[] command = [.. machine, "dotnet", Path.Combine(folder, "hypertoken.dll"), .. arguments, "--json"];
+        string[] command = [.. machine, "dotnet", assembly, .. arguments, "--json"];
         var start = new ProcessStartInfo(command[0], command[1..])
         {
             RedirectStandardInput = true,

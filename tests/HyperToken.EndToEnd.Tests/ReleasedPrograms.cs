@@ -8,6 +8,9 @@ internal static class ReleasedPrograms
 
     public static string Folder { get; } = Environment.GetEnvironmentVariable(Variable) ?? "";
 
+    /// <summary>Why tests that need the programs are skipped, or null.</summary>
+    public static string? SkipReason => Folder.Length == 0 ? $"{Variable} is not set: see .ci/build-released" : null;
+
     /// <summary>The release that knows neither signatures nor packs.</summary>
     public static string BeforeSignatures => Path.Combine(Folder, "77d5c31");
 
@@ -25,33 +28,4 @@ internal static class ReleasedPrograms
 
     /// <summary>Only the nightly run builds the others, so a test that needs one of those has the trait <c>Run=Nightly</c>.</summary>
     public static string Latest => Path.Combine(Folder, "6b3b4bc2");
-}
-
-/// <summary>A test that is skipped unless the environment names the folder of the <see cref="ReleasedPrograms"/>.</summary>
-public sealed class ReleasedFactAttribute : FactAttribute
-{
-    /// <param name="proxy">A program that the test needs too, or null.</param>
-    public ReleasedFactAttribute(string? proxy = null)
-    {
-        if (proxy is not null)
-            Skip = new LoadBalancerFactAttribute(proxy).Skip;
-        if (ReleasedPrograms.Folder.Length == 0)
-            Skip = $"{ReleasedPrograms.Variable} is not set: see .ci/build-released";
-    }
-
-    public bool NeedsMachines
-    {
-        get;
-        init
-        {
-            field = value;
-            Skip ??= value ? new MachinesFactAttribute().Skip : null;
-        }
-    }
-}
-
-/// <inheritdoc cref="ReleasedFactAttribute"/>
-public sealed class ReleasedTheoryAttribute : TheoryAttribute
-{
-    public ReleasedTheoryAttribute() => Skip = new ReleasedFactAttribute().Skip;
 }
