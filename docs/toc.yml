@@ -24,6 +24,7 @@
     - href: recipes/discovery.md
     - href: recipes/embedding.md
     - href: recipes/make-claims.md
+    - href: recipes/validate.md
     - href: recipes/pages.md
     - href: recipes/rooms.md
     - href: recipes/deploy.md
@@ -81,6 +82,7 @@
     - href: explanation/claims.md
     - href: explanation/federation.md
     - href: explanation/security.md
+    - href: explanation/validation.md
     - href: explanation/simulation.md
     - href: explanation/original-design.md
 - name: Project

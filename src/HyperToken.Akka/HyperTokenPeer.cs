@@ -136,7 +136,7 @@ public sealed class HyperTokenPeer : IAsyncDisposable
     /// The message was not published: too many others are waiting (<c>hypertoken.publish.max-waiting</c>), or it has waited for too long
     /// (<c>publish.max-wait</c>).
     /// </exception>
-    /// <exception cref="BroadcastRejectedException">The peer's <see cref="PeerOptions.Validator"/> has not accepted the message.</exception>
+    /// <exception cref="BroadcastRejectedException">The peer's own validator has not accepted the message.</exception>
     public Task<BroadcastReceipt> BroadcastAsync(string type, ReadOnlyMemory<byte> payload) =>
         Sender.PublishAsync(new ReceiptedPublication(type, payload));
 
@@ -151,7 +151,7 @@ public sealed class HyperTokenPeer : IAsyncDisposable
     /// <exception cref="ArgumentException">Type or payload is too long.</exception>
     /// <exception cref="PeerBusyException">The message was not published: the queue is full, or the wait timed out.</exception>
     /// <exception cref="PeerUnavailableException">The peer stopped or crashed during the transfer; the message may be lost.</exception>
-    /// <exception cref="BroadcastRejectedException">The peer's <see cref="PeerOptions.Validator"/> has not accepted the message.</exception>
+    /// <exception cref="BroadcastRejectedException">The peer's own validator has not accepted the message.</exception>
     public Task<BroadcastReceipt> BroadcastAsync(
         string type, ReadOnlyMemory<byte> payload, IProgress<BroadcastProgress> progress, CancellationToken stop = default) =>
         Sender.BroadcastAsync(type, payload, progress, stop);
@@ -167,7 +167,7 @@ public sealed class HyperTokenPeer : IAsyncDisposable
     /// <exception cref="ArgumentException">Type or payload is too long.</exception>
     /// <exception cref="ArgumentOutOfRangeException">The limit is out of range.</exception>
     /// <exception cref="PeerBusyException">The message was not published: the queue is full, or the wait timed out.</exception>
-    /// <exception cref="BroadcastRejectedException">The peer's <see cref="PeerOptions.Validator"/> has not accepted the message.</exception>
+    /// <exception cref="BroadcastRejectedException">The peer's own validator has not accepted the message.</exception>
     public Task<ReachKnown> BroadcastAcknowledgedAsync(string type, ReadOnlyMemory<byte> payload, TimeSpan limit) =>
         Sender.PublishAsync(new AcknowledgedPublication(type, payload, Sender.CheckReachTimeout(limit)));
 
@@ -179,7 +179,7 @@ public sealed class HyperTokenPeer : IAsyncDisposable
     /// <exception cref="TimeoutException">The message was published, but too few files are known to have it.</exception>
     /// <exception cref="Storage.LogFileException">The message was sent, but this peer's file cannot be written.</exception>
     /// <exception cref="PeerBusyException">The message was not published: the queue is full, or the wait timed out.</exception>
-    /// <exception cref="BroadcastRejectedException">The peer's <see cref="PeerOptions.Validator"/> has not accepted the message.</exception>
+    /// <exception cref="BroadcastRejectedException">The peer's own validator has not accepted the message.</exception>
     public Task<BroadcastReceipt> BroadcastStoredAsync(string type, ReadOnlyMemory<byte> payload, int copies, TimeSpan limit) =>
         Sender.PublishAsync(new ReceiptedPublication(type, payload) { RequiredDiskCopies = PeerSender.CheckCopies(copies, limit) });
 
@@ -286,8 +286,8 @@ public sealed class HyperTokenPeer : IAsyncDisposable
                 "A peer that nobody can dial is a leaf, and follows its supernodes: its strategy cannot be switched.");
 
     /// <summary>
-    /// Drops the application's broadcasts of another peer for a time, here alone: other peers still get them. That peer's topics, its direct
-    /// messages and the broadcasts of its relay's clients are spared. A further call sets a new end. All bans end when this peer stops.
+    /// Drops the application's broadcasts of another peer for a time, here alone: other peers still get them. That peer's topics, its
+    /// direct messages and its relay's clients are spared. A further call sets a new end. All bans end when this peer stops.
     /// </summary>
     /// <param name="peer">The peer to ban.</param>
     /// <param name="duration">More than zero, and at most 366 days.</param>

@@ -37,7 +37,8 @@ public sealed class ValidatorTests() : FaultTestKit("hypertoken.broadcast.valida
         var peer = await StartAsync(0, (message, stop) => message.Type == "throws" ? throw cause : RejectJunk(message, stop));
 
         var rejected = await Assert.ThrowsAsync<BroadcastRejectedException>(() => peer.BroadcastAsync(Junk, Payload));
-        var failed = await Assert.ThrowsAsync<BroadcastRejectedException>(() => peer.BroadcastAcknowledgedAsync("throws", Payload, WaitTimeout));
+        var failed = await Assert.ThrowsAsync<BroadcastRejectedException>(
+            () => peer.BroadcastAcknowledgedAsync("throws", Payload, WaitTimeout));
 
         Assert.Equal("It is junk.", rejected.Reason);
         Assert.Equal((null, cause), (failed.Reason, failed.InnerException));
@@ -122,7 +123,8 @@ public sealed class ValidatorTests() : FaultTestKit("hypertoken.broadcast.valida
     {
         var (origin, peer, _) = await StartPairAsync(RejectJunk);
         var handled = new ConcurrentQueue<string>();
-        await using var subscription = await peer.SubscribeNamedAsync("all", SubscriptionStart.Now, HandleAsync, _ => handled.Enqueue("gap"));
+        await using var subscription =
+            await peer.SubscribeNamedAsync("all", SubscriptionStart.Now, HandleAsync, _ => handled.Enqueue("gap"));
 
         foreach (var type in (string[])["first", Junk, "last"])
             await origin.BroadcastAsync(type, Payload);
@@ -197,7 +199,8 @@ public sealed class ValidatorTests() : FaultTestKit("hypertoken.broadcast.valida
 
     private Task<HyperTokenPeer> StartAsync(
         ulong index, Func<EnvelopeBody, CancellationToken, ValueTask<MessageVerdict>>? validator, string hocon = "") =>
-        Extension.StartPeerAsync(new PeerOptions { Id = PeerId.Derive(3, index), Validator = validator, Settings = SystemSettingsWith(hocon) });
+        Extension.StartPeerAsync(
+            new PeerOptions { Id = PeerId.Derive(3, index), Validator = validator, Settings = SystemSettingsWith(hocon) });
 
     private async Task<(HyperTokenPeer Origin, HyperTokenPeer Peer, TestProbe Events)> StartPairAsync(
         Func<EnvelopeBody, CancellationToken, ValueTask<MessageVerdict>>? validator, string hocon = "")

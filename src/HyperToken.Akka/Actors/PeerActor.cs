@@ -133,9 +133,9 @@ internal sealed class PeerActor : UntypedActor, IWithTimers, IPeerOutput
         var limitLog = _blueprint.Runtime.LimitLog;
         _links = new PeerLinks(_blueprint, _book, _peer, endpoint, _children.Transport, this, limitLog, _log);
         _frames = new FrameReceiver(_blueprint, _peer, _links, this);
+        var validation = new ValidationHost(_blueprint, Self, _log);
         _signals = new SignalRouter(
-            _blueprint, _peer, _children, _links, endpoint, _requestHandler, _publisher, _claims, new ValidationHost(_blueprint, Self, _log),
-            this, limitLog, _log);
+            _blueprint, _peer, _children, _links, endpoint, _requestHandler, _publisher, _claims, validation, this, limitLog, _log);
         Host.OnPeerStarted(Self, _book, new PeerCallbacks(
             Output: this,
             OnLogStarted: () => _peer.OnLogStarted(_blueprint.Clock.Now, this),
@@ -378,7 +378,10 @@ internal sealed class PeerActor : UntypedActor, IWithTimers, IPeerOutput
         SubscriberBacklogBytes = _blueprint.Subscribers.LongestBacklogBytes,
         DroppedForSubscribers = _blueprint.Subscribers.Dropped,
         Validation = new ValidationReport(
-            _blueprint.Validator is not null, _peer.HeldBackCount, _blueprint.OwnValidation?.Refused ?? 0, [.. _blueprint.Memory.Bans.At(_now)]),
+            _blueprint.Validator is not null,
+            _peer.HeldBackCount,
+            _blueprint.OwnValidation?.Refused ?? 0,
+            [.. _blueprint.Memory.Bans.At(_now)]),
         Region = _blueprint.Settings.RegionName,
         Log = Host.Side.LogReport,
         Topics = Host.TopicReport,

@@ -165,7 +165,7 @@ public sealed class RoutedPeerManager : IAsyncDisposable
     /// </returns>
     /// <exception cref="ArgumentException">Type or payload is too long.</exception>
     /// <exception cref="PeerBusyException">The message was not published, because too many earlier messages are queued.</exception>
-    /// <exception cref="BroadcastRejectedException">The peer's <see cref="PeerOptions.Validator"/> has not accepted the message.</exception>
+    /// <exception cref="BroadcastRejectedException">The peer's own validator has not accepted the message.</exception>
     public Task<BroadcastReceipt> BroadcastAsync(string type, ReadOnlyMemory<byte> payload) =>
         RequirePeer().BroadcastAsync(type, payload);
 

@@ -14,7 +14,9 @@ namespace HyperToken.Simulation.Validation;
 /// <param name="start">The time of the first broadcast.</param>
 internal sealed class SimulatedValidators(SimulationOptions options, Contact[] contacts, Instant start)
 {
-    /// <summary>The share of the broadcasts that a strict validator rejects or a doubtful one ignores, and of peers that a peer bans.</summary>
+    /// <summary>
+    /// The share of the broadcasts that a strict validator rejects or a doubtful one ignores, and of peers that a peer bans.
+    /// </summary>
     private const double Disliked = 0.3;
 
     private const int InternalEvery = 4;

@@ -7,7 +7,9 @@ using HyperToken.Simulation.Runs;
 
 namespace HyperToken.Simulation.Validation;
 
-/// <summary>Records how far junk gets, and which other broadcasts are taken for junk. Each entry is written by one worker, or set by all.</summary>
+/// <summary>
+/// Records how far junk gets, and which other broadcasts are taken for junk. Each entry is written by one worker, or set by all.
+/// </summary>
 internal sealed class ValidationLog(int peers, int broadcasts)
 {
     private readonly PeerEntry[] _peers = new PeerEntry[peers];

@@ -18,7 +18,8 @@ internal static class Embedded
     }
 
     /// <summary>Starts a peer that others can dial. It founds the network if the seed is <see cref="LastMessage.None"/>.</summary>
-    public static async Task<HyperTokenPeer> ListenAsync(ActorSystem system, OverlayListener listener, string seed, PeerOptions? options = null)
+    public static async Task<HyperTokenPeer> ListenAsync(
+        ActorSystem system, OverlayListener listener, string seed, PeerOptions? options = null)
     {
         var peer = await system.HyperToken().StartPeerAsync(
             (options ?? new PeerOptions()) with { Keys = KeyPair.Generate(), Address = $"ws://{listener.Endpoint}/overlay" });

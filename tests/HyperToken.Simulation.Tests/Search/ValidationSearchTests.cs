@@ -25,7 +25,7 @@ public sealed class ValidationSearchTests
     [InlineData(Topology.Supernode)]
     public void Junk_should_reach_everybody_without_validators_and_nobody_with_them(Topology topology)
     {
-        var options = new SimulationOptions { Topology = topology, Peers = 60, Threads = 1, Broadcasts = 10, Junk = new JunkOptions(2, 20) };
+        var options = new SimulationOptions { Topology = topology, Peers = 60, Threads = 1, Broadcasts = 10, Junk = new(2, 20) };
 
         var without = new SimulationRun(options, progress: null, default).Run();
         var with = new SimulationRun(options with { Validators = 1 }, progress: null, default).Run();

@@ -94,7 +94,9 @@ internal sealed class PeerSubscriptions(PeerBlueprint peer, PeerRequester reques
         if (peer.Memory.Bans.Covers(message.Message, peer.Clock.Now))
             return;
 
-        var verdict = peer.Validator is null ? MessageVerdict.Accept : await peer.Validator.JudgeAsync(message.Message).ConfigureAwait(false);
+        var verdict = peer.Validator is null
+            ? MessageVerdict.Accept
+            : await peer.Validator.JudgeAsync(message.Message).ConfigureAwait(false);
         if (verdict?.Kind == VerdictKind.Accept)
             await handler(message).ConfigureAwait(false);
         else if (verdict?.Kind == VerdictKind.Reject)

@@ -15,7 +15,9 @@ internal sealed class ApplicationValidator(
         try
         {
             var call = validate(message, stop.Token);
-            return call.IsCompleted ? ValueTask.FromResult<MessageVerdict?>(Require(call.Result)) : AwaitAsync(call.AsTask(), message, stop);
+            return call.IsCompleted
+                ? ValueTask.FromResult<MessageVerdict?>(Require(call.Result))
+                : AwaitAsync(call.AsTask(), message, stop);
         }
         catch (Exception failure)
         {
@@ -57,7 +59,7 @@ internal sealed class ApplicationValidator(
 
     private MessageVerdict OnFailed(Exception failure, EnvelopeBody message)
     {
-        limitLog.WarnOf(nameof(ApplicationValidator), failure, $"The validator has failed on a broadcast of peer {message.Origin.ShortId}.");
+        limitLog.WarnOf(nameof(ApplicationValidator), failure, $"The validator has failed on a broadcast of {message.Origin.ShortId}.");
         return MessageVerdict.Failure with { Cause = failure };
     }
 }

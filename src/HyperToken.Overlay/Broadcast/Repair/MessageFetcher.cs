@@ -203,7 +203,9 @@ internal sealed class MessageFetcher
                         continue;
                     }
 
-                    missing = missing with { Last = Math.Min(missing.Last, (heldBack?.StartOfNextRange(missing.First) - 1) ?? missing.Last) };
+                    if (heldBack?.StartOfNextRange(missing.First) is { } nextHeldBack && nextHeldBack <= missing.Last)
+                        missing = missing with { Last = nextHeldBack - 1 };
+
                     if (turn.Now - publishedAt >= LastResortAge && publishedAt >= _memory.StartedAt)
                         _memory.WatchLosses().OnListed(stream.Stream, missing, from, turn);
 

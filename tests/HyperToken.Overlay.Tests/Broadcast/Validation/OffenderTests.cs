@@ -156,7 +156,8 @@ public sealed class OffenderTests : IDisposable
     public void A_full_list_of_bans_should_take_a_further_one_only_once_another_has_ended()
     {
         var end = _now + TimeSpan.FromMinutes(1);
-        var full = Enumerable.Range(0, BanList.MaxBans).Aggregate(BanList.Empty, (bans, i) => bans.With(PeerId.Derive(1, (ulong)i), end, _now)!);
+        var full = Enumerable.Range(0, BanList.MaxBans)
+            .Aggregate(BanList.Empty, (bans, i) => bans.With(PeerId.Derive(1, (ulong)i), end, _now)!);
 
         Assert.Null(full.With(PeerId.Derive(2, 0), Instant.Never, _now));
         Assert.Single(full.With(PeerId.Derive(2, 0), Instant.Never, end)!.At(end));

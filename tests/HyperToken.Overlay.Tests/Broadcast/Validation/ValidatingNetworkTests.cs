@@ -182,7 +182,8 @@ public sealed class ValidatingNetworkTests
         _network.RunFor(TimeSpan.FromSeconds(30));
 
         Assert.True(hasSentPack);
-        Assert.All(Others, node => Assert.Equal(Enumerable.Repeat(InternalMessageTypes.Topic, 10), node.Delivered.Select(each => each.Type)));
+        Assert.All(
+            Others, node => Assert.Equal(Enumerable.Repeat(InternalMessageTypes.Topic, 10), node.Delivered.Select(each => each.Type)));
     }
 
     [Theory]
