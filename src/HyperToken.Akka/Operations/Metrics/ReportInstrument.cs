@@ -1,3 +1,4 @@
+using HyperToken.Overlay.Broadcast.Validation;
 using HyperToken.Overlay.Kademlia;
 using HyperToken.Overlay.LifeCycle;
 using HyperToken.Overlay.Status;
@@ -55,6 +56,24 @@ internal sealed record ReportInstrument(
             "{message}",
             "Messages published by this peer that are waiting for link capacity.",
             report => [report.WaitingBroadcasts]),
+        new(InstrumentKind.Counter, "hypertoken.broadcast.declined", "{frame}",
+            "Times a neighbour declined to forward a broadcast from this peer, because of its validator or a ban.",
+            report => [report.Counters.Declined]),
+        new(InstrumentKind.Counter, "hypertoken.validation.outcomes", "{attempt}",
+            "Attempts to validate a broadcast of another peer, by outcome. A broadcast without a verdict is tried again.",
+            report => Enum.GetValues<ValidationOutcome>()
+                .Select(outcome => new Reading(report.Counters.ValidationsWith(outcome), "hypertoken.outcome", ViewFormat.Of(outcome)))),
+        new(InstrumentKind.Counter, "hypertoken.validation.own_refused", "{message}",
+            "This peer's own broadcasts that were not published, because its validator did not accept them or was too busy.",
+            report => [report.Validation.OwnRefused]),
+        new(InstrumentKind.UpDownCounter, "hypertoken.validation.waiting", "{message}",
+            "Broadcasts of other peers that wait for a verdict, or for their next attempt.",
+            report => [report.Validation.Waiting]),
+        new(InstrumentKind.Counter, "hypertoken.validation.mutes", "{mute}",
+            "Times this peer muted an author or an address, because its validator had rejected too many of their broadcasts.",
+            report => [report.Counters.Mutes]),
+        new(InstrumentKind.UpDownCounter, "hypertoken.validation.bans", "{peer}", "Peers that are banned at this peer now.",
+            report => [report.Validation.Bans.Count]),
         new(
             InstrumentKind.UpDownCounter,
             "hypertoken.role.current",
