@@ -59,6 +59,8 @@ internal static class HyperTokenPalette
             IsChange = true,
         },
         new("undo-drain", "Makes a drained node keep its share again.", [Peer], UndoDrainAsync) { IsChange = true },
+        Query("bans", BansQuery.QueryName, "Shows the peers that this peer has banned, and for how much longer."),
+        .. BanCommands.All(Peer),
         new("leave", "Makes the peer leave its network, and stops it.", [Peer], LeaveAsync) { IsChange = true },
     ];
 

@@ -14,6 +14,8 @@ public sealed class ChangeTests
     [InlineData("strategy -n naive")]
     [InlineData("drain")]
     [InlineData("undo-drain")]
+    [InlineData("ban -i 01aaaaaa")]
+    [InlineData("undo-ban -i 01aaaaaa")]
     [InlineData("leave")]
     [InlineData("retry -n billing -i all")]
     [InlineData("skip -n billing -i all")]
@@ -72,6 +74,26 @@ public sealed class ChangeTests
         Assert.StartsWith("stage  ready\n", await pbm.TypeAsync("hypertoken undo-drain -p 01"));
     }
 
+    [Theory]
+    [InlineData("", "1 h")]
+    [InlineData("-d 90m", "90 min")]
+    public async Task The_named_peer_alone_should_ban_another_until_that_is_undone(string duration, string shown)
+    {
+        await using var pbm = new Terminal(Allowed);
+        await pbm.StartPeersAsync(3);
+
+        var banned = await pbm.TypeAsync($"hypertoken ban -i 02aaaaaa {duration} -p 01");
+
+        Assert.StartsWith($"peer 01aaaaaa bans {Terminal.IdOf(2)} for {shown}\nOnly this peer drops", banned);
+        Assert.EndsWith("bans: 0", await pbm.TypeAsync("hypertoken bans -p 00"));
+
+        var copied = (await pbm.TypeAsync("hypertoken bans -p 01")).Split('\n')[^1].Trim().Split(' ')[0];
+        var undone = await pbm.TypeAsync($"hypertoken undo-ban -i {copied} -p 01");
+
+        Assert.StartsWith($"peer 01aaaaaa has ended its ban of {Terminal.IdOf(2)}\n", undone);
+        Assert.EndsWith("bans: 0", await pbm.TypeAsync("hypertoken bans -p 01"));
+    }
+
     [Fact]
     public async Task A_peer_should_leave()
     {
@@ -85,6 +107,9 @@ public sealed class ChangeTests
     }
 
     [Theory]
+    [InlineData("ban -i 01", "The id is '01'; allowed: a peer's id of 64 hexadecimal digits, or at least its first 8.")]
+    [InlineData("ban -i 01aaaaaa", "Peer 00aaaaaa knows no id that begins with 01aaaaaa; give the full id.")]
+    [InlineData("ban -i 01aaaaaa -d 10", "The duration is '10'; allowed: 1 second to 366 days, as in 90s, 10m, 1h or 7d.")]
     [InlineData("broadcast", "There is no text. Write it after -t.")]
     [InlineData("strategy -n fast", "The strategy is 'fast'; allowed: naive, kademlia, supernode, hybrid, auto.")]
     [InlineData("strategy -n 1", "The strategy is '1'; allowed: naive, kademlia, supernode, hybrid, auto.")]

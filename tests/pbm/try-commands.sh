@@ -94,6 +94,9 @@ try 'found +yes' "$peer" hypertoken lookup -i "$(field relay ready id)"
 check "changes are off by default" answers 'switched off' "$peer" hypertoken leave
 try 'reached' "$relay" hypertoken broadcast -t "several words"
 check "the whole text arrives" eventually has_printed peer '"text":"several words"'
+try "bans $id for 10 min" "$relay" hypertoken ban -i "${id:0:8}" -d 10m
+try 'bans: 1' "$relay" hypertoken bans
+try 'has ended its ban' "$relay" hypertoken undo-ban -i "$id"
 try 'strategy +naive' "$relay" hypertoken strategy -n naive
 check "cluster show" eventually answers "$node.*up" "$peer" cluster show
 check "cluster leave" ends "$peer_pid" "$peer" cluster leave

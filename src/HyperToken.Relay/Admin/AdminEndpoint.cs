@@ -40,7 +40,8 @@ public sealed class AdminEndpoint : IDisposable
         _settings = settings;
 
         // Earlier releases lacked these queries, so an application's query of such a name takes precedence.
-        var byIsReplaceable = queries.ToLookup(query => query is LogQuery or TopicsQuery or SubscriptionsQuery or LifeCycleQuery);
+        var byIsReplaceable = queries.ToLookup(
+            query => query is LogQuery or TopicsQuery or SubscriptionsQuery or LifeCycleQuery or BansQuery);
         _queries = byIsReplaceable[false].ToDictionary(query => query.Name);
         foreach (var replaceable in byIsReplaceable[true])
             _queries.TryAdd(replaceable.Name, replaceable);
@@ -49,6 +50,8 @@ public sealed class AdminEndpoint : IDisposable
         var allowsChanges = byIsReplaceable[true].Any(query => query is SubscriptionsQuery);
         if (allowsChanges && _queries.GetValueOrDefault(LifeCycleQuery.QueryName) is LifeCycleQuery lifeCycle)
             _queries.TryAdd(DrainCommand.CommandName, new DrainCommand(lifeCycle));
+        if (allowsChanges && byIsReplaceable[true].OfType<BansQuery>().FirstOrDefault() is { } bans)
+            _queries.TryAdd(BanCommand.CommandName, new BanCommand(new BanEditor(bans.Peer)));
         if (_queries.Values.OfType<NetworkQuery>().FirstOrDefault() is { } network)
             _queries.TryAdd(TraceQuery.QueryName, new TraceQuery(network));
 

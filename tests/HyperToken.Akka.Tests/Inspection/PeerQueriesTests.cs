@@ -11,7 +11,7 @@ public sealed class PeerQueriesTests : LiveTestKit
         var queries = PeerQueries.Of(await StartPeerAsync(0));
 
         Assert.Equal(
-            ["peer", "table", "links", "roles", "stats", "lookup ID", "log", "topics [TOPIC]", "subscriptions", "lifecycle"],
+            ["peer", "table", "links", "roles", "stats", "lookup ID", "log", "topics [TOPIC]", "subscriptions", "lifecycle", "bans"],
             queries.Select(query => $"{query.Name} {query.Argument}".TrimEnd()));
         Assert.Equal(["lookup", "topics", "subscriptions"], queries.Where(query => query.AsksOthers).Select(query => query.Name));
         Assert.All(queries, query => Assert.NotEmpty(query.Does));
@@ -25,6 +25,7 @@ public sealed class PeerQueriesTests : LiveTestKit
     [InlineData("stats", "id connections contacts counters links frameErrors frameErrorsByKind uptimeMs memoryMiB gcPauseMs")]
     [InlineData("log", "id nodeName isNameTaken fileBytes fileFailure subscriptions counters unattended troubles keepForMs keepBytes")]
     [InlineData("subscriptions", "id subscriptions more silentNodes")]
+    [InlineData("bans", "id bans")]
     [InlineData("lookup", "target from found queries rounds failures exhausted ms closest")]
     public async Task An_answer_is_a_record_with_just_these_fields(string name, string fields)
     {
@@ -39,6 +40,7 @@ public sealed class PeerQueriesTests : LiveTestKit
 
     [Theory]
     [InlineData("peer", "3", "'peer' takes no argument, but '3' was given")]
+    [InlineData("bans", "3", "'bans' takes no argument, but '3' was given")]
     [InlineData("lookup", "", "ID is ''; an id has 64 hexadecimal digits")]
     [InlineData("subscriptions", "delete", "'delete' is not a verb here")]
     [InlineData("lookup", "abc", "ID is 'abc'")]

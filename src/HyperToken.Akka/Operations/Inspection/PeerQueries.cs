@@ -27,6 +27,7 @@ public static class PeerQueries
             new TopicsQuery(peer),
             new SubscriptionsQuery(peer),
             new LifeCycleQuery(peer),
+            new BansQuery(peer),
         ];
     }
 
