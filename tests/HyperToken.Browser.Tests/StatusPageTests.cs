@@ -84,6 +84,33 @@ public sealed class StatusPageTests(Browser browser) : PageTests(browser), IDisp
         await ShowsAsync(page, "#troubles p", "'Orders' is published to, and may have no subscriber. Did you mean 'orders'?");
     }
 
+    [BrowserFact]
+    public async Task Bans_and_validators_should_be_shown_and_names_should_stay_text()
+    {
+        var page = await OpenAsync();
+        var ready = await Relays[0].ReadyAsync();
+        using var peer = NodeProcess.StartOn(
+            Browser.Machine, "peer", "--join", ready.GetProperty("address").GetString()!, "--name", "<b>south</b>");
+        var id = (await peer.ReadyAsync()).GetProperty("id").GetString()!;
+
+        await page.EvaluateAsync("id => fetch(`ban?peer=${id}&seconds=604800`, { method: 'POST' }).then(answer => answer.text())", id);
+        await ShowsAsync(page, "#bans td:visible", id[..8], "<b>south</b>", "north", "7 days");
+
+        // The program has no validator.
+        await page.EvaluateAsync("""
+            const fetchReal = fetch;
+            window.fetch = async (query, options) => {
+              const answer = await fetchReal(query, options);
+              if (!`${query}`.endsWith('network')) return answer;
+              const network = await answer.json();
+              network.nodes[0].validator = { rejected: 21, muted: 340, undecided: 3 };
+              return Response.json(network);
+            };
+            null
+            """);
+        await ShowsAsync(page, "#validators td:visible", "north", "21", "340", "3");
+    }
+
     private async Task<IPage> OpenAsync(params string[] options)
     {
         await Relays.StartAsync(1, ["--admin", "127.0.0.1:0", "--name", "north", .. options]);

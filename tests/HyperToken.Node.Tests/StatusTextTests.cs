@@ -42,6 +42,37 @@ public sealed class StatusTextTests
             "perhaps no subscriber: 'bils' is published to by a, and not all subscribers are known. Did you mean 'bills'?", lines[^1]);
     }
 
+    [Fact]
+    public void Validators_and_bans_should_be_listed_and_names_should_stay_text()
+    {
+        var lines = StatusText.Of(JsonElement.Parse("""
+            {"missing":[],"nodes":[
+              {"id":"aaaaaaaa01","name":"north","role":"server","version":"1","validator":{"rejected":21,"muted":340,"undecided":3},
+               "bans":[{"peer":"cccccccc03","secondsLeft":604800},{"peer":"bbbbbbbb02","secondsLeft":600}],"banCount":5},
+              {"id":"bbbbbbbb02","name":"so\u001buth","role":"server","version":"1"}]}
+            """));
+
+        Assert.Equal(
+            [
+                "validator at  rejected  muted  undecided",
+                "north               21    340          3",
+                "",
+                "banned    name    by     time left",
+                "cccccccc  –       north     7 days",
+                "bbbbbbbb  so·uth  north     10 min",
+                "north has 3 more: 'hypertoken inspect bans' there shows all",
+            ],
+            lines.TakeLast(7));
+    }
+
+    [Fact]
+    public void The_answer_of_an_earlier_release_should_end_with_its_nodes()
+    {
+        var lines = StatusText.Of(JsonElement.Parse("""{"missing":[],"nodes":[{"id":"aa","name":"old","role":"server","version":"1"}]}"""));
+
+        Assert.StartsWith("old ", lines.Last());
+    }
+
     private static string FirstLineWithTwoAnswers(string fields) =>
         StatusText.Of(JsonElement.Parse($$"""{"missing":[],{{fields[1..]}},"nodes":[{"name":"a"},{"name":"b"}]}""")).First();
 }

@@ -39,6 +39,13 @@ internal static class StatusCommand
           oldest      the age of the oldest message that a subscription has yet to confirm
           missing     copies of unconfirmed messages that the replicas have yet to fetch
 
+        The table 'validator at' counts the broadcasts of other peers, for each process that has a validator:
+          rejected    those that its validator has rejected
+          muted       those that it has dropped without asking the validator, because their author or address is muted
+          undecided   attempts without a verdict: the validator has ignored the broadcast, thrown, timed out or had too many waiting
+
+        The table 'banned' has the bans of each process, up to eight with the most time left. A ban holds only at that process.
+
         A line 'no subscriber' names a topic that was published to in the last hour and that nobody reads.
 
         The problems of each process follow the tables, with their remedies.

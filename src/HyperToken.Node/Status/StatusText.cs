@@ -4,6 +4,7 @@ using HyperToken.Inspection;
 using HyperToken.Messaging.Topics;
 using HyperToken.Node.Reporting;
 using HyperToken.Operations;
+using HyperToken.Overlay.Status;
 using HyperToken.Relay.Clients;
 
 namespace HyperToken.Node.Status;
@@ -28,6 +29,8 @@ internal static class StatusText
 
     private static readonly string[] RoomColumns = ["room", "members", "here", "state", "kept for"];
     private static readonly string[] UnattendedColumns = ["unattended", "topic", "behind", "delay", "failing", "parked"];
+    private static readonly string[] ValidatorColumns = ["validator at", "rejected", "muted", "undecided"];
+    private static readonly string[] BanColumns = ["banned", "name", "by", "time left"];
 
     private static readonly string[] DurableColumns =
         ["durable topic", "state", "replicas", "size", "of", "unconfirmed", "oldest", "missing copies"];
@@ -54,7 +57,9 @@ internal static class StatusText
         foreach (var line in nodes.Concat(Topics(network.Nodes))
             .Concat(durable.Count == 0 ? [] : ["", .. Table([DurableColumns, .. durable.Select(Row)], textColumns: 3)])
             .Concat(Subscriptions(network.Nodes))
-            .Concat(SubscriptionsWithoutSubscriber(network.Nodes)))
+            .Concat(SubscriptionsWithoutSubscriber(network.Nodes))
+            .Concat(Validators(network.Nodes))
+            .Concat(Bans(network.Nodes)))
             yield return line;
 
         string[] notes =
@@ -202,6 +207,21 @@ internal static class StatusText
         return rows.Length == 0 ? [] : ["", .. Table([UnattendedColumns, .. rows], textColumns: 2), .. omission];
     }
 
+    private static IEnumerable<string> Validators(IReadOnlyList<NodeView> nodes)
+    {
+        string[][] rows = [.. nodes.Where(node => node.Validator is not null).Select(node => Row(node.Validator!, node))];
+        return rows.Length == 0 ? [] : ["", .. Table([ValidatorColumns, .. rows], textColumns: 1)];
+    }
+
+    private static IEnumerable<string> Bans(IReadOnlyList<NodeView> nodes)
+    {
+        var names = nodes.ToLookup(node => node.Id, node => node.Name);
+        string[][] rows = [.. nodes.SelectMany(node => node.Bans, (node, ban) => Row(ban, names[ban.Peer].FirstOrDefault(), node))];
+        var omissions = nodes.Where(node => node.BanCount > node.Bans.Count).Select(node =>
+            $"{Printable.Of(node.Name)} has {node.BanCount - node.Bans.Count} more: 'hypertoken inspect bans' there shows all");
+        return rows.Length == 0 ? [] : ["", .. Table([BanColumns, .. rows], textColumns: 3), .. omissions];
+    }
+
     private static string Summary(NetworkView network, string ifWhole)
     {
         var count = Math.Max(network.Peers, network.Nodes.Count);
@@ -323,6 +343,20 @@ internal static class StatusText
         FormatDuration(TimeSpan.FromMilliseconds(subscription.DelayMs)),
         Text($"{subscription.Failing}"),
         Text($"{subscription.Parked}"),
+    ];
+
+    private static string[] Row(ValidatorCounts counts, NodeView node) =>
+        [Printable.Of(node.Name), Text($"{counts.Rejected}"), Text($"{counts.Muted}"), Text($"{counts.Undecided}")];
+
+    /// <param name="ban">The ban.</param>
+    /// <param name="bannedName">The name of the banned peer's process, or null if it has not answered.</param>
+    /// <param name="node">The peer that has the ban.</param>
+    private static string[] Row(BanView ban, string? bannedName, NodeView node) =>
+    [
+        Printable.Of(ban.Peer[..8]),
+        Printable.Of(bannedName ?? NumberFormatter.Placeholder),
+        Printable.Of(node.Name),
+        FormatDuration(TimeSpan.FromSeconds(ban.SecondsLeft)),
     ];
 
     private static string FormatDuration(TimeSpan span) => span switch

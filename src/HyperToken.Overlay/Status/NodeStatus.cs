@@ -108,6 +108,9 @@ public sealed record NodeStatus(string Name, string Version, string Role)
     /// <summary>Null if it runs a release without a life cycle.</summary>
     internal LifeCycleReport? LifeCycle { get; init; }
 
+    /// <summary>Null if it has neither a validator nor a ban, or runs a release without them.</summary>
+    internal ValidationStatus? Validation { get; init; }
+
     /// <summary>Its problems, each with a remedy.</summary>
     internal IReadOnlyList<string> Troubles { get; init; } = [];
 
@@ -156,6 +159,7 @@ public sealed record NodeStatus(string Name, string Version, string Role)
             Unread = Unread?.ToWire(),
             DurableTopics = { DurableTopicStatus.Write(DurableTopics) },
             LifeCycle = LifeCycle is null ? null : LifeCycleStatus.Write(LifeCycle),
+            Validation = Validation?.ToWire(),
             Troubles = { TruncateTroubles(Troubles) },
             Advice = { TruncateTroubles(Advice) },
             Secrets = { SecretFingerprints },
@@ -207,6 +211,7 @@ public sealed record NodeStatus(string Name, string Version, string Role)
             Unread = UnreadTopics.Read(wire.Unread),
             DurableTopics = DurableTopicStatus.Read(wire.DurableTopics),
             LifeCycle = LifeCycleStatus.Read(wire.LifeCycle),
+            Validation = ValidationStatus.Read(wire.Validation),
             Troubles = [.. TruncateTroubles(wire.Troubles)],
             Advice = [.. TruncateTroubles(wire.Advice)],
             SecretFingerprints = [.. wire.Secrets.Take(MaxSecretFingerprints).Select(Truncate)],

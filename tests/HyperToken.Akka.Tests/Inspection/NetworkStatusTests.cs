@@ -1,4 +1,6 @@
 using HyperToken.Inspection;
+using HyperToken.Overlay.Broadcast;
+using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Status;
 using HyperToken.Peers;
 using HyperToken.Runtime;
@@ -21,6 +23,31 @@ public sealed class NetworkStatusTests : LiveTestKit
         Assert.Equal([0, 1, 1, 1, 1], network.Nodes.Select(node => Math.Min(1, node.Hops)));
         Assert.Contains(peers[0].Id.ToString()[..16], network.Nodes[0].Linked);
         Assert.All(network.Nodes, node => Assert.InRange(node.Delivered, 1, 2));
+    }
+
+    [Fact]
+    public async Task The_validator_and_the_bans_of_another_peer_should_be_shown()
+    {
+        var asking = (await StartNetworkAsync(1))[0];
+        var strict = await Extension.StartPeerAsync(new PeerOptions
+        {
+            Id = PeerId.Derive(1, 1),
+            Validator = (_, _) => ValueTask.FromResult(MessageVerdict.Reject("junk")),
+        });
+        await strict.JoinAsync(asking.Contact);
+        await StartPatientAsync(strict);
+        await asking.BroadcastAsync("line", "junk"u8.ToArray());
+        await AwaitConditionAsync(async () => ValidatorCounts.Of((await strict.InspectAsync()).Counters).Rejected == 1, WaitTimeout);
+
+        // A banned peer still gets an answer, because its request is no broadcast of the application.
+        await strict.BanAsync(asking.Id, TimeSpan.FromHours(1));
+        var nodes = (await (await StartPatientAsync(asking)).AskAsync()).Nodes;
+
+        Assert.Equal([null, new ValidatorCounts(Rejected: 1, Muted: 0, Undecided: 0)], nodes.Select(node => node.Validator));
+        Assert.Equal([0, 1], nodes.Select(node => node.BanCount));
+        var ban = Assert.Single(nodes[1].Bans);
+        Assert.Equal(asking.Id.ToString(), ban.Peer);
+        Assert.InRange(ban.SecondsLeft, 3000, 3600);
     }
 
     [Fact]

@@ -209,6 +209,7 @@ public sealed class NetworkStatus : IStatusCompanion
             .AggregateBy(each => TopicOrPattern.ToDisplayName(each.Registration.Name), 0, (sum, each) => sum + each.Count)
             .OrderByDescending(topic => topic.Value).ToArray();
         var counters = report.Counters;
+        var validator = report.Validation.HasValidator ? ValidatorCounts.Of(counters) : null;
         var relay = _peer.Companions.Find<IRelayCompanion>();
         return new NodeStatus(Name, Version, report.Role is { } role ? ViewFormat.Of(role.Snapshot.Role) : ViewFormat.Of(report.Self.Mode))
         {
@@ -237,6 +238,7 @@ public sealed class NetworkStatus : IStatusCompanion
             Unread = unread,
             DurableTopics = report.Log.DurableTopics,
             LifeCycle = report.LifeCycle,
+            Validation = ValidationStatus.Of(validator, report.Validation.Bans),
             Troubles = [.. new EnvironmentHealth(_peer, report).Problems()],
             Advice = _peer.Log.Cluster is { } cluster
                 ? [.. cluster.Advise(), .. AdviseOnCopies(cluster), .. AdviseOnGroups(listeners)]

@@ -142,6 +142,19 @@ public sealed record NodeView(
     [JsonInclude]
     internal LifeCycleView? LifeCycle { get; init; }
 
+    /// <summary>Null if it has no validator.</summary>
+    [JsonInclude]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    internal ValidatorCounts? Validator { get; init; }
+
+    /// <summary>Its bans with the most time left.</summary>
+    [JsonInclude]
+    internal IReadOnlyList<BanView> Bans { get; init; } = [];
+
+    /// <summary>The number of all its bans.</summary>
+    [JsonInclude]
+    internal int BanCount { get; init; }
+
     /// <summary>Its problems, each with a remedy.</summary>
     [JsonInclude]
     internal IReadOnlyList<string> Troubles { get; init; } = [];
@@ -171,6 +184,9 @@ public sealed record NodeView(
         TopicCount = status.TopicCount,
         LifeCycle = status.LifeCycle is { } lifeCycle ? LifeCycleView.Of(lifeCycle) : null,
         Housekeeping = status.Housekeeping,
+        Validator = status.Validation?.Validator,
+        Bans = [.. status.Validation?.Bans.Select(BanView.Of) ?? []],
+        BanCount = status.Validation?.BanCount ?? 0,
         Troubles = status.Troubles,
         Advice = status.Advice,
         Secrets = status.SecretFingerprints,
