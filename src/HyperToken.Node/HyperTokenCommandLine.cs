@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.CommandLine.Help;
 using System.CommandLine.Invocation;
 using HyperToken.Configuration;
+using HyperToken.Node.Ban;
 using HyperToken.Node.Claims;
 using HyperToken.Node.CommandLine;
 using HyperToken.Node.Configuration;
@@ -110,6 +111,7 @@ internal static class HyperTokenCommandLine
         root.Subcommands.Add(InspectCommand.Create());
         root.Subcommands.Add(SubscriptionsCommand.Create());
         root.Subcommands.Add(DrainVerb.Create());
+        root.Subcommands.Add(BanVerb.Create());
         root.Subcommands.Add(EraseRoomVerb.Create());
         root.Subcommands.Add(NewSecretVerb.Create());
         root.Subcommands.Add(ReloadCommand.Create());

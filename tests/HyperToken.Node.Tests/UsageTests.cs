@@ -197,6 +197,7 @@ public sealed class UsageTests
     [InlineData("find")]
     [InlineData("inspect")]
     [InlineData("log")]
+    [InlineData("ban")]
     [InlineData("health")]
     [InlineData("simulate")]
     public async Task Help_should_fit_a_terminal_of_80_columns_unless_a_word_does_not(string verb)

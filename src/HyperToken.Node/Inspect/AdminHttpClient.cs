@@ -71,10 +71,11 @@ internal sealed class AdminHttpClient : IDisposable
         }
 
         if (_settings.ActionDescription is { } action && response.StatusCode is HttpStatusCode.MethodNotAllowed or HttpStatusCode.NotFound)
-            return $"{_settings.Endpoint} cannot {action}: it is an older version, or does not offer that. Ask another node.";
+            return $"{_settings.Endpoint} cannot {action}: it is an older version, or does not offer that. "
+                + (_settings.RemedyForOlderVersion ?? "Ask another node.");
         if (_settings.IsCommand && response.StatusCode == HttpStatusCode.MethodNotAllowed)
             return $"{_settings.Endpoint} cannot {_settings.Query}: it is an older version, or not a peer or relay of this program. "
-                + _settings.RemedyForOlderVersion;
+                + (_settings.RemedyForOlderVersion ?? "Restart it instead.");
         if (response.StatusCode != HttpStatusCode.Unauthorized)
             return $"{_settings.Endpoint} refuses: {error.TrimEnd('.')}.";
 

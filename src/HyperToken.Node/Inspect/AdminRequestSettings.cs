@@ -10,7 +10,7 @@ internal sealed record AdminRequestSettings
     public const string DefaultUrl = "127.0.0.1:9100";
 
     private static readonly string[] QueriesWithoutArgument =
-        ["peer", "table", "links", "roles", "stats", "log", "topics", "subscriptions", "network", "cluster", "relay", "trace"];
+        ["peer", "table", "links", "roles", "stats", "log", "topics", "subscriptions", "bans", "network", "cluster", "relay", "trace"];
 
     /// <summary>The admin endpoint: the URL before <c>admin</c>, with a slash at the end.</summary>
     public required Uri Endpoint { get; init; }
@@ -30,8 +30,8 @@ internal sealed record AdminRequestSettings
     /// </summary>
     public string? ActionDescription { get; init; }
 
-    /// <summary>What the user can do if the process does not know the command.</summary>
-    public string RemedyForOlderVersion { get; init; } = "Restart it instead.";
+    /// <summary>What the user can do if the process does not know the command; null for the usual advice.</summary>
+    public string? RemedyForOlderVersion { get; init; }
 
     /// <summary>Whether the request changes the state of the process, and is therefore sent as a POST.</summary>
     public bool IsCommand { get; init; }
