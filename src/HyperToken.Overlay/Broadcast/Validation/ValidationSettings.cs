@@ -1,6 +1,6 @@
 namespace HyperToken.Overlay.Broadcast.Validation;
 
-/// <summary>The limits of validation, as under <c>hypertoken.validation</c>.</summary>
+/// <summary>The limits of validation, as under <c>hypertoken.broadcast.validation</c>.</summary>
 internal sealed record ValidationSettings
 {
     /// <summary>How long a peer waits for a verdict before it declines the message.</summary>
