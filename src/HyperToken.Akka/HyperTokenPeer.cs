@@ -301,7 +301,7 @@ public sealed class HyperTokenPeer : IAsyncDisposable
             : Requester.AskAsync<PeerRequests.Done>(new PeerRequests.Ban(peer, duration));
     }
 
-    /// <summary>Ends a ban. The broadcasts that it has dropped do not arrive afterwards.</summary>
+    /// <summary>Ends a ban. The broadcasts that it has dropped are not fetched again.</summary>
     /// <returns>Whether the peer was banned.</returns>
     public Task<bool> UnbanAsync(PeerId peer) => Requester.AskAsync<bool>(new PeerRequests.Unban(peer));
 

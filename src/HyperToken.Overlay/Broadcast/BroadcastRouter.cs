@@ -229,6 +229,8 @@ public sealed class BroadcastRouter : IPeerFeature
                 _uplink.OnSendFailed(from, have.Id, turn.Now);
                 _subtrees.OnDelegateIsLeaf(from, have.Id, turn);
                 break;
+
+            // From anybody else, the same answer to a payload means that its validator needs time. OnHave does this for delegates.
             case HaveFrame { Served: 0 } have when _uplink.TryAwaitVerdict(from, have.Id, _settings.Tree.MaxTimeout):
                 break;
             case HaveFrame have:
@@ -307,7 +309,8 @@ public sealed class BroadcastRouter : IPeerFeature
         var offenders = new Offenders(_settings.Validation, _signatures, _counters);
         var declines = new Declines(_tree);
         var declined = new DeclinedMessages(_memory, _forwarder, declines, offenders, _counters);
-        Receiver.Filter = new BroadcastFilter(_settings.Validation, _memory, offenders, declines, declined, Pass, _counters);
+        Receiver.Filter = new BroadcastFilter(
+            _settings.Validation, _settings.Repair.MaxBytes, _memory, offenders, declines, declined, Pass, _counters);
         _memory.HeldBack = Receiver.Filter.Queue;
         return Receiver.Filter;
 

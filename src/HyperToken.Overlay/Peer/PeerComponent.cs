@@ -146,7 +146,7 @@ public sealed class PeerComponent
     internal NeighbourScores Scores => _features.Broadcasts.Scores;
 
     /// <summary>The number of messages that wait for the validator.</summary>
-    internal int HeldBackCount => _memory.HeldBack?.Count ?? 0;
+    internal int HeldBackCount => _features.Broadcasts.Receiver.Filter?.Count ?? 0;
 
     /// <summary>The peer's own messages that no other peer has acknowledged.</summary>
     internal UnconfirmedMessages Unconfirmed => _features.Broadcasts.Congestion.Unconfirmed;

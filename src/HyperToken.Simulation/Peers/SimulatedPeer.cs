@@ -245,7 +245,7 @@ internal sealed class SimulatedPeer : IPeerOutput
                 Validate(request);
                 break;
             case BroadcastsDeclined declined:
-                _world.Validation!.OnDeclined(declined);
+                _world.Validation!.OnDeclined(Index, Contact.Id, declined);
                 break;
             case AuthorMuted muted:
                 _world.Validation!.OnMuted(Index, muted);
@@ -405,6 +405,8 @@ internal sealed class SimulatedPeer : IPeerOutput
         _lastSender = (from, item.Sender);
         _worker.Traffic.CountReceived(frame);
         _network.OnFrame(from, item);
+        if (_world.Validation is { } validation && _peer!.Peer.Neighbours.Role?.Primary?.Id == from.Id)
+            validation.OnPrimary(Index, item.Sender);
         if (_hostile?.Delays(frame) == true)
             _network.PostToSelf(item.Time + HostileFilter.Delay, item.Sender, new DelayedBroadcast(frame));
 

@@ -249,7 +249,7 @@ internal sealed class SimulationRun
     private void StartValidators(Instant start)
     {
         _world.Validators = new SimulatedValidators(_options, _world.Contacts, start);
-        _world.Validation = new ValidationLog(_options.Peers, _options.AllBroadcasts);
+        _world.Validation = new ValidationLog(_options.Peers);
         foreach (var peer in _world.Alive)
             peer.StartValidator();
     }

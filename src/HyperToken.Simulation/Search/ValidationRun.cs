@@ -56,20 +56,34 @@ internal sealed class ValidationRun(ulong seed, CancellationToken stop)
                 continue;
             }
 
-            var isExcused = !isDelivered && !validators.IsInternal(number) && IsStoppedOnItsWay(world, number);
+            if (HasMuted(world, peer.Index, number) && !validators.IsInternal(number))
+                continue;
+
+            var isExcused = !isDelivered && !validators.IsInternal(number) && IsStoppedOnItsWay(world, number, peer);
             Deliveries = (Deliveries.Due + 1, Deliveries.Excused + (isExcused ? 1 : 0));
             findings.Require(isDelivered || isExcused, "every peer that would accept a broadcast gets it", $"{what} is missing");
         }
     }
 
-    /// <summary>Whether a peer has rejected a broadcast, or its origin is a leaf and none of its supernodes accepts it.</summary>
-    private static bool IsStoppedOnItsWay(SimulationWorld world, int number)
+    /// <summary>
+    /// Whether a delegate on the way to a receiver has rejected a broadcast, or its origin is a leaf and none of its supernodes accepts it.
+    /// The way to a leaf leads through its primary supernode, which may have changed during the run.
+    /// </summary>
+    private static bool IsStoppedOnItsWay(SimulationWorld world, int number, SimulatedPeer receiver)
     {
-        var origin = world.Deliveries!.OriginOf(number);
-        return world.Validation!.IsTakenForJunk(number)
-            || (world.Peers[origin].Local!.Peer.Neighbours is { IsLeaf: true, Role.Supernodes: var supernodes }
-                && !supernodes.Any(supernode => world.Validators!.Accepts(world.Directory.IndexOf(supernode.Id), number, origin)));
+        var origin = world.Peers[world.Deliveries!.OriginOf(number)];
+        var supernodes = origin.Local!.Peer.Neighbours.Role?.Supernodes.Select(supernode => world.Directory.IndexOf(supernode.Id)) ?? [];
+        if (origin.IsLeaf
+            && supernodes.All(each => !world.Validators!.Accepts(each, number, origin.Index) || HasMuted(world, each, number)))
+            return true;
+
+        return (receiver.IsLeaf ? world.Validation!.PrimariesOf(receiver.Index) : [receiver.Index]).Any(server =>
+            world.Deliveries.LatencyMicros(server, number) == 0
+            && world.Validation!.RejectedIn(number).Any(subtree => subtree.Contains(world.Contacts[server].Id)));
     }
+
+    private static bool HasMuted(SimulationWorld world, int peer, int number) =>
+        world.Validation!.MutedBy(peer).Contains(world.Contacts[world.Deliveries!.OriginOf(number)].Id);
 
     private static void CheckBlame(SimulationWorld world, SimulatedPeer peer, Findings findings)
     {

@@ -1,4 +1,5 @@
 using HyperToken.Overlay.Broadcast;
+using HyperToken.Overlay.Broadcast.Tree;
 using HyperToken.Overlay.Broadcast.Validation;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Wire;
@@ -7,16 +8,16 @@ using HyperToken.Simulation.Runs;
 
 namespace HyperToken.Simulation.Validation;
 
-/// <summary>
-/// Records how far junk gets, and which other broadcasts are taken for junk. Each entry is written by one worker, or set by all.
-/// </summary>
-internal sealed class ValidationLog(int peers, int broadcasts)
+/// <summary>Records how far junk gets, and where other broadcasts are taken for junk. Only a peer's worker writes its entry.</summary>
+internal sealed class ValidationLog(int peers)
 {
     private readonly PeerEntry[] _peers = new PeerEntry[peers];
-    private readonly bool[] _isTakenForJunk = new bool[broadcasts];
 
-    /// <summary>Whether a peer has rejected this broadcast, or has dropped it because it has muted its origin.</summary>
-    public bool IsTakenForJunk(int number) => _isTakenForJunk[number];
+    /// <summary>
+    /// Returns the subtrees whose delegates have rejected a broadcast, or have dropped it because they have muted its origin.
+    /// </summary>
+    public IEnumerable<Subtree> RejectedIn(int number) =>
+        _peers.SelectMany(peer => peer.Rejected ?? []).Where(each => each.Number == number).Select(each => each.Subtree);
 
     public long JunkDeliveredAt(int peer) => _peers[peer].Delivered;
 
@@ -24,6 +25,11 @@ internal sealed class ValidationLog(int peers, int broadcasts)
 
     /// <summary>Lists the origins that a peer has muted.</summary>
     public IReadOnlyList<PeerId> MutedBy(int peer) => _peers[peer].Muted ?? [];
+
+    /// <summary>Lists the supernodes that a leaf has had as its primary.</summary>
+    public IEnumerable<int> PrimariesOf(int leaf) => _peers[leaf].Primaries ?? [];
+
+    public void OnPrimary(int leaf, int primary) => (_peers[leaf].Primaries ??= []).Add(primary);
 
     public void OnJunkPublished(int peer) => _peers[peer].Published++;
 
@@ -45,13 +51,14 @@ internal sealed class ValidationLog(int peers, int broadcasts)
         entry.Forwarded += entry.JunkInLastSent;
     }
 
-    public void OnDeclined(BroadcastsDeclined declined)
+    public void OnDeclined(int peer, in PeerId self, BroadcastsDeclined declined)
     {
         if (ValidationTask.FateOf(declined.Cause) != Fate.Junk)
             return;
 
+        var subtree = new Subtree(self, PeerId.Bits - declined.Height);
         foreach (var message in declined.Messages.Where(message => message.Type is not (Junk.MessageType or Probes.MessageType)))
-            _isTakenForJunk[DeliveryLog.NumberOf(message)] = true;
+            (_peers[peer].Rejected ??= []).Add((DeliveryLog.NumberOf(message), subtree));
     }
 
     public JunkFigures Figures() => new(
@@ -66,6 +73,8 @@ internal sealed class ValidationLog(int peers, int broadcasts)
         public long Delivered;
         public long Forwarded;
         public List<PeerId>? Muted;
+        public List<(int Number, Subtree Subtree)>? Rejected;
+        public HashSet<int>? Primaries;
         public Envelope? LastSent;
         public int JunkInLastSent;
     }

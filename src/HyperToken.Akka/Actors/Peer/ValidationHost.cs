@@ -40,7 +40,7 @@ internal sealed class ValidationHost(PeerBlueprint blueprint, IActorRef self, IL
         if (declined.Cause == ValidationOutcome.TimedOut)
             limitLog.WarnOfLimit($"{Section}.timeout", "the validator has given no verdict in time, and will be asked again");
         else if (declined.Cause == ValidationOutcome.Overflow)
-            limitLog.WarnOfLimit($"{Section}.max-waiting", "the validator cannot keep up, so further broadcasts are fetched again later");
+            limitLog.WarnOfLimit($"{Section}.max-waiting", "the validator cannot keep up, so broadcasts are late or reported as missed");
     }
 
     private void Report(AuthorMuted muted)

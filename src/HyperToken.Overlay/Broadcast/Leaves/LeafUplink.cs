@@ -172,7 +172,7 @@ internal sealed class LeafUplink
     /// <returns>Whether the frame belongs to a waiting message.</returns>
     public bool TryMatchDecline(Contact from, DeclineFrame decline, Turn turn)
     {
-        if (Find(decline.Id) is not { } pending)
+        if (Find(decline.Id) is not { } pending || !pending.WasSentTo(from))
             return false;
 
         _counters.Declined++;
@@ -386,12 +386,9 @@ internal sealed class LeafUplink
 
         public bool IsDeclinedBy(Contact supernode) => _declinedBy?.Contains(supernode.Id) == true;
 
-        /// <summary>Only a supernode that got the message can decline it, which bounds the set.</summary>
-        public void RecordDecline(Contact supernode)
-        {
-            if (_attempts.Exists(attempt => attempt.Supernode == supernode.Id))
-                (_declinedBy ??= []).Add(supernode.Id);
-        }
+        public bool WasSentTo(Contact supernode) => _attempts.Exists(attempt => attempt.Supernode == supernode.Id);
+
+        public void RecordDecline(Contact supernode) => (_declinedBy ??= []).Add(supernode.Id);
 
         /// <summary>Takes the supernodes in turn, and skips those that have declined while there are others.</summary>
         public Contact? NextAmong(IReadOnlyList<Contact> supernodes)

@@ -18,12 +18,6 @@ internal sealed class SubtreeChecks
     /// <summary>How long a peer checks every subtree after a delegate has failed a check.</summary>
     private static readonly TimeSpan AlertFor = TimeSpan.FromMinutes(5);
 
-    /// <summary>The maximum number of disputed streams. Beyond it, the one whose dispute ends first is forgotten.</summary>
-    private const int MaxDisputes = 256;
-
-    /// <summary>How long a stream stays disputed after a contact has declined one of its messages.</summary>
-    private static readonly TimeSpan DisputeFor = TimeSpan.FromMinutes(1);
-
     private readonly TreeSettings _settings;
     private readonly ResponseTimeouts _timeouts;
     private readonly MessageMemory _memory;
@@ -34,7 +28,7 @@ internal sealed class SubtreeChecks
 
     // Allocated on first use: most peers forward to few others.
     private List<SubtreeCheck>? _open;
-    private Dictionary<StreamId, Instant>? _disputedUntil;
+    private Disputes? _disputes;
     private Instant _alertUntil;
 
     public SubtreeChecks(
@@ -70,6 +64,10 @@ internal sealed class SubtreeChecks
         if (turn.Now >= _alertUntil && _random.Next(1 << 16) >= PeersIn(task, turn.Neighbours) / _settings.PeersPerCheck * (1 << 16))
             return;
 
+        // A contact asks for the last message of a pack while it lacks the rest, which a validator may have stopped before it got here.
+        if (!_memory.KeepsRestOfPack(task.Message.Held))
+            return;
+
         var wait = _settings.CheckAfter + (2 * _timeouts.Of(delegateContact, turn.Neighbours)) + (4 * _timeouts.Lateness);
         var check = new SubtreeCheck(task, delegateContact, turn.Now + wait);
         (_open ??= []).Add(check);
@@ -94,7 +92,7 @@ internal sealed class SubtreeChecks
         if (Take(from, id) is not { } check)
             return null;
 
-        if (now < _disputedUntil?.GetValueOrDefault(check.Task.Message.Held.Stream))
+        if (_disputes?.Excuse(check.Delegate.Id, check.Task.Message.Held.Stream, now) == true)
             return check.Task;
 
         _counters.RegionsNotServed++;
@@ -110,22 +108,13 @@ internal sealed class SubtreeChecks
         if (Take(from, id) is not { } check)
             return false;
 
-        OnDisputed(check.Task.Message.Held.Stream, now);
+        OnDisputed(check.Task, from, now);
         return true;
     }
 
-    /// <summary>
-    /// Records that a contact has declined a message, or needs time to validate it. Peers further down may do the same with its stream,
-    /// so a failed check then proves nothing against the delegate. Its subtree is still served again.
-    /// </summary>
-    public void OnDisputed(in StreamId stream, Instant now)
-    {
-        _disputedUntil ??= [];
-        if (_disputedUntil.Count == MaxDisputes && !_disputedUntil.ContainsKey(stream))
-            _disputedUntil.Remove(_disputedUntil.MinBy(dispute => dispute.Value).Key);
-
-        _disputedUntil[stream] = now + DisputeFor;
-    }
+    /// <summary>Records that a contact has declined a message, or needs time to validate it; see <see cref="Disputes"/>.</summary>
+    public void OnDisputed(SubtreeTask task, Contact by, Instant now) =>
+        (_disputes ??= new Disputes()).Add(task.Message.Held.Stream, by.Id, now);
 
     /// <summary>Begins the checks that are due, and ends those that nobody has answered.</summary>
     public void Advance(Turn turn)

@@ -68,7 +68,7 @@ internal sealed class SubtreeTracker(
 
         if (have.Served == 0 && MessageOf(have.Id)?.SubtreeOf(from) is { Phase: SubtreePhase.Sent } sent && sent.WasSentTo(from))
         {
-            checks.OnDisputed(sent.Message.Held.Stream, turn.Now);
+            checks.OnDisputed(sent, from, turn.Now);
             sender.AwaitVerdict(sent);
         }
         else if (MessageOf(have.Id)?.OfferedSubtreeOf(from) is not { } task)
@@ -111,7 +111,7 @@ internal sealed class SubtreeTracker(
             return;
         }
 
-        checks.OnDisputed(task.Message.Held.Stream, turn.Now);
+        checks.OnDisputed(task, from, turn.Now);
         sender.OnDecline(task, from, decline.IsJunk, turn);
         ReportIfClosed(task, turn);
     }

@@ -10,6 +10,7 @@ namespace HyperToken.Overlay.Broadcast.Validation;
 /// <see cref="Offenders"/>. A peer has no filter until it has a validator or a ban.
 /// </summary>
 /// <param name="settings">The limits.</param>
+/// <param name="maxBytes">The maximum length of the waiting envelopes together, and again that of the waiting large messages.</param>
 /// <param name="memory">The messages that this peer has.</param>
 /// <param name="offenders">The authors that are banned or muted.</param>
 /// <param name="declines">Answers the senders of messages that do not pass.</param>
@@ -18,6 +19,7 @@ namespace HyperToken.Overlay.Broadcast.Validation;
 /// <param name="counters">The counters to update.</param>
 internal sealed class BroadcastFilter(
     ValidationSettings settings,
+    long maxBytes,
     MessageMemory memory,
     Offenders offenders,
     Declines declines,
@@ -34,6 +36,9 @@ internal sealed class BroadcastFilter(
     /// <summary>A sender's time-out allows for a validator that is faster than this.</summary>
     private static readonly TimeSpan SlowVerdict = TimeSpan.FromMilliseconds(20);
 
+    /// <summary>Repair cannot bring a large message again, so a flood of small ones must not take its place.</summary>
+    private readonly ValidationQueue _large = new(settings.MaxWaiting, maxBytes);
+
     /// <summary>The longest that recent verdicts have taken, or zero if the last one has not come at all.</summary>
     private TimeSpan _verdictTime;
 
@@ -42,9 +47,13 @@ internal sealed class BroadcastFilter(
 
     public Offenders Offenders => offenders;
 
-    public ValidationQueue Queue { get; } = new(settings);
+    /// <summary>The envelopes that are held back. Large messages are not among them: their chunks have passed.</summary>
+    public ValidationQueue Queue { get; } = new(settings.MaxWaiting, maxBytes);
 
-    public Instant NextDeadline => Queue.NextDeadline;
+    /// <summary>The number of messages that are held back.</summary>
+    public int Count => Queue.Count + _large.Count;
+
+    public Instant NextDeadline => Instant.Min(Queue.NextDeadline, _large.NextDeadline);
 
     /// <summary>Whether a message is neither delivered nor missing, because it is held back or was dropped.</summary>
     public bool Knows(in MessageId id) => Queue.Find(id) is not null || declines.FindDropped(id) is not null;
@@ -59,7 +68,7 @@ internal sealed class BroadcastFilter(
         if ((task?.Messages.Length ?? dropped?.Count) is not { } count || (count == 1 && frame.Envelope.IsPack))
             return false;
 
-        if (task is { IsDeclined: false, IsLarge: false } && (task.Duplicates ??= []).Count < MaxDuplicates)
+        if (task is { IsDeclined: false } && (task.Duplicates ??= []).Count < MaxDuplicates)
         {
             task.Duplicates.Add((from, frame.Header));
             return true;
@@ -100,11 +109,10 @@ internal sealed class BroadcastFilter(
 
     public void OnSignal(PeerSignal signal, Turn turn)
     {
-        if (signal is not Validated { Request: var request, Verdicts: var verdicts } || Queue.Find(request.Task.Id) != request.Task)
+        if (signal is not Validated { Request: { Task: var task } request, Verdicts: var verdicts } || QueueOf(task).Find(task.Id) != task)
             return;
 
         // A late answer counts, but one without a verdict must not end a later attempt.
-        var task = request.Task;
         if (!ReferenceEquals(task.Request, request) && !verdicts.Any(verdict => verdict?.Kind is VerdictKind.Accept or VerdictKind.Reject))
             return;
 
@@ -122,7 +130,7 @@ internal sealed class BroadcastFilter(
 
     public void Advance(Turn turn)
     {
-        while (Queue.TryFindDue(turn.Now, out var task))
+        while (Queue.TryFindDue(turn.Now, out var task) || _large.TryFindDue(turn.Now, out task))
         {
             if (task.Request is null)
                 AskAgain(task, turn);
@@ -130,6 +138,8 @@ internal sealed class BroadcastFilter(
                 EndAttempt(task, ValidationOutcome.TimedOut, turn);
         }
     }
+
+    private ValidationQueue QueueOf(ValidationTask task) => task.IsLarge ? _large : Queue;
 
     private bool TryHoldBack(in Arrival arrival, EnvelopeBody[] messages, Turn turn)
     {
@@ -173,14 +183,15 @@ internal sealed class BroadcastFilter(
 
     private bool TryMakeRoom(ValidationTask task, Turn turn)
     {
-        while (!Queue.HasRoomFor(task) && Queue.TryFindLeastPromising(out var evicted))
+        var queue = QueueOf(task);
+        while (!queue.HasRoomFor(task) && queue.TryFindLeastPromising(out var evicted))
         {
-            Queue.Remove(evicted);
+            queue.Remove(evicted);
             counters.CountValidation(ValidationOutcome.Overflow, evicted.Messages.Length);
             declined.LeaveToRepair(evicted, turn);
         }
 
-        return Queue.HasRoomFor(task);
+        return queue.HasRoomFor(task);
     }
 
     private void AskAgain(ValidationTask task, Turn turn)
@@ -196,7 +207,7 @@ internal sealed class BroadcastFilter(
             : [.. task.Messages.Where((_, index) => task.Outcomes[index] is null)];
         task.Attempts++;
         task.Request = new ValidationWanted(task, open, turn.Now + settings.Timeout);
-        Queue.Schedule(task, task.Request.Deadline);
+        QueueOf(task).Schedule(task, task.Request.Deadline);
         turn.Signal(task.Request);
     }
 
@@ -230,7 +241,7 @@ internal sealed class BroadcastFilter(
                 _verdictTime = TimeSpan.Zero;
         }
 
-        Queue.Remove(task);
+        QueueOf(task).Remove(task);
         task.Request = null;
         Settle(task, turn);
     }
@@ -269,7 +280,7 @@ internal sealed class BroadcastFilter(
     {
         var pause = Durations.Shorter(FirstPause * (1 << Math.Min(task.Attempts - 1, 16)), memory.Keeps / 8);
         if (task.Arrival.AgeAt(turn.Now) + pause < memory.Keeps)
-            Queue.Schedule(task, turn.Now + pause);
+            QueueOf(task).Schedule(task, turn.Now + pause);
         else
             declined.GiveUp(task, turn);
     }

@@ -14,8 +14,14 @@ internal sealed class DeclinedMessages(
         if (task.IsDeclined)
             return;
 
-        if (task.Messages[0].Chunk is null)
-            turn.Signal(new BroadcastsDeclined(task.Messages, task.Outcomes[0]!.Value));
+        // A message of a pack may have arrived singly meanwhile, and its placeholder must not displace it.
+        var stream = task.Arrival.Envelope.Stream;
+        var missing = Array.FindAll(
+            task.Messages, message => task.IsLarge || (message.Chunk is null && !memory.HasReceived(stream, message.Sequence)));
+        if (task.Messages[0].Chunk is not null && task.SharedFate != Fate.Refetch)
+            DropMessageOfChunk(task, turn);
+        else if (missing is not [])
+            turn.Signal(new BroadcastsDeclined(missing, task.Outcomes[0]!.Value, task.Arrival.Header.Height));
 
         if (!task.IsLarge)
             declines.AnswerSenders(task, turn);
@@ -44,8 +50,6 @@ internal sealed class DeclinedMessages(
             offenders.Blame(rejected, task.Reason, task.Arrival, turn);
         if (task.IsLarge)
             return;
-        if (task.Messages[0].Chunk is not null)
-            DropMessageOfChunk(task, turn);
 
         counters.PayloadsReceived += task.Messages.Length;
         declines.OnDropped(task.Arrival.Envelope, task.LacksOnlyJunk);
@@ -76,10 +80,11 @@ internal sealed class DeclinedMessages(
         memory.PendingFetches.WaivePenalty(task.Arrival.Envelope.Stream, task.Arrival.Envelope.Range);
     }
 
+    /// <summary>The first chunk that is dropped drops its large message, which must not be reported as missed.</summary>
     private void DropMessageOfChunk(ValidationTask chunk, Turn turn)
     {
         var whole = Chunk.WholeOf(chunk.Messages[0], payload: default);
         if (memory.TryRecordReassembled(whole, turn.Now, copy: null) == MemoryVerdict.New)
-            turn.Signal(new BroadcastsDeclined([whole], chunk.Outcomes[0]!.Value));
+            turn.Signal(new BroadcastsDeclined([whole], chunk.Outcomes[0]!.Value, chunk.Arrival.Header.Height));
     }
 }

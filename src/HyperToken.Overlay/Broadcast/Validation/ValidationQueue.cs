@@ -2,8 +2,8 @@ using System.Diagnostics.CodeAnalysis;
 
 namespace HyperToken.Overlay.Broadcast.Validation;
 
-/// <summary>The envelopes that wait for a verdict, or for their next attempt, within the limits of the settings.</summary>
-internal sealed class ValidationQueue(ValidationSettings settings)
+/// <summary>The envelopes that wait for a verdict, or for their next attempt, within limits. A longer one may wait alone.</summary>
+internal sealed class ValidationQueue(int maxMessages, long maxBytes)
 {
     private static readonly Comparer<ValidationTask> ByPlace =
         Comparer<ValidationTask>.Create(static (one, other) => one.Place.CompareTo(other.Place));
@@ -26,7 +26,7 @@ internal sealed class ValidationQueue(ValidationSettings settings)
     public RangeSet? NumbersOf(in StreamId stream) => _numbers.GetValueOrDefault(stream);
 
     public bool HasRoomFor(ValidationTask task) =>
-        Count == 0 || (Count + task.Messages.Length <= settings.MaxWaiting && _bytes + task.Bytes <= settings.MaxWaitingBytes);
+        Count == 0 || (Count + task.Messages.Length <= maxMessages && _bytes + task.Bytes <= maxBytes);
 
     /// <summary>
     /// Finds the task to give up for a new one: that whose next attempt is furthest away, because it has failed most often.

@@ -7,10 +7,7 @@ internal sealed record ValidationSettings
     public TimeSpan Timeout { get; init; } = TimeSpan.FromSeconds(2);
 
     /// <summary>The maximum number of messages that wait for a verdict.</summary>
-    public int MaxWaiting { get; init; } = 8192;
-
-    /// <summary>The maximum length of these messages together. A longer one may wait alone.</summary>
-    public long MaxWaitingBytes { get; init; } = 16 << 20;
+    public int MaxWaiting { get; init; } = 65_536;
 
     /// <summary>The number of rejected messages in a minute that an author is forgiven, or 0 to mute nobody.</summary>
     public int MuteAfter { get; init; } = 20;

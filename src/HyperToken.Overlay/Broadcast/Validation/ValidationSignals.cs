@@ -16,7 +16,8 @@ internal sealed record Validated(ValidationWanted Request, MessageVerdict?[] Ver
 /// <summary>These broadcasts are not delivered, or not now. Whatever restores their origin's order must not wait for them.</summary>
 /// <param name="Messages">The messages.</param>
 /// <param name="Cause">The outcome for the first of them.</param>
-internal sealed record BroadcastsDeclined(EnvelopeBody[] Messages, ValidationOutcome Cause) : PeerSignal
+/// <param name="Height">The height of the subtree that this peer was to serve, or 0.</param>
+internal sealed record BroadcastsDeclined(EnvelopeBody[] Messages, ValidationOutcome Cause, int Height) : PeerSignal
 {
     /// <summary>Returns messages with the same numbers and no content. Topics and relays skip their type.</summary>
     public IEnumerable<EnvelopeBody> Placeholders =>

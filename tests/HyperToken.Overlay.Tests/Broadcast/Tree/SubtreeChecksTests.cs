@@ -1,5 +1,8 @@
+using HyperToken.Overlay.Broadcast;
+using HyperToken.Overlay.Broadcast.Signatures;
 using HyperToken.Overlay.Broadcast.Tree;
 using HyperToken.Overlay.Identity;
+using HyperToken.Overlay.Strategy;
 using HyperToken.Overlay.Tests.Support;
 using HyperToken.Overlay.Wire;
 
@@ -67,6 +70,44 @@ public sealed class SubtreeChecksTests
             _rig.Publish();
             Assert.NotEqual(cheat.Id, _rig.TakePayload().To.Id);
         }
+    }
+
+    [Theory]
+    [InlineData(true, 0)]
+    [InlineData(false, 1)]
+    public void Only_the_word_of_another_contact_should_excuse_a_delegate(bool hasAnotherDeclined, int expectedFaults)
+    {
+        var id = _rig.Publish();
+        var served = _rig.TakePayload();
+        if (hasAnotherDeclined)
+        {
+            _rig.Receive(served.To, new DeclineFrame(id, IsJunk: true));
+            _rig.Receive(_rig.TakeOffers()[0].To, new WantFrame(id));
+            served = _rig.TakePayload();
+        }
+
+        _rig.Receive(served.To, new HaveFrame(id, Served: 0));
+        _rig.Acknowledge(served.To, served.Frame);
+        _rig.Receive(Check().To, new WantFrame(id));
+
+        Assert.Single(_rig.TakePayloads());
+        Assert.Equal(expectedFaults, _rig.Counters.RegionsNotServed);
+    }
+
+    [Fact]
+    public void The_last_message_of_a_pack_should_not_be_checked_if_the_rest_was_stopped()
+    {
+        var proof = new MessageProof(new byte[64], new byte[64], Index: 1, Count: 2, Path: new byte[16]);
+        var last = _rig.Body(Ids.Of(999)) with { Sequence = 2, Proof = proof };
+        var header = new HopHeader(last.Id, BroadcastPlan.Tree, TimeToLive: 60, Hops: 1, Height: PeerId.Bits);
+        _rig.Router.Receive(Ids.Peer(998), new BroadcastFrame(header, Envelope.Seal(last)), _rig.Neighbours, _rig.Now, _rig.Output);
+        var served = _rig.TakePayload();
+        _rig.Acknowledge(served.To, served.Frame);
+
+        _rig.Now += TimeSpan.FromSeconds(10);
+        _rig.Router.Advance(_rig.Neighbours, _rig.Now, _rig.Output);
+
+        Assert.Empty(_rig.TakeOffers());
     }
 
     private (Contact To, BroadcastFrame Frame) Acknowledged()

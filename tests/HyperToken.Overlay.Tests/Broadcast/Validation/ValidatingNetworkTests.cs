@@ -258,6 +258,21 @@ public sealed class ValidatingNetworkTests
     }
 
     [Fact]
+    public void A_large_message_should_not_be_lost_while_small_ones_fill_the_queue()
+    {
+        Join(3, new PeerSettings { Broadcast = new BroadcastSettings { Validation = new ValidationSettings { MaxWaiting = 4 } } });
+        var node = _network.Nodes[0];
+        node.Validate(_ => MessageVerdict.Accept, delay: TimeSpan.FromSeconds(1));
+
+        for (var i = 0; i < 4; i++)
+            Broadcast();
+        Origin.Do(peer => peer.Broadcast("file", new byte[200_000], _network.Now));
+        _network.RunFor(BeyondRetention);
+
+        Assert.Equal((5, 0), (node.Delivered.Count, node.Counters.Missed));
+    }
+
+    [Fact]
     public void A_ban_should_stop_the_chunks_of_a_large_message_too()
     {
         Join(10);

@@ -185,9 +185,15 @@ public sealed class MessageMemory
 
     /// <summary>Whether a message is the last of a pack, whose id it shares, and other messages of that pack are missing.</summary>
     internal bool LacksRestOfPack(HeldMessage held) =>
-        EnvelopeCodec.TrySplit(held.Envelope.Bytes, out _, out var proof)
-        && proof is { Index: > 0 } && proof.Index == proof.Count - 1 && (ulong)proof.Index < held.Sequence
-        && TryNextMissing(held.Stream, held.Sequence - (ulong)proof.Index, held.Sequence, onlyLater: false, out _);
+        EarlierInPackOf(held) is > 0 and var earlier
+        && TryNextMissing(held.Stream, held.Sequence - (ulong)earlier, held.Sequence, onlyLater: false, out _);
+
+    /// <summary>Returns false if a message is the last of a pack, and this peer cannot pass on all others of that pack.</summary>
+    internal bool KeepsRestOfPack(HeldMessage held) =>
+        EarlierInPackOf(held) is not (> 0 and var earlier)
+        || (Envelope.FromChecked(held.Envelope.Bytes).TryOpen(out var last)
+            && Enumerable.Range(1, earlier)
+                .All(i => Find(MessageId.Of(last.Origin, last.Incarnation, last.Sequence - (ulong)i)) is not null));
 
     /// <summary>Keeps new messages of this peer. Their stream is added even if the stream table is full.</summary>
     internal HeldMessage HoldOwn(Envelope envelope, ReadOnlySpan<EnvelopeBody> messages, Instant now)
@@ -368,6 +374,13 @@ public sealed class MessageMemory
 
         return verdict;
     }
+
+    /// <summary>Returns how many messages precede the last one of a pack if that travels alone, and 0 for any other envelope.</summary>
+    private static int EarlierInPackOf(HeldMessage held) =>
+        EnvelopeCodec.TrySplit(held.Envelope.Bytes, out _, out var proof)
+        && proof is { Index: > 0 } && proof.Index == proof.Count - 1 && (ulong)proof.Index < held.Sequence
+            ? proof.Index
+            : 0;
 
     /// <summary>Returns the last number of a stream that has left the table, or 0.</summary>
     private ulong EvictedLastOf(in StreamId stream) => _streams.Positions?.LastOf(stream) ?? 0;
