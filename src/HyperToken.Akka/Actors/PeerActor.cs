@@ -170,6 +170,8 @@ internal sealed class PeerActor : UntypedActor, IWithTimers, IPeerOutput
         foreach (var subscriber in _blueprint.Subscribers.Actors)
             Context.Watch(subscriber);
 
+        // The crash may have swallowed the wake-up, and no other comes before the answers are taken.
+        _blueprint.ValidatorLoop?.TakeAnswers(Signal);
         _now = _blueprint.Clock.Now;
         _peer.Handle(new SnapshotPublished(memory.Table), _now, this);
         if (_rejoin.Contacts is { } contacts)
@@ -212,6 +214,9 @@ internal sealed class PeerActor : UntypedActor, IWithTimers, IPeerOutput
         {
             // This only wakes the actor: TakeAdmitted and EndTurn do the work.
             case PublishQueue.ItemsAvailable:
+                break;
+            case ValidatorLoop.AnswersAvailable:
+                _blueprint.ValidatorLoop!.TakeAnswers(Signal);
                 break;
             case PackStream.Notice notice:
                 _publisher.Handle(notice);

@@ -8,10 +8,15 @@ internal sealed class ApplicationValidator(
     Func<EnvelopeBody, CancellationToken, ValueTask<MessageVerdict>> validate, TimeSpan timeout, LimitLog limitLog)
 {
     /// <summary>Returns the verdict, or null if there is none in time. It never throws.</summary>
-    public ValueTask<MessageVerdict?> JudgeAsync(EnvelopeBody message)
+    public ValueTask<MessageVerdict?> JudgeAsync(EnvelopeBody message) => JudgeAsync(message, new CancellationTokenSource());
+
+    /// <summary>Judges one of several messages that share their time-out.</summary>
+    /// <param name="message">The message.</param>
+    /// <param name="stop">
+    /// Is cancelled at the time-out. It gets no timer, which would cost more than most calls, and needs no disposal.
+    /// </param>
+    public ValueTask<MessageVerdict?> JudgeAsync(EnvelopeBody message, CancellationTokenSource stop)
     {
-        // It needs no disposal, because it has no timer. Most calls complete at once, and a timer would cost more than they do.
-        var stop = new CancellationTokenSource();
         try
         {
             var call = validate(message, stop.Token);

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Threading.Channels;
 using Akka.Actor;
 using HyperToken.Common;
@@ -15,6 +16,8 @@ internal sealed class ValidatorLoop
     private readonly ApplicationValidator _validator;
     private readonly PeerClock _clock;
     private readonly Channel<(ValidationWanted Request, IActorRef Peer)> _requests;
+    private readonly ConcurrentQueue<Validated> _answers = [];
+    private bool _isPeerWoken;
 
     /// <param name="validator">The application's validator.</param>
     /// <param name="maxWaiting">The most messages that the peer holds back. It has given up on any request before so many others.</param>
@@ -39,6 +42,14 @@ internal sealed class ValidatorLoop
         _requests.Writer.TryWrite((request, peer));
     }
 
+    /// <summary>Takes the answers so far. The next one wakes the peer's actor again.</summary>
+    public void TakeAnswers(Action<Validated> take)
+    {
+        Interlocked.Exchange(ref _isPeerWoken, false);
+        for (var left = _answers.Count; left > 0 && _answers.TryDequeue(out var answer); left--)
+            take(answer);
+    }
+
     private bool IsOverdue(ValidationWanted request) => request.Deadline < _clock.Now;
 
     private async Task RunAsync(CancellationToken stopped)
@@ -52,11 +63,21 @@ internal sealed class ValidatorLoop
 
     private async Task AnswerAsync(ValidationWanted request, IActorRef peer)
     {
-        var calls = Array.ConvertAll(request.Messages, _validator.JudgeAsync);
+        var stop = new CancellationTokenSource();
+        var calls = Array.ConvertAll(request.Messages, message => _validator.JudgeAsync(message, stop));
         var verdicts = new MessageVerdict?[calls.Length];
         for (var i = 0; i < calls.Length; i++)
             verdicts[i] = await calls[i].ConfigureAwait(false);
 
-        peer.Tell(new SignalMessage(new Validated(request, verdicts)), ActorRefs.NoSender);
+        // A busy peer takes many answers in one turn.
+        _answers.Enqueue(new Validated(request, verdicts));
+        if (!Interlocked.Exchange(ref _isPeerWoken, true))
+            peer.Tell(AnswersAvailable.Instance, ActorRefs.NoSender);
+    }
+
+    /// <summary>Asks the peer's actor to call <see cref="TakeAnswers"/>.</summary>
+    internal sealed class AnswersAvailable : IInternalMessage
+    {
+        public static readonly AnswersAvailable Instance = new();
     }
 }
