@@ -38,8 +38,7 @@ internal sealed class DurableFetcher(LogContext context, DurableMembers members,
         {
             if (pages.IsFetching(stream))
                 continue;
-            if (stream.Topic is not { IsReplica: true, TakesCopies: true }
-                || !(TryReplicate(stream, except: stream.Settled.Union(stream.Confirmed)) || TryReplicate(stream, except: stream.Settled)))
+            if (!TryReplicate(stream))
                 _incomplete.Remove(stream);
         }
     }
@@ -55,10 +54,15 @@ internal sealed class DurableFetcher(LogContext context, DurableMembers members,
     private static bool Holds(DurableMember member, DurableStream stream, ulong number) =>
         member.CopyOf(stream.Topic).Held.GetValueOrDefault(stream)?.Contains(number, number) == true;
 
+    private bool TryReplicate(DurableStream stream) => stream.Topic.IsReplica
+        && ((stream.Topic.TakesHandOver && TryReplicate(stream, except: stream.Settled.Union(stream.Confirmed)))
+            || (stream.Topic.TakesCopies && TryReplicate(stream, except: stream.Settled)));
+
     private bool TryReplicate(DurableStream stream, RangeSet except)
     {
         // Each new replica prefers another holder, because a holder limits what it sends to all of them together.
         var holders = members.All.Where(each => each.IsResponsive && each.CopyOf(stream.Topic).Held.ContainsKey(stream))
+            .Where(each => stream.Topic.TakesCopies || !each.IsStaying)
             .OrderBy(each => (pages.IsFetchingFrom(each.Peer), each.Peer.Contact.Id.Prefix ^ context.Self.Id.Prefix));
         foreach (var member in holders)
         {
@@ -66,7 +70,8 @@ internal sealed class DurableFetcher(LogContext context, DurableMembers members,
             var upTo = member.IsStaying ? Math.Max(stream.LastBeforeReplica, stream.LastAtTicks.Two) : stream.Last;
             if (member.HeldOf(stream).Between(1, upTo).Except(except).Ranges is not [var (first, last), ..])
                 continue;
-            pages.FillFrom(member.Peer, new Hole(stream, first, Since: Instant.Zero, stream.GrewAt) { Last = last });
+            var hole = new Hole(stream, first, Since: Instant.Zero, stream.GrewAt) { Last = last, IsHandOver = !member.IsStaying };
+            pages.FillFrom(member.Peer, hole);
             return true;
         }
 

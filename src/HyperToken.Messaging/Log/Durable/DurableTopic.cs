@@ -5,6 +5,9 @@ namespace HyperToken.Messaging.Log;
 /// <summary>A durable topic, as one node knows it. The topics of one declared pattern count as one.</summary>
 internal sealed class DurableTopic(DurableDeclaration declaration)
 {
+    /// <summary>Room for the largest messages of several publishers. A drain that needs more fails, and names the full node.</summary>
+    private const long HandOverReserve = 64 << 20;
+
     private ulong _version;
 
     public DurableDeclaration Declaration { get; set; } = declaration;
@@ -72,6 +75,12 @@ internal sealed class DurableTopic(DurableDeclaration declaration)
     /// Whether this node takes further copies. It exceeds its budget for messages that were numbered before it became full.
     /// </summary>
     public bool TakesCopies => Overflow + UncommittedBytes - UnacceptedBytes < 0;
+
+    /// <summary>
+    /// Whether this node takes the unconfirmed messages of a member that leaves. Publishers that send at once can get more accepted than
+    /// <see cref="TakesCopies"/> allows on any one replica, and those messages would be lost with their holders.
+    /// </summary>
+    public bool TakesHandOver => TakesCopies || (!IsBesideFiles && Overflow + UncommittedBytes < HandOverReserve);
 
     /// <summary>The bytes beyond the limit of <see cref="TakesCopies"/>. They come from this node's own publisher.</summary>
     public long Overflow => Bytes - KeepBytes - (KeepBytes / 2);

@@ -46,6 +46,8 @@ internal sealed class PageFetcher(
             Ask(peer, hole, partialEntry: null);
     }
 
+    private static bool HasRoomIn(DurableTopic topic, Hole hole) => hole.IsHandOver ? topic.TakesHandOver : topic.TakesCopies;
+
     private IEnumerable<LogPeer> SourcesOf(LogStream stream) =>
         stream.Publisher is { } id && partners.Find(id) is { IsLinked: true } publisher && partners.Trusts(publisher)
             ? partners.All.Append(publisher)
@@ -122,7 +124,7 @@ internal sealed class PageFetcher(
             }
 
             if (hole.Stream is DurableStream durable)
-                local.AddDurable(durable, entry, isToKeep: durable.Topic is { IsReplica: true, TakesCopies: true });
+                local.AddDurable(durable, entry, isToKeep: durable.Topic.IsReplica && HasRoomIn(durable.Topic, hole));
             else
                 local.Add(entry);
             context.Counters.Replayed += (long)(entry.Last - entry.First + 1);
@@ -167,6 +169,9 @@ internal sealed class PageFetcher(
 internal sealed record Hole(LogStream Stream, ulong First, Instant Since, Instant KnownSince)
 {
     public ulong Last { get; set; } = ulong.MaxValue;
+
+    /// <summary>Whether a replica fetches the messages from a member that leaves.</summary>
+    public bool IsHandOver { get; init; }
 
     /// <summary>The last message that another peer has evicted from memory.</summary>
     public ulong LastEvicted { get; set; }

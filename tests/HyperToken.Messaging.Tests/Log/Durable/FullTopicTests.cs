@@ -49,6 +49,27 @@ public sealed class FullTopicTests : OrdersTest
         AssertAllBilled(accepted);
     }
 
+    [Theory]
+    [InlineData(3, 1)]
+    [InlineData(3, 3)]
+    [InlineData(5, 1)]
+    public void A_backlog_far_beyond_the_budget_should_survive_the_replacement_of_all_nodes(int nodes, int newNodes)
+    {
+        var old = Cluster(nodes, files: nodes);
+        Order(old[0], 10, bytes: 1000);
+        Run(5);
+        foreach (var node in old)
+            node.Process.Application.Publish(90_000, Orders);
+        Run(12);
+        var accepted = Published.Count(each => each.IsAccepted);
+        Assert.InRange(accepted, 12, 10 + nodes);
+
+        var successors = Enumerable.Range(0, newNodes).Select(_ => Member(hasFile: true)).ToArray();
+        Array.ForEach(old, Stop);
+        Bill(successors);
+        AssertAllBilled(accepted);
+    }
+
     [Fact]
     public void Deleting_the_subscription_in_the_way_should_make_room()
     {
