@@ -65,8 +65,7 @@ internal sealed class ClientEndpoint
         // The web server keeps listening during the hand-over. A load balancer tries another relay only if the handshake fails.
         if (_shared.IsStopping)
         {
-            await PlainTextResponse.WriteAsync(context, StatusCodes.Status503ServiceUnavailable, "The relay has stopped.")
-                .ConfigureAwait(false);
+            await ExplainAsync(context, StatusCodes.Status503ServiceUnavailable, "The relay has stopped.").ConfigureAwait(false);
             return;
         }
 
@@ -93,9 +92,6 @@ internal sealed class ClientEndpoint
         if (await credentials.TryAdmitAsync(admission.Token).ConfigureAwait(false) is { } cause)
         {
             _shared.Peer.Extension.LimitLog.WarnOf(nameof(ClientCredentials), $"A client is refused with 401. {cause}");
-
-            // A page cannot see why its WebSocket has failed, and asks again with a plain request. Let it read this response.
-            context.Response.Headers.AccessControlAllowOrigin = "*";
             await RefuseAsync(context, RefusalReason.Token, StatusCodes.Status401Unauthorized, cause).ConfigureAwait(false);
             return;
         }
@@ -104,7 +100,6 @@ internal sealed class ClientEndpoint
         {
             const string reason = "The relay has not joined its network yet.";
             _shared.Peer.Extension.LimitLog.WarnOf(nameof(_shared.IsJoining), $"A page that wants a room is refused with 503. {reason}");
-            context.Response.Headers.AccessControlAllowOrigin = "*";
             await RefuseAsync(context, RefusalReason.Joining, StatusCodes.Status503ServiceUnavailable, reason).ConfigureAwait(false);
             return;
         }
@@ -283,6 +278,13 @@ internal sealed class ClientEndpoint
     private Task RefuseAsync(HttpContext context, RefusalReason reason, int status, string message)
     {
         _shared.Counters.Count(reason);
+        return ExplainAsync(context, status, message);
+    }
+
+    /// <summary>A page cannot see why its WebSocket has failed, and asks again with a plain request. Lets it read the response.</summary>
+    private static Task ExplainAsync(HttpContext context, int status, string message)
+    {
+        context.Response.Headers.AccessControlAllowOrigin = "*";
         return PlainTextResponse.WriteAsync(context, status, message);
     }
 

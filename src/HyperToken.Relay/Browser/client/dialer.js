@@ -170,19 +170,16 @@ export class Dialer {
     if (reason)
       this.#client.emit("error", new Error(reason));
     else if (++this.#failures === this.#relays.length + 1)
-      this.#reportFailure(this.#lastRelay ?? this.#relays[0], relay);
+      this.#reportFailure(relay);
   }
 
-  /** Reports why no relay accepts the client. Browsers do not say why a WebSocket has failed, but they do for a plain request. */
-  async #reportFailure(preferred, last) {
-    const response = await fetch(preferred.url.href.replace("ws", "http"), { signal: AbortSignal.timeout(DEFAULT_TIMEOUT / 5) })
-      .catch(ignore);
-    const cause = response && await response.text().catch(ignore);
-    if (this.#failures > 0 && !this.#client.closer.signal.aborted) {
-      this.#client.emit("error", new Error(response && response.status === 401
-        ? `The relay at ${preferred.href.replace(/\?.*/, "")} wants a token, and this client has none or a wrong one. ${cause}`
-        : `${this.#token?.length > SAFE_TOKEN_LENGTH ? "The token may be too long. " : ""}No relay answers. The last was ${last.href}.`));
-    }
+  /** Reports why no relay accepts the client. Some may be down while another refuses it, so all are asked. */
+  async #reportFailure(last) {
+    const relays = [...new Set([this.#lastRelay ?? this.#relays[0], ...this.#relays])];
+    const refusals = await Promise.all(relays.map(relay => refusalOf(relay).catch(() => null)));
+    const hint = this.#token?.length > SAFE_TOKEN_LENGTH ? "The token may be too long. " : "";
+    if (this.#failures > 0 && !this.#client.closer.signal.aborted)
+      this.#client.emit("error", new Error(refusals.find(Boolean) ?? `${hint}No relay answers. The last was ${last.href}.`));
   }
 
   /** Stops watching an attempt, and returns its socket. */
@@ -200,4 +197,17 @@ export class Dialer {
     clearTimeout(this.#timer);
     this.#timer = setTimeout(action, delay);
   }
+}
+
+/** Returns why a relay refuses the client, if it does. Browsers do not say why a WebSocket has failed, but they do for a plain request. */
+async function refusalOf({ url, href }) {
+  const response = await fetch(url.href.replace("ws", "http"), { signal: AbortSignal.timeout(DEFAULT_TIMEOUT / 5) });
+  const cause = await response.text();
+  const relay = `The relay at ${href.replace(/\?.*/, "")}`;
+  if (response.status === 401)
+    return `${relay} wants a token, and this client has none or a wrong one. ${cause}`;
+
+  // A proxy whose relay is down responds with 503 too, usually in HTML.
+  if ([429, 503].includes(response.status) && response.headers.get("content-type") === "text/plain")
+    return `${relay} refuses this client. ${cause}`;
 }
