@@ -37,6 +37,9 @@ RTCPeerConnection.prototype.createDataChannel = function (...options) {
 /** Each change of the room's state that it has seen. */
 export const changes = [];
 
+/** For each message of `takeTurns`, by how many turns its state was behind. */
+export const turnsBehind = [];
+
 let client;
 let speaking;
 const heard = new Map();
@@ -86,6 +89,14 @@ export async function writeEach(...writes) {
     for (const [key, value] of writes) {
         client.state[key] = value;
         await null;
+    }
+}
+
+/** Writes the next turn and then tells a peer, again and again. */
+export async function takeTurns(turns, peer) {
+    for (let i = 0; i < turns; i++) {
+        client.state.turn = (client.state.turn ?? 0) + 1;
+        await client.send(peer, 'turn', client.state.turn);
     }
 }
 
@@ -195,6 +206,8 @@ function note({ type, detail }) {
         events.push({ type, detail: detail instanceof Error ? detail.message : detail });
     else if (detail.type === 'count')
         hear(detail.from, detail.payload.n);
+    else if (detail.type === 'turn')
+        turnsBehind.push(detail.payload - (client.state.turn ?? 0));
     else
         events.push(detail);
 }

@@ -122,6 +122,33 @@ test('a page whose browser closes with 1001 has left', async () => {
     await resumable.stop();
 });
 
+for (const who of ['sender', 'receiver']) test(`a message does not overtake a write while its ${who} resumes its session`, async () => {
+    let socket;
+    class Capturing extends WebSocket {
+        constructor(address) {
+            super(address);
+            socket = this;
+        }
+    }
+
+    const [steady, resuming] = [await enter(relay, { room: who }), await enter(relay, { room: who, WebSocket: Capturing })];
+    const [sender, receiver] = who === 'sender' ? [resuming, steady] : [steady, resuming];
+    await sender.client.send(receiver.client.id, 'hello');
+    const seen = [];
+    receiver.client.addEventListener('message', () => seen.push(receiver.client.state.turn));
+
+    // The page has yet to notice, so its write is lost with the connection.
+    socket.terminate();
+    if (who === 'receiver')
+        await resuming.until(() => resuming.details('away').length > 0);
+
+    sender.client.state.turn = 1;
+    await sender.client.send(receiver.client.id, 'turn');
+
+    assert.deepEqual(seen, [1]);
+    closeAll([steady, resuming]);
+});
+
 const secret = 's'.repeat(32);
 const { publicKey, privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });
 const signers = {

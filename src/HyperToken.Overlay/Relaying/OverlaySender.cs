@@ -61,7 +61,9 @@ internal sealed class OverlaySender(
         if (relays.Count == 0 || !CheckLengthAndReport(client, message))
             return;
 
-        events.Publish(new RoomMessage { Room = client.Room, Writes = writes }, turn);
+        var roomEvent = new RoomMessage { Room = client.Room, Writes = writes };
+        events.Publish(roomEvent, turn);
+        client.LastWriteEvent = (client.Room, roomEvent.Number);
         if (relays.HasLegacy)
             turn.Publish(new RelayMessage { Writes = new RoomWrites(writes) { Room = client.Room } });
     }
@@ -73,6 +75,7 @@ internal sealed class OverlaySender(
     public void Send(Letter letter, RelayClient client, ClientMessage message, RelayTurn turn)
     {
         letter.Message = ContentOf(message);
+        letter.AfterEvent = client.LastWriteEvent.Room == client.Room ? client.LastWriteEvent.Number : 0;
         if (PeerId.TryParse(letter.Target, out var peer))
             turn.Output.SendFor(client.Id, peer, TypeOf(message), message.Bytes);
         else if (!ClientId.TryReadHome(letter.Target, out var home) || home == self.Prefix)

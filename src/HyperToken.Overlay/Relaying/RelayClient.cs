@@ -76,6 +76,9 @@ public sealed class RelayClient
     /// <summary>Set if a member may have missed an erasure, until its first write. That brings back all that the relay lacks.</summary>
     internal double? LastErasedStamp { get; set; }
 
+    /// <summary>The room and the number of the event in which the client's last writes went to other relays.</summary>
+    internal (string? Room, ulong Number) LastWriteEvent { get; set; }
+
     /// <summary>The role in a <see cref="ForwardingTree"/> that the relay has accepted for this connection.</summary>
     internal ForwardingRole Forwarding { get; set; }
 

@@ -76,12 +76,14 @@ public sealed class RelayComponent
         _sync = new RoomSync(settings, _rooms, Snapshots, archive, RemovedUsers, syncs, _start, _letterSender, Counters);
 
         Homes = new(
-            self, settings, _presence.Profile, _rooms, _moves, Snapshots, archive, posts, _relays, _letterSender, _start, Counters);
+            self, settings, _presence.Profile, _rooms, _moves, Snapshots, archive, posts, _relays, _letterSender, _letterReceiver.Held,
+            _start, Counters);
         Drain = new RelayDrain(settings, _presence, _relays, Homes, RemovedUsers, _start, syncs, _letterSender, _clients);
         _presence.Changed = Homes.OnClientChanged;
         _presence.PreparingHeartbeat = Homes.PrepareHeartbeat;
         _relays.Removed = Homes.OnRelayRemoved;
         _letterReceiver.RoomLetterReceived = Homes.OnLetter;
+        _letterReceiver.FindHolder = (room, relay) => Homes.Open.Find(room)?.Find(relay);
 
         var sender = new OverlaySender(self, settings, _presence, _relays, Homes.Events, _letterSender, Counters);
         var members = new MemberRequests(settings, secrets, _rooms, _moves, sequencer, _jsModule, sender, Counters);

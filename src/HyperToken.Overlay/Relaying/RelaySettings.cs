@@ -50,7 +50,7 @@ public sealed record RelaySettings
 
     /// <summary>
     /// The reordering time-out: how long a broadcast of another relay waits for an earlier one. It also limits how long a direct message
-    /// waits for the presence update about its sender.
+    /// waits for the presence update about its sender, and for its sender's writes to a room.
     /// </summary>
     public TimeSpan OrderPatience { get; init; } = TimeSpan.FromSeconds(2);
 

@@ -64,6 +64,12 @@ internal sealed class VirtualPage : IRoomClientOutput
     /// <summary>Called each time that it has entered its room.</summary>
     public Action? Entered { get; set; }
 
+    /// <summary>The messages of <see cref="Announce"/> that it has received, with the turn that its state had for their sender.</summary>
+    public List<(string From, int Turn, int TurnInState)> Announcements { get; } = [];
+
+    /// <summary>The number of its calls of <see cref="Announce"/>.</summary>
+    public int Turn { get; private set; }
+
     public string State => Format(View.State.Entries);
 
     public static string Format(IEnumerable<StateEntry> entries) =>
@@ -97,6 +103,13 @@ internal sealed class VirtualPage : IRoomClientOutput
     public void Write(string key, string value) =>
         Assert.True(Client.TryWrite(key, value, _network.Now.ToDate(DateTimeOffset.UnixEpoch) + ClockError));
 
+    /// <summary>Writes its next turn to a key of its own, and then tells another page.</summary>
+    public void Announce(VirtualPage receiver)
+    {
+        Write(Id, $"{++Turn}");
+        Client.SendTo(receiver.Id, "turn", Encoding.UTF8.GetBytes($"{Turn}"));
+    }
+
     /// <summary>Does what <c>state.key ??= value</c> does.</summary>
     public void FillIn(string key, string value)
     {
@@ -124,8 +137,13 @@ internal sealed class VirtualPage : IRoomClientOutput
 
     void IRoomClientOutput.Failed(string reason) => Events.Add($"failed: {reason}");
 
-    void IRoomClientOutput.Received(string from, string? user, string type, JsonElement payload, bool isBroadcast) =>
-        (PayloadsBySender.GetValueOrDefault(from) ?? (PayloadsBySender[from] = [])).Add(payload.GetInt32());
+    void IRoomClientOutput.Received(string from, string? user, string type, JsonElement payload, bool isBroadcast)
+    {
+        if (type == "turn")
+            Announcements.Add((from, payload.GetInt32(), int.Parse(View.State.Find(from)?.Value ?? "0")));
+        else
+            (PayloadsBySender.GetValueOrDefault(from) ?? (PayloadsBySender[from] = [])).Add(payload.GetInt32());
+    }
 
     void IRoomClientOutput.Missed(string from, ulong count) => Events.Add($"missed {count}");
 

@@ -18,8 +18,13 @@ internal sealed class LetterReceiver(
 
     public Action<RemoteRelay, ByteString, Instant>? RoomLetterReceived { get; set; }
 
+    /// <summary>Finds another relay among the holders of a room.</summary>
+    public Func<string, RemoteRelay, Holder?> FindHolder { private get; set; } = static (_, _) => null;
+
+    public HeldLetters Held => field ??= new(settings, DeliverRemote);
+
     /// <summary>The time at which <see cref="Advance"/> has to be called next.</summary>
-    public Instant NextDeadline => Instant.EarliestOf(_early, relay => relay.EarlyLetters.NextDeadline);
+    public Instant NextDeadline => Instant.Min(Held.NextDeadline, Instant.EarliestOf(_early, relay => relay.EarlyLetters.NextDeadline));
 
     /// <summary>Processes a message from a peer that is not a relay.</summary>
     public void Receive(PeerLetter letter, PeerId from) =>
@@ -59,6 +64,8 @@ internal sealed class LetterReceiver(
     {
         foreach (var relay in _early.Where(relay => relay.EarlyLetters.NextDeadline <= now).ToArray())
             DeliverReady(relay, now);
+
+        Held.Advance(now);
     }
 
     /// <summary>Gives a client's message to a client of this relay.</summary>
@@ -79,10 +86,7 @@ internal sealed class LetterReceiver(
         }
         else if (receiver is { Member: not null, Room: { } code } && letter.Author.Length > 0 && isSameRoom && !isEcho)
         {
-            // Pages expect a member's join notice before its first message.
-            if (rooms.Find(code)!.News is { HasPendingMemberChange: true } news)
-                news.Flush();
-
+            rooms.Find(code)!.News.SendAheadOfLetter(letter.Author, receiver);
             receiver.Send(RoomNotices.Letter(letter.Author, letter.User, message.From(letter.Client)), Urgency.Certain);
         }
         else
@@ -102,7 +106,13 @@ internal sealed class LetterReceiver(
             sync.Add(relay, letter.Message);
         else if (letter.IsAboutRoom)
             RoomLetterReceived?.Invoke(relay, letter.Message, now);
-        else if (RemoteMessageReader.TryRead(letter.Client, letter.Message.Memory, relay.Id, settings.MaxUnpackedBytes) is not { } message)
+        else
+            Held.Add(letter, relay, letter.AfterEvent == 0 ? null : FindHolder(letter.Room, relay), now);
+    }
+
+    private void DeliverRemote(Letter letter, RemoteRelay relay)
+    {
+        if (RemoteMessageReader.TryRead(letter.Client, letter.Message.Memory, relay.Id, settings.MaxUnpackedBytes) is not { } message)
             counters.Refused++;
         else if (clients.Find(letter.Target) is { } receiver)
             Deliver(letter, message, receiver);

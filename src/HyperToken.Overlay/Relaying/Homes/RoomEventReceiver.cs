@@ -13,6 +13,7 @@ internal sealed class RoomEventReceiver(
     RemotePosts posts,
     RoomExchange exchange,
     Seats seats,
+    HeldLetters heldLetters,
     RelayCounters counters)
 {
     private const int MaxEarlyBytes = 16 << 20;
@@ -108,6 +109,7 @@ internal sealed class RoomEventReceiver(
         {
             writes.Room = open.Code;
             snapshots.Merge(writes, now);
+            heldLetters.OnEventApplied(holder, message.Number);
         }
         else
         {

@@ -28,7 +28,8 @@ internal sealed class RoomHomes
 
     public RoomHomes(
         PeerId self, RelaySettings settings, RelayProfile profile, RoomList rooms, RoomMoves moves, RoomSnapshots snapshots,
-        RoomArchive archive, RemotePosts posts, RemoteRelayList relays, LetterSender letters, RelayStartup start, RelayCounters counters)
+        RoomArchive archive, RemotePosts posts, RemoteRelayList relays, LetterSender letters, HeldLetters heldLetters, RelayStartup start,
+        RelayCounters counters)
     {
         _self = self;
         _profile = profile;
@@ -43,7 +44,7 @@ internal sealed class RoomHomes
         Events = new RoomEventSender(settings, Open, relays, _channel);
         _exchange = new RoomExchange(settings, Open, rooms, snapshots, relays, _channel);
         _seats = new Seats(settings.Rooms, Open, rooms, _channel);
-        _receiver = new RoomEventReceiver(settings, rooms, moves, snapshots, posts, _exchange, _seats, counters);
+        _receiver = new RoomEventReceiver(settings, rooms, moves, snapshots, posts, _exchange, _seats, heldLetters, counters);
         HandOver = new RoomHandOver(Placement, Open, archive, snapshots, relays, Events, _channel);
         _upkeep = new RoomUpkeep(Open, rooms, _exchange, _receiver, HandOver, _channel);
         Admission = new RoomAdmission(Open, rooms, Placement, Missing, Unmet, _exchange, _seats, start);

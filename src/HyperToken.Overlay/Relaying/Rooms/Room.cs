@@ -150,7 +150,7 @@ internal sealed class Room
         if (taken.Count > 0)
             _stateChanged(this);
         if (taken.Count > 0 && News.RecipientCount > 0)
-            News.Add(RoomNotices.WritesItem(author, user, taken), author, Urgency.Certain);
+            News.AddWrites(RoomNotices.WritesItem(author, user, taken), author);
 
         return (taken, refused);
     }

@@ -18,6 +18,10 @@ internal sealed class RoomClient
     private readonly Func<ulong> _secrets;
     private readonly RoomView _view;
     private readonly Queue<(ulong Number, ReadOnlyMemory<byte> Message, Instant At)> _posts = [];
+
+    /// <summary>The messages for single clients that wait until this client is in the room again, and has resent its writes.</summary>
+    private readonly Queue<ReadOnlyMemory<byte>> _letters = [];
+    private long _letterBytes;
     private string _key = "";
     private ulong _enterRequestCount;
     private ulong _lastPostNumber;
@@ -99,7 +103,20 @@ internal sealed class RoomClient
         writer.WriteField("{\"type\":\"p2p\",\"targetPeerId\":"u8, id);
         writer.Raw(",\"payload\":"u8);
         writer.Raw(MessageOf(type, payload).EndObject().Span);
-        _output.Send(writer.EndObject());
+        var letter = writer.EndObject();
+        if (IsInRoom)
+        {
+            _output.Send(letter);
+        }
+        else if (_letterBytes < MaxKeptBytes)
+        {
+            _letters.Enqueue(letter);
+            _letterBytes += letter.Length;
+        }
+        else
+        {
+            _output.Failed($"A message to {id} is dropped, because too many wait for the connection to the relay.");
+        }
     }
 
     /// <summary>Changes a key of the state.</summary>
@@ -167,6 +184,10 @@ internal sealed class RoomClient
         _rank = member.GetProperty("rank").GetDouble();
         _view.OwnUser = TextOf(member, "user");
 
+        // The writes go first, so that no message overtakes them.
+        if (_view.CompleteJoin(response) is [_, ..] entriesRelayLacks)
+            SendWrites(entriesRelayLacks);
+
         // A relay that does not know this member cannot report what is missing. In that case, skip the broadcasts made more than a
         // grace period before the last message arrived on the old connection.
         var lastPostAtRelay = member.TryGetProperty("heard", out var last) ? last.GetUInt64() : (ulong?)null;
@@ -174,10 +195,11 @@ internal sealed class RoomClient
             lastPostAtRelay is null ? post.At + Departure.ConnectionLost.Grace >= _lastReceivedAt : post.Number > lastPostAtRelay))
             _output.Send(post.Message);
 
-        _lastReceivedAt = now;
-        if (_view.CompleteJoin(response) is [_, ..] entriesRelayLacks)
-            SendWrites(entriesRelayLacks);
+        while (_letters.TryDequeue(out var letter))
+            _output.Send(letter);
 
+        _letterBytes = 0;
+        _lastReceivedAt = now;
         _output.Entered();
     }
 

@@ -26,9 +26,11 @@ internal sealed class RoomNews(Room room, RelayCounters counters)
     private static readonly TimeSpan CountIntervalPerMember = TimeSpan.FromMicroseconds(500);
 
     private readonly List<NewsItem> _items = [];
+    private readonly List<(string Author, ReadOnlyMemory<byte> Item)> _writes = [];
     private readonly HashSet<ulong> _streams = [];
     private int _bytes;
     private bool _isBatchClosed;
+    private bool _hasMemberChange;
     private IReadOnlySet<string>? _directRecipients;
     private Instant _nextAt;
     private Instant _nextCountAt;
@@ -42,9 +44,6 @@ internal sealed class RoomNews(Room room, RelayCounters counters)
     public Audience MemberCountAudience { get; } = new();
 
     public int RecipientCount => MemberListAudience.Count + MemberCountAudience.Count;
-
-    /// <summary>Whether a member change is waiting to be sent.</summary>
-    public bool HasPendingMemberChange { get; private set; }
 
     /// <summary>The time at which <see cref="Advance"/> has to be called next.</summary>
     public Instant NextDeadline
@@ -67,6 +66,28 @@ internal sealed class RoomNews(Room room, RelayCounters counters)
     {
         if (MemberListAudience.Count > 0)
             Add(new NewsItem(item, Author: null, Urgency.Certain, IsMemberChange: true));
+    }
+
+    public void AddWrites(ReadOnlyMemory<byte> item, string author)
+    {
+        Add(item, author, Urgency.Certain);
+        _writes.Add((author, item));
+    }
+
+    /// <summary>
+    /// Sends what a member's letter must not overtake: its join notice, and its writes. The writes go to the receiver alone, who gets them
+    /// again with the batch. Otherwise letters would end the batching of a large room.
+    /// </summary>
+    public void SendAheadOfLetter(string author, RelayClient receiver)
+    {
+        if (_hasMemberChange)
+            Flush();
+        if (_writes.Count == 0 || !receiver.ReceivesNews)
+            return;
+
+        var items = _writes.Where(write => write.Author == author).Select(write => write.Item).ToArray();
+        if (items.Length > 0)
+            receiver.Send(RoomNotices.BeginNews(items).ToMessage(), Urgency.Certain);
     }
 
     /// <summary>Adds an item that all members get.</summary>
@@ -134,11 +155,12 @@ internal sealed class RoomNews(Room room, RelayCounters counters)
             Send(MemberCountAudience, messages, ref _sentToCountAudience, summary);
 
         _items.Clear();
+        _writes.Clear();
         _streams.Clear();
         _bytes = 0;
         _isBatchClosed = false;
         _directRecipients = null;
-        HasPendingMemberChange = false;
+        _hasMemberChange = false;
     }
 
     private static TimeSpan Min(TimeSpan one, TimeSpan other) => one < other ? one : other;
@@ -151,7 +173,7 @@ internal sealed class RoomNews(Room room, RelayCounters counters)
         _items.Add(item);
         _bytes += item.Json.Length;
         _isBatchClosed = _bytes > MaxBatchBytes;
-        HasPendingMemberChange |= item.IsMemberChange;
+        _hasMemberChange |= item.IsMemberChange;
     }
 
     private void Send(Audience audience, List<NewsItem> items, ref RoomSummary lastSent, RoomSummary summary)

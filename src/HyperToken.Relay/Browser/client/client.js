@@ -228,6 +228,7 @@ export class Client {
     if (hasMoved && downtime > ABSENCE_THRESHOLD)
       this.presence.resetRank();
 
+    this.kept.opened();
     this.rooms.opened(Date.now() - downtime);
     this.peers.reconnect(hasMoved);
     this.emit("open", { id: this.id, address: this.address });
@@ -307,8 +308,8 @@ export class Client {
   }
 
   #nextFrame() {
-    // Members know the new address only when the client is in the room again.
-    if (this.kept.isInUse && this.rooms.isOutside)
+    // Only when the client is in the room again do members know its new address, and does it know which writes were lost.
+    if (this.kept.isReentering)
       return undefined;
 
     for (const peer of this.#peersToFlush) {
@@ -318,7 +319,7 @@ export class Client {
         this.#peersToFlush.add(peer);
 
         // Without the member list, only the relay knows where a member is now.
-        return [toPeer(peer.isMember && !this.kept.list.isWanted ? peer.id : peer.address, frame)];
+        return this.#afterWrites(toPeer(peer.isMember && !this.kept.list.isWanted ? peer.id : peer.address, frame));
       }
     }
   }
@@ -330,8 +331,11 @@ export class Client {
 
     // Clients without this module cannot read batched broadcasts. Outside rooms, such clients may be at any relay.
     const entry = this.outbox.next(this.room && this.peers.recipients.every(peer => peer.version), this.kept.isInUse);
-    return entry?.request ? this.rooms.ask(entry.request) : entry && [entry.write?.() ?? entry.text];
+    return entry?.request ? this.rooms.ask(entry.request) : entry && this.#afterWrites(entry.write?.() ?? entry.text);
   }
+
+  /** Puts the unsent writes before a text, so that no message overtakes them. Behind a room request, they would reach the wrong room. */
+  #afterWrites(text) { return [this.rooms.hasPendingRequest ? "" : this.kept.takeWrites(), text]; }
 
   /**
    * Runs the periodic work. Browsers throttle this timer to once a minute in a hidden page, so components compare times instead of counting

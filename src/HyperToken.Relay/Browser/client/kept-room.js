@@ -32,6 +32,9 @@ export class KeptRoom {
   #snapshot = [];
   #unsent = new Set();
 
+  /** The members' messages that a new connection has brought before the room's state. Null unless the client is re-entering. */
+  #earlyLetters = null;
+
   /** The profile that the relay has, and the profile in the pending room request. */
   #publishedProfile;
   #requestedProfile;
@@ -46,6 +49,21 @@ export class KeptRoom {
   }
 
   get access() { return this.#client.rooms.isRefused ? NO_ACCESS : this.#access; }
+
+  /** Whether the client has a new connection, and has yet to compare its state with the relay's. */
+  get isReentering() { return this.#earlyLetters !== null; }
+
+  opened() {
+    if (this.isInUse)
+      this.#earlyLetters ??= [];
+  }
+
+  /** Delivers the messages that have waited for the response to a room request. */
+  releaseLetters() {
+    const letters = this.#earlyLetters;
+    this.#earlyLetters = null;
+    letters?.forEach(letter => this.received(letter));
+  }
 
   /**
    * Begins a room request, and returns its `member` field, or undefined if the relay does not keep rooms. `stay` is the number of the
@@ -112,6 +130,8 @@ export class KeptRoom {
     } else if (type === "room:news") {
       this.#applyHeader(message);
       items.forEach(item => client.guard(item.from ?? item.id, () => this.#applyItem(item)));
+    } else if (type === "room:letter" && this.isReentering) {
+      this.#earlyLetters.push(message);
     } else if (type === "room:letter") {
       client.guard(message.from, () => this.#dispatch(this.authorOf(message.from, message.user), message.message));
     } else if (type === "room:refused") {
@@ -125,26 +145,35 @@ export class KeptRoom {
 
   /** Sends the client's profile (`me`) and rank (seniority) to the relay, if they still differ when the outbox reaches this entry. */
   publish() {
-    const { presence } = this.#client;
-    const profile = () => JSON.stringify({ me: presence.me, rank: presence.rank ?? this.rank });
-    if (this.isInUse && profile() !== this.#publishedProfile)
-      this.#post("me", () => profile() !== this.#publishedProfile && (this.#publishedProfile = profile()));
+    if (this.isInUse && this.#profile !== this.#publishedProfile)
+      this.#client.post("", { replaces: "room:me", write: () => this.takeProfile() });
   }
 
-  /** Sends a key's value to the relay. All keys that are written while the entry is queued share one message. */
+  /** Returns the message with the profile and rank if the relay lacks them, or an empty text. */
+  takeProfile() {
+    if (!this.isInUse || this.#profile === this.#publishedProfile)
+      return "";
+
+    this.#publishedProfile = this.#profile;
+    return `{"type":"room:me",${this.#publishedProfile.slice(1)}`;
+  }
+
+  /** Sends a key's value to the relay, with the next message or else by itself. All keys that are written until then share one message. */
   write(key) {
     if (!this.isInUse || !this.access.mayWrite)
       return;
 
-    if (this.#unsent.size === 0) {
-      this.#post("write", () => {
-        const entries = this.#client.state.entriesOf([...this.#unsent]);
-        this.#unsent.clear();
-        return entries.length > 0 && JSON.stringify({ entries });
-      });
-    }
+    if (this.#unsent.size === 0)
+      this.#client.post("", { replaces: "room:write" });
 
     this.#unsent.add(key);
+  }
+
+  /** Returns the message with the writes that have not been sent, or an empty text. */
+  takeWrites() {
+    const entries = this.#client.state.entriesOf([...this.#unsent]);
+    this.#unsent.clear();
+    return entries.length > 0 ? JSON.stringify({ type: "room:write", entries }) : "";
   }
 
   authorOf(id, user) {
@@ -166,9 +195,9 @@ export class KeptRoom {
     return member?.client ? this.#client.peers.identify(member, this.authorOf(id, member.user)) : undefined;
   }
 
-  #post(type, write) {
-    const complete = fields => fields ? `{"type":"room:${type}",${fields.slice(1)}` : "";
-    this.#client.post("", { replaces: `room:${type}`, write: () => complete(this.isInUse && write()) });
+  get #profile() {
+    const { me, rank } = this.#client.presence;
+    return JSON.stringify({ me, rank: rank ?? this.rank });
   }
 
   #applyHeader({ at = {}, size, host, provisional }) {

@@ -196,6 +196,7 @@ export class Rooms {
     this.#lostAt = 0;
     client.peers.applyClientList(members);
     client.presence.beginSync();
+    client.kept.releaseLetters();
   }
 
   /** Drops the queued messages, because they were meant for the room and must not reach the lobby. */
