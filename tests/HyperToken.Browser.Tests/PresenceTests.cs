@@ -47,6 +47,23 @@ public sealed class PresenceTests(Browser browser) : PageTests(browser), IDispos
         await goes.UntilReceivedAsync(stays, 100);
     }
 
+    [BrowserFact(NotInFirefox = "Firefox closes its WebSockets before pagehide")]
+    public async Task What_a_visitor_writes_while_it_reloads_or_follows_a_link_should_arrive()
+    {
+        await Relays.StartAsync(2);
+        var stays = await Visitor.OpenAsync(Browser, Relays[0], "{ room: 'LAST-2345' }");
+        foreach (var way in (string[])["reload", "link"])
+        {
+            var goes = await EnterAsync(stays, "relay");
+            await goes.DoAsync($"writeWhenLeaving('{way}')");
+
+            await (way == "link" ? FollowLinkAsync(goes.Page) : goes.Page.ReloadAsync());
+
+            await stays.UntilReturnsAsync("peers()");
+            Assert.Equal([$"pagehide={way}", $"visibilitychange={way}"], await stays.AskAsync<string[]>("entries()"));
+        }
+    }
+
     [BrowserFact]
     public async Task A_page_that_makes_a_key_should_ask_the_browser_to_keep_it()
     {

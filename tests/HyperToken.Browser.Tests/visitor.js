@@ -100,6 +100,12 @@ export async function takeTurns(turns, peer) {
     }
 }
 
+/** Writes when the page is left, in listeners that come after those of the client. */
+export function writeWhenLeaving(value) {
+    addEventListener('pagehide', () => client.state.pagehide = value);
+    document.addEventListener('visibilitychange', () => client.state.visibilitychange = value);
+}
+
 export const entries = () => Object.entries(client.state).map(([key, value]) => `${key}=${value}`).sort();
 
 export const lengthOf = key => client.state[key]?.length ?? 0;

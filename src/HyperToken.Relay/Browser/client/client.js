@@ -7,7 +7,7 @@ import { PeerList } from "./peer-list.js";
 import { Presence } from "./presence.js";
 import { RelayConnection } from "./relay-connection.js";
 import { Rooms } from "./rooms.js";
-import { DEFAULT_TIMEOUT, RELAY_FRAME, SMALL_GROUP, toPeer } from "./shared.js";
+import { announcesFreezing, DEFAULT_TIMEOUT, RELAY_FRAME, SMALL_GROUP, toPeer } from "./shared.js";
 import { SharedState } from "./state.js";
 
 /** Message types that are reserved for relays. */
@@ -61,9 +61,10 @@ export class Client {
     this.#relay = new RelayConnection([address, ...relays], options, this);
     this.#ticker = setInterval(() => this.#tick(), 1000);
 
-    // The back/forward cache keeps a page's connections open, so other clients would still see the page in the room.
     const on = (type, listener) => globalThis.addEventListener?.(type, listener, this.closer);
-    on("pagehide", ({ persisted }) => persisted ? this.#sayGoodbye({ room: this.room, mayReturn: true }) : this.close());
+    const onDocument = (type, listener) => globalThis.document?.addEventListener?.(type, listener, this.closer);
+    onDocument("freeze", () => this.#freeze());
+    on("pagehide", ({ persisted }) => this.#leavePage(persisted));
     on("pageshow", ({ persisted }) => persisted && this.#resume());
     for (const type of ["online", "offline", "visibilitychange"])
       on(type, () => this.#relay.checkNow());
@@ -82,7 +83,11 @@ export class Client {
     const error = this.#lastError = new Error("This client was closed.");
     this.closer.abort(error);
     clearInterval(this.#ticker);
-    this.#sayGoodbye({});
+    if (this.#relay.isLingering)
+      this.#hangUp();
+    else
+      this.#sayGoodbye({});
+
     this.peers.end(error);
     this.room = null;
     this.kept.leave();
@@ -203,6 +208,8 @@ export class Client {
     this.#isFlushScheduled = true;
     queueMicrotask(() => {
       this.#isFlushScheduled = false;
+      if (this.#relay.isLingering)
+        return this.#sendLateEntries();
 
       // Send on the data channels. Peers without an open one stay in the set, for the relay.
       [...this.#peersToFlush].filter(peer => peer.flush()).forEach(peer => this.#peersToFlush.delete(peer));
@@ -289,7 +296,33 @@ export class Client {
     return this.peers.recipients.filter(peer => peer.version);
   }
 
-  #sayGoodbye(bye) {
+  /**
+   * The page's own listeners for `pagehide` and `visibilitychange` may run after this one, and write. So the connection lingers: the
+   * browser closes it when it unloads the page. The back/forward cache would keep it open, and other clients would still see the page in
+   * the room. There it lingers only if `freeze` will tell when to close it.
+   */
+  #leavePage(isCached) {
+    this.#sayGoodbye(isCached ? { room: this.room, mayReturn: true } : {}, !isCached || announcesFreezing());
+    if (!isCached)
+      setTimeout(() => this.close());
+  }
+
+  #freeze() {
+    if (this.#relay.isLingering)
+      this.#hangUp();
+  }
+
+  #hangUp() {
+    this.#sendLateEntries();
+    this.#relay.hangUp();
+  }
+
+  #sendLateEntries() {
+    for (let texts; this.#relay.isOpen && (texts = this.#nextEntry());)
+      this.#relay.sendAtOnce(texts);
+  }
+
+  #sayGoodbye(bye, lingers) {
     this.#peersToFlush.clear();
     const texts = [];
     for (let next; this.#relay.isOpen && (next = this.next());)
@@ -298,7 +331,7 @@ export class Client {
     // In a large room, the relay's notice is enough for members that have acknowledged everything.
     const needsBye = peer => peer.link && !peer.dormantSince && !(peer.isMember && peer.link.isIdle && this.kept.size > SMALL_GROUP + 1);
     this.peers.all.filter(needsBye).forEach(peer => texts.push(...peer.leave(bye)));
-    this.#relay.close(texts);
+    this.#relay.close(texts, lingers);
     this.peers.all.forEach(peer => peer.channel?.close({ isSilent: true }));
   }
 

@@ -7,6 +7,9 @@ const QUICK_ECHO_TIMEOUT = 2000;
 
 /** The WebSocket to a relay. It observes the relay's rate limit, and reconnects after a failure. */
 export class RelayConnection {
+  /** Whether the connection stays open after its final messages, until `hangUp` or until the browser ends the page. */
+  isLingering = false;
+
   #client;
   #dialer;
   #socket = null;
@@ -43,14 +46,21 @@ export class RelayConnection {
         return;
 
       if (texts.length === 0)
-        return this.#drop(1000);
+        return this.isLingering ? undefined : this.#drop(1000);
 
-      texts.filter(Boolean).forEach(text => this.#send(text));
+      this.sendAtOnce(texts);
     }
   }
 
-  close(texts) {
+  /** Bypasses the queues and the rate limit. A page whose timers are about to stop cannot wait for them. */
+  sendAtOnce(texts) {
+    if (this.isOpen)
+      texts.filter(Boolean).forEach(text => this.#send(text));
+  }
+
+  close(texts, lingers = false) {
     this.#dialer.stop();
+    this.isLingering = lingers;
     this.#finalMessages = texts;
     if (!this.isOpen)
       return;
@@ -63,9 +73,12 @@ export class RelayConnection {
     this.flush();
   }
 
+  hangUp() { this.close(this.#finalMessages); }
+
   /** Connects again after `close`. */
   reopen() {
     this.#drop(1000);
+    this.isLingering = false;
     this.#finalMessages = null;
     this.#client.emit("away");
     this.#dialer.dialNow();

@@ -42,6 +42,9 @@ export const randomText = () => toBase64(crypto.getRandomValues(new Uint8Array(1
 /** Returns a timestamp above the given one, and near the current time. A random fraction breaks ties between clients. */
 export const stampAfter = stamp => Math.max(Date.now(), Math.floor(stamp) + 1) + Math.random();
 
+/** Whether the browser raises `freeze` before it stops a page's scripts. Chromium does. */
+export const announcesFreezing = () => "onfreeze" in (globalThis.document ?? {});
+
 export const ignore = () => { };
 
 /** Prevents an unhandled rejection, because callers may ignore the promise. */
