@@ -10,9 +10,12 @@ export let bytesFromRelays = 0;
 /** How often it has told its relay how fast it forwards. */
 export let bandwidthReports = 0;
 
+let socket;
+
 globalThis.WebSocket = class extends WebSocket {
     constructor(address) {
         super(address);
+        socket = this;
         this.addEventListener('message', ({ data }) => {
             framesFromRelays++;
             bytesFromRelays += data.length;
@@ -105,6 +108,21 @@ export function writeWhenLeaving(value) {
     addEventListener('pagehide', () => client.state.pagehide = value);
     document.addEventListener('visibilitychange', () => client.state.visibilitychange = value);
 }
+
+/** Ends the connection, so that the relay notices it and the client does not. */
+export function cutLine() {
+    socket.onclose = null;
+    socket.close(4000);
+}
+
+/** Writes a key, and returns "saved" or the reason against it. */
+export function save(key, value) {
+    client.state[key] = value;
+    return outcomeOfSaving();
+}
+
+export const outcomeOfSaving = () => client.saved({ timeout: Infinity }).then(() => 'saved', error => error.message);
+export const isSaving = () => client.isSaving;
 
 export const entries = () => Object.entries(client.state).map(([key, value]) => `${key}=${value}`).sort();
 

@@ -7,6 +7,7 @@ import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { WebSocket } from 'ws';
 import { releasedProgram, startRelay, startRelayWith } from '../compat/relay.mjs';
+import { Network } from './network.mjs';
 import { download, numbers, Page, until, untilReady } from './page.mjs';
 
 const folder = mkdtempSync(join(tmpdir(), 'hypertoken-'));
@@ -149,6 +150,33 @@ for (const who of ['sender', 'receiver']) test(`a message does not overtake a wr
     closeAll([steady, resuming]);
 });
 
+test('saved() rejects while the relay is silent, after a change of rooms, in the lobby and at the close', async () => {
+    const network = await Network.to(relay);
+    const { client } = new Page(network.address, { room: 'UNSAVED' });
+    client.state.early = 1;
+    await client.saved({ timeout: Infinity });
+
+    network.toRelay.allow(0);
+    client.state.score = 41;
+    await assert.rejects(client.saved({ timeout: 1 }), /in time/);
+    assert.ok(client.isSaving);
+    const sent = client.saved({ timeout: Infinity });
+    const joined = client.joinRoom('ELSEWHERE', { create: true });
+    await new Promise(resolve => setImmediate(resolve));
+    client.state.late = 1;
+    const late = assert.rejects(client.saved({ timeout: Infinity }), /left the room/);
+    network.toRelay.allow(Infinity);
+    await Promise.all([sent, joined, late]);
+
+    await client.leaveRoom();
+    await assert.rejects(client.saved(), /No relay keeps/);
+    await client.joinRoom('UNSAVED', { create: true });
+    client.state.score = 42;
+    const last = client.saved();
+    client.close();
+    await assert.rejects(last, /was closed/);
+});
+
 const secret = 's'.repeat(32);
 const { publicKey, privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });
 const signers = {
@@ -216,6 +244,9 @@ for (const commit of ['5c140d6a', 'f8387604', '6b3b4bc2']) {
             await until(() => pages.every(({ client }) => client.peers.size === pages.length - 1 && client.state[pages.length]));
         }
 
+        const atOld = pages[2].client;
+        atOld.state[3] = 'again';
+        await (commit === '5c140d6a' ? assert.rejects(atOld.saved(), /No relay keeps/) : atOld.saved({ timeout: Infinity }));
         pages.forEach(({ client }) => client.broadcast('said', client.me));
         await until(() => pages.every(page => page.payloads('said').length === 4 && Object.keys(page.client.state).length === 5));
         await until(() => pages.filter(({ client }) => client.isHost).length === 1);

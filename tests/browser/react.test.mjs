@@ -42,6 +42,17 @@ test('the client is handed out when it has the state, and the listeners hear the
     assert.deepEqual(received, ['first']);
 });
 
+test('a write is shown as saving until the relay has confirmed it', async () => {
+    const component = await mount({ room: 'SAVING' });
+    component.sockets.forEach(socket => socket.pause());
+
+    component.view.client.state.score = 41;
+    await until(() => component.view.isSaving);
+    component.sockets.forEach(socket => socket.resume());
+
+    await until(() => !component.view.isSaving);
+});
+
 test('StrictMode leaves one client in the room, and unmounting none', async () => {
     const ann = await enter('STRICT');
     const component = await mount({ room: 'STRICT' });

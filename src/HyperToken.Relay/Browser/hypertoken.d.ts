@@ -131,6 +131,9 @@ export interface Events<Messages = AnyMessages, Me = any> {
     /** A key of `state` has changed, by this client or another. The value of a deleted key is undefined. */
     state: { key: string; value: any; from: string | null; user?: string };
 
+    /** `isSaving` has changed. False also follows a refusal, or a change of rooms. */
+    saving: { isSaving: boolean };
+
     /** A peer is no longer in this client's room. */
     left: { id: string };
 
@@ -201,6 +204,16 @@ export class HyperToken<Messages = AnyMessages, Me = any, State = Record<string,
      * `keepState`.
      */
     readonly state: Partial<State>;
+
+    /** Whether some writes to `state` wait for a relay's confirmation. Without a call of `saved`, the client asks once a second. */
+    readonly isSaving: boolean;
+
+    /**
+     * Resolves when a relay has this client's writes so far, or later writes to the same keys. Rejects if the relay has refused one since
+     * the previous call, if the client leaves the room first, where no relay keeps the state, and after the time-out, by default 10,000 ms.
+     * After a time-out, the client keeps trying.
+     */
+    saved(options?: { timeout?: number }): Promise<void>;
 
     /**
      * Sends a message to everybody in the room, and resolves when it is on its way. It can have 5 million characters of JSON. A Blob, an

@@ -38,6 +38,8 @@ export class HyperToken extends EventTarget {
 
   get state() { return this.#client.state.values; }
 
+  get isSaving() { return this.#client.unsaved.isSaving; }
+
   get memberCount() { return this.#client.peers.count; }
 
   get access() { return this.#client.kept.access; }
@@ -48,6 +50,8 @@ export class HyperToken extends EventTarget {
 
   set state(value) { this.#shadow("state", value); }
 
+  set isSaving(value) { this.#shadow("isSaving", value); }
+
   set memberCount(value) { this.#shadow("memberCount", value); }
 
   set access(value) { this.#shadow("access", value); }
@@ -57,6 +61,8 @@ export class HyperToken extends EventTarget {
   send(id, type, payload, options) { return this.#client.report(this.#client.send(id, type, payload, options)); }
 
   request(id, type, payload, options) { return this.#client.report(this.#client.request(id, type, payload, options)); }
+
+  saved(options) { return this.#client.unsaved.waitUntilSaved(options); }
 
   createRoom() { return this.#client.rooms.change("room:create"); }
 

@@ -1,4 +1,5 @@
 import { SendLog } from "./broadcasts.js";
+import { Echoes } from "./echoes.js";
 import { sendFile } from "./file-sender.js";
 import { KeptRoom } from "./kept-room.js";
 import { Outbox } from "./outbox.js";
@@ -9,6 +10,7 @@ import { RelayConnection } from "./relay-connection.js";
 import { Rooms } from "./rooms.js";
 import { announcesFreezing, DEFAULT_TIMEOUT, RELAY_FRAME, SMALL_GROUP, toPeer } from "./shared.js";
 import { SharedState } from "./state.js";
+import { UnsavedWrites } from "./unsaved-writes.js";
 
 /** Message types that are reserved for relays. */
 const RESERVED = /^(welcome|p2p|(peer|room|relay|hypertoken):.*)$/;
@@ -32,6 +34,8 @@ export class Client {
   peers = new PeerList(this);
   presence = new Presence(this);
   state = new SharedState(this);
+  unsaved = new UnsavedWrites(this);
+  echoes = new Echoes(this);
   outbox = new Outbox();
   closer = new AbortController();
 
@@ -93,6 +97,7 @@ export class Client {
     this.kept.leave();
     this.presence.end();
     this.rooms.end(error);
+    this.unsaved.abandon(error);
     this.outbox.clear(error);
   }
 
@@ -193,6 +198,12 @@ export class Client {
     return this.outbox.add({ text, ...more });
   }
 
+  /** Runs once a second, because an echo for each write would double a page's messages, and because an echo may get lost. */
+  requestEchoIfAwaited() {
+    if (this.unsaved.isSaving)
+      this.echoes.request();
+  }
+
   restartSession() { this.#relay.restartSession(); }
 
   scheduleSend(peer) {
@@ -248,7 +259,7 @@ export class Client {
       return;
 
     if (fromPeerId === this.address && type === "p2p" && payload?.type === "hypertoken:echo")
-      this.rooms.echoed();
+      this.#handleEcho(payload.number);
     else if (fromPeerId)
       this.guard(fromPeerId, () => this.peers.receiveRelayed(message));
     else if (/^(peer|room):/.test(type))
@@ -268,6 +279,15 @@ export class Client {
     } catch (error) {
       this.emit("error", new Error(`${sender} has sent nonsense.`, { cause: error }));
     }
+  }
+
+  #handleEcho(number) {
+    if (!number)
+      return this.rooms.echoed();
+
+    // A resumed session may bring an echo, although a refusal before it was lost with the old connection.
+    if (!this.kept.isReentering)
+      this.unsaved.echoed(number);
   }
 
   #handleError({ message: reason, refusedType }) {
@@ -382,6 +402,7 @@ export class Client {
     this.state.fetch();
     this.presence.update();
     this.#relay.check();
+    this.requestEchoIfAwaited();
 
     // Only a relay whose welcome has the field `rateLimit` understands the two messages below.
     if (Math.abs(now - this.#reportedAt) < REPORT_INTERVAL || !this.#relay.isOpen || !("rateLimit" in this.welcome))

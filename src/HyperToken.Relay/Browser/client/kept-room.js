@@ -83,15 +83,17 @@ export class KeptRoom {
   /** Handles the response to a room request. `lostAt` is the time of the last message on the previous connection. */
   enter(response, lostAt) {
     const { member, members } = response;
-    if (!member)
-      return this.isInUse && this.leave();
-
     const client = this.#client;
+    if (!member) {
+      client.unsaved.setObstacle("No relay keeps the state here.");
+      return this.isInUse && this.leave();
+    }
 
     // `hasLeft` means that the other members have seen this client leave.
     const { user = null, mayPublish, mayWrite, rank, hasLeft, heard: lastReceivedPost } = member;
     this.isInUse = true;
     this.#access = Object.freeze({ user, mayPublish, mayWrite });
+    client.unsaved.setObstacle(mayWrite ? null : "This client may not write here.");
     this.rank = rank;
     this.newKeyStamp = member.provisional ?? 0;
     this.#publishedProfile = JSON.stringify({ me: this.#requestedProfile, rank });
@@ -160,6 +162,7 @@ export class KeptRoom {
 
   /** Sends a key's value to the relay, with the next message or else by itself. All keys that are written until then share one message. */
   write(key) {
+    this.#client.unsaved.add(key);
     if (!this.isInUse || !this.access.mayWrite)
       return;
 
@@ -214,11 +217,15 @@ export class KeptRoom {
 
   #applyRefusal({ message: reason, refused, entries, byValidator }) {
     const client = this.#client;
+    const error = new Error(reason);
+
+    // This comes first, because a listener may write the key again.
+    refused.forEach(([key]) => client.unsaved.refuse(key, error));
     client.state.rollBack(refused, entries);
     if (byValidator)
       refused.forEach(([key]) => client.emit("refused", { key, reason }));
 
-    client.emit("error", new Error(reason));
+    client.emit("error", error);
   }
 
   #applyItem(item) {

@@ -197,6 +197,7 @@ export class Rooms {
     client.peers.applyClientList(members);
     client.presence.beginSync();
     client.kept.releaseLetters();
+    client.requestEchoIfAwaited();
   }
 
   /** Drops the queued messages, because they were meant for the room and must not reach the lobby. */

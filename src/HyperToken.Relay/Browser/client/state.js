@@ -47,6 +47,7 @@ export class SharedState {
     this.#size = 0;
     this.#fetching = null;
     this.#hasFetched = false;
+    this.#client.unsaved.abandon(new Error("This client has left the room before a relay confirmed its writes."));
 
     // A listener may write, which must wait until the client is in its new room.
     queueMicrotask(() => keys.forEach(key => this.#client.emit("state", { key, value: this.#values[key], from: null })));

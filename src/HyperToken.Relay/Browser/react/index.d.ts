@@ -23,6 +23,9 @@ export interface Room<Messages = AnyMessages, Me = any, State = Record<string, a
     /** A frozen copy of the room's state. Write to `client.state`. */
     readonly state: Readonly<Partial<State>>;
 
+    /** Whether some writes wait for a relay's confirmation. */
+    readonly isSaving: boolean;
+
     /** While it is `away`, the client reconnects by itself. It is `closed` without an address, and if the room cannot be entered. */
     readonly connection: "connecting" | "open" | "away" | "closed";
 

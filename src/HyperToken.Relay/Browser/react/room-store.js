@@ -3,7 +3,9 @@ import { HyperToken } from "../hypertoken.js";
 /** Events within this many milliseconds cause one render, and one read of `client.peers`, which builds a Map. */
 const BATCH_INTERVAL = 16;
 
-const EMPTY = { client: null, peers: new Map(), isHost: false, memberCount: undefined, state: Object.freeze({}), error: null };
+const EMPTY = {
+  client: null, peers: new Map(), isHost: false, memberCount: undefined, state: Object.freeze({}), isSaving: false, error: null,
+};
 
 /** Owns the client of one `useRoom`, and turns its events into the immutable snapshots that React needs. */
 export class RoomStore {
@@ -91,6 +93,7 @@ export class RoomStore {
     });
     ["joined", "left", "changed", "path", "host", "hypertoken:host"].forEach(type => on(type, () => this.#arePeersStale = true));
     on("memberCount");
+    on("saving");
     on("error", error => {
       // If the relay refuses the room after a reconnection, the client is outside rooms, where its broadcasts would reach strangers. So
       // close it, after the page's listener has received the error.
@@ -134,12 +137,12 @@ export class RoomStore {
       return this.#setView({ ...this.#view, error: this.#error });
 
     const client = this.#client;
-    const { isHost, memberCount } = client;
+    const { isHost, isSaving, memberCount } = client;
     const peers = this.#arePeersStale ? keepUnchanged(this.#view.peers, client.peers) : this.#view.peers;
     const state = this.#isStateStale ? Object.freeze({ ...client.state }) : this.#view.state;
     this.#wasInRoom = client.room !== null;
     this.#arePeersStale = this.#isStateStale = false;
-    this.#setView({ client, peers, isHost, memberCount, state, error: this.#error, connection: this.#isAway ? "away" : "open" });
+    this.#setView({ client, peers, isHost, memberCount, state, isSaving, error: this.#error, connection: this.#isAway ? "away" : "open" });
   }
 
   #setView(view) {
