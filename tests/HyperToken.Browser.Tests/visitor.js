@@ -124,6 +124,25 @@ export function save(key, value) {
 export const outcomeOfSaving = () => client.saved({ timeout: Infinity }).then(() => 'saved', error => error.message);
 export const isSaving = () => client.isSaving;
 
+/** How many rounds it has counted as the host, since it last fell asleep. */
+export let roundsAsHost = 0;
+
+export function countRoundsAsHost() {
+    setInterval(() => {
+        if (client.isHost) {
+            client.state.round = (client.state.round ?? 0) + 1;
+            roundsAsHost++;
+        }
+    }, 100);
+}
+
+/** Loses its line and stops, as a phone does, until a debugger resumes it. */
+export function fallAsleep() {
+    cutLine();
+    roundsAsHost = 0;
+    debugger;
+}
+
 export const entries = () => Object.entries(client.state).map(([key, value]) => `${key}=${value}`).sort();
 
 export const lengthOf = key => client.state[key]?.length ?? 0;

@@ -195,7 +195,10 @@ export class HyperToken<Messages = AnyMessages, Me = any, State = Record<string,
     /** This client's profile. Assign a new value to change it; other clients get `changed`. */
     me: Me | null;
 
-    /** Whether this client has been in its room the longest. Older versions of this module, and clients of other kinds, do not count. */
+    /**
+     * Whether this client has been in its room the longest. Older versions of this module, and clients of other kinds, do not count. After
+     * a sleep, it is false until the relay has confirmed it, or has been silent for 10 seconds.
+     */
     readonly isHost: boolean;
 
     /**

@@ -14,6 +14,9 @@ internal sealed class VirtualPage : IRoomClientOutput
     private readonly Func<VirtualPage, IPageSocket>? _wrap;
     private Connection? _connection;
 
+    /// <summary>What has arrived during its sleep. Null while it is awake.</summary>
+    private Queue<Action>? _unread;
+
     public VirtualPage(
         VirtualNetwork network,
         RelayMachine relay,
@@ -70,6 +73,10 @@ internal sealed class VirtualPage : IRoomClientOutput
     /// <summary>The number of its calls of <see cref="Announce"/>.</summary>
     public int Turn { get; private set; }
 
+    public bool IsAsleep => _unread is not null;
+
+    public bool IsHost => Client.IsHost(_network.Now);
+
     public string State => Format(View.State.Entries);
 
     public static string Format(IEnumerable<StateEntry> entries) =>
@@ -86,6 +93,20 @@ internal sealed class VirtualPage : IRoomClientOutput
         _connection?.Socket?.Close();
         _connection = null;
         Client.OnDisconnected();
+    }
+
+    /// <summary>Stops reading, while its connection stays as it is.</summary>
+    public void Sleep() => _unread = [];
+
+    /// <summary>Wakes up. As in a browser, overdue timers may run before it reads what has arrived.</summary>
+    public void Wake(Action? overdueTimer = null)
+    {
+        var unread = _unread!;
+        _unread = null;
+        Client.OnWoken(_network.Now);
+        overdueTimer?.Invoke();
+        while (unread.TryDequeue(out var read))
+            read();
     }
 
     public void Leave()
@@ -181,12 +202,20 @@ internal sealed class VirtualPage : IRoomClientOutput
 
         public void Send(ReadOnlyMemory<byte> message, MessageFormat format, Urgency urgency) => Later(() =>
         {
+            if (_page._unread is { } unread)
+                unread.Enqueue(() => Read(message));
+            else
+                Read(message);
+        });
+
+        private void Read(ReadOnlyMemory<byte> message)
+        {
             _page.Received++;
             if (Socket is null)
                 _page.Client.Receive(message, Relay.Now);
             else
                 Socket.Receive(message);
-        });
+        }
 
         private void Later(Action arrive) => _page._network.After(Delay, () =>
         {

@@ -17,11 +17,13 @@ internal sealed class RoomClient
     private readonly IRoomClientOutput _output;
     private readonly Func<ulong> _secrets;
     private readonly RoomView _view;
+    private readonly WakeCheck _wake = new();
     private readonly Queue<(ulong Number, ReadOnlyMemory<byte> Message, Instant At)> _posts = [];
 
     /// <summary>The messages for single clients that wait until this client is in the room again, and has resent its writes.</summary>
     private readonly Queue<ReadOnlyMemory<byte>> _letters = [];
     private long _letterBytes;
+    private string _address = "";
     private string _key = "";
     private ulong _enterRequestCount;
     private ulong _lastPostNumber;
@@ -49,6 +51,18 @@ internal sealed class RoomClient
     public static bool IsReserved(string type) =>
         type is "welcome" or "p2p" || type.Split(':', 2) is ["peer" or "room" or "relay" or "hypertoken", _];
 
+    /// <summary>Whether this client may act as the room's host. Code in a relay's process never may.</summary>
+    public bool IsHost(Instant now) => _view.HostPageId == Id && !_wake.IsViewStale(now);
+
+    /// <summary>Notes that the client has slept. Call it before anything else. A client that was alone in its room plays on.</summary>
+    public void OnWoken(Instant now)
+    {
+        if (_view.Size > 1)
+            _wake.OnWoken(now);
+
+        RequestEchoIfAwaited(now);
+    }
+
     /// <summary>Notes that the connection has ended. The next one begins with a welcome.</summary>
     public void OnDisconnected() => IsInRoom = false;
 
@@ -58,6 +72,7 @@ internal sealed class RoomClient
         using var document = JsonDocument.Parse(json, new JsonDocumentOptions { MaxDepth = 2 * MemberMessage.MaxValueDepth });
         var message = document.RootElement;
         _lastReceivedAt = IsInRoom ? now : _lastReceivedAt;
+        _wake.OnReceived(EchoNumberOf(message), now);
         switch (TextOf(message, "fromPeerId") is not null ? null : TextOf(message, "type") ?? "error")
         {
             case "welcome":
@@ -151,11 +166,29 @@ internal sealed class RoomClient
         return writer;
     }
 
+    private ulong? EchoNumberOf(JsonElement message) => TextOf(message, "fromPeerId") == _address
+        && FieldOf(FieldOf(message, "payload"), "number") is { ValueKind: JsonValueKind.Number } number
+            ? number.GetUInt64()
+            : null;
+
+    private void RequestEchoIfAwaited(Instant now)
+    {
+        if (!IsInRoom || !_wake.IsViewStale(now))
+            return;
+
+        var writer = new JsonWriter(RoomNotices.OverheadBytes);
+        writer.WriteField("{\"type\":\"p2p\",\"targetPeerId\":"u8, _address);
+        writer.WriteField(",\"payload\":{\"type\":\"hypertoken:echo\",\"number\":"u8, _wake.EchoNumber);
+        writer.Raw("}"u8);
+        _output.Send(writer.EndObject());
+    }
+
     private void Enter(JsonElement welcome)
     {
+        _address = TextOf(welcome, "peerId")!;
         if (Id.Length == 0)
         {
-            _view.OwnId = TextOf(welcome, "peerId")!;
+            _view.OwnId = _address;
             _key = TextOf(welcome, "key")!;
         }
 
@@ -200,6 +233,7 @@ internal sealed class RoomClient
 
         _letterBytes = 0;
         _lastReceivedAt = now;
+        RequestEchoIfAwaited(now);
         _output.Entered();
     }
 

@@ -9,6 +9,7 @@ import { Presence } from "./presence.js";
 import { RelayConnection } from "./relay-connection.js";
 import { Rooms } from "./rooms.js";
 import { announcesFreezing, DEFAULT_TIMEOUT, RELAY_FRAME, SMALL_GROUP, toPeer } from "./shared.js";
+import { Sleep } from "./sleep.js";
 import { SharedState } from "./state.js";
 import { UnsavedWrites } from "./unsaved-writes.js";
 
@@ -36,6 +37,7 @@ export class Client {
   state = new SharedState(this);
   unsaved = new UnsavedWrites(this);
   echoes = new Echoes(this);
+  sleep = new Sleep(this);
   outbox = new Outbox();
   closer = new AbortController();
 
@@ -70,6 +72,7 @@ export class Client {
     onDocument("freeze", () => this.#freeze());
     on("pagehide", ({ persisted }) => this.#leavePage(persisted));
     on("pageshow", ({ persisted }) => persisted && this.#resume());
+    on("visibilitychange", () => this.sleep.check());
     for (const type of ["online", "offline", "visibilitychange"])
       on(type, () => this.#relay.checkNow());
   }
@@ -200,9 +203,11 @@ export class Client {
 
   /** Runs once a second, because an echo for each write would double a page's messages, and because an echo may get lost. */
   requestEchoIfAwaited() {
-    if (this.unsaved.isSaving)
+    if (this.unsaved.isSaving || this.sleep.isViewStale)
       this.echoes.request();
   }
+
+  checkConnection() { this.#relay.checkNow(); }
 
   restartSession() { this.#relay.restartSession(); }
 
@@ -286,8 +291,11 @@ export class Client {
       return this.rooms.echoed();
 
     // A resumed session may bring an echo, although a refusal before it was lost with the old connection.
-    if (!this.kept.isReentering)
-      this.unsaved.echoed(number);
+    if (this.kept.isReentering)
+      return;
+
+    this.unsaved.echoed(number);
+    this.sleep.echoed(number);
   }
 
   #handleError({ message: reason, refusedType }) {
@@ -396,12 +404,13 @@ export class Client {
    */
   #tick() {
     const now = Date.now();
+    this.sleep.check();
     this.peers.tick(now);
     this.rooms.tick(now);
     this.kept.list.tick(now);
     this.state.fetch();
     this.presence.update();
-    this.#relay.check();
+    this.#relay.check(this.presence.isSenior && this.sleep.isViewStale);
     this.requestEchoIfAwaited();
 
     // Only a relay whose welcome has the field `rateLimit` understands the two messages below.

@@ -12,7 +12,8 @@ const FIRST_RESPONSE_TIMEOUT = 5000;
  * peer in a room, carries the profile.
  */
 export class Presence {
-  isHost = false;
+  /** Whether this client is the room's oldest page, as far as it knows. */
+  isSenior = false;
 
   /** Resolves when the members have responded, and the client has the room's state. */
   synced = Promise.resolve();
@@ -27,6 +28,7 @@ export class Presence {
   /** A sync that has timed out before any member had shared its state. */
   #unansweredSync = null;
   #isUpdateScheduled = false;
+  #wasHost = false;
   #count = 1;
   #hosts = "";
 
@@ -42,6 +44,8 @@ export class Presence {
     this.#me = readFrozen(text);
     this.#publish();
   }
+
+  get isHost() { return this.isSenior && !this.#client.sleep.isViewStale; }
 
   get rank() { return this.#rank; }
 
@@ -125,15 +129,17 @@ export class Presence {
     if (this.#unansweredSync && !this.#lacksState(this.#unansweredSync))
       this.#unansweredSync = null;
 
-    const wasHost = this.isHost;
-    this.isHost = this.#rank !== null && this.#isOldest(this.#rank, id) && (!kept.isInUse || kept.list.oldest?.id === id);
-    if (hasSynced || this.isHost !== wasHost)
+    this.isSenior = this.#rank !== null && this.#isOldest(this.#rank, id) && (!kept.isInUse || kept.list.oldest?.id === id);
+    const { isHost } = this;
+    const hasHostChanged = isHost !== this.#wasHost;
+    this.#wasHost = isHost;
+    if (hasSynced || hasHostChanged)
       this.#publish();
     if (closer.signal.aborted)
       return;
 
-    if (this.isHost !== wasHost)
-      this.#client.emit("host", { isHost: this.isHost });
+    if (hasHostChanged)
+      this.#client.emit("host", { isHost });
     if (this.#count !== peers.count)
       this.#client.emit("memberCount", { count: this.#count = peers.count });
 

@@ -96,13 +96,14 @@ export class RelayConnection {
       this.#dialer.dialNow();
   }
 
-  /** Browsers may not notice a dead connection, so this asks for an echo after a silence. */
-  check() {
+  /** Browsers may not notice a dead connection, so this asks for an echo after a silence, or after a short one if it is urgent. */
+  check(isUrgent) {
     const now = Date.now();
+    const timeout = isUrgent ? QUICK_ECHO_TIMEOUT : DEFAULT_TIMEOUT;
     if (this.isOpen && now - this.#openedAt > DEFAULT_TIMEOUT)
       this.#dialer.resetBackOff();
-    if (this.isOpen && !this.#finalMessages && !this.#echoTimer && Math.abs(now - this.#lastReceivedAt) > DEFAULT_TIMEOUT)
-      this.#requestEcho(DEFAULT_TIMEOUT);
+    if (this.isOpen && !this.#finalMessages && !this.#echoTimer && Math.abs(now - this.#lastReceivedAt) > timeout)
+      this.#requestEcho(timeout);
   }
 
   /** Probes or dials at once, after an event that may have broken or restored connectivity. */
@@ -140,12 +141,14 @@ export class RelayConnection {
     this.#interval = rateLimit ? rateLimit.windowMs / rateLimit.maxMessages * 1.5 : 0;
     this.#burst = rateLimit ? Math.min(16, Math.max(0, rateLimit.maxMessages / 3 - 2)) : 0;
     this.#nextSendAt = -Infinity;
+    this.#client.sleep.heardRelay();
     this.#client.opened(welcome, downtime);
     this.#dialer.addAdvertised(relays);
   }
 
   #received(text) {
     const message = JSON.parse(text);
+    this.#client.sleep.heardRelay();
     this.#recordActivity();
     if (text === KEEP_ALIVE)
       this.#client.rooms.restartTimeout();

@@ -1,0 +1,134 @@
+using HyperToken.Overlay.Relaying;
+using HyperToken.Overlay.Tests.Support;
+
+namespace HyperToken.Overlay.Tests.Relaying;
+
+/// <summary>Pages write, send and broadcast while they sleep and change relays, all at random.</summary>
+public sealed class RoomSleepTests
+{
+    public static TheoryData<int> Seeds => [.. RoomFaultTests.SearchedSeeds];
+
+    [Theory]
+    [Trait("Category", "Slow")]
+    [MemberData(nameof(Seeds))]
+    public void Messages_follow_writes_and_a_page_that_was_replaced_does_not_act_as_host(int seed)
+    {
+        var run = new Run((ulong)seed, bystanders: seed % 5 == 0 ? 40 : 0);
+        for (var step = 0; step < 400; step++)
+            run.Step();
+
+        run.Network.RunUntil(() => run.Pages.All(IsActive));
+        run.Network.RunFor(TimeSpan.FromSeconds(10));
+
+        Assert.Single(run.Pages, page => page.IsHost);
+        Assert.Contains(run.Pages, page => page.Announcements.Count > 0);
+        foreach (var page in run.Pages)
+        {
+            Assert.DoesNotContain(page.Announcements, each => each.TurnInState < each.Turn);
+            Assert.Equal(run.Pages[0].State, page.State);
+            Assert.All(
+                run.Pages.Where(other => other != page),
+                other => Assert.Equal(Enumerable.Range(1, other.Broadcasts), page.PayloadsBySender.GetValueOrDefault(other.Id) ?? []));
+        }
+    }
+
+    private static bool IsActive(VirtualPage page) => !page.IsAsleep && page.Client.IsInRoom;
+
+    private sealed class Run
+    {
+        /// <summary>The time in which all relays and pages learn of a new host.</summary>
+        private static readonly TimeSpan NewsTime = TimeSpan.FromSeconds(1);
+
+        private readonly RelayMachine[] _relays;
+        private readonly Dictionary<VirtualPage, Instant> _hostSince = [];
+        private readonly Dictionary<VirtualPage, Instant> _wokeAt = [];
+
+        public Run(ulong seed, int bystanders)
+        {
+            Network = VirtualNetwork.ForRelays(seed);
+            Network.TimerResolution = TimeSpan.FromMilliseconds(20);
+            _relays = [.. Enumerable.Range(1, 1 + (int)(seed % 6)).Select(index => Network.Start((ulong)index))];
+            Network.RunFor(TimeSpan.FromSeconds(3));
+            Pages = [.. Enumerable.Range(0, 5).Select(_ => Enter(Any(_relays)))];
+            Network.RunFor(TimeSpan.FromSeconds(2));
+
+            // Server code makes the room large, and never becomes its host.
+            for (var i = 0; i < bystanders; i++)
+                Enter(_relays[0], new ClientTraits { IsInProcess = true });
+
+            Network.RunFor(TimeSpan.FromSeconds(2));
+            Network.LossPercent = 2 * Network.Random.Next(2);
+        }
+
+        public VirtualNetwork Network { get; }
+
+        public VirtualPage[] Pages { get; }
+
+        public void Step()
+        {
+            var page = Any([.. Pages.Where(each => !each.IsAsleep)]);
+
+            // One page stays, so that there is somebody to take over.
+            var mayRest = IsActive(page) && Pages.Count(IsActive) > 1;
+            switch (Network.Random.Next(100))
+            {
+                case < 60:
+                    page.Announce(Any([.. Pages.Where(other => other != page)]));
+                    break;
+                case < 88:
+                    page.Broadcast();
+                    break;
+                case < 92 when mayRest:
+                    page.Break(isNoticed: Network.Random.Next(2) == 0);
+                    ComeBack(page);
+                    break;
+                case >= 96 when mayRest:
+                    Sleep(Pages.FirstOrDefault(each => IsActive(each) && each.IsHost) ?? page);
+                    break;
+            }
+
+            Network.RunFor(TimeSpan.FromMilliseconds(Network.Random.Next(2) == 0 ? Network.Random.Next(1000) : 0));
+            CheckHosts();
+        }
+
+        private void Sleep(VirtualPage page)
+        {
+            if (Network.Random.Next(3) > 0)
+                page.Break(isNoticed: true);
+
+            page.Sleep();
+            WakeLater(page);
+        }
+
+        private void WakeLater(VirtualPage page) => Network.After(TimeSpan.FromMilliseconds(Network.Random.Next(30_000)), () =>
+        {
+            _wokeAt[page] = Network.Now;
+            page.Wake(overdueTimer: CheckHosts);
+            if (page.Relay is null)
+                ComeBack(page);
+        });
+
+        /// <summary>No page is the host beside one that has taken over during its sleep.</summary>
+        private void CheckHosts()
+        {
+            foreach (var page in Pages)
+            {
+                if (!page.IsAsleep && page.IsHost)
+                    _hostSince.TryAdd(page, Network.Now);
+                else
+                    _hostSince.Remove(page);
+            }
+
+            foreach (var (page, wokeAt) in _wokeAt.Where(each => _hostSince.ContainsKey(each.Key)))
+                Assert.DoesNotContain(_hostSince, other => other.Key != page && other.Value + NewsTime < wokeAt);
+        }
+
+        private VirtualPage Enter(RelayMachine relay, ClientTraits? traits = null) =>
+            new(Network, relay, new RoomJoinOptions("ROOM"), traits);
+
+        private void ComeBack(VirtualPage page) =>
+            Network.After(TimeSpan.FromMilliseconds(Network.Random.Next(1500)), () => page.Connect(Any(_relays)));
+
+        private T Any<T>(T[] choices) => choices[Network.Random.Next(choices.Length)];
+    }
+}
