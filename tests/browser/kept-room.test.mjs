@@ -228,6 +228,27 @@ for (const [alg, [key, signText]] of Object.entries(signers)) test(`a JWT with $
     await guarded.stop();
 });
 
+/** A room opens provisionally if another relay is slow to answer. Released pages then report their writes as errors. */
+async function establish(at, room) {
+    let isProvisional = false;
+    let hasLeft = false;
+    class WatchedSocket extends WebSocket {
+        emit(event, data, ...rest) {
+            hasLeft ||= event === 'close';
+            const stamp = event === 'message' && /"provisional":([\d.]+)/.exec(data)?.[1];
+            isProvisional = stamp ? Number(stamp) > 0 : isProvisional;
+            return super.emit(event, data, ...rest);
+        }
+    }
+
+    const { client } = await enter(at, { room, WebSocket: WatchedSocket });
+    await until(() => !isProvisional);
+    client.state[1] = false;
+    await client.saved({ timeout: Infinity });
+    client.close();
+    await until(() => hasLeft);
+}
+
 for (const commit of ['5c140d6a', 'f8387604', '6b3b4bc2']) {
     const program = releasedProgram(commit);
 
@@ -236,6 +257,7 @@ for (const commit of ['5c140d6a', 'f8387604', '6b3b4bc2']) {
         const current = await startRelay();
         const old = await startRelayWith({ program }, '--join', current.ready.clients);
         await untilReady(old);
+        await establish(current, `MIXED-${commit}`);
         const { HyperToken: Released } = await import(await download(old, 'hypertoken.js'));
         const pages = [];
         for (const [at, Client] of [[current, Released], [current], [old], [old, Released], [current]]) {
