@@ -76,3 +76,15 @@ test('the throttled timers of a hidden page are no sleep, but a clock that stood
     advance(40);
     assert.equal(client.isHost, false);
 });
+
+test('a page that unloads is told that its send is too late', async t => {
+    const window = new EventTarget();
+    globalThis.addEventListener = window.addEventListener.bind(window);
+    const leaving = await enter(t, 'UNLOADING').finally(() => delete globalThis.addEventListener);
+    const staying = await enter(t, 'UNLOADING');
+    await until(() => leaving.client.memberCount === 2);
+
+    window.dispatchEvent(new Event('pagehide'));
+
+    await assert.rejects(leaving.client.send(staying.client.id, 'bye'), /said goodbye/);
+});

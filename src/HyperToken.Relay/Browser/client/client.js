@@ -47,6 +47,7 @@ export class Client {
   #heldEvents = null;
   #peersToFlush = new Set();
   #isFlushScheduled = false;
+  #isUnloading = false;
   #isLinksTurn = false;
   #lastError;
   #lastNewest = 0;
@@ -309,6 +310,8 @@ export class Client {
   /** Returns the Peer for an id, or undefined for an unknown client. */
   #receiver(id) {
     this.closer.signal.throwIfAborted();
+    if (this.#isUnloading)
+      throw new Error("This page has said goodbye to its peers. Broadcast, or write to the state.");
     if (!id || typeof id !== "string")
       throw new TypeError("The id of the peer is missing.");
 
@@ -332,6 +335,7 @@ export class Client {
    */
   #leavePage(isCached) {
     this.#sayGoodbye(isCached ? { room: this.room, mayReturn: true } : {}, !isCached || announcesFreezing());
+    this.#isUnloading = !isCached;
     if (!isCached)
       setTimeout(() => this.close());
   }
