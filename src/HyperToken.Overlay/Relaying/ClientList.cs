@@ -3,16 +3,18 @@ using HyperToken.Overlay.Clients;
 namespace HyperToken.Overlay.Relaying;
 
 /// <summary>
-/// All clients of a relay. Each new client is sent a notice about every other client. The notices are cached in shared batches. Otherwise a
-/// relay with thousands of clients would hold millions of notices when many join at once.
+/// All clients of a relay. Each new client is sent a notice about every <i>announced</i> client. The notices are cached in shared batches.
+/// Otherwise a relay with thousands of clients would hold millions of notices when many join at once.
 /// </summary>
-/// <param name="listsOnlyLobby">Whether the notices leave out the clients that are not in the lobby.</param>
-internal sealed class ClientList(bool listsOnlyLobby)
+/// <param name="maxAnnounced">The maximum number of announced clients. Each costs a notice for every client in the lobby.</param>
+/// <param name="counters">The counters to update.</param>
+internal sealed class ClientList(int maxAnnounced, RelayCounters counters)
 {
     private const int BatchSize = 256;
     private readonly Dictionary<string, RelayClient> _byId = [];
     private readonly List<RelayClient> _clients = [];
     private readonly List<MessageBatch?> _batches = [];
+    private readonly HashSet<RelayClient> _announced = [];
 
     /// <summary>The number of clients.</summary>
     public int Count => _clients.Count;
@@ -53,26 +55,49 @@ internal sealed class ClientList(bool listsOnlyLobby)
         return true;
     }
 
-    /// <summary>Records that a client may have entered or left the lobby.</summary>
-    public void NoteMove(RelayClient client)
+    /// <summary>
+    /// Puts a client into the roster that newcomers get, and returns whether the lobby is to be told of it. A client that leaves makes room
+    /// for the next, so that newcomers keep hearing of some clients to synchronize with.
+    /// </summary>
+    public bool TryAnnounce(RelayClient client)
     {
-        if (listsOnlyLobby)
-            InvalidateBatch(client.ListIndex);
+        if (_announced.Count >= maxAnnounced)
+        {
+            counters.PresenceWithheld++;
+            return false;
+        }
+
+        InvalidateBatchOf(client);
+        return _announced.Add(client);
     }
 
-    /// <summary>Sends a listed client the notices about all other listed clients.</summary>
+    /// <summary>Takes a client out of the roster, and returns whether it was announced.</summary>
+    public bool Withdraw(RelayClient client)
+    {
+        InvalidateBatchOf(client);
+        return _announced.Remove(client);
+    }
+
+    /// <summary>Sends a listed client the notices about all other announced clients.</summary>
     public void SendRosterTo(RelayClient client)
     {
+        var ownBatch = _announced.Contains(client) ? client.ListIndex / BatchSize : -1;
         for (var batch = 0; batch < _batches.Count; batch++)
         {
-            var notices = _batches[batch] ??= new MessageBatch(ListedIn(batch).Select(other => other.JoinedNotice));
-            var ownNoticeIndex = client.ListIndex / BatchSize == batch ? ListedIn(batch).TakeWhile(other => other != client).Count() : -1;
-            client.Send(notices, except: ownNoticeIndex);
+            var notices = _batches[batch] ??= new MessageBatch(AnnouncedIn(batch).Select(other => other.JoinedNotice));
+            if (notices.Count > 0)
+                client.Send(notices, except: batch == ownBatch ? AnnouncedIn(batch).TakeWhile(other => other != client).Count() : -1);
         }
     }
 
-    private IEnumerable<RelayClient> ListedIn(int batch) =>
-        _clients.Skip(batch * BatchSize).Take(BatchSize).Where(client => !listsOnlyLobby || client.IsInLobby);
+    private IEnumerable<RelayClient> AnnouncedIn(int batch) => _clients.Skip(batch * BatchSize).Take(BatchSize).Where(_announced.Contains);
+
+    /// <summary>A client is announced before it is added, and withdrawn after it is removed.</summary>
+    private void InvalidateBatchOf(RelayClient client)
+    {
+        if (Find(client.Id) == client)
+            InvalidateBatch(client.ListIndex);
+    }
 
     private void InvalidateBatch(int index) => _batches[index / BatchSize] = null;
 }

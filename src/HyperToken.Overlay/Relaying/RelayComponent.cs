@@ -52,7 +52,7 @@ public sealed class RelayComponent
         _self = self;
         _secrets = secrets;
         _settings = settings;
-        _clients = new ClientList(listsOnlyLobby: settings.IsStrict);
+        _clients = new ClientList(settings.MaxLocalPresence, Counters);
         _tokens = new TokenExpiry(settings, _clients, _evictions);
         _sessions = new SessionList(settings.ResumeLimit, Counters);
         _jsModule = new JsModuleRequests(settings, Counters);
@@ -188,7 +188,8 @@ public sealed class RelayComponent
         var newcomers = ports.Select(CreateClient).ToArray();
         _greeter.Welcome(newcomers, now);
         var inLobby = newcomers.Where(client => client.Traits.StartsInLobby).ToArray();
-        _rooms.Lobby.Send(new MessageBatch((_settings.IsStrict ? inLobby : newcomers).Select(client => client.JoinedNotice)));
+        var announced = Array.FindAll(_settings.IsStrict ? inLobby : newcomers, _clients.TryAnnounce);
+        _rooms.Lobby.Send(new MessageBatch(announced.Select(client => client.JoinedNotice)));
         foreach (var client in newcomers)
         {
             _clients.Add(client);

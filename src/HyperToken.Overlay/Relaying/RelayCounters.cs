@@ -40,8 +40,8 @@ public sealed class RelayCounters
     public long TooLong { get; internal set; }
 
     /// <summary>
-    /// Clients of other relays that were not announced to this relay's clients, because the network has more than
-    /// <see cref="RelaySettings.MaxPresence"/> clients.
+    /// Clients that were not announced to this relay's clients: those of other relays if the network has more than
+    /// <see cref="RelaySettings.MaxPresence"/> clients, and its own beyond <c>max-local-presence</c>.
     /// </summary>
     public long PresenceWithheld { get; internal set; }
 

@@ -9,6 +9,9 @@ namespace HyperToken.Overlay.Relaying;
 /// </summary>
 public sealed record RelaySettings
 {
+    /// <summary>More clients than a relay can have.</summary>
+    internal const int AllClients = 1_000_000;
+
     /// <summary>The format for clients that have sent binary messages. All others get JSON.</summary>
     public MessageFormat Codec { get; init; } = MessageFormat.Json;
 
@@ -38,6 +41,9 @@ public sealed record RelaySettings
     /// once for each remote client, when that client connects. The decision also holds for local clients that connect later.
     /// </summary>
     public int MaxPresence { get; init; } = 1000;
+
+    /// <summary>How many of its own clients a relay announces to its lobby at a time.</summary>
+    internal int MaxLocalPresence { get; init; } = AllClients;
 
     /// <summary>The interval between a relay's heartbeats, above zero.</summary>
     public TimeSpan HeartbeatInterval { get; init; } = TimeSpan.FromSeconds(1);

@@ -32,6 +32,7 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
     private readonly LocalClients _local;
     private readonly RoomFileStore? _roomStore;
     private readonly RelayCountFile? _relayCount;
+    private readonly CrowdWarning _crowdWarning;
 
     // Client events that back-pressure has deferred, in order. Their senders get no further read credit meanwhile, so the back-pressure
     // reaches their sockets.
@@ -58,6 +59,7 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
         _local = new LocalClients(_relay, _output);
         _roomStore = shared.Settings.RoomFolder is { } folder ? new RoomFileStore(folder, _relay, shared.Clock, _log) : null;
         _relayCount = shared.Settings.RoomFolder is { } path ? new RelayCountFile(path, _relay.Homes.Unmet, _log) : null;
+        _crowdWarning = new CrowdWarning(CoreSettings, _log);
         _onOverflow = connection => Close(connection, CloseReason.TooSlow);
     }
 
@@ -431,6 +433,7 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
             RoomWarnings.Check(_roomStore.Disk.StateAt(_now), _shared.Peer.Extension.LimitLog);
 
         RoomWarnings.Check(_relay, _shared.Peer.Extension.LimitLog);
+        _crowdWarning.Check(_relay.Rooms.Lobby.Count);
         _relay.AnswersStatus = _shared.Peer.Companions.Find<IStatusCompanion>() is not null;
         _relay.TimeOrigin = _shared.Clock.TimeOrigin;
         _shared.Report = new RelayReport(_relay.Clients, _relay.Relays, _relay.RemoteClients, _relay.Counters.Copy())

@@ -130,7 +130,7 @@ internal sealed record RelayInstrument(
             InstrumentKind.Counter,
             "hypertoken.relay.presence.withheld",
             Client,
-            "Clients of other relays that were not announced to this relay's clients, because the network is large.",
+            "Clients that were not announced to this relay's clients, because the network or the lobby is large.",
             relay => [relay.Report.Counters.PresenceWithheld]),
         new(InstrumentKind.Counter, "hypertoken.relay.gap.given_up", "{gap}", "Gaps in the broadcasts of other relays that were skipped.",
             relay => [relay.Report.Counters.GapsGivenUp]),

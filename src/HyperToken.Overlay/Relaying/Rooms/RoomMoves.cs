@@ -38,11 +38,10 @@ internal sealed class RoomMoves(
         if (client.IsInLobby || client.Permit?.MayEnter == false)
             return;
 
-        if (settings.IsStrict)
+        if (settings.IsStrict && clients.TryAnnounce(client))
             rooms.Lobby.Send(new MessageBatch([client.JoinedNotice]));
 
         rooms.Lobby.Add(client);
-        clients.NoteMove(client);
         presence.NoteChange(client, now);
     }
 
@@ -75,7 +74,6 @@ internal sealed class RoomMoves(
         if (!stays)
             room.Announce(new MessageBatch([client.RoomNotice]), areMembers: member is not null);
 
-        clients.NoteMove(client);
         (member is null ? room.LocalPlainClients : wantsMemberList ? room.News.MemberListAudience : room.News.MemberCountAudience)
             .Add(client);
         PublishMember(client, room, now);
@@ -107,7 +105,7 @@ internal sealed class RoomMoves(
     {
         Leave(gone, client => client.Departure, now);
         if (!settings.IsStrict)
-            rooms.Lobby.Send(LeaveNoticesOf(gone.Where(client => client.Room is null)));
+            rooms.Lobby.Send(LeaveNoticesOf(Withdraw(gone).Where(client => client.Room is null)));
     }
 
     /// <summary>
@@ -147,10 +145,13 @@ internal sealed class RoomMoves(
     private static MessageBatch LeaveNoticesOf(IEnumerable<RelayClient> gone) =>
         new(gone.Select(client => ServerNotices.PeerLeft(client.Id)));
 
+    /// <summary>Returns the clients that were announced. The lobby has never heard of the others.</summary>
+    private RelayClient[] Withdraw(IEnumerable<RelayClient> gone) => [.. gone.Where(clients.Withdraw)];
+
     /// <summary>Takes clients of this relay out of their audiences, and notifies their rooms and a strict relay's lobby.</summary>
     private void Leave(IReadOnlyCollection<RelayClient> gone, Func<RelayClient, Departure> departureOf, Instant now)
     {
-        RelayClient[] fromLobby = settings.IsStrict ? [.. gone.Where(client => client.IsInLobby)] : [];
+        var fromLobby = settings.IsStrict ? Withdraw(gone) : [];
         foreach (var client in gone)
             client.Audience?.Remove(client);
 
