@@ -86,8 +86,7 @@ internal static class MemberMessage
 
     private static Profile ProfileOf(JsonElement fields) => new(
         fields.TryGetProperty("me", out var me) && me.ValueKind != JsonValueKind.Null ? me.GetRawText() : "",
-        fields.TryGetProperty("rank", out var rank) && rank.ValueKind != JsonValueKind.Null ? rank.GetDouble() : 0,
-        fields.TryGetProperty("isFrozen", out var isFrozen) && isFrozen.GetBoolean());
+        fields.TryGetProperty("rank", out var rank) && rank.ValueKind != JsonValueKind.Null ? rank.GetDouble() : 0);
 
     private static string TextOf(JsonElement text) =>
         text.ValueKind == JsonValueKind.String ? JsonText.Read(text) : throw new FormatException();
@@ -140,5 +139,4 @@ internal sealed record EnterRequest(string Id, string Key, ulong Number, ulong S
 /// <summary>The data that a member supplies about itself.</summary>
 /// <param name="Json">JSON, or empty.</param>
 /// <param name="Rank">The member's seniority (lowest is oldest), or 0 if the relay should assign it.</param>
-/// <param name="IsFrozen">Whether the browser is stopping the page's scripts.</param>
-internal sealed record Profile(string Json, double Rank, bool IsFrozen);
+internal sealed record Profile(string Json, double Rank);
