@@ -30,7 +30,7 @@ internal sealed record AdminRequestSettings
     /// </summary>
     public string? ActionDescription { get; init; }
 
-    /// <summary>What the user can do if the process does not know the command; null for the usual advice.</summary>
+    /// <summary>The advice to print if the process does not know the command; null for the usual advice.</summary>
     public string? RemedyForOlderVersion { get; init; }
 
     /// <summary>Whether the request changes the state of the process, and is therefore sent as a POST.</summary>

@@ -1,6 +1,6 @@
 namespace HyperToken.Overlay.Broadcast;
 
-/// <summary>What the application's validator says of a message.</summary>
+/// <summary>The verdict of the application's validator on a message.</summary>
 public sealed record MessageVerdict
 {
     private MessageVerdict(VerdictKind kind, string? reason = null)
@@ -23,7 +23,7 @@ public sealed record MessageVerdict
 
     internal VerdictKind Kind { get; }
 
-    /// <summary>What the validator has thrown, if that is known.</summary>
+    /// <summary>The exception that the validator has thrown, if it is known.</summary>
     internal Exception? Cause { get; init; }
 
     /// <summary>The message is junk. It goes no further, and counts against its author.</summary>

@@ -4,7 +4,7 @@ using HyperToken.Relay.Rooms;
 
 namespace HyperToken.Relay.Validation;
 
-/// <summary>Calls the application's validator for one client. Whatever the validator does, each call yields a verdict in time.</summary>
+/// <summary>Calls the application's validator for one client. Each call yields a verdict in time, even if the validator hangs.</summary>
 /// <param name="shared">The relay's shared state, whose settings have a validator.</param>
 /// <param name="aborted">Cancelled when the client's connection is aborted.</param>
 internal sealed class ValidatorCaller(SharedRelayState shared, CancellationToken aborted)

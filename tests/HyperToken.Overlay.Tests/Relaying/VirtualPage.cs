@@ -14,7 +14,7 @@ internal sealed class VirtualPage : IRoomClientOutput
     private readonly Func<VirtualPage, IPageSocket>? _wrap;
     private Connection? _connection;
 
-    /// <summary>What has arrived during its sleep. Null while it is awake.</summary>
+    /// <summary>The messages that have arrived during its sleep. Null while it is awake.</summary>
     private Queue<Action>? _unread;
 
     public VirtualPage(

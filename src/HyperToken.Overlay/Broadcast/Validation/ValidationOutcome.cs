@@ -22,7 +22,7 @@ internal enum ValidationOutcome
     Banned,
 }
 
-/// <summary>What a peer does with a message, given its <see cref="ValidationOutcome"/>.</summary>
+/// <summary>The action that a peer takes on a message, given its <see cref="ValidationOutcome"/>.</summary>
 internal enum Fate
 {
     /// <summary>It is delivered and forwarded.</summary>

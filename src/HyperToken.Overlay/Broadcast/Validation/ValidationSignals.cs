@@ -13,7 +13,7 @@ internal sealed record ValidationWanted(ValidationTask Task, EnvelopeBody[] Mess
 /// <summary>Brings the verdict on each message of a request, or null where the validator has given none in time.</summary>
 internal sealed record Validated(ValidationWanted Request, MessageVerdict?[] Verdicts) : PeerSignal;
 
-/// <summary>These broadcasts are not delivered, or not now. Whatever restores their origin's order must not wait for them.</summary>
+/// <summary>These broadcasts are not delivered, or not now. Ordered subscribers and relays must not wait for them.</summary>
 /// <param name="Messages">The messages.</param>
 /// <param name="Cause">The outcome for the first of them.</param>
 /// <param name="Height">The height of the subtree that this peer was to serve, or 0.</param>
@@ -30,7 +30,7 @@ internal sealed record BroadcastsDeclined(EnvelopeBody[] Messages, ValidationOut
 /// <param name="Reason">Why that message was rejected.</param>
 internal sealed record AuthorMuted(Author Author, bool IsWholeAddress, string Reason) : PeerSignal;
 
-/// <summary>Who has written a broadcast: a peer, or one client of a relay, which signs for all its clients.</summary>
+/// <summary>The author of a broadcast: a peer, or one client of a relay, which signs for all its clients.</summary>
 internal readonly record struct Author(PeerId Origin, string? ClientId)
 {
     /// <summary>No relay gives its clients longer ids. A hostile origin could fill the memory with them.</summary>

@@ -40,6 +40,6 @@ internal abstract class SubmittedItem
 
     public bool IsAccepted => Verdict?.Kind == VerdictKind.Accept;
 
-    /// <summary>What the sender is told if the item is refused.</summary>
+    /// <summary>The reason that the sender gets if the item is refused.</summary>
     public string Reason => Verdict?.Reason is { Length: > 0 } reason ? reason : NeutralReason;
 }
