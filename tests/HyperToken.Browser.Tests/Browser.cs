@@ -27,6 +27,7 @@ public sealed class Browser : IAsyncLifetime
     private Machines? _machines;
     private IPlaywright? _playwright;
     private IBrowser? _browser;
+    private (IBrowser Process, IBrowser Connection)? _freezable;
 
     /// <summary>Whether the tests run in Firefox.</summary>
     public static bool IsFirefox { get; } = Environment.GetEnvironmentVariable("HYPERTOKEN_BROWSER") switch
@@ -98,12 +99,36 @@ public sealed class Browser : IAsyncLifetime
 
     internal async Task<IPage> NewPageAsync(IBrowser? other = null)
     {
-        var page = await (await (other ?? _browser!).NewContextAsync()).NewPageAsync();
+        var isFreezable = other is not null && other == _freezable?.Connection;
+        var context = isFreezable ? other!.Contexts[0] : await (other ?? _browser!).NewContextAsync();
+        var page = await context.NewPageAsync();
         page.SetDefaultTimeout((float)Poll.Timeout.TotalMilliseconds);
         return page;
     }
 
-    internal Task ClosePagesAsync() => Task.WhenAll(_browser!.Contexts.Select(context => context.CloseAsync()));
+    internal async Task ClosePagesAsync()
+    {
+        await Task.WhenAll(_browser!.Contexts.Select(context => context.CloseAsync()));
+        if (_freezable is var (process, _))
+            await process.DisposeAsync();
+
+        _freezable = null;
+    }
+
+    /// <summary>
+    /// Starts a second Chromium, whose pages can be frozen. Playwright keeps all pages visible, except in the default context of a browser
+    /// that it has connected to.
+    /// </summary>
+    internal async Task<IBrowser> LaunchFreezableAsync()
+    {
+        const int Port = 9222;
+        var chromium = _playwright!.Chromium;
+        var process = await chromium.LaunchAsync(
+            new() { ExecutablePath = Find(Program), Args = [.. ChromiumOptions, $"--remote-debugging-port={Port}"] });
+        var connection = await chromium.ConnectOverCDPAsync($"http://127.0.0.1:{Port}", new() { NoDefaults = true });
+        _freezable = (process, connection);
+        return connection;
+    }
 
     /// <summary>Silently drops all direct traffic between pages. Traffic through coturn still passes.</summary>
     internal void BlockDirectPaths()

@@ -29,7 +29,58 @@ public sealed class HostTests(Browser browser) : PageTests(browser), IDisposable
 
         await other.UntilReturnsAsync("peers()", sleeper.Id);
         Assert.Equal(0, await sleeper.AskAsync<int>("roundsAsHost"));
-        var rounds = await other.AskAsync<string[]>("changes");
+        await AssertRoundsOnlyRiseAsync(other);
+    }
+
+    [BrowserFact(NotInFirefox = NeedsDevTools)]
+    public async Task A_frozen_host_should_be_replaced_and_lose_no_message()
+    {
+        await Relays.StartAsync(2);
+        var frozen = await Visitor.OpenAsync(Browser, Relays[0], Options, await Browser.LaunchFreezableAsync());
+        var other = await Visitor.OpenAsync(Browser, Relays[1], Options);
+        await frozen.UsesAsync("relay", other);
+        await Task.WhenAll(frozen.DoAsync("countRoundsAsHost()"), other.DoAsync("countRoundsAsHost()"));
+
+        await SetLifecycleAsync(frozen, "frozen");
+        await UntilCountsAsync(other);
+        await other.DoAsync("say('broadcast')");
+        await other.Page.EvaluateAsync($"() => {{ visitor.count(100, '{frozen.Id}'); }}");
+        await SetLifecycleAsync(frozen, "active");
+
+        await frozen.UntilReceivedAsync(other, 100);
+        await frozen.UntilReturnsAsync("payloads()", "broadcast");
+        Assert.Equal(frozen.Id, await frozen.AskAsync<string>("address()"));
+        Assert.DoesNotContain("left", await other.ReceivedAsync());
+        await AssertRoundsOnlyRiseAsync(other);
+    }
+
+    [BrowserFact(NotInFirefox = NeedsDevTools)]
+    public async Task A_page_that_joins_a_frozen_one_should_become_the_host_and_stay_it()
+    {
+        await Relays.StartAsync(2);
+        var frozen = await Visitor.OpenAsync(Browser, Relays[0], Options, await Browser.LaunchFreezableAsync());
+        await SetLifecycleAsync(frozen, "frozen");
+
+        var newcomer = await Visitor.OpenAsync(Browser, Relays[1], Options);
+        await newcomer.DoAsync("countRoundsAsHost()");
+        await UntilCountsAsync(newcomer);
+        await SetLifecycleAsync(frozen, "active");
+
+        // The broadcast follows the news that its sender has thawed.
+        await frozen.DoAsync("say('back')");
+        await newcomer.UntilReturnsAsync("payloads()", "back");
+        Assert.False(await newcomer.AskAsync<bool>($"isHost('{frozen.Id}')"));
+    }
+
+    private static async Task SetLifecycleAsync(Visitor visitor, string state)
+    {
+        var tools = await visitor.Page.Context.NewCDPSessionAsync(visitor.Page);
+        await tools.SendAsync("Page.setWebLifecycleState", new() { ["state"] = state });
+    }
+
+    private static async Task AssertRoundsOnlyRiseAsync(Visitor visitor)
+    {
+        var rounds = await visitor.AskAsync<string[]>("changes");
         Assert.Equal(rounds.OrderBy(change => int.Parse(change["round=".Length..])), rounds);
     }
 

@@ -70,8 +70,10 @@ export async function connect({ module = '/hypertoken.js', relay, forwards, defa
 
 export const createRoom = () => client.createRoom();
 export const id = () => client.id;
+export const address = () => eventsOf('open').at(-1).detail.address;
 export const room = () => client.room;
 export const peers = () => [...client.peers.keys()];
+export const isHost = peer => client.peers.get(peer).isHost;
 export const pathTo = peer => client.peers.get(peer)?.path ?? null;
 
 /** Says further numbers to one peer, or to all if none is given, in messages that are longer if there is a text. */

@@ -70,6 +70,9 @@ public sealed class RelayClient
     /// </summary>
     internal bool ReceivesNews { get; set; }
 
+    /// <summary>Whether the page has reported on its current connection that the browser freezes it.</summary>
+    internal bool HasFrozen { get; set; }
+
     /// <summary>Null unless the room that the client last entered as a member is provisional.</summary>
     internal ProvisionalStay? ProvisionalStay { get; set; }
 

@@ -71,6 +71,7 @@ internal sealed class SessionList(TimeSpan resumeLimit, RelayCounters counters)
         client.Port = port;
         client.Format = MessageFormat.Json;
         client.ReceivesNews = false;
+        client.HasFrozen = false;
         client.Departure = Departure.ConnectionLost;
         client.Traits = (port as IClientTraits)?.Traits ?? client.Traits;
         return true;

@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using System.Net.WebSockets;
 using System.Text;
+using HyperToken.Overlay.Relaying;
 
 namespace HyperToken.Relay.Clients;
 
@@ -36,15 +37,15 @@ internal static class CloseFramePayload
 
     /// <summary>Whether a close frame means that the client has left for good. <c>EndpointUnavailable</c> is code 1001.</summary>
     /// <param name="payload">The payload of its close frame.</param>
-    /// <param name="hasModule">
-    /// Whether the client uses <c>hypertoken.js</c>. If so, 1001 ends the session too: when the user leaves the page, Firefox closes with
-    /// 1001 before the module can close with 1000.
+    /// <param name="client">
+    /// The client. If it uses <c>hypertoken.js</c>, 1001 ends the session too: when the user leaves the page, Firefox closes with 1001
+    /// before the module can close with 1000. But Chromium also closes with 1001 when it thaws a frozen page, and that page returns.
     /// </param>
-    public static bool EndsSession(ReadOnlySpan<byte> payload, bool hasModule) =>
+    public static bool EndsSession(ReadOnlySpan<byte> payload, RelayClient client) =>
         payload.IsEmpty || (WebSocketCloseStatus)BinaryPrimitives.ReadUInt16BigEndian(payload) switch
         {
             WebSocketCloseStatus.NormalClosure => true,
-            WebSocketCloseStatus.EndpointUnavailable => hasModule,
+            WebSocketCloseStatus.EndpointUnavailable => client is { UsesJsModule: true, HasFrozen: false },
             _ => false,
         };
 

@@ -394,7 +394,7 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
         var connection = disconnected.Connection;
         _connections.Remove(connection);
         if (connection.Client is not null && disconnected.End == ReadEnd.Closed
-            && CloseFramePayload.EndsSession(disconnected.ClosePayload.Span, connection.ModuleVersion > 0))
+            && CloseFramePayload.EndsSession(disconnected.ClosePayload.Span, connection.Client))
             _batcher.OnClosed(connection, _now);
         else if (connection.Client is not null)
             _batcher.OnLost(connection, _now);

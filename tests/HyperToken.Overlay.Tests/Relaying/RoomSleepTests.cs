@@ -3,7 +3,7 @@ using HyperToken.Overlay.Tests.Support;
 
 namespace HyperToken.Overlay.Tests.Relaying;
 
-/// <summary>Pages write, send and broadcast while they sleep and change relays, all at random.</summary>
+/// <summary>Pages write, send and broadcast while they sleep, freeze and change relays, all at random.</summary>
 public sealed class RoomSleepTests
 {
     public static TheoryData<int> Seeds => [.. RoomFaultTests.SearchedSeeds];
@@ -42,6 +42,7 @@ public sealed class RoomSleepTests
         private readonly RelayMachine[] _relays;
         private readonly Dictionary<VirtualPage, Instant> _hostSince = [];
         private readonly Dictionary<VirtualPage, Instant> _wokeAt = [];
+        private readonly Dictionary<VirtualPage, Instant> _frozenAt = [];
 
         public Run(ulong seed, int bystanders)
         {
@@ -82,13 +83,26 @@ public sealed class RoomSleepTests
                     page.Break(isNoticed: Network.Random.Next(2) == 0);
                     ComeBack(page);
                     break;
+                case >= 92 and < 96 when mayRest:
+                    Freeze(Network.Random.Next(2) == 0 ? HostOr(page) : page);
+                    break;
                 case >= 96 when mayRest:
-                    Sleep(Pages.FirstOrDefault(each => IsActive(each) && each.IsHost) ?? page);
+                    Sleep(HostOr(page));
                     break;
             }
 
             Network.RunFor(TimeSpan.FromMilliseconds(Network.Random.Next(2) == 0 ? Network.Random.Next(1000) : 0));
             CheckHosts();
+        }
+
+        private VirtualPage HostOr(VirtualPage page) => Pages.FirstOrDefault(each => IsActive(each) && each.IsHost) ?? page;
+
+        private void Freeze(VirtualPage page)
+        {
+            page.Client.OnFreezing();
+            page.Sleep();
+            _frozenAt[page] = Network.Now;
+            WakeLater(page);
         }
 
         private void Sleep(VirtualPage page)
@@ -103,12 +117,13 @@ public sealed class RoomSleepTests
         private void WakeLater(VirtualPage page) => Network.After(TimeSpan.FromMilliseconds(Network.Random.Next(30_000)), () =>
         {
             _wokeAt[page] = Network.Now;
+            _frozenAt.Remove(page);
             page.Wake(overdueTimer: CheckHosts);
             if (page.Relay is null)
                 ComeBack(page);
         });
 
-        /// <summary>No page is the host beside one that has taken over during its sleep.</summary>
+        /// <summary>No page is the host beside one that has taken over during its sleep, and no frozen page stays the host.</summary>
         private void CheckHosts()
         {
             foreach (var page in Pages)
@@ -121,7 +136,13 @@ public sealed class RoomSleepTests
 
             foreach (var (page, wokeAt) in _wokeAt.Where(each => _hostSince.ContainsKey(each.Key)))
                 Assert.DoesNotContain(_hostSince, other => other.Key != page && other.Value + NewsTime < wokeAt);
+
+            foreach (var (frozen, _) in _frozenAt.Where(each => each.Value + NewsTime < Network.Now))
+                Assert.DoesNotContain(Pages, page => IsActive(page) && page.View.HostPageId == frozen.Id && !HasJustWoken(page));
         }
+
+        /// <summary>Such a page has yet to read what has arrived.</summary>
+        private bool HasJustWoken(VirtualPage page) => _wokeAt.GetValueOrDefault(page) == Network.Now;
 
         private VirtualPage Enter(RelayMachine relay, ClientTraits? traits = null) =>
             new(Network, relay, new RoomJoinOptions("ROOM"), traits);

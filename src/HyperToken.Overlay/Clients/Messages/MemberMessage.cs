@@ -86,7 +86,8 @@ internal static class MemberMessage
 
     private static Profile ProfileOf(JsonElement fields) => new(
         fields.TryGetProperty("me", out var me) && me.ValueKind != JsonValueKind.Null ? me.GetRawText() : "",
-        fields.TryGetProperty("rank", out var rank) && rank.ValueKind != JsonValueKind.Null ? rank.GetDouble() : 0);
+        fields.TryGetProperty("rank", out var rank) && rank.ValueKind != JsonValueKind.Null ? rank.GetDouble() : 0,
+        fields.TryGetProperty("isFrozen", out var isFrozen) && isFrozen.GetBoolean());
 
     private static string TextOf(JsonElement text) =>
         text.ValueKind == JsonValueKind.String ? JsonText.Read(text) : throw new FormatException();
@@ -139,4 +140,5 @@ internal sealed record EnterRequest(string Id, string Key, ulong Number, ulong S
 /// <summary>The data that a member supplies about itself.</summary>
 /// <param name="Json">JSON, or empty.</param>
 /// <param name="Rank">The member's seniority (lowest is oldest), or 0 if the relay should assign it.</param>
-internal sealed record Profile(string Json, double Rank);
+/// <param name="IsFrozen">Whether the browser is stopping the page's scripts.</param>
+internal sealed record Profile(string Json, double Rank, bool IsFrozen);

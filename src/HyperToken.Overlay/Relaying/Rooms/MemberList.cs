@@ -73,7 +73,8 @@ internal sealed class MemberList(RoomNews news, RoomBudget budget)
         one.Rank != other.Rank ? one.Rank.CompareTo(other.Rank) : string.CompareOrdinal(one.Id, other.Id));
 
     private readonly Dictionary<string, RoomMember> _members = [];
-    private readonly SortedSet<MemberState> _pages = new(ByRank);
+    private readonly SortedSet<MemberState> _activePages = new(ByRank);
+    private readonly SortedSet<MemberState> _frozenPages = new(ByRank);
     private readonly PriorityQueue<RoomMember, Instant> _inGracePeriod = new();
 
     /// <summary>The number of each departed member's last request to enter.</summary>
@@ -84,11 +85,11 @@ internal sealed class MemberList(RoomNews news, RoomBudget budget)
 
     public IReadOnlyCollection<RoomMember> All => _members.Values;
 
-    /// <summary>The page that has been in the room the longest.</summary>
-    public MemberState? HostPage => _pages.Min;
+    /// <summary>The page that has been in the room the longest. Frozen pages count only if there are no others.</summary>
+    public MemberState? HostPage => _activePages.Min ?? _frozenPages.Min;
 
     /// <summary>The highest rank, or 0 without pages. Ranks order the pages by seniority, and the lowest is the oldest.</summary>
-    public double LastRank => _pages.Max?.Rank ?? 0;
+    public double LastRank => Math.Max(_activePages.Max?.Rank ?? 0, _frozenPages.Max?.Rank ?? 0);
 
     /// <summary>The total length of all profiles.</summary>
     public long ProfileLength { get; private set; }
@@ -128,7 +129,7 @@ internal sealed class MemberList(RoomNews news, RoomBudget budget)
 
         // Server code has rank 0, and is never the host.
         if (member.State.Rank > 0)
-            _pages.Add(member.State);
+            PagesLike(member).Add(member.State);
         if (known is null || !known.Json.AsSpan().SequenceEqual(member.Json))
             news.AddMemberChange(member.Json);
     }
@@ -195,10 +196,12 @@ internal sealed class MemberList(RoomNews news, RoomBudget budget)
             Await(now + AwaitTime);
     }
 
+    private SortedSet<MemberState> PagesLike(RoomMember member) => member.State.IsFrozen ? _frozenPages : _activePages;
+
     private void Unlist(RoomMember member)
     {
         _members.Remove(member.Id);
-        _pages.Remove(member.State);
+        PagesLike(member).Remove(member.State);
         Account(member, -1);
     }
 

@@ -213,17 +213,20 @@ internal sealed class MemberRequests(
     }
 
     /// <summary>
-    /// Returns a member's rank: its seniority, where lowest is oldest. A member keeps its rank unless it was seen to leave. A relay that
-    /// has just started has to trust the claimed rank.
+    /// Returns a member's rank: its seniority, where lowest is oldest. A member keeps its rank unless it was seen to leave, or was frozen.
+    /// A relay that has just started has to trust the claimed rank.
     /// </summary>
     private double RankOf(EnterRequest enter, Room? room, bool hasLeft, Instant now)
     {
         var claimed = enter.Profile.Rank;
-        var last = room?.Members.LastRank ?? 0;
-        return hasLeft || !RoomState.IsPlausible(claimed, last)
-            ? RoomState.StampAfter(last, now.ToDate(module.TimeOrigin), secrets())
-            : Math.Max(claimed, room?.Members.Find(enter.Id)?.State.Rank ?? 0);
+        var known = room?.Members.Find(enter.Id)?.State;
+        return hasLeft || known?.IsFrozen == true || !RoomState.IsPlausible(claimed, room?.Members.LastRank ?? 0)
+            ? YoungestRank(room, now)
+            : Math.Max(claimed, known?.Rank ?? 0);
     }
+
+    private double YoungestRank(Room? room, Instant now) =>
+        RoomState.StampAfter(room?.Members.LastRank ?? 0, now.ToDate(module.TimeOrigin), secrets());
 
     /// <summary>
     /// Passes a page's report to its forwarding tree. A report from outside a room is not an error: the page may have left while the report
@@ -255,7 +258,14 @@ internal sealed class MemberRequests(
 
         // A page may raise its rank, to give way to older pages whose ranks it learned from them directly. It may never lower it.
         var movesBack = member.Rank > 0 && profile.Rank > member.Rank && RoomState.IsPlausible(profile.Rank, room.Members.LastRank);
-        client.Member = new MemberState(member) { Me = profile.Json, Rank = movesBack ? profile.Rank : member.Rank };
+        var rank = movesBack ? profile.Rank : member.Rank;
+
+        // A page that thaws must not displace the host. Earlier relays know only ranks, so one that freezes moves back too.
+        if (member.Rank > 0 && profile.IsFrozen != member.IsFrozen)
+            rank = Math.Max(rank, YoungestRank(room, now));
+
+        client.HasFrozen |= profile.IsFrozen;
+        client.Member = new MemberState(member) { Me = profile.Json, Rank = rank, IsFrozen = profile.IsFrozen };
         moves.PublishMember(client, room, now);
     }
 

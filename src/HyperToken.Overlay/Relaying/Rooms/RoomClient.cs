@@ -29,6 +29,7 @@ internal sealed class RoomClient
     private ulong _lastPostNumber;
     private long _keptBytes;
     private double _rank;
+    private bool _isFrozen;
     private Instant _lastReceivedAt;
 
     public RoomClient(RoomJoinOptions joinOptions, IRoomClientOutput output, Func<ulong> secrets)
@@ -54,9 +55,14 @@ internal sealed class RoomClient
     /// <summary>Whether this client may act as the room's host. Code in a relay's process never may.</summary>
     public bool IsHost(Instant now) => _view.HostPageId == Id && !_wake.IsViewStale(now);
 
+    /// <summary>Lets another page be the host, because this client will do nothing until <see cref="OnWoken"/>.</summary>
+    public void OnFreezing() => SetFrozen(true);
+
     /// <summary>Notes that the client has slept. Call it before anything else. A client that was alone in its room plays on.</summary>
     public void OnWoken(Instant now)
     {
+        if (_isFrozen)
+            SetFrozen(false);
         if (_view.Size > 1)
             _wake.OnWoken(now);
 
@@ -170,6 +176,19 @@ internal sealed class RoomClient
         && FieldOf(FieldOf(message, "payload"), "number") is { ValueKind: JsonValueKind.Number } number
             ? number.GetUInt64()
             : null;
+
+    private void SetFrozen(bool isFrozen)
+    {
+        _isFrozen = isFrozen;
+        if (!IsInRoom)
+            return;
+
+        var writer = new JsonWriter(_joinOptions.ProfileJson.Length + RoomNotices.OverheadBytes);
+        writer.WriteField("{\"type\":\"room:me\",\"isFrozen\":"u8, isFrozen);
+        writer.Raw(",\"me\":"u8);
+        writer.Raw(_joinOptions.ProfileJson);
+        _output.Send(writer.EndObject());
+    }
 
     private void RequestEchoIfAwaited(Instant now)
     {

@@ -71,6 +71,7 @@ export class Client {
     const on = (type, listener) => globalThis.addEventListener?.(type, listener, this.closer);
     const onDocument = (type, listener) => globalThis.document?.addEventListener?.(type, listener, this.closer);
     onDocument("freeze", () => this.#freeze());
+    onDocument("resume", () => this.#thaw());
     on("pagehide", ({ persisted }) => this.#leavePage(persisted));
     on("pageshow", ({ persisted }) => persisted && this.#resume());
     on("visibilitychange", () => this.sleep.check());
@@ -339,9 +340,19 @@ export class Client {
       setTimeout(() => this.close());
   }
 
+  /** The browser answers the relay's pings for a frozen page. So the page stays a member and gets all messages, but has to give way. */
   #freeze() {
     if (this.#relay.isLingering)
-      this.#hangUp();
+      return this.#hangUp();
+
+    this.presence.giveWay();
+    if (!this.rooms.hasPendingRequest)
+      this.#relay.sendAtOnce(this.#afterWrites(this.kept.takeProfile()));
+  }
+
+  #thaw() {
+    this.presence.thaw();
+    this.sleep.woke();
   }
 
   #hangUp() {

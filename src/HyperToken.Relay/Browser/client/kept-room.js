@@ -199,8 +199,8 @@ export class KeptRoom {
   }
 
   get #profile() {
-    const { me, rank } = this.#client.presence;
-    return JSON.stringify({ me, rank: rank ?? this.rank });
+    const { me, rank, isFrozen } = this.#client.presence;
+    return JSON.stringify({ me, rank: rank ?? this.rank, isFrozen: isFrozen || undefined });
   }
 
   #applyHeader({ at = {}, size, host, provisional }) {

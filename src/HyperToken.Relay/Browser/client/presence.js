@@ -15,6 +15,9 @@ export class Presence {
   /** Whether this client is the room's oldest page, as far as it knows. */
   isSenior = false;
 
+  /** Whether the browser has frozen the page. Relays then prefer any other page as the host, even a newcomer. */
+  isFrozen = false;
+
   /** Resolves when the members have responded, and the client has the room's state. */
   synced = Promise.resolve();
 
@@ -77,6 +80,20 @@ export class Presence {
 
     this.#rank = stampAfter(this.#rank);
     this.#publish();
+    this.updateSoon();
+  }
+
+  /** Marks the page as frozen. It also takes the youngest rank, for the relays and peers that know only ranks. */
+  giveWay() {
+    const others = [...this.#client.kept.list.all, ...this.#members.map(({ member }) => member)];
+    this.isFrozen = true;
+    this.#rank &&= stampAfter(others.reduce((highest, { rank }) => Math.max(highest, rank), this.#rank));
+    this.#publish();
+  }
+
+  thaw() {
+    this.isFrozen = false;
+    this.#client.kept.publish();
     this.updateSoon();
   }
 
