@@ -1,10 +1,11 @@
-import { spawn } from 'node:child_process';
+import { execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { createInterface } from 'node:readline';
 import { after } from 'node:test';
 import { setImmediate } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
+import { promisify } from 'node:util';
 
 const built = fileURLToPath(new URL('../../src/HyperToken.Node/bin/Release/net10.0/hypertoken', import.meta.url));
 const hypertoken = process.env.HYPERTOKEN ?? built;
@@ -66,6 +67,9 @@ export async function startRelayWith({ program = hypertoken, variables }, ...opt
                 await setImmediate();
         },
         wake: () => child.kill('SIGCONT'),
+
+        /** The relay needs the option `--admin`. */
+        drain: () => promisify(execFile)(program, ['drain', ready.admin]),
         async stop(signal = 'SIGTERM') {
             child.kill(signal);
             await ended;

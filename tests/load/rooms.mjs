@@ -6,14 +6,16 @@ import { cpu } from './rooms/cpu.mjs';
 import { crowd } from './rooms/crowd.mjs';
 import { kept } from './rooms/kept.mjs';
 import { list } from './rooms/list.mjs';
+import { lobby } from './rooms/lobby.mjs';
 import { startRelays } from './rooms/relays.mjs';
 import { Room } from './rooms/room.mjs';
+import { stop } from './rooms/stop.mjs';
 import { tables } from './rooms/tables.mjs';
 import { ServerProcess } from './server-process.mjs';
 
 const help = `rooms: what large rooms and many rooms cost, and whether they survive the death of a relay
 
-  npm install && node rooms.mjs [options] [crowd] [list] [cpu] [kept] [tables]
+  npm install && node rooms.mjs [options] [crowd] [list] [cpu] [kept] [tables] [stop] [lobby]
 
 Each case starts relays, and pages with the relays' hypertoken.js. Without a name, the first three cases run.
 
@@ -22,13 +24,17 @@ Each case starts relays, and pages with the relays' hypertoken.js. Without a nam
   cpu     processor time per delivery and delay, in turns with a group of ASP.NET Core SignalR (needs the .NET SDK)
   kept    rooms of 10 KB without members, in temporary folders: memory, and the time to open one, also after a restart
   tables  rooms of four: processor time, memory and delay
+  stop    rooms of ten: what it costs to enter; then a relay gets SIGTERM, and nobody may get the event left
+  lobby   clients of the original protocol in one lobby: frames and bytes to fill it, and after a relay is killed
 
 The exit code is 1 if a delivery is lost, repeated or out of order, if a page gets the event missed or error, or if lists or
 states disagree. Times and costs are only printed. Counts of messages leave out the periodic reports and echoes.
 
 Options:
-  --program PATH  the hypertoken command                                          this repository's release build
-  --members N     members of the room                                             10000 for crowd, else 1000
+  --program PATH  the hypertoken command. If there are several, each case runs    this repository's release build
+                  with each of them
+  --members N     members of the room, or of all rooms                            10000 for crowd, stop and lobby, else 1000
+  --announced N   lobby: relay.max-local-presence                                 1000000
   --rooms N       kept, tables: rooms                                             100000 for kept, else 1500
   --written N     kept: rooms that pages write; the others begin as files         1000
   --relays N      kept, tables: relays                                            9 for tables, else 3
@@ -37,8 +43,8 @@ Options:
   --at-once N     pages that are entering at the same time                        50 for kept and tables, else 500
   --workers N     processes with pages, besides that of the senders               2
   --senders N     pages that send, spread over the relays                         10 for cpu, else 6
-  --rate N        broadcasts a second, of all senders together                    50 for cpu, 300 for tables, else 6
-  --seconds N     how long they send: in a round, or before and after the kill    5 for cpu, 15 for tables, else 3
+  --rate N        broadcasts a second, of all senders together                    50 for cpu and stop, 300 for tables, else 6
+  --seconds N     how long they send: in a round, or before and after the kill    5 for cpu, 15 for tables and stop, else 3
   --hold N        seconds for which all must still agree after the kill           40
   --no-kill       kills no relay
   --rounds N      cpu: rounds for each server                                     5
@@ -55,7 +61,7 @@ const built = fileURLToPath(new URL('../../src/HyperToken.Node/bin/Release/net10
 const numbers = {
     members: [3, 1000], small: [2, 100], 'at-once': [1, 500], workers: [1, 2], senders: [1, 6], rate: [1, 6],
     seconds: [1, 3], hold: [0, 40], rounds: [1, 5], 'warm-up': [0, 15], patience: [1, 120],
-    rooms: [1, 1500], written: [0, 1000], relays: [1, 3], memory: [128, 512],
+    rooms: [1, 1500], written: [0, 1000], relays: [1, 3], memory: [128, 512], announced: [0, 1_000_000],
 };
 
 const inOneRoom = run => async (start, settings) => {
@@ -69,6 +75,8 @@ const cases = {
     cpu: { run: inOneRoom(cpu), defaults: { senders: 10, rate: 50, seconds: 5 } },
     kept: { run: kept, defaults: { rooms: 100_000, 'at-once': 50 } },
     tables: { run: tables, defaults: { relays: 9, 'at-once': 50, rate: 300, seconds: 15 } },
+    stop: { run: stop, defaults: { members: 10_000, rate: 50, seconds: 15 } },
+    lobby: { run: lobby, defaults: { members: 10_000 } },
 };
 
 function settingsOf(name, values) {
@@ -92,7 +100,7 @@ async function main() {
         allowPositionals: true,
         options: {
             ...Object.fromEntries(Object.keys(numbers).map(option => [option, { type: 'string' }])),
-            program: { type: 'string', default: built },
+            program: { type: 'string', multiple: true, default: [built] },
             'no-kill': { type: 'boolean' },
             help: { type: 'boolean', short: 'h' },
         },
@@ -101,23 +109,30 @@ async function main() {
         return process.stdout.write(help);
 
     const chosen = (positionals.length > 0 ? positionals : ['crowd', 'list', 'cpu']).map(name => [name, settingsOf(name, values)]);
-    if (!existsSync(values.program))
-        throw new Error(`${values.program} is missing.\nBuild it (dotnet build src/HyperToken.Node -c Release), or use --program.`);
+    const missing = values.program.find(program => !existsSync(program));
+    if (missing)
+        throw new Error(`${missing} is missing.\nBuild it (dotnet build src/HyperToken.Node -c Release), or use --program.`);
 
     for (const [name, settings] of chosen) {
-        process.stdout.write(`\n${name}: `);
-        let relays = [];
-        const start = async (...options) => relays = await startRelays(values.program, ...options);
-        try {
-            await cases[name].run(start, settings);
-        } catch (error) {
-            console.log(`  FAILED: ${error.message}`);
-            process.exitCode = 1;
+        for (const program of values.program) {
+            process.stdout.write(values.program.length > 1 ? `\n${name} with ${program}: ` : `\n${name}: `);
+            await runCase(cases[name], program, settings);
         }
-
-        await Room.closeAll();
-        await Promise.all(relays.map(relay => relay.stop()));
     }
+}
+
+async function runCase({ run }, program, settings) {
+    let relays = [];
+    const start = async (...options) => relays = await startRelays(program, ...options);
+    try {
+        await run(start, settings);
+    } catch (error) {
+        console.log(`  FAILED: ${error.message}`);
+        process.exitCode = 1;
+    }
+
+    await Room.closeAll();
+    await Promise.all(relays.map(relay => relay.stop()));
 }
 
 // Workers end by themselves when this process is gone.

@@ -25,6 +25,9 @@ internal sealed record Holding(KeptKind Kind)
     /// </summary>
     public long History { get; init; }
 
+    /// <summary>The pages that a draining relay is moving to other relays.</summary>
+    public int PagesToMove { get; init; }
+
     /// <summary>The items of this node that no node which stays is known to have.</summary>
     public long LastCopies { get; init; }
 
@@ -54,7 +57,7 @@ internal sealed record Holding(KeptKind Kind)
     /// <summary>A sentence that says why the node may lack some of this state although it does not wait for it, or null.</summary>
     public string? Doubt { get; init; }
 
-    public bool IsSettled => !IsCounting && Missing == 0 && SilentNode is null;
+    public bool IsSettled => !IsCounting && Missing == 0 && PagesToMove == 0 && SilentNode is null;
 
     public Holding WithoutHistory() => this with { Missing = Missing - History, History = 0 };
 }

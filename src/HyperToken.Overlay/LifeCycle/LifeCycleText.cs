@@ -14,14 +14,14 @@ internal static class LifeCycleText
     public static string OfCopying(IReadOnlyCollection<Holding> holdings)
     {
         string[] missing = [.. holdings.Where(each => each.Missing > 0).Select(each => Count(each.Missing, each.Kind))];
-        var copying = $"{string.Join(" and ", missing)} still to copy";
-        return (missing, OfSilence(holdings.Select(each => each.SilentNode).OfType<string>())) switch
-        {
-            ([], null) => "other nodes have yet to say what they hold",
-            ([], var silence) => silence,
-            (_, null) => copying,
-            (_, var silence) => $"{copying}, and {silence}",
-        };
+        var pages = holdings.Sum(each => (long)each.PagesToMove);
+        string?[] clauses =
+        [
+            missing is [] ? null : $"{string.Join(" and ", missing)} still to copy",
+            pages == 0 ? null : string.Create(CultureInfo.InvariantCulture, $"{pages:N0} {(pages == 1 ? "page" : "pages")} still to move"),
+            OfSilence(holdings.Select(each => each.SilentNode).OfType<string>()),
+        ];
+        return string.Join(", and ", clauses.OfType<string>().DefaultIfEmpty("other nodes have yet to say what they hold"));
     }
 
     /// <summary>Returns a clause such as "a and b do not respond", or null if there are no names.</summary>

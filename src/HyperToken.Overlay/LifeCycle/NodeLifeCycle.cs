@@ -221,7 +221,7 @@ internal sealed class NodeLifeCycle
                 : Failed(holding.Obstacle ?? $"no other node stays that could take {LifeCycleText.Count(holding.Missing, holding.Kind)}");
         }
 
-        if (isKnown && holding.Missing == 0)
+        if (isKnown && holding is { Missing: 0, PagesToMove: 0 })
         {
             return holding is { Path: not null, Successors: Successors.InMemory }
                 ? Failed($"the nodes that stay would keep its {LifeCycleText.Plural(holding.Kind)} only in memory")
@@ -258,7 +258,7 @@ internal sealed class NodeLifeCycle
 
             // A wait begins anew when there is something to wait for again, as after the crash of a successor.
             if (Holding.IsSettled || next.IsDraining != Holding.IsDraining || next.Missing < Holding.Missing
-                || next.Progress > Holding.Progress || hasFoundSuccessors || hasSilenceEnded)
+                || next.PagesToMove < Holding.PagesToMove || next.Progress > Holding.Progress || hasFoundSuccessors || hasSilenceEnded)
                 ProgressAt = now;
             if (next.IsSettled)
                 GiveUpWarning = null;

@@ -156,6 +156,9 @@ internal sealed record ClientTraits
     /// <summary>Whether the client can be a <see cref="RoomMember"/>.</summary>
     public bool CanBeMember { get; init; }
 
+    /// <summary>Whether the client looks for another relay when the <see cref="PageMover"/> asks it.</summary>
+    public bool CanMove { get; init; }
+
     /// <summary>Whether the client is about to enter a room, and wants no notices about clients elsewhere.</summary>
     public bool SkipsLobby { get; init; }
 

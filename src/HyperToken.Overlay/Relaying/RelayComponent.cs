@@ -78,7 +78,8 @@ public sealed class RelayComponent
         Homes = new(
             self, settings, _presence.Profile, _rooms, _moves, Snapshots, archive, posts, _relays, _letterSender, _letterReceiver.Held,
             _start, Counters);
-        Drain = new RelayDrain(settings, _presence, _relays, Homes, RemovedUsers, _start, syncs, _letterSender, _clients);
+        Mover = new PageMover(_clients, _rooms, Homes.Open, Homes.Placement, _evictions);
+        Drain = new RelayDrain(settings, _presence, _relays, Homes, RemovedUsers, _start, syncs, _letterSender, _clients, Mover);
         _presence.Changed = Homes.OnClientChanged;
         _presence.PreparingHeartbeat = Homes.PrepareHeartbeat;
         _relays.Removed = Homes.OnRelayRemoved;
@@ -138,6 +139,8 @@ public sealed class RelayComponent
     /// <summary>The relay's part in its node's life cycle.</summary>
     internal RelayDrain Drain { get; }
 
+    internal PageMover Mover { get; }
+
     internal RoomSnapshots Snapshots { get; }
 
     /// <summary>Lets the host remove users. It must not connect a client whose user is refused.</summary>
@@ -159,6 +162,7 @@ public sealed class RelayComponent
         _sync.NextDeadline,
         Homes.NextDeadline,
         _tokens.NextDeadline,
+        Mover.NextDeadline,
         _evictions.NextDeadline,
         _sessions.NextDeadline);
 
@@ -377,6 +381,7 @@ public sealed class RelayComponent
         _relays.RemoveSilent(now);
         _greeter.Advance(now);
         _tokens.Advance(now);
+        Mover.Advance(now);
         RemoveEnded(now);
         Homes.Flush(turn);
     }

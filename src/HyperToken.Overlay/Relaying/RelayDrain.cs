@@ -3,10 +3,10 @@ using HyperToken.Overlay.Wire.Messages;
 
 namespace HyperToken.Overlay.Relaying;
 
-/// <summary>A relay's part in its node's life cycle: it measures the rooms and the removed users, and gives up being a home.</summary>
+/// <summary>A relay's part in its node's life cycle: it measures the rooms and the removed users, and gives up its share.</summary>
 internal sealed class RelayDrain(
     RelaySettings settings, PresencePublisher presence, RemoteRelayList relays, RoomHomes homes, RemovedUsers removedUsers,
-    RelayStartup start, SyncQueue syncs, LetterSender letters, ClientList clients)
+    RelayStartup start, SyncQueue syncs, LetterSender letters, ClientList clients, PageMover mover)
 {
     public static readonly KeptKind[] Kinds = [KeptKind.Rooms, KeptKind.RemovedUsers];
 
@@ -38,6 +38,7 @@ internal sealed class RelayDrain(
 
         presence.AnnounceLeaving(isDraining);
         relays.OnOwnRoleChanged();
+        mover.SetDraining(isDraining);
     }
 
     /// <summary>A relay whose folder fails ranks as one without a folder, so that another one becomes the home of its rooms.</summary>
@@ -80,7 +81,7 @@ internal sealed class RelayDrain(
                 : Successors.InMemory,
         };
 
-        // A relay that stops has closed its connections, and their last writes may still be queued.
+        // When a relay that stops has closed its connections, their last writes may still be queued.
         if (IsDraining)
         {
             var isMoving = staying is not [] && (!homes.IsSettled || (clients.Count == 0 && !letters.IsIdle));
@@ -88,6 +89,7 @@ internal sealed class RelayDrain(
             return holding with
             {
                 Missing = kept,
+                PagesToMove = mover.Remaining,
                 IsCounting = homes.Archive.IsListing || (kept > 0 ? start.IsSynchronizing : isMoving),
                 SilentNode = stalled?.Name,
                 Successors = stalled is null ? holding.Successors : Successors.Some,

@@ -40,6 +40,7 @@ internal static class LifeCycleStatus
         Kind = (uint)holding.Kind,
         IsCounting = holding.IsCounting || holding.SilentNode is not null,
         Missing = (ulong)holding.Missing,
+        PagesToMove = (uint)holding.PagesToMove,
         LastCopies = (ulong)holding.LastCopies,
         HasSuccessors = holding.Successors != Successors.None,
         SilentNode = Truncate(holding.SilentNode ?? ""),
@@ -50,6 +51,7 @@ internal static class LifeCycleStatus
     {
         IsCounting = wire.IsCounting,
         Missing = long.CreateSaturating(wire.Missing),
+        PagesToMove = int.CreateSaturating(wire.PagesToMove),
         LastCopies = long.CreateSaturating(wire.LastCopies),
         Successors = wire.HasSuccessors ? Successors.Some : Successors.None,
         SilentNode = TruncateOrNull(wire.SilentNode),

@@ -180,6 +180,7 @@ internal sealed class ClientConnection : IClientPort, IClientTraits
             EvictionReason.TokenExpired => CloseReason.TokenExpired,
             EvictionReason.RightsChanged => CloseReason.RightsChanged,
             EvictionReason.UserRemoved => CloseReason.UserRemoved,
+            EvictionReason.Stopping => CloseReason.Stopping,
             _ => CloseReason.RoomContested,
         };
         Client = null;

@@ -29,6 +29,10 @@ internal sealed class ClientEndpoint
     private const int MinSessionLength = 16;
 
     private const int MaxSessionLength = 128;
+
+    /// <summary>The web server waits for the pages to move, and the host's other services stop only after it.</summary>
+    private const double ShareOfShutdownTimeout = 0.5;
+
     private static readonly TimeSpan FinalSendTimeout = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan DrainTimeout = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan JoinPollInterval = TimeSpan.FromMilliseconds(100);
@@ -66,6 +70,12 @@ internal sealed class ClientEndpoint
         if (_shared.IsStopping)
         {
             await ExplainAsync(context, StatusCodes.Status503ServiceUnavailable, "The relay has stopped.").ConfigureAwait(false);
+            return;
+        }
+
+        if (IsMoving(context.Request) == true && _shared.Peer.LifeCycle.IsDraining)
+        {
+            await ExplainAsync(context, StatusCodes.Status503ServiceUnavailable, "The relay is draining.").ConfigureAwait(false);
             return;
         }
 
@@ -188,6 +198,7 @@ internal sealed class ClientEndpoint
         var traits = new ClientTraits
         {
             CanBeMember = start is not null && ModuleVersionOf(context.Request) > 0,
+            CanMove = IsMoving(context.Request) is not null,
             SkipsLobby = start == "room",
             Forwarding = context.Request.Query["hypertoken-forwarding"].FirstOrDefault() switch
             {
@@ -236,8 +247,12 @@ internal sealed class ClientEndpoint
     private static string? StartOf(HttpRequest request) => request.Query["hypertoken-start"].FirstOrDefault();
 
     /// <summary>Reads whether a page has relays left to try. Null for an earlier <c>hypertoken.js</c>, which does not say.</summary>
-    private static bool? HasOtherRelays(HttpRequest request) =>
-        request.Query["hypertoken-others"].FirstOrDefault() is { } others ? others == "1" : null;
+    private static bool? HasOtherRelays(HttpRequest request) => FlagOf(request, "hypertoken-others");
+
+    /// <summary>Reads whether a page is still connected to a relay that has asked it to move. Null for a page that cannot.</summary>
+    private static bool? IsMoving(HttpRequest request) => FlagOf(request, "hypertoken-moving");
+
+    private static bool? FlagOf(HttpRequest request, string name) => request.Query[name].FirstOrDefault() is { } flag ? flag == "1" : null;
 
     /// <summary>Reads the secret from the query string, because browsers cannot set headers for a WebSocket.</summary>
     private static string? SessionSecretOf(HttpRequest request) => request.Query["hypertoken-session"].FirstOrDefault();
@@ -255,8 +270,9 @@ internal sealed class ClientEndpoint
     private async Task<ReadEnd> ReadAsync(WebSocket socket, ClientConnection connection, RoomAuthorizer authorizer, HttpContext context)
     {
         await using var abortOnStop = _shared.Stopped.Register(connection.Abort).ConfigureAwait(false);
-        await using var close = HostStoppingToken.Of(context)
-            .Register(() => _relay.Tell(new RelayMessages.CloseConnection(connection, CloseReason.Stopping), ActorRefs.NoSender))
+        var timeToMove = HostStop.TimeoutOf(context) * ShareOfShutdownTimeout;
+        await using var close = HostStop.TokenOf(context)
+            .Register(() => _relay.Tell(new RelayMessages.WebServerStopping(connection, timeToMove), ActorRefs.NoSender))
             .ConfigureAwait(false);
         var validation = connection.Traits.IsValidated ? new ClientValidation(_shared, _relay, connection, context) : null;
         return await new ClientReader(_shared, _relay, connection, authorizer, validation).RunAsync(socket).ConfigureAwait(false);

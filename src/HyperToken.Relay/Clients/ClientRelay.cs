@@ -12,7 +12,7 @@ namespace HyperToken.Relay.Clients;
 /// <summary>
 /// Lets HyperToken's clients, such as browsers, take part in a peer's network. They connect by WebSocket, so something has to listen for
 /// them: a <see cref="RelayServer"/>, or the web server of an application (see <see cref="RelayRoute"/>). When the actor system shuts down,
-/// the relay closes the connections of its clients with 1012.
+/// the relay moves the pages in its rooms to other relays, and closes the remaining connections with 1012.
 /// </summary>
 public sealed class ClientRelay : IAsyncDisposable, IRelayCompanion
 {
@@ -89,7 +89,7 @@ public sealed class ClientRelay : IAsyncDisposable, IRelayCompanion
         AccessRules.ReportOpenings(Shared.Peer, Shared.Settings);
     }
 
-    /// <summary>Closes the connections of all clients with 1012, hands its rooms to the relays that stay, and stops.</summary>
+    /// <summary>Hands its rooms and their pages to the relays that stay, closes the other connections with 1012, and stops.</summary>
     public async ValueTask DisposeAsync()
     {
         if (Stopped.IsCancellationRequested)

@@ -212,11 +212,13 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
                 break;
             case Stop stop:
                 _lifeCycle.BeginStop(stop.DrainLimit, _now);
-                CloseAll();
+                RefuseNewClients();
+                Dismiss(_connections, stop.DrainLimit);
                 break;
             case Terminated:
                 _lifeCycle.Abandon();
-                CloseAll();
+                RefuseNewClients();
+                CloseAsStopping(_connections);
                 break;
             case RelayOutput.CaughtUp:
                 ResumeSenders();
@@ -239,7 +241,7 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
                 break;
         }
 
-        while (_deferred.Count > 0 && (_shared.IsStopping || !_writer.NeedsBackPressure(_now)))
+        while (_deferred.Count > 0 && !_writer.NeedsBackPressure(_now))
             Handle(_deferred.Dequeue());
 
         _lifeCycle.Advance(_now);
@@ -273,6 +275,9 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
                 break;
             case CloseConnection close:
                 Close(close.Connection, close.Reason);
+                break;
+            case WebServerStopping stopping:
+                Dismiss([stopping.Connection], stopping.Limit);
                 break;
             case Disconnected disconnected:
                 Disconnect(disconnected);
@@ -368,7 +373,7 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
             Close(connection, CloseReason.TokenExpired);
     }
 
-    private void CloseAll()
+    private void RefuseNewClients()
     {
         if (!_shared.IsStopping)
             _log.Info(
@@ -377,8 +382,25 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
                 _connections.Count);
 
         _shared.MarkStopping();
-        _batcher.DisconnectNow(_connections, _now);
-        foreach (var connection in _connections)
+    }
+
+    /// <summary>Leaves the pages in rooms to the <see cref="PageMover"/>, and disconnects the other clients at once.</summary>
+    private void Dismiss(IEnumerable<ClientConnection> connections, TimeSpan limit)
+    {
+        List<ClientConnection> others = [];
+        foreach (var connection in connections)
+        {
+            if (connection.Client is null || !_relay.Mover.TryDismiss(connection.Client, limit, _now))
+                others.Add(connection);
+        }
+
+        CloseAsStopping(others);
+    }
+
+    private void CloseAsStopping(IReadOnlyCollection<ClientConnection> connections)
+    {
+        _batcher.DisconnectNow(connections, _now);
+        foreach (var connection in connections)
             Close(connection, CloseReason.Stopping);
     }
 
@@ -450,6 +472,9 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
 
     private void Leave()
     {
+        if (_relay.Mover.GivenUp > 0)
+            _log.Info("The relay has stopped waiting for {Count} of its pages to arrive at another relay", _relay.Mover.GivenUp);
+
         _relay.Leave(_now, _output);
         Context.Stop(Self);
     }

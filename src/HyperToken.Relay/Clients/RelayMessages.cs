@@ -48,8 +48,11 @@ internal static class RelayMessages
     /// <summary>Send a control frame to a client.</summary>
     internal sealed record ControlFrame(ClientConnection Connection, Opcode Opcode, ReadOnlyMemory<byte> Content) : IInternalMessage;
 
-    /// <summary>Close the connection of a client: it broke a rule, or the web server is about to stop.</summary>
+    /// <summary>Close the connection of a client that has broken a rule.</summary>
     internal sealed record CloseConnection(ClientConnection Connection, CloseReason Reason) : IClientEvent;
+
+    /// <summary>The web server of a connection is about to stop, so its client has to be gone within the given time.</summary>
+    internal sealed record WebServerStopping(ClientConnection Connection, TimeSpan Limit) : IClientEvent;
 
     /// <summary>Reading from a client has ended. If the client sent a close frame, the relay echoes it.</summary>
     internal sealed record Disconnected(ClientConnection Connection, ReadEnd End, ReadOnlyMemory<byte> ClosePayload) : IClientEvent;
@@ -69,6 +72,6 @@ internal static class RelayMessages
         }
     }
 
-    /// <summary>Close the connections of all clients, hand over for at most the given time, then stop.</summary>
+    /// <summary>Send all clients away and hand over, in at most the given time. Then stop.</summary>
     internal sealed record Stop(TimeSpan DrainLimit) : IInternalMessage;
 }

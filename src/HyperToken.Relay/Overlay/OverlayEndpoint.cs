@@ -138,7 +138,7 @@ internal sealed class OverlayEndpoint
     private async Task WaitForEndAsync(AcceptedLink link, HttpContext context)
     {
         var ended = link.Socket.Ended;
-        await ended.WaitAsync(HostStoppingToken.Of(context)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await ended.WaitAsync(HostStop.TokenOf(context)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (!ended.IsCompleted)
             await RunningRequests.WaitForOthersAsync(context, ended).ConfigureAwait(false);
         if (ended.IsCompleted)
@@ -155,7 +155,7 @@ internal sealed class OverlayEndpoint
     {
         var link = _peer.Settings.Link;
         using var timeout = CancellationTokenSource.CreateLinkedTokenSource(
-            _peer.Stopped, context.RequestAborted, HostStoppingToken.Of(context));
+            _peer.Stopped, context.RequestAborted, HostStop.TokenOf(context));
         timeout.CancelAfter(link.HandshakeTimeout);
         var socket = await context.WebSockets.AcceptWebSocketAsync(
             new WebSocketAcceptContext

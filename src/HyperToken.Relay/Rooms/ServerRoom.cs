@@ -77,7 +77,7 @@ public sealed class ServerRoom : IAsyncDisposable
     }
 
     /// <summary>
-    /// Sends a message to one client, without an acknowledgement. The message is lost if that client's relay dies meanwhile.
+    /// Sends a message to one client, without an acknowledgement. The message is lost if that client's connection ends meanwhile.
     /// </summary>
     /// <exception cref="ArgumentException">The payload has more than 5 MiB.</exception>
     public Task SendAsync<T>(string id, string type, T payload)

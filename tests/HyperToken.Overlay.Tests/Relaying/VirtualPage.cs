@@ -49,6 +49,9 @@ internal sealed class VirtualPage : IRoomClientOutput
 
     public RelayMachine? Relay => _connection?.Relay;
 
+    /// <summary>The page as its relay knows it.</summary>
+    public RelayClient AtRelay => _connection!.Client;
+
     /// <summary>The received payloads, by sender.</summary>
     public Dictionary<string, List<int>> PayloadsBySender { get; } = [];
 
@@ -63,6 +66,12 @@ internal sealed class VirtualPage : IRoomClientOutput
     public int Received { get; private set; }
 
     public int Broadcasts { get; private set; }
+
+    /// <summary>Called when its relay asks it to move.</summary>
+    public Action? AskedToMove { get; set; }
+
+    /// <summary>Called when a relay that stops has closed its connection.</summary>
+    public Action? Dismissed { get; set; }
 
     /// <summary>Called each time that it has entered its room.</summary>
     public Action? Entered { get; set; }
@@ -93,6 +102,16 @@ internal sealed class VirtualPage : IRoomClientOutput
         _connection?.Socket?.Close();
         _connection = null;
         Client.OnDisconnected();
+    }
+
+    /// <summary>Changes to another relay as <c>hypertoken.js</c> does: the old relay keeps the session.</summary>
+    public void MoveTo(RelayMachine next)
+    {
+        var (relay, client) = (_connection!.Relay, _connection.Client);
+        relay.Component.Remember(client, client.Id);
+        relay.WhenRunning(() => relay.Component.TryKeep(client, _network.Now));
+        Break();
+        Connect(next);
     }
 
     /// <summary>Stops reading, while its connection stays as it is.</summary>
@@ -208,10 +227,21 @@ internal sealed class VirtualPage : IRoomClientOutput
                 Read(message);
         });
 
+        public void Evict(EvictionReason reason, Instant now)
+        {
+            if (reason != EvictionReason.Stopping || _page._connection != this)
+                return;
+
+            _page.Break();
+            _page.Dismissed?.Invoke();
+        }
+
         private void Read(ReadOnlyMemory<byte> message)
         {
             _page.Received++;
-            if (Socket is null)
+            if (message.Span.SequenceEqual("""{"type":"relay:move"}"""u8))
+                _page.AskedToMove?.Invoke();
+            else if (Socket is null)
                 _page.Client.Receive(message, Relay.Now);
             else
                 Socket.Receive(message);

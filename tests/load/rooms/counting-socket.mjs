@@ -1,11 +1,11 @@
 import { WebSocket } from 'ws';
 
-const periodic = /"type":"(relay:paths|relay:ice|hypertoken:echo)"/;
+const periodic = /"type":"(relay:paths|relay:ice|relay:relays|hypertoken:echo)"/;
 
 /** No periodic message is longer, so longer ones need no search. */
 const longestPeriodic = 300;
 
-export const noTraffic = () => ({ sent: 0, sentBytes: 0, received: 0, receivedBytes: 0 });
+export const noTraffic = () => ({ dials: 0, sent: 0, sentBytes: 0, received: 0, receivedBytes: 0 });
 
 const counts = data => data.length > longestPeriodic || !periodic.test(data);
 
@@ -15,6 +15,7 @@ class CountingSocket extends WebSocket {
     constructor(traffic, ...rest) {
         super(...rest);
         this.#traffic = traffic;
+        traffic.dials++;
         this.on('error', () => { });
         this.on('message', data => {
             if (counts(data)) {

@@ -2,7 +2,7 @@ import { now } from './clock.mjs';
 import { addDelay, noDelays } from './delays.mjs';
 
 /** What all members in this process have heard. A delivery that is repeated counts only as that. */
-export const tally = { delivered: 0, twice: 0, outOfOrder: 0, missed: 0, errors: 0 };
+export const tally = { delivered: 0, twice: 0, outOfOrder: 0, missed: 0, errors: 0, left: 0 };
 export const delays = noDelays();
 
 /** Checks that one member gets the numbered broadcasts of each sender once and in order. */

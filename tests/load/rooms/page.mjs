@@ -33,11 +33,17 @@ export class Page {
         on('message', ({ payload }) => listener.hear(payload));
         on('state', ({ key, value }) => this.#checkWrite(key, value));
         on('joined', () => this.#othersByEvents++);
-        on('left', () => this.#othersByEvents--);
+        on('left', () => {
+            this.#othersByEvents--;
+            tally.left++;
+        });
         on('away', () => this.isAway = true);
         on('open', () => this.isAway = false);
         on('missed', ({ count }) => tally.missed += count);
         on('error', error => {
+            if (error.message === 'Relay is stopping')
+                return;
+
             tally.errors++;
             this.firstError ??= error.message;
         });

@@ -15,9 +15,11 @@ let create;
 const countOf = holds => [...members.values()].filter(holds).length;
 
 const commands = {
-    async prepare({ ports, isHub, ...room }) {
+    /** With `seats`, the pages fill rooms of that size, and each has the number of its seat. */
+    async prepare({ ports, isHub, seats, ...room }) {
         const HyperToken = isHub ? null : await downloadModule(ports[0]);
-        create = index => isHub ? new HubClient(ports[0], index, room) : new Page(HyperToken, ports[index % ports.length], index, room);
+        const placeOf = index => seats ? [index % seats, { ...room, code: `${room.code}-${Math.floor(index / seats)}` }] : [index, room];
+        create = index => isHub ? new HubClient(ports[0], index, room) : new Page(HyperToken, ports[index % ports.length], ...placeOf(index));
     },
 
     async enter({ indexes, atOnce, state, patience }) {
@@ -46,9 +48,9 @@ const commands = {
 
     /** Takes the turns of all workers, and acts in those of its own members. */
     async speak(turns) {
-        for (const { sender, number, at, values } of turns.filter(turn => members.has(turn.sender))) {
+        for (const { sender, seat = sender, number, at, values } of turns.filter(turn => members.has(turn.sender))) {
             await delay(Math.max(0, at - now()));
-            members.get(sender).broadcast({ sender, number, at: Math.round(now() * 1000) / 1000, filler });
+            members.get(sender).broadcast({ sender: seat, number, at: Math.round(now() * 1000) / 1000, filler });
             if (values)
                 members.get(sender).write(values);
         }

@@ -96,6 +96,9 @@ public static class ServerNotices
     /// <summary>Asks a client for a new token.</summary>
     internal static ServerMessage TokenWanted() => Notice("type"u8, "relay:token"u8);
 
+    /// <summary>Asks a page to look for another relay.</summary>
+    internal static ServerMessage MoveWanted() => Notice("type"u8, "relay:move"u8);
+
     /// <summary>Answers relay:ice.</summary>
     /// <param name="servers">The STUN and TURN servers in JSON.</param>
     internal static ServerMessage IceServers(ReadOnlySpan<byte> servers)

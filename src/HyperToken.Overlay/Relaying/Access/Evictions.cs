@@ -1,8 +1,8 @@
 namespace HyperToken.Overlay.Relaying;
 
 /// <summary>
-/// Ends the connections of clients that have lost their access. A connection closes at once. The relay removes its client only after the
-/// current input, which may be in the middle of changing the client's room.
+/// Ends the connections of clients that have lost their access, or whose relay stops. A connection closes at once. The relay removes its
+/// client only after the current input, which may be in the middle of changing the client's room.
 /// </summary>
 internal sealed class Evictions
 {
@@ -16,6 +16,8 @@ internal sealed class Evictions
         // After the other reasons a page usually returns, and its room should not see it leave.
         if (reason is EvictionReason.UserRemoved or EvictionReason.RoomContested)
             client.Departure = Departure.Graceful;
+        else if (reason == EvictionReason.Stopping && client.Departure == Departure.SessionExpired)
+            client.Departure = Departure.ConnectionLost;
 
         (client.Port as IClientTraits)?.Evict(reason, now);
         _evicted.Add(client);
@@ -40,4 +42,7 @@ internal enum EvictionReason
 
     /// <summary>See <see cref="RoomName"/>.</summary>
     RoomContested,
+
+    /// <summary>See <see cref="PageMover"/>.</summary>
+    Stopping,
 }

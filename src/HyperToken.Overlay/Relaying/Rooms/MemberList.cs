@@ -83,6 +83,9 @@ internal sealed class MemberList(RoomNews news, RoomBudget budget)
 
     public int Count => _members.Count;
 
+    /// <summary>The number of members that are not server code.</summary>
+    public int PageCount => _activePages.Count + _frozenPages.Count;
+
     public IReadOnlyCollection<RoomMember> All => _members.Values;
 
     /// <summary>The page that has been in the room the longest. Frozen pages count only if there are no others.</summary>

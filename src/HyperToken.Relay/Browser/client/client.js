@@ -241,8 +241,11 @@ export class Client {
     return this.#isLinksTurn && this.#nextFrame() || this.#nextEntry() || this.#nextFrame();
   }
 
-  /** Handles the relay's welcome. `downtime` is the time since the last message from any relay. */
-  opened(welcome, downtime) {
+  /**
+   * Handles the relay's welcome. `downtime` is the time since the last message from any relay. `wasConnected` means that the previous
+   * connection has worked until now.
+   */
+  opened(welcome, downtime, wasConnected) {
     const hasMoved = this.address !== null && this.address !== welcome.peerId;
     this.welcome = welcome;
     this.address = welcome.peerId;
@@ -255,7 +258,7 @@ export class Client {
 
     this.kept.opened();
     this.rooms.opened(Date.now() - downtime);
-    this.peers.reconnect(hasMoved);
+    this.peers.reconnect(hasMoved, wasConnected && Boolean(welcome.key));
     this.emit("open", { id: this.id, address: this.address });
     this.flushSoon();
   }

@@ -3,6 +3,9 @@ import { ignore, DEFAULT_TIMEOUT, randomText, VERSION } from "./shared.js";
 
 const MAX_RELAYS = 16;
 
+/** A load balancer may lead a moving client back to its own relay, which refuses it. So one round is not enough. */
+const ROUNDS_TO_MOVE = 4;
+
 /** Most web servers and proxies refuse a URL of over 8 KiB, with a response that pages cannot read. */
 const SAFE_TOKEN_LENGTH = 8000;
 
@@ -35,6 +38,9 @@ export class Dialer {
   #backOff = MIN_BACK_OFF;
   #timer;
 
+  /** The rounds that are left to find another relay while the connection still works. Null unless the client is moving. */
+  #roundsToMove = null;
+
   constructor(addresses, { token, WebSocket = globalThis.WebSocket }, client, onWelcome) {
     this.#client = client;
     [this.#tokenProvider, this.#token] = typeof token === "function" ? [token] : [null, token];
@@ -57,8 +63,15 @@ export class Dialer {
   }
 
   dialSoon() {
-    this.#schedule(this.#backOff * (0.5 + Math.random()), () => this.#beginRound());
-    this.#backOff = Math.min(this.#backOff * 2, MAX_BACK_OFF);
+    this.#roundsToMove = null;
+    this.#scheduleRound();
+  }
+
+  /** Looks for another relay while the connection still works. A failure is no error, because the client can stay. */
+  dialOthers() {
+    this.stop();
+    this.#roundsToMove = ROUNDS_TO_MOVE;
+    this.#beginRound();
   }
 
   /** Calls the page's function for tokens. A failure is reported, and yields no token. */
@@ -71,8 +84,16 @@ export class Dialer {
 
   stop() {
     this.#round++;
+    this.#roundsToMove = null;
     clearTimeout(this.#timer);
     this.#relays.forEach(relay => this.#endAttempt(relay)?.close(1000));
+  }
+
+  get #isMoving() { return this.#roundsToMove !== null; }
+
+  #scheduleRound() {
+    this.#schedule(this.#backOff * (0.5 + Math.random()), () => this.#beginRound());
+    this.#backOff = Math.min(this.#backOff * 2, MAX_BACK_OFF);
   }
 
   /**
@@ -106,7 +127,10 @@ export class Dialer {
         return;
     }
 
-    this.#untried = [...new Set([this.#lastRelay, ...this.#relays])].filter(relay => this.#relays.includes(relay) && !relay.socket);
+    // A moving client tries its own address too, which may be that of a load balancer.
+    const others = this.#relays.filter(relay => relay !== this.#lastRelay);
+    const order = this.#isMoving ? [...others, this.#lastRelay] : [this.#lastRelay, ...others];
+    this.#untried = order.filter(relay => this.#relays.includes(relay) && !relay.socket);
     this.#tryNext();
   }
 
@@ -114,8 +138,10 @@ export class Dialer {
     const relay = this.#untried.shift();
     if (this.#untried.length > 0)
       this.#schedule(this.#lastRelay ? delay : DEFAULT_TIMEOUT, () => this.#tryNext());
+    else if (!this.#isMoving || --this.#roundsToMove > 0)
+      this.#scheduleRound();
     else
-      this.dialSoon();
+      clearTimeout(this.#timer);
 
     if (relay)
       this.#try(relay);
@@ -129,7 +155,8 @@ export class Dialer {
     searchParams.set("hypertoken-start", this.#client.rooms.next || this.#client.rooms.isRefused ? "room" : "lobby");
 
     // A relay that has not joined its network sends the page on, until all others have failed too.
-    searchParams.set("hypertoken-others", Number(this.#failures < this.#relays.length - 1));
+    searchParams.set("hypertoken-others", Number(this.#isMoving || this.#failures < this.#relays.length - 1));
+    searchParams.set("hypertoken-moving", Number(this.#isMoving));
     if (this.#tokenProvider)
       searchParams.set("hypertoken-renews", 1);
     if (this.#token)
@@ -167,6 +194,9 @@ export class Dialer {
 
     if (this.#untried.length > 0)
       this.#tryNext(BUSY_ATTEMPT_DELAY);
+    if (this.#isMoving)
+      return;
+
     if (reason)
       this.#client.emit("error", new Error(reason));
     else if (++this.#failures === this.#relays.length + 1)

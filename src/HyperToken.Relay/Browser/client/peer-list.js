@@ -94,8 +94,10 @@ export class PeerList {
       this.#admitAsNew(peer);
     if (this.#client.kept.list.find(id) && (!peer.isPresent || peer.leftAt))
       this.addToRoom(peer);
+
+    // A member that may have missed more than what was in flight asks for it.
     if (hasMoved)
-      peer.reconnect(false);
+      peer.retransmit();
 
     this.#release(placeholder?.held);
     return peer;
@@ -228,9 +230,15 @@ export class PeerList {
     }
   }
 
-  reconnect(hasMoved) {
+  /** After a `seamless` move between relays that keep the room, the members need no proof, and no broadcast is missing. */
+  reconnect(hasMoved, seamless) {
     this.#movedAt = hasMoved ? Date.now() : this.#movedAt;
-    this.all.filter(peer => !peer.dormantSince).forEach(peer => peer.reconnect(this.#hasJustMoved));
+    for (const peer of this.all.filter(each => !each.dormantSince)) {
+      if (seamless && peer.isMember)
+        peer.retransmit();
+      else
+        peer.reconnect(this.#hasJustMoved);
+    }
   }
 
   /** Handles a message that has come through a relay. */

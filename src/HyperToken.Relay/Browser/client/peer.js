@@ -215,6 +215,12 @@ export class Peer {
     }
   }
 
+  /** Sends the unacknowledged items again. An idle link sends nothing. */
+  retransmit() {
+    this.link?.repeat();
+    this.#client.scheduleSend(this);
+  }
+
   async prove(friends) {
     const was = await Promise.all(friends.map(friend => friend.proofFor(this.address)));
     await this.post({ type: "hypertoken:link", was }).catch(ignore);
@@ -231,10 +237,8 @@ export class Peer {
     const hasTimedOut = this.link?.hasTimedOut(now);
     if (hasTimedOut || this.channel?.isOpen === false && now > this.#retryAt)
       this.channel?.close();
-    if (hasTimedOut) {
-      this.link.repeat();
-      this.#client.scheduleSend(this);
-    }
+    if (hasTimedOut)
+      this.retransmit();
 
     // An empty item serves as a ping.
     if (wantsRoundTrip && this.isPresent && this.isUpToDate && this.link?.isIdle && now - this.link.acknowledgedAt > PING_INTERVAL)
@@ -285,8 +289,7 @@ export class Peer {
 
   /** Retransmits, because items in flight may be lost, or overtaken on the new path. */
   changePath() {
-    this.link.repeat();
-    this.#client.scheduleSend(this);
+    this.retransmit();
     this.member.emit("path", { id: this.id, path: this.path });
   }
 

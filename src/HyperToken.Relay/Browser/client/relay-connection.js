@@ -129,6 +129,10 @@ export class RelayConnection {
   }
 
   #opened(socket, welcome) {
+    // A client that moves has kept its old connection until now.
+    const wasConnected = this.isOpen;
+    this.#drop(4000);
+
     const { peerId, rateLimit = { maxMessages: 100, windowMs: 1000 }, relays = [] } = welcome;
     const downtime = Date.now() - this.#lastReceivedAt;
     socket.onmessage = joinParts(text => this.#received(text));
@@ -142,7 +146,7 @@ export class RelayConnection {
     this.#burst = rateLimit ? Math.min(16, Math.max(0, rateLimit.maxMessages / 3 - 2)) : 0;
     this.#nextSendAt = -Infinity;
     this.#client.sleep.heardRelay();
-    this.#client.opened(welcome, downtime);
+    this.#client.opened(welcome, downtime, wasConnected);
     this.#dialer.addAdvertised(relays);
   }
 
@@ -154,6 +158,8 @@ export class RelayConnection {
       this.#client.rooms.restartTimeout();
     else if (message.type === "relay:relays" && !message.fromPeerId)
       this.#dialer.addAdvertised(message.relays);
+    else if (message.type === "relay:move" && !message.fromPeerId)
+      this.#dialer.dialOthers();
     else if (message.type === "relay:token" && !message.fromPeerId)
       this.#renewToken(this.#socket);
     else
