@@ -10,7 +10,8 @@ internal static class DrainVerb
 {
     private const string Help = """
         The node hands its durable messages, cursors, rooms, removed users and claims to the nodes that stay, and takes no new ones.
-        It keeps running, and serves its clients and subscriptions as before. Stop it afterwards, or undo the drain.
+        A relay also moves the pages in its rooms to other relays, if they can move unnoticed.
+        The node keeps running, and serves its clients and subscriptions as before. Stop it afterwards, or undo the drain.
         The command waits as long as copying makes progress. The node keeps draining if the command fails or is interrupted.
         A node that restarts is not draining.
         The command warns on standard error if another node is silent, or if fewer nodes than min-copies would stay.

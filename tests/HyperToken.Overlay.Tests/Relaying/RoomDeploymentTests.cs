@@ -50,7 +50,8 @@ public sealed class RoomDeploymentTests
             _deployment.Add(2 + _network.Random.Next(5));
 
             var writers = Enumerable.Range(0, KeptRooms).Select(room => Enter($"KEPT-{room}")).ToList();
-            _player = Enter("GAME");
+            _player = Enter("GAME", canMove: seed % 2 == 0);
+            _player.AskedToMove = MovePlayer;
             _network.RunUntil(() => writers.Append(_player).All(page => page.Client.IsInRoom));
             writers.ForEach(writer => writer.Write("text", _text));
             var moderator = AnyRelay();
@@ -95,8 +96,17 @@ public sealed class RoomDeploymentTests
 
         private void SendPlayerAway(RelayMachine relay)
         {
-            if (_player.Relay == relay)
+            if (_player.Relay != relay)
+                return;
+
+            if (!_player.Traits.CanMove || !relay.Component.Mover.TryDismiss(_player.AtRelay, _deployment.StopLimit, _network.Now))
                 _player.Break(isNoticed: true);
+        }
+
+        private void MovePlayer()
+        {
+            if (Array.FindAll(Relays, relay => !relay.Component.Drain.IsDraining) is [_, ..] staying)
+                _player.MoveTo(staying[_network.Random.Next(staying.Length)]);
         }
 
         private void KeepPlaying() => _network.After(TimeSpan.FromMilliseconds(_network.Random.Next(2000)), () =>
@@ -110,8 +120,8 @@ public sealed class RoomDeploymentTests
 
         private void SetSpeed(RelayMachine relay) => relay.BytesPerSecond = _deployment.IsSlow ? SlowBytesPerSecond : null;
 
-        private VirtualPage Enter(string code) =>
-            new(_network, AnyRelay(), new RoomJoinOptions(code) { StateRetention = TimeSpan.FromHours(12) });
+        private VirtualPage Enter(string code, bool canMove = false) =>
+            new(_network, AnyRelay(), new RoomJoinOptions(code) { StateRetention = TimeSpan.FromHours(12) }, new() { CanMove = canMove });
 
         private RelayMachine AnyRelay()
         {

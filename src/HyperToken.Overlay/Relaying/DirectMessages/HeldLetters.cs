@@ -6,7 +6,7 @@ namespace HyperToken.Overlay.Relaying;
 /// Holds back a letter that has overtaken its sender's writes to a room's state, which may travel as a broadcast. The sender's later
 /// letters wait behind it, and nobody else's do. The wait ends after <see cref="RelaySettings.OrderPatience"/>, or when too much is held.
 /// </summary>
-internal sealed class HeldLetters(RelaySettings settings, Action<Letter, RemoteRelay> deliver)
+internal sealed class HeldLetters(RelaySettings settings, RelayCounters counters, Action<Letter, RemoteRelay> deliver)
 {
     private const int MaxBytes = 4 << 20;
 
@@ -60,6 +60,9 @@ internal sealed class HeldLetters(RelaySettings settings, Action<Letter, RemoteR
         {
             _byAge.Dequeue();
             _bytes -= oldest.Letter.CalculateSize();
+            if (!oldest.IsOver && IsEarly(oldest.Letter, oldest.Holder))
+                counters.GapsGivenUp++;
+
             oldest.IsOver = true;
             DeliverReady(oldest.Letter.Client);
         }

@@ -21,7 +21,7 @@ internal sealed class LetterReceiver(
     /// <summary>Finds another relay among the holders of a room.</summary>
     public Func<string, RemoteRelay, Holder?> FindHolder { private get; set; } = static (_, _) => null;
 
-    public HeldLetters Held => field ??= new(settings, DeliverRemote);
+    public HeldLetters Held => field ??= new(settings, counters, DeliverRemote);
 
     /// <summary>The time at which <see cref="Advance"/> has to be called next.</summary>
     public Instant NextDeadline => Instant.Min(Held.NextDeadline, Instant.EarliestOf(_early, relay => relay.EarlyLetters.NextDeadline));
