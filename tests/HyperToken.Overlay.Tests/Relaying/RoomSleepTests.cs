@@ -137,7 +137,9 @@ public sealed class RoomSleepTests
             foreach (var (page, wokeAt) in _wokeAt.Where(each => _hostSince.ContainsKey(each.Key)))
                 Assert.DoesNotContain(_hostSince, other => other.Key != page && other.Value + NewsTime < wokeAt);
 
-            foreach (var (frozen, _) in _frozenAt.Where(each => each.Value + NewsTime < Network.Now))
+            // A letter between relays that is lost twice takes over a second.
+            var freezeTime = Network.LossPercent > 0 ? 2 * NewsTime : NewsTime;
+            foreach (var (frozen, _) in _frozenAt.Where(each => each.Value + freezeTime < Network.Now))
                 Assert.DoesNotContain(Pages, page => IsActive(page) && page.View.HostPageId == frozen.Id && !HasJustWoken(page));
         }
 
