@@ -18,6 +18,9 @@ internal static class MainRatios
     /// <summary>Runs of the same build differ by less than this factor.</summary>
     private const double Noise = 1.5;
 
+    /// <summary>Any change of the protocol draws other random numbers, which moves the bytes of upkeep by less than this factor.</summary>
+    private const double UpkeepTolerance = 1.1;
+
     /// <returns>1 if a message was lost, or if a ratio has become worse or is missing in RESULTS.md.</returns>
     public static async Task<int> RunAsync(string[] args)
     {
@@ -51,6 +54,9 @@ internal static class MainRatios
         await foreach (var ratio in InOneProcessAsync(options.Rounds))
             isFine &= Judge(ratio, results.Find("figure", ratio.Name, "ratio"));
 
+        foreach (var costs in UpkeepReport.Measure(UpkeepReport.DefaultPeers))
+            isFine &= JudgeUpkeep(UpkeepReport.RowOf(costs), costs.Total.Bytes, results);
+
         foreach (var (ratio, baseline) in released is null ? [] : await BesideReleasedAsync(released, own))
             isFine &= Judge(ratio, baseline);
 
@@ -63,11 +69,23 @@ internal static class MainRatios
     private static bool Judge(Ratio ratio, double? recorded)
     {
         var gain = ratio.MoreIsBetter ? ratio.Median / recorded : recorded / ratio.Median;
-        var verdict = gain switch { null => "MISSING", < 1 / Noise => "WORSE", > Noise => "better", _ => "holds" };
         double?[] figures = [ratio.Theirs, ratio.Ours, ratio.Median, ratio.Worst, recorded];
-        Console.WriteLine(Table.Line([ratio.Name, .. figures.Select(Table.Cell), verdict]));
+        Console.WriteLine(Table.Line([ratio.Name, .. figures.Select(Table.Cell), VerdictOf(gain, Noise)]));
         return gain >= 1 / Noise;
     }
+
+    /// <summary>These bytes are simulated, so they have no noise and need no other system beside them.</summary>
+    private static bool JudgeUpkeep(string row, double bytes, RecordedFigures results)
+    {
+        var recorded = results.Find(UpkeepReport.Title, row, "bytes");
+        var gain = recorded / bytes;
+        Console.WriteLine(Table.Line(
+            [$"{row}: bytes", .. new double?[] { null, bytes, null, null, recorded }.Select(Table.Cell), VerdictOf(gain, UpkeepTolerance)]));
+        return gain >= 1 / UpkeepTolerance;
+    }
+
+    private static string VerdictOf(double? gain, double tolerance) =>
+        gain is null ? "MISSING" : gain < 1 / tolerance ? "WORSE" : gain > tolerance ? "better" : "holds";
 
     /// <summary>Each system takes a minute or two, so only those run that a ratio needs. All of these ratios need NATS.</summary>
     private static async IAsyncEnumerable<OrdersReport> OrdersAsync(PublishOptions given)

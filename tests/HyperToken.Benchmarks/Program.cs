@@ -70,6 +70,8 @@ switch (args)
         return await LargeRun.RunAsync(args[1..]);
     case ["start", var program, var other]:
         return await StartRun.RunAsync(program, other);
+    case ["upkeep", ..]:
+        return UpkeepReport.Run(args[1..]);
     case ["ratios", ..]:
         return await MainRatios.RunAsync(args[1..]);
     case ["compare", ..]:

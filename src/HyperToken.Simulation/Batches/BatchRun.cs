@@ -186,6 +186,7 @@ internal static class JoinedNetwork
         Plan = run.EffectivePlan,
         ExtraCopies = run.ExtraCopies,
         SupernodesPerLeaf = run.SupernodesPerLeaf,
+        SupernodePreset = run.SupernodePreset,
         ExplicitK = run.ExplicitK,
         ExplicitAlpha = run.ExplicitAlpha,
         Seed = run.Seed,

@@ -1,5 +1,6 @@
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Strategy;
+using HyperToken.Overlay.Supernode;
 using HyperToken.Simulation.Options.Files;
 
 namespace HyperToken.Simulation.Options;
@@ -254,6 +255,9 @@ public sealed record SimulationOptions
         Build ?? (Peers <= MaxPeersByProtocol || HasLeaves ? NetworkBuild.Protocol : NetworkBuild.Warm);
 
     /// <summary>Whether the topology has leaves, or peers become leaves because nobody can dial them.</summary>
+    /// <summary>The quick preset lets the roles settle within seconds.</summary>
+    internal SupernodePreset SupernodePreset { get; init; } = SupernodePreset.Quick;
+
     internal bool HasLeaves => Topologies.HasRoles(Topology) || Nat > 0;
 
     internal bool HasFirewalls => Nat > 0 || BlockedPairs > 0;

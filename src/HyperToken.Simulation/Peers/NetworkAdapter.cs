@@ -136,6 +136,7 @@ internal struct NetworkAdapter(SimulationWorld world, Worker worker, int index)
             Dial(to, receiver, now);
 
         _links?.MarkUsed(to.Id, now);
+        world.Wire?.OnFrame(index, receiver, frame, now);
         if (_line is null)
         {
             Transmit(to, receiver, frame, opensLink);
@@ -352,6 +353,8 @@ internal struct NetworkAdapter(SimulationWorld world, Worker worker, int index)
             return;
         }
 
+        world.Wire?.OnDial(index, receiver, now);
+
         // Opening a link takes 1.5 round trips.
         var openAt = now + TimeSpan.FromMicroseconds(3 * world.Links.LatencyMicros(index, receiver, _sent));
         TrackLink(contact, now);
@@ -384,8 +387,11 @@ internal struct NetworkAdapter(SimulationWorld world, Worker worker, int index)
     private void OnClosed(Contact contact, bool isLost)
     {
         var hadLink = _links?.Remove(contact.Id) ?? _peer!.Peer.Neighbours.HasLink(contact.Id);
-        if (hadLink)
-            _peer!.Handle(new LinkClosed(contact, isLost), OwnTime(worker.Now));
+        if (!hadLink)
+            return;
+
+        world.Wire?.OnClosed(index, world.Directory.IndexOf(contact.Id), worker.Now);
+        _peer!.Handle(new LinkClosed(contact, isLost), OwnTime(worker.Now));
     }
 
     /// <summary>Notifies the other side if the link is new. Across a partition, any link times out on this side instead.</summary>

@@ -99,10 +99,13 @@ internal sealed class SimulationRun
             BuildByProtocol();
 
         if (_options.DialCost)
-            RunTasks(SimulationPhase.Settling, TimeToOpenTreeLinks, () => 0, total: 1);
+            Idle(TimeToOpenTreeLinks);
 
         _buildTime = _clock.Elapsed;
     }
+
+    /// <summary>Lets time pass in which no peer publishes or asks for anything.</summary>
+    public void Idle(TimeSpan time) => RunTasks(SimulationPhase.Settling, time, () => 0, total: 1);
 
     private void BuildByProtocol()
     {
@@ -113,7 +116,7 @@ internal sealed class SimulationRun
             () => _world.Peers.Count(peer => peer.IsUp && peer.PendingOperations == 0),
             _options.Peers);
         if (_options.Nat > 0)
-            RunTasks(SimulationPhase.Settling, TimeToBecomeLeaves, () => 0, total: 1);
+            Idle(TimeToBecomeLeaves);
         if (Topologies.HasRoles(_options.Topology))
             SettleRoles();
         if (_options.Holes > 0 && !_stop.IsCancellationRequested)

@@ -2,7 +2,6 @@ using HyperToken.Overlay;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Kademlia;
 using HyperToken.Overlay.Peer;
-using HyperToken.Overlay.Supernode;
 using HyperToken.Simulation.Batches;
 using HyperToken.Simulation.Claims;
 using HyperToken.Simulation.Engine;
@@ -10,6 +9,7 @@ using HyperToken.Simulation.Measures;
 using HyperToken.Simulation.Network;
 using HyperToken.Simulation.Options;
 using HyperToken.Simulation.Peers;
+using HyperToken.Simulation.Upkeep;
 using HyperToken.Simulation.Validation;
 
 namespace HyperToken.Simulation.Runs;
@@ -105,6 +105,9 @@ internal sealed class SimulationWorld
 
     /// <summary>Observes every broadcast frame if set.</summary>
     public IPayloadObserver? Observer { get; set; }
+
+    /// <summary>Counts all frames and links if set.</summary>
+    public WireTally? Wire { get; set; }
 
     public IEnumerable<SimulatedPeer> Alive => Peers.Where(peer => peer.IsUp);
 
@@ -209,10 +212,10 @@ internal static class PeerSettingsOfRun
         return settings with
         {
             Strategy = Topologies.StrategyOf(options.Topology),
-            Supernode = SupernodePreset.Quick.Settings with
+            Supernode = options.SupernodePreset.Settings with
             {
                 SupernodesPerLeaf = options.SupernodesPerLeaf,
-                MaxStandbyLeaves = SupernodePreset.Quick.Settings.MaxLeaves * (options.SupernodesPerLeaf - 1),
+                MaxStandbyLeaves = options.SupernodePreset.Settings.MaxLeaves * (options.SupernodesPerLeaf - 1),
             },
             Kademlia = ApplyUndefended(KademliaSettings.Of(options.ExplicitK, options.ExplicitAlpha), options.Undefended) with
             {
