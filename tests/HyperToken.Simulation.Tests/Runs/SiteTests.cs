@@ -181,10 +181,11 @@ public sealed class SiteTests
         Assert.Equal((5, 5), (supernodes.Length, supernodes.Count(supernode => supernode.Host.Site is null)));
     }
 
+    /// <summary>Returns at every step of the way from a leaf to a server of its own.</summary>
+    public static TheoryData<int> OfflineSeconds => [.. Enumerable.Range(5, 16).Select(step => 2 * step), 300];
+
     [Theory]
-    [InlineData(11)]
-    [InlineData(26)]
-    [InlineData(300)]
+    [MemberData(nameof(OfflineSeconds))]
     public void What_a_leaf_has_published_offline_should_reach_every_server_when_it_returns(int offlineSeconds)
     {
         var repair = new RepairSettings { Window = TimeSpan.FromSeconds(12), Retention = TimeSpan.FromSeconds(24) };

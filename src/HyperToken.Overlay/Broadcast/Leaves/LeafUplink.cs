@@ -81,6 +81,9 @@ internal sealed class LeafUplink
     /// </summary>
     public bool IsInUse(PeerNeighbours neighbours)
     {
+        // A peer that comes online while it is becoming a server has a first contact by the time it is one.
+        if (neighbours.IsLeaf)
+            _isCutOff = neighbours.Role!.Supernodes.Count == 0;
         if (neighbours.IsLeaf || !_hadSupernode)
             return neighbours.IsLeaf;
 
