@@ -55,7 +55,7 @@ internal sealed class ProvisionalStay(EnterRequest enter, DateTimeOffset entered
                 continue;
 
             originals.Add(entry);
-            entries[i] = new StateEntry(entry) { Stamp = state.ProvisionalStamp(entry.Key, NewKeyStamp) };
+            entries[i] = new StateEntry(entry) { Stamp = state.ProvisionalStamp(entry.Key, entry.Value, NewKeyStamp) };
         }
 
         return originals;

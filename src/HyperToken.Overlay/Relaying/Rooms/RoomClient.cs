@@ -149,7 +149,7 @@ internal sealed class RoomClient
     {
         var state = _view.State;
         var stamp = _view.NewKeyStamp > 0
-            ? state.ProvisionalStamp(key, _view.NewKeyStamp)
+            ? state.ProvisionalStamp(key, value, _view.NewKeyStamp)
             : RoomState.StampAfter(state.LastStamp, date, _secrets());
         var entry = new StateEntry { Key = key, Value = value, Stamp = stamp };
         if (state.CharactersAddedBy(entry) is > 0 and var growth && state.Characters + growth > RoomState.MaxCharacters)

@@ -91,7 +91,18 @@ internal sealed class RoomState
     /// Returns the stamp for a write in a provisional room: the next one after the entry that it replaces. The write thus wins against that
     /// entry, but loses against any that this replica has missed. Files and relays of any version keep this order.
     /// </summary>
-    public double ProvisionalStamp(string key, double newKeyStamp) => Find(key) is { } known ? Math.BitIncrement(known.Stamp) : newKeyStamp;
+    /// <remarks>
+    /// A state that is full of tombstones forgets the oldest. With its key's old stamp, a deletion would be forgotten before it has spread,
+    /// so it comes after half of them.
+    /// </remarks>
+    public double ProvisionalStamp(string key, string value, double newKeyStamp)
+    {
+        if (Find(key) is not { } known)
+            return newKeyStamp;
+
+        var lowest = value.Length == 0 && _tombstones.Count == MaxTombstones ? _tombstones.ElementAt(MaxTombstones / 2).Stamp : 0;
+        return Math.BitIncrement(Math.Max(known.Stamp, lowest));
+    }
 
     /// <summary>Whether an entry would replace the one for its key.</summary>
     public bool IsNewer(StateEntry entry) => Find(entry.Key) is not { } known

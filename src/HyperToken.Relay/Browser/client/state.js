@@ -159,7 +159,7 @@ export class SharedState {
     if (this.#sizeWith(key, text) > Math.max(MAX_STATE, this.#size))
       throw new RangeError(`The state of a room can have ${MAX_STATE} characters of JSON.`);
 
-    const stamp = this.#stampFor(key);
+    const stamp = this.#stampFor(key, text);
     this.#sendToPeers([[key, stamp, text]], peer => !peer.isMember || peer.channel?.isOpen);
     kept.write(key);
     this.#set(key, stamp, text, id, kept.access.user);
@@ -170,14 +170,20 @@ export class SharedState {
    * While the client may lack the real state, a write comes just after the entry that it replaces. So it loses against any that a
    * provisional room has missed, or that only a silent member has.
    */
-  #stampFor(key) {
+  #stampFor(key, text) {
     const { kept, presence } = this.#client;
     const newKeyStamp = kept.newKeyStamp || presence.newKeyStamp;
     if (!newKeyStamp)
       return stampAfter(this.#lastStamp);
 
     const known = this.#entries.get(key);
-    return known ? known[0] * (1 + Number.EPSILON) : newKeyStamp;
+    if (!known)
+      return newKeyStamp;
+
+    // A relay with too many deleted keys forgets the oldest. With its key's old stamp, a deletion would be forgotten before it has spread.
+    const deletions = text === null ? this.all.filter(entry => entry[2] === null).map(([, stamp]) => stamp) : [];
+    const lowest = deletions.length < MAX_DELETED ? 0 : deletions.sort((one, other) => one - other)[MAX_DELETED / 2];
+    return Math.max(known[0], lowest) * (1 + Number.EPSILON);
   }
 
   #sendToPeers(state, isRecipient) {
