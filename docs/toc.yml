@@ -74,6 +74,7 @@
     - href: explanation/supernodes.md
     - href: explanation/nat.md
     - href: explanation/low-latency.md
+    - href: explanation/upkeep.md
     - href: explanation/regions.md
     - href: explanation/log.md
     - href: explanation/durable-topics.md

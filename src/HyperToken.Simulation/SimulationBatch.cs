@@ -27,6 +27,22 @@ public static class SimulationBatch
         return new BatchRun(options, MemoryEstimate.Available(), progress).Run(stop);
     }
 
+    /// <summary>Runs the simulations like the overload without <paramref name="onEnded"/>, and reports each result at once.</summary>
+    /// <param name="options">The options of each simulation. All of them are checked before the first one runs.</param>
+    /// <param name="progress">Receives the progress a few times a second.</param>
+    /// <param name="onEnded">Gets the index and the result of each run that ends. It is never called during another report.</param>
+    /// <param name="stop">Stops the batch early.</param>
+    /// <exception cref="SimulationOptionsException">An option is invalid.</exception>
+    public static IReadOnlyList<SimulationResult> RunSimulationBatch(
+        IReadOnlyList<SimulationOptions> options,
+        IProgress<SimulationBatchProgress>? progress,
+        Action<int, SimulationResult> onEnded,
+        CancellationToken stop)
+    {
+        Check(options);
+        return new BatchRun(options, MemoryEstimate.Available(), progress) { OnEnded = onEnded }.Run(stop);
+    }
+
     /// <summary>Runs the simulations one after another, each with <paramref name="runner"/>.</summary>
     /// <param name="options">The options of each simulation. All of them are checked before the first one runs.</param>
     /// <param name="runner">Runs one simulation.</param>

@@ -79,8 +79,8 @@ internal static class MainRatios
     {
         var recorded = results.Find(UpkeepReport.Title, row, "bytes");
         var gain = recorded / bytes;
-        Console.WriteLine(Table.Line(
-            [$"{row}: bytes", .. new double?[] { null, bytes, null, null, recorded }.Select(Table.Cell), VerdictOf(gain, UpkeepTolerance)]));
+        double?[] figures = [null, bytes, null, null, recorded];
+        Console.WriteLine(Table.Line([$"{row}: bytes", .. figures.Select(Table.Cell), VerdictOf(gain, UpkeepTolerance)]));
         return gain >= 1 / UpkeepTolerance;
     }
 

@@ -39,7 +39,7 @@ internal static class Usage
               cut-off [OPTIONS]          what a node has that was cut off for a minute, beside Akka.NET's DistributedPubSub
               overload [OPTIONS]         what comes of it when all nodes publish as fast as they can
               steady [NUMBERS]           what a delivery costs at a steady rate
-              upkeep [PEERS]             the bytes of an idle peer, a quiet network and a join, by kind of frame (PEERS: {UpkeepReport.DefaultPeers})
+              upkeep [PEERS]             bytes by kind of frame: idle, quiet and joining peers (PEERS: {UpkeepReport.DefaultPeers})
               large [OPTIONS]            large messages between peers that are linked by WebSocket: whether all arrive, how fast, and the memory they take
               publish [OPTIONS]          topics with each node in a process of its own, beside DistributedPubSub and NATS
               cluster [OPTIONS]          topics in an Akka cluster, beside Akka.NET's DistributedPubSub on the same nodes

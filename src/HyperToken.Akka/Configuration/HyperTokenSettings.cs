@@ -207,7 +207,7 @@ public sealed record HyperTokenSettings
             Signatures = reader.Choice("signatures", Enum.GetValues<SignaturePolicy>()),
             Region = RegionId.Of(reader.Text("region", maxLength: 64)),
             Claims = ReadClaims(reader.Section("claims")),
-            MaintenanceInterval = maintenance.Duration("interval", TimeSpan.FromMilliseconds(100), TimeSpan.FromDays(1)),
+            ConfiguredMaintenanceInterval = maintenance.DurationIfSet("interval", TimeSpan.FromMilliseconds(100), TimeSpan.FromDays(1)),
             RejoinInterval = maintenance.Duration("rejoin-interval", TimeSpan.FromMilliseconds(10), TimeSpan.FromHours(1)),
             RefreshParallelism = maintenance.Int("parallelism", 1, 64),
             SeenFlushInterval = maintenance.Duration("seen-flush-interval", TimeSpan.FromMilliseconds(10), TimeSpan.FromMinutes(1)),
@@ -271,7 +271,7 @@ public sealed record HyperTokenSettings
             PingTimeout = reader.Duration("ping-timeout", TimeSpan.FromMilliseconds(1), TimeSpan.FromMinutes(5)),
             MaxPings = reader.Int("max-pings", 1, 10_000),
             FreshFor = reader.Duration("fresh-for", TimeSpan.Zero, TimeSpan.FromDays(1)),
-            ProbeInterval = reader.Duration("probe-interval", TimeSpan.FromMilliseconds(100), TimeSpan.FromDays(1)),
+            ConfiguredProbeInterval = reader.DurationIfSet("probe-interval", TimeSpan.FromMilliseconds(100), TimeSpan.FromDays(1)),
             BucketRefresh = reader.Duration("bucket-refresh", TimeSpan.FromSeconds(1), TimeSpan.FromDays(7)),
             SnapshotInterval = reader.Duration("snapshot-interval", TimeSpan.Zero, TimeSpan.FromSeconds(10)),
         };
@@ -307,7 +307,7 @@ public sealed record HyperTokenSettings
         return new TreeSettings
         {
             FanOut = reader.Int("fan-out", 1, 255),
-            ExtraCopies = reader.Int("extra-copies", 0, 255),
+            ConfiguredExtraCopies = reader.IntIfSet("extra-copies", 0, 255),
             DelegateSample = reader.Int("delegate-sample", 1, 255),
             Offers = reader.Int("offers", 1, 255),
             MinPerHalf = reader.Int("min-per-half", 1, 255),
@@ -334,7 +334,7 @@ public sealed record HyperTokenSettings
             MaxStreamGaps = reader.Int("max-stream-gaps", 1, 1_000_000),
             MaxGaps = reader.Int("max-gaps", 1, 10_000_000),
             ActiveFor = reader.Duration("active-for", TimeSpan.Zero, TimeSpan.FromMinutes(10)),
-            DigestInterval = reader.Duration("digest-interval", TimeSpan.FromMilliseconds(100), TimeSpan.FromMinutes(10)),
+            ConfiguredDigestInterval = reader.DurationIfSet("digest-interval", TimeSpan.FromMilliseconds(100), TimeSpan.FromMinutes(10)),
             DigestAge = reader.Duration("digest-age", TimeSpan.Zero, TimeSpan.FromMinutes(1)),
             MaxLatestMessages = reader.Int("max-latest-messages", 1, FrameCodec.MaxStreams),
             WindowInterval = reader.Duration("window-interval", TimeSpan.FromMilliseconds(100), TimeSpan.FromHours(1)),

@@ -68,6 +68,9 @@ public sealed record LinkSettings
     /// <summary>The time after which a silent network connection is pinged, and the time-out for the response.</summary>
     public required TimeSpan KeepAlive { get; init; }
 
+    /// <summary>Whether <see cref="KeepAlive"/> was set. If not, a TCP connection is pinged later, and must respond sooner.</summary>
+    internal bool IsKeepAliveSet { get; init; } = true;
+
     /// <summary>Whether the peer asks others to dial it, and dials those that ask.</summary>
     internal bool ChecksReachability { get; init; } = true;
 
@@ -99,6 +102,7 @@ public sealed record LinkSettings
             MaxDials = link.Int("max-dials", 1, 10_000),
             MaxWaitingDials = link.Int("max-waiting-dials", 0, 100_000),
             KeepAlive = link.Duration("keep-alive", TimeSpan.FromMilliseconds(100), TimeSpan.FromHours(1)),
+            IsKeepAliveSet = link.IsSet("keep-alive"),
             CloseTimeout = link.Duration("close-timeout", TimeSpan.FromMilliseconds(10), TimeSpan.FromMinutes(5)),
             ChecksReachability = link.Flag("check-reachability"),
             Encryption = link.Choice("encryption", EncryptionPolicy.On, EncryptionPolicy.Required, EncryptionPolicy.Off),

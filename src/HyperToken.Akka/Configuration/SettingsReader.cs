@@ -46,8 +46,9 @@ internal sealed class SettingsReader
         IsSet(_config, HyperTokenSettings.DefaultConfig, PathOf(name)) ? IntOrDefault(name, min, max) : null;
 
     /// <summary>A duration that the user has set; null for a value inherited from <c>reference.conf</c>.</summary>
-    public TimeSpan? DurationIfSet(string name, TimeSpan min, TimeSpan max) =>
-        IsSet(_config, HyperTokenSettings.DefaultConfig, PathOf(name)) ? Duration(name, min, max) : null;
+    public TimeSpan? DurationIfSet(string name, TimeSpan min, TimeSpan max) => IsSet(name) ? Duration(name, min, max) : null;
+
+    public bool IsSet(string name) => IsSet(_config, HyperTokenSettings.DefaultConfig, PathOf(name));
 
     /// <summary>
     /// Whether the user has set a setting. Merged configurations share value instances, so comparing references detects even a user's value

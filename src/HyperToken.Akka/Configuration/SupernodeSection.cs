@@ -39,8 +39,9 @@ internal static class SupernodeSection
             EvaluationInterval = reader.Duration(
                 "evaluation-interval", MinInterval, TimeSpan.FromHours(1), presetSettings.EvaluationInterval),
             GracePeriod = reader.Duration("grace-period", TimeSpan.Zero, TimeSpan.FromDays(1), presetSettings.GracePeriod),
-            HeartbeatInterval = reader.Duration(
-                "heartbeat-interval", MinInterval, TimeSpan.FromMinutes(10), presetSettings.HeartbeatInterval),
+            ConfiguredHeartbeatInterval =
+                reader.DurationOrDefault("heartbeat-interval", MinInterval, TimeSpan.FromMinutes(10))
+                ?? presetSettings.ConfiguredHeartbeatInterval,
             ElectionDelay = reader.Duration("election-delay", MinInterval, TimeSpan.FromHours(1), presetSettings.ElectionDelay),
             MaxLeaves = reader.Int("max-leaves", 1, 10_000, presetSettings.MaxLeaves),
             MaxStandbyLeaves = reader.Int("max-standby-leaves", 0, 20_000, presetSettings.MaxStandbyLeaves),
@@ -49,8 +50,7 @@ internal static class SupernodeSection
             MinSupernodes = reader.Int("min-supernodes", 1, 1_000_000, presetSettings.MinSupernodes),
             LeavesPerSupernode = reader.Int("leaves-per-supernode", 1, 1_000_000, presetSettings.LeavesPerSupernode),
             ConfiguredBandwidth = reader.NumberOrDefault("bandwidth", 0, 1e12),
-            AnnouncementWait = reader.Duration(
-                "announcement-wait", TimeSpan.Zero, TimeSpan.FromMinutes(1), presetSettings.AnnouncementWait),
+            ConfiguredAnnouncementWait = reader.DurationOrDefault("announcement-wait", TimeSpan.Zero, TimeSpan.FromMinutes(1)),
         });
     }
 }

@@ -1,6 +1,8 @@
 using System.Buffers;
 using System.Buffers.Binary;
+using System.Diagnostics;
 using System.IO.Pipelines;
+using System.Runtime.CompilerServices;
 using System.Security.Authentication;
 using System.Security.Cryptography;
 using HyperToken.Configuration;
@@ -24,6 +26,7 @@ internal sealed class PeerAuthentication(KeyPair keys, HyperTokenSettings settin
     private const string KeyNotProven = "it does not hold the key that it shows.";
 
     private readonly RecentChallenges _sentChallenges = new();
+    private readonly ConditionalWeakTable<IByteChannel, StrongBox<TimeSpan>> _roundTrips = [];
 
     public TlsHandshake Tls { get; } = new(keys, settings.Link);
 
@@ -74,6 +77,9 @@ internal sealed class PeerAuthentication(KeyPair keys, HyperTokenSettings settin
         }
     }
 
+    /// <summary>Returns the time from this side's challenge to the other side's proof, or null if the stream had no handshake.</summary>
+    public TimeSpan? RoundTripOf(IByteChannel channel) => _roundTrips.TryGetValue(channel, out var roundTrip) ? roundTrip.Value : null;
+
     /// <summary>
     /// Decides whether to ask for TLS. The cluster is responsible for securing Akka.Remote, so its links ask for TLS only if encryption is
     /// required and missing.
@@ -94,6 +100,7 @@ internal sealed class PeerAuthentication(KeyPair keys, HyperTokenSettings settin
             throw new DialException($"{channel.RemoteName} is refused. {Admission.StrangerRefusal}") { NeedsOperator = true };
 
         _sentChallenges.Add(handshake.Challenge);
+        var challengedAt = Stopwatch.GetTimestamp();
         await WriteAsync(channel.Output, handshake.Challenge, cancellation).ConfigureAwait(false);
         var ownProof = await ReceiveAsync(handshake, channel, cancellation).ConfigureAwait(false);
         if (!Admission.Allows(handshake.Remote))
@@ -116,6 +123,7 @@ internal sealed class PeerAuthentication(KeyPair keys, HyperTokenSettings settin
 
         await WriteAsync(channel.Output, ownProof, cancellation).ConfigureAwait(false);
         await ReceiveAsync(handshake, channel, cancellation).ConfigureAwait(false);
+        _roundTrips.AddOrUpdate(channel, new StrongBox<TimeSpan>(Stopwatch.GetElapsedTime(challengedAt)));
         if (!Admission.TryAdmit(channel, handshake, isDialler))
             throw Failure(channel, HandshakeError.OtherNetwork, isTwin: false);
     }

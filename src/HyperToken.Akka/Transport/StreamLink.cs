@@ -70,13 +70,16 @@ internal sealed class StreamLink : ILink, IThreadPoolWorkItem
         IsOutbound = dialled is not null;
         _announcedContact = self.Contact;
         _ackDelay = channel.Trust == LinkTrust.Cluster ? new AckDelay(WakeWriter, TimeProvider.System) : null;
-        _keepAlive = channel.BytesReceived is null ? null : new KeepAlive();
+        _keepAlive = channel.BytesReceived is null ? null : new KeepAlive(isConfigured: settings.IsKeepAliveSet);
         var abilities = LinkAbilities.All | (settings.IsInClosedCluster ? LinkAbilities.ClosedCluster : LinkAbilities.None);
         var seenAt = RemoteIp is { } ip ? new IPEndPoint(ip, IsOutbound ? channel.RemoteEndPoint!.Port : 0) : null;
         _queue.Add(FrameCodec.Encode(new HelloFrame(_announcedContact) { Abilities = abilities, SeenAt = seenAt }));
     }
 
     public bool IsOutbound { get; }
+
+    /// <inheritdoc cref="LinkOpened.RoundTrip"/>
+    public TimeSpan? HandshakeRoundTrip { get; init; }
 
     /// <summary>Whether the other side is a peer of the same actor system.</summary>
     public bool IsInProcess => _channel is PipeChannel;

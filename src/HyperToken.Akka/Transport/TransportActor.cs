@@ -264,7 +264,10 @@ internal sealed class TransportActor : UntypedActor, IWithTimers
             return false;
         }
 
-        var link = new StreamLink(channel, _self, _settings.Link, _settings.MaxFrameBytes, dialled, proven);
+        var link = new StreamLink(channel, _self, _settings.Link, _settings.MaxFrameBytes, dialled, proven)
+        {
+            HandshakeRoundTrip = _authentication?.RoundTripOf(channel),
+        };
         if (!_self.TryReplace(channel, link))
         {
             channel.Close(LinkCloseReason.Gone);

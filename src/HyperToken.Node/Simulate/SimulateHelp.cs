@@ -63,6 +63,7 @@ internal sealed class SimulateHelp(IReadOnlyList<Option> inputOutputOptions, Opt
 
         Output:
           Tables, JSON or CSV go to standard output after the last run; progress and errors go to standard error.
+          The progress includes the main figures of each run that ends.
           Ctrl-C stops the current runs. The results so far are printed, and unfinished runs are marked.
 
         Exit code:

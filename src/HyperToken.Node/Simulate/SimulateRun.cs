@@ -58,7 +58,7 @@ internal sealed class SimulateRun(
         try
         {
             var results = simulator is null
-                ? SimulationBatch.RunSimulationBatch(Options, progress, stop)
+                ? SimulationBatch.RunSimulationBatch(Options, progress, OnRunEnded, stop)
                 : SimulationBatch.RunSimulationBatch(Options, simulator, progress, stop);
 
             // Label each result with its values of the swept settings: those that differ between the runs.
@@ -70,6 +70,13 @@ internal sealed class SimulateRun(
         {
             progress.End();
         }
+    }
+
+    /// <summary>The table comes after the last run, which may take minutes.</summary>
+    private void OnRunEnded(int index, SimulationResult result)
+    {
+        if (settings.Runs.Count > 1 && !result.IsPartial)
+            progress.Keep(ProgressText.OfEnded(index + 1, settings.Runs.Count, result));
     }
 
     private string Format(IReadOnlyList<SimulationResult> results) => settings.Format switch

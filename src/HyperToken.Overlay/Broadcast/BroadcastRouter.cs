@@ -85,7 +85,7 @@ public sealed class BroadcastRouter : IPeerFeature
             settings.Tree, meshFanOut, memory, congestion, signatures, scores, random, counters, scratch.Subtrees, own, delaysAcks);
         _subtrees = _tree.Subtrees;
 
-        var extraCopies = settings is { Plan: not BroadcastPlan.Epidemic, Tree.ExtraCopies: > 0 and var count }
+        var extraCopies = settings is { Plan: not BroadcastPlan.Epidemic, Tree.ConfiguredExtraCopies: not 0 and var count }
             ? new ExtraCopies(count, congestion, signatures, random, counters, scratch)
             : null;
         _uplink = new LeafUplink(_tree.Timeouts, congestion, counters, window, _large.OwnChunks) { ExtraCopies = extraCopies };
@@ -99,7 +99,7 @@ public sealed class BroadcastRouter : IPeerFeature
             OverloadDetector = overloadDetector,
         };
         Receiver = new PayloadReceiver(
-            settings, memory, congestion, signatures, scores, _tree, _forwarder, _large, supernode?.AnnouncementWait ?? default, random,
+            settings, memory, congestion, signatures, scores, _tree, _forwarder, _large, supernode, random,
             counters)
         {
             OnConflict = onConflict,
@@ -222,7 +222,7 @@ public sealed class BroadcastRouter : IPeerFeature
                 _tree.OnOffer(from, offer, turn);
                 break;
             case HaveFrame have when turn.Neighbours.IsLeaf && _memory.Find(have.Id) is null:
-                Receiver.OnAnnounced(from, have.Id, turn.Now);
+                Receiver.OnAnnounced(from, have.Id, turn);
                 break;
             // A former supernode, now a leaf, declines to forward the message.
             case HaveFrame { Served: 0 } have when from.Mode == ContactMode.Leaf:

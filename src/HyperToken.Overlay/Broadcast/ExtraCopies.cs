@@ -11,15 +11,22 @@ namespace HyperToken.Overlay.Broadcast;
 /// Spends idle bandwidth on latency (docs/explanation/low-latency.md): unacknowledged copies of a small message race its tree. They are
 /// epidemic frames without hops left, which every version delivers, and only peers that send extra copies themselves pass on.
 /// </summary>
+/// <remarks>
+/// Unless the user has set a <c>fanOut</c>, only supernodes send them, to each other. A frame that a supernode misses delays all its
+/// leaves, and beside their payloads a few more cost little.
+/// </remarks>
 internal sealed class ExtraCopies(
-    int fanOut, Congestion congestion, BroadcastSignatures signatures, RandomSource random, PeerCounters counters, PeerScratch scratch)
+    int? fanOut, Congestion congestion, BroadcastSignatures signatures, RandomSource random, PeerCounters counters, PeerScratch scratch)
 {
     /// <summary>A longer envelope could fill a line with its copies before congestion control notices.</summary>
     private const int MaxBytes = 2 << 10;
 
+    private const int LeavesPerCopy = 18;
+
     private static readonly TimeSpan MaxAge = TimeSpan.FromSeconds(1);
 
-    private readonly EpidemicPlan _plan = new(fanOut);
+    /// <summary>Whether leaves and their standby supernodes send each other copies too.</summary>
+    public bool IncludeLeaves => fanOut is not null;
 
     public static bool IsExtraCopy(in HopHeader header) => header is { Plan: BroadcastPlan.Epidemic, TimeToLive: 0 };
 
@@ -27,9 +34,17 @@ internal sealed class ExtraCopies(
 
     public bool AreWanted(HeldMessage held, Instant now) => Suit(held, now) && !congestion.IsCongested;
 
+    /// <summary>Whether this peer sends copies under a plan. By default it sends none with regions, which they would cross.</summary>
+    public bool AreSentFor(BroadcastPlan plan, PeerNeighbours neighbours) =>
+        fanOut is not null || (plan != BroadcastPlan.Tree && neighbours is { Role.PrimaryLeaves.Count: > 0, Region.IsSet: false });
+
     public void SendToRandomContacts(HeldMessage held, in PeerId origin, Contact from, Turn turn)
     {
-        _plan.ChooseNextHops(turn.Neighbours, origin, from, random, scratch.Recipients);
+        var count = fanOut ?? (turn.Neighbours.Role!.PrimaryLeaves.Count / LeavesPerCopy);
+        if (count == 0 || !AreWanted(held, turn.Now))
+            return;
+
+        new EpidemicPlan(count).ChooseNextHops(turn.Neighbours, origin, from, random, scratch.Recipients);
         SendTo(scratch.Recipients, held, turn);
         scratch.Recipients.Clear();
     }

@@ -23,7 +23,7 @@ internal sealed class Forwarder(
     private static readonly NaivePlan Naive = new();
     private EpidemicPlan? _epidemic;
 
-    /// <summary>Null unless <see cref="TreeSettings.ExtraCopies"/> is set.</summary>
+    /// <summary>Null if the settings rule out <see cref="TreeSettings.ExtraCopies"/>.</summary>
     public ExtraCopies? ExtraCopies { get; init; }
 
     public static bool UsesTree(BroadcastPlan plan) => plan is BroadcastPlan.Tree or BroadcastPlan.Supernode;
@@ -66,7 +66,7 @@ internal sealed class Forwarder(
             Serve(held, body, from, header, turn);
         else if (UsesTree(header.Plan))
             return;
-        else if (ExtraCopies is not null && ExtraCopies.IsExtraCopy(header))
+        else if (ExtraCopies.IsExtraCopy(header) && ExtraCopies?.AreSentFor(header.Plan, turn.Neighbours) == true)
             ExtraCopies.SendToRandomContacts(held, body.Origin, from, turn);
         else if (header.TimeToLive == 0)
             counters.Expired += held.Count;
@@ -90,8 +90,8 @@ internal sealed class Forwarder(
             tree.Own.TakeOverFromLeaf(held);
 
         // Earlier releases do not count a peer that had the message before the tree brought it.
-        if (!header.WantsReach)
-            ExtraCopies?.SendToRandomContacts(held, body.Origin, from, turn);
+        if (!header.WantsReach && ExtraCopies?.AreSentFor(header.Plan, turn.Neighbours) == true)
+            ExtraCopies.SendToRandomContacts(held, body.Origin, from, turn);
     }
 
     /// <summary>Sends a message by one of the plans without acknowledgements, and returns the number of receivers.</summary>
@@ -126,9 +126,8 @@ internal sealed class Forwarder(
         // A leaf's link has measured its round trip itself, because it is always paced.
         var pacing = congestion.PacingFor(held, Durations.IdleRoundTrip, turn.Now);
         var sentTo = LeafService.SendToPrimaryLeaves(held, pacing, role, origin, from, turn);
-        var extra = isKept
-            ? LeafService.SendToStandbyLeaves(held, role, origin, from, ExtraCopies?.AreWanted(held, turn.Now) == true, turn)
-            : 0;
+        var asCopies = ExtraCopies is { IncludeLeaves: true } && ExtraCopies.AreWanted(held, turn.Now);
+        var extra = isKept ? LeafService.SendToStandbyLeaves(held, role, origin, from, asCopies, turn) : 0;
         congestion.OnSentToLeaves((long)(sentTo + extra) * held.Length, turn.Now);
         counters.PayloadsSent += (sentTo + extra) * held.Count;
         return sentTo;

@@ -8,6 +8,7 @@ using HyperToken.Overlay.Broadcast.Validation;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Peer;
 using HyperToken.Overlay.Strategy;
+using HyperToken.Overlay.Supernode;
 using HyperToken.Overlay.Wire;
 
 namespace HyperToken.Overlay.Broadcast;
@@ -22,7 +23,7 @@ internal sealed class PayloadReceiver(
     TreeBroadcasts tree,
     Forwarder forwarder,
     LargeMessages large,
-    TimeSpan announcementWait,
+    SupernodeSettings? supernode,
     RandomSource random,
     PeerCounters counters)
 {
@@ -44,10 +45,10 @@ internal sealed class PayloadReceiver(
     public Instant NextDeadline => _announcements?.NextDeadline ?? Instant.Never;
 
     /// <summary>Records that a supernode has announced a message that this leaf lacks.</summary>
-    public void OnAnnounced(Contact from, MessageId id, Instant now)
+    public void OnAnnounced(Contact from, MessageId id, Turn turn)
     {
         if (Filter?.Knows(id) != true)
-            (_announcements ??= new Announcements(announcementWait, memory, congestion, counters)).OnHave(from, id, now);
+            (_announcements ??= new Announcements(supernode ?? new(), memory, congestion, counters)).OnHave(from, id, turn);
     }
 
     /// <summary>Requests the announced messages that have not arrived in time.</summary>

@@ -15,18 +15,11 @@ internal sealed class Membership
     /// <summary>The number of failed attempts after which the application is notified. The peer keeps trying.</summary>
     private const int AttemptsToReport = 3;
 
-    /// <summary>
-    /// The number of consecutive refreshes to skip while churn is low. Each would cost 20 queries or more and find nothing.
-    /// </summary>
-    private const int MaxSkipped = 9;
-
-    /// <summary>Churn is low if fewer than one in this many contacts were added or evicted.</summary>
-    private const int LowChurnRatio = 50;
-
     private readonly PeerId _self;
     private readonly PeerSettings _settings;
     private readonly RandomSource _random;
     private readonly LookupStarter _lookups;
+    private readonly RefreshPace _pace;
     private IReadOnlyList<Contact> _bootstrapPeers = [];
     private TableFill? _fill;
     private Activity _activity;
@@ -35,8 +28,6 @@ internal sealed class Membership
 
     /// <summary>The earliest time for the next join attempt or refresh.</summary>
     private Instant _nextTry = Instant.Never;
-    private int _changesSinceRefresh;
-    private int _skippedRefreshes;
     private int _attempts;
     private bool _hasLostContacts;
     private bool _isJoinDue;
@@ -50,6 +41,7 @@ internal sealed class Membership
         _settings = settings;
         _random = random;
         _lookups = lookups;
+        _pace = new RefreshPace(backsOff: settings.ConfiguredMaintenanceInterval is null);
     }
 
     /// <summary>What is running. A maintenance round has two steps: <c>Probing</c> pings, then <c>Round</c> fills the table.</summary>
@@ -151,7 +143,7 @@ internal sealed class Membership
                     turn.Signal(new SettleTable(SettlePurpose.Maintenance));
                 break;
             case ContactAdded or ContactEvicted:
-                _changesSinceRefresh++;
+                _pace.OnChange();
                 _hasLostContacts |= signal is ContactEvicted;
                 break;
             case ContactOverSubnetLimit:
@@ -184,15 +176,8 @@ internal sealed class Membership
         {
             _refreshDue = turn.Now + Jittered(_settings.MaintenanceInterval);
             PingBootstrapPeers(turn);
-            if (_skippedRefreshes < MaxSkipped && _changesSinceRefresh * LowChurnRatio < turn.Neighbours.Table.Count)
-            {
-                _skippedRefreshes++;
-                return;
-            }
-
-            _changesSinceRefresh = 0;
-            _skippedRefreshes = 0;
-            Begin(Activity.Refresh, turn);
+            if (_pace.EndInterval(turn.Neighbours.Table.Count))
+                Begin(Activity.Refresh, turn);
         }
     }
 

@@ -107,8 +107,16 @@ public sealed record KademliaSettings(int K = 20, int Alpha = 3)
 
     /// <summary>
     /// The interval at which one evicted contact and one contact not seen within <see cref="FreshFor"/> are pinged. Leaves skip this.
+    /// The default is 5 s; with it, the second kind is pinged only every fourth time while no contact fails.
     /// </summary>
-    public TimeSpan ProbeInterval { get; init; } = TimeSpan.FromSeconds(5);
+    public TimeSpan ProbeInterval
+    {
+        get => ConfiguredProbeInterval ?? TimeSpan.FromSeconds(5);
+        init => ConfiguredProbeInterval = value;
+    }
+
+    /// <summary>The user's interval, or null for the default.</summary>
+    internal TimeSpan? ConfiguredProbeInterval { get; init; }
 
     /// <summary>
     /// A bucket that has had no new contact and no refresh for this long is refreshed (Maymounkov and Mazières 2002, section 2.3).

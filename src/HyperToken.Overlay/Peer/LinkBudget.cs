@@ -41,6 +41,13 @@ public static class LinkBudget
         PeerId newest, IEnumerable<(Contact Contact, Instant LastUsed)> links, int maxLinks, PeerNeighbours neighbours) =>
         ExcessBeside(newest, links, maxLinks, neighbours.Table, neighbours.Role, neighbours.TreeLinks);
 
+    /// <summary>
+    /// Whether a peer may have too many links. This is quick, while choosing among a supernode's hundreds of links is not. An attached
+    /// peer without a link can delay the closing by one new link.
+    /// </summary>
+    internal static bool MayBeExceeded(int links, int maxLinks, RoleSnapshot? role) =>
+        links - (role is null ? 0 : role.Supernodes.Count + role.PrimaryLeaves.Count + role.StandbyLeaves.Count) > maxLinks;
+
     /// <summary>Returns the leaves and supernodes that a role is attached to.</summary>
     internal static HashSet<PeerId> AttachedTo(RoleSnapshot? role) =>
         role is null ? [] : [.. role.Supernodes.Concat(role.PrimaryLeaves).Concat(role.StandbyLeaves).Select(contact => contact.Id)];

@@ -100,7 +100,7 @@ internal sealed class PeerDispatcher(
                 return DispatchPayload(from, broadcast, trust, turn);
             case PingFrame ping:
                 if (ping.Request == TreeLinks.Ping.Request)
-                    neighbours.TreeLinks?.OnPing(from, turn.Now);
+                    neighbours.TreeLinks?.OnPing(from, Self.Id, turn.Now);
                 turn.Send(from, new PongFrame(ping.Request));
                 break;
             case PongFrame pong:

@@ -44,9 +44,16 @@ public sealed record PeerSettings
 
     /// <summary>
     /// The interval at which the peer looks up its own id and refreshes sparsely populated parts of its buckets. The interval grows up to
-    /// tenfold while there is almost no churn.
+    /// tenfold while there is almost no churn. The default of 30 s grows to an hour while there is none at all.
     /// </summary>
-    public TimeSpan MaintenanceInterval { get; init; } = TimeSpan.FromSeconds(30);
+    public TimeSpan MaintenanceInterval
+    {
+        get => ConfiguredMaintenanceInterval ?? TimeSpan.FromSeconds(30);
+        init => ConfiguredMaintenanceInterval = value;
+    }
+
+    /// <summary>The user's interval, or null for the default.</summary>
+    internal TimeSpan? ConfiguredMaintenanceInterval { get; init; }
 
     /// <summary>The interval at which the routing table is updated with the known contacts that have sent frames.</summary>
     public TimeSpan SeenFlushInterval { get; init; } = TimeSpan.FromSeconds(5);

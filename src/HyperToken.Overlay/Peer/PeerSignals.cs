@@ -307,7 +307,11 @@ public sealed record MeshUnwanted : PeerSignal
 
 /// <summary>A link was opened.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record LinkOpened(Contact Contact) : PeerSignal;
+public sealed record LinkOpened(Contact Contact) : PeerSignal
+{
+    /// <summary>The round trip that the link's handshake has measured, or null if it had none.</summary>
+    internal TimeSpan? RoundTrip { get; init; }
+}
 
 /// <summary>A link was closed. If <paramref name="Lost"/> is true, neither side intended it.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]

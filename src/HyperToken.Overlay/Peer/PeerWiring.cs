@@ -32,6 +32,7 @@ public static class PeerWiring
         // An unreachable contact leaves the routing table and fails in running lookups. The peer may reroute the unsent frame.
         SendFailed => PeerPart.Peer | PeerPart.Table | PeerPart.Lookups | PeerPart.Role,
         LinkWanted or LinkUnwanted => PeerPart.Links,
+        LinkOpened { RoundTrip: not null } => PeerPart.Peer | PeerPart.Table | PeerPart.Role | PeerPart.Application,
         LinkOpened => PeerPart.Peer | PeerPart.Role | PeerPart.Application,
         LinkClosed { Lost: true } => PeerPart.Peer | PeerPart.Table | PeerPart.Lookups | PeerPart.Role | PeerPart.Application,
         LinkClosed => PeerPart.Peer | PeerPart.Role | PeerPart.Application,

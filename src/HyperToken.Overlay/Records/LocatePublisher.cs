@@ -9,6 +9,7 @@ namespace HyperToken.Overlay.Records;
 /// <summary>
 /// Publishes a leaf's <see cref="LocateRecord"/>: stores it at the supernodes closest to the leaf's id. It does so shortly after the leaf's
 /// supernodes have changed, so that several quick changes need only one record, and renews the record after half of its life.
+/// While the same keepers store it each time, renewals come later, and only ask those keepers for closer peers.
 /// </summary>
 internal sealed class LocatePublisher
 {
@@ -34,6 +35,8 @@ internal sealed class LocatePublisher
     private readonly PeerCounters _counters;
     private readonly HashSet<PeerId> _pending = [];
     private Contact[] _supernodes = [];
+    private Contact[] _keepers = [];
+    private bool _haveKeepersStayed;
     private ulong _sequence;
     private uint? _lookup;
     private Instant _dueAt = Instant.Never;
@@ -61,6 +64,9 @@ internal sealed class LocatePublisher
     /// <summary>The time at which <see cref="Advance"/> has to be called next.</summary>
     public Instant NextDeadline => Instant.Min(_dueAt, _responseDeadline);
 
+    /// <summary>Whether the last record went to the keepers of the one before it, and all of them have stored it.</summary>
+    private bool AreKeepersSettled => _haveKeepersStayed && _kept == LocateReplicas.Count;
+
     /// <summary>Applies a change of role or attachments.</summary>
     public void OnRolePublished(RoleSnapshot role, Instant now)
     {
@@ -71,6 +77,7 @@ internal sealed class LocatePublisher
             return;
 
         _supernodes = supernodes;
+        _haveKeepersStayed = false;
         if (supernodes.Length > 0)
             _dueAt = Instant.Min(_dueAt, now + Delay);
         else
@@ -93,7 +100,10 @@ internal sealed class LocatePublisher
 
         _dueAt = turn.Now + RenewalAfter();
         _lookup = _lookups.NextNumber;
-        _lookups.Start(LookupPurpose.Locate, _self, LocateReplicas.LookupWidth, turn.Neighbours, turn.Output);
+        if (AreKeepersSettled)
+            _lookups.StartFrom(_keepers, LookupPurpose.Locate, _self, turn.Output);
+        else
+            _lookups.Start(LookupPurpose.Locate, _self, LocateReplicas.LookupWidth, turn.Neighbours, turn.Output);
     }
 
     /// <summary>Continues after a lookup. Returns false if the lookup does not belong to this component.</summary>
@@ -149,8 +159,11 @@ internal sealed class LocatePublisher
 
     private void Publish(Contact[] keepers, Turn turn)
     {
+        _haveKeepersStayed = keepers.Select(keeper => keeper.Id).SequenceEqual(_keepers.Select(keeper => keeper.Id));
+        _keepers = keepers;
         if (keepers.Length == 0)
         {
+            _haveKeepersStayed = false;
             _dueAt = Instant.Min(_dueAt, turn.Now + RetryAfter);
             return;
         }
@@ -172,6 +185,10 @@ internal sealed class LocatePublisher
     private void EvaluateResponses(Instant now)
     {
         GiveUpWaiting();
+
+        // A sixth of the record's life is left for retries. A publication that is about to begin is no renewal, and does not wait.
+        if (AreKeepersSettled && _dueAt > now + Delay)
+            _dueAt += TimeToLive / 3;
         if (2 * _kept >= _sent || _supernodes.Length == 0)
             return;
 
@@ -196,6 +213,7 @@ internal sealed class LocatePublisher
         GiveUpWaiting();
         _dueAt = Instant.Never;
         _lookup = null;
+        _haveKeepersStayed = false;
     }
 
     /// <summary>

@@ -42,6 +42,9 @@ internal sealed class Attachment(SupernodeLoad load, bool wantsPrimary)
     /// <summary>The time of the first unanswered request, or null if all were answered.</summary>
     public Instant? RequestedAt { get; private set; }
 
+    /// <summary>Whether the supernode has been a standby for some heartbeats, and its last response was prompt.</summary>
+    public bool IsSettledStandby => !WantsPrimary && _responses > MaxResponsesWhileNew && !_isBehindQueue;
+
     public bool IsNewAndNearerThan(Attachment other) => _responses <= MaxResponsesWhileNew && DistanceRelativeTo(other) < 0.8;
 
     /// <summary>

@@ -44,7 +44,17 @@ internal sealed class ChosenSupernodes
     }
 
     /// <summary>The time at which <see cref="Advance"/> has to be called next.</summary>
-    public Instant NextDeadline => _all.Aggregate(Instant.Never, static (earliest, attachment) => Instant.Min(earliest, attachment.DueAt));
+    public Instant NextDeadline
+    {
+        get
+        {
+            var earliest = Instant.Never;
+            foreach (var attachment in _all)
+                earliest = Instant.Min(earliest, attachment.DueAt);
+
+            return earliest;
+        }
+    }
 
     /// <summary>The leaf's own score, and whether it could become a supernode.</summary>
     public (float Score, bool IsEligible) OwnRating { get; set; }
@@ -132,8 +142,8 @@ internal sealed class ChosenSupernodes
         // refusal, two supernodes would serve the leaf until its next heartbeat.
         var answersLatestRequest = attachment.UnansweredRequests <= 1;
         attachment.SampleRoundTrip(turn.Now);
-        attachment.OnResponse(
-            new SupernodeLoad(from, response.PrimaryLeaves, response.StandbyLeaves), response.NetworkSize, turn.Now + HeartbeatDelay());
+        var load = new SupernodeLoad(from, response.PrimaryLeaves, response.StandbyLeaves);
+        attachment.OnResponse(load, response.NetworkSize, turn.Now + HeartbeatDelay(attachment));
         var before = _primary;
         if (response.Outcome == RegisterOutcome.Primary)
             MakePrimary(attachment, turn);
@@ -155,6 +165,19 @@ internal sealed class ChosenSupernodes
         SendRegister(attachment, attachment.WantsPrimary, turn);
     }
 
+    /// <summary>
+    /// Sends heartbeats at once, because a supernode is silent or missing. The others may have failed with it. If not, they respond to an
+    /// early heartbeat with referrals.
+    /// </summary>
+    public void AskOutOfTurn(Turn turn)
+    {
+        foreach (var attachment in _all)
+        {
+            if (attachment is { IsAttached: true, UnansweredRequests: 0 })
+                SendRegister(attachment, attachment.WantsPrimary, turn);
+        }
+    }
+
     /// <summary>Removes a supernode that is gone.</summary>
     /// <returns>Whether the attachments have changed.</returns>
     public bool OnLost(in PeerId id, SupernodeDirectory directory, Turn turn)
@@ -164,6 +187,7 @@ internal sealed class ChosenSupernodes
 
         Remove(attachment);
         RegisterUntilEnough(directory, turn);
+        AskOutOfTurn(turn);
         return attachment.IsAttached;
     }
 
@@ -241,7 +265,7 @@ internal sealed class ChosenSupernodes
 
         // The bootstrap peer gets every leaf first, and has to lose them quickly.
         var isFarLessLoaded = 2 * (load + _settings.SupernodesPerLeaf) < fullest;
-        if (load < fullest && (isFarLessLoaded || _random.Next(ExchangeOneIn) == 0))
+        if (LeafBalance.IsWorthMoving(from: fullest, to: load) && (isFarLessLoaded || _random.Next(ExchangeOneIn) == 0))
             AddAndRegister(other, isPrimary: false, directory, turn);
     }
 
@@ -256,6 +280,9 @@ internal sealed class ChosenSupernodes
                 continue;
             if (attachment.UnansweredRequests < MaxUnanswered)
             {
+                if (attachment == _primary && attachment.UnansweredRequests == 1)
+                    AskOutOfTurn(turn);
+
                 SendRegister(attachment, attachment.WantsPrimary, turn);
                 continue;
             }
@@ -288,8 +315,15 @@ internal sealed class ChosenSupernodes
 
     private RegisterFrame CreateRegisterFrame(bool isPrimary) => new(isPrimary, OwnRating.Score, OwnRating.IsEligible);
 
-    /// <summary>Adds jitter to the heartbeat interval, so that the leaves of a supernode do not stay synchronised.</summary>
-    private TimeSpan HeartbeatDelay() => _settings.HeartbeatInterval + ((_random.Next(64) - 32) * (_settings.HeartbeatInterval / 256));
+    /// <summary>
+    /// Returns the time until the next heartbeat, with jitter, so that the leaves of a supernode do not stay synchronised. A supernode
+    /// keeps a leaf for three intervals, so even a standby's longer delay leaves time for all retries.
+    /// </summary>
+    private TimeSpan HeartbeatDelay(Attachment attachment)
+    {
+        var intervals = _settings.ConfiguredHeartbeatInterval is null && attachment.IsSettledStandby ? 2 : 1;
+        return (intervals * _settings.HeartbeatInterval) + ((_random.Next(64) - 32) * (_settings.HeartbeatInterval / 256));
+    }
 
     private void AddAndRegister(SupernodeDirectory.Entry known, bool isPrimary, SupernodeDirectory directory, Turn turn)
     {

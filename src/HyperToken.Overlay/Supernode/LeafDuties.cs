@@ -286,8 +286,12 @@ internal sealed class LeafDuties(
     {
         var heartbeats = directory.Count < settings.MinSupernodes ? _heartbeatsWithTooFewSupernodes + 1 : 0;
         _heartbeatsWithTooFewSupernodes = heartbeats;
-        if (heartbeats > 0 && (int.IsPow2(heartbeats) || heartbeats % MaxHeartbeatsBetweenRequests == 0))
-            RegisterWith(directory.BootstrapPeers, turn);
+        if (heartbeats == 0 || !(int.IsPow2(heartbeats) || heartbeats % MaxHeartbeatsBetweenRequests == 0))
+            return;
+
+        RegisterWith(directory.BootstrapPeers, turn);
+        if (Supernodes.Count < settings.SupernodesPerLeaf)
+            Supernodes.AskOutOfTurn(turn);
     }
 
     /// <summary>

@@ -10,6 +10,8 @@ namespace HyperToken.Overlay.Supernode;
 internal sealed class LeafSet
 {
     private const int MissedHeartbeats = 3;
+    private const int MaxHeartbeatsBetweenReferrals = 32;
+
     private readonly SupernodeSettings _settings;
     private readonly Dictionary<PeerId, Leaf> _leaves = [];
 
@@ -37,9 +39,23 @@ internal sealed class LeafSet
             return (RegisterOutcome.Full, Remove(contact.Id));
 
         PrimaryCount += (isPrimary ? 1 : 0) - (known is { IsPrimary: true } ? 1 : 0);
-        _leaves[contact.Id] = new Leaf(contact, isPrimary, register.Score, register.IsEligible, now);
-        return (isPrimary ? RegisterOutcome.Primary : RegisterOutcome.Standby, known?.IsPrimary != isPrimary);
+        var hasChanged = known?.IsPrimary != isPrimary;
+        var isRegular = !hasChanged && now - known!.LastHeartbeatAt >= _settings.HeartbeatInterval * 3 / 4;
+        _leaves[contact.Id] = new Leaf(contact, isPrimary, register.Score, register.IsEligible, now)
+        {
+            RegularHeartbeats = isRegular ? known!.RegularHeartbeats + 1 : 0,
+        };
+        return (isPrimary ? RegisterOutcome.Primary : RegisterOutcome.Standby, hasChanged);
     }
+
+    /// <summary>
+    /// Whether the response to a leaf's latest request has to name other supernodes. Those are signed, and cost several times the rest of a
+    /// heartbeat. So a leaf gets them when it is refused, new, switches or asks out of turn, and then ever more rarely.
+    /// </summary>
+    public bool AreReferralsDue(in PeerId id) =>
+        _leaves.GetValueOrDefault(id) is not { RegularHeartbeats: var heartbeats }
+        || int.IsPow2(heartbeats)
+        || heartbeats % MaxHeartbeatsBetweenReferrals == 0;
 
     /// <summary>Restores the leaves of an earlier snapshot. Their scores arrive with their next heartbeats.</summary>
     public void Restore(RoleSnapshot last, Instant now)
@@ -120,5 +136,9 @@ internal sealed class LeafSet
     /// <param name="Score">Its score, 0 to 1.</param>
     /// <param name="IsEligible">Whether it could become a supernode.</param>
     /// <param name="LastHeartbeatAt">The time of its last heartbeat.</param>
-    public sealed record Leaf(Contact Contact, bool IsPrimary, float Score, bool IsEligible, Instant LastHeartbeatAt);
+    public sealed record Leaf(Contact Contact, bool IsPrimary, float Score, bool IsEligible, Instant LastHeartbeatAt)
+    {
+        /// <summary>The number of heartbeats in a row that changed nothing, and did not come early.</summary>
+        public int RegularHeartbeats { get; init; }
+    }
 }

@@ -28,6 +28,9 @@ internal sealed class SupernodeDirectory
     private readonly List<Contact> _former = [];
     private readonly Dictionary<PeerId, Instant> _distrusted = [];
 
+    /// <summary>Working memory: the entries that the current choice may still take.</summary>
+    private readonly List<Entry> _allowed = [];
+
     /// <summary>The number of known supernodes.</summary>
     public int Count => _known.Count;
 
@@ -135,11 +138,14 @@ internal sealed class SupernodeDirectory
     /// <param name="isAllowed">Selects the supernodes to pick from.</param>
     public Entry? PickLessLoadedOfTwo(RandomSource random, Func<Entry, bool> isAllowed)
     {
-        Entry[] allowed = [.. _known.Values.Where(isAllowed)];
-        if (_distrusted.Count > 0 && allowed.Where(IsTrusted).ToArray() is { Length: > 0 } trusted)
-            allowed = trusted;
+        _allowed.Clear();
+        foreach (var known in _known.Values)
+        {
+            if (isAllowed(known))
+                _allowed.Add(known);
+        }
 
-        return allowed.Length == 0 ? null : LessLoaded(allowed[random.Next(allowed.Length)], allowed[random.Next(allowed.Length)]);
+        return TakeLessLoadedOfTwo(random);
     }
 
     /// <summary>
@@ -148,13 +154,23 @@ internal sealed class SupernodeDirectory
     public IReadOnlyList<SupernodeLoad> ChooseReferrals(PeerId requester, Instant since, RandomSource random)
     {
         var named = new List<Entry>(MaxReferrals);
-        while (named.Count < MaxReferrals
-            && PickLessLoadedOfTwo(random, known => known.UpdatedAt >= since && known.Contact.Id != requester && !named.Contains(known))
-                is { } next)
+        var next = PickLessLoadedOfTwo(random, known => known.UpdatedAt >= since && known.Contact.Id != requester);
+        for (; next is not null; next = named.Count < MaxReferrals ? TakeLessLoadedOfTwo(random) : null)
             named.Add(next);
 
         return [.. named.OrderBy(known => known.PrimaryLeaves).Select(known =>
             new SupernodeLoad(known.Contact, known.PrimaryLeaves, known.StandbyLeaves))];
+    }
+
+    private Entry? TakeLessLoadedOfTwo(RandomSource random)
+    {
+        var drawnFrom = _distrusted.Count > 0 && _allowed.FindAll(IsTrusted) is { Count: > 0 } trusted ? trusted : _allowed;
+        if (drawnFrom.Count == 0)
+            return null;
+
+        var taken = LessLoaded(drawnFrom[random.Next(drawnFrom.Count)], drawnFrom[random.Next(drawnFrom.Count)]);
+        _allowed.RemoveAt(_allowed.FindIndex(known => ReferenceEquals(known, taken)));
+        return taken;
     }
 
     /// <summary>Distrust expires at the same age at which an entry becomes stale.</summary>

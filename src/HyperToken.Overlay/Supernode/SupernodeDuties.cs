@@ -100,6 +100,8 @@ internal sealed class SupernodeDuties(
         var (outcome, hasChanged) = Leaves.Register(from, register, turn.Now);
         own.HasChanged |= hasChanged;
         var others = ReferralsFor(from, hasRoles);
+        if (!Leaves.AreReferralsDue(from.Id) && !others.Any(IsWorthMovingTo))
+            others = [];
         if (outcome == RegisterOutcome.Full && others.Count > 0)
             directory.CountReferral(others[0].Contact.Id);
 
@@ -180,6 +182,9 @@ internal sealed class SupernodeDuties(
                 turn.Signal(new LinkUnwanted(contact));
         }
     }
+
+    private bool IsWorthMovingTo(SupernodeLoad other) =>
+        LeafBalance.IsWorthMoving(from: Leaves.PrimaryCount + Leaves.StandbyCount, to: other.PrimaryLeaves + other.StandbyLeaves);
 
     private bool ShouldInvite(SupernodeCensus census, double shortage)
     {

@@ -30,9 +30,17 @@ public sealed record SupernodeSettings
 
     /// <summary>
     /// The interval of heartbeats between a leaf and its supernodes: above zero, 5 s by default. A silent primary (the supernode that sends
-    /// the leaf its messages) is normally replaced within this time of its first unanswered request.
+    /// the leaf its messages) is normally replaced within this time of its first unanswered request. Unless the interval is set, standbys
+    /// that respond promptly get every second heartbeat.
     /// </summary>
-    public TimeSpan HeartbeatInterval { get; init; } = TimeSpan.FromSeconds(5);
+    public TimeSpan HeartbeatInterval
+    {
+        get => ConfiguredHeartbeatInterval ?? TimeSpan.FromSeconds(5);
+        init => ConfiguredHeartbeatInterval = value;
+    }
+
+    /// <summary>Null unless <see cref="HeartbeatInterval"/> was set.</summary>
+    internal TimeSpan? ConfiguredHeartbeatInterval { get; init; }
 
     /// <summary>
     /// The time without a known supernode after which peers elect one among themselves, whatever the minimum requirements:
@@ -73,7 +81,14 @@ public sealed record SupernodeSettings
 
     /// <summary>
     /// The time that a leaf waits for its primary to send a message of which it has only the id, before it asks a standby: at least 0,
-    /// 200 ms by default.
+    /// 200 ms by default. Unless it is set, a leaf without a region waits as little as 70 ms while that rarely brings a second copy.
     /// </summary>
-    public TimeSpan AnnouncementWait { get; init; } = TimeSpan.FromMilliseconds(200);
+    public TimeSpan AnnouncementWait
+    {
+        get => ConfiguredAnnouncementWait ?? TimeSpan.FromMilliseconds(200);
+        init => ConfiguredAnnouncementWait = value;
+    }
+
+    /// <summary>Null unless <see cref="AnnouncementWait"/> was set.</summary>
+    internal TimeSpan? ConfiguredAnnouncementWait { get; init; }
 }

@@ -19,6 +19,9 @@ internal sealed class BatchRun(IReadOnlyList<SimulationOptions> runs, long memor
     private readonly Lock _progressLock = new();
     private int _working;
 
+    /// <summary>Gets the index and the result of each run that ends.</summary>
+    public Action<int, SimulationResult>? OnEnded { get; init; }
+
     /// <summary>The number of networks that were built, for tests.</summary>
     public int NetworksBuilt { get; private set; }
 
@@ -84,7 +87,11 @@ internal sealed class BatchRun(IReadOnlyList<SimulationOptions> runs, long memor
         {
             try
             {
-                return CountAsWorking(Prepare(number, ref shared, end.Token).Measure);
+                var result = CountAsWorking(Prepare(number, ref shared, end.Token).Measure);
+                lock (_progressLock)
+                    OnEnded?.Invoke(number, result);
+
+                return result;
             }
             catch
             {
@@ -186,7 +193,7 @@ internal static class JoinedNetwork
         Plan = run.EffectivePlan,
         ExtraCopies = run.ExtraCopies,
         SupernodesPerLeaf = run.SupernodesPerLeaf,
-        SupernodePreset = run.SupernodePreset,
+        StandardSupernodes = run.StandardSupernodes,
         ExplicitK = run.ExplicitK,
         ExplicitAlpha = run.ExplicitAlpha,
         Seed = run.Seed,

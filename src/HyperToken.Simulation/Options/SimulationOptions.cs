@@ -172,6 +172,12 @@ public sealed record SimulationOptions
     /// <summary>Whether the defences against hostile peers are turned off, so that their benefit can be measured.</summary>
     public bool Undefended { get; init; }
 
+    /// <summary>Whether supernodes have the timing of live peers. Otherwise the quick preset lets the roles settle in seconds.</summary>
+    public bool StandardSupernodes { get; init; }
+
+    /// <summary>The time without any message or fault after the network is built, up to a day, or null for none.</summary>
+    public TimeSpan? Silence { get; init; }
+
     /// <summary>The number of maintenance rounds before the broadcasts, 0 to 100.</summary>
     public int Settle { get; init; }
 
@@ -254,10 +260,9 @@ public sealed record SimulationOptions
     public NetworkBuild EffectiveBuild =>
         Build ?? (Peers <= MaxPeersByProtocol || HasLeaves ? NetworkBuild.Protocol : NetworkBuild.Warm);
 
-    /// <summary>Whether the topology has leaves, or peers become leaves because nobody can dial them.</summary>
-    /// <summary>The quick preset lets the roles settle within seconds.</summary>
-    internal SupernodePreset SupernodePreset { get; init; } = SupernodePreset.Quick;
+    internal SupernodePreset SupernodePreset => StandardSupernodes ? SupernodePreset.Standard : SupernodePreset.Quick;
 
+    /// <summary>Whether the topology has leaves, or peers become leaves because nobody can dial them.</summary>
     internal bool HasLeaves => Topologies.HasRoles(Topology) || Nat > 0;
 
     internal bool HasFirewalls => Nat > 0 || BlockedPairs > 0;

@@ -262,10 +262,13 @@ internal struct NetworkAdapter(SimulationWorld world, Worker worker, int index)
 
     public void OnOpened(Contact contact, Instant now)
     {
-        _peer!.Handle(new LinkOpened(contact), OwnTime(now));
+        _peer!.Handle(Opened(contact), OwnTime(now));
         if (_links is not null)
             TrackLink(contact, now);
     }
+
+    private readonly LinkOpened Opened(Contact contact) =>
+        new(contact) { RoundTrip = world.Options.DialCost ? world.Links.RoundTrip(index, world.Directory.IndexOf(contact.Id)) : null };
 
     private readonly Contact LinkedContactOf(in SimulatedEvent item) =>
         item.SenderMode == SenderMode.LeafWithoutAddress ? world.SenderOf(item) : world.Contacts[item.Sender];
@@ -367,7 +370,7 @@ internal struct NetworkAdapter(SimulationWorld world, Worker worker, int index)
         // The link may have been closed meanwhile, and another one to the same peer may still be opening.
         var contact = world.Contacts[dialled.Other];
         if (HasLink(contact) && _links!.OpenAt(contact.Id, now) == now && !_peer!.Peer.Neighbours.HasLink(contact.Id))
-            _peer.Handle(new LinkOpened(contact), OwnTime(now));
+            _peer.Handle(Opened(contact), OwnTime(now));
     }
 
     /// <summary>Tracks a new link, and closes others if there are too many.</summary>

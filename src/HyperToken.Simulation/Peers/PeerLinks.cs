@@ -40,7 +40,7 @@ internal sealed class PeerLinks
     /// <summary>Returns the links to close so that the newest one is within the limit (see <see cref="LinkBudget"/>).</summary>
     public IReadOnlyList<Contact> LinksToEvict(Contact newest, int maxLinks, PeerNeighbours neighbours)
     {
-        if (_links.Count <= maxLinks)
+        if (!LinkBudget.MayBeExceeded(_links.Count, maxLinks, neighbours.Role))
             return [];
 
         return LinkBudget.ExcessBeside(newest.Id, _links.Values.Select(link => (link.Contact, link.LastUsed)), maxLinks, neighbours);
@@ -85,5 +85,5 @@ internal sealed record LinkBreak(int Other, bool IsLost)
     /// <summary>
     /// The time after which a live machine notices that its idle link leads to a dead one, as with the default of <c>link.keep-alive</c>.
     /// </summary>
-    public static readonly TimeSpan KeepAliveTimeout = TimeSpan.FromSeconds(40);
+    public static readonly TimeSpan KeepAliveTimeout = TimeSpan.FromSeconds(50);
 }

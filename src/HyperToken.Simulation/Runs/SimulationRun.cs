@@ -78,12 +78,16 @@ internal sealed class SimulationRun
     /// <summary>Runs the phases that follow <see cref="Build"/>.</summary>
     public SimulationResult Measure()
     {
+        if (_options.Silence is { } silence)
+            Idle(silence);
+        if (_options is { EffectiveCrashShare: > 0, CrashBefore: true, Silence: not null })
+            CrashNow(ChooseVictims());
         if (_options.Stale > 0)
             CrashNow(ChooseVictims(_world.Alive, _options.Stale));
         LookUp();
         if (_options.Sends > 0 && !_stop.IsCancellationRequested)
             Probe(_options.Sends, counts: 0);
-        if (_options is { EffectiveCrashShare: > 0, CrashBefore: true })
+        if (_options is { EffectiveCrashShare: > 0, CrashBefore: true, Silence: null })
             CrashNow(ChooseVictims());
         Settle();
         Claim();

@@ -219,10 +219,10 @@ internal static class PeerSettingsOfRun
             },
             Kademlia = ApplyUndefended(KademliaSettings.Of(options.ExplicitK, options.ExplicitAlpha), options.Undefended) with
             {
-                ProbeInterval = settings.Kademlia.ProbeInterval * options.MaintenancePause,
+                ConfiguredProbeInterval = Paused(settings.Kademlia.ProbeInterval),
                 BucketRefresh = settings.Kademlia.BucketRefresh * options.MaintenancePause,
             },
-            MaintenanceInterval = settings.MaintenanceInterval * options.MaintenancePause,
+            ConfiguredMaintenanceInterval = Paused(settings.MaintenanceInterval),
             SeenFlushInterval = settings.SeenFlushInterval * options.MaintenancePause,
             Broadcast = settings.Broadcast with
             {
@@ -236,7 +236,7 @@ internal static class PeerSettingsOfRun
                 Tree = settings.Broadcast.Tree with
                 {
                     MinTimeout = options.Processing is null ? TimeSpan.FromMilliseconds(20) : settings.Broadcast.Tree.MinTimeout,
-                    ExtraCopies = options.ExtraCopies,
+                    ConfiguredExtraCopies = options.ExtraCopies > 0 ? options.ExtraCopies : null,
                     PeersPerCheck = options.Undefended ? 0 : settings.Broadcast.Tree.PeersPerCheck,
                     DialRoundTrips = options.DialCost ? settings.Broadcast.Tree.DialRoundTrips : 0,
                 },
@@ -248,6 +248,8 @@ internal static class PeerSettingsOfRun
             MaxCostlyLinks = options.DialCost ? options.MaxLinks ?? SimulationOptions.LiveMaxLinks : 0,
             MaxNaiveLinks = isMesh ? Math.Max(settings.MaxNaiveLinks, options.Peers) : settings.MaxNaiveLinks,
         };
+
+        TimeSpan? Paused(TimeSpan interval) => options.MaintenancePause == 1 ? null : interval * options.MaintenancePause;
     }
 
     private static KademliaSettings ApplyUndefended(KademliaSettings settings, bool isUndefended) =>

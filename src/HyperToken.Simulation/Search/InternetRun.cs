@@ -49,7 +49,7 @@ internal sealed class InternetRun(ulong seed, CancellationToken stop)
         var topology = topologies[random.Next(topologies.Length)];
         var hasNat = Chance(80);
         var hasLiveLimits = Chance(50);
-        return new SimulationOptions
+        var scenario = new SimulationOptions
         {
             Seed = seed,
             Threads = 1,
@@ -62,7 +62,9 @@ internal sealed class InternetRun(ulong seed, CancellationToken stop)
             Crash = Chance(30) ? Between(5, 20) / 100.0 : 0,
             Broadcasts = Between(1, 10),
             Claims = Between(1, 3),
+            Silence = Chance(25) ? TimeSpan.FromSeconds(Between(300, 900)) : null,
         };
+        return scenario with { StandardSupernodes = scenario.Silence is not null };
     }
 
     private static void CheckSends(SimulationRun run, Findings findings)

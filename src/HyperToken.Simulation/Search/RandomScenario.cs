@@ -119,6 +119,7 @@ internal static class RandomScenario
         Add(scenario.Claims > 0, Text($"{scenario.Claims} claims, {scenario.SecondClaims} contradicted"));
         Add(scenario.Build == NetworkBuild.Warm, "warm");
         Add(scenario.Regions is not null, Text($"{scenario.Regions} regions"));
+        Add(scenario.Silence is not null, Text($"{scenario.Silence?.TotalSeconds} s of silence"));
         Add(scenario.Holes > 0, Text($"holes {scenario.Holes}"));
         Add(scenario.K != 20, Text($"k {scenario.K}"));
         Add(scenario.Loss > 0, Text($"loss {scenario.Loss}"));

@@ -138,7 +138,7 @@ internal sealed class SiteLinks(SitePeer self, SiteNetwork network, RandomSource
         if (!_links.TryGetValue(id, out var current))
         {
             _links.Add(id, link);
-            self.Handle(new LinkOpened(link.Remote));
+            self.Handle(new LinkOpened(link.Remote) { RoundTrip = 2 * SiteNetwork.LatencyBetween(self.Host, link.Other.Owner.Host) });
             KeepAlive(link);
             return;
         }

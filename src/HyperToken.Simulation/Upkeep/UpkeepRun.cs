@@ -1,4 +1,3 @@
-using HyperToken.Overlay.Supernode;
 using HyperToken.Simulation.Options;
 using HyperToken.Simulation.Runs;
 
@@ -18,7 +17,7 @@ internal static class UpkeepRun
     {
         MaxLinks = SimulationOptions.LiveMaxLinks,
         DialCost = true,
-        SupernodePreset = SupernodePreset.Standard,
+        StandardSupernodes = true,
     };
 
     public static UpkeepCosts IdleServer() => Idle("an idle server", Live, countsLeaves: false);

@@ -25,11 +25,11 @@ internal sealed class WireTally
     private const int KeepAliveFrameBytes = 2;
     private const string KeepAlive = "keep-alive";
 
-    /// <summary>Opening a link and closing it, as measured between live peers.</summary>
+    /// <summary>An estimate for opening a link and closing it: TCP, TLS with two certificates, the proofs and the hellos.</summary>
     private static readonly WireCost Handshake = new(Count: 1, Packets: 22, Bytes: 5200);
 
     /// <summary>The mean time of silence after which a live link sends a probe.</summary>
-    private static readonly TimeSpan ProbeAfter = TimeSpan.FromSeconds(25);
+    private static readonly TimeSpan ProbeAfter = TimeSpan.FromSeconds(45);
 
     /// <summary>The default of <c>link.idle-timeout</c>. Simulated links stay open instead.</summary>
     private static readonly TimeSpan IdleTimeout = TimeSpan.FromMinutes(5);

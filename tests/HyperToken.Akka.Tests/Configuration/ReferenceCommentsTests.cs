@@ -48,11 +48,16 @@ public sealed class ReferenceCommentsTests
         Assert.All(ByPreset[false], group => Assert.Matches(expected[group.Keys[0]], group.Comment));
     }
 
-    /// <summary>Leaves out whether the bandwidth was set, which decides only whether it is measured.</summary>
+    /// <summary>Leaves out whether a value was set, which decides only whether the peer adapts it.</summary>
     private static SupernodeSettings ValuesOf(string hocon)
     {
         var settings = Create(hocon).Peer.Supernode;
-        return settings with { Bandwidth = settings.Bandwidth };
+        return settings with
+        {
+            Bandwidth = settings.Bandwidth,
+            HeartbeatInterval = settings.HeartbeatInterval,
+            AnnouncementWait = settings.AnnouncementWait,
+        };
     }
 
     private static HyperTokenSettings Create(string hocon) => HyperTokenSettings.Create(ConfigurationFactory.ParseString(hocon));

@@ -24,6 +24,22 @@ public sealed class RoutingTableProbeTests : RoutingTableTestKit
         Assert.Equal(Rivals[1], Assert.Single(_output.TakeSent<PingFrame>()).To);
     }
 
+    [Theory]
+    [InlineData(true, 0, 40)]
+    [InlineData(false, 1, 100)]
+    public void A_handshake_should_spare_the_ping_that_measures_a_new_contact(bool hadHandshake, int pings, int roundTripMs)
+    {
+        var table = new RoutingTableComponent(Self, Settings, _now) { AreLinksCostly = true };
+
+        table.Handle(new LinkOpened(Rivals[0]) { RoundTrip = hadHandshake ? TimeSpan.FromMilliseconds(40) : null }, _now, _output);
+        table.Handle(new ContactSeen(Rivals[0]), _now, _output);
+        table.Handle(new RoundTripMeasured(Rivals[0].Id, TimeSpan.FromMilliseconds(100)), _now, _output);
+        table.Advance(_now + Settings.SnapshotInterval, _output);
+
+        Assert.Equal(pings, _output.TakeSent<PingFrame>().Count);
+        Assert.Equal(TimeSpan.FromMilliseconds(roundTripMs), LastSnapshot().RoundTripTo(Rivals[0].Id));
+    }
+
     [Fact]
     public void A_contact_that_answers_as_a_leaf_should_leave_the_table()
     {

@@ -51,6 +51,18 @@ public sealed class LocatePublisherTests
         Assert.InRange(_publisher.NextDeadline - _now, TimeSpan.FromMinutes(3.5), TimeSpan.FromMinutes(5));
     }
 
+    [Theory]
+    [InlineData(15, 7.0, 8.5)]
+    [InlineData(16, 3.5, 5.0)]
+    public void A_renewal_should_come_later_only_while_the_keepers_stay_the_same(int lastKeeper, double minMinutes, double maxMinutes)
+    {
+        Keep(Publish(1, 2, 3));
+        LookedUp(Due(Seconds(_publisher.NextDeadline)), 11, 12, 13, 14, lastKeeper);
+        Array.ForEach([11, 12, 13, 14, lastKeeper], keeper => Answer(keeper, StoreOutcome.Stored));
+
+        Assert.InRange((_publisher.NextDeadline - _now).TotalMinutes, minMinutes, maxMinutes);
+    }
+
     [Fact]
     public void Another_primary_should_be_published_soon_with_a_higher_sequence()
     {

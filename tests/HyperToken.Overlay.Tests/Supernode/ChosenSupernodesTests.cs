@@ -34,6 +34,17 @@ public sealed class ChosenSupernodesTests
     }
 
     [Fact]
+    public void A_lost_supernode_should_make_the_others_be_asked_at_once()
+    {
+        Attach(3);
+        var supernodes = _attachments.ToContacts();
+
+        _attachments.OnLost(supernodes[2].Id, _directory, Turns.Of(_now, _output));
+
+        Assert.Superset(new HashSet<Contact>(supernodes[..2]), Asked().Select(sent => sent.To).ToHashSet());
+    }
+
+    [Fact]
     public void Only_a_heartbeat_that_was_answered_at_once_should_say_how_far_a_supernode_is()
     {
         Attach(3);

@@ -34,6 +34,19 @@ public sealed class LeafSetTests
     }
 
     [Fact]
+    public void Referrals_should_become_rare_until_a_leaf_asks_out_of_turn()
+    {
+        bool GetsReferrals(double seconds)
+        {
+            Register(0, isPrimary: true, seconds: seconds);
+            return _leaves.AreReferralsDue(Ids.Of(0));
+        }
+
+        Assert.Equal([0, 1, 2, 4, 8, 16, 32, 64, 96], Enumerable.Range(0, 101).Where(heartbeat => GetsReferrals(2 * heartbeat)).ToArray());
+        Assert.True(GetsReferrals(200.5));
+    }
+
+    [Fact]
     public void Primary_leaves_that_become_standby_should_not_pass_the_limit()
     {
         for (var i = 0; i < 2; i++)

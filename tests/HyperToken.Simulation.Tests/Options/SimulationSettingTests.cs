@@ -68,6 +68,8 @@ public sealed class SimulationSettingTests
         { "supernodesPerLeaf", "5", new() { SupernodesPerLeaf = 5 } },
         { "undefended", "true", new() { Undefended = true } },
         { "settle", "2", new() { Settle = 2 } },
+        { "silence", "600", new() { Silence = TimeSpan.FromMinutes(10) } },
+        { "standardSupernodes", "true", new() { StandardSupernodes = true } },
         { "maintenancePause", "4", new() { MaintenancePause = 4 } },
         { "lookups", "1000", new() { Lookups = 1000 } },
         { "sends", "1000", new() { Sends = 1000 } },

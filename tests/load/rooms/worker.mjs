@@ -19,7 +19,9 @@ const commands = {
     async prepare({ ports, isHub, seats, ...room }) {
         const HyperToken = isHub ? null : await downloadModule(ports[0]);
         const placeOf = index => seats ? [index % seats, { ...room, code: `${room.code}-${Math.floor(index / seats)}` }] : [index, room];
-        create = index => isHub ? new HubClient(ports[0], index, room) : new Page(HyperToken, ports[index % ports.length], ...placeOf(index));
+        create = index => isHub
+            ? new HubClient(ports[0], index, room)
+            : new Page(HyperToken, ports[index % ports.length], ...placeOf(index));
     },
 
     async enter({ indexes, atOnce, state, patience }) {

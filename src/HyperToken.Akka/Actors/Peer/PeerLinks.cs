@@ -165,14 +165,14 @@ internal sealed class PeerLinks(
     private void Add(ILink link, Instant now)
     {
         book.Set(link);
-        output.Signal(new LinkOpened(link.Remote));
+        output.Signal(new LinkOpened(link.Remote) { RoundTrip = (link as StreamLink)?.HandshakeRoundTrip });
         LogOpening(link);
 
         // A link that is already closed stays registered until the peer has read its frames. Send LinkDown again, because the first one may
         // have arrived before the link was registered.
         if (!link.IsOpen)
             self.Peer.Tell(new LinkDown(link, LinkCloseReason.Normal));
-        else if (book.Count > blueprint.Settings.MaxLinks)
+        else if (LinkBudget.MayBeExceeded(book.Count, blueprint.Settings.MaxLinks, peer.Neighbours.Role))
             CloseExcessLinks(link, now);
     }
 

@@ -12,6 +12,8 @@ internal sealed class ProgressLine(TextWriter terminal, Func<int> width) : IRunP
 
     public void Report(SearchProgress value) => Show(value.ToString());
 
+    public void Keep(string line) => terminal.WriteLine($"\r{line}{EraseToEndOfLine}");
+
     public void End() => terminal.Write($"\r{EraseToEndOfLine}");
 
     private void Show(string line)

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text;
 using HyperToken.Simulation;
+using HyperToken.Simulation.Results;
 
 namespace HyperToken.Node.Simulate.Progress;
 
@@ -12,6 +13,22 @@ internal sealed class ProgressText
 
     private (int Run, SimulationPhase Phase) _phase;
     private (TimeSpan Elapsed, double Done) _start;
+
+    /// <summary>Returns the main figures of a run that has ended.</summary>
+    public static string OfEnded(int run, int runs, SimulationResult result)
+    {
+        var text = new StringBuilder();
+        var topology = result.Topology.ToString().ToLowerInvariant();
+        text.Append(CultureInfo.InvariantCulture, $"run {run} of {runs}, {result.Peers} peers {topology}: ended");
+        if (result is { DeliveryRate: { } rate, CopiesPerPeer: { } copies, LatencyMs: { } latency })
+        {
+            // Rounding must not hide a miss.
+            text.Append(CultureInfo.InvariantCulture, $", {Math.Floor(rate * 10_000) / 100:0.##} % delivered, {copies:0.00} copies");
+            text.Append(CultureInfo.InvariantCulture, $", p50 {latency.P50:0} ms, p99 {latency.P99:0} ms");
+        }
+
+        return text.ToString();
+    }
 
     public string UpdateAndFormat(SimulationBatchProgress batch)
     {

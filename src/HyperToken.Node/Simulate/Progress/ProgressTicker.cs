@@ -23,6 +23,8 @@ internal sealed class ProgressTicker(TextWriter error) : IRunProgress
 
     public void Report(SearchProgress value) => Show(value.ToString(), value.Elapsed);
 
+    public void Keep(string line) => error.WriteLine(line);
+
     public void End()
     {
     }

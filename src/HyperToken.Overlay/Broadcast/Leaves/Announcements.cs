@@ -1,14 +1,14 @@
 using HyperToken.Overlay.Broadcast.Repair;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Peer;
+using HyperToken.Overlay.Supernode;
 using HyperToken.Overlay.Wire;
 
 namespace HyperToken.Overlay.Broadcast.Leaves;
 
 /// <summary>
 /// Tracks messages that a leaf's standby supernodes have announced but that have not arrived. A standby sends only message ids, and the
-/// primary supernode sends the messages. The leaf first gives the primary some time, and then asks the standbys one after another. If
-/// messages have arrived late before, it waits longer.
+/// primary supernode sends the messages. The leaf first gives the primary some time, and then asks the standbys one after another.
 /// </summary>
 internal sealed class Announcements
 {
@@ -21,19 +21,17 @@ internal sealed class Announcements
     /// <summary>The time after which another supernode is asked. It doubles after each full round.</summary>
     private static readonly TimeSpan MinResponseTimeout = TimeSpan.FromMilliseconds(400);
 
-    private static readonly TimeSpan MaxDeliveryTimeout = TimeSpan.FromSeconds(10);
-
-    private readonly AdaptiveTimeout _deliveryTimeout;
+    private readonly PrimaryPatience _patience;
     private readonly MessageMemory _memory;
     private readonly Congestion _congestion;
     private readonly PeerCounters _counters;
     private readonly Dictionary<MessageId, AnnouncedMessage> _waiting = [];
     private readonly PriorityQueue<MessageId, long> _due = new();
 
-    public Announcements(TimeSpan wait, MessageMemory memory, Congestion congestion, PeerCounters counters)
+    public Announcements(SupernodeSettings settings, MessageMemory memory, Congestion congestion, PeerCounters counters)
     {
         _congestion = congestion;
-        _deliveryTimeout = new AdaptiveTimeout(wait, wait > MaxDeliveryTimeout ? wait : MaxDeliveryTimeout);
+        _patience = new PrimaryPatience(settings);
         _memory = memory;
         _counters = counters;
     }
@@ -45,7 +43,7 @@ internal sealed class Announcements
     public int Count => _waiting.Count;
 
     /// <summary>Records that a supernode has announced a missing message.</summary>
-    public void OnHave(Contact from, MessageId id, Instant now)
+    public void OnHave(Contact from, MessageId id, Turn turn)
     {
         if (_waiting.TryGetValue(id, out var known))
         {
@@ -59,15 +57,18 @@ internal sealed class Announcements
             return;
         }
 
-        _waiting.Add(id, new AnnouncedMessage(from, now));
-        _due.Enqueue(id, (now + _deliveryTimeout.Current).Micros);
+        // With regions, an early request would often go to another one.
+        var wait = turn.Neighbours.Region.IsSet ? _patience.DeliveryTimeout : _patience.Current;
+        _waiting.Add(id, new AnnouncedMessage(from, turn.Now));
+        _due.Enqueue(id, (turn.Now + wait).Micros);
     }
 
     /// <summary>Records that a message has arrived.</summary>
     public void OnPayload(Contact from, MessageId id, Instant now)
     {
+        _patience.OnMessage();
         if (_waiting.Remove(id, out var announced))
-            _deliveryTimeout.RecordResponse(now - announced.WaitStartFor(from));
+            _patience.OnDelivery(now - announced.WaitStartFor(from));
     }
 
     /// <summary>Requests messages that are overdue.</summary>
@@ -90,8 +91,9 @@ internal sealed class Announcements
                 continue;
             }
 
-            var responseTimeout =
-                (_deliveryTimeout.Current > MinResponseTimeout ? _deliveryTimeout.Current : MinResponseTimeout) * (1 << announced.Rounds);
+            var shortest = _patience.DeliveryTimeout > MinResponseTimeout ? _patience.DeliveryTimeout : MinResponseTimeout;
+            var responseTimeout = shortest * (1 << announced.Rounds);
+            _patience.OnRequested();
             turn.Send(announced.StartNextRequest(turn.Now), new WantFrame(id));
             _due.Enqueue(id, (turn.Now + responseTimeout).Micros);
         }

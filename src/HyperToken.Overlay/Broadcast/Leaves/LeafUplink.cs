@@ -117,8 +117,8 @@ internal sealed class LeafUplink
             _congestion.Unconfirmed.Add(held.Count, held.Length);
 
         Send(pending, turn);
-        if (held.Reach is null && turn.Neighbours.Role is { } role)
-            ExtraCopies?.SendTo(role.Supernodes.Skip(1), held, turn);
+        if (held.Reach is null && turn.Neighbours.Role is { } role && ExtraCopies is { IncludeLeaves: true })
+            ExtraCopies.SendTo(role.Supernodes.Skip(1), held, turn);
 
         NextDeadline = Instant.Min(NextDeadline, pending.DueAt);
         return pending.To is null ? 0 : 1;

@@ -36,6 +36,7 @@ internal sealed class RepairExchange : IPeerFeature
     private readonly RandomSource _random;
     private readonly PeerCounters _counters;
     private readonly DigestSender _sender;
+    private readonly DigestPace _pace;
     private readonly PeerScratch _scratch;
     private readonly MessageFetcher _fetcher;
     private ResendBudget? _budget;
@@ -70,6 +71,7 @@ internal sealed class RepairExchange : IPeerFeature
         _counters = counters;
         Absence = new AbsenceDetector(memory, supernode?.HeartbeatInterval ?? TimeSpan.Zero);
         _sender = new DigestSender(_settings, memory, congestion, signatures, Absence, random, counters, scratch);
+        _pace = new DigestPace(_settings);
         _scratch = scratch;
         _fetcher = new MessageFetcher(settings, memory, congestion, scores, partialMessages, scratch.DigestComparer, counters);
     }
@@ -97,6 +99,9 @@ internal sealed class RepairExchange : IPeerFeature
 
     public void OnSignal(PeerSignal signal, Turn turn)
     {
+        if (signal is ContactEvicted or ContactReturned or LinkClosed { Lost: true } or SendFailed)
+            _pace.Reset(turn.Now);
+
         if (signal is JoinCompleted)
             OnJoined(turn);
         else if (signal is ContactReturned returned)
@@ -161,6 +166,7 @@ internal sealed class RepairExchange : IPeerFeature
         if (_nextLatestDigestAt == Instant.Never)
         {
             _round = 0;
+            _pace.Reset(turn.Now);
             _nextLatestDigestAt = turn.Now + _settings.DigestAge + (_random.Next(256) * (_settings.DigestInterval / 256));
         }
 
@@ -193,6 +199,8 @@ internal sealed class RepairExchange : IPeerFeature
         Absence.OnDigest(from, digest, turn);
         if (digest.Streams.Count > 0)
             _fetcher.OnDigest(from, digest, turn);
+        if (PendingCount > 0)
+            _pace.Reset(turn.Now);
 
         if (digest.WantsReply)
             _sender.OnReplyWanted(from, digest, turn);
@@ -208,6 +216,7 @@ internal sealed class RepairExchange : IPeerFeature
     public void OnFetch(Contact from, FetchFrame fetch, Turn turn)
     {
         _counters.FetchesReceived++;
+        _pace.Reset(turn.Now);
         if (!TryAcceptRequest(ref _fetches, from, turn))
         {
             _counters.FetchesRefused++;
@@ -258,9 +267,12 @@ internal sealed class RepairExchange : IPeerFeature
     /// </summary>
     private void SendLatest(Turn turn)
     {
+        if (_congestion.IsCongested || _congestion.IsOwnLineBusy)
+            _pace.Reset(turn.Now);
+
         var activeUntil = _memory.LastArrivalAt + _settings.ActiveFor + _congestion.RepairPatience;
         _nextLatestDigestAt = turn.Now < activeUntil || _congestion.IsOwnLineBusy
-            ? turn.Now + Jittered(_settings.DigestInterval)
+            ? turn.Now + Jittered(_pace.NextInterval(_memory.Window, turn.Now))
             : Instant.Never;
         var round = _round++;
         var closeContact = DigestPartnerSelector.PickNthClosest(turn.Neighbours, round, _random);

@@ -55,8 +55,18 @@ public sealed record RepairSettings
     /// </summary>
     public TimeSpan ActiveFor { get; init; } = TimeSpan.FromSeconds(10);
 
-    /// <summary>The average interval between digests during <see cref="ActiveFor"/>, 500 ms by default.</summary>
-    public TimeSpan DigestInterval { get; init; } = TimeSpan.FromMilliseconds(500);
+    /// <summary>
+    /// The average interval between digests during <see cref="ActiveFor"/>. The default is 500 ms, and grows to 2 s while a few messages a
+    /// second arrive and none needs repair.
+    /// </summary>
+    public TimeSpan DigestInterval
+    {
+        get => ConfiguredDigestInterval ?? TimeSpan.FromMilliseconds(500);
+        init => ConfiguredDigestInterval = value;
+    }
+
+    /// <summary>The user's interval, or null for the default.</summary>
+    internal TimeSpan? ConfiguredDigestInterval { get; init; }
 
     /// <summary>The minimum age of messages in a digest, 1 s by default. Younger ones are still spreading.</summary>
     public TimeSpan DigestAge { get; init; } = TimeSpan.FromSeconds(1);

@@ -6,7 +6,7 @@ namespace HyperToken.Overlay.Broadcast.Tree;
 
 /// <summary>
 /// Keeps a link open to the best delegate of each subtree, so that no broadcast waits for a handshake. A regular ping opens the link,
-/// keeps it from idling, and asks the other side to keep it too.
+/// keeps it from idling, and asks the other side to keep it too. Of two peers that have chosen each other, only one pings.
 /// </summary>
 /// <param name="maxLinks">The peer's limit. Half is for its own delegates, and three eighths for the peers whose delegate it is.</param>
 /// <param name="settings">How subtrees are divided, and delegates chosen.</param>
@@ -24,7 +24,11 @@ internal sealed class TreeLinks(
     /// <summary>An earlier release answers it like any other ping.</summary>
     public static readonly PingFrame Ping = new(ulong.MaxValue - 1);
 
-    private static readonly TimeSpan PingInterval = TimeSpan.FromSeconds(30);
+    /// <summary>New contacts are worth a choice out of turn when one in this many is new.</summary>
+    private const int NewContactsRatio = 8;
+
+    /// <summary>Just short of the time after which a silent link's keep-alive would send a probe as well.</summary>
+    private static readonly TimeSpan PingInterval = TimeSpan.FromSeconds(39);
 
     /// <summary>The wait after the routing table has changed. Changes come in bursts, and round trips are measured meanwhile.</summary>
     private static readonly TimeSpan ChoiceDelay = TimeSpan.FromSeconds(2);
@@ -34,7 +38,11 @@ internal sealed class TreeLinks(
 
     private readonly Dictionary<PeerId, Instant> _refusedUntil = [];
     private readonly Dictionary<PeerId, Instant> _askedUntil = [];
+
+    /// <summary>The chosen contacts that have pinged this peer since its last regular pings, and whose job that is.</summary>
+    private readonly HashSet<PeerId> _pingers = [];
     private HashSet<PeerId> _chosen = [];
+    private int _newContacts;
     private Instant _pingsDueAt;
     private bool _isUndialable;
 
@@ -43,8 +51,11 @@ internal sealed class TreeLinks(
     /// <summary>Whether the trees of this peer or of its neighbour need their link.</summary>
     public bool Contains(in PeerId neighbour) => _chosen.Contains(neighbour) || _askedUntil.ContainsKey(neighbour);
 
-    public void OnPing(Contact from, Instant now)
+    public void OnPing(Contact from, in PeerId self, Instant now)
     {
+        if (_chosen.Contains(from.Id) && from.Id.CompareTo(self) < 0)
+            _pingers.Add(from.Id);
+
         if (_askedUntil.ContainsKey(from.Id) || (!_chosen.Contains(from.Id) && _askedUntil.Count < maxLinks * 3 / 8))
             _askedUntil[from.Id] = now + (2 * PingInterval);
     }
@@ -53,7 +64,12 @@ internal sealed class TreeLinks(
     {
         switch (signal)
         {
-            case JoinCompleted or ContactAdded or ContactEvicted or RolePublished when !turn.Neighbours.IsLeaf:
+            case ContactAdded when !turn.Neighbours.IsLeaf:
+                OnContactAdded(turn);
+                break;
+            case JoinCompleted when !turn.Neighbours.IsLeaf:
+            case RolePublished when !turn.Neighbours.IsLeaf && _chosen.Count == 0:
+            case ContactEvicted evicted when _chosen.Contains(evicted.Contact.Id):
                 NextDeadline = Instant.Min(NextDeadline, turn.Now + ChoiceDelay);
                 break;
             case ReachabilityMeasured { Reachability: var reachability }
@@ -78,12 +94,18 @@ internal sealed class TreeLinks(
         var arePingsDue = turn.Now >= _pingsDueAt;
         foreach (var contact in chosen)
         {
-            if (arePingsDue || !_chosen.Contains(contact.Id) || !turn.Neighbours.HasLink(contact.Id))
+            if ((arePingsDue && !_pingers.Contains(contact.Id)) || !_chosen.Contains(contact.Id) || !turn.Neighbours.HasLink(contact.Id))
                 turn.Send(contact, Ping);
         }
 
         _chosen = [.. chosen.Select(contact => contact.Id)];
-        _pingsDueAt = arePingsDue ? turn.Now + PingInterval : _pingsDueAt;
+        _newContacts = 0;
+        if (arePingsDue)
+        {
+            _pingsDueAt = turn.Now + PingInterval;
+            _pingers.Clear();
+        }
+
         NextDeadline = chosen is [] ? Instant.Never : _pingsDueAt;
     }
 
@@ -94,6 +116,16 @@ internal sealed class TreeLinks(
             if (until <= now)
                 entries.Remove(id);
         }
+    }
+
+    /// <summary>While the table grows quickly, the choice waits: links to the best of the first contacts would be opened in vain.</summary>
+    private void OnContactAdded(Turn turn)
+    {
+        if (NewContactsRatio * ++_newContacts < turn.Neighbours.Table.Count && NextDeadline != Instant.Never)
+            return;
+
+        _newContacts = 0;
+        NextDeadline = turn.Now + ChoiceDelay;
     }
 
     private void OnLinkClosed(in PeerId neighbour, Instant now)

@@ -14,9 +14,17 @@ public sealed record TreeSettings
 
     /// <summary>
     /// The maximum number of random contacts that also get each small message while no line is congested: 0 (the default) to 255. Above 0,
-    /// leaves and their standby supernodes send each other such messages too. That costs bandwidth and lowers the latency.
+    /// leaves and their standby supernodes send each other such messages too. That costs bandwidth and lowers the latency. Unless it is
+    /// set, supernodes send each other one copy for every 18 leaves that they have.
     /// </summary>
-    public int ExtraCopies { get; init; }
+    public int ExtraCopies
+    {
+        get => ConfiguredExtraCopies ?? 0;
+        init => ConfiguredExtraCopies = value;
+    }
+
+    /// <summary>The user's number, or null for the default.</summary>
+    internal int? ConfiguredExtraCopies { get; init; }
 
     /// <summary>The number of random contacts in a subtree that are compared to find the nearest and least loaded: 1 to 255.</summary>
     public int DelegateSample { get; init; } = 20;

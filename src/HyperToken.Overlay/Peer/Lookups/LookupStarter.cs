@@ -64,6 +64,13 @@ internal sealed class LookupStarter
         return Start(purpose, target, width, seeds, output, range, timing);
     }
 
+    /// <summary>Starts a lookup that checks an earlier result with short responses, and finds any peers that are closer now.</summary>
+    public void StartFrom(IReadOnlyList<Contact> closest, LookupPurpose purpose, in PeerId target, IPeerOutput output)
+    {
+        Counters.Lookups++;
+        output.Signal(new LookupRequested(++_lastNumber, purpose, target, closest.Count, _settings.Alpha, closest.Count, closest));
+    }
+
     /// <summary>
     /// Starts a lookup that fills the routing table. It begins with the table's closest contacts and <paramref name="extra"/>.
     /// </summary>

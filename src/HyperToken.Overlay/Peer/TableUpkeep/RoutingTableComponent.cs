@@ -18,8 +18,9 @@ public sealed class RoutingTableComponent
     private SuspectSet _suspects;
     private SnapshotPublisher _snapshots;
     private Instant _nextProbe;
-    private int _probeDepth;
+    private StaleProbes _stale;
     private RoundOfProbes? _round;
+    private HandshakeRoundTrips? _handshakes;
 
     /// <summary>Creates the component with an empty table or from a snapshot.</summary>
     /// <param name="self">The id of the peer that owns the table.</param>
@@ -53,7 +54,8 @@ public sealed class RoutingTableComponent
     }
 
     /// <summary>
-    /// Whether opening a link takes time. The first exchange with a contact then says little about its round trip, so a ping follows.
+    /// Whether opening a link takes time. The first exchange with a contact then says little about its round trip. A ping follows, unless
+    /// the link's handshake has just measured it.
     /// </summary>
     internal bool AreLinksCostly { get; init; }
 
@@ -80,7 +82,7 @@ public sealed class RoutingTableComponent
     {
         switch (signal)
         {
-            case ContactSeen or ContactsSeen or PingAnswered when _isLeaf:
+            case ContactSeen or ContactsSeen or PingAnswered or LinkOpened when _isLeaf:
                 break;
             case SelfChanged { Self: { Mode: ContactMode.Server } self }:
                 OwnAddress = self.Address;
@@ -104,7 +106,11 @@ public sealed class RoutingTableComponent
                 OnFailed(distrusted.Contact, refused: true, now, output);
                 break;
             case RoundTripMeasured measured:
-                _table.Measured(measured.Contact, measured.RoundTrip);
+                // The first exchange over a link has waited for its handshake.
+                _table.Measured(measured.Contact, _handshakes?.Take(measured.Contact) ?? measured.RoundTrip);
+                break;
+            case LinkOpened { RoundTrip: { } roundTrip } opened:
+                (_handshakes ??= new HandshakeRoundTrips()).Add(opened.Contact.Id, roundTrip);
                 break;
             case QueryReceived query:
                 output.Send(query.From, new FindNodeReplyFrame(query.Request, ClosestFor(query)));
@@ -156,7 +162,9 @@ public sealed class RoutingTableComponent
                 _probes.Ping(dormant, now, output);
 
             _suspects.PingAll(_probes, now, output);
-            ProbeStale(now, output);
+            if (_stale.Next(_table, _settings, now) is { } stale)
+                _probes.Ping(stale, now, output);
+
             if (_table.UntouchedSince(now - _settings.BucketRefresh) is >= 0 and var bucket)
             {
                 _table.Touch(bucket, now);
@@ -229,7 +237,9 @@ public sealed class RoutingTableComponent
             case SeenOutcome.Added:
                 _snapshots.MarkUrgent();
                 output.Signal(new ContactAdded(contact));
-                if (AreLinksCostly)
+                if (_handshakes?.Find(contact.Id) is { } roundTrip)
+                    _table.Measured(contact.Id, roundTrip);
+                else if (AreLinksCostly)
                     _probes.Ping(contact, now, output);
                 break;
             case SeenOutcome.Waiting:
@@ -297,6 +307,9 @@ public sealed class RoutingTableComponent
 
     private void OnFailed(Contact contact, bool refused, Instant now, IPeerOutput output)
     {
+        if (_table.Contains(contact.Id))
+            _stale.OnFailure();
+
         _probes.Forget(contact.Id);
         var outcome = _table.Failed(contact.Id, refused, now);
         _round?.OnFailure(contact, isGone: refused || outcome.Evicted is not null);
@@ -326,20 +339,6 @@ public sealed class RoutingTableComponent
     {
         _snapshots.MarkUrgent();
         _suspects.Add(contact);
-    }
-
-    /// <summary>
-    /// Pings the least recently seen contact of one bucket, unless it was seen recently. Each call takes the next bucket.
-    /// </summary>
-    private void ProbeStale(Instant now, IPeerOutput output)
-    {
-        var depths = PeerId.Bits - _table.LowestBucket;
-        if (depths == 0)
-            return;
-
-        _probeDepth = (_probeDepth + 1) % depths;
-        if (_table.LeastRecentlySeen(PeerId.Bits - 1 - _probeDepth) is { } entry && entry.LastSeen + _settings.FreshFor < now)
-            _probes.Ping(entry.Contact, now, output);
     }
 
     /// <summary>

@@ -27,7 +27,7 @@ public sealed class AnnouncementsTests
     public AnnouncementsTests()
     {
         _congestion = new Congestion(_memory, new RandomSource(0));
-        _announcements = new Announcements(Wait, _memory, _congestion, new PeerCounters());
+        _announcements = new Announcements(new SupernodeSettings { AnnouncementWait = Wait }, _memory, _congestion, new PeerCounters());
     }
 
     private Turn Turn => new(_neighbours, _now, _output);
@@ -49,7 +49,7 @@ public sealed class AnnouncementsTests
             Come(sequence, after: TimeSpan.FromMilliseconds(10));
 
         _output.TakeSent<WantFrame>();
-        _announcements.OnHave(Ids.Peer(1), Message(Messages + 1).Id, _now);
+        _announcements.OnHave(Ids.Peer(1), Message(Messages + 1).Id, Turn);
         Pass(2 * Wait);
 
         Assert.Single(_output.TakeSent<WantFrame>());
@@ -59,7 +59,7 @@ public sealed class AnnouncementsTests
     public void Standbys_that_announced_a_message_should_be_asked_in_turn()
     {
         foreach (var standby in Ids.Peers(3))
-            _announcements.OnHave(standby, Message(1).Id, _now);
+            _announcements.OnHave(standby, Message(1).Id, Turn);
 
         Pass(TimeSpan.FromMinutes(1));
 
@@ -72,7 +72,7 @@ public sealed class AnnouncementsTests
     public void On_full_lines_a_leaf_should_wait_long_for_its_primary_and_briefly_for_a_requested_message()
     {
         ReportFullLines();
-        _announcements.OnHave(Ids.Peer(1), Message(1).Id, _now);
+        _announcements.OnHave(Ids.Peer(1), Message(1).Id, Turn);
 
         Pass(7 * Peak);
         Assert.Empty(_output.TakeSent<WantFrame>());
@@ -86,7 +86,7 @@ public sealed class AnnouncementsTests
     public void On_full_lines_a_leaf_should_not_wait_long_for_a_message_that_its_new_primary_has_announced()
     {
         ReportFullLines();
-        _announcements.OnHave(Ids.Peer(2), Message(1).Id, _now);
+        _announcements.OnHave(Ids.Peer(2), Message(1).Id, Turn);
 
         Pass(Peak);
         Assert.Empty(_output.TakeSent<WantFrame>());
@@ -100,7 +100,7 @@ public sealed class AnnouncementsTests
     private void Come(int sequence, TimeSpan after)
     {
         var id = Message(sequence).Id;
-        _announcements.OnHave(Ids.Peer(1), id, _now);
+        _announcements.OnHave(Ids.Peer(1), id, Turn);
         Pass(after);
         _announcements.OnPayload(Ids.Peer(2), id, _now);
         Pass(TimeSpan.FromSeconds(5));

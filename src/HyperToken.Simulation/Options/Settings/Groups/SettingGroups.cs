@@ -62,6 +62,19 @@ internal static class NetworkSettings
             new(1, 16),
             o => o.SupernodesPerLeaf,
             (o, n) => o with { SupernodesPerLeaf = (int)n }),
+        make.Flag(
+            "standardSupernodes",
+            "Supernodes and leaves use the standard preset, as live peers do, instead of the quick one; their roles then need some "
+                + "minutes of --silence to settle",
+            o => o.StandardSupernodes,
+            (o, on) => o with { StandardSupernodes = on }),
+        make.Seconds(
+            "silence",
+            "Virtual time without any message or fault after the network is built, in s; peers reduce their upkeep meanwhile",
+            new(0, 86_400),
+            "none",
+            o => o.Silence,
+            (o, silence) => o with { Silence = silence }),
     ];
 }
 
@@ -325,7 +338,8 @@ internal static class FaultSettings
             WindowText.IsAllowed),
         make.Flag(
             "crashBefore",
-            "The crashes happen before the maintenance rounds of --settle, instead of during --crash-window",
+            "The crashes happen before the maintenance rounds of --settle, instead of during --crash-window; with --silence, they "
+                + "end it, and precede the lookups and sends too",
             o => o.CrashBefore,
             (o, on) => o with { CrashBefore = on }),
         make.Number(
