@@ -21,7 +21,7 @@ internal sealed class ExtraCopies(
     /// <summary>A longer envelope could fill a line with its copies before congestion control notices.</summary>
     private const int MaxBytes = 2 << 10;
 
-    private const int LeavesPerCopy = 18;
+    private const int LeavesPerCopy = 36;
 
     private static readonly TimeSpan MaxAge = TimeSpan.FromSeconds(1);
 

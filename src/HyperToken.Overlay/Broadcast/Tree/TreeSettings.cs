@@ -15,7 +15,7 @@ public sealed record TreeSettings
     /// <summary>
     /// The maximum number of random contacts that also get each small message while no line is congested: 0 (the default) to 255. Above 0,
     /// leaves and their standby supernodes send each other such messages too. That costs bandwidth and lowers the latency. Unless it is
-    /// set, supernodes send each other one copy for every 18 leaves that they have.
+    /// set, supernodes send each other one copy for every 36 leaves that they have.
     /// </summary>
     public int ExtraCopies
     {
