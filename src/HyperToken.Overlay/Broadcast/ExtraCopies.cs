@@ -1,5 +1,6 @@
 using HyperToken.Overlay.Broadcast.Repair;
 using HyperToken.Overlay.Broadcast.Signatures;
+using HyperToken.Overlay.Broadcast.Tree;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Peer;
 using HyperToken.Overlay.Strategy;
@@ -19,7 +20,7 @@ internal sealed class ExtraCopies(
     int? fanOut, Congestion congestion, BroadcastSignatures signatures, RandomSource random, PeerCounters counters, PeerScratch scratch)
 {
     /// <summary>A longer envelope could fill a line with its copies before congestion control notices.</summary>
-    private const int MaxBytes = 2 << 10;
+    public const int MaxBytes = 2 << 10;
 
     private const int LeavesPerCopy = 36;
 
@@ -30,7 +31,9 @@ internal sealed class ExtraCopies(
 
     public static bool IsExtraCopy(in HopHeader header) => header is { Plan: BroadcastPlan.Epidemic, TimeToLive: 0 };
 
-    public static bool Suit(HeldMessage held, Instant now) => held is { IsChunk: false, Length: <= MaxBytes } && held.AgeAt(now) < MaxAge;
+    /// <summary>Whether other peers with these settings may have sent copies of a message.</summary>
+    public static bool MayRace(TreeSettings settings, BroadcastPlan plan, HeldMessage held, Instant now) =>
+        (settings.ConfiguredExtraCopies is { } count ? count > 0 : plan == BroadcastPlan.Supernode) && Suit(held, now);
 
     public bool AreWanted(HeldMessage held, Instant now) => Suit(held, now) && !congestion.IsCongested;
 
@@ -66,4 +69,6 @@ internal sealed class ExtraCopies(
             counters.PayloadsSent += held.Count;
         }
     }
+
+    private static bool Suit(HeldMessage held, Instant now) => held is { IsChunk: false, Length: <= MaxBytes } && held.AgeAt(now) < MaxAge;
 }

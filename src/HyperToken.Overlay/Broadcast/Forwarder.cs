@@ -123,9 +123,7 @@ internal sealed class Forwarder(
             || !signatures.TryPrepareForward(held))
             return 0;
 
-        // A leaf's link has measured its round trip itself, because it is always paced.
-        var pacing = congestion.PacingFor(held, Durations.IdleRoundTrip, turn.Now);
-        var sentTo = LeafService.SendToPrimaryLeaves(held, pacing, role, origin, from, turn);
+        var sentTo = LeafService.SendToPrimaryLeaves(held, congestion.PacingForLeaves(held, turn.Now), role, origin, from, turn);
         var asCopies = ExtraCopies is { IncludeLeaves: true } && ExtraCopies.AreWanted(held, turn.Now);
         var extra = isKept ? LeafService.SendToStandbyLeaves(held, role, origin, from, asCopies, turn) : 0;
         congestion.OnSentToLeaves((long)(sentTo + extra) * held.Length, turn.Now);

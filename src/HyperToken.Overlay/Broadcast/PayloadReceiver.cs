@@ -93,7 +93,7 @@ internal sealed class PayloadReceiver(
         if (Filter?.TryHoldBack(arrival, turn) != true)
             return Accept(arrival, turn);
 
-        _announcements?.OnPayload(from, header.Id, turn.Now);
+        _announcements?.OnPayload(from, header.Id, frame.Envelope.Length, turn.Now);
         return ReceiveOutcome.Refused;
     }
 
@@ -144,7 +144,7 @@ internal sealed class PayloadReceiver(
         var first = messages[0];
         var verdict = memory.TryHold(frame.Envelope, messages, turn.Now, out var held, arrival.AgeAt(turn.Now), form);
         if (verdict is MemoryVerdict.New or MemoryVerdict.Known)
-            _announcements?.OnPayload(from, header.Id, turn.Now);
+            _announcements?.OnPayload(from, header.Id, frame.Envelope.Length, turn.Now);
         if (verdict == MemoryVerdict.Known)
             return OnDuplicate(from, header, held, messages.Length, turn);
 

@@ -93,7 +93,12 @@ internal sealed class SendWindow(long salt)
         if (frame is not BroadcastFrame { Pacing: var pacing } || (pacing is null && hasBacklog))
             return;
 
+        var formerDelay = Delay;
         _pacedDelay = pacing?.Delay;
+
+        // The answers that would shrink the window are a whole window away. A leaf's link always measures, so it regains what it needs.
+        if (HasLeaf && Delay < formerDelay)
+            _size = Math.Max(MinBytes, (long)(_size * (Delay / formerDelay)));
 
         // Marks cannot show the round trip without queues if they begin only when the line is full.
         _minRoundTrip = Shorter(_minRoundTrip, pacing?.RoundTrip ?? _minRoundTrip);

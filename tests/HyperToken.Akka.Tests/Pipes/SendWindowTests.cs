@@ -123,6 +123,17 @@ public sealed class SendWindowTests
     }
 
     [Fact]
+    public void A_shorter_delay_should_shrink_the_window_of_a_leaf_before_any_answer()
+    {
+        Send(payloads: 2);
+        Answer(after: TimeSpan.FromMilliseconds(10));
+
+        _pacing = new Pacing(RoundTrip: TimeSpan.FromSeconds(1), Delay: TimeSpan.FromMilliseconds(100), IsLight: false);
+
+        Assert.InRange(Send(payloads: 16), 1, 8);
+    }
+
+    [Fact]
     public void A_queue_should_spill_into_its_connection_before_it_drops_a_payload()
     {
         Send(payloads: 500);

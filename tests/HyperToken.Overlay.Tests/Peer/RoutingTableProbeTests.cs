@@ -25,13 +25,14 @@ public sealed class RoutingTableProbeTests : RoutingTableTestKit
     }
 
     [Theory]
-    [InlineData(true, 0, 40)]
-    [InlineData(false, 1, 100)]
-    public void A_handshake_should_spare_the_ping_that_measures_a_new_contact(bool hadHandshake, int pings, int roundTripMs)
+    [InlineData(40, 0, 40)]
+    [InlineData(900, 0, 100)]
+    [InlineData(null, 1, 100)]
+    public void A_handshake_should_spare_the_ping_that_measures_a_new_contact(int? handshakeMs, int pings, int roundTripMs)
     {
         var table = new RoutingTableComponent(Self, Settings, _now) { AreLinksCostly = true };
 
-        table.Handle(new LinkOpened(Rivals[0]) { RoundTrip = hadHandshake ? TimeSpan.FromMilliseconds(40) : null }, _now, _output);
+        table.Handle(new LinkOpened(Rivals[0]) { RoundTrip = handshakeMs * TimeSpan.FromMilliseconds(1) }, _now, _output);
         table.Handle(new ContactSeen(Rivals[0]), _now, _output);
         table.Handle(new RoundTripMeasured(Rivals[0].Id, TimeSpan.FromMilliseconds(100)), _now, _output);
         table.Advance(_now + Settings.SnapshotInterval, _output);

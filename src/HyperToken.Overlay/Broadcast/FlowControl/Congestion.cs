@@ -134,8 +134,7 @@ internal sealed class Congestion(MessageMemory memory, RandomSource random)
         : long.MaxValue;
 
     /// <summary>Returns whether a message passes the queues of full lines, because its origin is light.</summary>
-    public bool IsLight(HeldMessage held, Instant now) =>
-        IsCongested && held.Length <= UplinkBacklog.BurstBytes && !held.IsChunk && Shares.IsLight(held, now);
+    public bool IsLight(HeldMessage held, Instant now) => IsCongested && IsOfLightOrigin(held, now);
 
     /// <summary>
     /// Returns how a link should pace a payload, or null if it need not. A burst is paced before the line is known to be full, because it
@@ -152,6 +151,15 @@ internal sealed class Congestion(MessageMemory memory, RandomSource random)
 
         return Uplink.Bytes > SendWindow.InitialBytes ? new Pacing(roundTrip, BurstPacing, IsLight: false) : null;
     }
+
+    /// <summary>
+    /// Returns how a supernode should pace a payload for its leaves. Their windows together can fill its line for most of a second before
+    /// it is known to be full, so they are short whenever there is a light origin.
+    /// </summary>
+    /// <remarks>A leaf's link has measured its round trip itself, because it is always paced.</remarks>
+    public Pacing? PacingForLeaves(HeldMessage held, Instant now) => !held.IsChunk && Shares.HasLightOrigin(now)
+        ? new Pacing(IdleRoundTrip, TightPacing, IsOfLightOrigin(held, now))
+        : PacingFor(held, IdleRoundTrip, now);
 
     /// <summary>
     /// Returns the size of this peer's next pack. On slow lines, each hop takes as long as a pack does, and smaller packs spread the work
@@ -281,6 +289,9 @@ internal sealed class Congestion(MessageMemory memory, RandomSource random)
         if (_leaves?.WantsSample == true)
             turn.Signal(new SendQueuesWanted(ForBroadcasts: true));
     }
+
+    private bool IsOfLightOrigin(HeldMessage held, Instant now) =>
+        held.Length <= UplinkBacklog.BurstBytes && !held.IsChunk && Shares.IsLight(held, now);
 
     private void Tally(Turn turn)
     {

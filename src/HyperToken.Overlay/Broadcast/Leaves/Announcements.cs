@@ -64,9 +64,9 @@ internal sealed class Announcements
     }
 
     /// <summary>Records that a message has arrived.</summary>
-    public void OnPayload(Contact from, MessageId id, Instant now)
+    public void OnPayload(Contact from, MessageId id, int length, Instant now)
     {
-        _patience.OnMessage();
+        _patience.OnMessage(length);
         if (_waiting.Remove(id, out var announced))
             _patience.OnDelivery(now - announced.WaitStartFor(from));
     }

@@ -36,7 +36,9 @@ internal sealed class PrimaryPatience
     /// <summary>The wait may grow one step beyond its limit, so that it stays there for as many messages as after any request.</summary>
     public void OnRequested() => _shortened = Durations.Shorter(_shortened, _usual) * GrowthPerRequest;
 
-    public void OnMessage() => _shortened = _shortened * DecayPerMessage > _floor ? _shortened * DecayPerMessage : _floor;
+    /// <summary>Long messages are often late, and second copies of them would fill the standby's line just when it is needed.</summary>
+    public void OnMessage(int length) =>
+        _shortened = length > ExtraCopies.MaxBytes ? _usual : Durations.Longer(_shortened * DecayPerMessage, _floor);
 
     /// <summary>Records the time from an announcement or a request to its message.</summary>
     public void OnDelivery(TimeSpan took) => _deliveryTimeout.RecordResponse(took);

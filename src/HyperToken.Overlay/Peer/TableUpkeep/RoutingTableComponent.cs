@@ -106,8 +106,9 @@ public sealed class RoutingTableComponent
                 OnFailed(distrusted.Contact, refused: true, now, output);
                 break;
             case RoundTripMeasured measured:
-                // The first exchange over a link has waited for its handshake.
-                _table.Measured(measured.Contact, _handshakes?.Take(measured.Contact) ?? measured.RoundTrip);
+                // The first exchange over a link may have waited for its handshake, and a handshake for a process that has just started.
+                var handshake = _handshakes?.Take(measured.Contact) ?? TimeSpan.MaxValue;
+                _table.Measured(measured.Contact, Durations.Shorter(handshake, measured.RoundTrip));
                 break;
             case LinkOpened { RoundTrip: { } roundTrip } opened:
                 (_handshakes ??= new HandshakeRoundTrips()).Add(opened.Contact.Id, roundTrip);

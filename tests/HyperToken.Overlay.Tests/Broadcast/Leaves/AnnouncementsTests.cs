@@ -102,7 +102,7 @@ public sealed class AnnouncementsTests
         var id = Message(sequence).Id;
         _announcements.OnHave(Ids.Peer(1), id, Turn);
         Pass(after);
-        _announcements.OnPayload(Ids.Peer(2), id, _now);
+        _announcements.OnPayload(Ids.Peer(2), id, length: 256, _now);
         Pass(TimeSpan.FromSeconds(5));
     }
 

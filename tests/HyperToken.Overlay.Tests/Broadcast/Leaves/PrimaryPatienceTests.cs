@@ -21,7 +21,7 @@ public sealed class PrimaryPatienceTests
                 patience.OnRequested();
             }
 
-            patience.OnMessage();
+            patience.OnMessage(length: 256);
         }
 
         Assert.InRange(requests, 0, maxRequests);
@@ -29,11 +29,21 @@ public sealed class PrimaryPatienceTests
     }
 
     [Fact]
+    public void A_leaf_should_not_hurry_while_messages_are_long()
+    {
+        var patience = new PrimaryPatience(new SupernodeSettings());
+
+        patience.OnMessage(length: 8_000);
+
+        Assert.Equal(TimeSpan.FromMilliseconds(200), patience.Current);
+    }
+
+    [Fact]
     public void A_wait_that_was_set_should_not_be_shortened()
     {
         var patience = new PrimaryPatience(new SupernodeSettings { AnnouncementWait = TimeSpan.FromMilliseconds(200) });
 
-        patience.OnMessage();
+        patience.OnMessage(length: 256);
 
         Assert.Equal(TimeSpan.FromMilliseconds(200), patience.Current);
     }
