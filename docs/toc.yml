@@ -28,6 +28,7 @@
     - href: recipes/pages.md
     - href: recipes/rooms.md
     - href: recipes/deploy.md
+    - href: recipes/update.md
     - href: recipes/start-fast.md
     - href: recipes/aspire.md
     - href: recipes/see-the-overlay.md
