@@ -6,9 +6,9 @@ using HyperToken.Overlay.Wire;
 namespace HyperToken.Overlay.Claims;
 
 /// <summary>
-/// Asks the neighbours of a peer that has just joined for their digests, which would otherwise come only after some seconds. A neighbour
-/// responds after its digest, so the peer knows when it has heard of all its claims. Neighbours keep much the same claims, so the peer
-/// does without the silent ones if they are a minority. Otherwise it asks them again.
+/// Asks the neighbours of a peer that has just joined or become a supernode for their digests, which would otherwise come only after some
+/// seconds. A neighbour responds after its digest, so the peer knows when it has heard of all its claims. Neighbours keep much the same
+/// claims, so the peer does without the silent ones if they are a minority. Otherwise it asks them again.
 /// </summary>
 internal sealed class ClaimCatchUp(ClaimStore store, ClaimFetcher fetcher, KeeperRounds rounds, PeerId self)
 {

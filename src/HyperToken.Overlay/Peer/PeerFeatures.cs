@@ -175,6 +175,10 @@ internal sealed class PeerFeatures
         if (signal is MachineChanged)
             DialFilter ??= Start(new DialFilter(_lookups.Counters));
 
+        // A new supernode often replaces a crashed one, on which the other keepers may still rely to tell it of its claims.
+        if (signal is MeshEntered)
+            Claims.CatchUp(turn);
+
         foreach (var feature in _features)
             feature.OnSignal(signal, turn);
     }

@@ -39,7 +39,8 @@ public static class PeerWiring
 
         // The role decides whether the peer is in the mesh of supernodes, which determines its contact record and how broadcasts
         // reach it.
-        RoleStarted or RoleFrameReceived or MeshEntered => PeerPart.Role,
+        RoleStarted or RoleFrameReceived => PeerPart.Role,
+        MeshEntered => PeerPart.Peer | PeerPart.Role,
         RolePublished or MeshWanted or NeighboursWanted or SupernodeAnswered => PeerPart.Peer,
         SendQueuesWanted => PeerPart.Links,
         SendQueuesSampled { ForBroadcasts: true } => PeerPart.Peer,
