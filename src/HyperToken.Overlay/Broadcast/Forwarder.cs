@@ -54,11 +54,21 @@ internal sealed class Forwarder(
 
     /// <summary>Returns the number of primary leaves that got the payload.</summary>
     public int SendToLeaves(HeldMessage held, in PeerId origin, in PeerId from, Turn turn) =>
-        SendToLeaves(held, origin, from, isKept: true, turn);
+        turn.Neighbours.Role is { } role ? SendToLeaves(held, origin, from, role.PrimaryLeaves, role.StandbyLeaves, turn) : 0;
 
     /// <summary>Passes on a message that this peer does not keep. Standby leaves are not told of it: they could not fetch it.</summary>
-    public void SendToPrimaryLeaves(HeldMessage message, in PeerId origin, in PeerId from, Turn turn) =>
-        SendToLeaves(message, origin, from, isKept: false, turn);
+    public void SendToPrimaryLeaves(in Arrival arrival, Turn turn)
+    {
+        if (turn.Neighbours.Role is not { } role)
+            return;
+
+        // A leaf that has changed its primary during a slow validation was too late for the new one's copy.
+        var former = (arrival.PrimaryLeaves ?? []).Select(leaf => leaf.Id);
+        var recipients = ReferenceEquals(arrival.PrimaryLeaves, role.PrimaryLeaves)
+            ? role.PrimaryLeaves
+            : [.. role.PrimaryLeaves, .. role.StandbyLeaves.IntersectBy(former, leaf => leaf.Id)];
+        SendToLeaves(arrival.ToHeld(turn.Now), arrival.Messages[0].Origin, arrival.From.Id, recipients, standbys: [], turn);
+    }
 
     public void Forward(HeldMessage held, in HopHeader header, EnvelopeBody body, Contact from, Turn turn)
     {
@@ -116,16 +126,15 @@ internal sealed class Forwarder(
         return sentTo;
     }
 
-    private int SendToLeaves(HeldMessage held, in PeerId origin, in PeerId from, bool isKept, Turn turn)
+    private int SendToLeaves(
+        HeldMessage held, in PeerId origin, in PeerId from, IReadOnlyList<Contact> primaries, IReadOnlyList<Contact> standbys, Turn turn)
     {
-        if (turn.Neighbours.Role is not { } role
-            || (role.PrimaryLeaves.Count == 0 && role.StandbyLeaves.Count == 0)
-            || !signatures.TryPrepareForward(held))
+        if ((primaries.Count == 0 && standbys.Count == 0) || !signatures.TryPrepareForward(held))
             return 0;
 
-        var sentTo = LeafService.SendToPrimaryLeaves(held, congestion.PacingForLeaves(held, turn.Now), role, origin, from, turn);
+        var sentTo = LeafService.SendToPrimaryLeaves(held, congestion.PacingForLeaves(held, turn.Now), primaries, origin, from, turn);
         var asCopies = ExtraCopies is { IncludeLeaves: true } && ExtraCopies.AreWanted(held, turn.Now);
-        var extra = isKept ? LeafService.SendToStandbyLeaves(held, role, origin, from, asCopies, turn) : 0;
+        var extra = LeafService.SendToStandbyLeaves(held, standbys, origin, from, asCopies, turn);
         congestion.OnSentToLeaves((long)(sentTo + extra) * held.Length, turn.Now);
         counters.PayloadsSent += (sentTo + extra) * held.Count;
         return sentTo;

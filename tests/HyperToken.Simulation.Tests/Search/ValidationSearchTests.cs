@@ -20,6 +20,10 @@ public sealed class ValidationSearchTests
         Assert.InRange(runs.Sum(run => run.Deliveries.Excused), 0, runs.Sum(run => run.Deliveries.Due) / 20);
     }
 
+    [Fact]
+    public void A_leaf_that_changes_its_primary_during_a_hanging_validation_should_get_the_message() =>
+        Assert.Empty(new ValidationRun(seed: 480, default).Run());
+
     [Theory]
     [InlineData(Topology.Kademlia)]
     [InlineData(Topology.Supernode)]

@@ -3,7 +3,6 @@ using HyperToken.Overlay.Broadcast.Signatures;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Peer;
 using HyperToken.Overlay.Strategy;
-using HyperToken.Overlay.Supernode;
 using HyperToken.Overlay.Wire;
 
 namespace HyperToken.Overlay.Broadcast.Leaves;
@@ -34,19 +33,20 @@ internal sealed class LeafService
 
     /// <summary>Sends a new message, and returns the number of leaves that got it.</summary>
     public static int SendToPrimaryLeaves(
-        HeldMessage held, Pacing? pacing, RoleSnapshot role, in PeerId origin, in PeerId from, Turn turn) =>
-        Send(PayloadOf(held, turn.Now) with { Pacing = pacing }, role.PrimaryLeaves, held, origin, from, turn);
+        HeldMessage held, Pacing? pacing, IReadOnlyList<Contact> leaves, in PeerId origin, in PeerId from, Turn turn) =>
+        Send(PayloadOf(held, turn.Now) with { Pacing = pacing }, leaves, held, origin, from, turn);
 
     /// <summary>Announces a new message or sends <see cref="ExtraCopies"/> of it, and returns the number of copies.</summary>
-    public static int SendToStandbyLeaves(HeldMessage held, RoleSnapshot role, in PeerId origin, in PeerId from, bool asCopies, Turn turn)
+    public static int SendToStandbyLeaves(
+        HeldMessage held, IReadOnlyList<Contact> leaves, in PeerId origin, in PeerId from, bool asCopies, Turn turn)
     {
         if (asCopies)
-            return Send(PayloadOf(held, turn.Now), role.StandbyLeaves, held, origin, from, turn);
+            return Send(PayloadOf(held, turn.Now), leaves, held, origin, from, turn);
 
         // Do not announce chunks. They may take seconds to reach a slow leaf, which would then request chunks that are still in flight. A
         // leaf detects missing chunks by itself.
         if (!held.IsChunk)
-            Send(new HaveFrame(held.Id, Served: 0), role.StandbyLeaves, held, origin, from, turn);
+            Send(new HaveFrame(held.Id, Served: 0), leaves, held, origin, from, turn);
 
         return 0;
     }

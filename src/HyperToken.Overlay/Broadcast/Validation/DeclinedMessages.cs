@@ -27,9 +27,8 @@ internal sealed class DeclinedMessages(
             declines.AnswerSenders(task, turn);
 
         // Nobody can take a supernode's place for its leaves, so they judge for themselves what it has not found to be junk.
-        var arrival = task.Arrival;
         if (!task.IsLarge && !task.LacksOnlyJunk && task.Outcomes[0] != ValidationOutcome.AddressMuted)
-            forwarder.SendToPrimaryLeaves(arrival.ToHeld(turn.Now), task.Messages[0].Origin, arrival.From.Id, turn);
+            forwarder.SendToPrimaryLeaves(task.Arrival, turn);
 
         task.MarkDeclined();
     }
