@@ -73,8 +73,21 @@ internal static class AbsenceInvariants
         (world.Options.Sleep?.Length > world.Settings.Broadcast.Repair.Window && world.Links.Sleep!.Includes(peer.Index))
         || MissedBy(world, peer).Any()
         || HasGap(world, peer)
+        || ledger.NoticesOf(peer.Index).OfType<AbsenceNoticed>().All(notice => LackedExpired(world, peer, notice.Until))
         || ledger.LacksAnnouncement(peer.Index)
         || world.Claims?.AwaitsNotification(peer.Index) == true;
+
+    /// <summary>
+    /// Whether a peer lacked a broadcast at a time when it had expired, and got it later from a peer that had slept while sending it.
+    /// </summary>
+    private static bool LackedExpired(SimulationWorld world, SimulatedPeer peer, Instant at)
+    {
+        var log = world.Deliveries!;
+        return Enumerable.Range(0, log.Broadcasts).Where(log.IsPublished).Any(number =>
+            at - log.PublishedAt(number) is var age
+            && age > world.Settings.Broadcast.Repair.Window
+            && age < TimeSpan.FromMicroseconds(log.LatencyMicros(peer.Index, number)));
+    }
 
     private static IEnumerable<int> MissedBy(SimulationWorld world, SimulatedPeer peer)
     {
