@@ -33,9 +33,9 @@ internal sealed class ExtraCopies(
 
     /// <summary>Whether other peers with these settings may have sent copies of a message.</summary>
     public static bool MayRace(TreeSettings settings, BroadcastPlan plan, HeldMessage held, Instant now) =>
-        (settings.ConfiguredExtraCopies is { } count ? count > 0 : plan == BroadcastPlan.Supernode) && Suit(held, now);
+        (settings.ConfiguredExtraCopies is { } count ? count > 0 : plan == BroadcastPlan.Supernode) && IsSmallAndFresh(held, now);
 
-    public bool AreWanted(HeldMessage held, Instant now) => Suit(held, now) && !congestion.IsCongested;
+    public bool AreWanted(HeldMessage held, Instant now) => IsSmallAndFresh(held, now) && !congestion.IsCongested;
 
     /// <summary>Whether this peer sends copies under a plan. By default it sends none with regions, which they would cross.</summary>
     public bool AreSentFor(BroadcastPlan plan, PeerNeighbours neighbours) =>
@@ -70,5 +70,6 @@ internal sealed class ExtraCopies(
         }
     }
 
-    private static bool Suit(HeldMessage held, Instant now) => held is { IsChunk: false, Length: <= MaxBytes } && held.AgeAt(now) < MaxAge;
+    private static bool IsSmallAndFresh(HeldMessage held, Instant now) =>
+        held is { IsChunk: false, Length: <= MaxBytes } && held.AgeAt(now) < MaxAge;
 }

@@ -38,6 +38,10 @@ internal sealed class SendWindow(long salt)
     private long _size = InitialBytes;
     private TimeSpan _minRoundTrip = IdleRoundTrip;
     private TimeSpan? _pacedDelay;
+
+    /// <summary>The delay that the size allows for. It lags behind <see cref="Delay"/>, which can change with every frame.</summary>
+    private TimeSpan _sizedDelay = LeafDelay;
+
     private Position _sent;
     private Position _confirmed;
     private Mark _latest;
@@ -93,12 +97,14 @@ internal sealed class SendWindow(long salt)
         if (frame is not BroadcastFrame { Pacing: var pacing } || (pacing is null && hasBacklog))
             return;
 
-        var formerDelay = Delay;
         _pacedDelay = pacing?.Delay;
 
         // The answers that would shrink the window are a whole window away. A leaf's link always measures, so it regains what it needs.
-        if (HasLeaf && Delay < formerDelay)
-            _size = Math.Max(MinBytes, (long)(_size * (Delay / formerDelay)));
+        if (HasLeaf && Delay < _sizedDelay)
+        {
+            _size = Math.Max(MinBytes, (long)(_size * (Delay / _sizedDelay)));
+            _sizedDelay = Delay;
+        }
 
         // Marks cannot show the round trip without queues if they begin only when the line is full.
         _minRoundTrip = Shorter(_minRoundTrip, pacing?.RoundTrip ?? _minRoundTrip);
@@ -138,6 +144,7 @@ internal sealed class SendWindow(long salt)
         // A full line idles now and then. If the window grew meanwhile, the next burst would fill the socket (RFC 7661).
         var maxSize = _pacedDelay is null ? MaxGrowth * _size : Math.Max(_size, 2 * mark.BytesAhead);
         _size = share < 1 ? carried : Math.Clamp(carried, _size, maxSize);
+        _sizedDelay = Delay;
     }
 
     private PingFrame? AddMark(Instant now)

@@ -134,6 +134,20 @@ public sealed class SendWindowTests
     }
 
     [Fact]
+    public void Delays_that_alternate_should_shrink_the_window_only_once()
+    {
+        var window = new SendWindow(salt: 0) { HasLeaf = true };
+        var unpaced = Payload().Decoded;
+        _pacing = new Pacing(RoundTrip: TimeSpan.FromSeconds(1), Delay: TimeSpan.FromMilliseconds(200), IsLight: false);
+        var paced = Payload().Decoded;
+
+        foreach (var frame in new[] { paced, unpaced, paced, unpaced, paced })
+            window.OnQueued(frame, hasBacklog: false);
+
+        Assert.Equal(SendWindow.InitialBytes / 2, window.Space);
+    }
+
+    [Fact]
     public void A_queue_should_spill_into_its_connection_before_it_drops_a_payload()
     {
         Send(payloads: 500);
