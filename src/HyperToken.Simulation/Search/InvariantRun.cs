@@ -55,6 +55,7 @@ internal sealed class InvariantRun
         DeliveryInvariants.Check(world, Ledger, findings);
 
         world.Links.EndFaults();
+        WaitForPublishers();
         var recovered = world.Loop.Now + RecoveryTime;
         RunUntil(() => world.Loop.Now >= recovered);
         _run.Maintain();
@@ -87,6 +88,19 @@ internal sealed class InvariantRun
             end = _run.LatestEnd;
 
         return Instant.Max(end, Instant.Max(HealedAt(), WokeAt()));
+    }
+
+    /// <summary>A publisher on a slow line that lost many frames may still have minutes of large messages to send.</summary>
+    private void WaitForPublishers()
+    {
+        var world = _run.World;
+        var deadline = world.Loop.Now + DrainTimeout;
+        var busy = world.Alive.ToList();
+        RunUntil(() =>
+        {
+            busy.RemoveAll(peer => !peer.IsUp || peer.Local!.Peer.Unconfirmed.Count == 0);
+            return busy.Count == 0 || world.Loop.Now >= deadline;
+        });
     }
 
     private Instant WokeAt() => _run.World.Links.Sleep?.EndsAt ?? Instant.Zero;

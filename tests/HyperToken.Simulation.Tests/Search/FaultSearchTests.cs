@@ -24,6 +24,13 @@ public sealed class FaultSearchTests
     public void A_random_seed_that_once_failed_keeps_every_invariant() =>
         Assert.Empty(new InvariantRun(RandomScenario.WithLightLoad(20113), default).Run());
 
+    [Theory]
+    [Trait("Category", "Slow")]
+    [Trait("Run", "Nightly")]
+    [InlineData(576)] // Peers that wake deliver a message that has expired elsewhere.
+    [InlineData(610)] // The publisher still has large messages to send when the faults end.
+    public void A_late_delivery_is_no_finding(ulong seed) => Assert.Empty(new InvariantRun(RandomScenario.Of(seed), default).Run());
+
     /// <summary>In this network, frames are lost during a burst that raises the time-outs to several seconds.</summary>
     [Fact]
     [Trait("Category", "Slow")]
