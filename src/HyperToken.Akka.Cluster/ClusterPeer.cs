@@ -191,6 +191,9 @@ public sealed class ClusterPeer : IAsyncDisposable
         var peer = await StartPeerAsync(system, peerOptions).ConfigureAwait(false);
         try
         {
+            if (SingleProcess.Is(system))
+                SingleProcess.WarnOfMissingCopies(system, peer.Settings);
+
             var topics = await HyperTokenTopics.StartAsync(peer).ConfigureAwait(false);
             var status = await NetworkStatus.StartAsync(peer, ((ExtendedActorSystem)system).Provider.DefaultAddress.HostPort())
                 .ConfigureAwait(false);

@@ -13,7 +13,7 @@ public sealed record DurableTopicOptions(string Topic)
 
     /// <summary>
     /// The number of copies without which a publish call is refused, even if the cluster has fewer members: by default 1, so that a single
-    /// process works. Use 2 in production, where a node that is alone has lost its cluster.
+    /// process works. Use 2 in a production cluster, where a node that is alone has lost the others.
     /// </summary>
     public int? MinCopies { get; init; }
 

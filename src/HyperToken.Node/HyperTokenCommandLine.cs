@@ -8,8 +8,10 @@ using HyperToken.Node.CommandLine;
 using HyperToken.Node.Configuration;
 using HyperToken.Node.Drain;
 using HyperToken.Node.Health;
+using HyperToken.Node.Help;
 using HyperToken.Node.Inspect;
 using HyperToken.Node.MessageLog;
+using HyperToken.Node.Messages;
 using HyperToken.Node.Peer;
 using HyperToken.Node.Relay;
 using HyperToken.Node.Reload;
@@ -29,13 +31,6 @@ namespace HyperToken.Node;
 /// <summary>Defines the verbs of the executable and their shared behaviour: one-line usage errors, exit codes and the version.</summary>
 internal static class HyperTokenCommandLine
 {
-    private const string GettingStartedHelp = """
-        Start here:
-          hypertoken up          starts 100 peers; type a line to broadcast it
-          hypertoken up --help   lists its options; every command has its own --help
-
-        """;
-
     /// <summary>Parses the command line and runs its verb.</summary>
     /// <param name="args">The command line.</param>
     /// <param name="output">Standard output.</param>
@@ -52,7 +47,11 @@ internal static class HyperTokenCommandLine
         var variables = new EnvironmentOptions(Environment.GetEnvironmentVariables(), error);
         var parsed = variables.Parse(root, args);
         if (parsed.Action is ParseErrorAction)
-            return ReportUsageError(Describe(parsed));
+            return ReportUsageError(UsageErrors.Of(parsed));
+
+        // Such a word may be meant, for example as the value of a claim, so it is not refused.
+        if (parsed.Action == parsed.CommandResult.Command.Action && UsageErrors.WarningOf(parsed) is { } warning)
+            error.WriteLine($"hypertoken: {warning}");
 
         try
         {
@@ -97,44 +96,28 @@ internal static class HyperTokenCommandLine
         {
             HelpName = "hypertoken",
         };
+        VerbGroup[] groups =
+        [
+            new("Run peers", UpCommand.Create(), PeerCommand.Create(), RelayCommand.Create()),
+            new("Use a network", PublishVerb.Create(), SubscribeVerb.Create(), ClaimVerb.Create(), FindVerb.Create()),
+            new(
+                "Look into a network",
+                StatusCommand.Create(), TraceVerb.Create(), InspectCommand.Create(), LogCommand.Create(), HealthCommand.Create()),
+            new(
+                "Operate a network",
+                SubscriptionsCommand.Create(), DrainVerb.Create(), BanVerb.Create(), EraseRoomVerb.Create(), NewSecretVerb.Create(),
+                ReloadCommand.Create()),
+            new("Measure and test", SimulateCommand.Create(simulator, searcher), SoakCommand.Create()),
+            new("Get help", HelpVerb.Create(root), CompletionVerb.Create()),
+        ];
+        foreach (var verb in groups.SelectMany(group => group.Verbs))
+            root.Subcommands.Add(verb);
         foreach (var option in root.Options.OfType<HelpOption>())
-            option.Action = new VerbHelp(GettingStartedHelp);
-
-        root.Subcommands.Add(UpCommand.Create());
-        root.Subcommands.Add(PeerCommand.Create());
-        root.Subcommands.Add(RelayCommand.Create());
-        root.Subcommands.Add(ClaimVerb.Create());
-        root.Subcommands.Add(FindVerb.Create());
-        root.Subcommands.Add(SimulateCommand.Create(simulator, searcher));
-        root.Subcommands.Add(StatusCommand.Create());
-        root.Subcommands.Add(TraceVerb.Create());
-        root.Subcommands.Add(InspectCommand.Create());
-        root.Subcommands.Add(SubscriptionsCommand.Create());
-        root.Subcommands.Add(DrainVerb.Create());
-        root.Subcommands.Add(BanVerb.Create());
-        root.Subcommands.Add(EraseRoomVerb.Create());
-        root.Subcommands.Add(NewSecretVerb.Create());
-        root.Subcommands.Add(ReloadCommand.Create());
-        root.Subcommands.Add(LogCommand.Create());
-        root.Subcommands.Add(HealthCommand.Create());
-        root.Subcommands.Add(SoakCommand.Create());
+            option.Action = new ProgramHelp(groups);
         foreach (var option in root.Options.OfType<VersionOption>())
             option.Action = new VersionAction();
 
         return root;
-    }
-
-    private static string Describe(ParseResult parsed)
-    {
-        if (parsed.Tokens.Count == 0)
-            return "no command was given. Start a network with 'hypertoken up', or see 'hypertoken --help'.";
-
-        var isRoot = parsed.CommandResult.Command is RootCommand;
-        var verb = isRoot ? "" : $" {parsed.CommandResult.Command.Name}";
-        var message = parsed.UnmatchedTokens is [var unknown, ..]
-            ? $"'{unknown}' is not {(isRoot ? "a command" : "an option or argument")} here"
-            : parsed.Errors[0].Message.TrimEnd('.');
-        return $"{message}; see 'hypertoken{verb} --help'.";
     }
 
     private sealed class VersionAction : SynchronousCommandLineAction

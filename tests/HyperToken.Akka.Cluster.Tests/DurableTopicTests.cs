@@ -41,6 +41,18 @@ public sealed class DurableTopicTests
     }
 
     [Fact]
+    public async Task The_status_should_count_the_messages_of_durable_and_other_topics()
+    {
+        await using var node = await ClusterNode.StartAsync(config: Durable);
+
+        await Task.WhenAll(Orders.Select(node.PublishAsync));
+        await node.Peer.Topics.PublishAsync("prices", "tea");
+
+        var counts = (await node.Peer.Status.AskAsync()).Nodes[0].PublishedByTopic;
+        Assert.Equal(new Dictionary<string, long> { ["topic"] = Orders.Length, ["prices"] = 1 }, counts);
+    }
+
+    [Fact]
     public async Task The_mediator_and_requests_should_publish_durably()
     {
         await using var node = await ClusterNode.StartAsync(config: Durable);

@@ -26,8 +26,11 @@ public sealed class OverlayPageTests(Browser browser) : PageTests(browser)
         await SaysAsync(page, "#tree", "“<b>text</b>” from peer");
         await up.BroadcastAsync("/lookup 3\nhello\n/lookup 42");
         await SaysAsync(page, "#lookup", "found peer 42.");
+        Assert.False(await page.EvaluateAsync<bool>(
+            "fetch('overlay').then(answer => answer.json()).then(({ lookup }) => lookup.queries[0].id === lookup.target)"));
         await SaysAsync(page, "#tree", "reached 99 of 99 peers");
         await CountsAsync(page, "#tree .edge", 99);
+        await SaysAsync(page, "#tree", "With the strategy kademlia, it took 1.");
         await SaveAsync(page, "overlay");
 
         await up.BroadcastAsync("/kill 50% silently\nstill there?");
@@ -37,6 +40,21 @@ public sealed class OverlayPageTests(Browser browser) : PageTests(browser)
         await SaveAsync(page, "failover");
         await page.SetViewportSizeAsync(360, 740);
         Assert.Equal(0, await page.EvaluateAsync<int>("document.documentElement.scrollWidth - document.documentElement.clientWidth"));
+        Assert.Empty(_faults);
+    }
+
+    [BrowserFact]
+    public async Task A_full_mesh_should_show_the_copies_that_it_wastes()
+    {
+        using var up = NodeProcess.StartOn(Browser.Machine, "up", "--peers", "10", "--strategy", "naive", "--admin");
+        var page = await OpenAsync(up);
+
+        await up.BroadcastAsync("hello");
+
+        await SaysAsync(page, "#state", "10 peers in one process, strategy naive");
+        await SaysAsync(page, "#tree", "With the strategy naive, it took");
+        await page.Locator("#tree path.wasted").Nth(50).WaitForAsync(new() { State = WaitForSelectorState.Attached });
+        await SaysAsync(page, "#tree .legend", "wasted copies");
         Assert.Empty(_faults);
     }
 

@@ -53,14 +53,55 @@ public sealed class StatusPageTests(Browser browser) : PageTests(browser), IDisp
         using var peer = NodeProcess.StartOn(Browser.Machine, "peer", "--join", address, "--name", "<b>south</b>");
         await ShowsAsync(page, "#peers td:first-child", "north", "<b>south</b>");
 
-        // The page computes a rate from two answers, and the column "delivered" counts its requests.
-        var delivered = page.Locator("#peers tr:nth-child(2) td:nth-child(6)");
-        var before = await delivered.TextContentAsync();
-        await Poll.UntilAsync(async () => await delivered.TextContentAsync() != before, () => "the page has asked again");
+        // The page computes a rate from two answers.
+        var uptime = page.Locator("#peers tr:nth-child(2) td:nth-child(3)");
+        var before = await uptime.TextContentAsync();
+        await Poll.UntilAsync(async () => await uptime.TextContentAsync() != before, () => "the page has asked again");
         Assert.Equal("0", await page.Locator(".tile:has-text('deliveries a second') b").TextContentAsync());
+        await ShowsAsync(page, "#peers td:nth-child(6)", "0", "0");
 
         await page.ClickAsync("#tree button");
         await ShowsAsync(page, "#tree text", "north", "<b>south</b>");
+        Assert.InRange((await page.Locator("#tree svg").BoundingBoxAsync())!.Height, 100, 250);
+    }
+
+    [BrowserFact]
+    public async Task Each_topic_should_have_its_rate_its_backlog_its_parked_messages_and_its_copies()
+    {
+        var page = await OpenAsync();
+
+        // The program publishes to no topic.
+        await ChangeNetworkAsync(page, """
+            const [node] = network.nodes;
+            node.publishedByTopic = { 'invoices.>': node.uptimeMs / 5, '<b>prices</b>': 7 };
+            node.subscriptions = [{ name: 'billing', topic: 'invoices.eu', behind: 1, parked: 3, delayMs: 0 }];
+            network.durableTopics = [{ topic: 'invoices.>', state: 'durable', replicas: ['a', 'b'], unconfirmed: 12, missingCopies: 5 }];
+            """);
+
+        await ShowsAsync(
+            page, "#topics td:visible",
+            "invoices.>", "durable", "200", "12", "3", "2, 5 missing",
+            "<b>prices</b>", "not durable", "0", "–", "–", "–");
+        await ShowsAsync(page, ".tile:has-text('topic messages a second') b", "200");
+    }
+
+    [BrowserFact]
+    public async Task Peers_with_near_ids_and_long_names_should_be_told_apart_on_the_ring()
+    {
+        var page = await OpenAsync();
+
+        await ChangeNetworkAsync(page, """
+            const names = ['billing-service@10.200.100.17:4053', 'billing-service@10.200.100.17:4054', 'laptop', 'laptop'];
+            network.nodes = names.map((name, index) => ({ ...network.nodes[0], name, id: `abc${index}`.padEnd(64, '0') }));
+            """);
+
+        await ShowsAsync(page, "#ring text", "…@10.200.100.17:4053", "…@10.200.100.17:4054", "laptop abc2", "laptop abc3");
+        var problems = await page.EvaluateAsync<int>("""
+            const boxes = [...ring.querySelectorAll('text')].map(name => name.getBoundingClientRect());
+            const overlap = (a, b) => a !== b && a.left < b.right && b.left < a.right && a.top < b.bottom && b.top < a.bottom;
+            boxes.filter(box => box.height < 12 || boxes.some(other => overlap(box, other))).length
+            """);
+        Assert.Equal(0, problems);
     }
 
     [BrowserFact]
@@ -69,15 +110,9 @@ public sealed class StatusPageTests(Browser browser) : PageTests(browser), IDisp
         var page = await OpenAsync();
         await ShowsAsync(page, ".tile:first-child > *", "1", "peer");
 
-        await page.EvaluateAsync("""
-            const fetchReal = fetch;
+        await ChangeNetworkAsync(page, """
             const withoutSubscriber = [{ topic: 'Orders', similar: 'orders', isCertain: false }];
-            window.fetch = async (query, options) => {
-              const answer = await fetchReal(query, options);
-              if (!`${query}`.endsWith('network')) return answer;
-              return Response.json({ ...await answer.json(), peers: 185, isWhole: false, isCounted: false, withoutSubscriber });
-            };
-            null
+            Object.assign(network, { peers: 185, isWhole: false, isCounted: false, withoutSubscriber });
             """);
 
         await ShowsAsync(page, ".tile:first-child > *", "at least 185", "peers; the count did not finish");
@@ -97,17 +132,7 @@ public sealed class StatusPageTests(Browser browser) : PageTests(browser), IDisp
         await ShowsAsync(page, "#bans td:visible", id[..8], "<b>south</b>", "north", "7 days");
 
         // The program has no validator.
-        await page.EvaluateAsync("""
-            const fetchReal = fetch;
-            window.fetch = async (query, options) => {
-              const answer = await fetchReal(query, options);
-              if (!`${query}`.endsWith('network')) return answer;
-              const network = await answer.json();
-              network.nodes[0].validator = { rejected: 21, muted: 340, undecided: 3 };
-              return Response.json(network);
-            };
-            null
-            """);
+        await ChangeNetworkAsync(page, "network.nodes[0].validator = { rejected: 21, muted: 340, undecided: 3 };");
         await ShowsAsync(page, "#validators td:visible", "north", "21", "340", "3");
     }
 
@@ -118,6 +143,19 @@ public sealed class StatusPageTests(Browser browser) : PageTests(browser), IDisp
         await page.GotoAsync((await Relays[0].ReadyAsync()).GetProperty("admin").GetString()!);
         return page;
     }
+
+    /// <summary>Lets a script change the variable <c>network</c> in each further answer that the page gets.</summary>
+    private static async Task ChangeNetworkAsync(IPage page, string script) => await page.EvaluateAsync($$"""
+        const fetchReal = fetch;
+        window.fetch = async (query, options) => {
+          const answer = await fetchReal(query, options);
+          if (!`${query}`.endsWith('network')) return answer;
+          const network = await answer.json();
+          {{script}}
+          return Response.json(network);
+        };
+        null
+        """);
 
     private static Task ShowsAsync(IPage page, string cells, params string[] texts)
     {

@@ -9,7 +9,7 @@ public sealed partial class CommandsPageTests
     public async Task The_page_of_commands_should_be_generated_from_their_help()
     {
         var overview = await HelpAsync();
-        var verbs = Verb().Matches(overview.Split("Commands:")[1].Split("\n\n")[0]).Select(match => match.Value).ToArray();
+        var verbs = Verb().Matches(overview.Split("--version")[1].Split("Start here:")[0]).Select(match => match.Value).ToArray();
         var page = new StringBuilder($"""
             <!-- Generated from --help by {nameof(CommandsPageTests)}. -->
             # Commands

@@ -29,6 +29,17 @@ public sealed class StatusTextTests
         Assert.Equal(expected, FirstLineWithTwoAnswers(fields));
 
     [Fact]
+    public void Requests_for_the_status_should_count_as_delivered_only_for_scripts()
+    {
+        var network = JsonElement.Parse("""
+            {"missing":[],"nodes":[{"name":"a","role":"server","version":"1","delivered":13,"payloads":13,"housekeeping":13}]}
+            """);
+
+        Assert.Matches(@" 0 B +0 +– +0 +0$", StatusText.ForTerminal(network).Last());
+        Assert.Matches(@" 0 B +13 +1\.00 +0 +0 ", StatusText.Of(network).Last());
+    }
+
+    [Fact]
     public void A_topic_without_a_subscriber_should_be_named_with_the_doubt_that_remains()
     {
         var lines = StatusText.Of(JsonElement.Parse("""

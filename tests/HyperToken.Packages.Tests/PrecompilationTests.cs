@@ -20,6 +20,10 @@ public sealed class PrecompilationTests(PackedFolder folder)
 
         await RunAsync("precompiled", folder.PathOf("precompiled/tool/hypertoken"), "up", "--peers", "10", "--claims", "claims.db");
         AssertPrecompiled("precompiled/tool");
+
+        // For any other runner, the SDK installs a batch file on Windows.
+        var manifests = Directory.GetFiles(folder.PathOf("precompiled/tool"), "DotnetToolSettings.xml", SearchOption.AllDirectories);
+        Assert.Contains(manifests, manifest => File.ReadAllText(manifest).Contains("Runner=\"dotnet\"", StringComparison.Ordinal));
         Assert.DoesNotContain("CallCountingDelayMs", File.ReadAllText(Find("precompiled/tool", "hypertoken.runtimeconfig.json")));
     }
 
@@ -27,7 +31,7 @@ public sealed class PrecompilationTests(PackedFolder folder)
     public async Task The_program_in_the_readme_should_bill_an_order_when_it_is_published_by_the_recipe()
     {
         folder.WriteProject("service", folder.Libraries, Installation.PackagesIn(Installation.Recipe));
-        folder.Write("service/Program.cs", Snippet.ReadAll().Single(snippet => snippet.Document == "README.md").Program);
+        folder.Write("service/Program.cs", Snippet.ReadmeService);
         await RunAsync("service", LineOf("docs/recipes/start-fast.md", "dotnet publish ").Split(' '));
 
         using var node = new RunningProgram(new("dotnet", [folder.PathOf("service/app/service.dll"), "--urls", "http://127.0.0.1:0"]));
@@ -42,7 +46,7 @@ public sealed class PrecompilationTests(PackedFolder folder)
     {
         folder.WriteProject("single", ["HyperToken.Akka.Cluster", "HyperToken.Akka.Sqlite"], Installation.PackagesIn(Installation.Recipe));
         folder.Write("single/single.csproj", File.ReadAllText(folder.PathOf("single/single.csproj")).Replace(".Sdk", ".Sdk.Web"));
-        folder.Write("single/Program.cs", Snippet.ReadAll().Single(snippet => snippet.Document == "README.md").Program);
+        folder.Write("single/Program.cs", Snippet.ReadmeService);
         await RunAsync("single", LineOf("docs/reference/platforms.md", "dotnet publish ").Split(' '));
         var alone = Directory.CreateDirectory(folder.PathOf("single/alone")).FullName;
         var name = OperatingSystem.IsWindows() ? "single.exe" : "single";

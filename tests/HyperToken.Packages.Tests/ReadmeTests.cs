@@ -11,7 +11,7 @@ public sealed class ReadmeTests(PackedFolder folder)
     private const string Alone = "runs as a single process";
     private const string Mixture = "mixes versions of Akka.NET";
 
-    private readonly string _code = Snippet.ReadAll().Single(snippet => snippet.Document == "README.md").Program;
+    private readonly string _code = Snippet.ReadmeService;
     private readonly int _seedPort = Ports.Free();
 
     [Fact]
@@ -46,9 +46,10 @@ public sealed class ReadmeTests(PackedFolder folder)
 
     /// <summary>Our Hyperion package raises some parts of Akka.NET, and the others stay at the lowest version that we allow.</summary>
     [Fact]
-    public async Task The_program_should_run_alone_as_printed_and_warn_of_mixed_versions_of_Akka()
+    public async Task The_program_should_run_alone_and_warn_of_mixed_versions_of_Akka_and_of_copies_that_it_cannot_make()
     {
-        var program = await folder.BuildAsync("mixture", _code, otherPackages: []);
+        var code = _code.Replace("[\"orders\"]", "[\"orders\", new(\"invoices\") { MinCopies = 2 }]");
+        var program = await folder.BuildAsync("mixture", code, otherPackages: []);
         using var node = new RunningProgram(new("dotnet", [program, "--urls", "http://127.0.0.1:0", "--environment", "Production"]));
 
         await OrderAsync(node, new { item = "tea" });
@@ -56,6 +57,8 @@ public sealed class ReadmeTests(PackedFolder folder)
         await node.PrintsAsync("billed tea");
         Assert.Contains("[WARNING]", await node.PrintsAsync(Alone));
         Assert.Single(node.Output.Split('\n'), line => line.Contains(Alone, StringComparison.Ordinal));
+        Assert.Contains("[WARNING]", await node.PrintsAsync("The durable topic 'invoices' will refuse every message"));
+        Assert.Null(node.LineWith("others can join"));
         Assert.Matches(@"1\.5\.71 \([^)]*Akka\.Remote", await node.PrintsAsync(Mixture));
     }
 

@@ -35,6 +35,10 @@ internal sealed partial record Snippet(string Document, int Line, string[] Code,
     public static IEnumerable<Snippet> ReadAll() =>
         new[] { "README.md", "docs/*/*.md", "src/*/PACKAGE.md" }.SelectMany(Repository.Files).SelectMany(Read);
 
+    /// <summary>README's program that bills orders.</summary>
+    public static string ReadmeService => ReadAll()
+        .Single(snippet => snippet.Document == "README.md" && snippet.Program.Contains("AddHyperToken", StringComparison.Ordinal)).Program;
+
     private static IEnumerable<Snippet> Read(string document)
     {
         var lines = File.ReadAllLines(Path.Combine(Repository.Root, document));

@@ -6,6 +6,7 @@ using Akka.DependencyInjection;
 using Akka.Event;
 using Akka.Hosting;
 using Akka.Util;
+using HyperToken.Configuration;
 using Microsoft.Extensions.Hosting;
 
 namespace HyperToken.Clustering.Hosting;
@@ -44,6 +45,18 @@ internal static class SingleProcess
             cause: null,
             $"{system.Name} has no cluster settings, so it runs as a single process, and shares no messages with other instances. "
             + "To form a cluster, set akka.actor.provider = cluster and akka.cluster.seed-nodes.");
+    }
+
+    /// <summary>Warns of the durable topics that refuse every message, because they need a second node.</summary>
+    public static void WarnOfMissingCopies(ActorSystem system, HyperTokenSettings settings)
+    {
+        foreach (var topic in settings.Log.DurableTopics.Where(topic => topic.MinCopies > 1))
+        {
+            system.Log.Warning(
+                "The durable topic '{Topic}' will refuse every message: it needs {Copies} copies (MinCopies), and a single process keeps "
+                + "one. Set MinCopies only where the application forms a cluster.",
+                topic.Name, topic.MinCopies);
+        }
     }
 
     /// <summary>Akka.Hosting has no public way to read what <c>WithActorRefProvider</c> has set.</summary>

@@ -356,7 +356,10 @@ public sealed class SeedKeeper : IAsyncDisposable, IBootstrapCompanion
         if (_joiningAlone is not null || !_peer.Contact.IsDialable)
             return;
 
-        _log.Info("Peer {Peer} has found no other peer yet and begins alone; others can join through it", _peer.Id.ShortId);
+        // A single process has no port, and has said so itself.
+        if (_peer.Log.Cluster is not { IsSingleProcess: true })
+            _log.Info("Peer {Peer} has found no other peer yet and begins alone; others can join through it", _peer.Id.ShortId);
+
         _joiningAlone = AnswerOrNullAsync(_peer.JoinAsync());
     }
 

@@ -36,7 +36,7 @@ internal static class AtomicFile
                 file.FlushToDisk();
             }
 
-            File.Move(temporaryPath, path, overwrite);
+            FileRename.Move(temporaryPath, path, overwrite);
         }
         finally
         {

@@ -125,7 +125,7 @@ internal sealed class TopicPublisher(HyperTokenPeer peer, TopicsHandle handle)
         var own = Write(topic, message, options: default, out var route);
         var inFiles = PeerSender.CheckCopies(copies, limit);
         return route.Durable is { } durable
-            ? QueueAsync(new DurablePublication(durable, own, StoreAsync) { RequiredDiskCopies = inFiles })
+            ? QueueAsync(new DurablePublication(durable, own, StoreAsync, handle.Counts) { RequiredDiskCopies = inFiles })
             : StoreAsync();
 
         Task StoreAsync() =>
@@ -144,7 +144,12 @@ internal sealed class TopicPublisher(HyperTokenPeer peer, TopicsHandle handle)
             WaitsIndefinitely = options.WaitsIndefinitely,
             Scope = scope,
         };
-        return durable is not null ? RouteDurablyAsync(durable, own, routed) : QueueAsync(routed);
+        if (durable is not null)
+            return RouteDurablyAsync(durable, own, routed);
+        if (route == TopicRoute.Topic)
+            handle.Counts.Add(name);
+
+        return QueueAsync(routed);
     }
 
     private OwnObject Write(string topic, object message, in PublishOptions options, out PublishRoute route)
@@ -154,15 +159,21 @@ internal sealed class TopicPublisher(HyperTokenPeer peer, TopicsHandle handle)
         var sender = options.Sender ?? ActorCell.GetCurrentSelfOrNoSender();
         var payload = handle.Writer.Write(topic, message, sender, route.IsSelective, options, isDurable: route.Durable is not null);
         handle.OnPublished(topic);
+        if (route.Durable is null)
+            handle.Counts.Add(topic);
+
         return new OwnObject(topic, new ReadObject(message, sender), payload);
     }
 
     // These two are methods of their own, so that other topics do not pay for their closures.
     private Task<int> QueueForLogAsync(OwnObject own, PublishRoute route, CancellationToken stop) =>
-        QueueAsync(new DurablePublication(route.Durable!, own, () => FollowRouteAsync(own, route.Fallback, stop)) { Cancellation = stop });
+        QueueAsync(new DurablePublication(route.Durable!, own, () => FollowRouteAsync(own, route.Fallback, stop), handle.Counts)
+        {
+            Cancellation = stop,
+        });
 
     private Task<int> RouteDurablyAsync(DurableDeclaration durable, OwnObject own, RoutedPublication ordinary) =>
-        QueueAsync(new DurablePublication(durable, own, () => QueueAsync(ordinary)));
+        QueueAsync(new DurablePublication(durable, own, () => QueueAsync(ordinary), handle.Counts));
 
     /// <summary>
     /// Broadcasts an object. If its topic is selective (sent only to nodes with subscribers), it is first routed to those nodes, so that it

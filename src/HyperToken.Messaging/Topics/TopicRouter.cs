@@ -258,8 +258,9 @@ internal sealed class TopicRouter : ISessionHandler
         // If all members of the cluster have answered, the node has died, or is a leaf outside the cluster.
         var isInCluster = _context.Self.ClusterAddress.Length > 0;
         if (node.Incarnation == 0 && (!isInCluster || _sessions.LacksClusterMember))
-            _context.Warn(nameof(node.Incarnation), $"Peer {node.Name} has never answered, so it gets no selective topics. " +
-                (isInCluster ? "That is normal if it has stopped." : "If it still runs and is a leaf, set hypertoken.strategy = hybrid."));
+            _context.Warn(
+                nameof(node.Incarnation),
+                $"Peer {node.Name} has never answered, so it gets no selective topics. That is normal if it has stopped.");
 
         Registry.Remove(node);
         Members.OnDispatcherGone(node);

@@ -70,12 +70,11 @@ internal sealed class BanVerb
     private static UsageException UsageError(string mistake) =>
         new($"{Printable.Of(mistake)}; see 'hypertoken {BanCommand.CommandName} --help'.");
 
-    /// <summary>Only a word with a colon is a URL. Otherwise a second id would name a host, which would receive the admin token.</summary>
     private static (string Url, string Peer) Split(string[] words) => words switch
     {
         [] => throw UsageError("name the peer to ban by its id"),
         [var peer] => (AdminRequestSettings.DefaultUrl, peer),
-        [var url, var peer] when url.Contains(':', StringComparison.Ordinal) => (url, peer),
+        [var url, var peer] when AdminRequestSettings.IsClearlyEndpoint(url) => (url, peer),
         _ => throw UsageError($"'{string.Join(' ', words)}' is neither PEER nor HOST:PORT PEER"),
     };
 

@@ -3,6 +3,7 @@ using System.CommandLine.Help;
 using System.Text;
 using HyperToken.Node.CommandLine;
 using HyperToken.Node.Peer;
+using HyperToken.Node.Transient;
 using HyperToken.Overlay.Claims;
 
 namespace HyperToken.Node.Claims;
@@ -68,7 +69,7 @@ internal static class ClaimVerb
             var claimKey = parsed.GetValue(key)!;
             var claimed = Encoding.UTF8.GetBytes(parsed.GetValue(value)!);
             var expiresAt = UntilOption.TryParse(parsed.GetValue(until), DateTimeOffset.UtcNow)!.Value;
-            var run = options.PrepareRun(parsed);
+            var run = new ClaimsRun(options.ReadPeer(parsed), options.OpenOutput(parsed), error);
             using var author = PeerSetup.OpenKeys(parsed.GetValue(keyFile), warning => error.WriteLine($"hypertoken: {warning}"));
             using var signals = new StopSignals(cancellation);
             return await run.RunAsync(

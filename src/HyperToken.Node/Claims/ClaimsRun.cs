@@ -1,4 +1,5 @@
 using HyperToken.Node.Reporting;
+using HyperToken.Node.Transient;
 using HyperToken.Overlay.Claims;
 
 namespace HyperToken.Node.Claims;
@@ -14,34 +15,24 @@ internal sealed class ClaimsRun(TransientPeer transientPeer, EventWriter output,
     /// <param name="request">Makes the claim, or looks it up.</param>
     /// <param name="stop">Ends the run early.</param>
     /// <returns>An <see cref="ExitCode"/>.</returns>
-    public async Task<int> RunAsync(string verb, string key, Func<HyperTokenPeer, Task<ClaimResult>> request, CancellationToken stop)
+    public Task<int> RunAsync(string verb, string key, Func<HyperTokenPeer, Task<ClaimResult>> request, CancellationToken stop) =>
+        transientPeer.RunAsync(async peer => Report(verb, key, await request(peer).WaitAsync(stop)), error, stop);
+
+    private int Report(string verb, string key, ClaimResult result)
     {
-        try
-        {
-            var result = await transientPeer.RequestAsync(request, stop);
-            if (result.Answers == 0)
-                throw new NetworkUnavailableException("the network was joined, but no peer that keeps claims has answered.");
+        if (result.Answers == 0)
+            throw new NetworkUnavailableException("the network was joined, but no peer that keeps claims has answered.");
 
-            var claims = ClaimsEvent.Of(verb, key, result);
-            output.Report(claims);
-            if (claims.Refusal is { } reason)
-                await error.WriteLineAsync($"hypertoken: no peer keeps the claim: {reason}.");
+        var claims = ClaimsEvent.Of(verb, key, result);
+        output.Report(claims);
+        if (claims.Refusal is { } reason)
+            error.WriteLine($"hypertoken: no peer keeps the claim: {reason}.");
 
-            return result switch
-            {
-                { IsConflict: true } => ExitCode.Contradiction,
-                { Keepers: 0 } => ExitCode.NoClaim,
-                _ => ExitCode.Success,
-            };
-        }
-        catch (NetworkUnavailableException failed)
+        return result switch
         {
-            await error.WriteLineAsync($"hypertoken: {failed.Message.ReplaceLineEndings(" ")}");
-            return ExitCode.Failure;
-        }
-        catch (OperationCanceledException) when (stop.IsCancellationRequested)
-        {
-            return ExitCode.Interrupted;
-        }
+            { IsConflict: true } => ExitCode.Contradiction,
+            { Keepers: 0 } => ExitCode.NoClaim,
+            _ => ExitCode.Success,
+        };
     }
 }

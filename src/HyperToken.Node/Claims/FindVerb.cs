@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.CommandLine.Help;
 using HyperToken.Node.CommandLine;
+using HyperToken.Node.Transient;
 
 namespace HyperToken.Node.Claims;
 
@@ -31,11 +32,11 @@ internal static class FindVerb
         options.AddTo(command);
         command.SetAction(async (parsed, cancellation) =>
         {
+            var error = parsed.InvocationConfiguration.Error;
             var claimKey = parsed.GetValue(key)!;
-            var run = options.PrepareRun(parsed);
+            var run = new ClaimsRun(options.ReadPeer(parsed), options.OpenOutput(parsed), error);
             using var signals = new StopSignals(cancellation);
-            return await run.RunAsync(
-                command.Name, claimKey, new EnteredKey(claimKey, parsed.InvocationConfiguration.Error).FindAsync, signals.Token);
+            return await run.RunAsync(command.Name, claimKey, new EnteredKey(claimKey, error).FindAsync, signals.Token);
         });
         command.Options.Add(new HelpOption { Action = new VerbHelp(Help) });
         return command;

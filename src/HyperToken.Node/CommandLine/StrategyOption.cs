@@ -16,6 +16,7 @@ internal static class StrategyOption
                 + "auto (each peer chooses by network size)",
             HelpName = "NAME",
         };
+        option.CompletionSources.Add(Names.Split(", "));
         option.Validators.Add(result =>
         {
             var text = result.GetValue(option);

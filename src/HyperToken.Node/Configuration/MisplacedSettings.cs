@@ -1,6 +1,7 @@
 using Akka.Configuration;
 using Akka.Configuration.Hocon;
 using HyperToken.Configuration;
+using HyperToken.Node.CommandLine;
 using HyperToken.Relay.Clients;
 
 namespace HyperToken.Node.Configuration;
@@ -34,7 +35,7 @@ internal static class MisplacedSettings
 
     private static string? CorrectPathOf(string name, HoconValue value)
     {
-        if (Array.Find(Sections, section => IsMisspellingOf(name, section)) is { } intended)
+        if (Array.Find(Sections, section => Spelling.IsMisspellingOf(name, section)) is { } intended)
             return intended;
 
         // Another program may use the same section name. Treat the section as ours only if it contains one of our settings.
@@ -59,26 +60,4 @@ internal static class MisplacedSettings
             : "";
 
     private static HoconObject SectionOf(Config defaults) => defaults.Root.GetObject().Items[Root].GetObject();
-
-    /// <summary>
-    /// Whether a name is a misspelling of another: about one edit per five letters, ignoring case, hyphens and underscores.
-    /// </summary>
-    private static bool IsMisspellingOf(string name, string intended) =>
-        LevenshteinDistance(
-            name.Replace("-", "", StringComparison.Ordinal).Replace("_", "", StringComparison.Ordinal).ToLowerInvariant(),
-            intended) <= Math.Max(1, intended.Length / 5);
-
-    private static int LevenshteinDistance(string one, string other)
-    {
-        var row = Enumerable.Range(0, other.Length + 1).ToArray();
-        for (var i = 1; i <= one.Length; i++)
-        {
-            var diagonal = row[0];
-            row[0] = i;
-            for (var j = 1; j <= other.Length; j++)
-                (diagonal, row[j]) = (row[j], Math.Min(Math.Min(row[j], row[j - 1]) + 1, diagonal + (one[i - 1] == other[j - 1] ? 0 : 1)));
-        }
-
-        return row[^1];
-    }
 }

@@ -11,9 +11,11 @@ internal sealed class AdminOptions
 {
     private readonly Option<string?> _listen = new("--admin")
     {
-        Description = "Address at which to answer Prometheus and the commands that inspect or manage this process, such as "
-            + "'hypertoken inspect', as in 127.0.0.1:9100; port 0 picks a free one. Any address but loopback requires --admin-token-file",
+        Description = "Address at which to serve a web page, Prometheus, and the commands that inspect or manage this process, such as "
+            + "'hypertoken inspect'; port 0 picks a free one. Any address but loopback requires --admin-token-file. "
+            + $"Without an address: {AdminRequestSettings.DefaultUrl}",
         HelpName = "HOST:PORT",
+        Arity = ArgumentArity.ZeroOrOne,
     };
 
     private readonly Option<string?> _tokenFile = new("--admin-token-file")
@@ -21,15 +23,6 @@ internal sealed class AdminOptions
         Description = $"File with the token that every request to --admin must carry, at least {AdminSettings.MinTokenLength} characters",
         HelpName = "FILE",
     };
-
-    /// <summary>Lets <c>--admin</c> stand alone. Servers do not, because a variable that is not set would open their endpoint.</summary>
-    public static AdminOptions WithDefaultAddress()
-    {
-        var options = new AdminOptions();
-        options._listen.Arity = ArgumentArity.ZeroOrOne;
-        options._listen.Description += $". A web page there shows the network. Without an address: {AdminRequestSettings.DefaultUrl}";
-        return options;
-    }
 
     /// <summary>Adds the options to a verb.</summary>
     public void AddTo(Command command)

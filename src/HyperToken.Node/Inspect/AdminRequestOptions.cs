@@ -44,7 +44,7 @@ internal sealed class AdminRequestOptions
     /// <summary>The argument that names the admin endpoint, for verbs that take no other argument.</summary>
     public static Argument<string> Url() => new("URL")
     {
-        Description = "The address that a peer or relay was given with --admin",
+        Description = "The address that a peer or relay was given with --admin, or only its port",
         Arity = ArgumentArity.ZeroOrOne,
         DefaultValueFactory = static _ => AdminRequestSettings.DefaultUrl,
     };

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using HyperToken.Node.Streams;
 using Spectre.Console;
 
 namespace HyperToken.Node.Inspect;
@@ -19,10 +20,7 @@ internal sealed class AdminRequestRun
         _settings = settings;
         _output = output;
         _error = error;
-        _clearsScreen = !settings.Json
-            && ReferenceEquals(output, Console.Out)
-            && !Console.IsOutputRedirected
-            && AnsiConsole.Profile.Capabilities.Ansi;
+        _clearsScreen = !settings.Json && Terminal.Shows(output) && AnsiConsole.Profile.Capabilities.Ansi;
     }
 
     /// <summary>Runs until the response is shown, or with <c>--watch</c> until <paramref name="stop"/>.</summary>

@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Text.Json;
 using HyperToken.Overlay.Identity;
 
@@ -9,8 +10,11 @@ internal sealed record AdminRequestSettings
     /// <summary>The admin endpoint to ask if the user names none.</summary>
     public const string DefaultUrl = "127.0.0.1:9100";
 
-    private static readonly string[] QueriesWithoutArgument =
-        ["peer", "table", "links", "roles", "stats", "log", "topics", "subscriptions", "bans", "network", "cluster", "relay", "trace"];
+    private static readonly string[] Queries =
+    [
+        "peer", "table", "links", "roles", "stats", "log", "topics", "subscriptions", "bans", "network", "cluster", "relay", "trace",
+        "lookup",
+    ];
 
     /// <summary>The admin endpoint: the URL before <c>admin</c>, with a slash at the end.</summary>
     public required Uri Endpoint { get; init; }
@@ -55,20 +59,33 @@ internal sealed record AdminRequestSettings
         + string.Concat(Parameters.Select((each, index) => $"{(index == 0 ? '?' : '&')}{each.Name}={Uri.EscapeDataString(each.Value)}")));
 
     /// <summary>
-    /// Reads the first two command-line arguments as URL and query. A query that stands alone, as in <c>inspect cluster</c>, goes to
-    /// <see cref="DefaultUrl"/>, unless it also resolves as a host name: then it is taken as the URL.
+    /// Reads the words of <c>inspect</c>. If they begin with a query, as in <c>inspect topics orders</c>, it goes to
+    /// <see cref="DefaultUrl"/>, unless that word also resolves as a host name: then it is taken as the URL.
     /// </summary>
-    public static async Task<(string Url, string? Query)> ResolveUrlAndQueryAsync(
-        string first, string? second, Func<string, Task<bool>> isHost) =>
-        second is null && QueriesWithoutArgument.Contains(first) && !await isHost(first) ? (DefaultUrl, first) : (first, second);
+    public static async Task<(string Url, string? Query, string? Argument)> ResolveWordsAsync(
+        string first, string? second, string? third, Func<string, Task<bool>> isHost)
+    {
+        // Only a topic can have the name of a query. Otherwise the first word was meant as a host, whose error is the helpful one.
+        var mayBeQuery = third is null && Queries.Contains(first) && (first == "topics" || !Queries.Contains(second));
+        return mayBeQuery && !await isHost(first) ? (DefaultUrl, first, second) : (first, second, third);
+    }
 
-    /// <summary>Reads the admin endpoint's URL. It may lack http://.</summary>
+    /// <summary>
+    /// Whether a word names an endpoint where it could also be something else. Any other word could be a mistyped one, and the host of that
+    /// name would receive the admin token.
+    /// </summary>
+    public static bool IsClearlyEndpoint(string word) => word.Contains(':', StringComparison.Ordinal) || IsPort(word);
+
+    /// <summary>Reads the admin endpoint's URL. It may lack http://, and a port alone means this machine.</summary>
     /// <exception cref="UsageException">The text is not a URL.</exception>
     public static Uri ReadEndpoint(string text)
     {
+        if (IsPort(text.TrimStart(':')))
+            text = $"127.0.0.1:{text.TrimStart(':')}";
+
         var hasScheme = text.Contains("://", StringComparison.Ordinal);
         if (!Uri.TryCreate(hasScheme ? text : $"http://{text}", UriKind.Absolute, out var uri)
-            || uri.Host.Length == 0
+            || uri.Host is [] or ['-', ..]
             || (uri.Scheme != "http" && uri.Scheme != "https"))
             throw new UsageException($"URL is '{text}'; name the address that the process was given with --admin, as in 127.0.0.1:9100.");
 
@@ -88,4 +105,6 @@ internal sealed record AdminRequestSettings
         if (query == "lookup" && !PeerId.TryParse(argument, out _))
             throw new UsageException($"ID is '{argument}'; an id has {2 * PeerId.Size} hexadecimal digits.");
     }
+
+    private static bool IsPort(string word) => ushort.TryParse(word, NumberStyles.None, CultureInfo.InvariantCulture, out _);
 }

@@ -11,7 +11,8 @@ internal sealed class InspectCommand
 {
     private readonly Argument<string> _url = new("URL")
     {
-        Description = $"The address that the process was given with --admin. A query alone goes to {AdminRequestSettings.DefaultUrl}",
+        Description = "The address that the process was given with --admin, or only its port. "
+            + $"Without it, a query goes to {AdminRequestSettings.DefaultUrl}",
     };
 
     private readonly Argument<string?> _query = new("QUERY")
@@ -56,8 +57,8 @@ internal sealed class InspectCommand
 
     private async Task<AdminRequestSettings> ReadAsync(ParseResult parsed)
     {
-        var (url, query) = await AdminRequestSettings.ResolveUrlAndQueryAsync(parsed.GetValue(_url)!, parsed.GetValue(_query), IsHostAsync);
-        var argument = parsed.GetValue(_argument);
+        var (url, query, argument) = await AdminRequestSettings.ResolveWordsAsync(
+            parsed.GetValue(_url)!, parsed.GetValue(_query), parsed.GetValue(_argument), IsHostAsync);
         AdminRequestSettings.CheckQuery(query, argument);
         return _requestOptions.Read(parsed, url) with { Query = query, Argument = argument };
     }

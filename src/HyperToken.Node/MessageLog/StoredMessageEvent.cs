@@ -1,6 +1,7 @@
 using System.Text;
 using System.Text.Json.Serialization;
 using System.Text.Unicode;
+using HyperToken.Node.Messages;
 using HyperToken.Node.Peer;
 using HyperToken.Node.Reporting;
 using HyperToken.Overlay.Broadcast;
@@ -50,6 +51,5 @@ internal sealed record StoredMessageEvent(
     public override IEnumerable<string> ToLines() =>
         [$"{At} {Client ?? From[..8]} #{Number}{(Topic is null ? "" : $"/{Id}")} {Topic ?? Type}: {Text ?? Describe()}"];
 
-    private string Describe() =>
-        $"({(ObjectType is null ? "" : $"{ObjectType}, ")}{NumberFormatter.Count(Base64!.Length, "byte")}, not text)";
+    private string Describe() => TopicMessageEvent.DescribeBinary(ObjectType, Base64!.Length);
 }

@@ -10,6 +10,8 @@ namespace HyperToken.Node.Peer;
 /// <summary>Broadcasts the lines of standard input.</summary>
 internal sealed class LineSender(HyperTokenPeer peer, EventWriter output)
 {
+    public const string MessageType = "line";
+
     /// <summary>
     /// The maximum number of short lines broadcast concurrently. Concurrency lets lines that are read together share a pack.
     /// </summary>
@@ -57,7 +59,7 @@ internal sealed class LineSender(HyperTokenPeer peer, EventWriter output)
     {
         try
         {
-            await peer.BroadcastAsync("line", Encoding.UTF8.GetBytes(line));
+            await peer.BroadcastAsync(MessageType, Encoding.UTF8.GetBytes(line));
         }
         catch (Exception refused)
             when (refused is PeerBusyException or ArgumentException or PeerUnavailableException or AskTimeoutException or LogFileException)

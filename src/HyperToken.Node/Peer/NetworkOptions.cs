@@ -49,7 +49,8 @@ internal sealed class NetworkOptions
     private readonly StoreOption _messageLog = StoreOption.MessageLog();
     private readonly Option<string?> _name = new("--name")
     {
-        Description = "Name of this process in 'hypertoken status' [default: the machine's name]",
+        Description = "Name of this process in 'hypertoken status', in traces, and beside its lines on terminals "
+            + "[default: the machine's name]",
         HelpName = "NAME",
     };
 

@@ -13,8 +13,10 @@ namespace HyperToken.Node.Peer;
 /// <summary>The verb <c>peer</c>: reads its options and runs it.</summary>
 internal sealed class PeerCommand
 {
+    public const string DefaultListen = "127.0.0.1:4100";
+
     private readonly NetworkOptions _network = new(
-        "Address to listen on for connections from other peers", "127.0.0.1:4100", defaultLogLevel: "warning");
+        "Address to listen on for connections from other peers", DefaultListen, defaultLogLevel: "warning");
     private readonly Option<string?> _strategy = StrategyOption.Create();
 
     private readonly Option<bool> _leaf = new("--leaf")

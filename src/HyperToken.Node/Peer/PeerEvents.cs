@@ -58,8 +58,15 @@ internal sealed record PeerMessageEvent(string From, string Type, string Text, i
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public bool? MayBeRepeated { get; init; }
 
-    public override IEnumerable<string> ToLines() =>
-        [$"{Client ?? From[..8]}{(MayBeRepeated == true ? " (may be repeated)" : "")}: {Text}"];
+    /// <summary>The name of the publisher's process. Only a terminal shows it.</summary>
+    [JsonIgnore]
+    public string? Name { get; init; }
+
+    public override IEnumerable<string> ToLines()
+    {
+        var sender = Client ?? (Name is null ? From[..8] : $"{From[..8]} ({Name})");
+        return [$"{sender}{(MayBeRepeated == true ? " (may be repeated)" : "")}: {Text}"];
+    }
 
     /// <summary>Returns the payload as text. A client's MessagePack is converted to JSON.</summary>
     public static string TextOf(EnvelopeBody body)

@@ -11,6 +11,7 @@ internal static class PeerHelp
         {EnvironmentOptions.Help}
 
         The peer runs until Ctrl-C, SIGTERM or SIGHUP, then leaves the network gracefully. It keeps running when its input ends.
+        To send lines and exit, use 'hypertoken publish'.
 
         {NetworkOptions.ExitCodesHelp}
 
@@ -27,8 +28,8 @@ internal static class PeerHelp
             hypertoken peer --join wss://relay.example --save-files received
           A peer that catches up on the broadcasts it missed while it was down:
             hypertoken peer --join wss://relay.example --message-log log.db --subscription mine
-          A peer with an admin endpoint, for 'hypertoken inspect 127.0.0.1:9100':
-            hypertoken peer --admin 127.0.0.1:9100
+          A peer with an admin endpoint, for 'hypertoken status' and a web page:
+            hypertoken peer --admin
 
         """;
 }

@@ -1,4 +1,5 @@
 using Akka.Actor;
+using HyperToken.Inspection;
 using HyperToken.Node.MessageLog;
 using HyperToken.Node.Pbm;
 using HyperToken.Node.Peer.FileTransfer;
@@ -13,12 +14,18 @@ namespace HyperToken.Node.Peer;
 /// <summary>One run of <c>peer</c>: listen, join, broadcast files and the lines of the input, print what others broadcast, leave.</summary>
 internal sealed class PeerRun
 {
+    private static readonly TimeSpan NameTimeout = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan MaxWaitForName = TimeSpan.FromMilliseconds(300);
+
     private readonly PeerSettings _settings;
     private readonly bool _isLeaf;
     private readonly FileSender _sender;
     private readonly DownloadFolder? _folder;
     private readonly PrintedSubscription? _subscription;
     private readonly EventWriter _output;
+
+    /// <summary>Null unless a person reads the output. Scripts get the lines without names.</summary>
+    private NamedLines? _namedLines;
 
     /// <param name="settings">The validated options.</param>
     /// <param name="isLeaf">Whether the peer does not listen.</param>
@@ -53,6 +60,12 @@ internal sealed class PeerRun
         var peer = await PeerSetup.StartAsync(_settings, system, new PeerOptions { Keys = keys, Address = address });
         listener?.Serve(peer);
         await using var telemetry = await Telemetry.StartAsync(peer, _settings.Name);
+        if (!_output.IsJson && !Console.IsOutputRedirected && _subscription is null)
+        {
+            var status = await NetworkStatus.StartAsync(peer, _settings.Name);
+            _namedLines = new NamedLines(origin => status.AskNameAsync(origin, NameTimeout), _output, MaxWaitForName);
+        }
+
         string? failure = null;
         await using (await peer.SubscribeAsync(OnPeerEvent))
         await using (var admin = await PeerSetup.OpenAdminAsync(
@@ -80,6 +93,7 @@ internal sealed class PeerRun
             await subscribing;
         }
 
+        await (_namedLines?.Printed ?? Task.CompletedTask);
         await PeerSetup.StopAsync(_settings, system);
         return PeerSetup.ReportExit(failure, _output);
     }
@@ -105,11 +119,13 @@ internal sealed class PeerRun
         {
             // A named subscription prints the broadcasts itself, but does not receive direct messages.
             case MessageReceived message when _subscription is null || message.Body.Target is not null:
-                Array.ForEach(
-                    IsFile(message.Body) ? Save(message.Body) : [PeerMessageEvent.Of(message.Body, message.Hops)], _output.Report);
+                Print(message.Body, message.Hops);
                 break;
             case MembershipChanged { Change: MembershipChange.LinkOpened } opened:
                 _output.Report(PeerLinkEvent.Of(opened.Contact, isOpen: true));
+                if (opened.Contact.IsDialable)
+                    _namedLines?.Expect(opened.Contact.Id);
+
                 break;
             case MembershipChanged { Change: MembershipChange.LinkClosed } closed:
                 _output.Report(PeerLinkEvent.Of(closed.Contact, isOpen: false));
@@ -118,6 +134,16 @@ internal sealed class PeerRun
                 _output.Report(ContradictionEvent.Of(contradicted));
                 break;
         }
+    }
+
+    private void Print(EnvelopeBody message, int hops)
+    {
+        if (IsFile(message))
+            Array.ForEach(Save(message), _output.Report);
+        else if (_namedLines is not null)
+            _namedLines.Add(message.Origin, PeerMessageEvent.Of(message, hops));
+        else
+            _output.Report(PeerMessageEvent.Of(message, hops));
     }
 
     /// <summary>

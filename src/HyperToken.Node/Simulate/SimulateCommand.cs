@@ -165,10 +165,13 @@ internal sealed class SimulateCommand
     /// Creates the option for a setting. It takes plain text, which the setting parses as it does for scenario files. A flag needs no
     /// value.
     /// </summary>
-    private static Option<string?> OptionOf(SimulationSetting setting) => new(setting.OptionName)
+    private static Option<string?> OptionOf(SimulationSetting setting) => new(setting.OptionName, AliasesOf(setting))
     {
         Description = setting.Description,
         HelpName = setting.ValueName,
         Arity = setting.Kind == SettingKind.Flag ? ArgumentArity.ZeroOrOne : ArgumentArity.ExactlyOne,
     };
+
+    /// <summary>The verbs that run live peers call the topology their strategy.</summary>
+    private static string[] AliasesOf(SimulationSetting setting) => setting.Name == "topology" ? ["--strategy"] : [];
 }

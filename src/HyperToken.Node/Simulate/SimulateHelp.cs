@@ -63,6 +63,7 @@ internal sealed class SimulateHelp(IReadOnlyList<Option> inputOutputOptions, Opt
 
         Output:
           Tables, JSON or CSV go to standard output after the last run; progress and errors go to standard error.
+          As tables, seed-batch then repeats its runs with the low-latency preset, and ends with a table that compares them.
           The progress includes the main figures of each run that ends.
           Ctrl-C stops the current runs. The results so far are printed, and unfinished runs are marked.
 
@@ -93,8 +94,8 @@ internal sealed class SimulateHelp(IReadOnlyList<Option> inputOutputOptions, Opt
             hypertoken simulate --peers 10000 --lookups 1000 --stale 0.5
           Most links are fast, a few are very slow:
             hypertoken simulate --latency lognormal:40,0.5 --loss 0.01
-          The benchmark of the original design, with another random seed:
-            hypertoken simulate --scenario seed-batch --seed 2
+          The benchmark of the original design, with another random seed, for a spreadsheet:
+            hypertoken simulate --scenario seed-batch --seed 2 --csv
           A fault search over 20 random scenarios, and a replay of one of them:
             hypertoken simulate --search 20
             hypertoken simulate --search 1 --seed 17

@@ -37,6 +37,9 @@ internal sealed class SimulateRun(
             return ExitCode.Interrupted;
         }
 
+        if (settings.Comparison is { } comparison)
+            Compare(results, comparison, stop);
+
         return plotsSucceeded && reportSucceeded && isWithinLimits ? ExitCode.Success : ExitCode.Failure;
     }
 
@@ -55,16 +58,28 @@ internal sealed class SimulateRun(
 
     private IReadOnlyList<SimulationResult> Simulate(CancellationToken stop)
     {
+        // Label each result with its values of the swept settings: those that differ between the runs.
+        var swept = Sweep.Of(settings.Runs);
+        return [.. RunBatch(Options, stop).Select((result, i) =>
+            result with { Case = settings.Runs[i].Case, Swept = Sweep.ValuesOf(settings.Runs[i], swept) })];
+    }
+
+    /// <summary>The preset's runs come last, so that nobody has to wait for them to see the others.</summary>
+    private void Compare(IReadOnlyList<SimulationResult> results, PresetComparison comparison, CancellationToken stop)
+    {
+        error.WriteLine("The same runs follow with the low-latency preset, for one more table. Ctrl-C skips them.");
+        var withPreset = RunBatch(comparison.PresetRuns, stop);
+        output.Write($"\n{PresetComparison.Format(results, withPreset)}");
+        output.Flush();
+    }
+
+    private IReadOnlyList<SimulationResult> RunBatch(IReadOnlyList<SimulationOptions> runs, CancellationToken stop)
+    {
         try
         {
-            var results = simulator is null
-                ? SimulationBatch.RunSimulationBatch(Options, progress, OnRunEnded, stop)
-                : SimulationBatch.RunSimulationBatch(Options, simulator, progress, stop);
-
-            // Label each result with its values of the swept settings: those that differ between the runs.
-            var swept = Sweep.Of(settings.Runs);
-            return [.. results.Select((result, i) =>
-                result with { Case = settings.Runs[i].Case, Swept = Sweep.ValuesOf(settings.Runs[i], swept) })];
+            return simulator is null
+                ? SimulationBatch.RunSimulationBatch(runs, progress, OnRunEnded, stop)
+                : SimulationBatch.RunSimulationBatch(runs, simulator, progress, stop);
         }
         finally
         {

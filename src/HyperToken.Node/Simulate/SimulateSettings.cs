@@ -1,5 +1,6 @@
 using HyperToken.Simulation.Options;
 using HyperToken.Simulation.Options.Settings;
+using HyperToken.Simulation.Reports;
 using HyperToken.Simulation.Scenarios;
 
 namespace HyperToken.Node.Simulate;
@@ -25,6 +26,9 @@ internal sealed record SimulateSettings
     /// <summary>The file for the report; null for none.</summary>
     public ReportFile? Report { get; init; }
 
+    /// <summary>The further runs for the last table of <c>seed-batch</c>; null for none. JSON and CSV have no such table.</summary>
+    public PresetComparison? Comparison { get; init; }
+
     /// <summary>Combines the command line and the scenario; the command line takes precedence.</summary>
     /// <param name="scenario">The name or path of a scenario; null to run what the command line describes.</param>
     /// <param name="given">The settings of the command line.</param>
@@ -46,9 +50,11 @@ internal sealed record SimulateSettings
                 };
 
             var loaded = Scenario.Load(scenario);
+            var runs = loaded.ToRuns(run);
             return new SimulateSettings
             {
-                Runs = loaded.ToRuns(run),
+                Runs = runs,
+                Comparison = format == OutputFormat.Tables ? PresetComparison.For(scenario, [.. runs.Select(each => each.Options)]) : null,
                 Format = format,
                 Plots = plotFolder,
                 Title = TitleOf(loaded),

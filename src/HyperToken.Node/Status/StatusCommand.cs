@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.CommandLine.Help;
 using HyperToken.Node.CommandLine;
 using HyperToken.Node.Inspect;
+using HyperToken.Node.Streams;
 
 namespace HyperToken.Node.Status;
 
@@ -15,6 +16,7 @@ internal static class StatusCommand
           up          how long ago it was started
           answer      time until its answer arrived, and how many hops the request made
           sent        bytes that its links have sent
+          delivered   broadcasts that it has received; in a pipe or a file, also the peers' own, such as requests for the status
           copies      copies of each broadcast that it has received: 1.00 is the least
           repaired    broadcasts that it had missed and fetched later
           dropped     payloads that its links have lost; others repair them
@@ -83,7 +85,7 @@ internal static class StatusCommand
         command.SetAction(async (parsed, cancellation) =>
         {
             var settings = requestOptions.Read(parsed, parsed.GetValue(url)!);
-            var isTerminal = ReferenceEquals(parsed.InvocationConfiguration.Output, Console.Out) && !Console.IsOutputRedirected;
+            var isTerminal = Terminal.Shows(parsed.InvocationConfiguration.Output);
             settings = parsed.GetValue(clients)
                 ? settings with { Query = "relay", Argument = "clients", FormatResponse = StatusText.OfClients }
                 : settings with { Query = "network", FormatResponse = isTerminal ? StatusText.ForTerminal : StatusText.Of };

@@ -40,14 +40,28 @@ internal static class StatusText
 
     /// <summary>Returns the lines that scripts read, with one row for each process.</summary>
     /// <param name="answer">A <see cref="NetworkView"/>, perhaps of another version.</param>
-    public static IEnumerable<string> Of(JsonElement answer) => Of(answer, "in one piece", [Columns]);
+    public static IEnumerable<string> Of(JsonElement answer) => Of(Read(answer), "in one piece", [Columns]);
 
     /// <summary>Returns the lines for a terminal, where one row with all columns would wrap.</summary>
-    public static IEnumerable<string> ForTerminal(JsonElement answer) => Of(answer, "all connected", [ProcessColumns, TrafficColumns]);
-
-    private static IEnumerable<string> Of(JsonElement answer, string ifWhole, string[][] nodeTables)
+    public static IEnumerable<string> ForTerminal(JsonElement answer)
     {
-        var network = answer.Deserialize<NetworkView>(JsonSerializerOptions.Web)!;
+        var network = Read(answer);
+        network = network with { Nodes = [.. network.Nodes.Select(WithoutHousekeeping)] };
+        return Of(network, "all connected", [ProcessColumns, TrafficColumns]);
+    }
+
+    private static NetworkView Read(JsonElement answer) => answer.Deserialize<NetworkView>(JsonSerializerOptions.Web)!;
+
+    /// <summary>Requests for the status are broadcasts too, and must not make an idle peer look busy.</summary>
+    private static NodeView WithoutHousekeeping(NodeView node)
+    {
+        var delivered = Math.Max(0, node.Delivered - node.Housekeeping);
+        var copiesPerDelivery = (double)node.Payloads / Math.Max(1, node.Delivered);
+        return node with { Delivered = delivered, Payloads = (long)Math.Round(copiesPerDelivery * delivered) };
+    }
+
+    private static IEnumerable<string> Of(NetworkView network, string ifWhole, string[][] nodeTables)
+    {
         yield return Summary(network, ifWhole);
         if (network.Region is { } region)
             yield return Printable.Of($"{network.Nodes[0].Name} is in region {region}");

@@ -4,6 +4,7 @@ using System.Text.Json;
 using HyperToken.Node.CommandLine;
 using HyperToken.Node.Inspect;
 using HyperToken.Node.Reporting;
+using HyperToken.Node.Streams;
 using HyperToken.Operations;
 
 namespace HyperToken.Node.Status;
@@ -41,7 +42,7 @@ internal static class TraceVerb
             {
                 Query = TraceQuery.QueryName,
                 ActionDescription = "trace a broadcast",
-                FormatResponse = answer => TraceText.Of(answer.Deserialize<TraceView>(JsonSerializerOptions.Web)!).Select(Printable.Of),
+                FormatResponse = answer => Format(answer, showsIds: Terminal.Shows(parsed.InvocationConfiguration.Output)),
             };
             using var signals = StopSignals.IncludingClosedOutput(cancellation);
             return await new AdminRequestRun(settings, parsed.InvocationConfiguration.Output, parsed.InvocationConfiguration.Error)
@@ -50,4 +51,18 @@ internal static class TraceVerb
         command.Options.Add(new HelpOption { Action = new VerbHelp(Help) });
         return command;
     }
+
+    /// <summary>Several processes of one machine have the same name by default, so a terminal shows their ids too.</summary>
+    internal static IEnumerable<string> Format(JsonElement answer, bool showsIds)
+    {
+        var trace = answer.Deserialize<TraceView>(JsonSerializerOptions.Web)!;
+        if (showsIds)
+            trace = trace with { Hops = [.. trace.Hops.Select(WithId)] };
+
+        return TraceText.Of(trace).Select(Printable.Of);
+    }
+
+    /// <summary>A peer that has not reported is already named by its id.</summary>
+    private static TraceHopView WithId(TraceHopView hop) =>
+        hop.Name == hop.Id[..8] ? hop : hop with { Name = $"{hop.Id[..8]} ({hop.Name})" };
 }

@@ -55,9 +55,8 @@ internal sealed class SubscriptionsCommand
 
     private AdminRequestSettings Read(ParseResult parsed)
     {
-        // Only a word with a colon is a URL. Otherwise a mistyped verb would name a host, which would receive the admin token.
         var words = parsed.GetValue(_words) ?? [];
-        var hasUrl = words is [var first, ..] && first.Contains(':', StringComparison.Ordinal);
+        var hasUrl = words is [var first, ..] && AdminRequestSettings.IsClearlyEndpoint(first);
         var command = ReadCommand(words[(hasUrl ? 1 : 0)..], parsed);
         var settings = _requestOptions.Read(parsed, hasUrl ? words[0] : AdminRequestSettings.DefaultUrl);
         if (command.Verb.IsChange && settings.WatchInterval is not null)

@@ -47,7 +47,7 @@ internal sealed class UpCommand
     private readonly Option<bool> _json = CommonOptions.Json();
 
     private readonly LogLevelOption _logLevel = new("warning");
-    private readonly AdminOptions _admin = AdminOptions.WithDefaultAddress();
+    private readonly AdminOptions _admin = new();
 
     private UpCommand()
     {

@@ -151,6 +151,17 @@ internal sealed class UpNetwork : IAsyncDisposable
             : _livePeers[index];
     }
 
+    /// <summary>Returns the peer whose closest contact is farthest from an id, or a random one if no other has contacts.</summary>
+    public UpPeer FarthestFrom(PeerId id)
+    {
+        var closestContacts =
+            from peer in _livePeers
+            where peer.Id != id
+            from closest in peer.Peer.Memory.Table.Closest(id, count: 1)
+            select (Peer: peer, Distance: closest.Id.DistanceTo(id));
+        return closestContacts.DefaultIfEmpty().MaxBy(each => each.Distance).Peer ?? RandomPeer(except: id);
+    }
+
     /// <summary>Calls each of these peers, a limited number at a time.</summary>
     public static Task<TResult[]> ForEachAsync<TResult>(
         IReadOnlyList<UpPeer> peers, Func<UpPeer, Task<TResult>> call, CancellationToken stop) =>

@@ -27,6 +27,9 @@ public sealed record NodeStatus(string Name, string Version, string Role)
     /// <summary>The most <see cref="Topics"/> that an answer lists.</summary>
     internal const int MaxTopics = 16;
 
+    /// <summary>The most entries of <see cref="PublishedByTopic"/>.</summary>
+    internal const int MaxPublishedTopics = 64;
+
     private const int MaxEncryptions = 8, MaxTroubles = 8, MaxSecretFingerprints = 8;
     private const int MaxTroubleLength = 400;
 
@@ -96,6 +99,12 @@ public sealed record NodeStatus(string Name, string Version, string Role)
     /// <summary>The number of its topics, which includes those that the answer leaves out.</summary>
     internal int TopicCount { get; init; }
 
+    /// <summary>
+    /// The messages that it has published to each topic. A durable pattern counts as one topic, and the empty name stands for the topics
+    /// that do not fit.
+    /// </summary>
+    internal IReadOnlyList<KeyValuePair<string, long>> PublishedByTopic { get; init; } = [];
+
     /// <summary>Null if it runs a release that does not watch the topics that it publishes to.</summary>
     internal UnreadTopics? Unread { get; init; }
 
@@ -156,6 +165,7 @@ public sealed record NodeStatus(string Name, string Version, string Role)
                 .DistinctBy(topic => Truncate(topic.Key))
                 .ToDictionary(topic => Truncate(topic.Key), topic => (uint)topic.Value) },
             TopicCount = (uint)TopicCount,
+            PublishedByTopic = { PublishedByTopic.Take(MaxPublishedTopics).ToDictionary(topic => topic.Key, topic => (ulong)topic.Value) },
             Unread = Unread?.ToWire(),
             DurableTopics = { DurableTopicStatus.Write(DurableTopics) },
             LifeCycle = LifeCycle is null ? null : LifeCycleStatus.Write(LifeCycle),
@@ -208,6 +218,9 @@ public sealed record NodeStatus(string Name, string Version, string Role)
                 .Take(MaxTopics)
                 .Select(topic => KeyValuePair.Create(topic.Key, Int(topic.Value)))],
             TopicCount = Int(wire.TopicCount),
+            PublishedByTopic = [.. wire.PublishedByTopic.Where(topic => topic.Key.Length <= MaxNameLength)
+                .Take(MaxPublishedTopics)
+                .Select(topic => KeyValuePair.Create(topic.Key, Long(topic.Value)))],
             Unread = UnreadTopics.Read(wire.Unread),
             DurableTopics = DurableTopicStatus.Read(wire.DurableTopics),
             LifeCycle = LifeCycleStatus.Read(wire.LifeCycle),

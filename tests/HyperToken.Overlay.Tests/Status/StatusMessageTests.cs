@@ -44,6 +44,7 @@ public sealed class StatusMessageTests
             UnattendedCount = 16,
             LinksByEncryption = [new("tls1.3", 14)],
             Topics = [new("prices", 15)],
+            PublishedByTopic = [new("orders", 17)],
             Troubles = ["The disk is full."],
             Advice = ["Run three nodes."],
             SecretFingerprints = ["0a1b2c3d"],
@@ -59,6 +60,7 @@ public sealed class StatusMessageTests
             Unattended = status.Unattended,
             LinksByEncryption = status.LinksByEncryption,
             Topics = status.Topics,
+            PublishedByTopic = status.PublishedByTopic,
             Troubles = status.Troubles,
             Advice = status.Advice,
             SecretFingerprints = status.SecretFingerprints,
@@ -67,6 +69,7 @@ public sealed class StatusMessageTests
         Assert.Equal(status.Advice, read.Advice);
         Assert.Equal(status.SecretFingerprints, read.SecretFingerprints);
         Assert.Equal(status.Topics, read.Topics);
+        Assert.Equal(status.PublishedByTopic, read.PublishedByTopic);
         Assert.Equal(status.LinksByEncryption, read.LinksByEncryption);
         Assert.Equal(status.Subscriptions, read.Subscriptions);
         Assert.Equal(status.Unattended, read.Unattended);

@@ -42,7 +42,7 @@ internal static class WalRescue
         if (!FileSpace.ProbeFreeSpace(walPath, (PagesPerStep + 1) * pageBytes))
             return false;
 
-        File.Move(walPath, RescuePathOf(path));
+        FileRename.Move(walPath, RescuePathOf(path), overwrite: false);
         return true;
     }
 

@@ -81,6 +81,8 @@ internal sealed class PeerSubscriptions(PeerBlueprint peer, PeerRequester reques
 
     public Task<UnreadTopics> ListUnreadTopicsAsync() => AskTopicsAsync(topics => topics.ListUnreadTopics(), UnreadTopics.None);
 
+    public KeyValuePair<string, long>[] ListPublishCounts() => peer.Host.Topics?.Counts.List() ?? [];
+
     /// <summary>Returns the peer's topics, and starts them unless they run.</summary>
     public async ValueTask<TopicsHandle> StartTopicsAsync() =>
         peer.Host.Topics ?? await requester.AskAsync<TopicsHandle>(PeerRequests.StartTopics.Instance).ConfigureAwait(false);

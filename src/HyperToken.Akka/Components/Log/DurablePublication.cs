@@ -11,7 +11,8 @@ namespace HyperToken.Components;
 /// <param name="declaration">The declaration that covers the topic.</param>
 /// <param name="own">The object.</param>
 /// <param name="publishOrdinarily">Queues the object as for any other topic, without blocking.</param>
-internal sealed class DurablePublication(DurableDeclaration declaration, OwnObject own, Func<Task> publishOrdinarily)
+/// <param name="counts">Counts the object unless it is refused, so that a full topic does not look busy.</param>
+internal sealed class DurablePublication(DurableDeclaration declaration, OwnObject own, Func<Task> publishOrdinarily, PublishCounts counts)
     : Publication<int>(TopicMessage.MessageType, own.Payload), IDurableCall
 {
     public DurableDeclaration Declaration => declaration;
@@ -28,6 +29,9 @@ internal sealed class DurablePublication(DurableDeclaration declaration, OwnObje
 
     public void End(DurableOutcome outcome, string reason)
     {
+        if (outcome is DurableOutcome.Accepted or DurableOutcome.NotDurableYet)
+            counts.Add(declaration.Name);
+
         if (outcome == DurableOutcome.Accepted)
             Result.TrySetResult(declaration.Copies);
         else if (outcome == DurableOutcome.NotDurableYet)

@@ -33,9 +33,15 @@ internal sealed class TopicReader(ExtendedActorSystem system, bool repliesWithFa
     /// <summary>The numbers of objects that no serializer of this node could read.</summary>
     public IReadOnlyList<KeyValuePair<string, long>> UnreadableByType => _unreadable.ToArray();
 
+    /// <summary>Whether subscribers get each <see cref="TopicMessage"/> in place of its object. Set it before any subscribes.</summary>
+    public bool KeepsObjectsSerialized { get; set; }
+
     /// <summary>Deserializes an object. On failure it logs and counts the object, and returns null.</summary>
     public (object Content, IActorRef? Sender)? Read(TopicMessage message)
     {
+        if (KeepsObjectsSerialized)
+            return (message, null);
+
         try
         {
             return ContentOf(message) is { } content ? (content, SenderOf(message)) : null;

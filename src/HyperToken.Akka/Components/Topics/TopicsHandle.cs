@@ -25,6 +25,8 @@ internal sealed record TopicsHandle(MessagingNode Node, IActorRef Actor, Publish
 
     public required PublishedTopics Published { private get; init; }
 
+    public PublishCounts Counts { get; } = new();
+
     public GroupMessageTypes GroupTypes { get; } = new();
 
     public HandlerSets Handlers { get; } = new();

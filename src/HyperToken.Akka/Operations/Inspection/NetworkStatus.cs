@@ -102,6 +102,15 @@ public sealed class NetworkStatus : IStatusCompanion
     internal StatusResponses<T> CollectResponses<T>(StatusQuestion question, Func<EnvelopeBody, T?> read)
         where T : class => new(_actor, question, read);
 
+    /// <summary>Asks one peer for the name of its process. Returns null if it does not respond, as earlier releases never do.</summary>
+    internal async Task<string?> AskNameAsync(PeerId other, TimeSpan timeout)
+    {
+        var question = new StatusQuestion((ulong)Random.Shared.NextInt64(), Share: 1);
+        using var responses = CollectResponses(question, message => message.Origin == other ? NodeStatus.TryRead(message, out _) : null);
+        await _peer.SendAsync(other, StatusQuestion.MessageType, question.ToPayload()).ConfigureAwait(false);
+        return await responses.WaitForAsync(count: 1, timeout).ConfigureAwait(false) is [var response] ? response.Content.Name : null;
+    }
+
     /// <summary>Broadcasts a request, and counts the peers that it reaches.</summary>
     internal Task<ReachKnown> BroadcastAndCountAsync(StatusQuestion question) =>
         _peer.BroadcastAcknowledgedAsync(StatusQuestion.MessageType, question.ToPayload(), _peer.Sender.CapReachTimeout(CountTimeout));
@@ -235,6 +244,7 @@ public sealed class NetworkStatus : IStatusCompanion
             UnattendedCount = report.Log.Unattended.Count,
             Topics = [.. topics.Take(NodeStatus.MaxTopics)],
             TopicCount = topics.Length,
+            PublishedByTopic = _peer.Subscriptions.ListPublishCounts(),
             Unread = unread,
             DurableTopics = report.Log.DurableTopics,
             LifeCycle = report.LifeCycle,

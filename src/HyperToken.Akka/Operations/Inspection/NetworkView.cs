@@ -134,6 +134,10 @@ public sealed record NodeView(
     [JsonInclude]
     internal int TopicCount { get; init; }
 
+    /// <inheritdoc cref="NodeStatus.PublishedByTopic"/>
+    [JsonInclude]
+    internal IReadOnlyDictionary<string, long> PublishedByTopic { get; init; } = new Dictionary<string, long>();
+
     /// <inheritdoc cref="NodeStatus.Housekeeping"/>
     [JsonInclude]
     internal long Housekeeping { get; init; }
@@ -182,6 +186,7 @@ public sealed record NodeView(
         Encryption = status.LinksByEncryption.ToDictionary(),
         Topics = status.Topics.ToDictionary(),
         TopicCount = status.TopicCount,
+        PublishedByTopic = status.PublishedByTopic.ToDictionary(),
         LifeCycle = status.LifeCycle is { } lifeCycle ? LifeCycleView.Of(lifeCycle) : null,
         Housekeeping = status.Housekeeping,
         Validator = status.Validation?.Validator,

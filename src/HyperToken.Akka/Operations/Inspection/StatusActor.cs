@@ -44,6 +44,9 @@ internal sealed class StatusActor : UntypedActor
                 if (question.IsFor(_peer.Id))
                     BeginResponse(body.Origin, () => AnswerAsync(question, body.Origin, received.Hops));
                 break;
+            case MessageReceived { Body: { Target: not null } body } received when StatusQuestion.TryRead(body) is { } direct:
+                BeginResponse(body.Origin, () => SendStatusAsync(direct, body.Origin, received.Hops));
+                break;
             case MessageReceived { Body: { Target: not null } body } when NodeStatus.QuestionAnsweredBy(body) is { } number:
                 _responseHandlers.GetValueOrDefault(number)?.Invoke(body);
                 break;
@@ -91,10 +94,15 @@ internal sealed class StatusActor : UntypedActor
         });
     }
 
-    /// <remarks>A failure needs no retry: one of the two peers is stopping, and the requester has a time-out.</remarks>
-    private async Task AnswerAsync(StatusQuestion question, PeerId from, int hops)
+    private Task AnswerAsync(StatusQuestion question, PeerId from, int hops)
     {
         NetworkStatus.Of(_peer)?.OnStatusRequested(from);
+        return SendStatusAsync(question, from, hops);
+    }
+
+    /// <remarks>A failure needs no retry: one of the two peers is stopping, and the requester has a time-out.</remarks>
+    private async Task SendStatusAsync(StatusQuestion question, PeerId from, int hops)
+    {
         var status = await _describe().ConfigureAwait(false) with { Hops = hops };
         await _peer.SendAsync(from, StatusQuestion.MessageType, status.ToPayload(question.Number)).ConfigureAwait(false);
     }

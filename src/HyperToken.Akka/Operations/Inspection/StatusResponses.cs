@@ -28,10 +28,13 @@ internal sealed class StatusResponses<T> : IDisposable
     }
 
     /// <summary>Returns the responses as soon as all reached peers have responded, or those that have arrived by the time-out.</summary>
-    public async Task<(PeerId From, T Content, double AfterMs)[]> WaitForAsync(ReachKnown reach, TimeSpan timeout)
+    /// <remarks>An unfinished count does not tell how many will respond.</remarks>
+    public Task<(PeerId From, T Content, double AfterMs)[]> WaitForAsync(ReachKnown reach, TimeSpan timeout) =>
+        WaitForAsync(reach.IsComplete ? reach.Reached : long.MaxValue, timeout);
+
+    /// <summary>Returns the responses as soon as there are this many, or those that have arrived by the time-out.</summary>
+    public async Task<(PeerId From, T Content, double AfterMs)[]> WaitForAsync(long count, TimeSpan timeout)
     {
-        // An unfinished count does not tell how many will respond.
-        var count = reach.IsComplete ? reach.Reached : long.MaxValue;
         var since = Stopwatch.GetTimestamp();
         while (_responses.Count < count && timeout - Stopwatch.GetElapsedTime(since) is { Ticks: > 0 } rest)
             await _arrived.WaitAsync(rest).ConfigureAwait(false);

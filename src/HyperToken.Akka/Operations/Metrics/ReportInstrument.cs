@@ -195,7 +195,7 @@ internal sealed record ReportInstrument(
             InstrumentKind.Counter,
             "hypertoken.topic.broadcast",
             "{message}",
-            "Messages on selective topics that were also broadcast, for a log or a peer up to version 0.2.0-alpha.0.601.",
+            "Messages on selective topics that were also broadcast, for a log or a peer without selective topics.",
             report => [report.Topics.Counters.Broadcast]),
         new(
             InstrumentKind.Counter,

@@ -1,3 +1,5 @@
+using HyperToken.Storage;
+
 namespace HyperToken.Node.Peer.FileTransfer;
 
 /// <summary>The folder for received files. A file is never overwritten: a later file with the same name gets a numeric suffix.</summary>
@@ -38,7 +40,7 @@ internal sealed class DownloadFolder(string path, FolderQuota quota)
             var file = ReserveName(SafeFileName.Of(name));
 
             // Overwrites only the empty file that reserves the name.
-            File.Move(temporary, file, overwrite: true);
+            FileRename.Move(temporary, file, overwrite: true);
             return file;
         }
         finally

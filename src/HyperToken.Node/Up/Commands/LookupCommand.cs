@@ -14,7 +14,7 @@ internal sealed class LookupCommand : ISlashCommand
     public string Usage => "/lookup ID|random N";
 
     public string Description =>
-        "looks up an id, or the ids of N random peers, each from a random peer";
+        "looks up an id from the peer whose contacts are farthest from it, or the ids of N random peers from random peers";
 
     public Task<ProgramEvent> RunAsync(string argument, SlashContext context, CancellationToken stop) =>
         argument.Split(' ', StringSplitOptions.RemoveEmptyEntries) switch
@@ -69,7 +69,9 @@ internal sealed class LookupCommand : ISlashCommand
     private static async Task<ProgramEvent> LookupIdAsync(string text, UpNetwork network)
     {
         var target = PeerId.TryParse(text, out var id) ? id : PeerResolver.Resolve(text, network).Id;
-        var from = network.RandomPeer(except: target);
+
+        // A random peer often knows the target, and would show nothing of how a lookup closes in.
+        var from = network.FarthestFrom(target);
         var start = Stopwatch.GetTimestamp();
         var lookup = await MeasureAsync(from, target);
         network.Picture?.Show(LookupPicture.Of(from, lookup));

@@ -2,6 +2,7 @@ using HyperToken.Inspection;
 using HyperToken.Operations;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Status;
+using HyperToken.Overlay.Strategy;
 
 namespace HyperToken.Node.Up;
 
@@ -32,7 +33,8 @@ internal sealed class OverlayPicture(UpNetwork network) : IInspectionQuery
             throw new InspectionException($"the picture shows at most {MaxPeers} peers, and this run has {live.Count}");
 
         PeerDot[] peers = [.. live.Select(PeerDot.OfLive), .. network.LastKilled.Take(MaxPeers)];
-        return Task.FromResult<object>(new View(peers, _line is { } line ? PictureOf(line, live) : null, _lookup));
+        string[] strategies = [.. live.Select(peer => peer.Peer.Memory.Strategy).Distinct().Order().Select(ViewFormat.Of)];
+        return Task.FromResult<object>(new View(peers, strategies, _line is { } line ? PictureOf(line, live) : null, _lookup));
     }
 
     private static LinePicture PictureOf(PublishedLine line, IReadOnlyList<UpPeer> live)
@@ -45,13 +47,17 @@ internal sealed class OverlayPicture(UpNetwork network) : IInspectionQuery
         var tree = new TraceTree(origin, reports.Select(each => each.Hop).OfType<HopReport>(), copy => !survivors.Contains(copy.Peer));
         var expected = reports.Count(each => each.Hop is not null || survivors.Contains(each.Peer.Id.Prefix));
         var text = line.Text.Length > MaxTextLength ? $"{line.Text[..MaxTextLength]}…" : line.Text;
-        return new LinePicture($"{line.Id}", text, TraceView.Of(tree, expected, isSample: false));
+        return new LinePicture($"{line.Id}", text, ViewFormat.Of(line.Strategy), TraceView.Of(tree, expected, isSample: false));
     }
 
-    private sealed record View(IReadOnlyList<PeerDot> Peers, LinePicture? Line, LookupPicture? Lookup);
+    private sealed record View(IReadOnlyList<PeerDot> Peers, IReadOnlyList<string> Strategies, LinePicture? Line, LookupPicture? Lookup);
 
-    private sealed record LinePicture(string Id, string Text, TraceView Trace);
+    private sealed record LinePicture(string Id, string Text, string Strategy, TraceView Trace);
 }
 
 /// <summary>A line that a peer has accepted. Its receivers are the peers that were live then, with the publisher.</summary>
-internal sealed record PublishedLine(MessageId Id, string Text, UpPeer From, IReadOnlyList<UpPeer> Receivers, long CalledAtMicros);
+internal sealed record PublishedLine(MessageId Id, string Text, UpPeer From, IReadOnlyList<UpPeer> Receivers, long CalledAtMicros)
+{
+    /// <summary>The publisher's strategy at that time.</summary>
+    public RoutingStrategy Strategy { get; } = From.Peer.Memory.Strategy;
+}

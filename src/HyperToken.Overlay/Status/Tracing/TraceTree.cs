@@ -58,6 +58,12 @@ internal sealed class TraceTree
         }
     }
 
+    /// <summary>Lists the copies that were sent to peers that have got the broadcast from another.</summary>
+    public IEnumerable<(ulong From, ulong To)> WastedCopies() => _senders
+        .Where(senders => _reports.ContainsKey(senders.Key))
+        .SelectMany(senders => senders, (senders, sender) => (From: sender.Peer, To: senders.Key))
+        .Where(copy => _parents[copy.To] != copy.From);
+
     /// <summary>A peer that does not name its parent is placed below a peer that has sent it a copy.</summary>
     private ulong? ParentOf(ulong peer) => _reports.GetValueOrDefault(peer) switch
     {

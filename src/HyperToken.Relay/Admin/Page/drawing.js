@@ -4,6 +4,8 @@
 
 export const RADIUS = 230;
 
+const MAX_NAME_LENGTH = 20;
+
 /** Appends an SVG element. */
 export function svg(name, attributes, parent) {
   const element = document.createElementNS("http://www.w3.org/2000/svg", name);
@@ -36,6 +38,18 @@ export function label(picture, place, text) {
   svg("text", { x, y: y > 0 ? y + 22 : y - 13, "text-anchor": anchor }, picture).textContent = text;
 }
 
+/**
+ * Returns names that fit beside dots and still differ. Long names of one network mostly differ at their ends, as addresses and pods do.
+ * @param {{ id: string, name: string }[]} peers
+ */
+export function shortNames(peers) {
+  const cut = (name, length) => name.length > length ? `…${name.slice(1 - length)}` : name;
+  const names = peers.map(peer => cut(peer.name, MAX_NAME_LENGTH));
+  const isShared = name => names.indexOf(name) !== names.lastIndexOf(name);
+  const withId = peer => `${cut(peer.name, MAX_NAME_LENGTH - 5)} ${peer.id.slice(0, 4)}`;
+  return names.map((name, index) => isShared(name) ? withId(peers[index]) : name);
+}
+
 /** Makes a shape appear after some seconds. A line grows from its start. */
 export function reveal(shape, delay, duration = 0.2) {
   shape.classList.add("appears");
@@ -60,6 +74,8 @@ export function setCaption(card, text) {
 export const counted = (count, one, many = `${one}s`) => `${count.toLocaleString("en")} ${count === 1 ? one : many}`;
 
 export const time = ms => ms < 1000 ? `${ms.toFixed(ms < 10 ? 1 : 0)} ms` : `${(ms / 1000).toFixed(1)} s`;
+
+export const rate = perSecond => perSecond.toFixed(perSecond > 0 && perSecond < 10 ? 1 : 0);
 
 /** Returns how many leading bits two ids of 16 hexadecimal digits have in common. */
 export const sharedBits = (one, other) => one === other ? 64 : 64 - (BigInt(`0x${one}`) ^ BigInt(`0x${other}`)).toString(2).length;

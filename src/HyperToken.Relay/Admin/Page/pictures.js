@@ -1,5 +1,5 @@
 // Keeps the pictures up to date. `ask` runs a query of the admin endpoint.
-import { setCaption } from "./drawing.js";
+import { counted, setCaption } from "./drawing.js";
 import { drawLookup } from "./lookup.js";
 import { drawRing } from "./ring.js";
 import { drawTree } from "./tree.js";
@@ -39,7 +39,7 @@ export class LivePictures {
       card.querySelector("button").onclick = () => this.#replay(card);
   }
 
-  /** Returns the number of live peers. */
+  /** Returns a summary of the network. */
   async update() {
     const overlay = await this.#ask("overlay");
     const live = overlay.peers.filter(peer => peer.role !== "killed");
@@ -59,14 +59,14 @@ export class LivePictures {
     if (this.#hasChanged(ring, [overlay.peers, table.id, table.buckets, table.supernodes]))
       drawRing(ring, overlay.peers, table, index => this.#chosen.valueAsNumber = index);
 
-    return live.length;
+    return `${counted(live.length, "peer")} in one process, strategy ${overlay.strategies.join(" and ")}`;
   }
 
-  #drawLine({ id, text, trace }) {
+  #drawLine({ id, text, strategy, trace }) {
     if (id !== this.#line.id)
       this.#line = { id, shownAt: performance.now() };
 
-    drawTree(tree, trace, { subject: `“${text}”`, playedSeconds: (performance.now() - this.#line.shownAt) / 1000 });
+    drawTree(tree, trace, { subject: `“${text}”`, strategy, playedSeconds: (performance.now() - this.#line.shownAt) / 1000 });
   }
 
   #replay(card) {

@@ -1,8 +1,11 @@
 // The tree of one broadcast: its origin in the centre, and one circle for each hop.
-import { counted, dot, dotSize, label, pointOf, RADIUS, reveal, setCaption, setLegend, svg, time } from "./drawing.js";
+import { counted, dot, dotSize, label, pointOf, RADIUS, reveal, setCaption, setLegend, shortNames, svg, time } from "./drawing.js";
 
 const SECONDS_PER_HOP = 0.5;
 const MAX_NAMED = 16;
+
+/** A tree of a few peers needs no more room than this. */
+const SMALL_TREE = { peers: 3, radius: 80 };
 
 const MEANINGS = {
   forwarded: "forwarded",
@@ -14,21 +17,25 @@ const MEANINGS = {
 /**
  * Draws the response to the query `trace`.
  * @param {Element} card
- * @param {{ peers: number | null, isSample: boolean, hops: any[], slowestPath: string[] }} trace
- * @param {{ subject: string, playedSeconds: number }} options A tree that has grown continues its animation from `playedSeconds`.
+ * @param {{ peers: number | null, isSample: boolean, hops: any[], slowestPath: string[], wasted: string[][], wastedCount: number }} trace
+ * @param {{ subject: string, strategy?: string, playedSeconds: number }} options A tree that has grown continues its animation from
+ *   `playedSeconds`.
  */
-export function drawTree(card, trace, { subject, playedSeconds }) {
-  const { nodes, depth, tips } = layOut(trace.hops);
+export function drawTree(card, trace, { subject, strategy, playedSeconds }) {
+  const radius = trace.hops.length <= SMALL_TREE.peers ? SMALL_TREE.radius : RADIUS;
+  const { nodes, depth, tips } = layOut(trace.hops, radius);
   const picture = card.querySelector("svg");
   const size = dotSize(tips);
 
   // A peer grows with its branch, so that the trunk stays visible among a thousand twigs.
   const sizeOf = node => Math.min(6, size * Math.cbrt(node.endTip - node.firstTip));
   picture.replaceChildren();
+  picture.setAttribute("viewBox", `-260 ${-radius - 30} 520 ${2 * (radius + 30)}`);
   picture.style.setProperty("--stroke", `${size / 4}`);
   for (let hop = 1; hop <= depth; hop++)
-    svg("circle", { r: RADIUS * hop / depth, class: "guide" }, picture);
+    svg("circle", { r: radius * hop / depth, class: "guide" }, picture);
 
+  drawWasted(picture, trace.wasted, nodes, playedSeconds);
   for (const node of nodes.filter(each => each.above)) {
     const kind = trace.slowestPath.includes(node.id) ? `${node.via} slowest` : node.via;
     const edge = svg("path", { d: branchOf(node.above, node), class: `edge ${kind}` }, picture);
@@ -42,14 +49,24 @@ export function drawTree(card, trace, { subject, playedSeconds }) {
   }
 
   if (nodes.length <= MAX_NAMED)
-    nodes.forEach(node => label(picture, node, node.name.slice(0, 21)));
+    shortNames(nodes).forEach((name, index) => label(picture, nodes[index], name));
 
-  setCaption(card, describe(trace, subject, nodes));
+  setCaption(card, `${describe(trace, subject, nodes)} ${describeCopies(trace, strategy, nodes)}`);
   setLegend(card, legendOf(trace));
 }
 
+/** Draws the copies that reached a peer which had the broadcast already. The more there are, the fainter each is. */
+function drawWasted(picture, wasted, nodes, playedSeconds) {
+  const byId = new Map(nodes.map(node => [node.id, node]));
+  const opacity = Math.max(0.12, Math.min(0.8, 6 / Math.sqrt(wasted.length)));
+  for (const [from, to] of wasted.map(ids => ids.map(id => byId.get(id)))) {
+    const line = svg("path", { d: `M${pointOf(from)} ${pointOf(to)}`, class: "wasted", "stroke-opacity": opacity }, picture);
+    reveal(line, from.shownAt - playedSeconds, SECONDS_PER_HOP);
+  }
+}
+
 /** Gives all tips of the tree the same share of the circle, and puts each other peer in the middle of its tips. */
-function layOut(hops) {
+function layOut(hops, radius) {
   const parents = new Set(hops.map(hop => hop.parent));
   const byId = new Map();
   let tips = 0;
@@ -72,7 +89,7 @@ function layOut(hops) {
   const depth = Math.max(1, ...nodes.map(node => node.depth));
   for (const node of nodes) {
     node.turn = (node.firstTip + node.endTip) / 2 / tips;
-    node.radius = RADIUS * node.depth / depth;
+    node.radius = radius * node.depth / depth;
   }
 
   return { nodes, depth, tips };
@@ -111,10 +128,19 @@ function describe({ peers, isSample, slowestPath }, subject, nodes) {
   return `${subject} from ${origin.name} reached ${count}${speed}.${isSample ? " Only this branch was asked to report." : ""}`;
 }
 
-function legendOf({ hops }) {
+function describeCopies({ wastedCount }, strategy, nodes) {
+  const reached = nodes.filter(node => node.via !== "silent").length - 1;
+  const copies = (1 + wastedCount / reached).toFixed(2);
+  return reached === 0 ? "" : `${strategy ? `With the strategy ${strategy}, it` : "It"} took ${copies} copies a peer.`;
+}
+
+function legendOf({ hops, wastedCount }) {
   const entries = Object.entries(MEANINGS)
     .map(([via, meaning]) => ({ via, meaning, count: hops.filter(hop => hop.via === via).length }))
     .filter(({ count }) => count > 0)
     .map(({ via, meaning, count }) => [via, `${count} ${meaning}`]);
+  if (wastedCount > 0)
+    entries.push(["wasted", counted(wastedCount, "wasted copy", "wasted copies")]);
+
   return [...entries, ["slowest", "slowest path"]];
 }

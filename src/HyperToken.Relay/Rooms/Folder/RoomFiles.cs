@@ -66,7 +66,7 @@ internal sealed class RoomFiles(string folder)
         var digest = Convert.ToHexStringLower(SHA256.HashData(File.ReadAllBytes(path)).AsSpan(0, 4));
         var target = Path.Combine(SetAsideFolder, $"{Path.GetFileName(path)}.{digest}");
         Prepare(SetAsideFolder);
-        File.Move(path, target, overwrite: true);
+        FileRename.Move(path, target, overwrite: true);
         return target;
     }
 

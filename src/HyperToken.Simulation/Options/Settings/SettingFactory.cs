@@ -80,7 +80,7 @@ internal sealed class SettingFactory(SettingGroup group)
         Func<SimulationOptions, double, SimulationOptions> set)
         => new(
             name,
-            (options, text) => NumberText.Read(text) is { } value ? set(options, value) : null,
+            (options, text) => range.Read(text) is { } value ? set(options, value) : null,
             options => NumberText.Write(get(options)),
             (options, text) => range.Contains(get(options)) ? null : InvalidValueProblem(text))
         {

@@ -10,11 +10,26 @@ namespace HyperToken.Operations;
 /// <param name="SlowestPath">The ids on the way to the peer that was reached last.</param>
 internal sealed record TraceView(long? Peers, bool IsSample, IReadOnlyList<TraceHopView> Hops, IReadOnlyList<string> SlowestPath)
 {
+    /// <summary>More lines would only blacken a picture.</summary>
+    private const int MaxWasted = 2000;
+
+    /// <summary>The number of copies that went to peers that have got the broadcast from another.</summary>
+    public int WastedCount { get; init; }
+
+    /// <summary>Some of these copies, each as the ids of its sender and its receiver.</summary>
+    public IReadOnlyList<string[]> Wasted { get; init; } = [];
+
     public static TraceView Of(TraceTree tree, long? peers, bool isSample)
     {
         var hops = tree.Walk();
         var slowest = hops.MaxBy(hop => hop.Ms)!;
-        return new TraceView(peers, isSample, [.. hops.Select(ViewOf)], [.. slowest.Path().Select(hop => IdOf(hop.Peer))]);
+        var wasted = tree.WastedCopies().ToArray();
+        var stride = 1 + (wasted.Length / MaxWasted);
+        return new TraceView(peers, isSample, [.. hops.Select(ViewOf)], [.. slowest.Path().Select(hop => IdOf(hop.Peer))])
+        {
+            WastedCount = wasted.Length,
+            Wasted = [.. wasted.Where((_, index) => index % stride == 0).Select(copy => new[] { IdOf(copy.From), IdOf(copy.To) })],
+        };
     }
 
     public static string IdOf(ulong prefix) => prefix.ToString("x16", CultureInfo.InvariantCulture);

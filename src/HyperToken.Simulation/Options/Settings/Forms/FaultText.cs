@@ -40,7 +40,7 @@ internal static class PartitionText
         var oneWay = text.EndsWith(OneWay, StringComparison.Ordinal);
         var cut = oneWay ? text[..^OneWay.Length] : text;
         return cut.Split('@') is [var share, var when] && when.Split('+') is [var start, var length]
-            && NumberText.Read(share) is { } part
+            && NumberText.ReadShare(share) is { } part
             && NumberText.ReadMilliseconds(start) is { } begin && NumberText.ReadMilliseconds(length) is { } span
                 ? new PartitionOptions(part, begin, span) { IsOneWay = oneWay }
                 : null;
@@ -64,7 +64,7 @@ internal static class SlowPeersText
     private static readonly NumberRange Factors = new(1, 1000);
 
     public static SlowPeerOptions? Read(string text) =>
-        text.Split('@') is [var share, var factor] && NumberText.Read(share) is { } part && NumberText.Read(factor) is { } times
+        text.Split('@') is [var share, var factor] && NumberText.ReadShare(share) is { } part && NumberText.Read(factor) is { } times
             ? new SlowPeerOptions(part, times)
             : null;
 
@@ -80,7 +80,7 @@ internal static class SlowLinesText
     private static readonly NumberRange Bandwidths = new(1, 1_000_000_000_000) { IsByteCount = true };
 
     public static SlowLineOptions? Read(string text) =>
-        text.Split('@') is [var share, var bytes] && NumberText.Read(share) is { } part && Bandwidths.ReadWhole(bytes) is { } bandwidth
+        text.Split('@') is [var share, var bytes] && NumberText.ReadShare(share) is { } part && Bandwidths.ReadWhole(bytes) is { } bandwidth
             ? new SlowLineOptions(part, bandwidth)
             : null;
 
@@ -101,8 +101,8 @@ internal static class HostileText
 
     public static HostileOptions? Read(string text) => text.Split('@') switch
     {
-        [var share] when NumberText.Read(share) is { } part => new HostileOptions(part),
-        [var share, var conduct] when NumberText.Read(share) is { } part && ReadConduct(conduct) is { } what =>
+        [var share] when NumberText.ReadShare(share) is { } part => new HostileOptions(part),
+        [var share, var conduct] when NumberText.ReadShare(share) is { } part && ReadConduct(conduct) is { } what =>
             new HostileOptions(part, what),
         _ => null,
     };

@@ -3,11 +3,13 @@ using HyperToken.Simulation.Options.Files;
 namespace HyperToken.Simulation.Options.Settings.Forms;
 
 /// <summary>
-/// Reads and writes latencies as <c>10..100</c>, <c>lognormal:40,0.5</c>, <c>regions</c> or <c>file:pings.csv</c>, in milliseconds.
+/// Reads and writes latencies in milliseconds, as <c>50</c>, <c>10..100</c>, <c>lognormal:40,0.5</c>, <c>regions</c> or
+/// <c>file:pings.csv</c>.
 /// </summary>
 internal static class LatencyText
 {
-    public const string Allowed = "MIN..MAX of 1 to 60000 ms, lognormal:MEDIAN,SIGMA of 1 to 10000 ms and 0 to 2, regions, or file:PATH";
+    public const string Allowed =
+        "MIN..MAX of 1 to 60000 ms, one time such as 50ms, lognormal:MEDIAN,SIGMA of 1 to 10000 ms and 0 to 2, regions, or file:PATH";
     private const string LogNormal = "lognormal:";
     private const string Regions = "regions";
     private static readonly NumberRange Bounds = new(1, 60_000);
@@ -28,6 +30,9 @@ internal static class LatencyText
                     ? new LogNormalLatency(middle, spread)
                     : null;
         }
+
+        if (NumberText.ReadMilliseconds(text) is { } constant)
+            return new UniformLatency(constant, constant);
 
         return WindowText.Read(text) is { } window ? new UniformLatency(window.From, window.To) : null;
     }

@@ -13,6 +13,9 @@ internal static class NumberText
     public static double? Read(string text) =>
         double.TryParse(text, NumberStyles.Float, CultureInfo.InvariantCulture, out var value) && double.IsFinite(value) ? value : null;
 
+    /// <summary>Parses a share, as in <c>0.05</c> or <c>5%</c>. Dividing by 100 would give some percentages another last bit.</summary>
+    public static double? ReadShare(string text) => Read(text is [.. var percent, '%'] ? $"{percent}e-2" : text);
+
     public static long? ReadWhole(string text) =>
         long.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var value) ? value : null;
 
@@ -41,6 +44,9 @@ internal sealed record NumberRange(double Min, double Max)
 
     /// <summary>Whether the numbers count bytes, and so may have a unit.</summary>
     public bool IsByteCount { get; init; }
+
+    /// <summary>Reads a number. In a range of shares, it may be a percentage.</summary>
+    public double? Read(string text) => Max <= 1 ? NumberText.ReadShare(text) : NumberText.Read(text);
 
     /// <summary>Reads a whole number. Returns null if it is out of range, so that no conversion truncates it.</summary>
     public long? ReadWhole(string text) =>

@@ -18,7 +18,8 @@ internal static class NetworkSettings
         make.Choice(
             "topology",
             "Structure of the network: naive is a full mesh of up to 5000 peers, kademlia uses routing tables, supernode attaches "
-                + "leaves to supernodes, hybrid is the same but its lookups locate leaves, and auto chooses by size",
+                + "leaves to supernodes, hybrid is the same but its lookups locate leaves, and auto chooses by size. "
+                + "--strategy is another name for this option",
             o => o.Topology,
             (o, topology) => o with { Topology = topology }),
         make.ChoiceOrDefault(
@@ -86,8 +87,8 @@ internal static class LinkSettings
         make.Custom(
             "latency",
             "MIN..MAX|lognormal:MEDIAN,SIGMA|regions|file:PATH",
-            "One-way latency of a frame in ms: uniform between MIN and MAX, log-normal, typical values between five world regions, "
-                + "or half the round-trip times in a CSV matrix of regions or hosts",
+            "One-way latency of a frame in ms: one time such as 50ms, uniform between MIN and MAX, log-normal, typical values between "
+                + "five world regions, or half the round-trip times in a CSV matrix of regions or hosts",
             LatencyText.Allowed,
             o => o.Latency,
             (o, latency) => o with { Latency = latency },
@@ -116,7 +117,7 @@ internal static class LinkSettings
         make.Number(
             "loss",
             "P",
-            "Share of the frames that get lost",
+            "Share of the frames that get lost, as in 0.05 or 5%",
             NumberRange.ShareBelowOne,
             o => o.Loss,
             (o, loss) => o with { Loss = loss }),

@@ -5,11 +5,13 @@ using HyperToken.Node.CommandLine;
 using HyperToken.Node.Logs;
 using HyperToken.Node.Reporting;
 using HyperToken.Node.Up;
+using HyperToken.Seeds;
 
-namespace HyperToken.Node.Claims;
+namespace HyperToken.Node.Transient;
 
-/// <summary>The options of the verbs that join a network for one request: <c>claim</c> and <c>find</c>.</summary>
-internal sealed class TransientPeerOptions
+/// <summary>The options of the verbs that join a network for a short time, such as <c>claim</c> and <c>publish</c>.</summary>
+/// <param name="defaultJoin">The address to join through without <c>--join</c>, or null if the option is required.</param>
+internal sealed class TransientPeerOptions(string? defaultJoin = null)
 {
     private readonly JoinOptions _join = new();
     private readonly Option<string?> _secret = CommonOptions.Secret();
@@ -29,24 +31,27 @@ internal sealed class TransientPeerOptions
         _logLevel.AddTo(command);
         command.Validators.Add(result =>
         {
-            if (!_join.IsGiven(result))
+            if (defaultJoin is null && !_join.IsGiven(result))
                 result.AddError($"{command.Name} needs --join ADDRESS: a peer or relay of the network");
         });
     }
 
-    /// <summary>Prepares the run that the command line asks for.</summary>
+    public EventWriter OpenOutput(ParseResult parsed) => new(parsed.InvocationConfiguration.Output, parsed.GetValue(_json));
+
+    /// <summary>Prepares the peer that the command line asks for.</summary>
     /// <exception cref="UsageException">A file cannot be used.</exception>
     /// <exception cref="HyperTokenConfigurationException">A setting is wrong.</exception>
-    public ClaimsRun PrepareRun(ParseResult parsed)
+    public TransientPeer ReadPeer(ParseResult parsed)
     {
         var config = ConfigurationFactory.ParseString(SecretFile.ToNetworkSecretHocon(parsed.GetValue(_secret)))
             .WithFallback(UpSettings.MergeConfig(parsed.GetValue(_config), strategy: null, links: null, k: null, alpha: null, ttl: null));
 
         // Rejects invalid settings before anything runs.
         HyperTokenSettings.Create(config);
-        var transientPeer = new TransientPeer(_join.Read(parsed), _logLevel.Apply(parsed, config));
-        var output = parsed.InvocationConfiguration.Output;
-        var error = parsed.InvocationConfiguration.Error;
-        return new ClaimsRun(transientPeer, new EventWriter(output, parsed.GetValue(_json)), error);
+        var seeds = _join.Read(parsed);
+        if (seeds.Sources.Count == 0)
+            seeds = seeds with { Sources = [SeedSource.Parse(defaultJoin!)] };
+
+        return new TransientPeer(seeds, _logLevel.Apply(parsed, config));
     }
 }

@@ -1,0 +1,118 @@
+using System.Runtime.CompilerServices;
+using System.Text.Json.Serialization;
+using HyperToken.Node.Reporting;
+using HyperToken.Node.Streams;
+using HyperToken.Node.Up.Input;
+using HyperToken.Overlay.Peer;
+
+namespace HyperToken.Node.Messages;
+
+/// <summary>One run of <c>publish</c>. It succeeds only if other peers have reported each message.</summary>
+/// <param name="format">Turns texts into broadcasts.</param>
+/// <param name="text">The only text, or null for the lines of standard input.</param>
+/// <param name="output">Standard output.</param>
+/// <param name="error">Standard error.</param>
+internal sealed class PublishRun(MessageFormatter format, string? text, EventWriter output, TextWriter error)
+{
+    private const int MaxInFlight = 32;
+    private const int MaxShortLength = 1 << 10;
+
+    /// <summary>A count ends sooner unless a peer is silent.</summary>
+    private static readonly TimeSpan CountTimeout = TimeSpan.FromSeconds(10);
+
+    private readonly Queue<(int Number, Task<ReachKnown> Reach)> _inFlight = [];
+    private int _texts;
+    private int _published;
+    private ReachKnown? _lowestReach;
+    private bool _hasFailed;
+
+    /// <returns>An <see cref="ExitCode"/>.</returns>
+    public async Task<int> RunAsync(HyperTokenPeer peer, CancellationToken stop)
+    {
+        var write = format.CreateWriter(peer.Extension.System);
+        await foreach (var next in ReadTextsAsync(peer, stop))
+        {
+            _texts++;
+            if (format.FindMistake(next) is { } mistake)
+            {
+                Fail($"message {_texts} was not published: {mistake}.");
+                continue;
+            }
+
+            _inFlight.Enqueue((_texts, BroadcastAsync(peer, write(next))));
+            var limit = next.Length > MaxShortLength ? 1 : Math.Clamp(peer.Settings.Publish.MaxWaiting, 1, MaxInFlight);
+            while (_inFlight.Count >= limit)
+                await FinishOldestAsync(stop);
+        }
+
+        while (_inFlight.Count > 0)
+            await FinishOldestAsync(stop);
+
+        stop.ThrowIfCancellationRequested();
+        if (_published > 0 || !_hasFailed)
+            output.Report(new PublishedEvent(_published, format.Topic, _lowestReach?.Reached ?? 0, _lowestReach?.IsComplete ?? true));
+
+        return _hasFailed ? ExitCode.Failure : ExitCode.Success;
+    }
+
+    private async IAsyncEnumerable<string> ReadTextsAsync(HyperTokenPeer peer, [EnumeratorCancellation] CancellationToken stop)
+    {
+        if (text is not null)
+        {
+            yield return text;
+            yield break;
+        }
+
+        var lines = new LineReader(StandardStreams.OpenInput(), peer.Settings.Peer.Broadcast.MaxPayloadBytes);
+        while (await lines.ReadAsync(Fail, stop) is { } line)
+            yield return line;
+    }
+
+    private async Task<ReachKnown> BroadcastAsync(HyperTokenPeer peer, byte[] payload) =>
+        await peer.BroadcastAcknowledgedAsync(format.BroadcastType, payload, peer.Sender.CapReachTimeout(CountTimeout));
+
+    private async Task FinishOldestAsync(CancellationToken stop)
+    {
+        var (number, counting) = _inFlight.Dequeue();
+        try
+        {
+            var reach = await counting.WaitAsync(stop);
+            if (reach.Reached == 0)
+            {
+                Fail($"no other peer is known to have message {number}.");
+                return;
+            }
+
+            _published++;
+            if (_lowestReach is null || reach.Reached < _lowestReach.Reached)
+                _lowestReach = reach;
+        }
+        catch (Exception refused) when (refused is PeerBusyException or ArgumentException)
+        {
+            Fail($"message {number} was not published: {refused.Message}");
+        }
+    }
+
+    private void Fail(string problem)
+    {
+        _hasFailed = true;
+        error.WriteLine($"hypertoken: {Printable.Of(problem)}");
+    }
+}
+
+/// <summary>Other peers have the messages of <c>publish</c>.</summary>
+/// <param name="Messages">The number of messages that other peers are known to have.</param>
+/// <param name="Topic">Their topic; null for lines.</param>
+/// <param name="Peers">The lowest number of other peers that are known to have one of them.</param>
+/// <param name="IsCounted">Whether that count has finished. Otherwise more peers may have the message.</param>
+internal sealed record PublishedEvent(
+    int Messages, [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] string? Topic, long Peers, bool IsCounted)
+    : ProgramEvent("published")
+{
+    public override IEnumerable<string> ToLines()
+    {
+        var what = Topic is null ? NumberFormatter.Count(Messages, "line") : $"{NumberFormatter.Count(Messages, "message")} for {Topic}";
+        var peers = NumberFormatter.Count(int.CreateSaturating(Peers), "peer");
+        return [Messages == 0 ? "the input has no line to publish" : $"{what} reached {(IsCounted ? "" : "at least ")}{peers}"];
+    }
+}

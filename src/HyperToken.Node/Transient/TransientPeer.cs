@@ -1,0 +1,78 @@
+using Akka.Actor;
+using Akka.Configuration;
+using HyperToken.Overlay.Identity;
+using HyperToken.Seeds;
+
+namespace HyperToken.Node.Transient;
+
+/// <summary>Joins a network as a leaf for the work of one verb, and leaves it again.</summary>
+/// <param name="seeds">The peers or relays through which to join.</param>
+/// <param name="config">The actor system's configuration.</param>
+internal sealed class TransientPeer(SeedOptions seeds, Config config)
+{
+    private static readonly TimeSpan JoinTimeout = TimeSpan.FromSeconds(30);
+
+    /// <summary>Joins the network, runs a verb's work and leaves. Reports a network that is unavailable.</summary>
+    /// <returns>An <see cref="ExitCode"/>.</returns>
+    public async Task<int> RunAsync(Func<HyperTokenPeer, Task<int>> work, TextWriter error, CancellationToken stop)
+    {
+        try
+        {
+            return await JoinAndRunAsync(work, stop);
+        }
+        catch (NetworkUnavailableException failed)
+        {
+            await error.WriteLineAsync($"hypertoken: {failed.Message.ReplaceLineEndings(" ")}");
+            return ExitCode.Failure;
+        }
+        catch (OperationCanceledException) when (stop.IsCancellationRequested)
+        {
+            return ExitCode.Interrupted;
+        }
+    }
+
+    private async Task<int> JoinAndRunAsync(Func<HyperTokenPeer, Task<int>> work, CancellationToken stop)
+    {
+        // A peer without an address is a leaf, so no other peer depends on it during its short life.
+        using var keys = KeyPair.Generate();
+        using var system = ActorSystem.Create("hypertoken", config);
+        var peer = await system.HyperToken()
+            .StartPeerAsync(new PeerOptions { Keys = keys, Settings = system.HyperToken().Settings.WithoutLogFile });
+        try
+        {
+            // The keeper outlives the join, and joins again if the peer loses its neighbours during its work.
+            var lastFailure = "none of the peers after --join has accepted this one.";
+            await using var seedKeeper = await SeedKeeper.StartAsync(peer, seeds with
+            {
+                Report = seedEvent => lastFailure = seedEvent is SeedFailed failed ? failed.Message : lastFailure,
+            });
+            return await HasJoinedAsync(seedKeeper, stop)
+                ? await work(peer)
+                : throw new NetworkUnavailableException($"the network cannot be joined: {lastFailure}");
+        }
+        catch (Exception failed) when (failed is PeerUnavailableException or AskTimeoutException)
+        {
+            throw new NetworkUnavailableException($"the network did not answer: {failed.Message}");
+        }
+        finally
+        {
+            // The result is valid even if leaving fails.
+            await peer.LeaveAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
+    private static async Task<bool> HasJoinedAsync(SeedKeeper seedKeeper, CancellationToken stop)
+    {
+        try
+        {
+            return (await seedKeeper.Tried.WaitAsync(JoinTimeout, stop)).Contacts > 0;
+        }
+        catch (TimeoutException)
+        {
+            return false;
+        }
+    }
+}
+
+/// <summary>The network could not be joined, or did not respond. The message says why.</summary>
+internal sealed class NetworkUnavailableException(string message) : Exception(message);
