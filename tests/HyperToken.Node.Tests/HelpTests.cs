@@ -44,19 +44,19 @@ public sealed class HelpTests
             program=("$@")
             hypertoken() { "${program[@]}" "$@"; }
             eval "$(hypertoken completion bash)"
-            for COMP_LINE in "hypertoken pu" "hypertoken up --st" "hypertoken up --strategy n" "hypertoken log "; do
+            for COMP_LINE in "hypertoken pu" "hypertoken up --st" "hypertoken up --strategy n" "hypertoken peer --config "; do
                 COMP_POINT=${#COMP_LINE}
                 read -ra COMP_WORDS <<< "$COMP_LINE"
                 [[ $COMP_LINE == *" " ]] && COMP_WORDS+=("")
                 COMP_CWORD=$((${#COMP_WORDS[@]} - 1))
                 _hypertoken
-                echo "[${COMPREPLY[*]}]"
+                echo "${#COMPREPLY[@]} [${COMPREPLY[*]}]"
             done
             """;
         using var bash = NodeProcess.StartInShell(script);
 
         Assert.Equal(0, await bash.ExitAsync());
-        Assert.Equal("[publish]\n[--strategy]\n[naive]\n[]", bash.Output.Trim());
+        Assert.Equal("1 [publish]\n1 [--strategy]\n1 [naive]\n0 []", bash.Output.Trim());
     }
 
     [Theory]

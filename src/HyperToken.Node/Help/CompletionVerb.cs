@@ -25,7 +25,7 @@ internal static class CompletionVerb
             line=${line#*"${COMP_WORDS[0]}" }
             COMPREPLY=()
             while IFS= read -r candidate; do
-                [[ $candidate == "$word"* && ($candidate != [-/]* || $word == -*) ]] && COMPREPLY+=("$candidate")
+                [[ -n $candidate && $candidate == "$word"* && ($candidate != [-/]* || $word == -*) ]] && COMPREPLY+=("$candidate")
             done < <("${COMP_WORDS[0]}" "[suggest:${#line}]" "$line" 2> /dev/null)
             return 0
         }
@@ -49,7 +49,7 @@ internal static class CompletionVerb
             $length = $cursor - $command.Extent.StartOffset
             $line = $command.Extent.Text.PadRight($length).Substring(0, $length).Substring($program.Extent.Text.Length)
             & $program.Value "[suggest:$($line.Length)]" $line |
-                Where-Object { $_.StartsWith($word) -and ($_ -notmatch '^[-/]' -or $word.StartsWith('-')) }
+                Where-Object { $_ -and $_.StartsWith($word) -and ($_ -notmatch '^[-/]' -or $word.StartsWith('-')) }
         }
         """;
 
