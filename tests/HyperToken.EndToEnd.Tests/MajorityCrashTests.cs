@@ -17,6 +17,7 @@ public sealed class MajorityCrashTests : IAsyncLifetime
     public async Task With_log_files_every_order_should_be_billed_after_the_restart()
     {
         var nodes = _orders.Add("abc", hasFiles: true);
+        await _orders.StartAsync(nodes, seed: nodes[0]);
         await CrashTwoAsync(nodes);
         Assert.All(nodes, node => Assert.Empty(Logged(node, MemoryWarning)));
         Assert.Empty(Logged(nodes[2], "[ERROR]", LastCopies));
@@ -30,6 +31,11 @@ public sealed class MajorityCrashTests : IAsyncLifetime
     public async Task Without_log_files_each_node_should_have_warned_once_and_the_last_should_say_how_many_orders_are_lost()
     {
         var nodes = _orders.Add("abc");
+        await _orders.StartAsync(nodes, seed: nodes[0]);
+
+        // A node warns when it has heard from all members, which can be after it is ready.
+        foreach (var node in nodes)
+            await _orders.UntilLogsAsync(node, MemoryWarning);
 
         await CrashTwoAsync(nodes);
 
@@ -46,7 +52,6 @@ public sealed class MajorityCrashTests : IAsyncLifetime
 
     private async Task CrashTwoAsync(ServiceNode[] nodes)
     {
-        await _orders.StartAsync(nodes, seed: nodes[0]);
         await _orders.HoldBillingAsync(nodes[0]);
 
         // A node has a copy of each order that it has accepted, whereas the third copy of other orders may still be under way.
