@@ -53,5 +53,6 @@ internal sealed class KeptRooms(int count)
             var random = new Random(room);
             await visit(page, [.. Enumerable.Range(0, Entries).Select(_ => random.GetHexString(EntryLength))]);
             await page.LeaveAsync();
+            Assert.True(!page.Received.Contains("room:refused"), $"A write to {page.Room} was refused: {relay.Process.Error}");
         });
 }

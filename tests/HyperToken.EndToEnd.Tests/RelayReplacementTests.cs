@@ -102,8 +102,12 @@ public sealed class RelayReplacementTests : IDisposable
 
     private async Task<(FleetRelay First, FleetRelay Second)> StartWithAsync(KeptRooms rooms, string? release = null)
     {
+        // A quick machine writes thousands of rooms before they move from memory to the folder. The successors keep the default limit.
+        var settings = _relays.Settings;
+        _relays.Settings = release is null ? $"{settings}\nrelay.room.memory = 1 GiB" : settings;
         var first = await _relays.StartAsync(program: release);
         var second = await _relays.StartAsync(join: first, program: release);
+        _relays.Settings = settings;
         await rooms.WriteAsync(first);
         await Poll.UntilAsync(
             () => first.SavedRooms == rooms.Count && second.SavedRooms == rooms.Count,
