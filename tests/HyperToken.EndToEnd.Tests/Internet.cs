@@ -122,6 +122,9 @@ internal sealed partial class Internet : IDisposable
             router.Nft($"add rule ip site outbound oifname eth0 snat to {OuterAddress}");
             router.Nft("add chain ip site firewall { type filter hook input priority 0 ; policy drop ; }");
             router.Nft("add chain ip site passing { type filter hook forward priority 0 ; }");
+
+            // Linux does not translate a late packet of a closed connection. Its receiver would send a reset to the private address.
+            router.Nft("add rule ip site passing oifname eth0 ct state invalid counter drop");
             router.Nft("add rule ip site passing iifname eth0 counter name line");
             router.Nft("add rule ip site passing oifname eth0 counter name line");
         }

@@ -116,7 +116,7 @@ public sealed partial class ShopTests : IDisposable
         foreach (var article in accepted)
             await PrintsAsync($"node 1 hears: {article} was ordered");
         await Poll.UntilAsync(
-            () => _lines.Count(line => line.StartsWith("node 1 records", StringComparison.Ordinal)) >= accepted.Count,
+            () => _lines.Count(line => line.Contains("node 1 records", StringComparison.Ordinal)) >= accepted.Count,
             () => string.Join('\n', _lines));
 
         async Task OrderForEverAsync()
@@ -145,8 +145,9 @@ public sealed partial class ShopTests : IDisposable
     [GeneratedRegex("""^curl (-X (?<method>\w+) )?"http://127\.0\.0\.1:520(?<node>[0-2])(?<path>/[^"]*)"\r?$""", RegexOptions.Multiline)]
     private static partial Regex CurlCommand();
 
+    /// <summary>The shop's processes share one pipe, so a line of one can begin in the middle of a long line of another.</summary>
     private Task PrintsAsync(string text) => Poll.UntilAsync(
-        () => _lines.Any(line => line.StartsWith(text, StringComparison.Ordinal)),
+        () => _lines.Any(line => line.Contains(text, StringComparison.Ordinal)),
         () => $"'{text}' is missing in\n{string.Join('\n', _lines)}");
 
     /// <summary>Waits for all texts, in any order: messages of different processes can overtake each other.</summary>
