@@ -66,6 +66,7 @@ public sealed class InternetTests
     [InlineData(45)] // The peer closest to a leaf cannot dial any of the leaf's supernodes.
     [InlineData(139)] // Two leaves take the place of crashed keepers.
     [InlineData(245)] // Most keepers of a claim become leaves.
+    [InlineData(208230009)] // A sending leaf's supernode cannot dial any supernode of the target.
     public void A_random_seed_that_once_failed_should_keep_every_invariant(ulong seed) =>
         Assert.Empty(new InternetRun(seed, default).Run());
 

@@ -11,7 +11,8 @@ namespace HyperToken.Overlay.Peer;
 /// does the same. Each hop is strictly closer to the target than the one before, so a message never loops. The outcome travels back along
 /// the same path. If a hop cannot be reached, the next closest contact takes its place. If the target is a leaf or behind a firewall, the
 /// <see cref="Peer.LeafRouter"/> of the closest peer finds the last hop. If that fails or takes long, the first server on the path tries
-/// too. If nobody knows the target, the sender tries once more later, because the target may just be joining.
+/// too, and later a sending leaf tries another supernode. If nobody knows the target, the sender tries once more later, because the target
+/// may just be joining.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class DirectRouter : IPeerFeature
@@ -83,6 +84,9 @@ public sealed class DirectRouter : IPeerFeature
 
     /// <summary>A peer further along may wait for dials that a firewall drops. The rest of the time is enough for another way.</summary>
     private TimeSpan PathWait => _settings.RouteTimeout * 2 / 5;
+
+    /// <summary>A leaf's supernode may be cut off from every last hop. It has had time to try them when the leaf turns to another.</summary>
+    private TimeSpan SupernodeWait => _settings.RouteTimeout * 3 / 5;
 
     /// <summary>Sends a message from this peer. A <see cref="SendCompleted"/> signal reports the outcome.</summary>
     public void Send(EnvelopeBody body, PeerNeighbours neighbours, Instant now, IPeerOutput output)
@@ -249,7 +253,7 @@ public sealed class DirectRouter : IPeerFeature
     {
         if (route.IsDialling && turn.Neighbours.HasLink(route.Awaited!.Id))
             LimitWait(route, turn);
-        else if (route.IsDialling || route.LeafDelivery is not null)
+        else if (route.IsDialling || route.LeafDelivery is not null || turn.Neighbours.IsLeaf)
             TryNext(route, turn);
         else
             OnPathSilent(route, turn);
@@ -305,12 +309,25 @@ public sealed class DirectRouter : IPeerFeature
     private void LimitWait(Route route, Turn turn)
     {
         route.IsDialling = !turn.Neighbours.HasLink(route.Awaited!.Id);
+        if (WaitFor(route, turn.Neighbours) is { } wait)
+            _routes!.ScheduleNextTry(route, turn.Now + wait);
+    }
+
+    /// <summary>Returns how long the awaited contact may be silent before another is tried, or null if no other would help.</summary>
+    private TimeSpan? WaitFor(Route route, PeerNeighbours neighbours)
+    {
         if (route.IsDialling)
-            _routes!.ScheduleNextTry(route, turn.Now + DialWait);
-        else if (route.LeafDelivery is not null)
-            _routes!.ScheduleNextTry(route, turn.Now + HandOverWait);
-        else if (route.Awaited.Id != route.Frame.Target && LeafRouter is not null && LeafRouter.IsFirstServer(route, turn.Neighbours))
-            _routes!.ScheduleNextTry(route, turn.Now + PathWait);
+            return DialWait;
+        if (route.LeafDelivery is not null)
+            return HandOverWait;
+        if (route.Awaited!.Id == route.Frame.Target || LeafRouter is null)
+            return null;
+
+        // A leaf's line may be slow, and a second copy of a long message would fill it further.
+        if (neighbours.IsLeaf)
+            return route.IsLong ? null : SupernodeWait;
+
+        return LeafRouter.IsFirstServer(route, neighbours) ? PathWait : null;
     }
 
     /// <summary>
