@@ -24,7 +24,7 @@ public sealed class SimulateUsageTests
     [InlineData("--broadcasts -1", "--broadcasts is '-1'; allowed: a whole number from 0 to 100000")]
     [InlineData("--rate 0", "--rate is '0'; allowed: a number from 0.001 to 100000")]
     [InlineData("--size 16777217", "--size is '16777217'")]
-    [InlineData("--latency 100..10", "--latency is '100..10'; allowed: one time or MIN..MAX of 1 to 60000 ms")]
+    [InlineData("--latency 100..10", "--latency is '100..10'; allowed: MIN..MAX of 1 to 60000 ms")]
     [InlineData("--latency-model peer", "--latency-model is 'peer'; allowed: link, frame")]
     [InlineData("--loss -1", "--loss is '-1'; allowed: a number from 0 to 0.99")]
     [InlineData("--loss 1", "--loss is '1'; allowed: a number from 0 to 0.99")]

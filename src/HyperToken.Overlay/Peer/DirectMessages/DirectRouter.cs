@@ -85,7 +85,7 @@ public sealed class DirectRouter : IPeerFeature
     /// <summary>A peer further along may wait for dials that a firewall drops. The rest of the time is enough for another way.</summary>
     private TimeSpan PathWait => _settings.RouteTimeout * 2 / 5;
 
-    /// <summary>A leaf's supernode may be cut off from every last hop. It has had time to try them when the leaf turns to another.</summary>
+    /// <summary>A leaf's supernode may be cut off from every last hop. It gets time to try them before the leaf turns away.</summary>
     private TimeSpan SupernodeWait => _settings.RouteTimeout * 3 / 5;
 
     /// <summary>Sends a message from this peer. A <see cref="SendCompleted"/> signal reports the outcome.</summary>
