@@ -32,8 +32,7 @@ public sealed class LogDiskTests : IAsyncLifetime
         await _orders.BillAllAsync();
 
         await AdminMetrics.UntilDiskFailsAsync(_orders.AdminOf(dispatcher), _orders.FileOf(dispatcher));
-        var status = await CommandProcess.RunAsync("status", _orders.AdminOf(healthy[0]));
-        Assert.Contains(status.Lines, line => line.Contains(_orders.FileOf(dispatcher)));
+        Assert.Contains(await ReadStatusOfAllAsync(healthy[0]), line => line.Contains(_orders.FileOf(dispatcher)));
         Assert.False(await _orders.IsReadyAsync(dispatcher));
         await _orders.OfferAsync([dispatcher], each: 1);
         Assert.Contains("has not responded", Assert.Single(_orders.Reported("refused")).Text);
@@ -153,6 +152,20 @@ public sealed class LogDiskTests : IAsyncLifetime
         _disks.Add(disk);
         _orders.CommandPrefixes[node] = disk.CommandPrefix;
         return disk;
+    }
+
+    /// <summary>A status leaves out the nodes that respond late, as any node may on a busy machine.</summary>
+    private async Task<string[]> ReadStatusOfAllAsync(ServiceNode asked)
+    {
+        string[] lines = [];
+        await Poll.UntilAsync(HaveAllRespondedAsync, () => string.Join('\n', lines));
+        return lines;
+
+        async Task<bool> HaveAllRespondedAsync()
+        {
+            lines = (await CommandProcess.RunAsync("status", _orders.AdminOf(asked))).Lines;
+            return lines is [var summary, ..] && summary.EndsWith("3 peers, in one piece", StringComparison.Ordinal);
+        }
     }
 
     private async Task<ServiceNode> FindDispatcherAsync(ServiceNode[] nodes)
