@@ -1,9 +1,12 @@
 extern alias specs;
 
 using System.Diagnostics;
+using System.Net;
 using System.Text.Json;
+using System.Text.Json.Nodes;
 using HyperToken.Overlay.Wire.Messages;
 using Microsoft.Data.Sqlite;
+using specs::HyperToken.MultiNode.Orders;
 using specs::HyperToken.MultiNode.Service;
 
 namespace HyperToken.EndToEnd.Tests;
@@ -94,6 +97,7 @@ public sealed class LogDiskTests : IAsyncLifetime
         // All 3,000 at once would be a backlog that is larger than a disk.
         for (var round = 0; round < 20; round++)
         {
+            await UntilReplicasKnowAllIsBilledAsync(nodes[0]);
             await _orders.OrderAsync(nodes, each: 50);
             await _orders.BillAllAsync();
         }
@@ -165,6 +169,26 @@ public sealed class LogDiskTests : IAsyncLifetime
         {
             lines = (await CommandProcess.RunAsync("status", _orders.AdminOf(asked))).Lines;
             return lines is [var summary, ..] && summary.EndsWith("3 peers, in one piece", StringComparison.Ordinal);
+        }
+    }
+
+    /// <summary>A replica learns of confirmations twice a second, and a fast machine fills these small disks in less time.</summary>
+    private async Task UntilReplicasKnowAllIsBilledAsync(ServiceNode asked)
+    {
+        using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false }) { Timeout = Poll.Timeout };
+        JsonNode? network = null;
+        await Poll.UntilAsync(IsAllConfirmedAsync, () => $"some orders are unconfirmed: {network}");
+
+        async Task<bool> IsAllConfirmedAsync()
+        {
+            using var response = await http.GetAsync($"http://{_orders.AdminOf(asked)}/admin/network");
+            if (response.StatusCode == HttpStatusCode.TooManyRequests)
+                return false;
+
+            // The node caches the status, so it may be older than the last orders.
+            network = JsonNode.Parse(await response.EnsureSuccessStatusCode().Content.ReadAsStringAsync())!;
+            var published = network["nodes"]!.AsArray().Sum(node => (long?)node!["publishedByTopic"]?[HostedProgram.Topic]);
+            return published >= _orders.Reported("accepted").Count && (long?)network["durableTopics"]![0]!["unconfirmed"] == 0;
         }
     }
 

@@ -125,7 +125,13 @@ public sealed class ReleasedLogTests : IAsyncLifetime
         await _service.StopAsync(released);
         await _service.StartAsync(released, release, seed: publisher, $"{second}\n{releasedPace}");
         await ShareAsync(dispatcher: today, released);
+
+        // This release reads only a cursor's position. After a message that the stopping member leaves open, it repeats confirmed ones.
+        if (release == Libraries.WithLogs)
+            await PauseUntilAllIsHandledAsync();
+
         await _service.StopAsync(today);
+        _service.OnTick = PublishUnlessBehind;
         await _service.StartAsync(today, Libraries.Today, seed: publisher, second);
         await ShareAsync(dispatcher: released, today);
 
@@ -136,6 +142,12 @@ public sealed class ReleasedLogTests : IAsyncLifetime
         {
             if (publisher.Ordered - _service.Handled.Count() < 10)
                 publisher.Publish(1);
+        }
+
+        Task PauseUntilAllIsHandledAsync()
+        {
+            _service.OnTick = null;
+            return _service.UntilAsync("the group handles everything", () => _service.Handled.Count() >= publisher.Ordered);
         }
     }
 
