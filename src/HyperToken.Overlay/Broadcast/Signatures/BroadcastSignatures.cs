@@ -25,12 +25,16 @@ internal sealed class BroadcastSignatures(SignatureChecks? checks)
             held.RecordVerification(checks!.IsGenuine(held.Envelope, held.Envelope.OpenAll()));
             held.Envelope.DropDecodedContent();
         }
-        else if (held.Form == MessageForm.OwnUnsigned && Cluster!.MustSign)
-        {
-            held.Sign(Cluster.Signer);
-        }
 
+        SignIfNeeded(held);
         return held.Form != MessageForm.Forged;
+    }
+
+    /// <summary>Signs a message that this peer has published unsigned, if its cluster is no longer closed.</summary>
+    public void SignIfNeeded(HeldMessage held)
+    {
+        if (held.Form == MessageForm.OwnUnsigned && Cluster!.MustSign)
+            held.Sign(Cluster.Signer);
     }
 
     public AcceptedForms FormsAcceptedBy(Contact contact) => new(contact.Plans, AcceptsUnsigned: Cluster?.Includes(contact.Id) == true);

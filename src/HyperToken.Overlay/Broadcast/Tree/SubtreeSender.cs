@@ -1,3 +1,4 @@
+using HyperToken.Overlay.Broadcast.Signatures;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Kademlia;
 using HyperToken.Overlay.Peer;
@@ -22,6 +23,7 @@ internal sealed class SubtreeSender
     private readonly TreeSettings _settings;
     private readonly ResponseTimeouts _timeouts;
     private readonly Congestion _congestion;
+    private readonly BroadcastSignatures _signatures;
     private readonly SubtreeTimers _timers;
     private readonly Substitutes _substitutes;
     private readonly PeerCounters _counters;
@@ -30,6 +32,7 @@ internal sealed class SubtreeSender
         TreeSettings settings,
         ResponseTimeouts timeouts,
         Congestion congestion,
+        BroadcastSignatures signatures,
         SubtreeTimers timers,
         RandomSource random,
         PeerCounters counters)
@@ -37,6 +40,7 @@ internal sealed class SubtreeSender
         _settings = settings;
         _timeouts = timeouts;
         _congestion = congestion;
+        _signatures = signatures;
         _timers = timers;
         _substitutes = new Substitutes(timeouts, random);
         _counters = counters;
@@ -235,6 +239,9 @@ internal sealed class SubtreeSender
 
     private void Send(SubtreeTask task, Contact to, Turn turn)
     {
+        // The receiver may be a newcomer that needs a signature, although nobody did when the subtree was first served.
+        _signatures.SignIfNeeded(task.Message.Held);
+
         // Measure only the first payload over an open link. A response to a second one may belong to the first (Karn's rule), and
         // opening a link takes extra time.
         task.IsFirstTry = task.Delegate?.Id != to.Id || task.SentAt == default;

@@ -47,7 +47,7 @@ internal sealed class TreeBroadcasts
         Timeouts = new ResponseTimeouts(settings) { Congestion = congestion };
 
         var timers = new SubtreeTimers();
-        var sender = new SubtreeSender(settings, Timeouts, congestion, timers, random, counters);
+        var sender = new SubtreeSender(settings, Timeouts, congestion, signatures, timers, random, counters);
         var checks = new SubtreeChecks(settings, Timeouts, memory, congestion, scores, random, counters);
         _load = sender.Load;
         _delegator = new Delegator(settings, meshFanOut, congestion, signatures, scores, split, Timeouts, sender, random, counters);

@@ -1,6 +1,8 @@
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Broadcast.Repair;
 using HyperToken.Overlay.Broadcast.Signatures;
+using HyperToken.Overlay.Broadcast.Tree;
+using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Peer;
 using HyperToken.Overlay.Tests.Support;
 using HyperToken.Overlay.Wire;
@@ -12,11 +14,12 @@ public sealed class ClosedClusterTests : IDisposable
 {
     private const LinkAbilities OfMember = LinkAbilities.All | LinkAbilities.ClosedCluster;
     private static readonly PeerSettings Member = new() { IsInClosedCluster = true, DelaysAcks = true };
+    private static readonly PeerSettings Outsider = new() { Signatures = SignaturePolicy.Required };
     private static readonly Instant Now = Instant.Zero + TimeSpan.FromSeconds(1);
 
     private readonly SignedPeer _alice = new("alice", Member);
     private readonly SignedPeer _bob = new("bob", Member);
-    private readonly SignedPeer _olga = new("olga", new PeerSettings { Signatures = SignaturePolicy.Required });
+    private readonly SignedPeer _olga = new("olga", Outsider);
 
     public ClosedClusterTests()
     {
@@ -109,6 +112,53 @@ public sealed class ClosedClusterTests : IDisposable
 
         Assert.Equal(messages, _olga.Host.Delivered.Count);
         Assert.Equal(_alice.Memory.Window[0].Length, _alice.Memory.Bytes);
+    }
+
+    /// <summary>The tree turns to another peer of Bob's subtree if he is silent, or to check that he has served it.</summary>
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void An_origin_should_sign_late_for_a_newcomer_that_its_tree_reaches(bool hasBobAcknowledged)
+    {
+        using var origin = new SignedPeer("origin", Member with { Broadcast = new() { Tree = new() { PeersPerCheck = 1e-80 } } });
+        Link(origin, _bob, LinkTrust.Cluster, OfMember);
+        var sent = Publish(origin).Header;
+        if (hasBobAcknowledged)
+            origin.Peer.Receive(_bob.Contact, new AckFrame(sent.Id, sent.Height, Load: 0, Reached: 1), Now);
+
+        using var newcomer = OutsiderIn(new Subtree(_bob.Contact.Id, PeerId.Bits - sent.Height));
+        Link(origin, newcomer, LinkTrust.Cluster, LinkAbilities.All);
+        var payloads = WantWhatIsOffered(newcomer, origin);
+
+        Assert.Equal(FrameVerdict.NewPayload, Give(newcomer, origin, Assert.Single(payloads), LinkTrust.Cluster));
+    }
+
+    private static SignedPeer OutsiderIn(Subtree subtree)
+    {
+        while (true)
+        {
+            var peer = new SignedPeer("newcomer", Outsider);
+            if (subtree.Contains(peer.Contact.Id))
+                return peer;
+
+            peer.Dispose();
+        }
+    }
+
+    /// <summary>Lets time pass until the origin sends a payload, or has had ten seconds for it.</summary>
+    private static List<BroadcastFrame> WantWhatIsOffered(SignedPeer peer, SignedPeer origin)
+    {
+        List<BroadcastFrame> payloads = [];
+        for (var now = Now; payloads.Count == 0 && now < Now + TimeSpan.FromSeconds(10); now += TimeSpan.FromMilliseconds(50))
+        {
+            origin.Peer.Advance(now);
+            foreach (var offer in origin.Host.TakeSent<OfferFrame>().Where(each => each.To.Id == peer.Contact.Id))
+                origin.Peer.Receive(peer.Contact, new WantFrame(offer.Frame.Id), now);
+
+            payloads = origin.TakePayloads();
+        }
+
+        return payloads;
     }
 
     private static void Link(SignedPeer peer, SignedPeer other, LinkTrust trust, LinkAbilities abilities)
