@@ -17,6 +17,7 @@ internal static class UpkeepReport
         yield return UpkeepRun.IdleLeafBehindNat();
         yield return UpkeepRun.IdleServer();
         yield return UpkeepRun.QuietNetwork();
+        yield return UpkeepRun.YoungQuietNetwork();
         yield return UpkeepRun.Join(joiningPeers);
     }
 

@@ -142,6 +142,7 @@ internal sealed class Membership
                 else if (_fill is { HasPending: false })
                     turn.Signal(new SettleTable(SettlePurpose.Maintenance));
                 break;
+            // An added contact counts too: it may be the first peer of another network, and only refreshes merge the two.
             case ContactAdded or ContactEvicted:
                 _pace.OnChange();
                 _hasLostContacts |= signal is ContactEvicted;

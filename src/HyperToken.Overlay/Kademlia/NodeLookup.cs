@@ -79,6 +79,9 @@ public sealed class NodeLookup
     /// <summary>The timed-out contacts that the lookup does not wait for, if it does not need all responses.</summary>
     internal IEnumerable<Contact> Stragglers => Timing is { WaitsForAll: false } ? _candidates.ContactsIn(CandidateState.Late) : [];
 
+    /// <summary>Whether a contact has failed, or its response is overdue.</summary>
+    internal bool HasSilentContacts => Failures > 0 || _candidates.ContactsIn(CandidateState.Late).Any();
+
     /// <summary>The earliest time-out of a query, at which <see cref="Advance(Instant, ICollection{Contact})"/> has to be called.</summary>
     public Instant NextDeadline => EarliestDeadline();
 

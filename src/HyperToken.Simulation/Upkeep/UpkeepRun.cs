@@ -6,7 +6,7 @@ namespace HyperToken.Simulation.Upkeep;
 /// <summary>Measures what it costs to be part of a network, with the default settings of live peers.</summary>
 internal static class UpkeepRun
 {
-    private const int IdlePeers = 40, QuietPeers = 51, QuietMessages = 300;
+    private const int IdlePeers = 40, QuietPeers = 51;
 
     private static readonly TimeSpan SettlingTime = TimeSpan.FromMinutes(6);
 
@@ -26,13 +26,10 @@ internal static class UpkeepRun
 
     public static UpkeepCosts IdleLeafBehindNat() => Idle("an idle leaf behind NAT", Live with { Nat = 0.1 }, countsLeaves: true);
 
-    public static UpkeepCosts QuietNetwork()
-    {
-        var run = Settled(Live with { Peers = QuietPeers, Broadcasts = QuietMessages, Rate = 1, Size = 256 });
-        var wire = run.World.Wire = new WireTally(run.World, static (_, _) => 1);
-        run.Measure();
-        return new UpkeepCosts("a quiet network", "a delivery", wire.End(run.World.Loop.Now, per: QuietMessages * (QuietPeers - 1)));
-    }
+    public static UpkeepCosts QuietNetwork() => Quiet("a quiet network", SettlingTime, messages: 300);
+
+    /// <summary>Covers the first refresh of the routing tables, and ends before the peers have slowed their upkeep down.</summary>
+    public static UpkeepCosts YoungQuietNetwork() => Quiet("a young quiet network", TimeSpan.FromSeconds(20), messages: 30);
 
     /// <summary>The costs include the upkeep of the peers that have joined earlier, while the network grows.</summary>
     public static UpkeepCosts Join(int peers)
@@ -48,7 +45,7 @@ internal static class UpkeepRun
 
     private static UpkeepCosts Idle(string name, SimulationOptions options, bool countsLeaves)
     {
-        var run = Settled(options with { Peers = IdlePeers });
+        var run = Start(options with { Peers = IdlePeers }, SettlingTime);
         var world = run.World;
         var weights = Array.ConvertAll(world.Peers, peer => peer.IsLeaf == countsLeaves ? 1 : 0);
         var wire = world.Wire = new WireTally(world, (one, other) => weights[one] + weights[other]);
@@ -56,11 +53,20 @@ internal static class UpkeepRun
         return new UpkeepCosts(name, "a second", wire.End(world.Loop.Now, per: weights.Sum() * IdleTime.TotalSeconds));
     }
 
-    private static SimulationRun Settled(SimulationOptions options)
+    private static UpkeepCosts Quiet(string name, TimeSpan age, int messages)
+    {
+        var run = Start(Live with { Peers = QuietPeers, Broadcasts = messages, Rate = 1, Size = 256 }, age);
+        var wire = run.World.Wire = new WireTally(run.World, static (_, _) => 1);
+        run.Measure();
+        return new UpkeepCosts(name, "a delivery", wire.End(run.World.Loop.Now, per: messages * (QuietPeers - 1)));
+    }
+
+    /// <summary>Builds a network, and leaves it idle until it has the given age.</summary>
+    private static SimulationRun Start(SimulationOptions options, TimeSpan age)
     {
         var run = new SimulationRun(options with { Threads = 1 }, progress: null, CancellationToken.None);
         run.Build();
-        run.Idle(SettlingTime);
+        run.Idle(age);
         return run;
     }
 }

@@ -173,6 +173,23 @@ public sealed class LookupComponentTests
         Assert.Empty(_output.Sent);
     }
 
+    [Theory]
+    [InlineData(false, 4)]
+    [InlineData(true, 8)]
+    public void A_routine_lookup_should_ask_for_spare_contacts_only_if_a_contact_is_silent(bool isSilent, int wanted)
+    {
+        var request = new LookupRequested(Number, LookupPurpose.Maintenance, Target, 4, 2, 8, [At(10), At(11)]) { IsRoutine = true };
+        var lookup = new LookupComponent(Self, request, Settings);
+        var now = isSilent ? Instant.Zero + Settings.QueryTimeout : Millis(1);
+        lookup.Start(Instant.Zero, _output);
+        lookup.Advance(now, _output);
+        _output.Sent.Clear();
+
+        lookup.Handle(Answer(10, 5), now, _output);
+
+        Assert.Equal(wanted, Assert.Single(_output.TakeSent<FindNodeFrame>()).Frame.Count);
+    }
+
     private static Contact At(int distance) => new(Ids.At(distance));
 
     private static Instant Millis(int millis) => new(millis * 1000L);

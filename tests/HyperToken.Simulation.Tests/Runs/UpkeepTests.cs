@@ -9,5 +9,5 @@ public sealed class UpkeepTests
     public void An_idle_leaf_should_cost_little() => Assert.InRange(UpkeepRun.IdleLeafBehindNat().Total.Bytes, 100, 230);
 
     [Fact]
-    public void An_idle_server_should_cost_little() => Assert.InRange(UpkeepRun.IdleServer().Total.Bytes, 100, 380);
+    public void An_idle_server_should_cost_little() => Assert.InRange(UpkeepRun.IdleServer().Total.Bytes, 100, 350);
 }

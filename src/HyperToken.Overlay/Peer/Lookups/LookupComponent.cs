@@ -170,10 +170,22 @@ public sealed class LookupComponent
 
     private void Query(Contact contact, ulong request, IPeerOutput output)
     {
-        // Known neighbours would all send nearly the same list. They still get a query, from which they learn of this peer.
-        var isRedundant = _request.IsRoutine && _lookup.Queries % QueriesPerList != 1 && _request.Seeds.Contains(contact);
-        output.Send(contact, new FindNodeFrame(request, _request.Target, isRedundant ? 1 : _request.Wanted));
+        output.Send(contact, new FindNodeFrame(request, _request.Target, ContactsWantedFrom(contact)));
         if (_request.Range is { } range && range.SendsRequestTo(contact, _request.Target))
             output.Send(contact, range.Request);
+    }
+
+    private int ContactsWantedFrom(Contact contact)
+    {
+        if (!_request.IsRoutine)
+            return _request.Wanted;
+
+        // Known neighbours would all send nearly the same list. They still get a query, from which they learn of this peer.
+        if (_lookup.Queries % QueriesPerList != 1 && _request.Seeds.Contains(contact))
+            return 1;
+
+        // The second half of a list only makes up for dead contacts, unless this peer is in a full mesh and has to know everybody.
+        var isForFullMesh = _request.Wanted > _settings.AnswerSize;
+        return _lookup.HasSilentContacts || isForFullMesh ? _request.Wanted : _settings.K;
     }
 }
