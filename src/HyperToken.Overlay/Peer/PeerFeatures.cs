@@ -70,10 +70,11 @@ internal sealed class PeerFeatures
             Records = Records,
         };
         _features = [Broadcasts, Repair, DirectRouter, Records];
+        Strategy = new ActiveStrategy(settings, counters, lookups);
         if (settings.ChecksReachability && self.IsDialable)
         {
             var address = new OwnAddress(self.Address, settings.LocalAddress);
-            Reachability = Start(new ReachabilityCheck(address, random) { MayBecomeLeaf = !settings.Supernode.IsPermanent });
+            Reachability = Start(new ReachabilityCheck(address, Strategy, random) { MayBecomeLeaf = !settings.Supernode.IsPermanent });
         }
 
         if (settings.MaxCostlyLinks > 0)
@@ -83,7 +84,6 @@ internal sealed class PeerFeatures
                     settings.MaxCostlyLinks, settings.Broadcast.Tree, Broadcasts.Timeouts, Broadcasts.Scores, scratch.Subtrees, random));
         }
 
-        Strategy = new ActiveStrategy(settings, counters, lookups);
         MessageFactory = new MessageFactory(self.Id, incarnation, settings.Broadcast);
         Outbox = new BroadcastOutbox(settings, Broadcasts, Repair, Strategy, neighbours);
     }

@@ -1,4 +1,5 @@
 using HyperToken.Overlay.Claims;
+using HyperToken.Overlay.Handshake;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Kademlia;
 using HyperToken.Overlay.Records;
@@ -311,6 +312,9 @@ public sealed record LinkOpened(Contact Contact) : PeerSignal
 {
     /// <summary>The round trip that the link's handshake has measured, or null if it had none.</summary>
     internal TimeSpan? RoundTrip { get; init; }
+
+    /// <summary>The IP addresses of the link, or null if they are unknown.</summary>
+    internal LinkEnds? Ends { get; init; }
 }
 
 /// <summary>A link was closed. If <paramref name="Lost"/> is true, neither side intended it.</summary>

@@ -1,6 +1,7 @@
 using System.Net;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Peer;
+using HyperToken.Overlay.Strategy;
 using HyperToken.Overlay.Wire;
 using static HyperToken.Overlay.Durations;
 
@@ -10,7 +11,7 @@ namespace HyperToken.Overlay.Reachability;
 /// Finds the address at which other peers can dial this one, as libp2p's identify and AutoNAT do (docs/explanation/nat.md). A check asks
 /// neighbours, the witnesses, to dial the peer, in rounds: see <see cref="Step"/>.
 /// </summary>
-internal sealed class ReachabilityCheck(OwnAddress address, RandomSource random) : IPeerFeature
+internal sealed class ReachabilityCheck(OwnAddress address, ActiveStrategy strategy, RandomSource random) : IPeerFeature
 {
     private const int MaxWitnessesPerVantage = 7;
 
@@ -216,7 +217,11 @@ internal sealed class ReachabilityCheck(OwnAddress address, RandomSource random)
     private void Judge(DialBackRound round, Turn turn)
     {
         var neighbours = Neighbour.AllOf(turn.Neighbours, address);
-        var tally = new Tally(neighbours, round);
+        var hasRoles = StrategyPlans.HasRoles(strategy.Current);
+        var tally = new Tally(neighbours, round, hasRoles);
+
+        // With roles, the peers of a site that this peer does not know yet are leaves, which do not count.
+        var namedMates = hasRoles ? [] : round.NamedSiteMates;
 
         // A witness names the mates only if they outnumber the servers outside, so the old figure is outdated then.
         if (IsLeafByVerdict && round.SiteMates is [])
@@ -229,10 +234,10 @@ internal sealed class ReachabilityCheck(OwnAddress address, RandomSource random)
             verdict = null;
 
         var isAsExpected = verdict == OwnReachability.Dialable || (verdict is not null && verdict == _verdict?.Reachability);
-        if (_step == Step.Quick && round.Witnesses.Count > 0 && (!isAsExpected || (IsLeafByVerdict && round.NamedSiteMates.Count > 0)))
+        if (_step == Step.Quick && round.Witnesses.Count > 0 && (!isAsExpected || (IsLeafByVerdict && namedMates.Count > 0)))
         {
             _step = Step.Full;
-            _siteMates = round.NamedSiteMates;
+            _siteMates = namedMates;
             _nextRoundAt = Instant.Max(turn.Now, _beganAt + FullRoundDelay);
             return;
         }

@@ -9,6 +9,7 @@ namespace HyperToken.Overlay.Reachability;
 internal sealed class Tally
 {
     private readonly List<Contact> _possibleSupernodes = [];
+    private readonly bool _hasRoles;
     private int _all;
     private int _reaching;
     private int _failing;
@@ -16,8 +17,13 @@ internal sealed class Tally
     /// <summary>The failing neighbours without those that have dialled the peer. The latter know an address that works for them.</summary>
     private int _cutOff;
 
-    public Tally(IReadOnlyList<Neighbour> neighbours, DialBackRound round)
+    /// <param name="neighbours">All neighbours, asked or not.</param>
+    /// <param name="round">The answers.</param>
+    /// <param name="hasRoles">Whether the strategy has supernodes and leaves.</param>
+    public Tally(IReadOnlyList<Neighbour> neighbours, DialBackRound round, bool hasRoles)
     {
+        _hasRoles = hasRoles;
+
         // A mate that does not answer may only share the address of an internet provider.
         var mates = round.SiteMates.Select(mate => mate.Id).Where(id => round.HasReached(id)).ToHashSet();
         _all = _reaching = mates.Count;
@@ -60,13 +66,18 @@ internal sealed class Tally
     /// <summary>One witness that has reached the peer outweighs all others of its vantage, so liars cannot outvote it.</summary>
     private void Add(Neighbour[] group, Neighbour[] asked, DialBackRound round)
     {
-        _all += group.Length;
         var failed = Array.FindAll(asked, witness => round.HasFailed(witness.Contact.Id));
         if (asked.Any(witness => round.HasReached(witness.Contact.Id)))
         {
-            _reaching += group.Length;
+            // Under a strategy with roles, leaves are no reason to stay a supernode: they can attach to any other.
+            var reaching = _hasRoles ? Math.Max(1, group.Count(neighbour => neighbour.Contact.Mode == ContactMode.Server)) : group.Length;
+            _all += reaching;
+            _reaching += reaching;
+            return;
         }
-        else if (2 * failed.Length > asked.Length)
+
+        _all += group.Length;
+        if (2 * failed.Length > asked.Length)
         {
             _failing += group.Length;
             _cutOff += group.Count(neighbour => !neighbour.HasDialled);

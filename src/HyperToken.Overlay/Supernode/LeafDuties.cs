@@ -9,11 +9,12 @@ namespace HyperToken.Overlay.Supernode;
 /// peer may become a supernode itself, by election or by invitation.
 /// </summary>
 internal sealed class LeafDuties(
-    SupernodeSettings settings, OwnRole own, PeerNeighbours neighbours, SupernodeDirectory directory, RandomSource random)
+    SupernodeSettings settings, OwnRole own, PeerNeighbours neighbours, SupernodeDirectory directory, HiddenPeers hidden,
+    RandomSource random)
 {
     private const int MaxHeartbeatsBetweenRequests = 16;
 
-    private readonly Election _election = new();
+    private readonly Election _election = new(hidden);
     private readonly CutOffPeers _cutOff = new(settings.HeartbeatInterval, MaxHeartbeatsBetweenRequests);
     private Candidacy? _candidacy;
     private Instant? _leavingMeshSince;
@@ -58,7 +59,10 @@ internal sealed class LeafDuties(
         }
 
         RegisterWith(directory.Fallbacks, turn);
-        if (turn.Now - withoutSupernodeSince < settings.ElectionDelay)
+
+        // A hidden peer lets others go first. It waits instead of ranking itself last: a rival may rank it first, and nobody would win.
+        var mayGiveWay = own.Self.IsDialable && hidden.IncludesSelf && _election.HasRivals(RivalsValidSince(turn.Now));
+        if (turn.Now - withoutSupernodeSince < (mayGiveWay ? 2 : 1) * settings.ElectionDelay)
             return;
 
         // An office that has lost the internet can still run a network of its own.

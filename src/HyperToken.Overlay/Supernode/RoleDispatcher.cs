@@ -9,8 +9,7 @@ namespace HyperToken.Overlay.Supernode;
 /// Passes frames and queries to <see cref="LeafDuties"/> or <see cref="SupernodeDuties"/>, depending on the peer's current role. It is a
 /// struct to save an object for each simulated peer.
 /// </summary>
-internal readonly struct RoleDispatcher(
-    SupernodeSettings settings, OwnRole own, LeafDuties leaf, SupernodeDuties supernode, ReliabilityMeter reliability)
+internal readonly struct RoleDispatcher(OwnRole own, LeafDuties leaf, SupernodeDuties supernode, ReliabilityMeter reliability)
 {
     /// <summary>The estimated number of peers in the network, or 0 if it is unknown.</summary>
     public int EstimatedSize => own.Role == PeerRole.Supernode ? (int)supernode.Census().Peers : leaf.Supernodes.NetworkSize;
@@ -64,7 +63,7 @@ internal readonly struct RoleDispatcher(
                 leaf.OnInvite(from, invite, turn);
                 break;
             case CandidateFrame:
-                turn.Send(from, new ConfirmFrame(own.Phase == RolePhase.Supernode && supernode.Census().Shortage(settings) > 0));
+                turn.Send(from, new ConfirmFrame(own.Phase == RolePhase.Supernode && supernode.Needs(from)));
                 break;
             case ConfirmFrame confirm:
                 leaf.OnConfirm(from, confirm, turn.Output);

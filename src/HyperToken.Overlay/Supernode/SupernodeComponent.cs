@@ -21,6 +21,7 @@ public sealed class SupernodeComponent
     private readonly OwnRole _own;
     private readonly PeerNeighbours _neighbours;
     private readonly SupernodeDirectory _directory = new();
+    private readonly HiddenPeers _hidden;
     private readonly LeafDuties _leaf;
     private readonly SupernodeDuties _supernode;
     private readonly ScoreMeter _meter;
@@ -49,10 +50,11 @@ public sealed class SupernodeComponent
         _random = random;
         _own = new OwnRole(self.Mode == ContactMode.Leaf ? self : self.With(ContactMode.Leaf));
         _neighbours = new PeerNeighbours(NeighbourSnapshot.Empty(self.Id, settings.Kademlia.K)) { Region = self.Region };
-        _leaf = new LeafDuties(_settings, _own, _neighbours, _directory, random);
-        _supernode = new SupernodeDuties(_settings, _own, _neighbours, _directory, random);
+        _hidden = new HiddenPeers(_own);
+        _leaf = new LeafDuties(_settings, _own, _neighbours, _directory, _hidden, random);
+        _supernode = new SupernodeDuties(_settings, _own, _neighbours, _directory, _hidden, random);
         _meter = new ScoreMeter(_settings);
-        _dispatcher = new RoleDispatcher(_settings, _own, _leaf, _supernode, _meter.Reliability);
+        _dispatcher = new RoleDispatcher(_own, _leaf, _supernode, _meter.Reliability);
     }
 
     /// <summary>The peer's own contact record.</summary>
@@ -96,9 +98,11 @@ public sealed class SupernodeComponent
                 break;
             case LinkOpened opened:
                 _neighbours.OnLinkOpened(opened.Contact);
+                _hidden.OnLinkOpened(opened);
                 break;
             case LinkClosed closed:
                 _neighbours.OnLinkClosed(closed.Contact.Id);
+                _hidden.OnLinkClosed(closed.Contact.Id);
                 if (closed.Lost)
                     _dispatcher.OnContactLost(closed.Contact, turn);
                 break;
@@ -134,6 +138,7 @@ public sealed class SupernodeComponent
                 break;
             case ReachabilityMeasured measured:
                 _own.IsUndialable = measured.Reachability == OwnReachability.Leaf;
+                _hidden.HasFailedDialBacks = measured.Reachability != OwnReachability.Dialable;
                 if (_own.IsUndialable)
                     _directory.AddUnlessKnown(measured.Witnesses.Where(witness => witness.Mode == ContactMode.Server), now);
                 break;

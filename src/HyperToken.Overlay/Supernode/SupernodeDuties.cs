@@ -11,7 +11,8 @@ namespace HyperToken.Overlay.Supernode;
 /// to become supernodes if there are too few, and steps down if there are too many.
 /// </summary>
 internal sealed class SupernodeDuties(
-    SupernodeSettings settings, OwnRole own, PeerNeighbours neighbours, SupernodeDirectory directory, RandomSource random)
+    SupernodeSettings settings, OwnRole own, PeerNeighbours neighbours, SupernodeDirectory directory, HiddenPeers hidden,
+    RandomSource random)
 {
     /// <summary>The number of supernodes to which this peer reports its load with each heartbeat.</summary>
     private const int GossipFanOut = 5;
@@ -110,6 +111,9 @@ internal sealed class SupernodeDuties(
             InviteUpToMinimum(turn);
     }
 
+    /// <summary>Whether the network needs a candidate as a further supernode.</summary>
+    public bool Needs(Contact candidate) => Census().Shortage(settings) > 0 || (!hidden.Includes(candidate) && LackOfDialable() > 0);
+
     /// <summary>Expires unresponsive leaves, and announces this supernode to other supernodes.</summary>
     public void Heartbeat(Turn turn)
     {
@@ -197,19 +201,20 @@ internal sealed class SupernodeDuties(
 
     /// <summary>
     /// Invites as many leaves as the minimum number of supernodes lacks, without waiting for an evaluation or for leaves that qualify.
-    /// Until then, too few peers keep the network's claims.
+    /// Until then, too few peers keep the network's claims. Hidden supernodes count only if no other leaf could take their place.
     /// </summary>
     private void InviteUpToMinimum(Turn turn)
     {
         var table = neighbours.Table;
         var pending = _invited?.Count(id => !table.Contains(id)) ?? 0;
         var missing = settings.MinSupernodes - (1 + table.Count + pending);
+        var missingDialable = Math.Max(missing, LackOfDialable() - pending);
 
         // The supernode that has just invited this one has invited the others too.
         var isNewlyInvited = table.Count > 0 && _invited is null && turn.Now < _enteredAt + settings.HeartbeatInterval;
 
         // In a smaller network, most peers would end as supernodes.
-        if (missing <= 0 || isNewlyInvited || Census().Peers <= 2 * settings.MinSupernodes)
+        if (missingDialable <= 0 || isNewlyInvited || Census().Peers <= 2 * settings.MinSupernodes)
             return;
 
         // A leaf that is known to be behind NAT would soon have to step down.
@@ -217,16 +222,25 @@ internal sealed class SupernodeDuties(
             .Where(leaf => leaf.Contact is { IsDialable: true, Site.IsSet: false } && _invited?.Contains(leaf.Contact.Id) != true)
             .ToArray();
         random.Shuffle(candidates.AsSpan());
-        foreach (var leaf in candidates.OrderBy(leaf => IsTranslated(leaf.Contact)).ThenByDescending(leaf => leaf.Score).Take(missing))
+        var chosen = candidates.OrderBy(leaf => hidden.Includes(leaf.Contact)).ThenByDescending(leaf => leaf.Score)
+            .TakeWhile((leaf, index) => index < (hidden.Includes(leaf.Contact) ? missing : missingDialable));
+        foreach (var leaf in chosen)
         {
             (_invited ??= []).Add(leaf.Contact.Id);
             turn.Send(leaf.Contact, new InviteFrame(IsUrgent: true));
         }
     }
 
-    /// <summary>Whether a link comes from another IP address than its peer's own, as through a NAT inside a private network.</summary>
-    private bool IsTranslated(Contact leaf) =>
-        neighbours.EndsOf(leaf.Id)?.Remote is { } source && AddressNetwork.IpOf(leaf.Address)?.Equals(source) == false;
+    /// <summary>
+    /// Returns how many supernodes that everybody can dial the minimum lacks. A hidden supernode returns 0, because the peers of its own
+    /// site look dialable to it.
+    /// </summary>
+    private int LackOfDialable()
+    {
+        var others = settings.MinSupernodes - 1;
+        var dialable = neighbours.Table.Entries.Where(entry => !hidden.Includes(entry.Contact));
+        return hidden.IncludesSelf ? 0 : others - dialable.Take(others).Count();
+    }
 
     private void Invite(bool isUrgent, IPeerOutput output)
     {

@@ -138,7 +138,11 @@ internal sealed class SiteLinks(SitePeer self, SiteNetwork network, RandomSource
         if (!_links.TryGetValue(id, out var current))
         {
             _links.Add(id, link);
-            self.Handle(new LinkOpened(link.Remote) { RoundTrip = 2 * SiteNetwork.LatencyBetween(self.Host, link.Other.Owner.Host) });
+            self.Handle(new LinkOpened(link.Remote)
+            {
+                RoundTrip = 2 * SiteNetwork.LatencyBetween(self.Host, link.Other.Owner.Host),
+                Ends = link.Ends,
+            });
             KeepAlive(link);
             return;
         }

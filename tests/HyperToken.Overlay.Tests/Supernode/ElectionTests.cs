@@ -7,7 +7,7 @@ namespace HyperToken.Overlay.Tests.Supernode;
 
 public sealed class ElectionTests
 {
-    private readonly Election _election = new();
+    private readonly Election _election = new(new HiddenPeers(new OwnRole(Ids.Peer(0))));
 
     [Fact]
     public void The_best_score_should_win_and_of_equals_the_smaller_id()

@@ -181,6 +181,34 @@ public sealed class SiteTests
         Assert.Equal((5, 5), (supernodes.Length, supernodes.Count(supernode => supernode.Host.Site is null)));
     }
 
+    /// <summary>Supernodes in two offices could not dial each other, and sends between their leaves would fail.</summary>
+    /// <param name="outerFormat">The outer addresses lie on the internet, or in a company's LAN.</param>
+    /// <param name="officesAfterSeconds">The offices start before the first election, just after it, or much later.</param>
+    [Theory]
+    [InlineData("198.18.{0}.1", 0)]
+    [InlineData("10.0.0.{0}", 0)]
+    [InlineData("10.0.0.{0}", 12)]
+    [InlineData("10.0.0.{0}", 30)]
+    public void Offices_should_leave_the_role_of_supernode_to_peers_that_all_can_dial(string outerFormat, int officesAfterSeconds)
+    {
+        IPAddress Outer(int number) => IPAddress.Parse(string.Format(CultureInfo.InvariantCulture, outerFormat, number + 2));
+        for (var seed = 1UL; seed <= 10; seed++)
+        {
+            _run = new SiteRun(Settings with { Strategy = RoutingStrategy.Supernode }, seed);
+            StartAll(Enumerable.Range(0, 6).Select(number => new Host(Outer(number), site: null)));
+            RunFor(officesAfterSeconds);
+            for (var office = 6; office < 9; office++)
+                StartAll(new Site(Outer(office)).AddHosts($"192.168.{office}", count: 8, forwardedPort: null));
+
+            RunFor(seconds: 90);
+
+            var supernodes = _run.Alive.Where(peer => peer.Contact.Mode == ContactMode.Server).ToArray();
+            Assert.InRange(supernodes.Length, 5, 6);
+            Assert.All(supernodes, supernode => Assert.Null(supernode.Host.Site));
+            Assert.Equal(0, _run.CountLostSends(_run.Alive));
+        }
+    }
+
     /// <summary>Returns at every step of the way from a leaf to a server of its own.</summary>
     public static TheoryData<int> OfflineSeconds => [.. Enumerable.Range(5, 16).Select(step => 2 * step), 300];
 

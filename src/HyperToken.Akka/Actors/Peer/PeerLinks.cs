@@ -165,7 +165,8 @@ internal sealed class PeerLinks(
     private void Add(ILink link, Instant now)
     {
         book.Set(link);
-        output.Signal(new LinkOpened(link.Remote) { RoundTrip = (link as StreamLink)?.HandshakeRoundTrip });
+        var stream = link as StreamLink;
+        output.Signal(new LinkOpened(link.Remote) { RoundTrip = stream?.HandshakeRoundTrip, Ends = stream?.Ends });
         LogOpening(link);
 
         // A link that is already closed stays registered until the peer has read its frames. Send LinkDown again, because the first one may

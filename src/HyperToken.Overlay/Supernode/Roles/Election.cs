@@ -8,7 +8,7 @@ namespace HyperToken.Overlay.Supernode;
 /// the minimum requirements. Peers behind NAT come last. Each peer reports the best rival (a peer in the election) that it knows to its
 /// contacts. So even peers that only share a bootstrap peer agree.
 /// </summary>
-internal sealed class Election
+internal sealed class Election(HiddenPeers hidden)
 {
     private readonly Dictionary<PeerId, (Rival Rival, Instant At)> _rivals = [];
 
@@ -55,8 +55,8 @@ internal sealed class Election
     public Rival Best(Rival self, Instant since) =>
         _rivals.Values.Where(known => known.At >= since).Select(known => known.Rival).Append(self).MinBy(Rank)!;
 
-    private static (bool IsBehindNat, float Score, PeerId Id) Rank(Rival rival) =>
-        (rival.Contact.Site.IsSet, -rival.Score, rival.Contact.Id);
+    private (bool IsBehindNat, float Score, PeerId Id) Rank(Rival rival) =>
+        (hidden.Includes(rival.Contact), -rival.Score, rival.Contact.Id);
 }
 
 /// <summary>The vote on a leaf that a supernode has invited. The leaf becomes a supernode if more supernodes agree than disagree.</summary>
