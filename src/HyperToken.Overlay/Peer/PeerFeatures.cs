@@ -74,7 +74,11 @@ internal sealed class PeerFeatures
         if (settings.ChecksReachability && self.IsDialable)
         {
             var address = new OwnAddress(self.Address, settings.LocalAddress);
-            Reachability = Start(new ReachabilityCheck(address, Strategy, random) { MayBecomeLeaf = !settings.Supernode.IsPermanent });
+            Reachability = Start(new ReachabilityCheck(address, random)
+            {
+                MayBecomeLeaf = !settings.Supernode.IsPermanent,
+                CurrentStrategy = () => Strategy.Current,
+            });
         }
 
         if (settings.MaxCostlyLinks > 0)

@@ -11,7 +11,7 @@ namespace HyperToken.Overlay.Reachability;
 /// Finds the address at which other peers can dial this one, as libp2p's identify and AutoNAT do (docs/explanation/nat.md). A check asks
 /// neighbours, the witnesses, to dial the peer, in rounds: see <see cref="Step"/>.
 /// </summary>
-internal sealed class ReachabilityCheck(OwnAddress address, ActiveStrategy strategy, RandomSource random) : IPeerFeature
+internal sealed class ReachabilityCheck(OwnAddress address, RandomSource random) : IPeerFeature
 {
     private const int MaxWitnessesPerVantage = 7;
 
@@ -65,6 +65,9 @@ internal sealed class ReachabilityCheck(OwnAddress address, ActiveStrategy strat
 
     /// <summary>Whether the peer may become a leaf. Otherwise it only warns.</summary>
     public bool MayBecomeLeaf { get; set; } = true;
+
+    /// <summary>Returns the peer's strategy, which may change between two checks.</summary>
+    public Func<RoutingStrategy> CurrentStrategy { get; init; } = static () => RoutingStrategy.Kademlia;
 
     public Instant NextDeadline => _round?.NextDeadline ?? _nextRoundAt;
 
@@ -217,7 +220,7 @@ internal sealed class ReachabilityCheck(OwnAddress address, ActiveStrategy strat
     private void Judge(DialBackRound round, Turn turn)
     {
         var neighbours = Neighbour.AllOf(turn.Neighbours, address);
-        var hasRoles = StrategyPlans.HasRoles(strategy.Current);
+        var hasRoles = StrategyPlans.HasRoles(CurrentStrategy());
         var tally = new Tally(neighbours, round, hasRoles);
 
         // With roles, the peers of a site that this peer does not know yet are leaves, which do not count.

@@ -15,9 +15,6 @@ public sealed class ReachabilityCheckTests
     private const string Public = "203.0.113.1";
     private const string Private = "192.168.1.1";
 
-    private static readonly ActiveStrategy Kademlia =
-        new(new PeerSettings(), new PeerCounters(), new LookupStarter(new PeerSettings(), new PeerCounters()));
-
     private readonly RecordingOutput _output = new();
     private readonly Links _links = [];
     private readonly PeerNeighbours _neighbours = new(NeighbourSnapshot.Empty(Ids.Of(0), 20));
@@ -164,7 +161,7 @@ public sealed class ReachabilityCheckTests
     public void An_address_that_the_operator_has_chosen_should_stay()
     {
         ListenBehindNat();
-        _check = new ReachabilityCheck(new OwnAddress(AddressOf(Private), local: null), Kademlia, new RandomSource(1));
+        _check = new ReachabilityCheck(new OwnAddress(AddressOf(Private), local: null), new RandomSource(1));
         Link(5, "198.51.100", DialBackOutcome.Reached);
 
         RunFor(seconds: 3_600);
@@ -202,7 +199,7 @@ public sealed class ReachabilityCheckTests
     private void Listen(string host)
     {
         var ip = IPAddress.Parse(host);
-        _check = new ReachabilityCheck(new OwnAddress(AddressOf(host), AddressOf(host)), Kademlia, new RandomSource(1));
+        _check = new ReachabilityCheck(new OwnAddress(AddressOf(host), AddressOf(host)), new RandomSource(1));
         _check.OnSignal(new MachineChanged(new Machine([(ip, new IPNetwork(ip, prefixLength: 24))])), Turn);
     }
 

@@ -80,9 +80,9 @@ public sealed class FaultTests
     [Fact]
     public void Lookups_find_the_nearest_peers_within_one_and_a_half_seconds_though_frames_get_lost()
     {
-        var result =
-            new GossipSimulator(new SimulationOptions { Peers = 300, Broadcasts = 0, Lookups = 300, Loss = 0.05, Seed = 9, Threads = 1 })
-                .Run();
+        // The p99 of a few hundred lookups varies by a fifth from seed to seed.
+        var options = new SimulationOptions { Peers = 300, Broadcasts = 0, Lookups = 3_000, Loss = 0.05, Seed = 9, Threads = 1 };
+        var result = new GossipSimulator(options).Run();
         Assert.InRange(result.Lookups!.ClosestFoundRate, 0.97, 1);
         Assert.InRange(result.Lookups.Recall, 0.97, 1);
         Assert.InRange(result.LookupLatencyMs!.P99, 200, 1_500);
