@@ -13,9 +13,13 @@ public abstract class LiveTestKit : TestKit
     /// <summary>Generous: only a failing test waits for so long, on a busy machine.</summary>
     protected static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(30);
 
-    /// <summary>A busy machine can stand still for seconds, and peers must not think each other dead because of that.</summary>
+    /// <summary>
+    /// A busy machine can stand still for seconds. Peers must not think each other dead because of that, and Akka must not begin without
+    /// the logger on which event filters rely.
+    /// </summary>
     private const string Defaults = """
         akka { loglevel = WARNING, test { single-expect-default = 10 s, default-timeout = 10 s, filter-leeway = 10 s } }
+        akka.logger-startup-timeout = 60 s
         hypertoken { kademlia.query-give-up = 10 s, kademlia.ping-timeout = 10 s, route.timeout = 20 s }
         """;
 
