@@ -4,37 +4,48 @@ using HyperToken.Common;
 namespace HyperToken.Tests;
 
 /// <summary>A peer logs the limits that it reaches, without flooding the log.</summary>
-public sealed class LimitLogTests : LiveTestKit
+public sealed class LimitLogTests
 {
+    private readonly Clock _clock = new();
+    private readonly Warnings _warnings = new();
+    private readonly LimitLog _limits;
+
+    public LimitLogTests() => _limits = new LimitLog(_warnings, _clock);
+
     [Fact]
     public void A_limit_should_be_warned_of_at_most_once_a_minute()
     {
-        var clock = new Clock();
-        var limits = new LimitLog(Logging.GetLogger(Sys, this), clock);
+        _limits.WarnOfLimit("one", "first");
+        _clock.Now += TimeSpan.FromSeconds(59);
+        _limits.WarnOfLimit("one", "second");
+        _clock.Now += TimeSpan.FromSeconds(1);
+        _limits.WarnOfLimit("one", "third");
 
-        EventFilter.Warning(start: "one takes effect: some wait").Expect(1, () =>
-        {
-            limits.WarnOfLimit("one", "some wait");
-            clock.Now += TimeSpan.FromSeconds(59);
-            limits.WarnOfLimit("one", "some wait");
-        });
-        EventFilter.Warning(start: "one takes effect").Expect(1, () =>
-        {
-            clock.Now += TimeSpan.FromSeconds(1);
-            limits.WarnOfLimit("one", "some wait");
-        });
+        Assert.Equal(["one takes effect: first", "one takes effect: third"], _warnings.Texts);
     }
 
     [Fact]
     public void Each_limit_should_be_warned_of()
     {
-        var limits = new LimitLog(Logging.GetLogger(Sys, this), new Clock());
+        _limits.WarnOfLimit("one", "some wait");
+        _limits.WarnOfLimit("two", "some wait");
 
-        EventFilter.Warning(contains: "takes effect").Expect(2, () =>
-        {
-            limits.WarnOfLimit("one", "some wait");
-            limits.WarnOfLimit("two", "some wait");
-        });
+        Assert.Equal(["one takes effect: some wait", "two takes effect: some wait"], _warnings.Texts);
+    }
+
+    private sealed class Warnings() : LoggingAdapterBase(SemanticLogMessageFormatter.Instance)
+    {
+        public List<string?> Texts { get; } = [];
+
+        public override bool IsDebugEnabled => false;
+
+        public override bool IsInfoEnabled => false;
+
+        public override bool IsWarningEnabled => true;
+
+        public override bool IsErrorEnabled => false;
+
+        protected override void NotifyLog(LogLevel logLevel, object message, Exception? cause = null) => Texts.Add(message.ToString());
     }
 
     private sealed class Clock : TimeProvider
