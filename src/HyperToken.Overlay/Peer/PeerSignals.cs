@@ -169,8 +169,11 @@ public sealed record LookupRequested(
     /// <summary>The time-outs of a latency-sensitive lookup, or null for maintenance.</summary>
     internal LookupTiming? Timing { get; init; }
 
-    /// <summary>Whether this is a regular check of the peer's own neighbourhood, which it mostly knows already.</summary>
-    internal bool IsRoutine { get; init; }
+    /// <summary>
+    /// For a routine lookup, the number of contacts to ask for while no contact is silent; otherwise null. A routine lookup checks the
+    /// peer's own neighbourhood, which it mostly knows already.
+    /// </summary>
+    internal int? RoutineWanted { get; init; }
 }
 
 /// <summary>A lookup has ended.</summary>

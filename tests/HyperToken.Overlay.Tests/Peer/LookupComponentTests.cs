@@ -178,7 +178,7 @@ public sealed class LookupComponentTests
     [InlineData(true, 8)]
     public void A_routine_lookup_should_ask_for_spare_contacts_only_if_a_contact_is_silent(bool isSilent, int wanted)
     {
-        var request = new LookupRequested(Number, LookupPurpose.Maintenance, Target, 4, 2, 8, [At(10), At(11)]) { IsRoutine = true };
+        var request = new LookupRequested(Number, LookupPurpose.Maintenance, Target, 4, 2, 8, [At(10), At(11)]) { RoutineWanted = 4 };
         var lookup = new LookupComponent(Self, request, Settings);
         var now = isSilent ? Instant.Zero + Settings.QueryTimeout : Millis(1);
         lookup.Start(Instant.Zero, _output);

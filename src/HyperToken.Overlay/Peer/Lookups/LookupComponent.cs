@@ -177,15 +177,14 @@ public sealed class LookupComponent
 
     private int ContactsWantedFrom(Contact contact)
     {
-        if (!_request.IsRoutine)
+        if (_request.RoutineWanted is not { } routineWanted)
             return _request.Wanted;
 
         // Known neighbours would all send nearly the same list. They still get a query, from which they learn of this peer.
         if (_lookup.Queries % QueriesPerList != 1 && _request.Seeds.Contains(contact))
             return 1;
 
-        // The second half of a list only makes up for dead contacts, unless this peer is in a full mesh and has to know everybody.
-        var isForFullMesh = _request.Wanted > _settings.AnswerSize;
-        return _lookup.HasSilentContacts || isForFullMesh ? _request.Wanted : _settings.K;
+        // The rest of a full list only makes up for dead contacts.
+        return _lookup.HasSilentContacts ? _request.Wanted : routineWanted;
     }
 }

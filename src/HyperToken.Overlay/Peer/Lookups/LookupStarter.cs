@@ -117,7 +117,7 @@ internal sealed class LookupStarter
         {
             Range = range,
             Timing = timing,
-            IsRoutine = isRoutine,
+            RoutineWanted = isRoutine ? Math.Max(_meshReplySize, _settings.K) : null,
         });
         return number;
     }
