@@ -123,7 +123,7 @@ internal sealed class BroadcastPublisher(
     /// <returns>The number of contacts that it was sent to.</returns>
     public int SendPack(BroadcastPlan plan, Turn turn)
     {
-        var messages = memory.SendBuffer!.Take(turn.Now, congestion.MaxPackBytes(turn.Now));
+        var messages = memory.SendBuffer!.Take(turn.Now, congestion.MaxPackBytes(turn));
 
         // Date the pack from now. Otherwise other cluster members would mistake its time in the send buffer for queueing delay, and all
         // would keep throttling each other.

@@ -23,6 +23,19 @@ internal sealed class FrameQueue(SendQueueLimits limits, Action<EncodedFrame> on
 
     public bool IsAtLowWatermark => SendQueuePolicy.IsAtLowWatermark(_payloads.Count, _payloads.Bytes, limits);
 
+    /// <summary>
+    /// Returns the payload bytes that a link with this window may write now. A queue that fills up spills into the socket before it drops
+    /// any. Beside a light origin it spills as late as it can, because nothing passes what is in the socket.
+    /// </summary>
+    public long PayloadSpaceIn(SendWindow? window)
+    {
+        if (window is not { IsPacing: true })
+            return long.MaxValue;
+
+        var spills = window.HasLightOrigin ? SendQueuePolicy.IsNearlyFull(_payloads.Count, _payloads.Bytes, limits) : IsAtHighWatermark;
+        return spills ? long.MaxValue : window.Space;
+    }
+
     /// <summary>Returns whether <see cref="TakeBatch(long)"/> would take a frame.</summary>
     public bool HasBatch(long payloadSpace) => _control.Count > 0 || HasPayloadFor(payloadSpace);
 

@@ -8,6 +8,8 @@ internal static class SendQueuePolicy
     /// <summary>Shorter broadcast frames may overtake frames above this size, such as the chunks of large messages.</summary>
     private const int LargeBytes = 8 << 10;
 
+    private const long SpareBatches = 4;
+
     /// <summary>
     /// Whether a frame carries a broadcast, which may be dropped: repair fetches it again. All others are control frames.
     /// </summary>
@@ -24,6 +26,11 @@ internal static class SendQueuePolicy
     /// <summary>Whether back-pressure starts: the queue is at least half full.</summary>
     public static bool IsAtHighWatermark(long frames, long bytes, SendQueueLimits limits) =>
         frames > 0 && (frames >= limits.QueueFrames / 2 || bytes >= limits.QueueBytes / 2);
+
+    /// <summary>Whether the queue is at least half full, and has room only for what may arrive until its link writes again.</summary>
+    public static bool IsNearlyFull(long frames, long bytes, SendQueueLimits limits) =>
+        IsAtHighWatermark(frames, bytes, limits)
+        && (frames >= limits.QueueFrames - (limits.QueueFrames / 8) || bytes >= limits.QueueBytes - (SpareBatches * limits.BatchBytes));
 
     /// <summary>Whether back-pressure ends: the queue is at most a quarter full.</summary>
     public static bool IsAtLowWatermark(long frames, long bytes, SendQueueLimits limits) =>

@@ -53,6 +53,9 @@ internal sealed class SendWindow(long salt)
     /// <summary>Whether payloads wait for <see cref="Space"/>. Other links send no marks, and so cost nothing.</summary>
     public bool IsPacing => HasLeaf || _pacedDelay is not null;
 
+    /// <summary>The <see cref="Pacing.HasLightOrigin"/> of the latest payload.</summary>
+    public bool HasLightOrigin { get; private set; }
+
     /// <summary>The payload bytes that may be sent now.</summary>
     public long Space => _size - (_sent.Bytes - _confirmed.Bytes);
 
@@ -98,6 +101,7 @@ internal sealed class SendWindow(long salt)
             return;
 
         _pacedDelay = pacing?.Delay;
+        HasLightOrigin = pacing?.HasLightOrigin ?? false;
 
         // The answers that would shrink the window are a whole window away. A leaf's link always measures, so it regains what it needs.
         if (HasLeaf && Delay < _sizedDelay)

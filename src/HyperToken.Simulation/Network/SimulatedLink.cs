@@ -32,8 +32,6 @@ internal sealed class SimulatedLink(Contact to, Queue<(Contact To, Frame Frame)>
     /// <summary>The time at which a link that waits for its window should <see cref="ForgetWindow"/>.</summary>
     public Instant StuckAt => !IsScheduled && !IsEmpty && _window is not null ? _window.StuckAt : Instant.Never;
 
-    private long PayloadSpace => _window is { IsPacing: true } && !IsFull ? _window.Space : long.MaxValue;
-
     /// <returns>False if the link has too many control frames queued. It then drops all frames.</returns>
     public bool TryAdd(Frame frame, bool isOfLeaf, Instant now)
     {
@@ -63,7 +61,7 @@ internal sealed class SimulatedLink(Contact to, Queue<(Contact To, Frame Frame)>
         if (Batch.Count > 0)
             return true;
 
-        foreach (var frame in _queue.TakeBatch(PayloadSpace))
+        foreach (var frame in _queue.TakeBatch(_queue.PayloadSpaceIn(_window)))
         {
             Batch.Enqueue(frame);
             if (_window is { IsPacing: true } && frame.Decoded is BroadcastFrame)

@@ -155,6 +155,20 @@ public sealed class SendWindowTests
         Assert.Equal(0, _queue.Dropped);
     }
 
+    [Theory]
+    [InlineData(100, 16 << 10, 500)]
+    [InlineData(800, 1 << 10, 2000)]
+    public void Beside_a_light_origin_a_queue_should_spill_only_when_it_is_nearly_full(int overHalf, int bytes, int tooMany)
+    {
+        _pacing = new Pacing(RoundTrip: TimeSpan.Zero, Delay: TimeSpan.FromMilliseconds(100), IsLight: false) { HasLightOrigin = true };
+        Send(payloads: 10, bytes);
+
+        Assert.Equal(0, Send(overHalf, bytes));
+
+        Send(tooMany, bytes);
+        Assert.Equal(0, _queue.Dropped);
+    }
+
     [Fact]
     public void A_link_that_closes_should_hold_nothing_back()
     {
@@ -194,9 +208,9 @@ public sealed class SendWindowTests
     }
 
     /// <summary>Returns how many payloads were written.</summary>
-    private int Send(int payloads) => Enumerable.Range(0, payloads).Sum(_ =>
+    private int Send(int payloads, int bytes = 16 << 10) => Enumerable.Range(0, payloads).Sum(_ =>
     {
-        _queue.Add(Payload());
+        _queue.Add(Payload(bytes));
         return Write();
     });
 

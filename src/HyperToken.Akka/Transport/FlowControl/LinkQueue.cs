@@ -101,11 +101,8 @@ internal sealed class LinkQueue
 
     private Instant Now => Instant.Zero + Time.GetElapsedTime(startingTimestamp: 0);
 
-    /// <summary>The payload bytes that may be written now. A queue that fills up spills into the socket before it drops any.</summary>
-    private long PayloadSpace =>
-        Window is not { IsPacing: true } || _hasPacingEnded || _closeReason is not null || _frames.IsAtHighWatermark
-            ? long.MaxValue
-            : Window.Space;
+    /// <summary>The payload bytes that may be written now.</summary>
+    private long PayloadSpace => _hasPacingEnded || _closeReason is not null ? long.MaxValue : _frames.PayloadSpaceIn(Window);
 
     private bool HasFramesToWrite => _frames.HasBatch(PayloadSpace) || (_frames.HasPayloads && Window is { NeedsMark: true });
 

@@ -143,7 +143,7 @@ internal sealed class Congestion(MessageMemory memory, RandomSource random)
     public Pacing? PacingFor(HeldMessage held, TimeSpan roundTrip, Instant now)
     {
         if (IsCongested && Shares.HasLightOrigin(now))
-            return new Pacing(roundTrip, TightPacing, IsLight(held, now));
+            return new Pacing(roundTrip, TightPacing, IsLight(held, now)) { HasLightOrigin = true };
         if (held.IsChunk)
             return null;
         if (IsCongested)
@@ -158,18 +158,21 @@ internal sealed class Congestion(MessageMemory memory, RandomSource random)
     /// </summary>
     /// <remarks>A leaf's link has measured its round trip itself, because it is always paced.</remarks>
     public Pacing? PacingForLeaves(HeldMessage held, Instant now) => !held.IsChunk && Shares.HasLightOrigin(now)
-        ? new Pacing(IdleRoundTrip, TightPacing, IsOfLightOrigin(held, now))
+        ? new Pacing(IdleRoundTrip, TightPacing, IsOfLightOrigin(held, now)) { HasLightOrigin = true }
         : PacingFor(held, IdleRoundTrip, now);
 
     /// <summary>
     /// Returns the size of this peer's next pack. On slow lines, each hop takes as long as a pack does, and smaller packs spread the work
     /// more evenly. A light message also has to wait for the pack that its link is sending.
     /// </summary>
-    public int MaxPackBytes(Instant now)
+    public int MaxPackBytes(Turn turn)
     {
         var isOwnLineSlow = IsOwnLineBusy && Uplink.TimeFor(2 * Pack.MaxBytes) > Noticeable;
         var max = isOwnLineSlow ? Pack.MaxBytes / 2 : Pack.MaxBytes;
-        return IsCongested && Shares.HasLightOrigin(now)
+
+        // A leaf hears of full lines only from its supernodes. By then, the packs of a whole second wait for every leaf.
+        var mayFillLines = IsCongested || turn.Neighbours.IsLeaf;
+        return mayFillLines && Shares.HasLightOrigin(turn.Now)
             ? (int)Math.Clamp(Shares.BytesPerSecond * PackTime.TotalSeconds, Pack.MaxBytes / 4, max)
             : max;
     }

@@ -1,4 +1,5 @@
 using HyperToken.Overlay.Broadcast;
+using HyperToken.Overlay.Broadcast.Packs;
 using HyperToken.Overlay.Peer;
 using HyperToken.Overlay.Supernode;
 using HyperToken.Overlay.Tests.Broadcast.Tree;
@@ -140,6 +141,22 @@ public sealed class CongestionTests
         _rig.Receive(_rig.Neighbours.Linked.First(), body, height: 0);
 
         Assert.Equal(isLight, _rig.Router.Congestion.IsLight(_rig.Memory.Find(body.Id)!, _rig.Now));
+    }
+
+    [Theory]
+    [InlineData(PeerRole.Leaf, 100, true)]
+    [InlineData(PeerRole.Leaf, 8_000, false)]
+    [InlineData(PeerRole.Supernode, 100, false)]
+    public void Before_lines_are_full_only_a_leaf_beside_a_light_origin_should_send_small_packs(PeerRole role, int bytes, bool areSmall)
+    {
+        var rig = new TreeRig(TreeTables.InBucket(255, 20));
+        rig.Receive(rig.Neighbours.Linked.First(), rig.Body(Ids.Peer(1).Id, 8_000), height: 0);
+        rig.Receive(rig.Neighbours.Linked.First(), rig.Body(Ids.Peer(2).Id, bytes), height: 0);
+        rig.Neighbours.Role = new RoleSnapshot(role, [], [], []);
+
+        var max = rig.Router.Congestion.MaxPackBytes(new Turn(rig.Neighbours, rig.Now, rig.Output));
+
+        Assert.Equal(areSmall ? Pack.MaxBytes / 4 : Pack.MaxBytes, max);
     }
 
     private PublishCapacity Capacity => _rig.Router.Publisher.CapacityWithin(new PublishSettings());
