@@ -143,7 +143,7 @@ internal sealed class Congestion(MessageMemory memory, RandomSource random)
     public Pacing? PacingFor(HeldMessage held, TimeSpan roundTrip, Instant now)
     {
         if (IsCongested && Shares.HasLightOrigin(now))
-            return new Pacing(roundTrip, TightPacing, IsLight(held, now)) { HasLightOrigin = true };
+            return PacingBesideLightOrigin(roundTrip, IsLight(held, now));
         if (held.IsChunk)
             return null;
         if (IsCongested)
@@ -158,7 +158,7 @@ internal sealed class Congestion(MessageMemory memory, RandomSource random)
     /// </summary>
     /// <remarks>A leaf's link has measured its round trip itself, because it is always paced.</remarks>
     public Pacing? PacingForLeaves(HeldMessage held, Instant now) => !held.IsChunk && Shares.HasLightOrigin(now)
-        ? new Pacing(IdleRoundTrip, TightPacing, IsOfLightOrigin(held, now)) { HasLightOrigin = true }
+        ? PacingBesideLightOrigin(IdleRoundTrip, IsOfLightOrigin(held, now))
         : PacingFor(held, IdleRoundTrip, now);
 
     /// <summary>
@@ -176,6 +176,9 @@ internal sealed class Congestion(MessageMemory memory, RandomSource random)
             ? (int)Math.Clamp(Shares.BytesPerSecond * PackTime.TotalSeconds, Pack.MaxBytes / 4, max)
             : max;
     }
+
+    private static Pacing PacingBesideLightOrigin(TimeSpan roundTrip, bool isLight) =>
+        new(roundTrip, TightPacing, isLight) { HasLightOrigin = true };
 
     public static TimeSpan Capped(TimeSpan wait) => Shorter(wait, MaxWait);
 
