@@ -15,8 +15,14 @@ internal static class MemoryEstimate
         return (memory.TotalAvailableMemoryBytes - memory.MemoryLoadBytes) / 4 * 3;
     }
 
-    public static long OfNetwork(SimulationOptions run) =>
-        run.Peers * (run.Topology == Topology.Naive ? 200L * run.Peers : run.EffectiveBuild == NetworkBuild.Warm ? 12_000 : 50_000);
+    /// <summary>The bytes of a network whose peers have joined, including the index that <see cref="ObjectGraphCopier"/> adds.</summary>
+    public static long OfNetwork(SimulationOptions run)
+    {
+        var forState = run.EffectiveBuild == NetworkBuild.Warm ? 20_000L : 40_000L;
+        var forLinks = run.DialCost ? 30_000L : 0;
+        var forFullMesh = run.Topology == Topology.Naive ? 200L * run.Peers : 0;
+        return run.Peers * (forState + forLinks + forFullMesh);
+    }
 
     public static long Of(SimulationOptions run)
     {
