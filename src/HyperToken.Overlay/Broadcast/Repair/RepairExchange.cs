@@ -46,6 +46,7 @@ internal sealed class RepairExchange : IPeerFeature
     private Instant _nextLatestDigestAt = Instant.Never;
     private Instant _nextFullDigestAt = Instant.Never;
     private Instant _nextReconnectDigestAt = Instant.Never;
+    private Instant _checkWithPrimaryAt = Instant.Never;
     private int _round;
     private bool _wasStartedBefore;
 
@@ -86,7 +87,8 @@ internal sealed class RepairExchange : IPeerFeature
     /// <summary>The time at which <see cref="Advance"/> has to be called next.</summary>
     public Instant NextDeadline =>
         Instant.Min(
-            Instant.Min(_nextLatestDigestAt, _nextFullDigestAt), Instant.Min(_nextReconnectDigestAt, _memory.PendingFetches.NextDeadline));
+            Instant.EarliestOf(_nextLatestDigestAt, _nextFullDigestAt, _nextReconnectDigestAt),
+            Instant.Min(_checkWithPrimaryAt, _memory.PendingFetches.NextDeadline));
 
     private DigestResponseLimiter ResponseLimiter => field ??= new DigestResponseLimiter(_settings.DigestInterval);
 
@@ -101,6 +103,8 @@ internal sealed class RepairExchange : IPeerFeature
     {
         if (signal is ContactEvicted or ContactReturned or LinkClosed { Lost: true } or SendFailed)
             _pace.Reset(turn.Now);
+        if (signal is JoinCompleted || (signal is ContactReturned && _memory.Count == 0))
+            ScheduleCheckWithPrimary(turn);
 
         if (signal is JoinCompleted)
             OnJoined(turn);
@@ -256,6 +260,8 @@ internal sealed class RepairExchange : IPeerFeature
             _fetcher.FetchMore(turn);
         if (_nextReconnectDigestAt <= turn.Now)
             SendToReconnected(turn);
+        if (_checkWithPrimaryAt <= turn.Now)
+            CheckWithPrimary(turn);
         if (_nextLatestDigestAt <= turn.Now)
             SendLatest(turn);
         if (_nextFullDigestAt <= turn.Now)
@@ -318,6 +324,23 @@ internal sealed class RepairExchange : IPeerFeature
         var contact = _reconnected!.Dequeue();
         _nextReconnectDigestAt = _reconnected.Count > 0 ? turn.Now + Jittered(ReconnectDigestInterval) : Instant.Never;
         _sender.TrySendExtraFull(contact, wantsReply: true, turn);
+    }
+
+    /// <summary>
+    /// Makes a leaf ask for the messages that it may have missed while it attached. Its regular digests would not reveal them: it sends
+    /// none while it has no message, and the first moments after its start are not compared. It waits until digests list those messages.
+    /// </summary>
+    private void ScheduleCheckWithPrimary(Turn turn)
+    {
+        if (turn.Neighbours.IsLeaf)
+            _checkWithPrimaryAt = turn.Now + _settings.DigestAge + ReconnectDigestInterval;
+    }
+
+    private void CheckWithPrimary(Turn turn)
+    {
+        _checkWithPrimaryAt = Instant.Never;
+        if (turn.Neighbours.Role?.Primary is { } primary && !_sender.TrySendExtraFull(primary, wantsReply: true, turn))
+            _checkWithPrimaryAt = turn.Now + _settings.ReturnInterval;
     }
 
     /// <summary>Returns how far back to look for messages that a digest's sender lacks: not at all unless it is positive.</summary>
