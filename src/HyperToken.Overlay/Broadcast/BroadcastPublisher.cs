@@ -160,11 +160,17 @@ internal sealed class BroadcastPublisher(
         return sentTo;
     }
 
-    /// <summary>Publishes the messages that this peer still had to send to a supernode when it became one itself.</summary>
+    /// <summary>
+    /// Publishes the messages that this peer still had to send to a supernode when it became one itself. After an outage, it may know only
+    /// a leaf so far. Repair then has to bring them to all other peers, so they must not have expired.
+    /// </summary>
     public void PublishUplinkBacklog(Turn turn)
     {
-        foreach (var held in uplink.TakeAll())
+        foreach (var (waiting, outage) in uplink.TakeAll())
+        {
+            var held = outage > TimeSpan.Zero ? memory.DiscountOutage(waiting, outage, turn.Now) : waiting;
             Publish(held, turn.Neighbours.Table.Self, BroadcastPlan.Supernode, reachLimit: null, firstHop: null, turn);
+        }
     }
 
     /// <summary>

@@ -220,16 +220,17 @@ internal sealed class LeafUplink
     }
 
     /// <summary>Removes and returns all waiting messages. The peer is no longer a leaf and publishes them itself.</summary>
-    public IReadOnlyList<HeldMessage> TakeAll()
+    /// <returns>Each message, with the time for which it had no supernode to go to.</returns>
+    public IReadOnlyList<(HeldMessage Held, TimeSpan Outage)> TakeAll()
     {
         // Reset the deadline even if no message is pending. The deadline of an acknowledged message would otherwise stay due forever.
         NextDeadline = Instant.Never;
         if (_waiting.Count == 0)
             return [];
 
-        HeldMessage[] taken = [.. _waiting.Select(pending => pending.Held)];
+        (HeldMessage, TimeSpan)[] taken = [.. _waiting.Select(pending => (pending.Held, pending.Uncounted))];
         _waiting.ForEach(LeaveBacklog);
-        Array.ForEach(taken, held => held.IsInUplink = false);
+        _waiting.ForEach(pending => pending.Held.IsInUplink = false);
         foreach (var pending in _waiting.Where(pending => pending is { IsUnconfirmed: true, Held.IsChunk: false }))
             _congestion.Unconfirmed.Remove(pending.Held.Count, pending.Held.Length);
 

@@ -67,6 +67,32 @@ public sealed class UnconfirmedMessagesTests
         Assert.All(_network.Alive.Where(node => node != publisher), node => Assert.Single(node.Delivered));
     }
 
+    /// <summary>Meanwhile the leaf has elected itself, so a leaf of the others may attach to it before it meets a supernode.</summary>
+    [Theory]
+    [InlineData(110, false)]
+    [InlineData(600, false)]
+    [InlineData(600, true)]
+    public void The_message_of_a_leaf_that_was_offline_should_arrive_if_a_leaf_reaches_it_first(int offlineSeconds, bool newLeafFails)
+    {
+        var publisher = Publisher(isLeaf: true);
+        _network.CanReach = (from, to) => from != publisher && to != publisher;
+        Publish(publisher, length: 100);
+        _network.RunFor(TimeSpan.FromSeconds(offlineSeconds));
+        var others = _network.Alive.Where(node => node != publisher).ToList();
+
+        var newLeaf = _network.Add();
+        _network.CanReach = (from, to) => others.Contains(from) == others.Contains(to);
+        newLeaf.Do(peer => peer.Join([publisher.Contact], _network.Now));
+        _network.RunUntil(() => publisher.Peer.Peer.Unconfirmed.Count == 0);
+        Assert.Equal(0, publisher.Peer.Peer.Neighbours.Table.Count);
+        _network.RunFor(TimeSpan.FromSeconds(15));
+
+        _network.CanReach = (from, to) => !newLeafFails || (from != newLeaf && to != newLeaf);
+        _network.RunFor(TimeSpan.FromMinutes(3));
+
+        Assert.All(others, node => Assert.Single(node.Delivered));
+    }
+
     [Theory]
     [InlineData(true)]
     [InlineData(false)]

@@ -285,6 +285,24 @@ public sealed class MessageMemory
             (Expiry ??= new MessageExpiry()).DiscountSleep(message, slept);
     }
 
+    /// <summary>
+    /// Does not count a time without neighbours towards the age of this peer's own message, and keeps it anew if it has expired meanwhile.
+    /// </summary>
+    /// <returns>The message as it is kept now.</returns>
+    internal HeldMessage DiscountOutage(HeldMessage message, TimeSpan outage, Instant now)
+    {
+        Expire(now);
+        if (_window.Find(message.Id) is { } kept)
+        {
+            DiscountSleep(kept, outage);
+            return kept;
+        }
+
+        var again = new HeldMessage(message.Envelope, now, message.AgeAt(now) - outage, message.Form);
+        AddToWindow(again);
+        return again;
+    }
+
     /// <summary>Removes messages that have reached their maximum age.</summary>
     internal void Expire(Instant now)
     {
