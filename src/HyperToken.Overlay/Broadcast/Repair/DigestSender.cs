@@ -96,6 +96,10 @@ internal sealed class DigestSender(
         return true;
     }
 
+    /// <summary>Reports that this peer has no message of the whole window, so that the contact offers those that it has.</summary>
+    public void SendEmptyWindow(Contact to, Turn turn) =>
+        Send(to, Empty with { SpanMillis = SpanSince(StartOfFullSpan(turn.Now), turn.Now) }, turn);
+
     /// <summary>Lists the messages at these indexes of the window.</summary>
     public void SendSelected(Contact to, IReadOnlyList<int> indexes, Turn turn) =>
         Send(to, new DigestFrame(scratch.DigestBuilder.Build(Window, indexes, turn.Now), WantsReply: false), turn);

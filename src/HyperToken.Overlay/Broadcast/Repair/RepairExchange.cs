@@ -37,6 +37,7 @@ internal sealed class RepairExchange : IPeerFeature
     private readonly PeerCounters _counters;
     private readonly DigestSender _sender;
     private readonly DigestPace _pace;
+    private readonly LeafChecks _leafChecks;
     private readonly PeerScratch _scratch;
     private readonly MessageFetcher _fetcher;
     private ResendBudget? _budget;
@@ -46,7 +47,6 @@ internal sealed class RepairExchange : IPeerFeature
     private Instant _nextLatestDigestAt = Instant.Never;
     private Instant _nextFullDigestAt = Instant.Never;
     private Instant _nextReconnectDigestAt = Instant.Never;
-    private Instant _checkWithPrimaryAt = Instant.Never;
     private int _round;
     private bool _wasStartedBefore;
 
@@ -73,6 +73,7 @@ internal sealed class RepairExchange : IPeerFeature
         Absence = new AbsenceDetector(memory, supernode?.HeartbeatInterval ?? TimeSpan.Zero);
         _sender = new DigestSender(_settings, memory, congestion, signatures, Absence, random, counters, scratch);
         _pace = new DigestPace(_settings);
+        _leafChecks = new LeafChecks(_settings, memory, _sender);
         _scratch = scratch;
         _fetcher = new MessageFetcher(settings, memory, congestion, scores, partialMessages, scratch.DigestComparer, counters);
     }
@@ -88,7 +89,7 @@ internal sealed class RepairExchange : IPeerFeature
     public Instant NextDeadline =>
         Instant.Min(
             Instant.EarliestOf(_nextLatestDigestAt, _nextFullDigestAt, _nextReconnectDigestAt),
-            Instant.Min(_checkWithPrimaryAt, _memory.PendingFetches.NextDeadline));
+            Instant.Min(_leafChecks.NextDeadline, _memory.PendingFetches.NextDeadline));
 
     private DigestResponseLimiter ResponseLimiter => field ??= new DigestResponseLimiter(_settings.DigestInterval);
 
@@ -103,9 +104,8 @@ internal sealed class RepairExchange : IPeerFeature
     {
         if (signal is ContactEvicted or ContactReturned or LinkClosed { Lost: true } or SendFailed)
             _pace.Reset(turn.Now);
-        if (signal is JoinCompleted || (signal is ContactReturned && _memory.Count == 0))
-            ScheduleCheckWithPrimary(turn);
 
+        _leafChecks.OnSignal(signal, turn);
         if (signal is JoinCompleted)
             OnJoined(turn);
         else if (signal is ContactReturned returned)
@@ -260,8 +260,8 @@ internal sealed class RepairExchange : IPeerFeature
             _fetcher.FetchMore(turn);
         if (_nextReconnectDigestAt <= turn.Now)
             SendToReconnected(turn);
-        if (_checkWithPrimaryAt <= turn.Now)
-            CheckWithPrimary(turn);
+
+        _leafChecks.Advance(turn);
         if (_nextLatestDigestAt <= turn.Now)
             SendLatest(turn);
         if (_nextFullDigestAt <= turn.Now)
@@ -324,23 +324,6 @@ internal sealed class RepairExchange : IPeerFeature
         var contact = _reconnected!.Dequeue();
         _nextReconnectDigestAt = _reconnected.Count > 0 ? turn.Now + Jittered(ReconnectDigestInterval) : Instant.Never;
         _sender.TrySendExtraFull(contact, wantsReply: true, turn);
-    }
-
-    /// <summary>
-    /// Makes a leaf ask for the messages that it may have missed while it attached. Its regular digests would not reveal them: it sends
-    /// none while it has no message, and the first moments after its start are not compared. It waits until digests list those messages.
-    /// </summary>
-    private void ScheduleCheckWithPrimary(Turn turn)
-    {
-        if (turn.Neighbours.IsLeaf)
-            _checkWithPrimaryAt = turn.Now + _settings.DigestAge + ReconnectDigestInterval;
-    }
-
-    private void CheckWithPrimary(Turn turn)
-    {
-        _checkWithPrimaryAt = Instant.Never;
-        if (turn.Neighbours.Role?.Primary is { } primary && !_sender.TrySendExtraFull(primary, wantsReply: true, turn))
-            _checkWithPrimaryAt = turn.Now + _settings.ReturnInterval;
     }
 
     /// <summary>Returns how far back to look for messages that a digest's sender lacks: not at all unless it is positive.</summary>

@@ -64,6 +64,20 @@ public sealed class NewLeafTests
         Assert.Single(_leaf.Delivered);
     }
 
+    [Theory]
+    [InlineData(20)]
+    [InlineData(600)]
+    public void It_should_get_the_only_message_before_it_expires_if_it_missed_that_later(int silentSeconds)
+    {
+        Join();
+        _network.RunFor(TimeSpan.FromSeconds(silentSeconds));
+        PublishWhileLeafDropsPayloads();
+
+        _network.RunFor(LeafSettings.Broadcast.Repair.Window);
+
+        Assert.Single(_leaf.Delivered);
+    }
+
     [Fact]
     public void It_should_not_get_a_message_from_before_its_start()
     {
@@ -71,7 +85,7 @@ public sealed class NewLeafTests
         _network.RunFor(TimeSpan.FromMilliseconds(100));
 
         Join();
-        _network.RunFor(TimeSpan.FromSeconds(5));
+        _network.RunFor(LeafSettings.Broadcast.Repair.Window);
 
         Assert.Empty(_leaf.Delivered);
     }
