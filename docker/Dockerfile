@@ -1,7 +1,7 @@
 # Build it from the root of the repository: docker build -f docker/Dockerfile -t hypertoken .
 
 # Build on the builder's native architecture, whatever the target is: emulation is many times slower.
-FROM --platform=$BUILDPLATFORM mcr.microsoft.com/dotnet/sdk:10.0 AS build
+FROM --platform=$BUILDPLATFORM mcr.microsoft.com/dotnet/sdk:11.0 AS build
 ARG TARGETARCH
 
 # The version normally comes from the git history, which is not in the build context. MSBuild reads this variable instead. If it is empty,
@@ -21,7 +21,7 @@ COPY . .
 RUN dotnet publish src/HyperToken.Node -c Release -a $TARGETARCH --self-contained false -p:PetabridgeCmd=$PetabridgeCmd -o /app \
     && mkdir /data
 
-FROM mcr.microsoft.com/dotnet/aspnet:10.0-noble-chiseled
+FROM mcr.microsoft.com/dotnet/aspnet:11.0-resolute-chiseled
 COPY --from=build /app /app
 
 # A new volume mounted here inherits this owner, so that the peer can save its key in it.

@@ -36,7 +36,7 @@ jobs:
           fetch-depth: 0
       - uses: actions/setup-dotnet@v6
         with:
-          dotnet-version: 10.0.x
+          dotnet-version: 11.0.x
       - name: Broadcast a line among 100 peers
         run: |
           echo "süß 茶" | dotnet run --project src/HyperToken.Node -c Release -- up | tee "$RUNNER_TEMP/up.txt"

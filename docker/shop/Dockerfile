@@ -1,5 +1,5 @@
 # Build it from the root of the repository: docker build -f docker/shop/Dockerfile -t shop .
-FROM --platform=$BUILDPLATFORM mcr.microsoft.com/dotnet/sdk:10.0 AS build
+FROM --platform=$BUILDPLATFORM mcr.microsoft.com/dotnet/sdk:11.0 AS build
 ARG TARGETARCH
 
 # true adds the pbm endpoint. It needs Petabridge.Cmd, which not every package feed has.
@@ -18,7 +18,7 @@ RUN dotnet publish src/samples/Shop -c Release -a $TARGETARCH --self-contained f
     && dotnet publish src/HyperToken.Node -c Release -a $TARGETARCH --self-contained false -o /app \
     && mkdir /data
 
-FROM mcr.microsoft.com/dotnet/aspnet:10.0-noble-chiseled
+FROM mcr.microsoft.com/dotnet/aspnet:11.0-resolute-chiseled
 COPY --from=build /shop /shop
 COPY --from=build /app /app
 

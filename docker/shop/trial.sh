@@ -86,7 +86,7 @@ page_hears_the_warehouse() {
 }
 
 judge() {
-    dotnet tests/HyperToken.Akka.Tests.MultiNode/bin/Release/net10.0/HyperToken.Akka.Tests.MultiNode.dll --judge-shop "$work/logs" "$1"
+    dotnet tests/HyperToken.Akka.Tests.MultiNode/bin/Release/net11.0/HyperToken.Akka.Tests.MultiNode.dll --judge-shop "$work/logs" "$1"
 }
 
 # check STEP [NODES]: waits until the cluster is complete, and until every order that was accepted by then is billed and recorded.

@@ -1,6 +1,5 @@
 extern alias specs;
 
-using System.Net.Http.Json;
 using System.Text.Json;
 using specs::HyperToken.MultiNode.Service;
 

@@ -33,7 +33,7 @@ public sealed class PackageTests(PackedFolder folder)
     {
         using var package = ZipFile.OpenRead(folder.PackageOf(library));
         var file = folder.PathOf($"{library}.dll");
-        package.GetEntry($"lib/net10.0/{library}.dll")!.ExtractToFile(file);
+        package.GetEntry($"lib/net11.0/{library}.dll")!.ExtractToFile(file);
         using var assembly = new PEReader(File.OpenRead(file));
         Assert.Contains(assembly.ReadDebugDirectory(), entry => entry.Type == DebugDirectoryEntryType.EmbeddedPortablePdb);
     });

@@ -38,7 +38,7 @@ public sealed class PackedFolder : IAsyncLifetime, ICollectionFixture<PackedFold
             <Project Sdk="Microsoft.NET.Sdk">
               <PropertyGroup>
                 <OutputType>Exe</OutputType>
-                <TargetFramework>net10.0</TargetFramework>
+                <TargetFramework>net11.0</TargetFramework>
                 <ImplicitUsings>enable</ImplicitUsings>
                 <Nullable>enable</Nullable>
               </PropertyGroup>
@@ -47,7 +47,7 @@ public sealed class PackedFolder : IAsyncLifetime, ICollectionFixture<PackedFold
             """);
     }
 
-    public string ProgramOf(string project) => PathOf($"{project}/bin/Debug/net10.0/{project}.dll");
+    public string ProgramOf(string project) => PathOf($"{project}/bin/Debug/net11.0/{project}.dll");
 
     /// <summary>Builds a program with all our libraries, and returns its path.</summary>
     public async Task<string> BuildAsync(string name, string code, IEnumerable<(string Name, string Version)> otherPackages)

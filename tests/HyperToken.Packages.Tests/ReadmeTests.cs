@@ -1,5 +1,3 @@
-using System.Net.Http.Json;
-
 namespace HyperToken.Packages.Tests;
 
 /// <summary>Builds README's program from the packages, and runs it alone and as the nodes of a cluster.</summary>

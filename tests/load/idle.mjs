@@ -7,7 +7,7 @@ import { fileURLToPath } from 'node:url';
 import { ServerProcess } from './server-process.mjs';
 
 const seconds = Number(process.argv[2] ?? 60);
-const program = process.argv[3] ?? fileURLToPath(new URL('../../src/HyperToken.Node/bin/Release/net10.0/hypertoken', import.meta.url));
+const program = process.argv[3] ?? fileURLToPath(new URL('../../src/HyperToken.Node/bin/Release/net11.0/hypertoken', import.meta.url));
 const field = (file, name) => Number(new RegExp(`^${name}:\\s+(\\d+)`, 'm').exec(readFileSync(file, 'latin1'))[1]);
 
 /** How often each thread has gone to sleep. Threads that end between two calls are not counted. */

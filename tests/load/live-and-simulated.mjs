@@ -8,7 +8,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 
 const peerCount = Number(process.argv[2] ?? 60);
-const program = process.argv[3] ?? fileURLToPath(new URL('../../src/HyperToken.Node/bin/Release/net10.0/hypertoken', import.meta.url));
+const program = process.argv[3] ?? fileURLToPath(new URL('../../src/HyperToken.Node/bin/Release/net11.0/hypertoken', import.meta.url));
 const broadcasts = 50;
 
 /** Each line takes two descriptors for each link of its peer. */

@@ -41,7 +41,7 @@ Example: node relay-load.mjs --clients 100 --rounds 5 --json > figures.json
 `;
 
 const folder = dirname(fileURLToPath(import.meta.url));
-const built = join(folder, '../../src/HyperToken.Node/bin/Release/net10.0/hypertoken');
+const built = join(folder, '../../src/HyperToken.Node/bin/Release/net11.0/hypertoken');
 
 const options = {
     clients: { type: 'string', default: '10,100,500' },

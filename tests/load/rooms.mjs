@@ -55,7 +55,7 @@ Options:
 Example: node rooms.mjs list --members 200 --small 20
 `;
 
-const built = fileURLToPath(new URL('../../src/HyperToken.Node/bin/Release/net10.0/hypertoken', import.meta.url));
+const built = fileURLToPath(new URL('../../src/HyperToken.Node/bin/Release/net11.0/hypertoken', import.meta.url));
 
 /** The least value of each option, and its default. */
 const numbers = {

@@ -5,7 +5,7 @@ import { promisify } from 'node:util';
 import { ServerProcess } from '../server-process.mjs';
 
 const folder = fileURLToPath(new URL('../SignalRHub/', import.meta.url));
-const built = `${folder}bin/Release/net10.0/SignalRHub.dll`;
+const built = `${folder}bin/Release/net11.0/SignalRHub.dll`;
 const sources = ['Program.cs', 'RoomHub.cs', 'SignalRHub.csproj'];
 
 /** Starts the SignalR server, and builds it first if its sources are newer. */
