@@ -56,6 +56,10 @@ public sealed class KeyPair : IDisposable
                 throw new CryptographicException(
                     "A peer's key must be a single PKCS #8 private key on the curve P-256, without further data.");
 
+            // .NET does not check this on every platform, and no other peer would accept the signatures of such a key.
+            if (!Verify(pair._publicKey, [], pair.Sign([])))
+                throw new CryptographicException("The key is damaged: its private and its public part do not match.");
+
             return pair;
         }
         catch (PlatformNotSupportedException unknownCurve)
