@@ -51,30 +51,37 @@ internal static class TopicPayloadCodec
     {
         ReadOnlySpan<byte> topic = [], manifest = [], content = [], sender = [], traceParent = [], metadata = [];
         ulong serializer = 0, isSelective = 0, id = 0, publishedAt = 0;
+
+        // The last of repeated fields wins, but the generated parser also refuses an earlier string that is not UTF-8.
+        var isValid = true;
         var reader = new FieldReader(payload);
         while (reader.MoveNext())
         {
             switch (reader.FieldNumber, reader.Type)
             {
                 case (TopicPayload.TopicFieldNumber, WireType.LengthDelimited):
+                    isValid &= Utf8.IsValid(topic);
                     topic = reader.Content;
                     break;
                 case (TopicPayload.SerializerFieldNumber, WireType.Varint):
                     serializer = reader.ValueOrLength;
                     break;
                 case (TopicPayload.ManifestFieldNumber, WireType.LengthDelimited):
+                    isValid &= Utf8.IsValid(manifest);
                     manifest = reader.Content;
                     break;
                 case (TopicPayload.ContentFieldNumber, WireType.LengthDelimited):
                     content = reader.Content;
                     break;
                 case (TopicPayload.SenderFieldNumber, WireType.LengthDelimited):
+                    isValid &= Utf8.IsValid(sender);
                     sender = reader.Content;
                     break;
                 case (TopicPayload.IsSelectiveFieldNumber, WireType.Varint):
                     isSelective = reader.ValueOrLength;
                     break;
                 case (TopicPayload.TraceParentFieldNumber, WireType.LengthDelimited):
+                    isValid &= Utf8.IsValid(traceParent);
                     traceParent = reader.Content;
                     break;
                 case (TopicPayload.MetadataFieldNumber, WireType.LengthDelimited):
@@ -90,7 +97,7 @@ internal static class TopicPayloadCodec
         }
 
         var last = _last ??= new Texts();
-        if (!reader.IsAtEnd || !TryRead(topic, ref last.Topic) || !TryRead(manifest, ref last.Manifest)
+        if (!isValid || !reader.IsAtEnd || !TryRead(topic, ref last.Topic) || !TryRead(manifest, ref last.Manifest)
             || !TryRead(sender, ref last.Sender) || !TryRead(traceParent, ref last.TraceParent))
             return null;
 
