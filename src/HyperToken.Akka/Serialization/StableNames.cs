@@ -19,6 +19,15 @@ internal sealed class StableNames
 
     private static readonly TypeNameParseOptions Parsing = new() { MaxNodes = 100 };
 
+    /// <summary>
+    /// The types that .NET has moved to another assembly keep their former names. Stored messages hold those, and a node on an earlier
+    /// .NET finds no other.
+    /// </summary>
+    private static readonly Dictionary<Type, string> FormerNames = new()
+    {
+        [typeof(ConcurrentDictionary<,>)] = "System.Collections.Concurrent.ConcurrentDictionary`2, System.Collections.Concurrent",
+    };
+
     private readonly Dictionary<Name, Name> _stableByClr = [];
     private readonly Dictionary<Name, Name> _clrByClaimed = [];
     private readonly Dictionary<Name, string> _problems = [];
@@ -44,6 +53,9 @@ internal sealed class StableNames
         IsEmpty &= _problems.Count == 0;
     }
 
+    /// <summary>Translates only the types that .NET has moved.</summary>
+    public static StableNames OfMovedTypes { get; } = new(FormerNames.Keys);
+
     /// <summary>Whether there is nothing to translate or to refuse.</summary>
     public bool IsEmpty { get; } = true;
 
@@ -53,6 +65,9 @@ internal sealed class StableNames
     /// <summary>Returns the stable name of a type and then its aliases, or nothing.</summary>
     public static string[] DeclaredBy(Type type)
     {
+        if (FormerNames.TryGetValue(type, out var former))
+            return [former];
+
         if (AttributeOf(type) is { ConstructorArguments: [var name] } attribute)
         {
             var aliases = attribute.NamedArguments.Where(each => each.MemberName == "Aliases")

@@ -1,3 +1,5 @@
+using System.Text;
+using System.Text.RegularExpressions;
 using HyperToken.Clustering.Tests.Serializers.Corpus;
 using HyperToken.Overlay.Topics;
 
@@ -70,6 +72,15 @@ public sealed class CorpusTests
         });
     }
 
+    /// <summary>.NET may move a type to another assembly, where a node on the earlier .NET does not find it.</summary>
+    [Fact]
+    public void JSON_should_name_types_as_released_nodes_do()
+    {
+        using var codec = new TopicCodec(Format.Json);
+        Assert.All(Recorded(Format.Json), released =>
+            Assert.Subset(TypeNamesIn(codec.Write(released.Message)), TypeNamesIn(Stored(released))));
+    }
+
     [Fact]
     public void Hyperion_should_read_and_write_the_bytes_of_released_nodes()
     {
@@ -80,6 +91,9 @@ public sealed class CorpusTests
             Assert.Equal(released.Content, codec.Write(released.Message).Content.ToArray());
         });
     }
+
+    private static HashSet<string> TypeNamesIn(TopicMessage message) =>
+        [.. Regex.Matches(Encoding.UTF8.GetString(message.Content.Span), @"""\$type"":""(.+?)""").Select(match => match.Groups[1].Value)];
 
     private static TopicMessage Stored(ReleasedBytes released) => new("topic", released.SerializerId, "", released.Content, "");
 
