@@ -10,8 +10,8 @@ using HyperToken.Serialization;
 namespace HyperToken.Serializers;
 
 /// <summary>
-/// The types that may be serialized: the configured types and, recursively, their subtypes and field types. The list compares names, so a
-/// rejected type is never loaded.
+/// The types that may be serialized: the configured types and, recursively, their subtypes, field types and union cases. The list compares
+/// names, so a rejected type is never loaded.
 /// </summary>
 internal sealed class AllowList : ITypeFilter
 {
@@ -114,9 +114,11 @@ internal sealed class AllowList : ITypeFilter
         if (IsData(type))
         {
             _types.Add(type);
-            return _names.Add(NameOf(type))
-                ? [.. NamedFieldsSerializer.FieldsOf(type).Select(field => field.FieldType), .. SubtypesOf(type)]
-                : [];
+            if (!_names.Add(NameOf(type)))
+                return [];
+
+            var fieldTypes = NamedFieldsSerializer.FieldsOf(type).Select(field => field.FieldType);
+            return [.. fieldTypes, .. TypeMembers.CasesOf(type), .. SubtypesOf(type)];
         }
 
         // A built-in interface may be a generic argument. It admits no subtypes: a field of IComparable would admit nearly everything.

@@ -1,4 +1,6 @@
+using System.Globalization;
 using System.Net;
+using System.Numerics;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 
@@ -21,6 +23,7 @@ internal sealed record TextForm(Type Type, Func<object, string?> Format, Func<st
         OfNode<JsonObject>(), OfNode<JsonArray>(), OfNode<JsonValue>(), OfNode<JsonNode>(),
         Of<IPAddress>(address => address.ToString(), IPAddress.Parse),
         Of<IPEndPoint>(endPoint => endPoint.ToString(), IPEndPoint.Parse),
+        OfNumber<Decimal32>(), OfNumber<Decimal64>(), OfNumber<Decimal128>(), OfNumber<BFloat16>(),
     ];
 
     public static TextForm? Of(Type type) =>
@@ -28,6 +31,10 @@ internal sealed record TextForm(Type Type, Func<object, string?> Format, Func<st
 
     private static TextForm Of<T>(Func<T, string?> format, Func<string, T> parse) =>
         new(typeof(T), value => format((T)value), text => (text is null && typeof(T).IsValueType ? default : parse(text!))!);
+
+    private static TextForm OfNumber<T>()
+        where T : INumber<T> =>
+        Of(number => number.ToString(format: null, CultureInfo.InvariantCulture), text => T.Parse(text, CultureInfo.InvariantCulture));
 
     private static TextForm OfNode<T>()
         where T : JsonNode => Of(node => node.ToJsonString(), text => (T)JsonNode.Parse(text, documentOptions: Lenient)!);

@@ -1,4 +1,5 @@
 using System.Reflection;
+using System.Runtime.CompilerServices;
 using System.Text.Json.Serialization;
 
 namespace HyperToken.Serialization;
@@ -17,6 +18,11 @@ internal static class TypeMembers
     /// <summary>All instance properties, those of base classes first.</summary>
     public static IEnumerable<PropertyInfo> PropertiesOf(Type? type) =>
         type is null ? [] : PropertiesOf(type.BaseType).Concat(type.GetProperties(Declared));
+
+    /// <summary>The types that a C# union may hold: each has a public constructor of the union. Other types have no cases.</summary>
+    public static IEnumerable<Type> CasesOf(Type type) => !type.IsDefined(typeof(UnionAttribute)) ? []
+        : type.GetConstructors().Select(constructor => constructor.GetParameters()).Where(parameters => parameters.Length == 1)
+            .Select(parameters => Nullable.GetUnderlyingType(parameters[0].ParameterType) ?? parameters[0].ParameterType);
 
     /// <summary>Shortens the compiler's <c>&lt;Price&gt;k__BackingField</c> to <c>Price</c>.</summary>
     public static string NameOf(FieldInfo field) => field.Name is ['<', .. var rest] ? rest[..rest.LastIndexOf('>')] : field.Name;

@@ -133,7 +133,11 @@ internal sealed class JsonContracts(ExactJson json, bool isReading) : DefaultCon
             && (contract.MissingMemberHandling ?? _settings.MissingMemberHandling) == MissingMemberHandling.Ignore
             && _settings.TypeNameHandling != TypeNameHandling.None;
         if (skipsUnknownProperties)
+        {
             WebConverters.Apply(shape, isReading, LosesState);
+            JsonUnions.PreserveTextCases(shape, isReading, CreateStandardContract);
+        }
+
         if (!isReading)
             RequiredMembers.WriteAlways(shape);
 

@@ -1,3 +1,4 @@
+using System.Numerics;
 using System.Runtime.CompilerServices;
 using Newtonsoft.Json;
 
@@ -12,7 +13,11 @@ internal static class JsonDefaults
     private const char Separator = ',';
 
     /// <summary>Types with values that equal the default but differ from it, such as 0.00 and the first instant in UTC.</summary>
-    private static readonly Type[] WithSeveralZeros = [typeof(decimal), typeof(double), typeof(float), typeof(Half), typeof(DateTime)];
+    private static readonly Type[] WithSeveralZeros =
+    [
+        typeof(decimal), typeof(Decimal32), typeof(Decimal64), typeof(Decimal128),
+        typeof(double), typeof(float), typeof(Half), typeof(BFloat16), typeof(DateTime),
+    ];
 
     public static void Preserve(ObjectShape shape, JsonSerializer settings, bool mayAddProperty)
     {

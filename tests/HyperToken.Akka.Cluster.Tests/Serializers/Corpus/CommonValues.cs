@@ -3,6 +3,7 @@ using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using System.Collections.ObjectModel;
 using System.Dynamic;
+using System.Globalization;
 using System.Net;
 using System.Numerics;
 using System.Runtime.InteropServices;
@@ -22,7 +23,8 @@ internal static class CommonValues
     private static Sample[] Numbers =>
     [
         .. OfBits<byte>(), .. OfBits<sbyte>(), .. OfBits<short>(), .. OfBits<ushort>(), .. OfBits<int>(), .. OfBits<uint>(),
-        .. OfBits<long>(), .. OfBits<ulong>(), .. OfBits<Int128>(), .. OfBits<UInt128>(), .. OfBits<Half>(),
+        .. OfBits<long>(), .. OfBits<ulong>(), .. OfBits<Int128>(), .. OfBits<UInt128>(), .. OfBits<Half>(), .. OfBits<BFloat16>(),
+        .. OfDecimal<Decimal32>(), .. OfDecimal<Decimal64>(), .. OfDecimal<Decimal128>(),
         .. OfKey("float", random => random.Pick(Bits<float>(random), float.NaN, float.MaxValue, float.Epsilon, -0f)),
         .. OfKey("double", random => random.Pick(Bits<double>(random), double.NaN, double.NegativeInfinity, double.MaxValue, -0d)),
         .. OfKey("decimal", random => random.Pick(
@@ -95,6 +97,10 @@ internal static class CommonValues
 
     private static Sample[] OfBits<T>()
         where T : struct => OfKey(typeof(T).Name, random => random.Pick(Bits<T>(random), Bits<T>(random), default));
+
+    private static Sample[] OfDecimal<T>()
+        where T : struct, IFloatingPointIeee754<T> => OfKey(typeof(T).Name, random => random.Pick(
+            Bits<T>(random), Bits<T>(random), T.Parse("19.90", CultureInfo.InvariantCulture), T.NaN, T.NegativeInfinity, default));
 
     private static Sample[] OfList<T>() =>
         Of(typeof(T).Name, random => Declarations.Bind<T>(random.Pick($"[3,0,{random.Next()}]", "[1]", "[]")));

@@ -32,6 +32,15 @@ internal static class Declarations
         .. Of("Derived", random => new Derived(random.Next())),
         .. Of("Strict", _ => new Strict { IsOn = false, Note = null }),
         .. OfStruct("Page", random => random.Pick(new Page(), default, new() { Size = random.Next() })),
+        .. OfStruct("Tender", random => random.Pick<Tender>(new Voucher("a", IsUsed: false), new Coins(random.Next(2)), default)),
+        .. OfStruct("Remark", random => new Remark(CommonValues.Text(random))),
+        .. Dues.SelectMany((due, index) => OfStruct($"Due {index}", _ => due)),
+    ];
+
+    private static Due[] Dues =>
+    [
+        "soon", "2026-01-02T03:04:05+05:30", new DateOnly(2026, 1, 2), default(DateOnly), new TimeOnly(4, 5, 6), DateTime.UnixEpoch,
+        new Version(1, 2), Guid.Empty, 0, false,
     ];
 
     /// <summary>Reads a request body as an ASP.NET Core endpoint does.</summary>
