@@ -22,9 +22,6 @@ class TestbedSocket extends WebSocket {
             throw new Error(`${url} is not on the testbed.`);
 
         super(url);
-
-        // Node.js 20 reports a refused connection only as an error, so a page would wait for its time-out.
-        this.addEventListener('error', () => this.onclose?.({ reason: '' }));
     }
 }
 

@@ -1,9 +1,7 @@
 # Writes to kept rooms before and during a replacement of all relays, and reads them afterwards. Sourced by bash, after machines.sh.
 require node
 room_log=$work/logs/rooms
-
-# Node.js 20 has a WebSocket only with this option.
-pages=(ip netns exec "$net" node --experimental-websocket --no-warnings docker/testbed/rooms.mjs)
+pages=(ip netns exec "$net" node docker/testbed/rooms.mjs)
 
 # fill_rooms RELAY…
 fill_rooms() {

@@ -1,6 +1,6 @@
 /**
  * Stops the clock and the timers of pages for the length of a test. Returns a function that moves them forward, in milliseconds.
- * The mock timers of Node.js 20 would not do: clearing a timer that has already fired cancels another.
+ * Node's own mock timers would not do: they cannot clear a real timer, such as one of a page that was opened earlier.
  */
 export function mockTimers(test) {
     const timers = new Set();

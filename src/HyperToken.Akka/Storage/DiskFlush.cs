@@ -7,7 +7,8 @@ namespace HyperToken.Storage;
 
 /// <summary>
 /// Makes changes survive a power cut, and throws an <see cref="IOException"/> if the disk fails. On Linux,
-/// <see cref="FileStream.Flush(bool)"/> of .NET 10 returns normally although <c>fsync</c> has failed, and .NET cannot flush a folder.
+/// <see cref="FileStream.Flush(bool)"/> returns normally if <c>fsync</c> fails because the file system has become read-only, as it does
+/// after an error of the disk. And .NET cannot open a folder to flush it.
 /// </summary>
 internal static class DiskFlush
 {

@@ -32,7 +32,7 @@ export interface Options<Me = any> {
     /** Whether the client connects to peers directly when that is possible. The default is true. */
     direct?: boolean;
 
-    /** The class to connect with: that of the package `ws` in Node.js 20, or one of `hypertoken-client/forwarding`. */
+    /** The class to connect with: that of the package `ws`, for example, or one of `hypertoken-client/forwarding`. */
     WebSocket?: new (address: string) => object;
 }
 

@@ -164,7 +164,7 @@ export class Dialer {
 
     try {
       if (!this.#Socket)
-        throw new Error('There is no WebSocket. In Node.js 20, pass that of the package "ws" as the option WebSocket.');
+        throw new Error('There is no WebSocket. Pass a class such as that of the package "ws" as the option WebSocket.');
 
       // A page's own class may read the messages. It inherits or lacks the constants of a WebSocket, and decides itself about parts.
       if (this.#Socket === globalThis.WebSocket || Object.hasOwn(this.#Socket, "OPEN"))
