@@ -1,4 +1,5 @@
 import { decode, encode } from '@msgpack/msgpack';
+// The original clients use version 2 of pako, so package.json names that one.
 import { deflate, inflate } from 'pako';
 import { WebSocket } from 'ws';
 
