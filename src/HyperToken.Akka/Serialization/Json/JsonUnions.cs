@@ -13,7 +13,9 @@ internal static class JsonUnions
 
     public static void PreserveTextCases(ObjectShape shape, bool isReading, Func<Type, JsonContract> contractOf)
     {
-        var cases = TypeMembers.CasesOf(shape.Type).Where(type => type == typeof(string) || contractOf(type) is JsonStringContract).ToList();
+        var cases = TypeMembers.CasesOf(shape.Type)
+            .Where(type => type == typeof(string) || contractOf(type) is JsonStringContract)
+            .ToList();
         var member = shape.Members.FirstOrDefault(member => member is { Info.Name: "Value", IsSent: true, CanAssign: true });
         if (cases is [] || member is null)
             return;
