@@ -22,7 +22,10 @@ internal sealed class CreatableTypeBinder(ISerializationBinder configured) : ISe
 
         // Json.NET only joins the two parts, so one of them may hold the whole name.
         if (typeName == type.FullName && assemblyName is not null && FormerNames.GetOrAdd(type, FormerNameOf) is { } former)
-            (typeName, assemblyName) = (former, null);
+        {
+            typeName = former;
+            assemblyName = null;
+        }
     }
 
     /// <summary>Returns null unless the type is or contains one that .NET has moved.</summary>
