@@ -12,6 +12,9 @@ namespace HyperToken.Overlay.Records;
 /// </summary>
 internal sealed class RecordExchange : IPeerFeature
 {
+    /// <summary>Marks the stores of <see cref="PassOnRecords"/>. A leaf's own carry a sequence number, which is never 0.</summary>
+    private const ulong PassOnRequest = 0;
+
     private readonly PeerId _self;
     private readonly PeerSettings _settings;
     private readonly ulong _incarnation;
@@ -26,6 +29,7 @@ internal sealed class RecordExchange : IPeerFeature
     // Allocated on first use: most peers never search for a leaf.
     private LeafLocator? _locator;
     private uint _lastLocate;
+    private bool _isLeaf;
 
     public RecordExchange(
         PeerId self,
@@ -79,7 +83,7 @@ internal sealed class RecordExchange : IPeerFeature
     public void OnSignal(PeerSignal signal, Turn turn)
     {
         if (signal is RolePublished role)
-            OnRolePublished(role.Snapshot, turn.Now);
+            OnRolePublished(role.Snapshot, turn);
         else if (signal is LookupCompleted { Purpose: LookupPurpose.Locate } lookup)
             OnLookupCompleted(lookup, turn);
     }
@@ -101,6 +105,8 @@ internal sealed class RecordExchange : IPeerFeature
                 break;
             case FindRecordReplyFrame reply when _locator is not null:
                 return _locator.OnFindReply(from, reply, turn);
+            case StoreReplyFrame { Request: PassOnRequest }:
+                break;
             case StoreReplyFrame reply when _publisher is not null:
                 _publisher.OnStoreReply(from, reply, turn.Now);
                 break;
@@ -136,8 +142,12 @@ internal sealed class RecordExchange : IPeerFeature
             _locator?.OnLookupCompleted(lookup, turn);
     }
 
-    private void OnRolePublished(RoleSnapshot role, Instant now)
+    private void OnRolePublished(RoleSnapshot role, Turn turn)
     {
+        if (role.IsLeaf && !_isLeaf)
+            PassOnRecords(turn);
+
+        _isLeaf = role.IsLeaf;
         if (role.IsLeaf)
         {
             _publisher ??= new LocatePublisher(_self, _incarnation, _keys, _random, _lookups, _counters)
@@ -147,7 +157,21 @@ internal sealed class RecordExchange : IPeerFeature
             };
         }
 
-        _publisher?.OnRolePublished(role, now);
+        _publisher?.OnRolePublished(role, turn.Now);
+    }
+
+    /// <summary>
+    /// Stores the records of a supernode that steps down at those that searches will ask from now on. A leaf does not learn that its
+    /// keepers have stepped down, and could not be found until it renews its record, minutes later.
+    /// </summary>
+    private void PassOnRecords(Turn turn)
+    {
+        foreach (var record in _store.All(turn.Now))
+        {
+            var closest = turn.Neighbours.Table.Closest(record.Key, LocateReplicas.Count + 1, skipSuspects: true);
+            foreach (var keeper in closest.Where(contact => contact.Id != record.Key).Take(LocateReplicas.Count))
+                turn.Send(keeper, new StoreFrame(PassOnRequest, record));
+        }
     }
 
     /// <summary>

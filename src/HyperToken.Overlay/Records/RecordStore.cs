@@ -56,6 +56,10 @@ internal sealed class RecordStore
     public SignedRecord? Find(in PeerId key, RecordKind kind, Instant now) =>
         _kept?.Find(key) is { } kept && kept.Record.Kind == kind && kept.Expiry > now ? kept.Record : null;
 
+    /// <summary>Returns the records that have not expired.</summary>
+    public IEnumerable<SignedRecord> All(Instant now) =>
+        _kept?.All.Where(kept => kept.Value.Expiry > now).Select(kept => kept.Value.Record) ?? [];
+
     /// <summary>Removes expired records.</summary>
     public void Advance(Instant now)
     {

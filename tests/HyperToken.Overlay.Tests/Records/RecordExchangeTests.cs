@@ -55,6 +55,26 @@ public sealed class RecordExchangeTests
     }
 
     [Fact]
+    public void A_supernode_that_steps_down_should_pass_its_records_once_to_the_closest_others()
+    {
+        Become(PeerRole.Supernode);
+        _peer.Handle(new SnapshotPublished(Tables.Snapshot(Ids.Of(0), Enumerable.Range(1, 12).Select(i => Ids.Peer(i)))), default, _output);
+        Answer<StoreReplyFrame>(new StoreFrame(1, _record));
+
+        Become(PeerRole.Leaf, Ids.Peer(1));
+        Become(PeerRole.Leaf, Ids.Peer(1), Ids.Peer(2));
+
+        var stores = _output.TakeSent<StoreFrame>();
+        var closest = Enumerable.Range(1, 12).Select(i => Ids.Of(i)).Where(id => id != _record.Key).ToList();
+        closest.Sort((one, other) => _record.Key.CompareDistance(one, other));
+        Assert.Equal(closest.Take(LocateReplicas.Count), stores.Select(store => store.To.Id));
+        Assert.All(stores, store => Assert.Same(_record, store.Frame.Record));
+
+        Receive(new StoreReplyFrame(stores[0].Frame.Request, StoreOutcome.Stored));
+        Assert.Equal(0, _peer.Counters.UnmatchedReplies);
+    }
+
+    [Fact]
     public void A_bad_record_should_be_answered_and_not_be_kept()
     {
         Become(PeerRole.Supernode);
