@@ -18,9 +18,6 @@ internal readonly record struct Arrival(Contact From, BroadcastFrame Frame, Enve
     /// <summary>Whether it is a part of a pack, and the sender gets its one answer for another part, or for the whole.</summary>
     public bool NeedsNoAnswer { get; init; }
 
-    /// <summary>The leaves that relied on this peer when the frame arrived.</summary>
-    public IReadOnlyList<Contact>? PrimaryLeaves { get; init; }
-
     public HopHeader Header => Frame.Header;
 
     public Envelope Envelope => Frame.Envelope;

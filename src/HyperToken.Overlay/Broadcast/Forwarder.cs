@@ -20,6 +20,9 @@ internal sealed class Forwarder(
     PeerCounters counters,
     PeerScratch scratch)
 {
+    /// <summary>A header tells no age below this.</summary>
+    private static readonly TimeSpan UntoldAge = TimeSpan.FromSeconds(1);
+
     private static readonly NaivePlan Naive = new();
     private EpidemicPlan? _epidemic;
 
@@ -62,11 +65,10 @@ internal sealed class Forwarder(
         if (turn.Neighbours.Role is not { } role)
             return;
 
-        // A leaf that has changed its primary during a slow validation was too late for the new one's copy.
-        var former = (arrival.PrimaryLeaves ?? []).Select(leaf => leaf.Id);
-        var recipients = ReferenceEquals(arrival.PrimaryLeaves, role.PrimaryLeaves)
-            ? role.PrimaryLeaves
-            : [.. role.PrimaryLeaves, .. role.StandbyLeaves.IntersectBy(former, leaf => leaf.Id)];
+        // A leaf that has changed its primary since the message was published may have been too late for the new one's copy.
+        var publishedAt = turn.Now - arrival.AgeAt(turn.Now) - UntoldAge;
+        Contact[] recipients =
+            [.. role.PrimaryLeaves, .. role.FormerPrimaryLeaves.Where(former => former.Until >= publishedAt).Select(former => former.Leaf)];
         SendToLeaves(arrival.ToHeld(turn.Now), arrival.Messages[0].Origin, arrival.From.Id, recipients, standbys: [], turn);
     }
 

@@ -89,11 +89,7 @@ internal sealed class PayloadReceiver(
         if (messages[0].Chunk is not null && !large.Accepts(messages[0]))
             return Refuse(count: 1, isSendersFault: false);
 
-        var arrival = new Arrival(from, frame, messages, form, turn.Now)
-        {
-            NeedsNoAnswer = turn.Output is WithoutAnswers,
-            PrimaryLeaves = turn.Neighbours.Role?.PrimaryLeaves,
-        };
+        var arrival = new Arrival(from, frame, messages, form, turn.Now) { NeedsNoAnswer = turn.Output is WithoutAnswers };
         if (Filter?.TryHoldBack(arrival, turn) != true)
             return Accept(arrival, turn);
 

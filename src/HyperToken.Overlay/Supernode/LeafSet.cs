@@ -26,6 +26,10 @@ internal sealed class LeafSet
     /// <summary>All attached leaves.</summary>
     public IEnumerable<Leaf> All => _leaves.Values;
 
+    /// <inheritdoc cref="RoleSnapshot.FormerPrimaryLeaves"/>
+    public IEnumerable<(Contact Leaf, Instant Until)> FormerPrimaries =>
+        All.Where(leaf => leaf.PrimaryUntil is not null).Select(leaf => (leaf.Contact, leaf.PrimaryUntil!.Value));
+
     /// <summary>Attaches a leaf, switches it between primary and standby, or records its heartbeat.</summary>
     /// <returns>Whether the leaf is now primary, standby or refused, and whether the call attached, switched or removed it.</returns>
     public (RegisterOutcome Outcome, bool HasChanged) Register(Contact contact, RegisterFrame register, Instant now)
@@ -44,6 +48,7 @@ internal sealed class LeafSet
         _leaves[contact.Id] = new Leaf(contact, isPrimary, register.Score, register.IsEligible, now)
         {
             RegularHeartbeats = isRegular ? known!.RegularHeartbeats + 1 : 0,
+            PrimaryUntil = isPrimary ? null : known is { IsPrimary: true } ? now : known?.PrimaryUntil,
         };
         return (isPrimary ? RegisterOutcome.Primary : RegisterOutcome.Standby, hasChanged);
     }
@@ -140,5 +145,8 @@ internal sealed class LeafSet
     {
         /// <summary>The number of heartbeats in a row that changed nothing, and did not come early.</summary>
         public int RegularHeartbeats { get; init; }
+
+        /// <summary>The time at which a standby leaf stopped being a primary one, or null if it never was.</summary>
+        public Instant? PrimaryUntil { get; init; }
     }
 }

@@ -37,6 +37,9 @@ public sealed class RoleSnapshot
     /// <summary>The supernode that a leaf sends its messages to. Null for supernodes, and for leaves without one.</summary>
     public Contact? Primary => IsLeaf && Supernodes.Count > 0 ? Supernodes[0] : null;
 
+    /// <summary>The standby leaves that were primary ones before, each with the time at which that ended.</summary>
+    internal IReadOnlyList<(Contact Leaf, Instant Until)> FormerPrimaryLeaves { get; init; } = [];
+
     internal RoleSnapshot WithoutSupernode(PeerId id) =>
         new(Role, [.. Supernodes.Where(supernode => supernode.Id != id)], [.. PrimaryLeaves], [.. StandbyLeaves]);
 }

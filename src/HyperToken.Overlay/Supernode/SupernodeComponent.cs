@@ -392,11 +392,13 @@ public sealed class SupernodeComponent
             return;
 
         _own.HasChanged = false;
-        output.Signal(new RolePublished(new RoleSnapshot(
-            Role,
-            _leaf.Supernodes.ToContacts(),
-            [.. _supernode.Leaves.All.Where(leaf => leaf.IsPrimary).Select(leaf => leaf.Contact)],
-            [.. _supernode.Leaves.All.Where(leaf => !leaf.IsPrimary).Select(leaf => leaf.Contact)])));
+        var leaves = _supernode.Leaves;
+        Contact[] primaries = [.. leaves.All.Where(leaf => leaf.IsPrimary).Select(leaf => leaf.Contact)];
+        Contact[] standbys = [.. leaves.All.Where(leaf => !leaf.IsPrimary).Select(leaf => leaf.Contact)];
+        output.Signal(new RolePublished(new RoleSnapshot(Role, _leaf.Supernodes.ToContacts(), primaries, standbys)
+        {
+            FormerPrimaryLeaves = [.. leaves.FormerPrimaries],
+        }));
     }
 
     /// <summary>Adds up to 25 % of jitter to an interval, so that peers that started together do not stay synchronised.</summary>

@@ -208,6 +208,31 @@ public sealed class ValidatingNetworkTests
         Assert.All(leaves, leaf => Assert.Equal(expected, leaf.Delivered.Count));
     }
 
+    [Theory]
+    [InlineData(0, false)]
+    [InlineData(4, true)]
+    public void A_declined_message_should_go_to_a_standby_leaf_that_was_primary_when_it_was_published(byte ageSeconds, bool expected)
+    {
+        Join(30, new PeerSettings { Strategy = RoutingStrategy.Supernode, Supernode = SupernodePreset.Quick.Settings });
+        var supernode = _network.Nodes.First(node => node != Origin && node.Peer.Peer.Neighbours.Role!.PrimaryLeaves.Count > 1);
+        var leaf = _network.Find(supernode.Peer.Peer.Neighbours.Role!.PrimaryLeaves.First(each => each.Id != Origin.Id).Id);
+        Decline(supernode, "ban");
+
+        // The leaf's own heartbeats would make it primary again.
+        supernode.Drops = _ => true;
+        supernode.Do(peer => peer.Receive(leaf.Contact, new RegisterFrame(IsPrimary: false, Score: 0, IsEligible: false), _network.Now));
+        _network.RunFor(TimeSpan.FromSeconds(2));
+
+        Broadcast();
+        var envelope = Assert.Single(Origin.Memory.Recent());
+        var repaired = new BroadcastFrame(new HopHeader(envelope.Id, BroadcastPlan.Repair, ageSeconds, Hops: 1), envelope);
+        List<(PeerId To, FrameKind Kind)> sent = [];
+        _network.Sent = (to, frame) => sent.Add((to.Id, frame.Kind));
+        supernode.Do(peer => peer.Receive(Origin.Contact, repaired, _network.Now));
+
+        Assert.Equal(expected, sent.Contains((leaf.Id, FrameKind.Broadcast)));
+    }
+
     [Fact]
     public void A_leaf_should_turn_to_its_next_supernode_at_once_if_one_declines()
     {
