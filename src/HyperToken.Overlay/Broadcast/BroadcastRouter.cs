@@ -25,7 +25,6 @@ public sealed class BroadcastRouter : IPeerFeature
     private readonly PeerCounters _counters;
     private readonly TreeBroadcasts _tree;
     private readonly SubtreeTracker _subtrees;
-    private readonly LeafUplink _uplink;
     private readonly LargeMessages _large;
     private readonly Forwarder _forwarder;
 
@@ -88,12 +87,12 @@ public sealed class BroadcastRouter : IPeerFeature
         var extraCopies = settings is { Plan: not BroadcastPlan.Epidemic, Tree.ConfiguredExtraCopies: not 0 and var count }
             ? new ExtraCopies(count, congestion, signatures, random, counters, scratch)
             : null;
-        _uplink = new LeafUplink(_tree.Timeouts, congestion, counters, window, _large.OwnChunks) { ExtraCopies = extraCopies };
+        Uplink = new LeafUplink(_tree.Timeouts, congestion, counters, window, _large.OwnChunks) { ExtraCopies = extraCopies };
 
         _forwarder = new Forwarder(settings, _tree, congestion, signatures, random, counters, scratch) { ExtraCopies = extraCopies };
         var overloadDetector = delaysAcks ? new ClusterOverloadDetector() : null;
         Publisher = new BroadcastPublisher(
-            settings, memory, congestion, signatures, _tree, _forwarder, _uplink, _large, window, random, counters)
+            settings, memory, congestion, signatures, _tree, _forwarder, Uplink, _large, window, random, counters)
         {
             Signer = signer,
             OverloadDetector = overloadDetector,
@@ -110,13 +109,13 @@ public sealed class BroadcastRouter : IPeerFeature
     /// <summary>The time at which <see cref="Advance"/> has to be called next.</summary>
     public Instant NextDeadline => Instant.Min(
         Instant.EarliestOf(Congestion.NextDeadline, _memory.Losses?.NextDeadline ?? Instant.Never, _tree.Counts.NextDeadline),
-        Instant.EarliestOf(_subtrees.NextDeadline, _uplink.NextDeadline, Receiver.NextDeadline, _large.NextDeadline));
+        Instant.EarliestOf(_subtrees.NextDeadline, Uplink.NextDeadline, Receiver.NextDeadline, _large.NextDeadline));
 
     /// <summary>
     /// Tree plan: the number of subtrees, over all messages, that nobody has acknowledged yet. "Region" means a subtree here, not a
     /// geographic region. At a leaf, each unacknowledged message counts as one.
     /// </summary>
-    public int OpenRegions => _subtrees.OpenSubtrees + _uplink.Count;
+    public int OpenRegions => _subtrees.OpenSubtrees + Uplink.Count;
 
     /// <summary>Tree plan: the number of this peer's own messages that are not fully acknowledged.</summary>
     public int OwnUnacknowledged => Publisher.OwnUnacknowledged;
@@ -130,6 +129,8 @@ public sealed class BroadcastRouter : IPeerFeature
     internal BroadcastPublisher Publisher { get; }
 
     internal PayloadReceiver Receiver { get; }
+
+    internal LeafUplink Uplink { get; }
 
     /// <inheritdoc cref="TreeBroadcasts.Timeouts"/>
     internal ResponseTimeouts Timeouts => _tree.Timeouts;
@@ -205,9 +206,9 @@ public sealed class BroadcastRouter : IPeerFeature
         {
             // The TryMatch methods also process the frame, if it answers a request for a count, or a message of this leaf.
             case not null when _tree.Counts.TryMatch(from, frame, turn):
-            case AckFrame ack when _uplink.TryMatchAck(from, ack, turn):
-            case DoneFrame served when _uplink.TryMatchDone(served, turn):
-            case DeclineFrame decline when _uplink.TryMatchDecline(from, decline, turn):
+            case AckFrame ack when Uplink.TryMatchAck(from, ack, turn):
+            case DoneFrame served when Uplink.TryMatchDone(served, turn):
+            case DeclineFrame decline when Uplink.TryMatchDecline(from, decline, turn):
                 break;
             case OfferFrame offer when Receiver.Filter?.TryAnswerOffer(from, offer.Id, isRollCall: offer.Height == 0, turn) == true:
             case ServeFrame serve when Receiver.Filter?.TryAnswerOffer(from, serve.Id, isRollCall: false, turn) == true:
@@ -226,12 +227,12 @@ public sealed class BroadcastRouter : IPeerFeature
                 break;
             // A former supernode, now a leaf, declines to forward the message.
             case HaveFrame { Served: 0 } have when from.Mode == ContactMode.Leaf:
-                _uplink.OnSendFailed(from, have.Id, turn.Now);
+                Uplink.OnSendFailed(from, have.Id, turn.Now);
                 _subtrees.OnDelegateIsLeaf(from, have.Id, turn);
                 break;
 
             // From anybody else, the same answer to a payload means that its validator needs time. OnHave does this for delegates.
-            case HaveFrame { Served: 0 } have when _uplink.TryAwaitVerdict(from, have.Id, _settings.Tree.MaxTimeout):
+            case HaveFrame { Served: 0 } have when Uplink.TryAwaitVerdict(from, have.Id, _settings.Tree.MaxTimeout):
                 break;
             case HaveFrame have:
                 _subtrees.OnHave(from, have, turn);
@@ -264,7 +265,7 @@ public sealed class BroadcastRouter : IPeerFeature
         if (frame is BroadcastFrame lost)
         {
             _counters.PayloadsLost += lost.Envelope.Count;
-            _uplink.OnSendFailed(contact, lost.Header.Id, turn.Now);
+            Uplink.OnSendFailed(contact, lost.Header.Id, turn.Now);
         }
 
         _subtrees.OnSendFailed(contact, frame, turn);
@@ -281,17 +282,17 @@ public sealed class BroadcastRouter : IPeerFeature
         else if (signal is ContactAdded added)
             _tree.Counts.RollCall.OnContactAdded(added.Contact, turn);
         else if (signal is RolePublished { Snapshot: { Role: PeerRole.Leaf, Supernodes.Count: > 0 } })
-            _uplink.OnSupernodeFound();
+            Uplink.OnSupernodeFound();
         else if (signal is PeerWoke)
-            _uplink.OnWoke(turn.Now);
+            Uplink.OnWoke(turn.Now);
     }
 
     void IPeerFeature.Advance(Turn turn)
     {
         Congestion.Advance(turn);
         _subtrees.Advance(turn);
-        if (_uplink.IsInUse(turn.Neighbours))
-            _uplink.Advance(turn);
+        if (Uplink.IsInUse(turn.Neighbours))
+            Uplink.Advance(turn);
         else
             Publisher.PublishUplinkBacklog(turn);
 
@@ -322,7 +323,7 @@ public sealed class BroadcastRouter : IPeerFeature
     }
 
     /// <inheritdoc cref="LeafUplink.OnSupernodeLeft"/>
-    internal void OnSupernodeLeft(Contact supernode, Turn turn) => _uplink.OnSupernodeLeft(supernode, turn);
+    internal void OnSupernodeLeft(Contact supernode, Turn turn) => Uplink.OnSupernodeLeft(supernode, turn);
 
     /// <summary>
     /// Moves older messages into the <see cref="MessageArchive"/>, unless this peer is a leaf that may still have to resend messages to its
@@ -330,7 +331,7 @@ public sealed class BroadcastRouter : IPeerFeature
     /// </summary>
     internal void Archive()
     {
-        if (_uplink.Count == 0)
+        if (Uplink.Count == 0)
             _memory.Archive();
     }
 

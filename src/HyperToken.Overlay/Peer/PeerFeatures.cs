@@ -57,7 +57,10 @@ internal sealed class PeerFeatures
             OnClaimConflict);
         Repair = new RepairExchange(
             settings.Broadcast, memory, Broadcasts.Congestion, signatures, Broadcasts.Scores, Broadcasts.PartialMessages, random, counters,
-            scratch, settings.Supernode);
+            scratch, settings.Supernode)
+        {
+            Uplink = Broadcasts.Uplink,
+        };
         Records = new RecordExchange(self.Id, settings, incarnation, keys, random, lookups, counters, OnLeafLocated)
         {
             Verifier = authentication.Verifier,

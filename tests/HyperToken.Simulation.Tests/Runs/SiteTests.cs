@@ -212,12 +212,17 @@ public sealed class SiteTests
     /// <summary>Returns at every step of the way from a leaf to a server of its own.</summary>
     public static TheoryData<int> OfflineSeconds => [.. Enumerable.Range(5, 16).Select(step => 2 * step), 300];
 
+    /// <summary>The seed decides whether repair or a supernode reaches the returning leaf first.</summary>
     [Theory]
     [MemberData(nameof(OfflineSeconds))]
-    public void What_a_leaf_has_published_offline_should_reach_every_server_when_it_returns(int offlineSeconds)
+    public void What_a_leaf_has_published_offline_should_reach_every_server_when_it_returns(int offlineSeconds) =>
+        Assert.All(Enumerable.Range(1, 20), seed => PublishOfflineAndReturn(offlineSeconds, (ulong)seed));
+
+    private void PublishOfflineAndReturn(int offlineSeconds, ulong seed)
     {
         var repair = new RepairSettings { Window = TimeSpan.FromSeconds(12), Retention = TimeSpan.FromSeconds(24) };
-        _run = new SiteRun(Settings with { Broadcast = new BroadcastSettings { Repair = repair } }, seed: 1);
+        _run = new SiteRun(Settings with { Broadcast = new BroadcastSettings { Repair = repair } }, seed);
+        _outerAddresses = 0;
         var servers = StartAll(Enumerable.Range(0, 4).Select(_ => NewPublic()));
         var laptop = Start(NewHome());
         RunFor(seconds: 30);

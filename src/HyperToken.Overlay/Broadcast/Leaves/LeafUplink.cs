@@ -124,6 +124,22 @@ internal sealed class LeafUplink
         return pending.To is null ? 0 : 1;
     }
 
+    /// <summary>
+    /// Answers a server's request for a message that has waited here through an outage, so that the server forwards it. A repaired copy
+    /// would count the outage towards its age. It could expire before it has spread, and the server would then take the hand-in for a
+    /// duplicate, and acknowledge it without forwarding it.
+    /// </summary>
+    /// <returns>Whether the message was sent.</returns>
+    public bool TryHandInTo(Contact server, HeldMessage held, Turn turn)
+    {
+        if (server.Mode == ContactMode.Leaf || Find(held.Id) is not { } pending || pending.Uncounted == TimeSpan.Zero)
+            return false;
+
+        SendTo(server, pending, turn);
+        NextDeadline = Instant.Min(NextDeadline, pending.DueAt);
+        return true;
+    }
+
     /// <summary>Processes an acknowledgement from a supernode.</summary>
     /// <returns>Whether it belongs to a waiting message.</returns>
     public bool TryMatchAck(Contact from, AckFrame ack, Turn turn)
@@ -180,7 +196,8 @@ internal sealed class LeafUplink
 
         _counters.Declined++;
         pending.RecordDecline(from);
-        if ((decline.IsJunk && pending.Rejections.IsConfirmedBy(from)) || SupernodesOf(turn.Neighbours).All(pending.IsDeclinedBy))
+        var isDeclinedByAll = SupernodesOf(turn.Neighbours) is { Count: > 0 } supernodes && supernodes.All(pending.IsDeclinedBy);
+        if ((decline.IsJunk && pending.Rejections.IsConfirmedBy(from)) || isDeclinedByAll)
         {
             GiveUp(pending, turn);
         }
@@ -326,15 +343,22 @@ internal sealed class LeafUplink
 
     private void Send(PendingMessage pending, Turn turn)
     {
-        LeaveBacklog(pending);
-        pending.To = pending.NextAmong(SupernodesOf(turn.Neighbours));
-        if (pending.To is not { } to)
+        if (pending.NextAmong(SupernodesOf(turn.Neighbours)) is { } supernode)
         {
-            pending.Restart(turn.Now);
-            pending.DueAt = turn.Now + SupernodePollInterval;
+            SendTo(supernode, pending, turn);
             return;
         }
 
+        LeaveBacklog(pending);
+        pending.To = null;
+        pending.Restart(turn.Now);
+        pending.DueAt = turn.Now + SupernodePollInterval;
+    }
+
+    private void SendTo(Contact to, PendingMessage pending, Turn turn)
+    {
+        LeaveBacklog(pending);
+        pending.To = to;
         pending.RecordAttempt(to, turn.Now);
         pending.Payload = _congestion.OnSent(pending.Held, turn.Now);
         pending.DueAt = turn.Now + _timeouts.Of(to, turn.Neighbours);

@@ -1,4 +1,5 @@
 using HyperToken.Overlay.Broadcast.Chunks;
+using HyperToken.Overlay.Broadcast.Leaves;
 using HyperToken.Overlay.Broadcast.Signatures;
 using HyperToken.Overlay.Broadcast.Tree;
 using HyperToken.Overlay.Identity;
@@ -84,6 +85,9 @@ internal sealed class RepairExchange : IPeerFeature
     public int KeptMessageCount => _memory.Count;
 
     public AbsenceDetector Absence { get; }
+
+    /// <summary>The way of a leaf's own messages, which has priority over repair after an outage.</summary>
+    public LeafUplink? Uplink { get; init; }
 
     /// <summary>The time at which <see cref="Advance"/> has to be called next.</summary>
     public Instant NextDeadline =>
@@ -237,16 +241,18 @@ internal sealed class RepairExchange : IPeerFeature
                 continue;
 
             var lineRate = _congestion.RepairRateFor(message.AgeAt(turn.Now));
-            if (_budget.TryConsume(from.Id, message.Length, lineRate, turn.Now) && _signatures.TryPrepareForward(message))
-            {
-                _counters.Served += message.Count;
-                _counters.PayloadsSent += message.Count;
-                turn.Send(from, new BroadcastFrame(message.RepairHeader(turn.Now), message.Envelope));
-            }
-            else
+            if (!_budget.TryConsume(from.Id, message.Length, lineRate, turn.Now) || !_signatures.TryPrepareForward(message))
             {
                 _counters.ServesRefused += message.Count;
+                continue;
             }
+
+            _counters.Served += message.Count;
+            if (Uplink?.TryHandInTo(from, message, turn) == true)
+                continue;
+
+            _counters.PayloadsSent += message.Count;
+            turn.Send(from, new BroadcastFrame(message.RepairHeader(turn.Now), message.Envelope));
         }
     }
 
