@@ -74,6 +74,8 @@ internal sealed class Attachment(SupernodeLoad load, bool wantsPrimary)
         DueAt = dueAt;
     }
 
+    public void BringHeartbeatForwardTo(Instant time) => DueAt = Instant.Min(DueAt, time);
+
     public void OnResponse(SupernodeLoad answer, int networkSize, Instant dueAt)
     {
         Load = answer;

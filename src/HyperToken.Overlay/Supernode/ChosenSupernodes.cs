@@ -17,6 +17,9 @@ internal sealed class ChosenSupernodes
     /// <summary>The number of requests per heartbeat interval if a supernode does not answer.</summary>
     private const int RequestsPerHeartbeat = 4;
 
+    /// <summary>For a standby that gets every second heartbeat: two of the primary's intervals at their largest jitter.</summary>
+    private const double MaxIntervalsBetweenHeartbeats = 2.25;
+
     /// <summary>The number of heartbeat intervals after which a full supernode may be asked again.</summary>
     private const int FullExpiryHeartbeats = 2;
 
@@ -149,6 +152,9 @@ internal sealed class ChosenSupernodes
             MakePrimary(attachment, turn);
         else if ((attachment.WantsPrimary && answersLatestRequest) || _primary == attachment)
             OnPrimaryRefused(attachment, directory, turn);
+
+        if (attachment == _primary)
+            GiveNextStandbyItsTurn(turn.Now);
 
         return DropSurplus(turn) || isNew || before != _primary;
     }
@@ -316,14 +322,24 @@ internal sealed class ChosenSupernodes
     private RegisterFrame CreateRegisterFrame(bool isPrimary) => new(isPrimary, OwnRating.Score, OwnRating.IsEligible);
 
     /// <summary>
-    /// Returns the time until the next heartbeat, with jitter, so that the leaves of a supernode do not stay synchronised. A supernode
-    /// keeps a leaf for three intervals, so even a standby's longer delay leaves time for all retries.
+    /// Returns the time until the next heartbeat, with jitter, so that the leaves of a supernode do not stay synchronised. A standby that
+    /// gets fewer heartbeats normally has its turn before its longer delay ends. A supernode keeps a leaf for three intervals, so even
+    /// that delay leaves time for all retries.
     /// </summary>
-    private TimeSpan HeartbeatDelay(Attachment attachment)
-    {
-        var intervals = _settings.ConfiguredHeartbeatInterval is null && attachment.IsSettledStandby ? 2 : 1;
-        return (intervals * _settings.HeartbeatInterval) + ((_random.Next(64) - 32) * (_settings.HeartbeatInterval / 256));
-    }
+    private TimeSpan HeartbeatDelay(Attachment attachment) => GetsFewerHeartbeats(attachment)
+        ? MaxIntervalsBetweenHeartbeats * _settings.HeartbeatInterval
+        : _settings.HeartbeatInterval + ((_random.Next(64) - 32) * (_settings.HeartbeatInterval / 256));
+
+    private bool GetsFewerHeartbeats(Attachment attachment) => _settings.ConfiguredHeartbeatInterval is null && attachment.IsSettledStandby;
+
+    /// <summary>
+    /// Lets the standbys that get fewer heartbeats take turns halfway between the primary's. If all its supernodes fail together, a leaf
+    /// learns of that only from its next heartbeat, so even gaps make up for the lower rate.
+    /// </summary>
+    private void GiveNextStandbyItsTurn(Instant now) =>
+        _all.Where(attachment => GetsFewerHeartbeats(attachment) && attachment.UnansweredRequests == 0)
+            .MinBy(attachment => attachment.DueAt)
+            ?.BringHeartbeatForwardTo(now + (_settings.HeartbeatInterval / 2));
 
     private void AddAndRegister(SupernodeDirectory.Entry known, bool isPrimary, SupernodeDirectory directory, Turn turn)
     {

@@ -33,6 +33,39 @@ public sealed class ChosenSupernodesTests
         Assert.Equal(_attachments.ToContacts()[0].Id, Assert.Single(asked, sent => sent.Frame.IsPrimary).To.Id);
     }
 
+    /// <summary>With three heartbeats at random times in each interval, the next one would be a quarter of an interval away.</summary>
+    [Theory]
+    [InlineData(1UL)]
+    [InlineData(2UL)]
+    [InlineData(3UL)]
+    public void Fewer_heartbeats_to_standbys_should_hardly_delay_a_leaf_whose_supernodes_all_fail(ulong seed)
+    {
+        var settings = new SupernodeSettings();
+        var attachments = new ChosenSupernodes(settings, new RandomSource(seed));
+        Know(3);
+        attachments.RegisterUntilEnough(_directory, Turns.Of(_now, _output));
+
+        List<double> gaps = [];
+        while (gaps.Count < 400)
+        {
+            foreach (var (to, register) in Asked())
+            {
+                var outcome = register.IsPrimary ? RegisterOutcome.Primary : RegisterOutcome.Standby;
+                attachments.OnRegistered(to, new RegisteredFrame(outcome, 10, 20, 0, [], null), _directory, Turns.Of(_now, _output));
+            }
+
+            gaps.Add((attachments.NextDeadline - _now) / settings.HeartbeatInterval);
+            _now = attachments.NextDeadline;
+            attachments.Advance(Turns.Of(_now, _output));
+        }
+
+        var settled = gaps[40..];
+        var heartbeatsPerInterval = settled.Count / settled.Sum();
+        var meanWait = settled.Sum(gap => gap * gap / 2) / settled.Sum();
+        Assert.InRange(heartbeatsPerInterval, 1.9, 2.1);
+        Assert.InRange(meanWait, 0, 0.27);
+    }
+
     [Fact]
     public void A_lost_supernode_should_make_the_others_be_asked_at_once()
     {
