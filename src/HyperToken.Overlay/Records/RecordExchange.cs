@@ -161,8 +161,8 @@ internal sealed class RecordExchange : IPeerFeature
     }
 
     /// <summary>
-    /// Stores the records of a supernode that steps down at those that searches will ask from now on. A leaf does not learn that its
-    /// keepers have stepped down, and could not be found until it renews its record, minutes later.
+    /// Sends each record to the supernodes that searches will ask now that this peer has stepped down. A leaf does not learn that its
+    /// keepers have stepped down, so nobody could find it until it renews its record, minutes later.
     /// </summary>
     private void PassOnRecords(Turn turn)
     {

@@ -86,7 +86,7 @@ internal sealed class RepairExchange : IPeerFeature
 
     public AbsenceDetector Absence { get; }
 
-    /// <summary>The way of a leaf's own messages, which has priority over repair after an outage.</summary>
+    /// <summary>Answers the fetches of messages that this peer has published during an outage.</summary>
     public LeafUplink? Uplink { get; init; }
 
     /// <summary>The time at which <see cref="Advance"/> has to be called next.</summary>
