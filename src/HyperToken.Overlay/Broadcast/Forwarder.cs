@@ -20,9 +20,6 @@ internal sealed class Forwarder(
     PeerCounters counters,
     PeerScratch scratch)
 {
-    /// <summary>Headers give ages in whole seconds, so a message may be older than it seems by this much.</summary>
-    private static readonly TimeSpan AgeResolution = TimeSpan.FromSeconds(1);
-
     private static readonly NaivePlan Naive = new();
     private EpidemicPlan? _epidemic;
 
@@ -66,7 +63,7 @@ internal sealed class Forwarder(
             return;
 
         // A leaf that has changed its primary since the message was published may have been too late for the new one's copy.
-        var publishedAt = turn.Now - arrival.AgeAt(turn.Now) - AgeResolution;
+        var publishedAt = turn.Now - arrival.AgeAt(turn.Now) - HopHeader.AgeResolution;
         Contact[] recipients =
             [.. role.PrimaryLeaves, .. role.FormerPrimaryLeaves.Where(former => former.Until >= publishedAt).Select(former => former.Leaf)];
         SendToLeaves(arrival.ToHeld(turn.Now), arrival.Messages[0].Origin, arrival.From.Id, recipients, standbys: [], turn);

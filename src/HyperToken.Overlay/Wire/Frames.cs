@@ -176,6 +176,9 @@ public readonly record struct HopHeader(
     /// <summary>The highest age that a header can hold, in seconds. Older messages carry this value.</summary>
     public const byte MaxAge = 127;
 
+    /// <summary>Headers give ages in whole seconds.</summary>
+    internal static readonly TimeSpan AgeResolution = TimeSpan.FromSeconds(1);
+
     /// <summary>Tree plan: the regions that the receiver forwards to, or null for all. It is sent only to peers with a region.</summary>
     internal RegionScope? Scope { get; init; }
 

@@ -20,12 +20,6 @@ public sealed class MessageMemory
     /// </summary>
     private const int MaxInFlood = 10_000;
 
-    /// <summary>
-    /// Frames round the age up to whole seconds, so this much is subtracted. Otherwise a message would seem older with every hop, and a
-    /// peer that has just started would conclude that the message predates its start.
-    /// </summary>
-    private static readonly TimeSpan AgeResolution = TimeSpan.FromSeconds(1);
-
     /// <summary>It is a flood if <see cref="MaxInFlood"/> envelopes arrive within this time.</summary>
     private static readonly TimeSpan FloodSpan = TimeSpan.FromMilliseconds(500);
 
@@ -174,8 +168,9 @@ public sealed class MessageMemory
         foreach (var message in messages[1..])
             Admit(stream, message, now);
 
-        // Use the greater of the two known ages: from a digest, or from the frame.
-        held = Keep(new(envelope, now, age + AgeResolution > toldAge ? age : toldAge - AgeResolution, form ?? FormOf(messages[0])));
+        // Use the greater of the two known ages: from a digest, or from the frame. Frames round the age up, so that is undone. Otherwise a
+        // message would seem older with every hop, and a peer that has just started would conclude that the message predates its start.
+        held = Keep(new(envelope, now, Durations.Longer(age, toldAge - HopHeader.AgeResolution), form ?? FormOf(messages[0])));
         return verdict;
     }
 
