@@ -10,6 +10,11 @@ namespace HyperToken.Packages.Tests;
 /// <param name="Before">The block that it continues.</param>
 internal sealed partial record Snippet(string Document, int Line, string[] Code, string[] Prints, Snippet? Before)
 {
+    private const string ReleasedManual = "tests/released-manual";
+
+    /// <summary>Whether it is a web application that is started, and ended once it listens.</summary>
+    public bool Starts { get; private init; }
+
     public string Place => $"{Document}({Line})";
 
     /// <summary>A name for its project.</summary>
@@ -29,11 +34,24 @@ internal sealed partial record Snippet(string Document, int Line, string[] Code,
         }
     }
 
+    /// <summary>The packages beside ours that its manual tells the reader to add.</summary>
+    public IEnumerable<(string Name, string Version)> Packages =>
+        Installation.PackagesIn(IsReleased ? $"{ReleasedManual}/recipes-install.md" : Installation.Recipe)
+            .Union(Installation.PackagesIn(Document));
+
+    /// <summary>Is equal for two blocks that are the same program with the same output, wherever they stand.</summary>
+    public string Identity => string.Join('\n', [.. Chain().SelectMany(block => block.Code), .. Prints, string.Concat(Packages)]);
+
+    private bool IsReleased => Document.StartsWith(Path.Combine(ReleasedManual.Split('/')), StringComparison.Ordinal);
+
     private int Usings => Code.TakeWhile(line => Preamble().IsMatch(line)).Count();
 
     /// <summary>All blocks of the documents that users read.</summary>
     public static IEnumerable<Snippet> ReadAll() =>
         new[] { "README.md", "docs/*/*.md", "src/*/PACKAGE.md" }.SelectMany(Repository.Files).SelectMany(Read);
+
+    /// <summary>All blocks of the latest release's manual.</summary>
+    public static IEnumerable<Snippet> ReadReleased() => Repository.Files($"{ReleasedManual}/*.md").SelectMany(Read);
 
     /// <summary>README's program that bills orders.</summary>
     public static string ReadmeService => ReadAll()
@@ -48,10 +66,13 @@ internal sealed partial record Snippet(string Document, int Line, string[] Code,
             var code = lines[(fence + 1)..Array.IndexOf(lines, "```", fence)];
             var prints = new List<string>();
             Snippet? before = null;
+            var starts = false;
             for (var above = fence - 1; above >= 0 && lines[above].StartsWith("<!--", StringComparison.Ordinal); above--)
             {
                 if (PrintsRemark().Match(lines[above]) is { Success: true } match)
                     prints.Add(match.Groups[1].Value);
+                else if (lines[above] == "<!-- starts -->")
+                    starts = true;
                 else if (lines[above] == "<!-- continues -->" && last is not null)
                     before = last;
                 else
@@ -59,7 +80,7 @@ internal sealed partial record Snippet(string Document, int Line, string[] Code,
                         $"{document}({above + 1}): '{lines[above]}' says nothing about the block below it. See {nameof(SnippetTests)}.");
             }
 
-            yield return last = new Snippet(document, fence + 2, code, [.. prints], before);
+            yield return last = new Snippet(document, fence + 2, code, [.. prints], before) { Starts = starts };
         }
     }
 

@@ -11,8 +11,10 @@ namespace HyperToken.Packages.Tests;
 /// <para>
 /// Comments directly above a block, which no reader sees, say more: <c>&lt;!-- continues --&gt;</c> puts the block before it in front of
 /// it. <c>&lt;!-- prints: TEXT --&gt;</c>, as often as there are texts, has it run, without arguments and input: it ends by itself, well,
-/// and prints each text. It listens on loopback, on port 0.
+/// and prints each text. It listens on loopback, on port 0. <c>&lt;!-- starts --&gt;</c> starts a web application as a cluster of one
+/// node, and waits until it listens.
 /// </para>
+/// <para>The programs of the latest release's manual, in tests/released-manual, are checked in the same way.</para>
 /// </summary>
 [Collection(nameof(PackedFolder))]
 [Trait("Category", "Slow")]
@@ -21,11 +23,16 @@ public sealed partial class SnippetTests(PackedFolder folder)
     [Fact]
     public async Task Programs_in_the_documents_should_compile_and_run_as_printed()
     {
-        Snippet[] snippets = [.. Snippet.ReadAll()];
+        Assert.NotEmpty(Snippet.ReadReleased());
+        Snippet[] snippets =
+        [
+            .. Snippet.ReadReleased().Concat(Snippet.ReadAll())
+                .OrderByDescending(snippet => snippet.Starts)
+                .DistinctBy(snippet => snippet.Identity),
+        ];
         foreach (var snippet in snippets)
         {
-            var packages = Installation.PackagesIn(Installation.Recipe).Union(Installation.PackagesIn(snippet.Document));
-            folder.WriteProject(snippet.Name, folder.Libraries, packages);
+            folder.WriteProject(snippet.Name, folder.Libraries, snippet.Packages);
             folder.Write($"{snippet.Name}/Program.cs", snippet.Program);
         }
 
@@ -36,6 +43,25 @@ public sealed partial class SnippetTests(PackedFolder folder)
 
         // One for each core: the programs have time limits of a few seconds, which they could miss if all started at once.
         await Parallel.ForEachAsync(snippets.Where(snippet => snippet.Prints.Length > 0), async (snippet, _) => await RunAsync(snippet));
+        await Parallel.ForEachAsync(snippets.Where(snippet => snippet.Starts), async (snippet, _) => await StartAsync(snippet));
+    }
+
+    private async Task StartAsync(Snippet snippet)
+    {
+        var port = Ports.Free();
+        var system = SystemName().Match(snippet.Program).Groups[1].Value;
+        folder.Write($"runs/{snippet.Name}/cluster.conf", $$"""
+            akka.actor.provider = cluster
+            akka.remote.dot-netty.tcp { hostname = 127.0.0.1, port = {{port}} }
+            akka.cluster.seed-nodes = ["akka.tcp://{{system}}@127.0.0.1:{{port}}"]
+            """);
+
+        using var program = new RunningProgram(new("dotnet", [folder.ProgramOf(snippet.Name), "--urls", "http://127.0.0.1:0"])
+        {
+            WorkingDirectory = folder.PathOf($"runs/{snippet.Name}"),
+        });
+        await Poll.UntilAsync(
+            () => Task.FromResult(program.LineWith("Application started") is not null), () => $"{program.Output}\n{snippet.Place} starts");
     }
 
     private async Task RunAsync(Snippet snippet)
@@ -54,4 +80,7 @@ public sealed partial class SnippetTests(PackedFolder folder)
 
     [GeneratedRegex(@"^\s*(.+: error .+?)( \[[^\]]+\])?\r?$", RegexOptions.Multiline)]
     private static partial Regex Error();
+
+    [GeneratedRegex("""AddAkka\("(\w+)""")]
+    private static partial Regex SystemName();
 }
