@@ -10,23 +10,16 @@ public sealed class ValidatorTests(Browser browser) : PageTests(browser)
     {
         using var referee = Referee.Start(Browser);
 
-        var (player, observer) = await PlayAsync(referee, source: referee);
-
-        string[] subjects = ["type text", "type text", "key score", "key name", "key score"];
-        Assert.Equal(subjects.Zip(Errors, (subject, reason) => $"{subject}: {reason}"), await player.AskAsync<string[]>("refusals()"));
-        Assert.Equal(["joined", "open", "text"], (await observer.ReceivedAsync()).Order());
+        await AssertOnlyThePlayerNoticesAsync(referee, source: referee);
     }
 
     [BrowserFact(NeedsRelease = true)]
-    public async Task Pages_with_the_released_module_get_errors_and_see_no_gap()
+    public async Task Pages_with_the_released_module_do_the_same()
     {
         using var referee = Referee.Start(Browser);
         using var released = NodeProcess.StartFrom(ReleasedPrograms.Latest, Browser.Machine, ["relay", "--listen", "127.0.0.1:0"]);
 
-        var (player, observer) = await PlayAsync(referee, source: released);
-
-        Assert.Empty(await player.AskAsync<string[]>("refusals()"));
-        Assert.Equal(["hypertoken:refused", "joined", "open", "text"], (await observer.ReceivedAsync()).Order());
+        await AssertOnlyThePlayerNoticesAsync(referee, source: released);
     }
 
     [BrowserFact]
@@ -39,6 +32,15 @@ public sealed class ValidatorTests(Browser browser) : PageTests(browser)
 
         await player.UntilReturnsAsync("refusals()", "key name: No junk.");
         await Task.WhenAll(player.UntilReturnsAsync("entries()", "score=1"), observer.UntilReturnsAsync("entries()", "score=1"));
+    }
+
+    private async Task AssertOnlyThePlayerNoticesAsync(NodeProcess referee, NodeProcess source)
+    {
+        var (player, observer) = await PlayAsync(referee, source);
+
+        string[] subjects = ["type text", "type text", "key score", "key name", "key score"];
+        Assert.Equal(subjects.Zip(Errors, (subject, reason) => $"{subject}: {reason}"), await player.AskAsync<string[]>("refusals()"));
+        Assert.Equal(["joined", "open", "text"], (await observer.ReceivedAsync()).Order());
     }
 
     /// <summary>Lets a page send good and bad content, in a room and then in the lobby.</summary>

@@ -9,7 +9,6 @@ public sealed partial class AbsenceTests : IDisposable
 {
     private const int Absent = 5;
     private const string Warning = "may have missed";
-    private static readonly string Today = AppContext.BaseDirectory;
     private static readonly TimeSpan Window = TimeSpan.FromSeconds(20);
     private static readonly TimeSpan Margin = TimeSpan.FromSeconds(2);
 
@@ -19,7 +18,7 @@ public sealed partial class AbsenceTests : IDisposable
     [LaptopFact]
     public async Task A_laptop_should_repeat_nothing_lose_nothing_of_its_own_and_learn_of_its_absence()
     {
-        var (left, returned) = await SleepAsync(laptopRelease: Today, othersRelease: Today);
+        var (left, returned) = await SleepAsync();
 
         Assert.Empty(_peers.SelectMany(peer => peer.Duplicates()));
         await AssertOnlyTheAbsentWarnsAsync(left, returned);
@@ -28,28 +27,10 @@ public sealed partial class AbsenceTests : IDisposable
     [LaptopFact]
     public async Task A_laptop_whose_clock_runs_during_its_sleep_as_on_Windows_should_do_the_same()
     {
-        var (left, returned) = await SleepAsync(laptopRelease: Today, othersRelease: Today, doesClockStop: false);
+        var (left, returned) = await SleepAsync(doesClockStop: false);
 
         Assert.Empty(_peers.SelectMany(peer => peer.Duplicates()));
         await AssertOnlyTheAbsentWarnsAsync(left, returned);
-    }
-
-    [LaptopFact(needsRelease: true)]
-    public async Task A_laptop_should_repeat_nothing_to_released_peers()
-    {
-        var (left, returned) = await SleepAsync(laptopRelease: Today, othersRelease: ReleasedPrograms.BeforeLifeCycle);
-
-        Assert.Empty(_peers.SelectMany(peer => peer.Duplicates()));
-        await AssertOnlyTheAbsentWarnsAsync(left, returned);
-    }
-
-    /// <summary>Like a paused virtual machine, it does not notice its sleep.</summary>
-    [LaptopFact(needsRelease: true)]
-    public async Task What_a_released_laptop_repeats_should_not_be_delivered()
-    {
-        await SleepAsync(laptopRelease: ReleasedPrograms.BeforeLifeCycle, othersRelease: Today);
-
-        Assert.Empty(_peers[..Absent].SelectMany(peer => peer.Duplicates()));
     }
 
     [MachinesFact]
@@ -79,11 +60,10 @@ public sealed partial class AbsenceTests : IDisposable
     [GeneratedRegex(Warning + " some between (?<from>.{20}) and (?<to>.{20})")]
     private static partial Regex Times();
 
-    private async Task<(DateTimeOffset Left, DateTimeOffset Returned)> SleepAsync(
-        string laptopRelease, string othersRelease, bool doesClockStop = true)
+    private async Task<(DateTimeOffset Left, DateTimeOffset Returned)> SleepAsync(bool doesClockStop = true)
     {
         using var laptop = new Laptop();
-        await StartAsync(othersRelease, laptopRelease, doesClockStop ? laptop.CommandPrefix : [], Listen(Absent));
+        await StartAsync(doesClockStop ? laptop.CommandPrefix : [], Listen(Absent));
 
         // Four publishers fill a new table of streams, so that a fifth makes the peers evict the silent ones.
         await SayAsync("before", speakers: [0, 1, 2, Absent], hearers: _peers);
@@ -110,7 +90,7 @@ public sealed partial class AbsenceTests : IDisposable
 
     private async Task GoOfflineAsync(string[] options, string[] unsent)
     {
-        await StartAsync(Today, Today, prefix: [], options);
+        await StartAsync(prefix: [], options);
         await SayAsync("before", speakers: [0], hearers: _peers);
 
         // The peer must have been in the network for a moment when the messages are published.
@@ -140,7 +120,7 @@ public sealed partial class AbsenceTests : IDisposable
         Assert.All(_peers[..Absent], peer => Assert.DoesNotContain(Warning, peer.Error, StringComparison.Ordinal));
     }
 
-    private async Task StartAsync(string othersRelease, string absentRelease, string[] prefix, string[] options)
+    private async Task StartAsync(string[] prefix, string[] options)
     {
         string[] settings =
         [
@@ -152,11 +132,11 @@ public sealed partial class AbsenceTests : IDisposable
         for (var machine = 0; machine < Absent; machine++)
         {
             string[] command = ["peer", .. Listen(machine), .. machine == 0 ? [] : join];
-            _peers.Add(NodeProcess.StartFrom(othersRelease, [.. _machines.On(machine), .. settings], command));
+            _peers.Add(NodeProcess.StartOn([.. _machines.On(machine), .. settings], command));
             await (machine == 0 ? _peers[0].ReadyAsync() : _peers[machine].JoinedAsync());
         }
 
-        _peers.Add(NodeProcess.StartFrom(absentRelease, [.. _machines.On(Absent), .. settings, .. prefix], ["peer", .. options, .. join]));
+        _peers.Add(NodeProcess.StartOn([.. _machines.On(Absent), .. settings, .. prefix], ["peer", .. options, .. join]));
         await _peers[Absent].JoinedAsync();
     }
 

@@ -21,14 +21,12 @@ public sealed class ClusterReplacementTests : IAsyncLifetime
         return ReplaceAtOnceAsync("abc", "xyz", mebibytes: 480, drains: true);
     }
 
-    [ReleasedTheory]
+    [ReleasedFact]
     [Trait("Run", "Nightly")]
-    [InlineData(Libraries.BeforeLifeCycle)]
-    [InlineData(Libraries.LatestRelease)]
-    public async Task A_backlog_in_log_files_should_outlast_a_rolling_update_onto_empty_disks(Libraries release)
+    public async Task A_backlog_in_log_files_should_outlast_a_rolling_update_onto_empty_disks()
     {
         var nodes = _orders.Add("abc", hasFiles: true);
-        await _orders.StartAsync(nodes, seed: nodes[0], release);
+        await _orders.StartAsync(nodes, seed: nodes[0], Libraries.LatestRelease);
         await _orders.HoldBillingAsync(nodes[0]);
         await _orders.OrderAsync(nodes, each: OrdersIn(mebibytes: 48) / nodes.Length);
 

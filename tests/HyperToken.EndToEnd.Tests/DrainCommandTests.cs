@@ -78,19 +78,5 @@ public sealed class DrainCommandTests : IDisposable
         Assert.Contains(Drained, lines);
     }
 
-    [ReleasedFact]
-    [Trait("Run", "Nightly")]
-    public async Task It_should_say_how_to_replace_a_relay_that_cannot_drain()
-    {
-        var released = await _relays.StartAsync(program: ReleasedPrograms.BeforeLifeCycle);
-
-        var (exitCode, lines, error) = await CommandProcess.RunAsync("drain", released.Admin);
-
-        Assert.Equal(1, exitCode);
-        Assert.Empty(lines);
-        Assert.Contains("cannot drain: it is an older version", error);
-        Assert.Contains("Replace such nodes one at a time, and wait for /ready each time.", error);
-    }
-
     public void Dispose() => _relays.Dispose();
 }

@@ -84,9 +84,5 @@ internal sealed class Laptop : IDisposable
 /// <summary>A test with a <see cref="Laptop"/> on one of several <see cref="Machines"/>.</summary>
 public sealed class LaptopFactAttribute : FactAttribute
 {
-    /// <param name="needsRelease">Whether the test runs one of the <see cref="ReleasedPrograms"/>.</param>
-    public LaptopFactAttribute(bool needsRelease = false) =>
-        Skip = new MachinesFactAttribute().Skip
-            ?? (Laptop.HasCompiler ? null : "no C compiler is installed")
-            ?? (needsRelease ? new ReleasedFactAttribute().Skip : null);
+    public LaptopFactAttribute() => Skip = new MachinesFactAttribute().Skip ?? (Laptop.HasCompiler ? null : "no C compiler is installed");
 }

@@ -7,10 +7,6 @@ namespace HyperToken.EndToEnd.Tests;
 
 public enum Libraries
 {
-    BeforePacks,
-    WithLogs,
-    BeforeDurableTopics,
-    BeforeLifeCycle,
     LatestRelease,
     Today,
 }
@@ -68,7 +64,7 @@ internal sealed class MixedService : IAsyncDisposable
     public void Start(ServiceNode node, Libraries libraries, ServiceNode seed, string settings)
     {
         // The files of the command list the libraries of its folder, the native ones included.
-        var folder = libraries == Libraries.Today ? AppContext.BaseDirectory : CopyOf(libraries);
+        var folder = libraries == Libraries.Today ? AppContext.BaseDirectory : CopyRelease();
         node.Command =
         [
             .. CommandPrefixes.GetValueOrDefault(node, []), "dotnet", "exec",
@@ -146,20 +142,13 @@ internal sealed class MixedService : IAsyncDisposable
     }
 
     /// <summary>Returns a folder with the service's program beside a copy of released libraries. It uses only their public API.</summary>
-    private string CopyOf(Libraries libraries)
+    private string CopyRelease()
     {
-        var folder = Path.Combine(_folder, $"{libraries}");
+        var folder = Path.Combine(_folder, "release");
         if (Directory.Exists(folder))
             return folder;
 
-        var release = libraries switch
-        {
-            Libraries.BeforePacks => ReleasedPrograms.BeforePacks,
-            Libraries.WithLogs => ReleasedPrograms.WithLogs,
-            Libraries.BeforeDurableTopics => ReleasedPrograms.BeforeDurableTopics,
-            Libraries.BeforeLifeCycle => ReleasedPrograms.BeforeLifeCycle,
-            _ => ReleasedPrograms.Latest,
-        };
+        var release = ReleasedPrograms.Latest;
         foreach (var file in Directory.GetFiles(release, "*", SearchOption.AllDirectories))
         {
             var copy = Path.Combine(folder, Path.GetRelativePath(release, file));

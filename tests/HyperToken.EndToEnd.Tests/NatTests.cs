@@ -173,7 +173,7 @@ public sealed class NatTests(ITestOutputHelper output) : IDisposable
 
     private NodeProcess StartReleased(string[] machine, string host) =>
         Keep(NodeProcess.Launch(
-            machine, ReleasedPrograms.BeforeLifeCycle, ["peer", "--listen", $"{host}:4100", "--join", _network.Bootstrap!]));
+            machine, ReleasedPrograms.Latest, ["peer", "--listen", $"{host}:4100", "--join", _network.Bootstrap!]));
 
     private Office NewOffice(int router) => Keep(new Office(_machines.Value, MachineCount, router));
 

@@ -58,7 +58,7 @@ internal sealed class NodeProcess : IDisposable
     /// <param name="arguments">The command line of <c>hypertoken</c>.</param>
     public static NodeProcess StartOn(string[] machine, params string[] arguments) => Launch(machine, AppContext.BaseDirectory, arguments);
 
-    /// <summary>Starts the program in a folder, such as one of the <c>ReleasedPrograms</c>.</summary>
+    /// <summary>Starts the program in a folder, such as <c>ReleasedPrograms.Latest</c>.</summary>
     public static NodeProcess StartFrom(string folder, params string[] arguments) => Launch([], folder, arguments);
 
     /// <summary>Starts the program in a folder on one of several <see cref="Machines"/>.</summary>

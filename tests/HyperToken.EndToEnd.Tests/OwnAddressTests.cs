@@ -150,18 +150,14 @@ public sealed class OwnAddressTests(ITestOutputHelper output) : IDisposable
     }
 
     [ReleasedFact(NeedsMachines = true)]
-    public async Task Released_peers_should_share_the_network_and_confirm_no_address()
+    public async Task Released_peers_should_share_the_network_with_a_peer_that_learns_its_address()
     {
         var cloud = Internet.AddSite("10.0.0");
         var vm = await StartFirstAsync(cloud.AddHost(Port, Port), cloud.OuterAddress);
         await StartAsync(Internet.AddPublic(), ReleasedPrograms.Latest);
-        await UntilCheckedAsync([vm]);
-        Assert.Equal(AddressOf(vm.Host.Address), vm.Address);
-
-        await StartAsync(Internet.AddPublic(), ReleasedPrograms.BeforeLifeCycle);
+        await StartAsync(Internet.AddPublic(), ReleasedPrograms.Latest);
         await StartAllAsync([Internet.AddPublic(), Internet.AddPublic(), NewHome()]);
         await UntilAsync([vm], peer => peer.Address == AddressOf(cloud.OuterAddress));
-        await StartAsync(NewHome(), ReleasedPrograms.BeforeLifeCycle);
         await UntilAsync([await StartAsync(NewHome(), ReleasedPrograms.Latest)], peer => peer.IsLeaf);
 
         await SayAsync("hello", _peers, hearers: _peers);

@@ -17,7 +17,7 @@ internal sealed class RelayFleet : IDisposable
     /// <summary>Starts a relay, and waits until it passes <c>/ready</c>.</summary>
     /// <param name="join">Its bootstrap peer, if it has one.</param>
     /// <param name="inPlaceOf">A relay that has ended, whose port it gets.</param>
-    /// <param name="program">The folder of one of the <see cref="ReleasedPrograms"/>; by default today's.</param>
+    /// <param name="program">The folder of a program, such as <see cref="ReleasedPrograms.Latest"/>; by default today's.</param>
     /// <param name="folder">Its room folder; by default an empty one.</param>
     public async Task<FleetRelay> StartAsync(
         FleetRelay? join = null, FleetRelay? inPlaceOf = null, string? program = null, string? folder = null)
@@ -45,7 +45,8 @@ internal sealed class RelayFleet : IDisposable
         await File.WriteAllTextAsync(config, $"hypertoken {{\n{Settings}\n}}");
         string[] seed = join is null ? [] : ["--join", $"127.0.0.1:{join.Port}"];
         string[] options = ["--listen", $"127.0.0.1:{port}", "--admin", "127.0.0.1:0", "--room-folder", folder, "--config", config];
-        var process = NodeProcess.StartFrom(program ?? AppContext.BaseDirectory, CommandPrefix, ["relay", .. options, .. seed]);
+        string[] arguments = ["relay", .. options, .. seed, .. ClosedNetwork.RelayOptions(_folder)];
+        var process = NodeProcess.StartFrom(program ?? AppContext.BaseDirectory, CommandPrefix, arguments);
         _started.Add(process);
         var admin = (await process.ReadyAsync()).GetProperty("admin").GetString()!;
         return new FleetRelay(process, port, admin, folder);

@@ -19,14 +19,8 @@ public sealed class RelayReplacementTests : IDisposable
         ReplaceBothAsync(new KeptRooms(6000), drains: true);
 
     [ReleasedFact]
-    [Trait("Run", "Nightly")]
     public Task Rooms_should_outlast_an_update_from_the_latest_release_onto_empty_folders() =>
-        ReplaceBothAsync(new KeptRooms(600), release: ReleasedPrograms.Latest);
-
-    [ReleasedFact]
-    [Trait("Run", "Nightly")]
-    public Task Rooms_should_outlast_an_update_from_a_release_without_a_life_cycle_onto_empty_folders() =>
-        ReplaceBothAsync(new KeptRooms(600), release: ReleasedPrograms.BeforeLifeCycle);
+        ReplaceBothAsync(new KeptRooms(60), release: ReleasedPrograms.Latest);
 
     [UnixFact]
     public Task A_stopping_relay_should_find_the_bootstrap_relay_that_has_returned_empty() => ReplaceUnjoinedAsync(new KeptRooms(60));

@@ -4,7 +4,7 @@ using specs::HyperToken.MultiNode.Service;
 
 namespace HyperToken.EndToEnd.Tests;
 
-/// <summary>Current members send each other no signatures. A released node that joins them must still get every message once.</summary>
+/// <summary>A node of the latest release that joins today's members must get every message once.</summary>
 [Trait("Run", "Nightly")]
 public sealed class ReleasedClusterTests : IAsyncLifetime
 {
@@ -15,24 +15,15 @@ public sealed class ReleasedClusterTests : IAsyncLifetime
     private readonly MixedService _service = new();
 
     [ReleasedTheory]
-    [InlineData(Libraries.BeforePacks, "on")]
-    [InlineData(Libraries.BeforePacks, "required")]
-    [InlineData(Libraries.WithLogs, "on")]
-    [InlineData(Libraries.WithLogs, "required")]
-    [InlineData(Libraries.BeforeDurableTopics, "on")]
-    [InlineData(Libraries.BeforeLifeCycle, "on")]
-    [InlineData(Libraries.LatestRelease, "on")]
-    public async Task A_released_node_should_join_while_members_publish_and_share_bursts_with_them(Libraries release, string signatures)
+    [InlineData("on")]
+    [InlineData("required")]
+    public async Task A_released_node_should_join_while_members_publish_and_share_bursts_with_them(string signatures)
     {
         var (first, second) = await StartMembersAsync(hasFiles: false);
         _service.OnTick = () => Array.ForEach([first, second], member => member.Publish(1));
-        var released = await JoinAsync(first, release, $"hypertoken.signatures = {signatures}");
+        var released = await JoinAsync(first, $"hypertoken.signatures = {signatures}");
         await _service.UntilAsync("it hears both", () => released.Plain.HighestOf(first) > 0 && released.Plain.HighestOf(second) > 0);
         _service.OnTick = null;
-
-        // A released node does not ask for a message that it missed before a burst, and may then get it too late to keep the order.
-        await _service.UntilAsync(
-            "it has no gap", () => Array.TrueForAll([first, second], member => released.Plain.HighestOf(member) == member.Ordered));
 
         ServiceNode[] nodes = [first, second, released];
         foreach (var publisher in (ServiceNode[])[second, released])
@@ -51,17 +42,15 @@ public sealed class ReleasedClusterTests : IAsyncLifetime
     }
 
     [ReleasedTheory]
-    [InlineData(Libraries.BeforePacks, "on")]
-    [InlineData(Libraries.BeforePacks, "required")]
-    [InlineData(Libraries.WithLogs, "on")]
-    [InlineData(Libraries.WithLogs, "required")]
-    public async Task A_released_node_should_catch_up_on_what_members_have_sent_without_signatures(Libraries release, string signatures)
+    [InlineData("on")]
+    [InlineData("required")]
+    public async Task A_released_node_should_catch_up_on_what_members_have_sent_without_signatures(string signatures)
     {
         var (first, second) = await StartMembersAsync(hasFiles: false);
         await PublishAsync(first, count: 500, Short);
         await PublishAsync(second, count: 20, Long);
 
-        var released = await JoinAsync(first, release, $"hypertoken.signatures = {signatures}\nhypertoken.broadcast.catch-up = on");
+        var released = await JoinAsync(first, $"hypertoken.signatures = {signatures}\nhypertoken.broadcast.catch-up = on");
 
         await _service.UntilAsync("it has caught up", () => !_service.Accepted.Any(released.Plain.Lacks));
         Assert.Equal(0, released.Plain.Repeated);
@@ -77,7 +66,7 @@ public sealed class ReleasedClusterTests : IAsyncLifetime
         var (first, second) = await StartMembersAsync(hasFiles);
         await PublishAsync(first, count: 500, Short);
         await PublishAsync(second, count: 20, Long);
-        var released = await JoinAsync(first, Libraries.WithLogs, $"hypertoken.signatures = {signatures}");
+        var released = await JoinAsync(first, $"hypertoken.signatures = {signatures}");
 
         released.Replay();
         await PublishAsync(second, count: 20, Short);
@@ -104,10 +93,10 @@ public sealed class ReleasedClusterTests : IAsyncLifetime
         return (first, second);
     }
 
-    private async Task<ServiceNode> JoinAsync(ServiceNode seed, Libraries release, string settings)
+    private async Task<ServiceNode> JoinAsync(ServiceNode seed, string settings)
     {
         var released = _service.Add("released");
-        await _service.StartAsync(released, release, seed, $"{Plain}\n{settings}");
+        await _service.StartAsync(released, Libraries.LatestRelease, seed, $"{Plain}\n{settings}");
         return released;
     }
 

@@ -9,54 +9,21 @@ public sealed class ReleasedLogTests : IAsyncLifetime
 {
     private readonly MixedService _service = new();
 
-    public static TheoryData<Libraries> Releases =>
-        [Libraries.WithLogs, Libraries.BeforeDurableTopics, Libraries.BeforeLifeCycle, Libraries.LatestRelease];
-
     [ReleasedFact]
     public Task Files_of_the_latest_release_should_go_on_where_they_were() => GoOnFromFilesAsync(Libraries.LatestRelease, Libraries.Today);
 
-    [ReleasedTheory]
+    [ReleasedFact]
     [Trait("Run", "Nightly")]
-    [InlineData(Libraries.WithLogs)]
-    [InlineData(Libraries.BeforeDurableTopics)]
-    [InlineData(Libraries.BeforeLifeCycle)]
-    public Task Files_of_an_earlier_release_should_go_on_where_they_were(Libraries release) => GoOnFromFilesAsync(release, Libraries.Today);
-
-    [ReleasedTheory]
-    [Trait("Run", "Nightly")]
-    [MemberData(nameof(Releases))]
-    public Task Files_of_today_should_go_on_where_they_were_after_a_rollback(Libraries release) =>
-        GoOnFromFilesAsync(Libraries.Today, release);
+    public Task Files_of_today_should_go_on_where_they_were_after_a_rollback() => GoOnFromFilesAsync(Libraries.Today, Libraries.LatestRelease);
 
     [ReleasedFact]
     [Trait("Run", "Nightly")]
-    public async Task A_rollback_should_repeat_the_messages_since_an_unconfirmed_one_with_marks_and_skip_none()
-    {
-        var member = _service.Add("member", hasFile: true, isMember: true);
-        await _service.StartAsync(member, Libraries.Today, seed: member, $"{ServiceProgram.Forgets} = 2");
-        for (var round = 0; round < 5; round++)
-            await _service.PublishAsync(member);
-
-        await _service.HandleAsync();
-        await _service.StopAsync(member);
-        var before = member.AsMember.Count;
-        await _service.StartAsync(member, Libraries.WithLogs, seed: member);
-        await _service.UntilAsync("the release repeats them", () => member.AsMember.Count >= before + 99);
-
-        var repeated = member.AsMember.Skip(before).Select(each => (each.Number.Value, each.IsMarked));
-        Assert.Equal(Enumerable.Range(2, 99).Select(value => (value, true)), repeated);
-    }
-
-    [ReleasedTheory]
-    [Trait("Run", "Nightly")]
-    [InlineData(Libraries.BeforeDurableTopics)]
-    [InlineData(Libraries.LatestRelease)]
-    public async Task A_released_keeper_should_keep_the_delays_of_very_many_postponed_messages(Libraries release)
+    public async Task A_released_keeper_should_keep_the_delays_of_very_many_postponed_messages()
     {
         const int Postponed = 20_000;
         var keeper = _service.Add("keeper", hasFile: true);
         var member = _service.Add("member", isMember: true);
-        await _service.StartAsync(keeper, release, seed: keeper);
+        await _service.StartAsync(keeper, Libraries.LatestRelease, seed: keeper);
         await _service.StartAsync(member, Libraries.Today, seed: keeper, $"{ServiceProgram.Postpones} = on");
         for (var published = 1000; published <= Postponed; published += 1000)
         {
@@ -77,15 +44,15 @@ public sealed class ReleasedLogTests : IAsyncLifetime
     public async Task Cursors_that_members_keep_should_outlast_a_rolling_upgrade_and_a_rolling_rollback()
     {
         var (first, second) = (_service.Add("first"), _service.Add("second"));
-        await _service.StartAsync(first, Libraries.WithLogs, seed: first);
-        await _service.StartAsync(second, Libraries.WithLogs, seed: first);
+        await _service.StartAsync(first, Libraries.LatestRelease, seed: first);
+        await _service.StartAsync(second, Libraries.LatestRelease, seed: first);
         await _service.PublishAsync(first);
         await _service.UntilReceivedAsync(first, second);
 
         // The release skips its last save if its keeper has just been late with a response. The last messages then come again, marked.
         var upgraded = await RestartBothAsync(Libraries.Today);
         Assert.All(upgraded, node => Assert.InRange(node.Repeated, 0, MixedService.BatchSize));
-        Assert.Equal(upgraded, await RestartBothAsync(Libraries.WithLogs));
+        Assert.Equal(upgraded, await RestartBothAsync(Libraries.LatestRelease));
 
         async Task<(int Repeated, int Marked)[]> RestartBothAsync(Libraries libraries)
         {
@@ -102,10 +69,9 @@ public sealed class ReleasedLogTests : IAsyncLifetime
         }
     }
 
-    [ReleasedTheory]
+    [ReleasedFact]
     [Trait("Run", "Nightly")]
-    [MemberData(nameof(Releases))]
-    public async Task Released_and_new_members_should_share_a_group_and_hand_it_over_in_both_directions(Libraries release)
+    public async Task Released_and_new_members_should_share_a_group_and_hand_it_over_in_both_directions()
     {
         // On a busy machine a new node may not hear the dispatcher for seconds. Like a node behind a cut, it would then dispatch too.
         const string second = $"{ServiceProgram.AwaitsMember} = on";
@@ -113,25 +79,19 @@ public sealed class ReleasedLogTests : IAsyncLifetime
         var (released, today) = (_service.Add("released", isMember: true), _service.Add("today", isMember: true));
         await _service.StartAsync(publisher, Libraries.Today, seed: publisher);
 
-        // The dispatchers of the releases with durable topics pass messages on only while their own member is busy.
+        // A dispatcher passes messages on only while its own member is busy.
         const string busy = $"{ServiceProgram.Work}.member = 100 ms";
-        var releasedPace = release >= Libraries.BeforeLifeCycle ? busy : "";
-        await _service.StartAsync(released, release, seed: publisher, releasedPace);
+        await _service.StartAsync(released, Libraries.LatestRelease, seed: publisher, busy);
         await _service.StartAsync(today, Libraries.Today, seed: publisher, $"{second}\n{busy}");
         _service.OnTick = PublishUnlessBehind;
         await ShareAsync(dispatcher: released, today);
 
         // The oldest node with a member dispatches.
         await _service.StopAsync(released);
-        await _service.StartAsync(released, release, seed: publisher, $"{second}\n{releasedPace}");
+        await _service.StartAsync(released, Libraries.LatestRelease, seed: publisher, $"{second}\n{busy}");
         await ShareAsync(dispatcher: today, released);
 
-        // This release reads only a cursor's position. After a message that the stopping member leaves open, it repeats confirmed ones.
-        if (release == Libraries.WithLogs)
-            await PauseUntilAllIsHandledAsync();
-
         await _service.StopAsync(today);
-        _service.OnTick = PublishUnlessBehind;
         await _service.StartAsync(today, Libraries.Today, seed: publisher, second);
         await ShareAsync(dispatcher: released, today);
 
@@ -142,12 +102,6 @@ public sealed class ReleasedLogTests : IAsyncLifetime
         {
             if (publisher.Ordered - _service.Handled.Count() < 10)
                 publisher.Publish(1);
-        }
-
-        Task PauseUntilAllIsHandledAsync()
-        {
-            _service.OnTick = null;
-            return _service.UntilAsync("the group handles everything", () => _service.Handled.Count() >= publisher.Ordered);
         }
     }
 

@@ -2,18 +2,13 @@ using System.Globalization;
 using System.Text;
 using System.Text.Json;
 using Akka.Actor;
-using Akka.Configuration;
-using Akka.Streams;
-using Akka.Streams.Dsl;
-using HyperToken.Configuration;
 using HyperToken.Inspection;
 using HyperToken.Overlay.Identity;
-using HyperToken.Topics;
 using Xunit.Abstractions;
 
 namespace HyperToken.EndToEnd.Tests;
 
-/// <summary>Current peers send packs and encrypt. Early releases do neither, and must still receive and forward every message.</summary>
+/// <summary>Peers of the latest release and of today are one network, in which each receives every message once.</summary>
 public sealed class ReleasedPeerTests(ITestOutputHelper output) : IDisposable
 {
     /// <summary>More lines than a link queues frames, so that unpacked packs and their acknowledgements could overflow it.</summary>
@@ -27,32 +22,41 @@ public sealed class ReleasedPeerTests(ITestOutputHelper output) : IDisposable
     private readonly List<NodeProcess> _peers = [];
     private int _lines;
 
+    /// <summary>The other peers keep publishing while one is replaced, and each peer hears all lines of its lifetime.</summary>
     [ReleasedFact]
-    [Trait("Run", "Nightly")]
-    public async Task Peers_of_all_versions_should_hear_everything_once()
+    public async Task Broadcasts_should_outlast_a_rolling_update()
     {
-        var first = Start(Today, Listen);
-        string[] join = [.. Listen, "--join", await ReportedAsync(first, "address")];
-        var second = Start(Today, join);
-        Start(ReleasedPrograms.BeforeSignatures, join);
-        var earlier = Start(ReleasedPrograms.BeforeDurableTopics, join);
-        var previous = Start(ReleasedPrograms.BeforeLifeCycle, join);
-        var latest = Start(ReleasedPrograms.Latest, join);
-        var released = Start(ReleasedPrograms.BeforePacks, join);
-        await Task.WhenAll(_peers.Skip(1).Select(peer => peer.JoinedAsync()));
+        var first = Start(ReleasedPrograms.Latest, Listen);
+        await JoinAsync(ReleasedPrograms.Latest, first);
+        await JoinAsync(ReleasedPrograms.Latest, first);
         await GreetAsync();
 
-        await PublishPacksAsync(through: first, released);
-        await AllSayAsync(count: 200);
+        foreach (var released in _peers.ToArray())
+        {
+            _peers.Remove(released);
+            using (released)
+            {
+                released.Terminate();
+                await AllSayAsync(count: 50);
+                Assert.Equal(0, await released.ExitCodeAsync());
+                Assert.Empty(released.Duplicates());
+            }
 
-        await AssertNoneRefusedOrHeardAgainAsync(first, second, earlier, previous, latest, released);
+            await JoinAsync(Today, _peers[0]);
+            await GreetAsync();
+            await AllSayAsync(count: 50);
+            await AssertNoneRefusedOrHeardAgainAsync([.. _peers]);
+        }
+
+        async Task JoinAsync(string program, NodeProcess other) =>
+            await Start(program, [.. Listen, "--join", await ReportedAsync(other, "address")]).JoinedAsync();
     }
 
     [ReleasedFact]
     [Trait("Run", "Nightly")]
     public async Task Peers_in_regions_should_forward_to_their_own_and_reach_a_released_peer()
     {
-        var released = Start(ReleasedPrograms.WithLogs, Listen);
+        var released = Start(ReleasedPrograms.Latest, Listen);
         string[] join = [.. Listen, "--join", await ReportedAsync(released, "address")];
         string[] regions = ["east", "east", "west", "west"];
         var peers = regions.Select(region => Start(Today, [.. join, .. Configure($"hypertoken.region = {region}")])).ToArray();
@@ -75,7 +79,7 @@ public sealed class ReleasedPeerTests(ITestOutputHelper output) : IDisposable
 
     [ReleasedFact("nginx")]
     [Trait("Run", "Nightly")]
-    public async Task Peers_of_all_versions_should_be_one_network_behind_nginx_and_after_one_has_gone_back()
+    public async Task Peers_of_both_versions_should_be_one_network_behind_nginx_and_after_one_has_gone_back()
     {
         var port = Ports.FreeInARow(5);
         using var beforeToday = LoadBalancer.BeforePeer(port);
@@ -86,8 +90,8 @@ public sealed class ReleasedPeerTests(ITestOutputHelper output) : IDisposable
         string[] withKey = [.. join, "--listen", $"127.0.0.1:{port + 4}", "--key", Path.Combine(_folder, "peer.key")];
         var goingBack = Start(Today, withKey);
         Start(Today, [.. join, .. BehindProxyAt(port)]);
-        Start(ReleasedPrograms.BeforePacks, [.. join, .. BehindProxyAt(port + 2)]);
-        Start(ReleasedPrograms.BeforeSignatures, [.. join, .. Listen]);
+        Start(ReleasedPrograms.Latest, [.. join, .. BehindProxyAt(port + 2)]);
+        Start(ReleasedPrograms.Latest, [.. join, .. Listen]);
         await Task.WhenAll(_peers.Skip(1).Select(peer => peer.JoinedAsync()));
 
         // A leaf dials all its links itself.
@@ -99,12 +103,11 @@ public sealed class ReleasedPeerTests(ITestOutputHelper output) : IDisposable
 
         // On a busy machine, TLS on TCP can time out, and the peers then encrypt inside a WebSocket.
         Assert.Equal(
-            ["tcp tls1.3", "tcp tls1.3", "webSocket none", "webSocket none"],
-            (await CarriersAsync(first)).Select(each => each.Replace("webSocket tls", "tcp tls")).Order(StringComparer.Ordinal));
+            Enumerable.Repeat("tcp tls1.3", 4), (await CarriersAsync(first)).Select(each => each.Replace("webSocket tls", "tcp tls")));
 
         goingBack.Dispose();
         _peers.Remove(goingBack);
-        await Start(ReleasedPrograms.BeforePacks, withKey).JoinedAsync();
+        await Start(ReleasedPrograms.Latest, withKey).JoinedAsync();
         await GreetAsync();
         await AllSayAsync(count: 50);
         Assert.All(_peers, peer => Assert.Empty(peer.Duplicates()));
@@ -119,7 +122,7 @@ public sealed class ReleasedPeerTests(ITestOutputHelper output) : IDisposable
     {
         var forwarder = Start(Today, [.. Listen, .. RequireSignatures()]);
         var released = Start(
-            ReleasedPrograms.BeforePacks, [.. Listen, .. RequireSignatures(), "--join", await ReportedAsync(forwarder, "address")]);
+            ReleasedPrograms.Latest, [.. Listen, .. RequireSignatures(), "--join", await ReportedAsync(forwarder, "address")]);
         await released.JoinedAsync();
         var last = Start(
             Today, ["--leaf", .. RequireSignatures(await OnlyLinkToAsync(released)), "--join", await ReportedAsync(released, "address")]);
@@ -134,21 +137,6 @@ public sealed class ReleasedPeerTests(ITestOutputHelper output) : IDisposable
     }
 
     [ReleasedFact]
-    public async Task A_cluster_with_a_member_of_the_latest_release_should_hear_everything_once()
-    {
-        var port = Ports.FreeInARow(2);
-        var today = Start(Today, MemberAt(port, seedPort: port));
-        await today.ReadyAsync();
-        var released = Start(ReleasedPrograms.Latest, MemberAt(port + 1, seedPort: port));
-        await GreetAsync();
-
-        await AllSayAsync(count: 200);
-
-        await AssertNoneRefusedOrHeardAgainAsync(today, released);
-    }
-
-    [ReleasedFact]
-    [Trait("Run", "Nightly")]
     public async Task A_cluster_with_a_released_member_should_hear_everything_once()
     {
         var port = Ports.FreeInARow(3);
@@ -156,7 +144,7 @@ public sealed class ReleasedPeerTests(ITestOutputHelper output) : IDisposable
         var first = Start(Today, [.. Member(0), .. direct]);
         await first.ReadyAsync();
         var second = Start(Today, [.. Member(1), .. direct]);
-        var released = Start(ReleasedPrograms.BeforePacks, Member(2));
+        var released = Start(ReleasedPrograms.Latest, Member(2));
         await GreetAsync();
 
         await PublishPacksAsync(through: first, released);
@@ -167,38 +155,6 @@ public sealed class ReleasedPeerTests(ITestOutputHelper output) : IDisposable
             async () => await CarriersAsync(second) is ["akkaRemote none", "tcp tls1.3"], () => "today's members do not link directly");
 
         string[] Member(int number) => MemberAt(port + number, seedPort: port);
-    }
-
-    [ReleasedFact]
-    [Trait("Run", "Nightly")]
-    public async Task A_selective_topic_should_be_broadcast_for_a_released_peer_and_arrive_once_behind_it()
-    {
-        var released = Start(ReleasedPrograms.BeforePacks, Listen);
-        using var system = ActorSystem.Create(
-            "leaves", $"{await OnlyLinkToAsync(released)}\nhypertoken.link.handshake-timeout = 30 s\nakka.loglevel = WARNING");
-        var publisher = await JoinAsync(HyperTokenSettings.Create(
-            ConfigurationFactory.ParseString("hypertoken.topics.selective = [tea]").WithFallback(system.Settings.Config)));
-        var subscriber = await JoinAsync(settings: null);
-        var (subscribed, heard) = subscriber.AsSource<int>("tea", 100, OverflowStrategy.Fail)
-            .Take(20)
-            .ToMaterialized(Sink.Seq<int>(), Keep.Both)
-            .Run(system);
-        await subscribed;
-
-        for (var number = 0; number < 20; number++)
-            await publisher.PublishAsync("tea", number);
-
-        Assert.Equal(Enumerable.Range(0, 20), await heard.WaitAsync(Poll.Timeout));
-        await Poll.UntilAsync(
-            async () => await CounterAsync(released, "payload_received") >= 20, () => "the released peer lacks broadcasts");
-        await system.Terminate();
-
-        async Task<HyperTokenTopics> JoinAsync(HyperTokenSettings? settings)
-        {
-            var leaf = await system.HyperToken().StartPeerAsync(new PeerOptions { Keys = KeyPair.Generate(), Settings = settings });
-            await leaf.JoinAsync(await leaf.IntroduceAsync(await ReportedAsync(released, "address")));
-            return await HyperTokenTopics.StartAsync(leaf);
-        }
     }
 
     public void Dispose()
@@ -231,8 +187,7 @@ public sealed class ReleasedPeerTests(ITestOutputHelper output) : IDisposable
 
     private NodeProcess Start(string program, string[] options)
     {
-        string[] admin = program == ReleasedPrograms.BeforeSignatures ? [] : ["--admin", "127.0.0.1:0"];
-        _peers.Add(NodeProcess.StartFrom(program, ["peer", .. options, .. admin]));
+        _peers.Add(NodeProcess.StartFrom(program, ["peer", .. options, "--admin", "127.0.0.1:0"]));
         return _peers[^1];
     }
 

@@ -10,28 +10,9 @@ public sealed class ReleasedRoomTests : IDisposable
     private readonly List<IDisposable> _started = [];
 
     [ReleasedFact]
-    public Task Rooms_should_open_from_a_folder_of_the_latest_release_and_outlast_a_visit_of_its_relay() =>
-        ShareRoomsWithAsync(ReleasedPrograms.Latest);
-
-    [ReleasedFact]
-    [Trait("Run", "Nightly")]
-    public Task Rooms_should_open_from_the_folder_of_a_relay_that_holds_all_rooms_and_outlast_its_visit() =>
-        ShareRoomsWithAsync(ReleasedPrograms.BeforeDurableTopics);
-
-    [ReleasedFact]
-    [Trait("Run", "Nightly")]
-    public Task Rooms_should_open_from_the_folder_of_a_relay_without_a_life_cycle_and_outlast_its_visit() =>
-        ShareRoomsWithAsync(ReleasedPrograms.BeforeLifeCycle);
-
-    public void Dispose()
+    public async Task Rooms_should_open_from_a_folder_of_the_latest_release_and_outlast_a_visit_of_its_relay()
     {
-        _started.ForEach(each => each.Dispose());
-        Directory.Delete(_folder, recursive: true);
-    }
-
-    private async Task ShareRoomsWithAsync(string release)
-    {
-        var released = Start(release, "a");
+        var released = Start(ReleasedPrograms.Latest, "a");
         var kept = await KeepAsync(released, "FOLDER");
         await Poll.UntilAsync(() => Directory.GetFiles(Path.Combine(_folder, "a"), "*.room").Length == kept.Length, () => "not saved");
         released.Dispose();
@@ -45,7 +26,7 @@ public sealed class ReleasedRoomTests : IDisposable
         await Task.WhenAll(live.Select(page => page.WriteAsync("before")));
         await StatusShowsAsync(first, [.. kept, .. live.Select(page => page.Room)]);
 
-        released = Start(release, "e", join);
+        released = Start(ReleasedPrograms.Latest, "e", join);
         await KnowAsync([released, .. relays]);
         await OpenAsync(released, kept);
         kept = [.. kept, .. await KeepAsync(released, "VISITOR")];
@@ -67,6 +48,12 @@ public sealed class ReleasedRoomTests : IDisposable
             Assert.All(["before", "key during 0", "key during 1"], key => Assert.Contains(key, late.Received));
             await ShareAsync("after", [page, late]);
         }));
+    }
+
+    public void Dispose()
+    {
+        _started.ForEach(each => each.Dispose());
+        Directory.Delete(_folder, recursive: true);
     }
 
     private static async Task<string> ReportedAsync(NodeProcess relay, string field) =>
@@ -123,8 +110,11 @@ public sealed class ReleasedRoomTests : IDisposable
         return client;
     }
 
-    private NodeProcess Start(string program, string name, params string[] options) => Own(NodeProcess.StartFrom(
-        program, ["relay", "--listen", "127.0.0.1:0", "--admin", "127.0.0.1:0", "--room-folder", Path.Combine(_folder, name), .. options]));
+    private NodeProcess Start(string program, string name, params string[] options)
+    {
+        string[] common = ["--listen", "127.0.0.1:0", "--admin", "127.0.0.1:0", "--room-folder", Path.Combine(_folder, name)];
+        return Own(NodeProcess.StartFrom(program, ["relay", .. common, .. ClosedNetwork.RelayOptions(_folder), .. options]));
+    }
 
     private T Own<T>(T started)
         where T : IDisposable

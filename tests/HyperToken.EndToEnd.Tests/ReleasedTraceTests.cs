@@ -6,19 +6,11 @@ namespace HyperToken.EndToEnd.Tests;
 public sealed class ReleasedTraceTests
 {
     [ReleasedFact(NeedsMachines = true)]
-    public Task A_trace_should_cross_three_machines_and_pass_a_peer_of_the_latest_release() =>
-        TraceThroughAsync(ReleasedPrograms.Latest, @"\nnear +0\.0 ms\n└─ old +[\d.]+ ms +[\d.]+ ms\n   └─ far +[\d.]+ ms");
-
-    [ReleasedFact(NeedsMachines = true)]
-    [Trait("Run", "Nightly")]
-    public Task A_trace_should_estimate_the_time_of_a_peer_that_reports_none() =>
-        TraceThroughAsync(ReleasedPrograms.BeforeLifeCycle, @"\nnear +0\.0 ms\n└─ old +~[\d.]+ ms\n   └─ far +[\d.]+ ms");
-
-    private static async Task TraceThroughAsync(string release, string expectedTree)
+    public async Task A_trace_should_cross_three_machines_and_pass_a_peer_of_the_latest_release()
     {
         using var machines = new Machines(3);
         var middle = $"{Machines.AddressOf(1)}:4100";
-        using var released = NodeProcess.StartFrom(release, machines.On(1), ["relay", "--name", "old", "--listen", middle]);
+        using var released = NodeProcess.StartFrom(ReleasedPrograms.Latest, machines.On(1), ["peer", "--name", "old", "--listen", middle]);
         await released.ReadyAsync();
 
         // Both are leaves, so their only way to each other is the released peer.
@@ -31,7 +23,7 @@ public sealed class ReleasedTraceTests
         await Poll.UntilAsync(
             async () => (text = await TraceAsync(machines.On(0))).Contains("2 of 2") && text.Contains("repair: nobody"), () => text);
 
-        Assert.Matches(expectedTree, text);
+        Assert.Matches(@"\nnear +0\.0 ms\n└─ old +[\d.]+ ms +[\d.]+ ms\n   └─ far +[\d.]+ ms", text);
         Assert.Equal(0, far.Messages);
     }
 

@@ -2,7 +2,7 @@ using HyperToken.EndToEnd.Tests.Applications;
 
 namespace HyperToken.EndToEnd.Tests;
 
-/// <summary>A peer of the latest release, which knows nothing of validators, sends junk to peers that have one.</summary>
+/// <summary>A peer of the latest release without a validator sends junk to peers that have one.</summary>
 [Trait("Category", "Slow")]
 public sealed class ReleasedValidationTests
 {
