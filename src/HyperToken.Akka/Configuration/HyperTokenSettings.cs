@@ -61,13 +61,16 @@ public sealed record HyperTokenSettings
     /// <summary>The limits for back-pressure on publishers (<c>hypertoken.publish</c>).</summary>
     public required PublishSettings Publish { get; init; }
 
-    /// <summary>
-    /// The secret that all peers of the network share; null if anybody who reaches a peer may join (<c>hypertoken.network-secret</c>).
-    /// </summary>
+    /// <summary>The secret that all peers of the network share, or null (<c>hypertoken.network-secret</c>).</summary>
     public NetworkSecret? NetworkSecret { get; init; }
 
-    /// <summary>The only peers that may link to this peer over a network; empty to allow all (<c>hypertoken.allowed-peers</c>).</summary>
+    /// <summary>The only peers that may link to this peer over a network; empty for no such list (<c>hypertoken.allowed-peers</c>).</summary>
     public IReadOnlyList<PeerId> AllowedPeers { get; init; } = [];
+
+    /// <summary>
+    /// Whether anybody who reaches this peer may join its network (<c>hypertoken.open</c>). A secret or a list of peers still applies.
+    /// </summary>
+    public bool IsOpen { get; init; }
 
     /// <summary>Whether a secret or a list of peers keeps strangers out.</summary>
     internal bool ChecksPeers => NetworkSecret is not null || AllowedPeers.Count > 0;
@@ -145,6 +148,7 @@ public sealed record HyperTokenSettings
                 ? new NetworkSecret(secrets)
                 : null,
             AllowedPeers = ReadPeers(reader),
+            IsOpen = reader.Flag("open"),
             ClaimsFile = reader.Section("claims").Text("file") is { Length: > 0 } file ? file : null,
             Log = LogSection.Read(reader.Section("log")) with { DurableTopics = DurableTopicsSetting.Read(config) },
             SelectiveTopics = ReadSelective(reader.Section("topics")),

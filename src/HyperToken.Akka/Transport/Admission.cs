@@ -14,12 +14,16 @@ namespace HyperToken.Transport;
 internal sealed class Admission(HyperTokenSettings settings)
 {
     public const string StrangerRefusal =
-        "A relay that is strict or in a closed cluster links to no outside peer, because every peer can read all rooms. "
-        + "To admit your own peers, set hypertoken.network-secret (--secret-file) on both sides.";
+        "Strangers are not admitted, because a peer can read all broadcasts and rooms. " + Remedy;
+
+    /// <summary>The line that lets outside peers in.</summary>
+    public const string Remedy =
+        "Give every peer the same hypertoken.network-secret (--secret-file), or admit anybody with hypertoken.open = on (--open).";
 
     private static readonly TimeSpan RecentMismatchWindow = TimeSpan.FromMinutes(1);
 
     private readonly ConditionalWeakTable<IByteChannel, Credentials> _admitted = [];
+    private readonly bool _isOpen = settings.IsOpen;
     private volatile HyperTokenSettings _rules = settings;
     private volatile Mismatch? _lastMismatch;
     private volatile bool _acceptsStrangers = true;
@@ -41,7 +45,7 @@ internal sealed class Admission(HyperTokenSettings settings)
 
     /// <summary>Whether a peer outside the cluster may try the handshake.</summary>
     /// <param name="isDialler">Whether this peer has dialled it.</param>
-    public bool AllowsOutsidePeer(bool isDialler) => _rules.ChecksPeers || (isDialler ? _dialsStrangers : _acceptsStrangers);
+    public bool AllowsOutsidePeer(bool isDialler) => _rules.ChecksPeers || _isOpen || (isDialler ? _dialsStrangers : _acceptsStrangers);
 
     /// <summary>Records a successful handshake. Returns false if the rules have changed during the handshake and now reject it.</summary>
     public bool TryAdmit(IByteChannel channel, LinkHandshake handshake, bool isDialler)
@@ -67,7 +71,7 @@ internal sealed class Admission(HyperTokenSettings settings)
         return Rejected();
     }
 
-    /// <summary>Refuses the connections of strangers from now on. Returns those that are open.</summary>
+    /// <summary>Refuses strangers from now on, unless the peer is open. Returns those that are open.</summary>
     /// <param name="evenIfDialled">Whether that includes the connections that this peer opens.</param>
     public IByteChannel[] RefuseStrangers(bool evenIfDialled)
     {

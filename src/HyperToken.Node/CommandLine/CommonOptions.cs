@@ -11,10 +11,9 @@ internal static class CommonOptions
         HelpName = "FILE",
     };
 
-    /// <param name="extraHelp">Verb-specific text to insert into the description.</param>
-    public static Option<string?> Secret(string extraHelp = "") => new("--secret-file")
+    public static Option<string?> Secret() => new("--secret-file")
     {
-        Description = $"File with the network secret, which all peers share and need in order to join{extraHelp}. "
+        Description = "File with the network secret, which all peers share and need in order to join. "
             + "To rotate the secret, list several, one per line: the first is used, and all are accepted",
         HelpName = "FILE",
     };

@@ -54,7 +54,13 @@ internal sealed class NetworkOptions
         HelpName = "NAME",
     };
 
-    private readonly Option<string?> _secret = CommonOptions.Secret(". Without a secret, anyone who can reach this peer can join");
+    private readonly Option<string?> _secret = CommonOptions.Secret();
+    private readonly Option<bool> _open = new("--open")
+    {
+        Description = "Let anybody who reaches this peer join, read all broadcasts and publish. "
+            + "Peers from other machines need this or --secret-file, and so do all peers that join a relay",
+    };
+
     private readonly Option<string?> _config = CommonOptions.Config();
     private readonly Option<bool> _json = CommonOptions.Json();
     private readonly Option<bool> _logJson = new("--log-json")
@@ -80,7 +86,8 @@ internal sealed class NetworkOptions
     {
         command.Options.Add(_listen);
         _join.AddTo(command);
-        foreach (var option in (Option[])[_advertise, _key, _claims, _messageLog, _name, _secret, .. verbOptions, _config, _json, _logJson])
+        Option[] options = [_advertise, _key, _claims, _messageLog, _name, _secret, _open, .. verbOptions, _config, _json, _logJson];
+        foreach (var option in options)
             command.Options.Add(option);
 
         _logLevel.AddTo(command);
@@ -132,7 +139,8 @@ internal sealed class NetworkOptions
     public Config Configure(ParseResult parsed, Config config) =>
         ConfigurationFactory.ParseString(
             _cluster.ToHocon(parsed, config) + _claims.ToHocon(parsed) + _messageLog.ToHocon(parsed)
-            + SecretFile.ToNetworkSecretHocon(parsed.GetValue(_secret)))
+            + SecretFile.ToNetworkSecretHocon(parsed.GetValue(_secret))
+            + (parsed.GetValue(_open) ? "hypertoken.open = on\n" : ""))
             .WithFallback(config);
 
     /// <summary>The validated options.</summary>
