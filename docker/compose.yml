@@ -22,7 +22,7 @@ services:
       context: ..
       dockerfile: docker/Dockerfile
     command: >-
-      relay --name relay1 --access strict --join ws://relay2:3000 --secret-file /run/secrets/network-secret
+      relay --name relay1 --join ws://relay2:3000 --secret-file /run/secrets/network-secret
       --admin 0.0.0.0:9100 --room-folder /data/rooms
     ports: ["127.0.0.1:3000:3000", "127.0.0.1:9100:9100"]
     volumes: ["relay1:/data"]
@@ -35,7 +35,7 @@ services:
     <<: *node
     depends_on: [relay1]
     command: >-
-      relay --name relay2 --access strict --join ws://relay1:3000 --secret-file /run/secrets/network-secret
+      relay --name relay2 --join ws://relay1:3000 --secret-file /run/secrets/network-secret
       --admin 0.0.0.0:9100 --room-folder /data/rooms
     ports: ["127.0.0.1:3001:3000"]
     volumes: ["relay2:/data"]
@@ -61,7 +61,7 @@ volumes:
   relay1:
   relay2:
 
-# Example secrets, safe only while no other machine can reach the network. Replace them before you expose a port.
+# docker/make-secrets.sh makes these files.
 secrets:
   network-secret:
     file: secrets/network-secret

@@ -33,7 +33,7 @@ services:
     <<: *node
     command: >-
       relay --join dns://tasks.relay:3000 --config /etc/hypertoken.conf --secret-file /run/secrets/network-secret
-      --access strict --admin 0.0.0.0:9100 --room-folder /data/rooms
+      --admin 0.0.0.0:9100 --room-folder /data/rooms
     environment:
       <<: *environment
       # Clients fail over to this address when their relay is down. Behind a load balancer, use the load balancer's address.
@@ -80,7 +80,7 @@ configs:
     name: hypertoken-settings-${SETTINGS_VERSION:-1}
     file: ../hocon/swarm.conf
 
-# Example secrets. Replace them before you expose a port. Swarm secrets are immutable, so each version has its own name.
+# docker/make-secrets.sh makes these files. Swarm secrets are immutable, so each version has its own name.
 secrets:
   network-secret:
     name: hypertoken-network-secret-${SECRETS_VERSION:-1}

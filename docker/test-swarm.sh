@@ -16,7 +16,7 @@ start_speaker() {
     mkfifo "$work/say$n"
     on "$n" run -i --rm --name "speaker$n" --hostname "speaker$n" --network hypertoken_overlay \
         -e "HYPERTOKEN_ADVERTISE=ws://speaker$n:3000/overlay" \
-        -v "$PWD/docker/secrets/network-secret:/secret:ro" "$HYPERTOKEN_IMAGE" peer --join dns://tasks.relay:3000 --secret-file /secret \
+        -v "$SECRETS/network-secret:/secret:ro" "$HYPERTOKEN_IMAGE" peer --join dns://tasks.relay:3000 --secret-file /secret \
         < "$work/say$n" > "$work/logs/heard$n" 2> "$work/logs/errors$n" &
     exec {fifo}> "$work/say$n"
     say_to[n]=$fifo
@@ -123,7 +123,7 @@ run_broadcasts() {
 replace_relays() { replace_volumes hypertoken_relay; }
 
 export HYPERTOKEN_IMAGE=hypertoken SECRETS=$work/secrets SECRETS_VERSION=1
-cp -r docker/secrets "$SECRETS"
+docker/make-secrets.sh "$SECRETS"
 if [ $# -eq 0 ]; then
     say "make the image"
     make_images

@@ -69,7 +69,7 @@ volumes:
   node2:
   node3:
 
-# Example secrets. Replace them before you expose a port.
+# docker/make-secrets.sh makes these files.
 secrets:
   network-secret:
     file: ../secrets/network-secret

@@ -48,7 +48,7 @@ networks:
 volumes:
   data:
 
-# Example secrets. Replace them before you expose a port. Swarm secrets are immutable, so each version has its own name.
+# docker/make-secrets.sh makes these files. Swarm secrets are immutable, so each version has its own name.
 secrets:
   network-secret:
     name: shop-network-secret-${SECRETS_VERSION:-1}

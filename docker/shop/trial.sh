@@ -13,10 +13,9 @@
 #   replace_all           replaces each node with one that has a new, empty volume, and waits until that is done
 #   apply_secrets         rolls out the files in $secrets, and waits until the rollout completes
 secrets=$work/secrets
-mkdir "$secrets" "$work/logs/containers"
+docker/make-secrets.sh "$secrets"
+mkdir "$work/logs/containers"
 : > "$work/logs/orders"
-openssl rand -hex 32 > "$secrets/network-secret"
-openssl rand -hex 32 > "$secrets/admin-token"
 
 now() { date -u +%FT%T.%6NZ; }
 

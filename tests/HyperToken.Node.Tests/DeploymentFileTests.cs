@@ -1,3 +1,5 @@
+using System.Diagnostics;
+using System.Runtime.Versioning;
 using System.Text.RegularExpressions;
 
 namespace HyperToken.Node.Tests;
@@ -38,6 +40,49 @@ public sealed partial class DeploymentFileTests
         Assert.Equal(2, listeners.Count);
         Assert.All(listeners, listener => Assert.Contains(
             $"{listener.Groups["name"]}: \"[::]:{listener.Groups["port"]}\"", string.Join('\n', LinesOf("docker/kubernetes/README.md"))));
+    }
+
+    [Fact]
+    public void No_secret_should_be_committed()
+    {
+        Assert.Equal("", Run("git", "ls-files", "docker/secrets"));
+        Assert.Equal("docker/secrets/network-secret", Run("git", "check-ignore", "docker/secrets/network-secret"));
+    }
+
+    [LinuxFact]
+    [SupportedOSPlatform("linux")]
+    public void The_script_should_make_random_secrets_once_in_a_private_folder()
+    {
+        var parent = Directory.CreateTempSubdirectory("hypertoken-");
+        var folder = Path.Combine(parent.FullName, "secrets");
+        try
+        {
+            Run(Repository.PathOf("docker/make-secrets.sh"), folder);
+            var first = ReadSecrets();
+            Run(Repository.PathOf("docker/make-secrets.sh"), folder);
+
+            Assert.Equal(first, ReadSecrets());
+            Assert.Equal(2, first.Distinct().Count());
+            Assert.All(first, secret => Assert.Matches("^[0-9a-f]{64}\n$", secret));
+            Assert.Equal(UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute, File.GetUnixFileMode(folder));
+        }
+        finally
+        {
+            parent.Delete(recursive: true);
+        }
+
+        string[] ReadSecrets() =>
+            [File.ReadAllText(Path.Combine(folder, "network-secret")), File.ReadAllText(Path.Combine(folder, "admin-token"))];
+    }
+
+    private static string Run(string program, params string[] arguments)
+    {
+        using var process = Process.Start(
+            new ProcessStartInfo(program, arguments) { WorkingDirectory = Repository.Root, RedirectStandardOutput = true })!;
+        var output = process.StandardOutput.ReadToEnd();
+        process.WaitForExit();
+        Assert.Equal(0, process.ExitCode);
+        return output.Trim();
     }
 
     private static string[] LinesOf(string path) => File.ReadAllLines(Repository.PathOf(path));
