@@ -17,8 +17,8 @@ internal static class BanCommands
     /// <param name="peer">The argument that chooses the peer.</param>
     public static IEnumerable<PaletteCommand> All(PaletteArgument peer) =>
     [
-        new("ban", BanHelp, [Id, Duration, peer], BanAsync) { IsChange = true },
-        new("undo-ban", "Ends one of this peer's bans.", [Id, peer], UndoAsync) { IsChange = true },
+        new("ban", BanHelp, [Id, Duration, peer], BanAsync) { IsRestricted = true },
+        new("undo-ban", "Ends one of this peer's bans.", [Id, peer], UndoAsync) { IsRestricted = true },
     ];
 
     private static async Task<object> BanAsync(CommandInvocation invocation)

@@ -1,5 +1,4 @@
 using Akka.Actor;
-using Akka.Configuration;
 using HyperToken.Configuration;
 using Petabridge.Cmd.Host;
 
@@ -12,9 +11,6 @@ namespace HyperToken.Commands;
 /// </summary>
 public sealed class HyperTokenCommands : CommandPaletteHandler
 {
-    private const string Root = "hypertoken.cmd";
-    private static readonly Config DefaultConfig = ConfigurationFactory.FromResource<HyperTokenCommands>(
-        "HyperToken.Commands.reference.conf");
     private Props? _handler;
 
     /// <summary>Creates a palette for one actor system.</summary>
@@ -31,13 +27,13 @@ public sealed class HyperTokenCommands : CommandPaletteHandler
     /// <summary>
     /// Reads the settings (<c>hypertoken.cmd</c>). <see cref="PetabridgeCmd"/> calls this when the palette is registered.
     /// </summary>
-    /// <exception cref="HyperTokenConfigurationException">A value is invalid, or there is no such setting.</exception>
+    /// <exception cref="HyperTokenConfigurationException">A setting is invalid, or pbm listens beyond loopback.</exception>
     public override void OnRegister(PetabridgeCmd plugin)
     {
         ArgumentNullException.ThrowIfNull(plugin);
         var config = plugin.Sys.Settings.Config;
-        UnknownSettings.ThrowIfAny(config, DefaultConfig, Root);
-        var allowsChanges = new SettingsReader(config.WithFallback(DefaultConfig), Root).Flag("allow-changes");
+        CommandSettings.RequireLoopback(config);
+        var allowsChanges = CommandSettings.AllowsChanges(config);
         var overlay = HyperTokenExtension.For(plugin.Sys);
         _handler = Props.Create(() => new PaletteActor(overlay, allowsChanges));
         base.OnRegister(plugin);

@@ -7,11 +7,11 @@ namespace HyperToken.Commands;
 public static class HyperTokenCommandsHosting
 {
     /// <summary>
-    /// Starts pbm's host with the palette <c>hypertoken</c>. It listens on 127.0.0.1, unless the configuration has another
-    /// <c>petabridge.cmd.host</c>. Call this after the methods that add configuration, and leave out <c>AddPetabridgeCmd</c>.
+    /// Starts pbm's host with the palette <c>hypertoken</c>. It listens on 127.0.0.1. Call this after the methods that add configuration,
+    /// and leave out <c>AddPetabridgeCmd</c>.
     /// </summary>
     /// <param name="akka">The actor system.</param>
-    /// <param name="registerMore">Registers other palettes, such as pbm's own for clusters.</param>
+    /// <param name="registerMore">Registers other palettes. For clusters, see <see cref="RegisterClusterCommands"/>.</param>
     public static AkkaConfigurationBuilder WithHyperTokenCommands(
         this AkkaConfigurationBuilder akka, Action<PetabridgeCmd>? registerMore = null)
     {
@@ -26,5 +26,19 @@ public static class HyperTokenCommandsHosting
             pbm.Start();
             return Task.CompletedTask;
         });
+    }
+
+    /// <summary>
+    /// Registers pbm's own commands for clusters if <c>hypertoken.cmd.allow-changes</c> is on, because they can down members. Otherwise
+    /// they answer with that setting.
+    /// </summary>
+    /// <param name="pbm">The host.</param>
+    /// <param name="clusterCommands"><c>ClusterCommands.Instance</c> of the package Petabridge.Cmd.Cluster.</param>
+    public static void RegisterClusterCommands(this PetabridgeCmd pbm, CommandPaletteHandler clusterCommands)
+    {
+        ArgumentNullException.ThrowIfNull(pbm);
+        ArgumentNullException.ThrowIfNull(clusterCommands);
+        var allowsChanges = CommandSettings.AllowsChanges(pbm.Sys.Settings.Config);
+        pbm.RegisterCommandPalette(allowsChanges ? clusterCommands : new SwitchedOffClusterCommands());
     }
 }

@@ -46,22 +46,22 @@ internal static class HyperTokenPalette
             invocation => AskAsync(invocation, "lookup", invocation.ValueOf(IdSwitch))),
         new("broadcast", "Sends a text to all peers of the network.", [new(TextSwitch, "text", "The text."), Peer], BroadcastAsync)
         {
-            IsChange = true,
+            IsRestricted = true,
         },
         new(
             "strategy",
             "Switches the peer to another strategy.",
             [new(NameSwitch, "name", $"One of {StrategyNames}."), Peer],
-            SwitchStrategyAsync) { IsChange = true },
+            SwitchStrategyAsync) { IsRestricted = true },
         Query("lifecycle", "lifecycle", "Shows whether the node is catching up, ready or draining, and which copies are missing."),
         new("drain", "Hands what the node keeps to the others, and returns when its disk may be deleted.", [Peer], DrainAsync)
         {
-            IsChange = true,
+            IsRestricted = true,
         },
-        new("undo-drain", "Makes a drained node keep its share again.", [Peer], UndoDrainAsync) { IsChange = true },
+        new("undo-drain", "Makes a drained node keep its share again.", [Peer], UndoDrainAsync) { IsRestricted = true },
         Query("bans", BansQuery.QueryName, "Shows the peers that this peer has banned, and for how much longer."),
         .. BanCommands.All(Peer),
-        new("leave", "Makes the peer leave its network, and stops it.", [Peer], LeaveAsync) { IsChange = true },
+        new("leave", "Makes the peer leave its network, and stops it.", [Peer], LeaveAsync) { IsRestricted = true },
     ];
 
     private static PaletteCommand Query(string name, string query, string help) =>

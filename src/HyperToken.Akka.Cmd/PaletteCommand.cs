@@ -13,14 +13,16 @@ namespace HyperToken.Commands;
 internal sealed record PaletteCommand(
     string Name, string Help, IReadOnlyList<PaletteArgument> Arguments, Func<CommandInvocation, Task<object>> Run)
 {
-    /// <summary>Whether the command changes state.</summary>
-    public bool IsChange { get; init; }
+    /// <summary>Whether the command changes state or shows a payload, and so needs <c>allow-changes</c>.</summary>
+    public bool IsRestricted { get; init; }
+
+    public static string SwitchedOff(string name) => $"'{name}' is switched off. To allow it, set hypertoken.cmd.allow-changes = on.";
 
     /// <summary>Runs the command, and returns the text that pbm prints.</summary>
     public async Task<(string Text, bool IsError)> AnswerAsync(CommandInvocation invocation, bool allowsChanges)
     {
-        if (IsChange && !allowsChanges)
-            return ($"'{Name}' is switched off. To allow it, set hypertoken.cmd.allow-changes = on.", IsError: true);
+        if (IsRestricted && !allowsChanges)
+            return (SwitchedOff(Name), IsError: true);
 
         try
         {

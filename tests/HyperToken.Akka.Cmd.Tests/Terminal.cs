@@ -16,8 +16,12 @@ internal sealed partial class Terminal : IAsyncDisposable
 
     public Terminal(string hocon = "")
     {
-        _system = ActorSystem.Create(
-            "shop", ConfigurationFactory.ParseString($"akka {{ loglevel = OFF, stdout-loglevel = OFF }}\n{LongTimeouts.Queries}\n{hocon}"));
+        _system = ActorSystem.Create("shop", ConfigurationFactory.ParseString($$"""
+            akka { loglevel = OFF, stdout-loglevel = OFF }
+            petabridge.cmd.host = 127.0.0.1
+            {{LongTimeouts.Queries}}
+            {{hocon}}
+            """));
         PetabridgeCmd.Get(_system).RegisterCommandPalette(_palette);
         _handler = _system.ActorOf(_palette.HandlerProps);
     }

@@ -64,9 +64,10 @@ ends() {
 # Below the ports that the system gives out, and those that the other tests pick.
 node=127.0.0.1:$((7100 + RANDOM % 800))
 echo 'hypertoken.cmd.allow-changes = on' > "$logs/changes.conf"
-check "relay --pbm" starts relay --config "$logs/changes.conf" || give_up
+check "relay --pbm" starts relay --open --config "$logs/changes.conf" || give_up
 relay_pid=$! relay=$(field relay pbm address)
-check "peer --pbm --cluster" starts peer --join "$(field relay ready address)" --cluster "$node" --subscription billing || give_up
+check "peer --pbm --cluster" starts peer --join "$(field relay ready address)" --cluster "$node" --subscription billing \
+    --config "$logs/changes.conf" || give_up
 peer_pid=$! peer=$(field peer pbm address) id=$(field peer ready id)
 check "the peer joins the relay" eventually has_printed peer '"event":"joined"' || give_up
 
@@ -91,7 +92,6 @@ try 'is named' "$relay" hypertoken skip -n nobody -i all
 try 'is named' "$relay" hypertoken rewind -n nobody -s 10m
 try 'is named' "$relay" hypertoken delete -n nobody
 try 'found +yes' "$peer" hypertoken lookup -i "$(field relay ready id)"
-check "changes are off by default" answers 'switched off' "$peer" hypertoken leave
 try 'reached' "$relay" hypertoken broadcast -t "several words"
 check "the whole text arrives" eventually has_printed peer '"text":"several words"'
 try "bans $id for 10 min" "$relay" hypertoken ban -i "${id:0:8}" -d 10m
@@ -101,4 +101,10 @@ try 'strategy +naive' "$relay" hypertoken strategy -n naive
 check "cluster show" eventually answers "$node.*up" "$peer" cluster show
 check "cluster leave" ends "$peer_pid" "$peer" cluster leave
 check "hypertoken leave" ends "$relay_pid" "$relay" hypertoken leave
+
+rm "$logs/peer.log"
+check "peer --pbm --cluster, with the defaults" starts peer --cluster "$node" || give_up
+peer=$(field peer pbm address)
+check "changes are off by default" answers 'switched off' "$peer" hypertoken leave
+check "so are the cluster commands" answers 'switched off' "$peer" cluster leave
 [ "$failures" -eq 0 ] || give_up

@@ -2,6 +2,9 @@ using System.Net;
 using System.Net.Sockets;
 using Akka.Actor;
 using Akka.Configuration;
+#if PETABRIDGE_CMD
+using HyperToken.Commands;
+#endif
 using HyperToken.Node.Peer;
 using HyperToken.Node.Reporting;
 
@@ -34,26 +37,19 @@ internal static class PbmHost
         Probe(settings.Pbm);
 #if PETABRIDGE_CMD
         var pbm = Petabridge.Cmd.Host.PetabridgeCmd.Get(system);
-        pbm.RegisterCommandPalette(new Commands.HyperTokenCommands());
+        pbm.RegisterCommandPalette(new HyperTokenCommands());
         if (settings.IsInCluster)
-            pbm.RegisterCommandPalette(Petabridge.Cmd.Cluster.ClusterCommands.Instance);
+            pbm.RegisterClusterCommands(Petabridge.Cmd.Cluster.ClusterCommands.Instance);
 
         pbm.Start();
 #endif
     }
 
-    /// <summary>Reports the host's address, if there is a host, and warns if other machines can reach it.</summary>
+    /// <summary>Reports the host's address, if there is a host.</summary>
     public static void Announce(IPEndPoint? endpoint, EventWriter output)
     {
-        if (endpoint is null)
-            return;
-
-        output.Report(new PbmEvent(endpoint.ToString()));
-        if (!IPAddress.IsLoopback(endpoint.Address))
-            output.Report(
-                new PeerWarningEvent(
-                    $"anybody who reaches {endpoint} can use pbm's commands without a password; "
-                    + $"--pbm 127.0.0.1:{endpoint.Port} keeps other machines out."));
+        if (endpoint is not null)
+            output.Report(new PbmEvent(endpoint.ToString()));
     }
 
     /// <summary>

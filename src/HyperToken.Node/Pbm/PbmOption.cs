@@ -15,7 +15,7 @@ internal sealed class PbmOption
 
     private readonly Option<string?> _option = new("--pbm")
     {
-        Description = "Address to listen on for pbm (Petabridge.Cmd), such as 127.0.0.1:9110. "
+        Description = "Loopback address to listen on for pbm (Petabridge.Cmd), such as 127.0.0.1:9110. "
             + (PbmHost.IsBuiltIn ? "pbm has no authentication" : "Not in this build: it requires -p:PetabridgeCmd=true"),
         HelpName = "ADDRESS:PORT",
     };
@@ -27,9 +27,12 @@ internal sealed class PbmOption
         _option.Validators.Add(result =>
         {
             var text = result.GetValue(_option);
-            if (!PbmHost.IsBuiltIn)
+            var endpoint = EndpointOption.TryParse(text);
+            if (endpoint is not null && !IPAddress.IsLoopback(endpoint.Address))
+                result.AddError($"--pbm is '{text}', but pbm has no authentication; write --pbm 127.0.0.1:{endpoint.Port}");
+            else if (!PbmHost.IsBuiltIn)
                 result.AddError($"--pbm needs a program that was built with Petabridge.Cmd. {HowToBuild}");
-            else if (EndpointOption.TryParse(text) is null)
+            else if (endpoint is null)
                 result.AddError($"--pbm is '{text}'; allowed: an IP address and a port, as in 127.0.0.1:9110; port 0 picks a free one");
         });
     }

@@ -42,7 +42,7 @@ internal static class Service
             .WithTopicHandler<Journal, Order>(Order.Topic, Journal.Options)
             .WithTopicHandler<Reminders, Order>(Reminders.Topic, new() { Group = "reminders" })
 #if PETABRIDGE_CMD
-            .WithHyperTokenCommands(pbm => pbm.RegisterCommandPalette(ClusterCommands.Instance))
+            .WithHyperTokenCommands(pbm => pbm.RegisterClusterCommands(ClusterCommands.Instance))
 #endif
             .WithActors((system, registry) =>
             {
