@@ -66,7 +66,9 @@ internal sealed class DiscoveryPeer
             {
                 Keys = keys,
                 Address = address,
-                Settings = _extension.Settings.WithoutLogFile,
+
+                // This peer carries only registrations, which the secret of discovery encrypts, so it may share an overlay with anybody.
+                Settings = _extension.Settings.WithoutLogFile with { IsOpen = true },
                 IsAuxiliary = true,
             };
             var peer = await _extension.StartPeerAsync(options).ConfigureAwait(false);

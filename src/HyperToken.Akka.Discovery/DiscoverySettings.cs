@@ -15,8 +15,8 @@ internal sealed record DiscoverySettings
 {
     private const string Root = "akka.discovery.hypertoken";
 
-    /// <summary>The shared secret for discovery; null if anybody in the overlay may register and look up.</summary>
-    public required string? Secret { get; init; }
+    /// <summary>The secret that a node needs to register and look up.</summary>
+    public required string Secret { get; init; }
 
     /// <summary>Where the peer listens; null if nobody can connect to it.</summary>
     public required IPEndPoint? ListenEndpoint { get; init; }
@@ -58,7 +58,7 @@ internal sealed record DiscoverySettings
         };
     }
 
-    private static string? NetworkSecretOf(ActorSystem system)
+    private static string NetworkSecretOf(ActorSystem system)
     {
         var secrets = new SettingsReader(system.Settings.Config, "hypertoken").Secrets("network-secret", NetworkSecret.MinLength);
         if (secrets.Count > 1)
@@ -67,7 +67,12 @@ internal sealed record DiscoverySettings
                 + "Set {Setting} to that one before you change their order, or instances will not find each other",
                 $"{Root}.secret");
 
-        return secrets.Count > 0 ? secrets[0] : null;
+        return secrets.Count > 0
+            ? secrets[0]
+            : throw new HyperTokenConfigurationException(
+                $"{Root}.secret",
+                "empty, so any peer could read and forge registrations",
+                "a secret that all services share, here, in DiscoveryOptions.Secret or in hypertoken.network-secret");
     }
 
     /// <summary>Parses an endpoint. Rejects an address without a port, which .NET would parse as port 0 (any port).</summary>

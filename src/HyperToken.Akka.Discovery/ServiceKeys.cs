@@ -20,7 +20,6 @@ namespace HyperToken.Discovery;
 /// <description>Values are encrypted for one slot and one author, so that nobody can copy them to impersonate an instance.</description>
 /// </item>
 /// </list>
-/// Without a secret, any peer can compute the keys and decrypt the values.
 /// </summary>
 internal sealed class ServiceKeys
 {
@@ -49,9 +48,9 @@ internal sealed class ServiceKeys
     private readonly byte[] _hmacKey;
     private readonly byte[] _encryptionKey;
 
-    public ServiceKeys(string? secret)
+    public ServiceKeys(string secret)
     {
-        var both = Rfc2898DeriveBytes.Pbkdf2(secret ?? "", "hypertoken discovery v1"u8, Iterations, HashAlgorithmName.SHA256, 64);
+        var both = Rfc2898DeriveBytes.Pbkdf2(secret, "hypertoken discovery v1"u8, Iterations, HashAlgorithmName.SHA256, 64);
         _hmacKey = both[..32];
         _encryptionKey = both[32..];
     }

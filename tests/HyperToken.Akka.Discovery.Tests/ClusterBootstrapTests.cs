@@ -140,7 +140,6 @@ public sealed class ClusterBootstrapTests(Network network) : IClassFixture<Netwo
 
     [Theory]
     [InlineData("akka.cluster.seed-nodes = [\"akka.tcp://shop@127.0.0.1:1\"]", "has seed nodes")]
-    [InlineData("akka.discovery.hypertoken.secret = \"\"", "hypertoken.network-secret")]
     [InlineData("akka.actor.provider = remote", "akka.actor.provider = cluster")]
     public void A_node_that_cannot_find_its_cluster_safely_should_be_refused(string setting, string reason)
     {

@@ -8,7 +8,8 @@ public sealed class DiscoverySettingsTests
     [Fact]
     public async Task A_time_without_a_unit_should_get_a_warning()
     {
-        using var system = ActorSystem.Create("shop", "akka.discovery.hypertoken.bootstrap.stable-for = 120");
+        using var system = ActorSystem.Create(
+            "shop", $"akka.discovery.hypertoken {{ secret = {Network.Secret}, bootstrap.stable-for = 120 }}");
         using var inbox = Inbox.Create(system);
         system.EventStream.Subscribe(inbox.Receiver, typeof(Warning));
 

@@ -125,11 +125,25 @@ public sealed class DiscoveryTests(Network network) : IClassFixture<Network>
     [InlineData("peer.sedes = []", "not a setting")]
     [InlineData("bootstrap.required-nodes = 33", "1 to 32")]
     [InlineData("secret = short", "at least 16")]
+    [InlineData("secret = \"\"", "DiscoveryOptions.Secret")]
     public void A_wrong_setting_should_be_refused_with_what_is_allowed(string setting, string allowed) =>
         Assert.Contains(
             allowed,
             Assert.Throws<HyperTokenConfigurationException>(() =>
                 ServiceDirectory.For(network.Start($"akka.discovery.hypertoken.{setting}"))).Message);
+
+    [Fact]
+    public async Task The_peer_of_discovery_should_need_no_network_secret_to_be_reached_from_other_machines()
+    {
+        var port = Ports.Free();
+        var directory = ServiceDirectory.For(network.Start($$"""
+            akka.discovery.hypertoken.peer { listen = "0.0.0.0:{{port}}", address = "ws://127.0.0.1:{{port}}" }
+            """));
+
+        await directory.Register(new Lookup("anywhere"), new ResolvedTarget("10.0.0.5", 1)).Registered.WaitAsync(Poll.Timeout);
+
+        Assert.Equal([1], await FindAsync(network.Start(), new Lookup("anywhere")));
+    }
 
     [Fact]
     public void The_peer_should_accept_an_IPv6_endpoint() =>

@@ -9,6 +9,8 @@ namespace HyperToken.Discovery.Tests;
 /// <summary>An overlay on this machine: one peer that runs all the time, and actor systems that join through it.</summary>
 public sealed class Network : IAsyncLifetime
 {
+    public const string Secret = "the-secret-of-the-shop";
+
     private const string Quiet = "akka { loglevel = OFF, stdout-loglevel = OFF }";
     private readonly List<ActorSystem> _systems = [];
     private OverlayListener? _listener;
@@ -45,7 +47,7 @@ public sealed class Network : IAsyncLifetime
           method = hypertoken
           hypertoken {
             class = "HyperToken.Discovery.HyperTokenDiscovery, HyperToken.Akka.Discovery"
-            secret = the-secret-of-the-shop
+            secret = {{Secret}}
             peer { listen = "127.0.0.1:0", seeds = ["{{Address}}"] }
           }
         }

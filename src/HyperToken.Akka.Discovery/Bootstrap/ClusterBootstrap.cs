@@ -80,10 +80,6 @@ public sealed class ClusterBootstrap
         if (!Cluster.Get(system).Settings.SeedNodes.IsEmpty)
             throw new InvalidOperationException(
                 $"{system.Name} has seed nodes (akka.cluster.seed-nodes), so it needs no bootstrap. Remove one of the two.");
-        if (ServiceDirectory.For(system).Settings.Secret is null)
-            throw new InvalidOperationException(
-                "Without a secret, any stranger in the overlay could draw this node into a cluster of its own. "
-                + "Set akka.discovery.hypertoken.secret or hypertoken.network-secret.");
 
         try
         {
