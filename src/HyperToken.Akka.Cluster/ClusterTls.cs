@@ -43,7 +43,7 @@ public static class ClusterTls
         if (system.Settings.Config.GetBoolean("akka.remote.dot-netty.tcp.enable-ssl") && !hasValidator)
             Logging.GetLogger(system, typeof(ClusterTls)).Warning(
                 "Akka.Remote's TLS admits nodes from every authority that this machine trusts, or all nodes with suppress-validation. "
-                + "Admit only your own with ClusterTls.TrustOnly, or with the command's option --cluster-tls");
+                + "Admit only your own with ClusterTls.TrustOnly");
     }
 
     private static X509ChainPolicy PolicyFor(X509Certificate2Collection authorities)

@@ -1,7 +1,3 @@
-using System.Security.Cryptography;
-using System.Security.Cryptography.X509Certificates;
-using System.Text.Json;
-
 namespace HyperToken.Node.Tests;
 
 [Trait("Category", "Slow")]
@@ -12,18 +8,28 @@ public sealed class ClusterOptionsTests : IDisposable
     public void Dispose() => _folder.Delete(recursive: true);
 
     [Fact]
-    public async Task Nodes_with_TLS_should_form_a_cluster_and_one_that_knows_no_other_should_warn_of_its_restart()
+    public async Task Nodes_should_form_a_cluster_and_one_that_knows_no_other_should_warn_of_its_restart()
     {
-        var config = await WriteTlsSettingsAsync();
         var (first, second) = ($"shop@127.0.0.1:{Ports.Free()}", $"127.0.0.1:{Ports.Free()}");
-        using var one = NodeProcess.Start("peer", "--listen", "127.0.0.1:0", "--config", config, "--cluster", first);
+        using var one = NodeProcess.Start("peer", "--listen", "127.0.0.1:0", "--cluster", first);
         await one.ShowsAsync("listens at");
-        using var other = NodeProcess.Start(
-            "peer", "--listen", "127.0.0.1:0", "--config", config, "--cluster", second, "--cluster-seed", first);
-        await other.ShowsAsync($"joined through akka.ssl.tcp://{first}");
+        using var other = NodeProcess.Start("peer", "--listen", "127.0.0.1:0", "--cluster", second, "--cluster-seed", first);
+        await other.ShowsAsync($"joined through akka.tcp://{first}");
         await one.LogsAsync("after a restart it begins a second cluster");
-        await one.LogsAsync("every authority that this machine trusts");
         Assert.DoesNotContain("second cluster", other.Error, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("peer")]
+    [InlineData("relay")]
+    public async Task TLS_that_trusts_every_authority_of_the_machine_should_be_refused(string verb)
+    {
+        using var config = new TemporaryFile("akka.remote.dot-netty.tcp { enable-ssl = on, ssl.certificate.path = node.pfx }");
+
+        var refusal = await Verb.RefusalOfAsync(
+            verb, "--listen", "127.0.0.1:0", "--config", config.Path, "--cluster", $"127.0.0.1:{Ports.Free()}");
+
+        Assert.Contains("--cluster-tls FOLDER", refusal);
     }
 
     [Theory]
@@ -43,20 +49,5 @@ public sealed class ClusterOptionsTests : IDisposable
 
         Assert.Contains("advice for north: There is only one seed node", output.ToString());
         Assert.Equal(isPassive, output.ToString().Contains("use-passive-connections", StringComparison.Ordinal));
-    }
-
-    private async Task<string> WriteTlsSettingsAsync()
-    {
-        var (pfx, config) = (Path.Combine(_folder.FullName, "node.pfx"), Path.Combine(_folder.FullName, "cluster.conf"));
-        using var key = RSA.Create(2048);
-        using var certificate = new CertificateRequest("CN=node", key, HashAlgorithmName.SHA256, RSASignaturePadding.Pkcs1)
-            .CreateSelfSigned(DateTimeOffset.UtcNow.AddDays(-1), DateTimeOffset.UtcNow.AddDays(1));
-        await File.WriteAllBytesAsync(pfx, certificate.Export(X509ContentType.Pfx));
-
-        // This machine does not trust a certificate that the test has made.
-        await File.WriteAllTextAsync(config, $$"""
-            akka.remote.dot-netty.tcp { enable-ssl = on, ssl { certificate.path = {{JsonSerializer.Serialize(pfx)}}, suppress-validation = on } }
-            """);
-        return config;
     }
 }

@@ -60,15 +60,14 @@ internal sealed class ClusterOptions
 
     /// <summary>Converts the options to Akka.NET settings in HOCON; empty without <c>--cluster</c>.</summary>
     /// <param name="parsed">The options.</param>
-    /// <param name="config">The other settings, which may switch on TLS.</param>
+    /// <param name="config">The other settings.</param>
     public string ToHocon(ParseResult parsed, Config config)
     {
         if (parsed.GetValue(_node) is not { } node)
             return "";
 
         var (host, port) = Parse(Split(node).Node)!.Value;
-        var hasTls = parsed.GetValue(Tls) is not null
-            || config.GetString("akka.remote.dot-netty.tcp.enable-ssl") is "on" or "true" or "yes";
+        var hasTls = parsed.GetValue(Tls) is not null;
         var protocol = hasTls ? "akka.ssl.tcp" : "akka.tcp";
         var seeds = parsed.GetValue(_seeds) is { Length: > 0 } given ? given : [node];
         return $$"""

@@ -11,6 +11,7 @@ namespace HyperToken.Node.CommandLine;
 internal sealed class ClusterTlsOption : Option<string?>
 {
     private const string AuthorityFile = "ca.crt";
+    private const string Setting = "akka.remote.dot-netty.tcp.enable-ssl";
 
     public ClusterTlsOption()
         : base("--cluster-tls")
@@ -21,11 +22,17 @@ internal sealed class ClusterTlsOption : Option<string?>
     }
 
     /// <summary>Returns null if the option is absent.</summary>
-    /// <exception cref="UsageException">The authority's file cannot be used.</exception>
+    /// <exception cref="UsageException">The authority's file cannot be used, or the settings turn on TLS without it.</exception>
     public DotNettySslSetup? Read(ParseResult parsed, Config config)
     {
         if (parsed.GetValue(this) is not { } folder)
-            return null;
+        {
+            return config.GetString(Setting) is "on" or "true" or "yes"
+                ? throw new UsageException(
+                    $"{Setting} alone admits nodes from every authority that this machine trusts. "
+                    + $"Replace it with {Name} FOLDER, which holds your own {AuthorityFile} and this node's certificate.")
+                : null;
+        }
 
         try
         {
