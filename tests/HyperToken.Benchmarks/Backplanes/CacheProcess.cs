@@ -25,7 +25,7 @@ internal sealed class CacheProcess(string[] args) : BackplaneProcess(args)
         if (redis is null)
             addNode(cache.WithHyperTokenBackplane().Services);
         else
-            cache.WithStackExchangeRedisBackplane(options => options.Configuration = redis);
+            cache.WithStackExchangeRedisBackplane(options => options.ConfigurationOptions = RedisServer.ClientOptions(redis));
 
         var host = builder.Build();
         await host.StartAsync();

@@ -24,7 +24,7 @@ internal sealed class HubProcess(string[] args) : BackplaneProcess(args)
         if (redis is null)
             addNode(builder.Services.AddSignalR().AddHyperToken().Services);
         else
-            builder.Services.AddSignalR().AddStackExchangeRedis(redis);
+            builder.Services.AddSignalR().AddStackExchangeRedis(options => options.Configuration = RedisServer.ClientOptions(redis));
 
         var app = builder.Build();
         app.MapHub<GroupHub>("/hub");

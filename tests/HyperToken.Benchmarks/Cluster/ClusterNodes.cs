@@ -1,16 +1,20 @@
 using Akka.Actor;
 using Akka.Cluster.Tools.PublishSubscribe;
 using Akka.Serialization;
+using HyperToken.Benchmarks.Publishing;
 using HyperToken.Clustering;
 using Membership = Akka.Cluster.Cluster;
 
 namespace HyperToken.Benchmarks.Cluster;
 
-/// <summary>The nodes of one cluster. Each subscription exists twice: to DistributedPubSub, and to HyperToken.</summary>
+/// <summary>
+/// The nodes of one cluster. Each subscription exists twice: to DistributedPubSub, and to HyperToken. Both use Akka.Remote's TLS.
+/// </summary>
 internal sealed class ClusterNodes(ClusterOptions options) : IAsyncDisposable
 {
     private const int SubscribersPerTopic = 3;
 
+    private readonly ServerCertificate _certificate = new();
     private readonly string[] _topics = [.. Enumerable.Range(0, options.Topics).Select(number => $"talk.{number}")];
     private readonly List<(ActorSystem System, IActorRef Mediator, ClusterPeer Peer)> _nodes = [];
 
@@ -25,10 +29,10 @@ internal sealed class ClusterNodes(ClusterOptions options) : IAsyncDisposable
     public static async Task<ClusterNodes> StartAsync(int count, ClusterOptions options, DeliveryCount deliveries)
     {
         var nodes = new ClusterNodes(options);
-        var first = await StartNodeAsync(seed: null, options);
+        var first = await nodes.StartNodeAsync(seed: null);
         nodes._nodes.Add(first);
         foreach (var batch in Enumerable.Range(1, count - 1).Chunk(5))
-            nodes._nodes.AddRange(await Task.WhenAll(batch.Select(_ => StartNodeAsync(Membership.Get(first.System).SelfAddress, options))));
+            nodes._nodes.AddRange(await Task.WhenAll(batch.Select(_ => nodes.StartNodeAsync(Membership.Get(first.System).SelfAddress))));
 
         await nodes.SubscribeAsync(deliveries);
         return nodes;
@@ -45,10 +49,13 @@ internal sealed class ClusterNodes(ClusterOptions options) : IAsyncDisposable
         return Task.CompletedTask;
     }
 
-    public async ValueTask DisposeAsync() => await Task.WhenAll(_nodes.Select(node => node.System.Terminate()));
+    public async ValueTask DisposeAsync()
+    {
+        await Task.WhenAll(_nodes.Select(node => node.System.Terminate()));
+        _certificate.Dispose();
+    }
 
-    private static async Task<(ActorSystem System, IActorRef Mediator, ClusterPeer Peer)> StartNodeAsync(
-        Address? seed, ClusterOptions options)
+    private async Task<(ActorSystem System, IActorRef Mediator, ClusterPeer Peer)> StartNodeAsync(Address? seed)
     {
         var system = ActorSystem.Create("cluster", $$"""
             akka {
@@ -69,6 +76,7 @@ internal sealed class ClusterNodes(ClusterOptions options) : IAsyncDisposable
                 adapters.counted = "{{typeof(SentBytes).FullName}},HyperToken.Benchmarks"
               }
             }
+            {{_certificate.AkkaRemoteHocon}}
             hypertoken.link.cluster-port = {{(options.IsDirect ? "0" : "off")}}
             hypertoken.topics.selective = [{{(options.Topics > 1 ? "\"talk.*\"" : "")}}]
             hypertoken.hyperion.types = ["{{typeof(Payload.HyperionOrder).AssemblyQualifiedName}}"]

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Globalization;
 using Akka.Actor;
+using HyperToken.Benchmarks.Publishing;
 using HyperToken.Clustering;
 using NATS.Client.Core;
 using NATS.Client.JetStream;
@@ -94,8 +95,7 @@ internal static class GroupNode
 
     private static async Task<Func<byte[], Task>> ConnectAsync(string port, Jobs? jobs)
     {
-        // The server may still be starting.
-        var connection = new NatsConnection(new NatsOpts { Url = $"nats://127.0.0.1:{port}", RetryOnInitialConnect = true });
+        var connection = new NatsConnection(new NatsOpts { Url = $"nats://127.0.0.1:{port}", TlsOpts = NatsServer.ClientTls });
         await connection.ConnectAsync();
         var client = new NatsJSContext(connection);
         if (jobs is null)

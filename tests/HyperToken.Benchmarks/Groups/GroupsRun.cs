@@ -1,5 +1,4 @@
-using System.ComponentModel;
-using System.Diagnostics;
+using HyperToken.Benchmarks.Publishing;
 using HyperToken.Tests.Shared;
 using static System.FormattableString;
 
@@ -33,30 +32,24 @@ internal static class GroupsRun
     /// <summary>Returns false if the server of NATS cannot be started.</summary>
     private static async Task<bool> TryCompareRatesAsync(GroupsOptions options)
     {
-        var (folder, port) = (Directory.CreateTempSubdirectory("hypertoken-groups").FullName, Ports.Free());
-        using var server = new Process();
-        server.StartInfo = new(options.NatsServer, ["-a", "127.0.0.1", "-p", $"{port}", "-js", "-sd", folder, "-l", $"{folder}/log"]);
-        try
+        if (NatsServer.Find(options.NatsServer) is not { } program)
         {
-            server.Start();
-        }
-        catch (Win32Exception failure)
-        {
-            Directory.Delete(folder);
-            await Console.Error.WriteLineAsync($"{failure.Message}\nName the server with --nats-server, or run --only busy.");
+            await Console.Error.WriteLineAsync($"'{options.NatsServer}' was not found. Name it with --nats-server, or run --only busy.");
             return false;
         }
 
+        var folder = Directory.CreateTempSubdirectory("hypertoken-groups");
         try
         {
-            await CompareRatesAsync(options, port);
+            using var certificate = new ServerCertificate();
+            using var server = new NatsServer(program, certificate, "-js", "-sd", folder.FullName);
+            await server.UrlAsync();
+            await CompareRatesAsync(options, server.Port);
             return true;
         }
         finally
         {
-            server.Kill();
-            await server.WaitForExitAsync();
-            Directory.Delete(folder, recursive: true);
+            folder.Delete(recursive: true);
         }
     }
 

@@ -24,6 +24,7 @@ internal sealed class OrdersFleet : IDisposable
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("hypertoken-orders");
     private readonly List<ChildProcess> _nodes = [];
     private readonly List<NatsServer> _servers = [];
+    private readonly ServerCertificate _certificate = new();
     private readonly string _countersFile;
     private readonly SharedCounters _counters;
     private readonly Ledger _ledger;
@@ -50,7 +51,8 @@ internal sealed class OrdersFleet : IDisposable
         foreach (var (i, route) in routes.Index())
         {
             string[] cluster = routes is [_] ? [] : ["--cluster_name", "c", "--cluster", route, "--routes", string.Join(',', routes)];
-            _servers.Add(new NatsServer(natsServer!, ["-n", $"s{i}", "-js", "-sd", Path.Combine(_folder.FullName, $"{i}"), .. cluster]));
+            var store = Path.Combine(_folder.FullName, $"{i}");
+            _servers.Add(new NatsServer(natsServer!, _certificate, ["-n", $"s{i}", "-js", "-sd", store, .. cluster]));
         }
 
         var urls = await Task.WhenAll(_servers.Select(server => server.UrlAsync()));
@@ -87,6 +89,7 @@ internal sealed class OrdersFleet : IDisposable
         _nodes.ForEach(node => node.Kill());
         _nodes.ForEach(node => node.Dispose());
         _servers.ForEach(server => server.Dispose());
+        _certificate.Dispose();
         _counters.Dispose();
         File.Delete(_countersFile);
         _folder.Delete(recursive: true);

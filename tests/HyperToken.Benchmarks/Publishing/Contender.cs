@@ -8,21 +8,20 @@ internal sealed record Contender(string Name, string Title, params Contender[] B
 {
     public static readonly Contender PubSub = new("pubsub", "DistributedPubSub");
     public static readonly Contender Nats = new("nats", "NATS");
-    public static readonly Contender NatsTls = new("nats-tls", "NATS with TLS");
     public static readonly Contender Topics = new("topics", "topics", PubSub);
-    public static readonly Contender Direct = new("direct", "direct links", Nats, NatsTls);
+    public static readonly Contender Direct = new("direct", "direct links", Nats);
     public static readonly Contender Selective = new("selective", "selective topics", PubSub);
     public static readonly Contender Mediator = new("mediator", "mediator", PubSub);
     public static readonly Contender Broadcast = new("broadcast", "broadcasts", PubSub);
     public static readonly Contender Validated = new("validated", "with a validator", Broadcast);
 
-    public static readonly IReadOnlyList<Contender> Usual = [Topics, PubSub, Direct, Nats, NatsTls];
+    public static readonly IReadOnlyList<Contender> Usual = [Topics, PubSub, Direct, Nats];
 
     public static readonly IReadOnlyList<Contender> All = [.. Usual, Selective, Mediator, Broadcast, Validated];
 
     private const int AkkaRemoteFrameBytes = 128_000;
 
-    public bool IsNats => this == Nats || this == NatsTls;
+    public bool IsNats => this == Nats;
 
     public bool UsesBroadcasts => this == Broadcast || this == Validated;
 

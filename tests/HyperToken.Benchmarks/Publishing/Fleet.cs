@@ -14,7 +14,7 @@ internal sealed class Fleet(Contender contender, PublishOptions options) : IDisp
     private readonly string _countersFile = SharedCounters.CreateFile(options.Nodes);
     private readonly List<ChildProcess> _nodes = [];
     private readonly List<string> _faults = [];
-    private readonly ServerCertificate? _certificate = contender == Contender.NatsTls ? new ServerCertificate() : null;
+    private readonly ServerCertificate _certificate = new();
     private NatsServer? _server;
     private long _quietSince;
 
@@ -29,15 +29,16 @@ internal sealed class Fleet(Contender contender, PublishOptions options) : IDisp
 
     public async Task StartAsync(string? natsServer)
     {
-        _server = contender.IsNats ? new NatsServer(natsServer!, _certificate?.ServerArguments ?? []) : null;
+        _server = contender.IsNats ? new NatsServer(natsServer!, _certificate) : null;
+        var hocon = contender == Contender.PubSub ? $"{_certificate.AkkaRemoteHocon}\n{options.Hocon}" : options.Hocon;
         for (var node = 0; node < options.Nodes; node++)
         {
-            string[] args = [PublishNode.Verb, contender.Name, $"{node}", $"{options.Nodes}", _countersFile, options.Hocon];
+            string[] args = [PublishNode.Verb, contender.Name, $"{node}", $"{options.Nodes}", _countersFile, hocon];
             _nodes.Add(new ChildProcess(args, RuntimeDefaults));
         }
 
         var addresses = await AskAllAsync<string?>("address");
-        await AskAllAsync<object?>($"join {(_server is null ? addresses[0] : await _server.UrlAsync())} {_certificate?.CertificatePath}");
+        await AskAllAsync<object?>($"join {(_server is null ? addresses[0] : await _server.UrlAsync())}");
         await AskAllAsync<object?>("greet");
     }
 
@@ -86,7 +87,7 @@ internal sealed class Fleet(Contender contender, PublishOptions options) : IDisp
         _nodes.ForEach(node => node.Kill());
         _nodes.ForEach(node => node.Dispose());
         _server?.Dispose();
-        _certificate?.Dispose();
+        _certificate.Dispose();
         File.Delete(_countersFile);
     }
 

@@ -9,13 +9,11 @@ internal static partial class NatsNode
 {
     private static readonly NatsJsonContextSerializer<Payload.JsonOrder> Json = new(OrderJson.Default);
 
-    /// <summary>Connects with TLS, unless the path of the server's certificate is empty.</summary>
-    public static async Task<Send> ConnectAsync(string url, string certificatePath, string topic, IReadOnlyList<Inbox> inboxes)
+    public static async Task<Send> ConnectAsync(string url, string topic, IReadOnlyList<Inbox> inboxes)
     {
         // The client drops messages when a subscription's buffer is full, so the buffer must hold a whole window.
         var capacity = Math.Max(NatsOpts.Default.SubPendingChannelCapacity, 2 * Window.MaxMessages);
-        var tls = certificatePath is "" ? NatsTlsOpts.Default : new NatsTlsOpts { Mode = TlsMode.Require, CaFile = certificatePath };
-        var connection = new NatsConnection(new NatsOpts { Url = url, TlsOpts = tls, SubPendingChannelCapacity = capacity });
+        var connection = new NatsConnection(new NatsOpts { Url = url, TlsOpts = NatsServer.ClientTls, SubPendingChannelCapacity = capacity });
         await connection.ConnectAsync();
         foreach (var inbox in inboxes)
         {

@@ -1,24 +1,33 @@
 using System.Diagnostics;
 using HyperToken.Tests.Shared;
+using NATS.Client.Core;
 
 namespace HyperToken.Benchmarks.Publishing;
 
-/// <summary>One server of NATS, with default settings except for the given arguments.</summary>
+/// <summary>One server of NATS, with default settings except for TLS and the given arguments.</summary>
 internal sealed class NatsServer : IDisposable
 {
     private static readonly TimeSpan StartTimeout = TimeSpan.FromSeconds(30);
 
     private readonly TaskCompletionSource _ready = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private readonly int _port = Ports.Free();
     private readonly Process _process;
 
-    public NatsServer(string program, params string[] args)
+    public NatsServer(string program, ServerCertificate certificate, params string[] args)
     {
-        var start = new ProcessStartInfo(program, ["-a", "127.0.0.1", "-p", $"{_port}", .. args]) { RedirectStandardError = true };
+        var config = certificate.WriteNatsConfig(isCluster: args.Contains("--cluster"));
+        var start = new ProcessStartInfo(program, ["-c", config, "-a", "127.0.0.1", "-p", $"{Port}", .. args])
+        {
+            RedirectStandardError = true,
+        };
         _process = Process.Start(start)!;
         _process.ErrorDataReceived += (_, line) => OnLogged(line.Data);
         _process.BeginErrorReadLine();
     }
+
+    /// <summary>How clients connect. Verifying the certificate would cost nothing after the handshake.</summary>
+    public static NatsTlsOpts ClientTls { get; } = new() { Mode = TlsMode.Require, InsecureSkipVerify = true };
+
+    public int Port { get; } = Ports.Free();
 
     public int Id => _process.Id;
 
@@ -36,7 +45,7 @@ internal sealed class NatsServer : IDisposable
     public async Task<string> UrlAsync()
     {
         await _ready.Task.WaitAsync(StartTimeout);
-        return $"nats://127.0.0.1:{_port}";
+        return $"nats://127.0.0.1:{Port}";
     }
 
     public void Dispose()

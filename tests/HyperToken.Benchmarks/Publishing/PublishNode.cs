@@ -27,10 +27,9 @@ internal static class PublishNode
             {
                 case ["address"]:
                     return akka?.Address;
-                case ["join", var address, .. var certificatePath]:
+                case ["join", var address]:
                     var topic = Inbox.TopicOf(node);
-                    var send = await (akka?.JoinAsync(address, topic, inboxes)
-                        ?? NatsNode.ConnectAsync(address, string.Join(' ', certificatePath), topic, inboxes));
+                    var send = await (akka?.JoinAsync(address, topic, inboxes) ?? NatsNode.ConnectAsync(address, topic, inboxes));
                     publisher = new Publisher(counters, node, send);
                     return null;
                 case ["greet"]:
