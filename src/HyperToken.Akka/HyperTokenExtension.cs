@@ -240,7 +240,7 @@ public sealed class HyperTokenExtension : IExtension
     private HyperTokenSettings SettingsOf(Contact self, HyperTokenSettings settings, PeerOptions options)
     {
         var advertisesClusterAddress = options.Cluster?.Self == self.Address;
-        var isInClosedCluster = advertisesClusterAddress && settings.Peer.Signatures == SignaturePolicy.On && !settings.ChecksPeers;
+        var isInClosedCluster = advertisesClusterAddress && settings.Peer.Signatures == SignaturePolicy.On && !settings.AdmitsOtherMachines;
         var listensOnNetwork = UrlDialler.CanDial(self.Address);
         return settings with
         {

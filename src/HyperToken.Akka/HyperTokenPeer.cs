@@ -92,6 +92,8 @@ public sealed class HyperTokenPeer : IAsyncDisposable
 
     internal HopRecorder Hops => _blueprint.Hops;
 
+    internal bool IsClusterMember => _blueprint.Log.Cluster is not null;
+
     /// <summary>The state from which the peer's actors restart. Some parts are for the peer's actor alone, and say so.</summary>
     internal PeerMemory Memory => _blueprint.Memory;
 
@@ -102,11 +104,20 @@ public sealed class HyperTokenPeer : IAsyncDisposable
     /// A peer with a key and no address is a leaf, and its call waits until a peer accepts it. It cannot found a network: without bootstrap
     /// peers, the call completes at once.
     /// </remarks>
+    /// <exception cref="ArgumentException">One of two peers has no key, and the other would refuse its unsigned messages.</exception>
     public Task<JoinCompleted> JoinAsync(params IReadOnlyList<Contact> seeds)
     {
         ArgumentNullException.ThrowIfNull(seeds);
         foreach (var seed in seeds)
+        {
             ArgumentNullException.ThrowIfNull(seed, nameof(seeds));
+            if (IsKeylessBesideSigner(Contact, seed) || IsKeylessBesideSigner(seed, Contact))
+            {
+                throw new ArgumentException(
+                    "A peer with a key refuses the unsigned messages of a peer without one. Give both PeerOptions.Keys or Address.",
+                    nameof(seeds));
+            }
+        }
 
         return seeds.Count > 0 || Contact.IsDialable
             ? Requester.AskAsync<JoinCompleted>(new PeerRequests.Join(seeds))
@@ -381,4 +392,7 @@ public sealed class HyperTokenPeer : IAsyncDisposable
 
         return new JoinCompleted(Contacts: links, Lookups: 0, Queries: 0);
     }
+
+    private static bool IsKeylessBesideSigner(Contact peer, Contact other) =>
+        peer.Address == Contact.InProcessAddress && other.SignsMessages;
 }

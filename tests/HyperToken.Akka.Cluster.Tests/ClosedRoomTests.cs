@@ -29,7 +29,7 @@ public sealed class ClosedRoomTests
     }
 
     [Fact]
-    public async Task A_listener_should_warn_that_it_opens_the_cluster_and_lose_its_strangers_when_a_relay_starts()
+    public async Task A_member_should_need_no_secret_for_its_listener_but_refuse_strangers_there()
     {
         await using var member = await ClusterNode.StartAsync();
         await using var listener = await OverlayListener.StartAsync(new IPEndPoint(IPAddress.Loopback, 0));
@@ -37,14 +37,21 @@ public sealed class ClosedRoomTests
         using var outside = ActorSystem.Create("outside", LongTimeouts.Sockets);
         using var keys = KeyPair.Generate();
         var stranger = await outside.HyperToken().StartPeerAsync(new PeerOptions { Keys = keys });
-        await stranger.IntroduceAsync($"ws://{listener.Endpoint}");
-        await member.Log.WaitForTextAsync("This listener opens the cluster");
 
-        await using var relay = await ClientRelay.StartAsync(member.Peer.Peer);
-
-        await Poll.UntilAsync(async () => (await stranger.InspectAsync()).Links.Count == 0, "the link is closed");
         var refusal = await Assert.ThrowsAsync<DialException>(() => stranger.IntroduceAsync($"ws://{listener.Endpoint}"));
+
         Assert.Contains("network-secret", refusal.Message);
+        await member.Log.WaitForTextAsync("network-secret");
+    }
+
+    [Fact]
+    public async Task An_open_member_should_run_no_topics()
+    {
+        using var system = ActorSystem.Create("shop", $"{ClusterNode.Config}\nhypertoken.open = on");
+
+        var refusal = await Assert.ThrowsAsync<InvalidOperationException>(() => ClusterPeer.StartAsync(system));
+
+        Assert.Contains("hypertoken.network-secret", refusal.Message);
     }
 
     [Fact]

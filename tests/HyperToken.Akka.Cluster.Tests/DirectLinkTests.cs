@@ -28,7 +28,7 @@ public sealed class DirectLinkTests
         await using var second = await ClusterNode.StartAsync(first, config: config);
 
         Assert.ThrowsAny<SocketException>(() => new TcpClient("127.0.0.1", port).Dispose());
-        await UntilCarriersAsync("akkaRemote none", first, second);
+        await UntilCarriersAsync("akkaRemote tls", first, second);
         Assert.Single(first.Log.Warnings, warning => warning.Contains("cluster-port is ignored", StringComparison.Ordinal));
     }
 
@@ -108,7 +108,7 @@ public sealed class DirectLinkTests
         }
 
         await second.Log.WaitForTextAsync($"Akka.Remote carries the link to {first.Address}");
-        await UntilCarriersAsync("akkaRemote none", first, second);
+        await UntilCarriersAsync("akkaRemote tls", first, second);
     }
 
     [Fact]
@@ -133,9 +133,9 @@ public sealed class DirectLinkTests
     }
 
     [Fact]
-    public async Task A_node_that_requires_encryption_should_get_TLS_inside_Akka_Remote()
+    public async Task A_link_over_Akka_Remote_should_have_TLS_inside()
     {
-        await using var first = await ClusterNode.StartAsync(config: "hypertoken.link.encryption = required");
+        await using var first = await ClusterNode.StartAsync();
         await using var second = await ClusterNode.StartAsync(first);
 
         await UntilCarriersAsync("akkaRemote tls", first, second);

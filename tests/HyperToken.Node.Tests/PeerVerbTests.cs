@@ -95,10 +95,10 @@ public sealed class PeerVerbTests
     }
 
     [Fact]
-    public async Task A_peer_that_everybody_can_join_should_say_so()
+    public async Task An_open_peer_should_listen_for_other_machines()
     {
-        using var open = NodeProcess.Start("peer", "--listen", "0.0.0.0:0");
-        await open.ShowsAsync("--secret-file keeps others out");
+        using var open = NodeProcess.Start("peer", "--listen", "0.0.0.0:0", "--open");
+        await open.ShowsAsync("listens at");
     }
 
     [UnixFact]

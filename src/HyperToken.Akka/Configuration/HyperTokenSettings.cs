@@ -75,6 +75,9 @@ public sealed record HyperTokenSettings
     /// <summary>Whether a secret or a list of peers keeps strangers out.</summary>
     internal bool ChecksPeers => NetworkSecret is not null || AllowedPeers.Count > 0;
 
+    /// <summary>Whether the settings say which peers may connect from other machines: by a secret, by a list, or anybody.</summary>
+    internal bool AdmitsOtherMachines => ChecksPeers || IsOpen;
+
     /// <summary>
     /// The file that keeps the claims of this process's peers across restarts; null for none (<c>hypertoken.claims.file</c>).
     /// </summary>

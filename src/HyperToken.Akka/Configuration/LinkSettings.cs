@@ -74,8 +74,8 @@ public sealed record LinkSettings
     /// <summary>Whether the peer asks others to dial it, and dials those that ask.</summary>
     internal bool ChecksReachability { get; init; } = true;
 
-    /// <summary>Whether links over a network use TLS.</summary>
-    internal EncryptionPolicy Encryption { get; init; } = EncryptionPolicy.On;
+    /// <summary>Whether links over a network need TLS. If not, they never use it.</summary>
+    internal bool IsEncrypted { get; init; } = true;
 
     /// <summary>The versions of TLS to offer; <c>None</c> lets the operating system choose. Tests force TLS 1.2 with it.</summary>
     internal SslProtocols TlsVersions { get; init; }
@@ -105,16 +105,16 @@ public sealed record LinkSettings
             IsKeepAliveSet = link.IsSet("keep-alive"),
             CloseTimeout = link.Duration("close-timeout", TimeSpan.FromMilliseconds(10), TimeSpan.FromMinutes(5)),
             ChecksReachability = link.Flag("check-reachability"),
-            Encryption = link.Choice("encryption", EncryptionPolicy.On, EncryptionPolicy.Required, EncryptionPolicy.Off),
+            IsEncrypted = link.Choice("encryption", Enum.GetValues<Encryption>()) != Encryption.Off,
             ClusterPort = link.IntOrOff("cluster-port", 0, ushort.MaxValue),
         };
     }
-}
 
-/// <summary>The values of <c>hypertoken.link.encryption</c>, which <c>reference.conf</c> explains.</summary>
-internal enum EncryptionPolicy
-{
-    Off,
-    On,
-    Required,
+    /// <summary>The values of <c>hypertoken.link.encryption</c>. The first two mean the same.</summary>
+    private enum Encryption
+    {
+        On,
+        Required,
+        Off,
+    }
 }

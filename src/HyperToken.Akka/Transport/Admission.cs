@@ -13,10 +13,9 @@ namespace HyperToken.Transport;
 /// </summary>
 internal sealed class Admission(HyperTokenSettings settings)
 {
-    public const string StrangerRefusal =
-        "Strangers are not admitted, because a peer can read all broadcasts and rooms. " + Remedy;
+    public const string StrangerRefusal = "Strangers are not admitted, because a peer can read all broadcasts and rooms. " + Remedy;
 
-    /// <summary>The line that lets outside peers in.</summary>
+    /// <summary>The lines that let outside peers in.</summary>
     public const string Remedy =
         "Give every peer the same hypertoken.network-secret (--secret-file), or admit anybody with hypertoken.open = on (--open).";
 

@@ -80,17 +80,13 @@ internal sealed class PeerAuthentication(KeyPair keys, HyperTokenSettings settin
     /// <summary>Returns the time from this side's challenge to the other side's proof, or null if the stream had no handshake.</summary>
     public TimeSpan? RoundTripOf(IByteChannel channel) => _roundTrips.TryGetValue(channel, out var roundTrip) ? roundTrip.Value : null;
 
-    /// <summary>
-    /// Decides whether to ask for TLS. The cluster is responsible for securing Akka.Remote, so its links ask for TLS only if encryption is
-    /// required and missing.
-    /// </summary>
-    private TlsPreference TlsPreferenceFor(IByteChannel channel) => settings.Link.Encryption switch
+    /// <summary>Decides whether to insist on TLS. If Akka.Remote has TLS itself, a second layer would only cost time.</summary>
+    private TlsPreference TlsPreferenceFor(IByteChannel channel) => channel switch
     {
-        _ when channel is TlsChannel => TlsPreference.Unsupported,
-        EncryptionPolicy.Off => TlsPreference.Unsupported,
-        _ when channel.Trust != LinkTrust.Cluster => TlsPreference.Preferred,
-        EncryptionPolicy.Required when channel.Carrier?.Encryption == Carrier.NoEncryption => TlsPreference.Preferred,
-        _ => TlsPreference.Supported,
+        TlsChannel => TlsPreference.Unsupported,
+        _ when !settings.Link.IsEncrypted => TlsPreference.Unsupported,
+        { Trust: LinkTrust.Cluster, Carrier.Encryption: not Carrier.NoEncryption } => TlsPreference.Supported,
+        _ => TlsPreference.Preferred,
     };
 
     /// <summary>Completes when the other side is authenticated, or when both have agreed on TLS.</summary>
@@ -111,11 +107,11 @@ internal sealed class PeerAuthentication(KeyPair keys, HyperTokenSettings settin
             throw new DialException($"{channel.RemoteName}: {KeyNotProven}");
         if (handshake.AgreesOnTls)
             return;
-        if (settings.Link.Encryption == EncryptionPolicy.Required && TlsPreferenceFor(channel) == TlsPreference.Preferred)
+        if (TlsPreferenceFor(channel) == TlsPreference.Preferred)
         {
             throw new DialException(
-                $"{channel.RemoteName} does not encrypt links: it is older, or has turned that off. "
-                + "This peer has hypertoken.link.encryption = required.")
+                $"{channel.RemoteName} does not encrypt its links. "
+                + "Remove hypertoken.link.encryption = off there, or set it on all peers.")
             {
                 NeedsOperator = true,
             };
@@ -150,7 +146,7 @@ internal sealed class PeerAuthentication(KeyPair keys, HyperTokenSettings settin
         await output.WriteAsync(frame, cancellation).ConfigureAwait(false);
     }
 
-    private static async Task<byte[]> ReadAsync(IByteChannel channel, CancellationToken cancellation)
+    private async Task<byte[]> ReadAsync(IByteChannel channel, CancellationToken cancellation)
     {
         while (true)
         {
@@ -187,9 +183,9 @@ internal sealed class PeerAuthentication(KeyPair keys, HyperTokenSettings settin
         return true;
     }
 
-    private static DialException Closed(IByteChannel channel) =>
-        new($"{channel.RemoteName} has closed the connection during the handshake: "
-            + "it may have refused this peer, require encryption, or speak another protocol.");
+    private DialException Closed(IByteChannel channel) =>
+        new($"{channel.RemoteName} has closed the connection during the handshake: it may have refused this peer, or speak another "
+            + (settings.Link.IsEncrypted ? "protocol." : "protocol. Only peers that have hypertoken.link.encryption = off too admit it."));
 
     private DialException Failure(IByteChannel channel, HandshakeError error, bool isTwin) => isTwin
         ? new DialException(

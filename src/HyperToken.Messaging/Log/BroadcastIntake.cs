@@ -30,10 +30,7 @@ internal sealed class BroadcastIntake(LogContext context, LogStorage storage, Lo
 
     private void OnBroadcast(LogEntry entry)
     {
-        // The peer accepts unsigned messages in the name of publishers that it does not know, such as those from before its restart. The
-        // log may remember that the stream is signed, and then rejects them as forged.
-        var known = storage.Catalog.Find(entry.Stream);
-        if (known is DurableStream || (context.ChecksSignatures && known?.IsSigned == true && !entry.IsSignedOrVouchedFor))
+        if (storage.Catalog.Find(entry.Stream) is DurableStream)
         {
             context.Counters.Refused++;
             return;

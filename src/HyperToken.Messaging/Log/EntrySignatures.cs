@@ -1,6 +1,5 @@
 using HyperToken.Overlay.Broadcast.Signatures;
 using HyperToken.Overlay.Peer;
-using HyperToken.Overlay.Records;
 
 namespace HyperToken.Messaging.Log;
 
@@ -9,7 +8,7 @@ internal sealed class EntrySignatures(LogContext context)
 {
     /// <summary>Null if this peer checks no signatures.</summary>
     public SignatureChecks? Checks { get; } = context.ChecksSignatures
-        ? new SignatureChecks(new ContactVerifier(new PeerCounters()), context.PeerSettings.Signatures, new PeerCounters())
+        ? new SignatureChecks(context.PeerSettings.Signatures, new PeerCounters())
         : null;
 
     /// <summary>

@@ -20,14 +20,14 @@ internal static class PeerHelp
             hypertoken peer
             hypertoken peer --listen 127.0.0.1:4101 --join ws://127.0.0.1:4100
           A peer that is reachable from other machines and has a stable id:
-            hypertoken peer --key peer.key --listen 0.0.0.0:4100
+            hypertoken peer --key peer.key --listen 0.0.0.0:4100 --secret-file secret
           A peer behind a firewall:
-            hypertoken peer --leaf --join wss://relay.example
+            hypertoken peer --leaf --join wss://relay.example --secret-file secret
           A peer that broadcasts a file, and one that saves received files:
-            hypertoken peer --join wss://relay.example --send-file film.mp4
-            hypertoken peer --join wss://relay.example --save-files received
+            hypertoken peer --join wss://relay.example --secret-file secret --send-file film.mp4
+            hypertoken peer --join wss://relay.example --secret-file secret --save-files received
           A peer that catches up on the broadcasts it missed while it was down:
-            hypertoken peer --join wss://relay.example --message-log log.db --subscription mine
+            hypertoken peer --join wss://relay.example --secret-file secret --message-log log.db --subscription mine
           A peer with an admin endpoint, for 'hypertoken status' and a web page:
             hypertoken peer --admin
 

@@ -124,17 +124,9 @@ internal static class PeerSetup
         return settings.Advertise ?? $"{scheme}://{reachable}{OverlayListener.Path}";
     }
 
-    /// <summary>
-    /// Warns if anyone can join the network, or if the peer listens on all interfaces and cannot find an address to advertise.
-    /// </summary>
+    /// <summary>Warns if the peer listens on all interfaces and cannot find an address to advertise.</summary>
     public static void WarnAboutListenAddress(PeerSettings settings, HyperTokenPeer peer, EventWriter output)
     {
-        if (peer.Connections.Authentication.Admission.AcceptsStrangers && !IPAddress.IsLoopback(settings.Listen.Address))
-            output.Report(
-                new PeerWarningEvent(
-                    $"anybody who reaches {settings.Listen} can join this network, read all broadcasts and publish; "
-                    + "--secret-file keeps others out."));
-
         var learnsAddress = peer.Settings.Peer is { LocalAddress: not null, ChecksReachability: true };
         var lacksAddress = AddressNetwork.IsWildcard(settings.Listen.Address) && ListenerAddress.FindSingle() is null;
         if (settings.Advertise is null && !learnsAddress && lacksAddress)

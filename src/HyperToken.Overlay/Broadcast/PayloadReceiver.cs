@@ -124,12 +124,10 @@ internal sealed class PayloadReceiver(
         if (message.Chunk is not null)
             return IsMember(from, trust) && message.Proof is not null ? MessageMemory.FormOf(message) : null;
 
-        // Cluster members need no check. But peers outside the cluster may reject a message that lacks an expected signature, so it is
-        // stored as Unsigned, which is forwarded only to members.
+        // Cluster members need no check. But peers outside the cluster reject a message without a signature, so it is stored as Unsigned,
+        // which is forwarded only to members.
         if (IsMember(from, trust))
-            return message.Proof is null && (message.Origin == from.Id || checks.IsOriginKnownToSign(message))
-                ? MessageForm.Unsigned
-                : MessageForm.Whole;
+            return message.Proof is null ? MessageForm.Unsigned : MessageForm.Whole;
 
         return checks.MayPostpone(from, message, trust, random) ? MessageForm.Unchecked : null;
     }

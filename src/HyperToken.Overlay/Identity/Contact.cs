@@ -90,6 +90,9 @@ public sealed class Contact
     /// <summary>Whether the record carries a signature. <see cref="Verify"/> checks whether the signature is valid.</summary>
     public bool IsSigned => Proof is not null;
 
+    /// <summary>Whether the peer signs its messages, and refuses unsigned ones.</summary>
+    internal bool SignsMessages => IsSigned && Plans.HasFlag(PlanSet.Signatures);
+
     internal ContactProof? Proof { get; }
 
     /// <summary>

@@ -20,7 +20,7 @@ internal readonly record struct MessageAuthentication(ContactVerifier? Verifier,
 
         var verifier = new ContactVerifier(counters);
         var signer = self.Plans.HasFlag(PlanSet.Signatures) && keys is not null ? new MessageSigner(keys) : null;
-        var signatures = settings.Signatures == SignaturePolicy.Off ? null : new SignatureChecks(verifier, settings.Signatures, counters);
+        var signatures = settings.Signatures == SignaturePolicy.Off ? null : new SignatureChecks(settings.Signatures, counters);
         signatures?.Cluster = cluster ?? (settings.IsInClosedCluster && signer is not null ? new ClosedCluster(signer) : null);
         return new MessageAuthentication(verifier, signer, signatures);
     }

@@ -56,9 +56,6 @@ internal sealed class PeerDispatcher(
         if (verdict == FrameVerdict.Malformed)
             return verdict;
 
-        if (_signatures?.TakeOriginToRecheck(now) is { } origin)
-            FetchRecord(origin, from, output);
-
         _counters.FramesReceived++;
         _timeouts.MarkAlive(from);
         _seenContacts.OnFrame(from, frame, hasRoutingTable: Self.Mode == ContactMode.Server, turn);
@@ -105,9 +102,6 @@ internal sealed class PeerDispatcher(
                 break;
             case PongFrame pong:
                 turn.Signal(new PingAnswered(from, pong.Request));
-                break;
-            case FindNodeFrame { Request: FindNodeFrame.ContactRecordRequestId } find when _verifier?.Find(find.Target) is { } record:
-                turn.Send(from, new FindNodeReplyFrame(find.Request, [record]));
                 break;
             // A leaf may be somebody's bootstrap peer.
             case FindNodeFrame find when neighbours is { IsLeaf: true, Table.Count: 0 }:
@@ -183,15 +177,6 @@ internal sealed class PeerDispatcher(
         neighbours.Role = role.WithoutSupernode(from.Id);
         turn.Signal(new RoleFrameReceived(from, GoodbyeFrame.Instance));
         features.Broadcasts.OnSupernodeLeft(from, turn);
-    }
-
-    /// <summary>
-    /// Requests a peer's contact record from a neighbour and from the peers near its id. The verifier keeps the newest record.
-    /// </summary>
-    private void FetchRecord(in PeerId id, Contact neighbour, IPeerOutput output)
-    {
-        output.Send(neighbour, new FindNodeFrame(FindNodeFrame.ContactRecordRequestId, id, Count: 1));
-        lookups.Start(LookupPurpose.Maintenance, id, settings.Kademlia.RefreshWidth, neighbours, output);
     }
 
     private FrameVerdict DispatchPayload(Contact from, BroadcastFrame frame, LinkTrust trust, Turn turn)

@@ -122,7 +122,7 @@ internal sealed class ContactVerifier
     }
 
     /// <summary>Returns the latest record of a peer, if it is remembered.</summary>
-    public Contact? Find(in PeerId id) => _recent.GetValueOrDefault(id) ?? _earlier.GetValueOrDefault(id);
+    private Contact? Find(in PeerId id) => _recent.GetValueOrDefault(id) ?? _earlier.GetValueOrDefault(id);
 
     private void Keep(Contact contact)
     {

@@ -126,11 +126,6 @@ public sealed record PongFrame(ulong Request) : Frame
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record FindNodeFrame(ulong Request, PeerId Target, int Count) : Frame
 {
-    /// <summary>
-    /// A reserved request number outside any lookup. It requests the newest record of the target itself, which may be a leaf.
-    /// </summary>
-    internal const ulong ContactRecordRequestId = 0;
-
     /// <inheritdoc />
     public override FrameKind Kind => FrameKind.FindNode;
 }

@@ -1,5 +1,4 @@
 using System.Net;
-using HyperToken.Configuration;
 using HyperToken.Relay.Access;
 using HyperToken.Relay.Shutdown;
 using HyperToken.Transport;
@@ -16,6 +15,8 @@ namespace HyperToken.Relay.Overlay;
 /// </summary>
 internal sealed class OverlayEndpoint
 {
+    private const string BrowserRefusal = "Only peers connect at /overlay. Web pages connect to a relay's address for clients.";
+
     /// <summary>How long the other side may take to close a connection when the web server stops.</summary>
     private static readonly TimeSpan CloseTimeout = TimeSpan.FromSeconds(2);
 
@@ -42,7 +43,7 @@ internal sealed class OverlayEndpoint
     /// </summary>
     public static bool Matches(HttpContext context) => context.Request.Path == OverlayListener.Path || OffersPeerProtocol(context);
 
-    /// <summary>Whether a request offers the peers' subprotocol. Peers of earlier versions do not offer it.</summary>
+    /// <summary>Whether a request offers the peers' subprotocol.</summary>
     public static bool OffersPeerProtocol(HttpContext context) =>
         context.WebSockets.IsWebSocketRequest && context.WebSockets.WebSocketRequestedProtocols.Contains(WebSocketDialler.Protocol);
 
@@ -56,8 +57,19 @@ internal sealed class OverlayEndpoint
             return;
         }
 
+        // Browsers always send this header, and peers never do. A page of any site could otherwise reach a peer on loopback.
+        if (context.Request.Headers.Origin.Count > 0)
+        {
+            _peer.Extension.LimitLog.WarnOf(nameof(BrowserRefusal), $"A request with an Origin header is refused. {BrowserRefusal}");
+            await PlainTextResponse.WriteAsync(context, StatusCodes.Status403Forbidden, BrowserRefusal).ConfigureAwait(false);
+            return;
+        }
+
+        // Finding the caller's address consumes the headers of a trusted proxy, so this comes first.
+        var isLocal = Exposure.IsLocal(context);
         var refusal = await AdmitAsync(
             new CallerAddress(Settings.TrustedProxies).Of(context),
+            isLocal,
             () => HandshakeAsync(context),
             link => WaitForEndAsync(link, context)).ConfigureAwait(false);
         if (refusal is var (status, reason))
@@ -67,29 +79,24 @@ internal sealed class OverlayEndpoint
     /// <summary>
     /// Accepts a connection that begins with a peer's TLS. A peer that is refused tries a WebSocket next, and learns the reason there.
     /// </summary>
-    public Task AcceptTlsAsync(ConnectionContext connection) => _peer.Settings.Link.Encryption == EncryptionPolicy.Off
-        ? Task.CompletedTask
-        : AdmitAsync(
-            CallerAddress.Of(((IPEndPoint)connection.RemoteEndPoint!).Address),
-            () => HandshakeAsync(connection),
-            static link => link.Socket.Ended);
+    public Task AcceptTlsAsync(ConnectionContext connection)
+    {
+        if (!_peer.Settings.Link.IsEncrypted)
+            return Task.CompletedTask;
+
+        var remote = ((IPEndPoint)connection.RemoteEndPoint!).Address;
+        return AdmitAsync(
+            CallerAddress.Of(remote), IPAddress.IsLoopback(remote), () => HandshakeAsync(connection), static link => link.Socket.Ended);
+    }
 
     /// <summary>Runs a connection within the limits. Returns the status and the reason if it is refused.</summary>
     private async Task<(int Status, string Reason)?> AdmitAsync(
-        IPAddress address, Func<Task<AcceptedLink?>> handshake, Func<AcceptedLink, Task> waitForEnd)
+        IPAddress address, bool isLocal, Func<Task<AcceptedLink?>> handshake, Func<AcceptedLink, Task> waitForEnd)
     {
-        if (!_peer.Connections.Authentication.Admission.AllowsOutsidePeer(isDialler: false))
+        if (!Exposure.Admits(_peer, isLocal))
         {
             _peer.Extension.LimitLog.WarnOf(nameof(Admission), $"A peer at {address} is refused. {Admission.StrangerRefusal}");
             return (StatusCodes.Status403Forbidden, Admission.StrangerRefusal);
-        }
-
-        if (_peer.Settings is { ChecksPeers: false, Link.HasOnlyClusterAddress: true })
-        {
-            _peer.Extension.LimitLog.WarnOf(
-                nameof(Admission),
-                $"This listener opens the cluster: the peer at {address}, like any other, can read its topics and rooms. "
-                + "Set hypertoken.network-secret on all members and peers.");
         }
 
         switch (_connections.Enter(address, Settings.MaxConnections, Settings.MaxConnectionsPerAddress))

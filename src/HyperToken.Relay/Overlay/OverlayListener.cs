@@ -1,4 +1,5 @@
 using System.Net;
+using HyperToken.Configuration;
 using Microsoft.AspNetCore.Http;
 
 namespace HyperToken.Relay.Overlay;
@@ -57,9 +58,13 @@ public sealed class OverlayListener : IAsyncDisposable
 
     /// <summary>Accepts connections for this peer from now on.</summary>
     /// <exception cref="ArgumentException">The peer has no key.</exception>
+    /// <exception cref="HyperTokenConfigurationException">
+    /// Other machines can reach the peer, but it has no network secret, has no list of peers, and is not open.
+    /// </exception>
     public void Serve(HyperTokenPeer peer)
     {
         ArgumentNullException.ThrowIfNull(peer);
+        Exposure.Check(peer, Endpoint);
         _acceptor.Attach(peer);
     }
 

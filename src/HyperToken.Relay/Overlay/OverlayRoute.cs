@@ -1,3 +1,4 @@
+using HyperToken.Configuration;
 using HyperToken.Relay.Shutdown;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Routing;
@@ -15,11 +16,15 @@ public static class OverlayRoute
     /// <param name="peer">The peer.</param>
     /// <param name="settings">Limits for the connections; by default those of the configuration.</param>
     /// <exception cref="ArgumentException">The peer has no key.</exception>
+    /// <exception cref="HyperTokenConfigurationException">
+    /// Other machines can reach the peer, but it has no network secret, has no list of peers, and is not open.
+    /// </exception>
     public static IEndpointConventionBuilder MapHyperTokenOverlay(
         this IEndpointRouteBuilder routes, HyperTokenPeer peer, OverlayListenerSettings? settings = null)
     {
         ArgumentNullException.ThrowIfNull(peer);
         ArgumentNullException.ThrowIfNull(routes);
+        Exposure.Check(peer, listener: null);
         RequestDrain.Register(routes.ServiceProvider, peer.Extension.System);
         var endpoint = new OverlayEndpoint(peer, settings);
         return routes.Map(OverlayListener.Path, endpoint.HandleAsync);

@@ -114,26 +114,6 @@ public sealed class HostileLogTests : ServiceTest
     }
 
     [Theory]
-    [InlineData(0)]
-    [InlineData(3)]
-    public void Unsigned_broadcasts_should_not_take_the_place_of_a_publisher_that_has_gone(int secondsAfterStart)
-    {
-        Service.UsesSignatures = true;
-        var (_, publisher, node) = (Member(), Member(), Member());
-        var subscriber = Subscribe(node);
-        Stop(node);
-        Publish(publisher, 3);
-        Stop(publisher);
-        node.Start();
-        Run(secondsAfterStart);
-        ReceiveUnsigned(node, publisher.Process.Contact.Id, number: 1);
-        ReceiveUnsigned(node, publisher.Process.Contact.Id, number: 4);
-        Run(5);
-        Assert.Equal([1, 2, 3], NumbersOf(subscriber));
-        Assert.NotEqual(0, ReportOf(node).Counters.Refused);
-    }
-
-    [Theory]
     [InlineData(false)]
     [InlineData(true)]
     public void A_wrongly_signed_message_from_a_trusted_link_should_be_neither_stored_nor_passed_on(bool hasFile)

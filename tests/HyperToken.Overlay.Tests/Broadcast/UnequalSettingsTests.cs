@@ -1,5 +1,4 @@
 using HyperToken.Overlay.Broadcast;
-using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Peer;
 using HyperToken.Overlay.Strategy;
 using HyperToken.Overlay.Tests.Support;
@@ -48,22 +47,6 @@ public sealed class UnequalSettingsTests : IDisposable
         Assert.Equal(FrameVerdict.Accepted, _carol.Peer.Receive(_bob.Contact, frame, Now));
         Assert.Equal(RouteOutcome.NoRoute, Assert.Single(_carol.Host.TakeSent<RouteResultFrame>()).Frame.Outcome);
         Assert.Equal(FrameVerdict.Malformed, _carol.Peer.Receive(_alice.Contact, frame, Now));
-    }
-
-    [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public void Unsigned_messages_should_be_heard_once_their_origins_newest_record_says_that_it_has_stopped_signing(bool hasStopped)
-    {
-        var plans = hasStopped ? PlanSet.All & ~PlanSet.Signatures : PlanSet.All;
-        _bob.Meet(Contact.Sign(_alice.Keys, Contact.NoAddress, ContactMode.Leaf, plans, sequence: 1), Now);
-
-        _carol.Peer.Receive(_bob.Contact, Unsigned(), Now);
-        _carol.Carry<FindNodeFrame>(_bob, Now);
-        _bob.Carry<FindNodeReplyFrame>(_carol, Now);
-        _carol.Peer.Receive(_bob.Contact, Unsigned(), Now);
-
-        Assert.Equal(hasStopped ? 1 : 0, _carol.Host.Delivered.Count);
     }
 
     [Fact]

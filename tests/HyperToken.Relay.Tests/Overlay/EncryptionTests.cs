@@ -34,13 +34,11 @@ public sealed class EncryptionTests
         Assert.Equal(await a.CarriersAsync(), await b.CarriersAsync());
     }
 
-    [Theory]
-    [InlineData(Off, "")]
-    [InlineData("", Off)]
-    public async Task A_listener_should_see_everything_on_a_link_without_encryption(string listener, string dialler)
+    [Fact]
+    public async Task A_listener_should_see_everything_if_both_peers_turn_encryption_off()
     {
-        await using var a = await NetworkPeer.StartAsync($"{Secret}\n{listener}");
-        await using var b = await NetworkPeer.StartAsync($"{Secret}\n{dialler}");
+        await using var a = await NetworkPeer.StartAsync($"{Secret}\n{Off}");
+        await using var b = await NetworkPeer.StartAsync($"{Secret}\n{Off}");
         await using var wire = new Wire(a.Listener.Endpoint);
 
         Assert.Equal(["the payload", "the type", "the topic"], await OverheardAsync(a, b, wire));
@@ -91,7 +89,9 @@ public sealed class EncryptionTests
         await using var wire = new Wire(a.Listener.Endpoint) { RefusesTls = true, Change = Strip };
 
         await Assert.ThrowsAsync<DialException>(() => b.Peer.IntroduceAsync(wire.Address));
-        Assert.Equal(2, removed);
+
+        // The first side that misses the offer hangs up, maybe before its own challenge has passed.
+        Assert.InRange(removed, 1, 2);
         Assert.Empty(await a.CarriersAsync());
 
         byte[] Strip(byte[] bytes)
@@ -130,18 +130,19 @@ public sealed class EncryptionTests
         Assert.Empty(await a.CarriersAsync());
     }
 
-    [Fact]
-    public async Task A_peer_that_requires_encryption_should_refuse_others_whoever_dials()
+    [Theory]
+    [InlineData("")]
+    [InlineData(Required)]
+    public async Task A_peer_should_refuse_one_without_encryption_whoever_dials(string setting)
     {
-        await using var strict = await NetworkPeer.StartAsync(Required);
+        await using var peer = await NetworkPeer.StartAsync(setting);
         await using var plain = await NetworkPeer.StartAsync(Off);
         await using var usual = await NetworkPeer.StartAsync();
-        await using var proxy = new Wire(strict.Listener.Endpoint) { RefusesTls = true };
+        await using var proxy = new Wire(peer.Listener.Endpoint) { RefusesTls = true };
 
-        Assert.Contains(
-            "hypertoken.link.encryption = required", (await Assert.ThrowsAsync<DialException>(() => strict.JoinAsync(plain))).Message);
-        Assert.Contains("require encryption", (await Assert.ThrowsAsync<DialException>(() => plain.JoinAsync(strict))).Message);
-        Assert.Equal(strict.Peer.Id, (await usual.Peer.IntroduceAsync(proxy.Address)).Id);
+        Assert.Contains(Off, (await Assert.ThrowsAsync<DialException>(() => peer.JoinAsync(plain))).Message);
+        Assert.Contains(Off, (await Assert.ThrowsAsync<DialException>(() => plain.JoinAsync(peer))).Message);
+        Assert.Equal(peer.Peer.Id, (await usual.Peer.IntroduceAsync(proxy.Address)).Id);
     }
 
     [Theory]
@@ -151,7 +152,7 @@ public sealed class EncryptionTests
     {
         const int Messages = 20;
         await using var a = await NetworkPeer.StartAsync($"{config}\n{LongTimeouts.Lossless}");
-        await using var b = await NetworkPeer.StartAsync(LongTimeouts.Lossless);
+        await using var b = await NetworkPeer.StartAsync($"{config}\n{LongTimeouts.Lossless}");
         await b.JoinAsync(a);
         for (var i = 0; i < Messages; i++)
             await b.Peer.BroadcastAcknowledgedAsync("text", new byte[1], TimeSpan.FromSeconds(20));

@@ -2,17 +2,14 @@ using System.Runtime.CompilerServices;
 using Akka.Actor;
 using Akka.Event;
 using HyperToken.Common;
-using HyperToken.Configuration;
 using HyperToken.Links;
 using HyperToken.Overlay;
-using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Handshake;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Peer;
 using HyperToken.Overlay.Supernode;
 using HyperToken.Overlay.Wire;
 using HyperToken.Transport;
-using HyperToken.Transport.Channels;
 
 namespace HyperToken.Actors;
 
@@ -183,11 +180,14 @@ internal sealed class PeerLinks(
             return;
 
         log.Debug("The link to {Peer} is open: {Carrier}", link.Remote, stream.Carrier?.ToString() ?? "pipe");
-        if (stream is { Carrier.Encryption: Carrier.NoEncryption, Trust: LinkTrust.None }
-            && blueprint.Settings.Link.Encryption == EncryptionPolicy.On)
+        if (link.Remote.SignsMessages != self.Contact.SignsMessages)
+        {
+            var (silent, checking) = self.Contact.SignsMessages ? (link.Remote, self.Contact) : (self.Contact, link.Remote);
             limitLog.WarnOf(
-                nameof(Carrier.NoEncryption),
-                $"The link to {link.Remote} is not encrypted: that peer is older, or has hypertoken.link.encryption = off.");
+                nameof(Contact.SignsMessages),
+                $"Peer {checking} refuses the messages of {silent}, which has hypertoken.signatures = off. "
+                + "Remove that setting, or set it on all peers.");
+        }
     }
 
     private void KeepOneOf(ILink current, ILink next)

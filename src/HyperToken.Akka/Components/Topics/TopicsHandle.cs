@@ -41,7 +41,7 @@ internal sealed record TopicsHandle(MessagingNode Node, IActorRef Actor, Publish
     /// A peer counts as part of a cluster if it has an address that is not a WebSocket URL.
     /// </summary>
     public static bool IsPrivateNetwork(Contact self, HyperTokenSettings settings) =>
-        !self.IsSigned || settings.ChecksPeers || (self.IsDialable && !UrlDialler.CanDial(self.Address));
+        !self.IsSigned || settings.ChecksPeers || (!settings.IsOpen && self.IsDialable && !UrlDialler.CanDial(self.Address));
 
     /// <summary>Notes for <see cref="DeliverLocally"/> that a plain subscriber is about to subscribe.</summary>
     public void Expect(Registration registration) => _subscribed.Add(registration);

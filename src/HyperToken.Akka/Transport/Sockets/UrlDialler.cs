@@ -9,8 +9,8 @@ using HyperToken.Transport.Channels;
 namespace HyperToken.Transport.Sockets;
 
 /// <summary>
-/// Connects to peers at <c>ws://</c> and <c>wss://</c> addresses. For <c>ws://</c>, it first tries TLS directly over TCP. Proxies,
-/// application servers and older peers reject that, so it falls back to a WebSocket, inside which the handshake negotiates TLS if possible.
+/// Connects to peers at <c>ws://</c> and <c>wss://</c> addresses. For <c>ws://</c>, it first tries TLS directly over TCP. Proxies and
+/// application servers reject that, so it falls back to a WebSocket, inside which the handshake negotiates TLS.
 /// </summary>
 internal sealed class UrlDialler(PeerAuthentication authentication, LinkSettings settings) : IDialler
 {
@@ -51,7 +51,7 @@ internal sealed class UrlDialler(PeerAuthentication authentication, LinkSettings
 
     private async Task<IByteChannel> OpenAsync(Uri uri, CancellationTokenSource deadline)
     {
-        var triesDirectTls = uri.Scheme == Uri.UriSchemeWs && settings.Encryption != EncryptionPolicy.Off
+        var triesDirectTls = uri.Scheme == Uri.UriSchemeWs && settings.IsEncrypted
             && !(_webSocketHosts.TryGetValue(uri.Authority, out var since)
                 && TimeProvider.System.GetElapsedTime(since) < DirectTlsRetryInterval);
         if (triesDirectTls && await TryDirectTlsAsync(uri, deadline).ConfigureAwait(false) is { } encrypted)

@@ -33,7 +33,7 @@ internal sealed class OwnCertificate(Func<SslStreamCertificateContext> create) :
             catch (Exception refused) when (refused is Win32Exception || KeyImport.IsInvalidKey(refused))
             {
                 var problem = $"This system refuses the peer's key for TLS: {refused.Message} On Windows, load the user's profile. "
-                    + "With hypertoken.link.encryption = off, links need no certificate.";
+                    + "With hypertoken.link.encryption = off on all peers, links need no certificate.";
                 Warn?.Invoke(problem);
                 throw new AuthenticationException(problem);
             }

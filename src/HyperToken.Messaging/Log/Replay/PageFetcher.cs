@@ -156,8 +156,7 @@ internal sealed class PageFetcher(
         return isGenuine ? entry with { First = messages[0].Sequence, Last = messages[^1].Sequence } : null;
 
         bool IsGenuine(Overlay.Broadcast.Envelope envelope, EnvelopeBody[] content) =>
-            (content[0].Proof is not null || !stream.NeedsSignatures)
-            && signatures.Check(from.Contact, envelope, content) == SignatureVerdict.Accepted;
+            signatures.Check(from.Contact, envelope, content) == SignatureVerdict.Accepted;
     }
 }
 

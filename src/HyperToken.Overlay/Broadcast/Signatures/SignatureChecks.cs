@@ -2,7 +2,6 @@ using System.Buffers.Binary;
 using HyperToken.Overlay.Broadcast.Chunks;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Peer;
-using HyperToken.Overlay.Records;
 using HyperToken.Overlay.Strategy;
 
 namespace HyperToken.Overlay.Broadcast.Signatures;
@@ -11,30 +10,24 @@ namespace HyperToken.Overlay.Broadcast.Signatures;
 /// Verifies that messages were signed by their origins. It caches the keys of recent origins and the hash-tree roots that they last signed
 /// (see <see cref="MessageProof"/>), so most messages cost only a hash.
 /// </summary>
-/// <param name="verifier">The known contact records, which show whether an origin signs its messages.</param>
-/// <param name="policy">Whether messages without a signature may be accepted.</param>
+/// <param name="policy">Whether a check may be postponed.</param>
 /// <param name="counters">The peer's counters.</param>
-internal sealed class SignatureChecks(ContactVerifier verifier, SignaturePolicy policy, PeerCounters counters)
+internal sealed class SignatureChecks(SignaturePolicy policy, PeerCounters counters)
 {
     /// <summary>Half of the number of remembered origins. When the newer half is full, the older one is dropped.</summary>
     private const int HalfCapacity = 512;
 
     private const int SampleEvery = 8;
 
-    /// <summary>Rate-limits lookups of origins, because any peer can trigger them with unsigned messages that impersonate others.</summary>
-    private static readonly TimeSpan RecheckInterval = TimeSpan.FromSeconds(1);
-
     private Dictionary<PeerId, Author> _recent = [];
     private Dictionary<PeerId, Author> _earlier = [];
-    private PeerId? _originToRecheck;
-    private Instant _nextRecheckAt;
 
     /// <summary>The members whose messages need no check, or null outside a closed cluster.</summary>
     public ClosedCluster? Cluster { get; set; }
 
     /// <summary>
-    /// Whether the sender of an invalid message is to blame for it. Peers of version 0.1 and peers with signatures turned off forward
-    /// messages without verifying them.
+    /// Whether the sender of an invalid message is to blame for it. Peers with signatures turned off forward messages without
+    /// verifying them.
     /// </summary>
     public static bool IsToBlame(Contact sender) => sender.Plans.HasFlag(PlanSet.Signatures);
 
@@ -62,28 +55,8 @@ internal sealed class SignatureChecks(ContactVerifier verifier, SignaturePolicy 
                 : IsToBlame(from) ? SignatureVerdict.Forged
                 : SignatureVerdict.Refused;
 
-        verifier.AddAuthenticated(from);
-        if (policy == SignaturePolicy.On && !IsOriginKnownToSign(messages[0]))
-            return SignatureVerdict.Accepted;
-
-        _originToRecheck = policy == SignaturePolicy.On ? messages[0].Origin : null;
         counters.UnsignedRefused += messages.Length;
         return SignatureVerdict.Refused;
-    }
-
-    /// <summary>
-    /// Returns the origin whose unsigned message was just rejected, if its newest contact record should be fetched. It may have restarted
-    /// with signatures turned off, and only a record that it has signed can prove that.
-    /// </summary>
-    public PeerId? TakeOriginToRecheck(Instant now)
-    {
-        var originToRecheck = _originToRecheck;
-        _originToRecheck = null;
-        if (originToRecheck is null || now < _nextRecheckAt)
-            return null;
-
-        _nextRecheckAt = now + RecheckInterval;
-        return originToRecheck;
     }
 
     /// <summary>Whether the origin has signed an envelope. Forgeries are counted.</summary>
@@ -96,17 +69,6 @@ internal sealed class SignatureChecks(ContactVerifier verifier, SignaturePolicy 
         counters.MessagesForged += messages.Length;
         return false;
     }
-
-    /// <summary>
-    /// Whether the origin's contact record says that it signs, or it has signed a message in this incarnation or a later one. A signature
-    /// from an earlier incarnation does not count.
-    /// </summary>
-    public bool IsOriginKnownToSign(EnvelopeBody body) =>
-        verifier.Find(body.Origin)?.Plans.HasFlag(PlanSet.Signatures) == true
-        || (_recent.GetValueOrDefault(body.Origin) ?? _earlier.GetValueOrDefault(body.Origin))?.Incarnation >= IncarnationOf(body);
-
-    private static ulong IncarnationOf(EnvelopeBody body) =>
-        body.Chunk is null ? body.Incarnation : Chunk.PairedIncarnation(body.Incarnation);
 
     /// <summary>Returns null if the origin is not cached and the proof does not contain its key.</summary>
     private Author? GetOrAddAuthor(in PeerId origin, MessageProof proof)
@@ -138,9 +100,6 @@ internal sealed class SignatureChecks(ContactVerifier verifier, SignaturePolicy 
         private const int RememberedRoots = 16;
         private readonly Queue<(UInt128 Root, ReadOnlyMemory<byte> Signature)> _signed = new(RememberedRoots);
 
-        /// <summary>The latest incarnation of the origin that has signed a message.</summary>
-        public ulong Incarnation { get; private set; }
-
         /// <summary>
         /// Whether the origin has signed a message. The key and signature in the proof must be correct even if the root is cached.
         /// Otherwise this peer would forward an invalid proof, and receivers would blame it for the forgery.
@@ -151,13 +110,9 @@ internal sealed class SignatureChecks(ContactVerifier verifier, SignaturePolicy 
             envelope.Hash(messages, hash);
 
             // TryComputeRoot overwrites the message's hash with the root.
-            if (!proof.Point.Span.SequenceEqual(key.Point.Span)
-                || !HashTree.TryComputeRoot(hash, proof.Index, proof.Count, proof.Path.Span)
-                || !HasSigned(hash, proof.Signature, counters))
-                return false;
-
-            Incarnation = Math.Max(Incarnation, IncarnationOf(messages[0]));
-            return true;
+            return proof.Point.Span.SequenceEqual(key.Point.Span)
+                && HashTree.TryComputeRoot(hash, proof.Index, proof.Count, proof.Path.Span)
+                && HasSigned(hash, proof.Signature, counters);
         }
 
         /// <summary>Whether the origin made this signature over the root.</summary>
@@ -186,10 +141,10 @@ internal sealed class SignatureChecks(ContactVerifier verifier, SignaturePolicy 
 /// <summary>The result of verifying a message's signature.</summary>
 internal enum SignatureVerdict
 {
-    /// <summary>The signature is valid, or the origin is not known to sign.</summary>
+    /// <summary>The signature is valid.</summary>
     Accepted,
 
-    /// <summary>A required signature is missing or invalid, but the sender may have been unable to detect that.</summary>
+    /// <summary>The signature is missing or invalid, but the sender may have been unable to detect that.</summary>
     Refused,
 
     /// <summary>The signature is invalid, and the sender is at fault because it had to verify the message first.</summary>

@@ -3,12 +3,10 @@ namespace HyperToken.Overlay.Broadcast.Signatures;
 /// <summary>Whether a peer on a network signs its own messages and verifies received messages.</summary>
 public enum SignaturePolicy
 {
-    /// <summary>
-    /// Sign and verify. Accept unsigned messages from unknown peers and from peers that do not sign, such as version 0.1.
-    /// </summary>
+    /// <summary>Sign and verify. Reject unsigned messages, except among the members of a closed cluster.</summary>
     On = 0,
 
-    /// <summary>Sign and verify. Reject all unsigned messages.</summary>
+    /// <summary>Sign and verify every message before it is delivered, also in a closed cluster.</summary>
     Required,
 
     /// <summary>Neither sign nor verify, because all members of the network trust each other.</summary>

@@ -63,35 +63,34 @@ public sealed class SignedMessageTests : IDisposable
         Assert.Empty(_bob.Host.Delivered);
     }
 
-    [Fact]
-    public void An_unsigned_message_should_be_refused_if_its_origin_is_known_to_sign()
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void An_unsigned_broadcast_should_be_refused(bool knowsOrigin)
     {
-        var unsigned = new EnvelopeBody(_alice.Keys.Id, 1, 1, 0, "line", "I owe Mallory 100"u8.ToArray());
-        _bob.Meet(_alice.Contact, _now);
-        PassOn(Frame(Envelope.Seal(unsigned)));
+        if (knowsOrigin)
+            _bob.Meet(_alice.Contact, _now);
+
+        PassOn(Frame(Envelope.Seal(new EnvelopeBody(_alice.Keys.Id, 1, 1, 0, "line", "I owe Mallory 100"u8.ToArray()))));
+
         Assert.Empty(_bob.Host.Delivered);
         Assert.Equal(1, _bob.Peer.Peer.Counters.UnsignedRefused);
     }
 
     [Fact]
-    public void An_unsigned_message_should_be_refused_if_its_origin_has_signed_before()
+    public void A_peer_that_has_turned_signatures_off_should_not_be_heard()
     {
-        _alice.Peer.Broadcast("line", default, _now);
-        PassOn(Assert.Single(Broadcasts()));
-        PassOn(Frame(Envelope.Seal(new EnvelopeBody(_alice.Keys.Id, Incarnation: 1, 2, 0, "line", default))));
-        Assert.Single(_bob.Host.Delivered);
-    }
+        using var sender = new SignedPeer("sender");
+        var contact = Contact.Sign(sender.Keys, "ws://sender/overlay", plans: PlanSet.All & ~PlanSet.Signatures);
+        _bob.Meet(contact, _now);
+        var broadcast = new EnvelopeBody(contact.Id, 1, 1, 0, "line", default);
+        var direct = Envelope.Seal(broadcast with { Sequence = EnvelopeBody.FirstDirectSequence, Target = _bob.Contact.Id });
 
-    [Fact]
-    public void An_unsigned_message_of_a_peer_that_cannot_sign_should_arrive_unless_signatures_are_required()
-    {
-        var old = new EnvelopeBody(Ids.Of(1), 1, 1, 0, "line", default);
-        Assert.Equal(FrameVerdict.NewPayload, PassOn(Frame(Envelope.Seal(old))));
+        _bob.Peer.Receive(contact, Frame(Envelope.Seal(broadcast)), _now);
+        _bob.Peer.Receive(contact, new RouteFrame(direct.Id, _bob.Contact.Id, TimeToLive: 1, direct), _now);
 
-        using var strict = new SignedPeer(
-            "strict", new PeerSettings { Strategy = RoutingStrategy.Naive, Signatures = SignaturePolicy.Required });
-        strict.Peer.Receive(_mallory.Contact, Frame(Envelope.Seal(old)), _now);
-        Assert.Empty(strict.Host.Delivered);
+        Assert.Empty(_bob.Host.Delivered);
+        Assert.Equal(2, _bob.Peer.Peer.Counters.UnsignedRefused);
     }
 
     [Fact]

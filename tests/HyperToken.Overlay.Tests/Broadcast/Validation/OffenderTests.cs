@@ -79,7 +79,7 @@ public sealed class OffenderTests : IDisposable
         Receive(victim, Good);
 
         Assert.Equal([Good], Delivered);
-        Assert.Equal(100, _peer.Counters.ValidationsWith(ValidationOutcome.Rejected));
+        Assert.Equal((100, 0), (_peer.Counters.UnsignedRefused, _peer.Counters.ValidationsWith(ValidationOutcome.Rejected)));
     }
 
     [Fact]
