@@ -19,6 +19,9 @@ internal sealed class ClientRouter(
     OverlaySender overlay,
     RelayCounters counters)
 {
+    /// <summary>The type of the message in which the original project's client presents a credential to its relay.</summary>
+    private const string AdmissionType = "admission";
+
     /// <summary>Answers an unreadable message with an error.</summary>
     public void Refuse(RelayClient client, MessageFormat format, string error)
     {
@@ -34,6 +37,8 @@ internal sealed class ClientRouter(
         NoteFormat(client, message.Format);
         if (message.Renewal is { } renewal)
             tokens.Renew(client, renewal, turn.Now);
+        else if (IsAdmission(client, message))
+            counters.Admissions++;
         else
             HandleOrQueue(client, message, turn);
     }
@@ -53,6 +58,13 @@ internal sealed class ClientRouter(
         else
             BroadcastAccepted(client, (BroadcastSubmission)submission, turn);
     }
+
+    /// <summary>
+    /// Such a message must reach nobody. It gets no answer either, because the client would hand an error to its application. For pages and
+    /// server code, the type has no meaning.
+    /// </summary>
+    private static bool IsAdmission(RelayClient client, ClientMessage message) =>
+        message.Type == AdmissionType && !client.UsesJsModule && !client.Traits.IsInProcess;
 
     /// <summary>
     /// Records the format that a client uses. A client that has sent a binary message also receives binary messages, if the

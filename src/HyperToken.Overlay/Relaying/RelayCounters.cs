@@ -63,6 +63,9 @@ public sealed class RelayCounters
     /// <summary>Requests to enter, publish or write that the application does not allow.</summary>
     internal long Forbidden { get; set; }
 
+    /// <summary>Messages in which clients of the original project present a credential. They were dropped.</summary>
+    internal long Admissions { get; set; }
+
     /// <summary>Rejections because of a limit: room requests, profiles, state entries, and WebRTC signals for forwarding.</summary>
     internal long OverLimit { get; set; }
 

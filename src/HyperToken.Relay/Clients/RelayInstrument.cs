@@ -79,6 +79,10 @@ internal sealed record RelayInstrument(
             "hypertoken.relay.message.unaddressable",
             "Messages for an unknown client, and WebRTC signals without a target.",
             counters => counters.Unaddressable),
+        Of(
+            "hypertoken.relay.message.admission",
+            "Messages dropped because they present a credential of the TypeScript project's client.",
+            counters => counters.Admissions),
         Of("hypertoken.relay.message.broadcasts", "Broadcasts of clients.", counters => counters.Broadcasts),
         Of(
             "hypertoken.relay.message.direct",

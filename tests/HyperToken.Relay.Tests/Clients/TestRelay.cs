@@ -46,7 +46,10 @@ internal sealed class TestRelay : IAsyncDisposable
     {
         var keys = KeyPair.Generate();
         var server = await RelayServer.StartAsync(new IPEndPoint(IPAddress.Loopback, Ports.Free()), certificate);
-        var system = ActorSystem.Create("test", $"{Config}\n{LongTimeouts.Sockets}\n{config}");
+
+        // Any peer of a test may join, unless the relay has rooms to protect.
+        var isOpen = settings is null or { Authorize: null, ClientToken: null };
+        var system = ActorSystem.Create("test", $"{Config}\nhypertoken.open = {isOpen}\n{LongTimeouts.Sockets}\n{config}");
         var address = $"ws://{server.Endpoint}{OverlayListener.Path}";
         var peer = await HyperTokenExtension.For(system).StartPeerAsync(new PeerOptions { Keys = keys, Address = address });
         var relay = await server.ServeAsync(peer, settings);
