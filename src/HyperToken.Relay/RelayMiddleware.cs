@@ -22,14 +22,14 @@ public static class RelayMiddleware
     /// Accepts HyperToken's clients, such as browsers, at a path, and links from other peers at <see cref="OverlayListener.Path"/>. They
     /// connect to the peer that runs in the application's actor system, for example because of <c>WithHyperToken</c>. The application need
     /// not call <c>UseWebSockets</c>. Web pages find the client module below the path, at <c>/relay/hypertoken.js</c>, and there is a page
-    /// to try it at <c>/relay/demo</c>. At SIGTERM the web server answers its last requests before the peer leaves. A cluster
-    /// that has no network secret, no allowed peers and no address for outside peers refuses their links.
+    /// to try it at <c>/relay/demo</c>. At SIGTERM the web server answers its last requests before the peer leaves. Peers from
+    /// outside the cluster are refused unless there is a network secret or a list of allowed peers, or the network is open.
     /// </summary>
     /// <param name="application">The application. Its services have the <see cref="ActorSystem"/>, as with Akka.Hosting.</param>
     /// <param name="path">Where clients connect.</param>
     /// <param name="settings">
     /// Limits for clients, and how the relay works. By default, those of the actor system's configuration (<c>hypertoken.relay</c>).
-    /// The configuration's <c>access</c> always applies, and so do its token and origins unless the settings have their own.
+    /// The configuration's token and origins apply unless the settings have their own, and so does its <c>public-lobby</c>.
     /// </param>
     public static IApplicationBuilder UseHyperTokenRelay(
         this IApplicationBuilder application, string path = "/relay", ClientSettings? settings = null) =>
@@ -132,7 +132,7 @@ public static class RelayMiddleware
         private async Task<ClientRelay> StartRelayAsync(HyperTokenPeer peer, Config config)
         {
             // Peers are served even if the settings turn out to be invalid.
-            AccessRules.GuardLinks(peer, ClientSettings.IsStrictIn(config));
+            AccessRules.GuardLinks(peer);
             return await ClientRelay.StartAsync(peer, settings(config) with { ClientPath = path }).ConfigureAwait(false);
         }
 

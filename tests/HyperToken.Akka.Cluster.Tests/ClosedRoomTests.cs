@@ -13,12 +13,11 @@ namespace HyperToken.Clustering.Tests;
 public sealed class ClosedRoomTests
 {
     [Fact]
-    public async Task Strict_members_should_share_rooms_over_direct_links()
+    public async Task Members_should_share_rooms_over_direct_links()
     {
-        const string Config = $"{ClusterNode.Direct}\nhypertoken.relay.access = strict";
-        await using var first = await ClusterNode.StartAsync(config: Config);
+        await using var first = await ClusterNode.StartAsync(config: ClusterNode.Direct);
         await using var here = await first.Peer.Peer.JoinRoomAsync("PLAN");
-        await using var second = await ClusterNode.StartAsync(first, config: Config);
+        await using var second = await ClusterNode.StartAsync(first, config: ClusterNode.Direct);
         await using var there = await second.Peer.Peer.JoinRoomAsync("PLAN");
         await Poll.UntilAsync(
             async () => (await new PeerInspector(first.Peer.Peer).LinksAsync()).Links is [{ Transport: "tcp" }], "the link is direct");

@@ -10,9 +10,8 @@ internal sealed class JwtAccess(string? keyFile, JwtAuthority? authority, JwtReq
 
     /// <summary>Reads the keys, updates <see cref="Thumbprints"/>, and returns settings that authenticate clients with the keys.</summary>
     /// <param name="settings">The relay's other settings.</param>
-    /// <param name="isStrict">Whether the relay was started as a strict one. A reload does not change that.</param>
     /// <exception cref="UsageException">The file cannot be used, or the settings have a token already.</exception>
-    public ClientSettings ApplyTo(ClientSettings settings, bool isStrict)
+    public ClientSettings ApplyTo(ClientSettings settings)
     {
         if (settings.ClientToken is not null)
         {
@@ -22,7 +21,7 @@ internal sealed class JwtAccess(string? keyFile, JwtAuthority? authority, JwtReq
 
         var keys = keyFile is null ? [] : JwtKeyFile.Read(keyFile);
         Thumbprints = string.Join(' ', keys.Select(key => Convert.ToHexString(key.ComputeJwkThumbprint())));
-        var authenticator = new JwtAuthenticator(keys, authority, required, claims, isStrict);
+        var authenticator = new JwtAuthenticator(keys, authority, required, claims);
         return settings with { Authenticator = authenticator, Authorize = JwtClaims.Authorize };
     }
 
@@ -31,9 +30,6 @@ internal sealed class JwtAccess(string? keyFile, JwtAuthority? authority, JwtReq
     {
         if (authority is null)
             yield break;
-
-        if (!required.NamesApplication)
-            yield return "a token without an audience enters, whichever application it is for. Add --jwt-audience or --jwt-client.";
 
         var (metadata, failure) = await authority.FetchAsync();
         if (metadata is null)
@@ -45,7 +41,7 @@ internal sealed class JwtAccess(string? keyFile, JwtAuthority? authority, JwtReq
         if (metadata.SigningKeys.Count == 0)
         {
             yield return $"clients are refused, because {JwtOptions.AuthorityOption} publishes no RSA or ECDSA key. "
-                + $"If it signs with a secret (HS256), pass that with {JwtKeyFile.Option} and --access strict instead.";
+                + $"If it signs with a secret (HS256), pass that with {JwtKeyFile.Option} instead.";
         }
 
         var hasTenants = JwtAuthority.HasTenants(metadata);

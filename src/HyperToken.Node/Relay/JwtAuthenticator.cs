@@ -6,8 +6,7 @@ using Microsoft.IdentityModel.Tokens;
 namespace HyperToken.Node.Relay;
 
 /// <summary>Validates the JWTs of clients, and tells a refused client why. A cause never quotes the token, because it is logged.</summary>
-internal sealed class JwtAuthenticator(
-    IReadOnlyList<SecurityKey> keys, JwtAuthority? authority, JwtRequirements required, JwtClaims claims, bool isStrict)
+internal sealed class JwtAuthenticator(IReadOnlyList<SecurityKey> keys, JwtAuthority? authority, JwtRequirements required, JwtClaims claims)
     : ITokenAuthenticator
 {
     private const string Expired = "The token has expired.";
@@ -27,16 +26,6 @@ internal sealed class JwtAuthenticator(
         ValidateIssuer = false,
     };
 
-    public IEnumerable<string> Openings
-    {
-        get
-        {
-            yield return "a JWT without a list for publishing or writing may do both";
-            if (!required.NamesApplication)
-                yield return "a JWT for any audience is accepted";
-        }
-    }
-
     public async Task<AuthenticateResult> AuthenticateAsync(string text)
     {
         var metadata = authority is null ? null : (await authority.FetchAsync()).Metadata;
@@ -50,15 +39,15 @@ internal sealed class JwtAuthenticator(
             return AuthenticateResult.Fail(refusal);
 
         // The allowance for clock skew would let a client return right after its connection has expired.
-        if (isStrict && token.ValidTo <= DateTime.UtcNow)
+        if (token.ValidTo <= DateTime.UtcNow)
             return AuthenticateResult.Fail(Expired);
-        if (isStrict && required.Audience is null && token.Audiences.Any())
+        if (required.Audience is null && token.Audiences.Any())
             return AuthenticateResult.Fail(OtherAudience);
 
         var properties = new AuthenticationProperties { ExpiresUtc = DateTime.SpecifyKind(token.ValidTo, DateTimeKind.Utc) };
         try
         {
-            return AuthenticateResult.Success(new AuthenticationTicket(claims.UserOf(token, isStrict), properties, "JWT"));
+            return AuthenticateResult.Success(new AuthenticationTicket(claims.UserOf(token), properties, "JWT"));
         }
         catch (InvalidOperationException failure)
         {

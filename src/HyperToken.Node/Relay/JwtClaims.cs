@@ -23,20 +23,17 @@ internal sealed record JwtClaims(string User, string Rooms, string Publish, stri
         return new(new RoomAccess { MayEnter = May(nameof(Rooms)), MayPublish = May(nameof(Publish)), MayWrite = May(nameof(Write)) });
     }
 
-    /// <param name="token">A valid token.</param>
-    /// <param name="isStrict">Whether a missing list grants nothing. Otherwise it stands for all of <see cref="Rooms"/>.</param>
-    public ClaimsPrincipal UserOf(JsonWebToken token, bool isStrict)
+    /// <summary>Returns the user of a valid token. A missing list grants nothing.</summary>
+    public ClaimsPrincipal UserOf(JsonWebToken token)
     {
         var payload = JsonElement.Parse(Base64UrlEncoder.DecodeBytes(token.EncodedPayload));
-        var rooms = Find(payload, Rooms) ?? [];
-        var unlisted = isStrict ? [] : rooms;
         Claim[] claims =
         [
             .. (Find(payload, User) ?? []).Select(user => new Claim(JwtRegisteredClaimNames.Sub, user)),
             token.GetClaim(JwtRegisteredClaimNames.Exp),
-            .. Grant(nameof(Rooms), rooms),
-            .. Grant(nameof(Publish), Find(payload, Publish) ?? unlisted),
-            .. Grant(nameof(Write), Find(payload, Write) ?? unlisted),
+            .. Grant(nameof(Rooms), Find(payload, Rooms) ?? []),
+            .. Grant(nameof(Publish), Find(payload, Publish) ?? []),
+            .. Grant(nameof(Write), Find(payload, Write) ?? []),
         ];
         return new ClaimsPrincipal(new ClaimsIdentity(claims, authenticationType: "JWT"));
     }

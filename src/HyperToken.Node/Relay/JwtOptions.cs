@@ -11,7 +11,7 @@ internal sealed class JwtOptions
     private readonly Option<string?> _authority = new(AuthorityOption)
     {
         Description = "Require clients to present a JWT of this OpenID Connect issuer, which names their user and rooms. The relay fetches "
-            + "the issuer's keys, and follows their rotation. Implies --access strict",
+            + "the issuer's keys, and follows their rotation. Needs --jwt-audience or --jwt-client",
         HelpName = "URL",
     };
 
@@ -55,10 +55,8 @@ internal sealed class JwtOptions
     public Option<string?>[] All =>
         [_authority, _keyFile, _issuer, _audience, _clients, _tenants, _userClaim, _roomsClaim, _publishClaim, _writeClaim];
 
-    public bool HasAuthority(ParseResult parsed) => parsed.GetValue(_authority) is not null;
-
     /// <returns>Null if clients need no JWT.</returns>
-    /// <exception cref="UsageException">The options name no source of keys, or two.</exception>
+    /// <exception cref="UsageException">The options name no source of keys, or two, or an authority but no application.</exception>
     public JwtAccess? Read(ParseResult parsed)
     {
         var keyFile = parsed.GetValue(_keyFile);
@@ -79,6 +77,12 @@ internal sealed class JwtOptions
             parsed.GetValue(_writeClaim) ?? "write");
         var required = new JwtRequirements(
             parsed.GetValue(_issuer), parsed.GetValue(_audience), ReadIds(parsed, _clients), ReadIds(parsed, _tenants));
+        if (authority is not null && !required.NamesApplication)
+        {
+            throw new UsageException($"{_authority.Name} would admit the tokens of the issuer's other applications. "
+                + $"Add {_audience.Name} TEXT, or {_clients.Name} IDS if your tokens have no audience.");
+        }
+
         return new JwtAccess(keyFile, authority is null ? null : new JwtAuthority(ParseAuthority(authority)), required, claims);
     }
 

@@ -8,9 +8,11 @@ using HyperToken.Node.Configuration;
 using HyperToken.Node.Peer;
 using HyperToken.Node.Up;
 using HyperToken.Relay;
+using HyperToken.Relay.Access;
 using HyperToken.Relay.Clients;
 using HyperToken.Relay.Overlay;
 using HyperToken.Relay.Rooms;
+using HyperToken.Transport;
 
 namespace HyperToken.Node.Relay;
 
@@ -32,13 +34,8 @@ internal sealed class RelayCommand
         HelpName = "N",
     };
 
-    private readonly Option<string?> _access = new("--access")
-    {
-        Description = "How the relay guards rooms: strict or lenient. A strict relay links only to peers with its secret, hides rooms from "
-            + "the lobby, ends connections whose token expires, and grants only what a token names [default: lenient, or relay.access "
-            + "of --config]",
-        HelpName = "MODE",
-    };
+    /// <summary>Accepted, but without effect: every relay is strict.</summary>
+    private readonly Option<string?> _access = new("--access") { Hidden = true };
 
     private readonly Option<string?> _certificate = new("--certificate")
     {
@@ -88,6 +85,11 @@ internal sealed class RelayCommand
                 && !(int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var limit) && limit is >= 1 and <= 100_000))
                 result.AddError($"--rate-limit is '{text}'; allowed: a whole number from 1 to 100000, or off");
         });
+        relay._access.Validators.Add(result =>
+        {
+            if (result.GetValue(relay._access) is not (null or "strict") and var mode)
+                result.AddError($"--access is '{mode}'; allowed: strict, which every relay is. Remove --access");
+        });
         command.Validators.Add(result =>
         {
             if (result.GetValue(relay._certificateKey) is not null && result.GetValue(relay._certificate) is null)
@@ -107,9 +109,11 @@ internal sealed class RelayCommand
         var certificate = parsed.GetValue(_certificate) is { } path ? new ServerCertificate(path, parsed.GetValue(_certificateKey)) : null;
         var jwt = _jwt.Read(parsed);
         var clients = ClientSettings.Create(peer.Config);
-        var settings = new RelayRunSettings(peer, jwt?.ApplyTo(clients, clients.Relay.IsStrict) ?? clients, certificate) { Jwt = jwt };
-        if (clients.Relay.IsStrict && peer.Seeds is { Sources.Count: > 0 } && !HyperTokenSettings.Create(peer.Config).ChecksPeers)
-            throw new UsageException("a strict relay joins no open network, in which every peer can read all rooms. Add --secret-file.");
+        var settings = new RelayRunSettings(peer, jwt?.ApplyTo(clients) ?? clients, certificate) { Jwt = jwt };
+        var network = HyperTokenSettings.Create(peer.Config);
+        AccessRules.ThrowIfOpenAndChecked(network, settings.Clients);
+        if (peer.Seeds is { Sources.Count: > 0 } && network is { ChecksPeers: false, IsOpen: false })
+            throw new UsageException($"the peers of the network that this relay joins can read all its rooms. {Admission.Remedy}");
 
         PrepareFolder(clients.RoomFolder);
         using var signals = StopSignals.IncludingClosedOutput(cancellation);
@@ -137,7 +141,6 @@ internal sealed class RelayCommand
             parsed, UpSettings.MergeConfig(_network.ConfigPath(parsed), strategy: null, links: null, k: null, alpha: null, ttl: null))
             .WithFallback(Defaults);
         var clientHocon = RateLimit(parsed.GetValue(_rateLimit), baseConfig)
-            + Access(parsed.GetValue(_access), _jwt.HasAuthority(parsed))
             + SecretFile.ToHocon(
                 "hypertoken.relay.client-token", _clientToken.Name, parsed.GetValue(_clientToken), SettingsReader.MaxSecrets)
             + SecretFile.ToHocon("hypertoken.relay.ice.turn-secret", _turnSecret.Name, parsed.GetValue(_turnSecret), maxCount: 1)
@@ -149,14 +152,6 @@ internal sealed class RelayCommand
         OverlayListenerSettings.Create(config);
         return config;
     }
-
-    private static string Access(string? mode, bool hasAuthority) => (mode ?? (hasAuthority ? "strict" : null)) switch
-    {
-        null => "",
-        "lenient" when hasAuthority => throw new UsageException($"{JwtOptions.AuthorityOption} implies --access strict."),
-        ("strict" or "lenient") and var valid => $"hypertoken.relay.access = {valid}\n",
-        _ => throw new UsageException($"--access is '{mode}'; allowed: strict or lenient"),
-    };
 
     /// <summary>Converts <c>--rate-limit</c> to HOCON. A given limit applies even if the configuration turns rate limits off.</summary>
     private static string RateLimit(string? limit, Config baseConfig)

@@ -21,15 +21,15 @@ internal static class RelayHelp
 
         Examples:
           A first relay, and a second one that joins it:
-            hypertoken relay --access strict --secret-file secret
-            hypertoken relay --access strict --secret-file secret \
+            hypertoken relay --secret-file secret
+            hypertoken relay --secret-file secret \
               --listen 127.0.0.1:3001 --join ws://127.0.0.1:3000
           A relay that is reachable from other machines and has a stable id:
             hypertoken relay --key relay.key --listen 0.0.0.0:3000 \
-              --access strict --secret-file secret \
+              --secret-file secret \
               --advertise ws://relay1.example:3000/overlay
           With TLS, for clients that connect to wss://127.0.0.1:3000:
-            hypertoken relay --access strict --certificate cert.pem --certificate-key key.pem
+            hypertoken relay --certificate cert.pem --certificate-key key.pem
           With limits on who may connect and how much a client may send:
             hypertoken relay --config hocon/relay.conf
 

@@ -5,6 +5,7 @@ using HyperToken.Node.Pbm;
 using HyperToken.Node.Peer;
 using HyperToken.Node.Reload;
 using HyperToken.Node.Reporting;
+using HyperToken.Relay.Access;
 using HyperToken.Relay.Clients;
 using HyperToken.Relay.Overlay;
 using HyperToken.Relay.Rooms;
@@ -105,7 +106,8 @@ internal sealed class RelayRun
             || (running.AllowedOrigins.Count > 0 && reloaded.AllowedOrigins.Count == 0))
             throw new UsageException("the relay would no longer check tokens or origins. If you want that, restart it.");
 
-        server.Reload(_settings.Jwt?.ApplyTo(reloaded, running.Relay.IsStrict) ?? reloaded, OverlayListenerSettings.Create(config));
+        AccessRules.ThrowIfOpenAndChecked(relay.Shared.Peer.Settings, reloaded);
+        server.Reload(_settings.Jwt?.ApplyTo(reloaded) ?? reloaded, OverlayListenerSettings.Create(config));
     }
 
     private async Task WorkAsync(ClientRelay relay, CancellationToken stop)

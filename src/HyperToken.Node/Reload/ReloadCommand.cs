@@ -19,7 +19,7 @@ internal static class ReloadCommand
 
         Links that use a removed secret are closed. Clients stay connected, and keep the limits that applied when they connected.
 
-        With strict access, clients of a removed token are disconnected.
+        Clients of a removed token are disconnected.
 
         Every other change is listed as needing a restart. Options and environment variables still override the file.
 

@@ -39,9 +39,6 @@ internal enum ConditionSource
     /// <summary>The node's subscriber knows why it does not go on.</summary>
     Subscriber,
 
-    /// <summary>There are ways past the access check of the node's relay.</summary>
-    RelayAccess,
-
     /// <summary>Topics are left on Akka.NET's mediator.</summary>
     Migration,
 }

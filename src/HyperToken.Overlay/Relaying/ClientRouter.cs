@@ -140,8 +140,8 @@ internal sealed class ClientRouter(
             letter.User = member.User;
         }
 
-        // A client that is barred from the lobby may still send to itself: pages use such an echo in room requests and as a keep-alive.
-        if (client.Audience is null && (settings.IsStrict || client.Permit?.MayEnter == false) && target != client.Id)
+        // A client that is nowhere may still send to itself: pages use such an echo in room requests and as a keep-alive.
+        if (client.Audience is null && target != client.Id)
             counters.Forbidden++;
         else if (clients.Find(letter.Target) is { } receiver)
             letters.Deliver(letter, message, receiver);

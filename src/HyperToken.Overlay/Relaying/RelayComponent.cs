@@ -53,7 +53,7 @@ public sealed class RelayComponent
         _secrets = secrets;
         _settings = settings;
         _clients = new ClientList(settings.MaxLocalPresence, Counters);
-        _tokens = new TokenExpiry(settings, _clients, _evictions);
+        _tokens = new TokenExpiry(_clients, _evictions);
         _sessions = new SessionList(settings.ResumeLimit, Counters);
         _jsModule = new JsModuleRequests(settings, Counters);
         var sequencer = new RelaySequencer(secrets);
@@ -62,7 +62,7 @@ public sealed class RelayComponent
         RemovedUsers = new RemovedUsers(_clients, _evictions, sequencer, _presence.Profile, _jsModule, Counters);
         var ends = new RoomEnds(_presence.Profile, now => now.ToDate(TimeOrigin).ToUnixTimeMilliseconds(), Counters);
         _rooms = new RoomList(settings, ends, _evictions, Counters);
-        _moves = new RoomMoves(settings, _rooms, _clients, _presence, sequencer, Counters);
+        _moves = new RoomMoves(_rooms, _clients, _presence, sequencer, Counters);
         Snapshots = new RoomSnapshots(settings, _rooms, sequencer, Counters);
         var archive = new RoomArchive(settings.Rooms, _rooms, Snapshots, sequencer);
         var posts = new RemotePosts(settings, _rooms, Counters);
@@ -70,7 +70,7 @@ public sealed class RelayComponent
         _letterReceiver = new LetterReceiver(settings, _clients, _rooms, _presence, syncs, Counters);
         _relays = new RemoteRelayList(settings, _presence, _remoteClients, _letterReceiver, syncs, Counters);
         _claims = new ClaimRequests(_clients, secrets, Counters);
-        _greeter = new Greeter(settings, _clients, _remoteClients, _relays, _rooms, _jsModule, secrets);
+        _greeter = new Greeter(_clients, _remoteClients, _relays, _rooms, _jsModule, secrets);
         _letterSender = new LetterSender(settings, _presence, _relays, Counters);
         _start = new RelayStartup(settings, _relays, syncs, posts);
         _sync = new RoomSync(settings, _rooms, Snapshots, archive, RemovedUsers, syncs, _start, _letterSender, Counters);
@@ -192,7 +192,7 @@ public sealed class RelayComponent
         var newcomers = ports.Select(CreateClient).ToArray();
         _greeter.Welcome(newcomers, now);
         var inLobby = newcomers.Where(client => client.Traits.StartsInLobby).ToArray();
-        var announced = Array.FindAll(_settings.IsStrict ? inLobby : newcomers, _clients.TryAnnounce);
+        var announced = Array.FindAll(inLobby, _clients.TryAnnounce);
         _rooms.Lobby.Send(new MessageBatch(announced.Select(client => client.JoinedNotice)));
         foreach (var client in newcomers)
         {

@@ -18,9 +18,6 @@ public sealed record RelaySettings
     /// <summary>Whether clients can create rooms. If not, messages about rooms are forwarded like any other.</summary>
     public bool HasRooms { get; init; } = true;
 
-    /// <summary>Whether <c>hypertoken.relay.access</c> is <c>strict</c>.</summary>
-    internal bool IsStrict { get; init; }
-
     /// <summary>Whether the host saves rooms. Such relays are preferred as homes.</summary>
     internal bool HasFolder => FolderPath is not null;
 

@@ -1,44 +1,30 @@
-using Akka.Event;
-using HyperToken.Overlay.LifeCycle;
+using HyperToken.Configuration;
 using HyperToken.Relay.Clients;
 
 namespace HyperToken.Relay.Access;
 
-/// <summary>Applies <c>hypertoken.relay.access</c> to a relay's peer, and names what a lenient relay leaves open.</summary>
+/// <summary>Keeps a relay's rooms from strangers who come as peers. Rooms travel as broadcasts, which every peer can read.</summary>
 internal static class AccessRules
 {
-    /// <summary>Rooms travel as broadcasts, which every peer can read. So a relay can keep them only by refusing the link.</summary>
-    public static void GuardLinks(HyperTokenPeer peer, bool isStrict)
+    /// <summary>Refuses the links of peers for which nothing vouches, unless the network is open.</summary>
+    public static void GuardLinks(HyperTokenPeer peer) => peer.Connections.RefuseStrangers(evenIfDialled: true);
+
+    /// <exception cref="HyperTokenConfigurationException">The relay would check its clients, although any peer may join.</exception>
+    public static void ThrowIfOpenAndChecked(HyperTokenSettings network, ClientSettings clients)
     {
-        if (isStrict || peer.Settings.Link.HasOnlyClusterAddress)
-            peer.Connections.RefuseStrangers(evenIfDialled: isStrict);
+        if (clients.Authorize is not null || clients.ClientToken is not null)
+            ThrowIfOpen(network);
     }
 
-    /// <summary>Logs a warning, and shows it in <c>status</c>, if the relay checks its clients but is not strict.</summary>
-    public static void ReportOpenings(HyperTokenPeer peer, ClientSettings settings)
+    /// <exception cref="HyperTokenConfigurationException">Any peer may join.</exception>
+    public static void ThrowIfOpen(HyperTokenSettings network)
     {
-        var checksClients = settings.Authorize is not null || settings.ClientToken is not null;
-        var text = checksClients && !settings.Relay.IsStrict
-            ? $"The relay checks access, but {string.Join("; ", Openings(peer, settings))}. "
-                + "Set hypertoken.relay.access = strict (--access strict)."
-            : null;
-        if (text is not null && text != peer.LifeCycle.Find(ConditionSource.RelayAccess)?.Text)
-            Logging.GetLogger(peer.Extension.System, typeof(ClientRelay)).Warning("{Message}", text);
-
-        peer.LifeCycle.SetCondition(ConditionSource.RelayAccess, text);
-    }
-
-    private static IEnumerable<string> Openings(HyperTokenPeer peer, ClientSettings settings)
-    {
-        if (peer.Connections.Admission?.AcceptsStrangers == true)
-            yield return "any peer can join, and read and write all rooms";
-
-        yield return "a connection outlives its token";
-        yield return settings.Authorize is null ? "the lobby sees and reaches the clients in rooms" : "the lobby sees the clients in rooms";
-        if (settings.Authorize is not null)
-            yield return "a grant for 'teamblue' opens 'team-blue', and one for a crafted name can open another exactRoom";
-
-        foreach (var opening in settings.Authenticator?.Openings ?? [])
-            yield return opening;
+        if (network is { IsOpen: true, ChecksPeers: false })
+        {
+            throw new HyperTokenConfigurationException(
+                "hypertoken.open",
+                "on (--open), so any peer could read the rooms that this relay protects with tokens or an access check",
+                "hypertoken.network-secret (--secret-file) in its place");
+        }
     }
 }

@@ -81,8 +81,8 @@ internal sealed class ClientCredentials(SharedRelayState shared, HttpContext htt
         var isJwt = double.TryParse(http.User.FindFirstValue(ExpiryClaim), CultureInfo.InvariantCulture, out var expiry);
         var secondsLeft = (_ticket?.Properties.ExpiresUtc - date)?.TotalSeconds ?? (isJwt ? expiry - date.ToUnixTimeSeconds() : null);
 
-        // Other requests extend a cookie without the relay's knowledge. Only a strict relay makes the page reconnect to show it.
-        return secondsLeft is not { } seconds || seconds > MaxLifetime.TotalSeconds || !(isJwt || shared.Settings.Relay.IsStrict)
+        // Other requests extend a cookie without the relay's knowledge. The page shows it when it reconnects.
+        return secondsLeft is not { } seconds || seconds > MaxLifetime.TotalSeconds
             ? Instant.Never
             : shared.Clock.Now + (seconds > 0 ? TimeSpan.FromSeconds(seconds) : SkewedLifetime);
     }

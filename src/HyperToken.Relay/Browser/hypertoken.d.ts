@@ -227,8 +227,8 @@ export class HyperToken<Messages = AnyMessages, Me = any, State = Record<string,
     broadcast<Type extends keyof Messages & string>(type: Type, ...content: Content<Messages[Type], SendOptions>): Promise<void>;
 
     /**
-     * Sends a message to one peer. The promise resolves when the peer has the message, and rejects if the peer has left. A relay that is
-     * strict or checks access delivers only within a room.
+     * Sends a message to one peer. The promise resolves when the peer has the message, and rejects if the peer has left. A relay
+     * delivers only within a room.
      * Clients without this module acknowledge nothing: for them, it resolves when the message is on its way.
      */
     send<Type extends keyof Messages & string>(peerId: string, type: Type, ...content: Content<Messages[Type], SendOptions>): Promise<void>;

@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using Akka.Actor;
 using Akka.Event;
+using HyperToken.Configuration;
 using HyperToken.Overlay.LifeCycle;
 using HyperToken.Relay.Access;
 using HyperToken.Relay.Overlay;
@@ -52,10 +53,11 @@ public sealed class ClientRelay : IAsyncDisposable, IRelayCompanion
     /// <summary>Starts a relay for a peer. It stops when the peer stops.</summary>
     /// <param name="peer">The peer that connects it to the network.</param>
     /// <param name="settings">
-    /// Limits for clients, and how the relay works. Null means the built-in defaults. Of <c>hypertoken.relay</c>, <c>access</c>
-    /// always applies, and so do the token and the origins unless the settings have their own. To apply the rest, pass the result of
-    /// <c>ClientSettings.Create</c>.
+    /// Limits for clients, and how the relay works. Null means the built-in defaults. The token and the origins in
+    /// <c>hypertoken.relay</c> apply unless the settings have their own, and so does <c>public-lobby</c>. To apply the rest, pass the
+    /// result of <c>ClientSettings.Create</c>.
     /// </param>
+    /// <exception cref="HyperTokenConfigurationException">The relay has a token or an access check, but its network is open.</exception>
     public static async Task<ClientRelay> StartAsync(HyperTokenPeer peer, ClientSettings? settings = null)
     {
         ArgumentNullException.ThrowIfNull(peer);
@@ -86,7 +88,6 @@ public sealed class ClientRelay : IAsyncDisposable, IRelayCompanion
         };
         Endpoint.Reload(settings, listener);
         _actor.Tell(new RelayMessages.SettingsReloaded(), ActorRefs.NoSender);
-        AccessRules.ReportOpenings(Shared.Peer, Shared.Settings);
     }
 
     /// <summary>Hands its rooms and their pages to the relays that stay, closes the other connections with 1012, and stops.</summary>
@@ -135,8 +136,8 @@ public sealed class ClientRelay : IAsyncDisposable, IRelayCompanion
     private static async Task<ClientRelay> StartNewAsync(HyperTokenPeer peer, ClientSettings settings)
     {
         settings.Warnings.WriteTo(peer.Extension.LimitLog);
-        AccessRules.GuardLinks(peer, settings.Relay.IsStrict);
-        AccessRules.ReportOpenings(peer, settings);
+        AccessRules.ThrowIfOpenAndChecked(peer.Settings, settings);
+        AccessRules.GuardLinks(peer);
         if (settings.RoomFolder is { } folder)
             RoomFiles.Prepare(folder);
 
@@ -159,13 +160,8 @@ public sealed class ClientRelay : IAsyncDisposable, IRelayCompanion
     /// <summary>Reuses this relay for clients, because a new relay would not have its rooms.</summary>
     private ClientRelay OpenForClients(ClientSettings settings)
     {
+        AccessRules.ThrowIfOpenAndChecked(Shared.Peer.Settings, settings);
         var running = Shared.Settings;
-        if (settings.Relay.IsStrict && !running.Relay.IsStrict)
-        {
-            throw new InvalidOperationException(
-                "Server code has started a lenient relay. Set hypertoken.relay.access = strict in the actor system's configuration.");
-        }
-
         var relay = running.Relay with { Address = settings.Relay.Address, Ice = settings.Relay.Ice };
         if (relay != settings.Relay || running.RoomFolder != settings.RoomFolder)
         {

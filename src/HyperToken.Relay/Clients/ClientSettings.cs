@@ -126,18 +126,16 @@ public sealed record ClientSettings
         }.WithAccessOf(config);
     }
 
-    /// <summary>Whether a configuration asks for a strict relay. An invalid value counts as strict until it is reported.</summary>
-    internal static bool IsStrictIn(Config config) =>
-        !"lenient".Equals(config.WithFallback(DefaultConfig).GetString($"{Root}.access"), StringComparison.OrdinalIgnoreCase);
-
     /// <summary>Adds a configuration's restrictions on access, so that settings in code never switch them off by omission.</summary>
     internal ClientSettings WithAccessOf(Config config)
     {
         var reader = new SettingsReader(config.WithFallback(DefaultConfig), Root);
+        if (reader.Text("access") is not "strict" and var access)
+            throw reader.InvalidEntry("access", access ?? "", "strict, which every relay is. Remove this setting");
+
         var tokens = ClientToken is null ? reader.Secrets("client-token", AdminSettings.MinTokenLength) : [ClientToken, .. OtherTokens];
         return this with
         {
-            Relay = Relay with { IsStrict = reader.OneOf("access", "lenient", "strict") == "strict" || Relay.IsStrict },
             AllowedOrigins = AllowedOrigins.Count > 0
                 ? AllowedOrigins
                 : reader.List("allowed-origins", "the origins of web pages, such as https://app.example", WebOrigin.Parse),

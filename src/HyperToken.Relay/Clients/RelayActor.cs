@@ -366,7 +366,7 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
     private void Reload(ClientSettings settings)
     {
         _relay.Reload(CoreSettings);
-        if (!settings.Relay.IsStrict || AccessToken.Of(settings.ClientToken, settings.OtherTokens) is not { } token)
+        if (AccessToken.Of(settings.ClientToken, settings.OtherTokens) is not { } token)
             return;
 
         foreach (var connection in _connections.Where(each => !token.Accepts(each.SharedToken)))

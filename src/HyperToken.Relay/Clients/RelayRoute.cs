@@ -1,4 +1,6 @@
+using HyperToken.Relay.Access;
 using HyperToken.Relay.Shutdown;
+using Microsoft.AspNetCore.Authorization;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
@@ -22,7 +24,13 @@ public static class RelayRoute
         ArgumentNullException.ThrowIfNull(routes);
         RequestDrain.Register(routes.ServiceProvider, relay.Shared.Peer.Extension.System);
         MapFiles(routes, pattern);
-        return routes.Map(pattern, context => relay.Endpoint.HandleAsync(context, isInline: false));
+        var route = routes.Map(pattern, context => relay.Endpoint.HandleAsync(context, isInline: false));
+        route.Finally(endpoint =>
+        {
+            if (endpoint.Metadata.OfType<IAuthorizeData>().Any())
+                AccessRules.ThrowIfOpen(relay.Shared.Peer.Settings);
+        });
+        return route;
     }
 
     /// <summary>

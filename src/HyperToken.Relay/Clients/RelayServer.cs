@@ -1,6 +1,7 @@
 using System.Net;
 using System.Security.Cryptography;
 using Akka.Event;
+using HyperToken.Configuration;
 using HyperToken.Overlay.Clients;
 using HyperToken.Relay.Access;
 using HyperToken.Relay.Overlay;
@@ -71,12 +72,13 @@ public sealed class RelayServer : IAsyncDisposable
     /// <summary>Starts a relay for a peer, and accepts connections for both from now on.</summary>
     /// <param name="peer">The peer that connects the relay to the network.</param>
     /// <param name="settings">
-    /// Limits for clients, and how the relay works. Null means the built-in defaults. Of <c>hypertoken.relay</c>, <c>access</c>
-    /// always applies, and so do the token and the origins unless the settings have their own. To apply the rest, pass the result of
-    /// <c>ClientSettings.Create</c>.
+    /// Limits for clients, and how the relay works. Null means the built-in defaults. The token and the origins in
+    /// <c>hypertoken.relay</c> apply unless the settings have their own, and so does <c>public-lobby</c>. To apply the rest, pass the
+    /// result of <c>ClientSettings.Create</c>.
     /// </param>
     /// <returns>The relay. It stops when the server is disposed.</returns>
     /// <exception cref="ArgumentException">The peer has no key.</exception>
+    /// <exception cref="HyperTokenConfigurationException">The relay has a token or an access check, but its network is open.</exception>
     public async Task<ClientRelay> ServeAsync(HyperTokenPeer peer, ClientSettings? settings = null)
     {
         ArgumentNullException.ThrowIfNull(peer);
@@ -86,7 +88,8 @@ public sealed class RelayServer : IAsyncDisposable
             peer.Companions.Add(_certificate);
 
         settings = (settings ?? new ClientSettings()).WithAccessOf(peer.Extension.System.Settings.Config);
-        AccessRules.GuardLinks(peer, settings.Relay.IsStrict);
+        AccessRules.ThrowIfOpenAndChecked(peer.Settings, settings);
+        AccessRules.GuardLinks(peer);
         _overlay.Attach(peer);
         var relay = await ClientRelay.StartAsync(peer, settings with { ClientPath = "" }).ConfigureAwait(false);
         if (peer.LifeCycle.WhyNotJoined == SeedKeeper.NotTriedYet)

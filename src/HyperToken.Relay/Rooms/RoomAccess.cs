@@ -6,7 +6,7 @@ using Microsoft.AspNetCore.Http;
 namespace HyperToken.Relay.Rooms;
 
 /// <summary>
-/// The application's decision on what a client may do in a room. It holds until the client reconnects or changes rooms. A strict relay
+/// The application's decision on what a client may do in a room. It holds until the client reconnects or changes rooms. The relay
 /// also asks again when the client renews its token.
 /// </summary>
 public sealed record RoomAccess
@@ -51,7 +51,7 @@ public sealed class RoomAccessRequest(HttpContext http, string? code)
 
     /// <summary>
     /// The room's code, in upper case. Null for the lobby, which is authorized when a client connects. Clients in the lobby exchange
-    /// broadcasts with each other and with peers. Unless the relay is strict, they are also notified of the clients in rooms.
+    /// broadcasts with each other and with peers.
     /// </summary>
     public string? Code => code;
 
@@ -64,8 +64,6 @@ public sealed class RoomAccessRequest(HttpContext http, string? code)
     /// <summary>Whether the client has called <c>createRoom</c>. The relay has then generated the code.</summary>
     public bool IsNew { get; init; }
 
-    internal bool IsStrict { get; init; }
-
     /// <summary>
     /// Whether <see cref="Is"/> was given another name with the room's code, but never the room's own. The relay cannot tell whether the
     /// application meant to grant or to forbid that name, so it refuses the client.
@@ -73,7 +71,7 @@ public sealed class RoomAccessRequest(HttpContext http, string? code)
     internal bool IsAmbiguous => _hasMatchedCode && !_hasMatchedName;
 
     /// <summary>
-    /// Whether the request is for the room called <paramref name="name"/> in a page's <c>room</c> or <c>exactRoom</c> option. A strict
+    /// Whether the request is for the room called <paramref name="name"/> in a page's <c>room</c> or <c>exactRoom</c> option. The
     /// relay refuses the client if the name merely leads to the room's code, as <c>teamblue</c> does to <c>TEAM-BLUE</c>.
     /// </summary>
     public bool Is(string name)
@@ -82,7 +80,7 @@ public sealed class RoomAccessRequest(HttpContext http, string? code)
         if (code is null || !RoomCode.IsCodeOf(code, name))
             return false;
 
-        var isMatch = !IsStrict || (RoomCode.IsHash(code) ? name.Normalize() == ExactName : EnvelopeFields.NormalizeRoomCode(name) == code);
+        var isMatch = RoomCode.IsHash(code) ? name.Normalize() == ExactName : EnvelopeFields.NormalizeRoomCode(name) == code;
         _hasMatchedCode = true;
         _hasMatchedName = _hasMatchedName || isMatch;
         return isMatch;

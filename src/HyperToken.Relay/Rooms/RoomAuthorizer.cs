@@ -17,7 +17,6 @@ internal sealed class RoomAuthorizer(SharedRelayState shared, HttpContext http, 
     private static readonly TimeSpan AuthorizationTimeout = TimeSpan.FromSeconds(8);
 
     private readonly Func<RoomAccessRequest, ValueTask<RoomAccess>>? _authorize = shared.Settings.Authorize;
-    private readonly bool _isStrict = shared.Settings.Relay.IsStrict;
     private (string Code, string? ExactName)? _lastRoom;
     private bool _hasLastCheckFailed;
 
@@ -84,11 +83,10 @@ internal sealed class RoomAuthorizer(SharedRelayState shared, HttpContext http, 
         }
     }
 
-    /// <summary>At a lenient relay, a decision holds until the client reconnects or changes rooms.</summary>
     private async Task<TokenRenewal> AuthorizeAgainAsync() => new(
         credentials.ExpiresAt,
-        _isStrict ? await AuthorizeLobbyAsync().ConfigureAwait(false) : null,
-        _isStrict && _lastRoom is var (code, exactName) ? await AuthorizeAsync(code, exactName, isNew: false).ConfigureAwait(false) : null);
+        await AuthorizeLobbyAsync().ConfigureAwait(false),
+        _lastRoom is var (code, exactName) ? await AuthorizeAsync(code, exactName, isNew: false).ConfigureAwait(false) : null);
 
     private async Task<RoomPermit> AuthorizeAsync(string? code, string? exactName, bool isNew)
     {
@@ -99,7 +97,7 @@ internal sealed class RoomAuthorizer(SharedRelayState shared, HttpContext http, 
             if (User.Length > RoomMember.MaxUserLength)
                 throw new InvalidOperationException($"The user's id has {User.Length} characters; allowed: {RoomMember.MaxUserLength}.");
 
-            var request = new RoomAccessRequest(http, code) { ExactName = exactName, IsNew = isNew, IsStrict = _isStrict };
+            var request = new RoomAccessRequest(http, code) { ExactName = exactName, IsNew = isNew };
             var access = await _authorize!(request).AsTask().WaitAsync(AuthorizationTimeout).ConfigureAwait(false);
             if (request.IsAmbiguous)
             {

@@ -28,7 +28,7 @@ internal static class Service
         builder.Services.AddAkka("shop", akka => akka
             .AddHocon($$"""
                 akka.loglevel = {{settings["akka-log"] ?? "WARNING"}}
-                hypertoken { strategy = hybrid, supernode.permanent = on, relay.access = strict }
+                hypertoken { strategy = hybrid, supernode.permanent = on }
                 hypertoken.topics.durable = [
                   { topic = {{Order.Topic}}, min-copies = 2, keep-bytes = 256 MiB },
                   { topic = {{Reminders.Topic}}, min-copies = 2, keep-bytes = 16 MiB }

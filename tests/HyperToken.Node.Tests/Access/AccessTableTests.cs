@@ -16,41 +16,42 @@ public sealed class AccessTableTests(Issuer issuer) : IClassFixture<Issuer>
 
     private static readonly string[] NoRooms = [];
 
-    /// <summary>The rights of each caller at a relay that is strict, and at one that is lenient.</summary>
     private static readonly Row[] Table =
     [
-        new(Check.None, "anybody", Token: null, Edit, Edit),
-        new(Check.None, "lobbyist", Token: null, Nothing, "list send") { StaysInLobby = true },
+        new(Check.None, "anybody", Token: null, Edit),
+        new(Check.None, "lobbyist", Token: null, Nothing) { StaysInLobby = true },
 
-        new(Check.SharedToken, "holder", SharedToken, Edit, Edit),
-        new(Check.SharedToken, "lobbyist", SharedToken, Nothing, "list send") { StaysInLobby = true },
-        new(Check.SharedToken, "guesser", "not-the-token-of-the-relay", Nothing, Nothing),
-        new(Check.SharedToken, "anonymous", Token: null, Nothing, Nothing),
+        new(Check.SharedToken, "holder", SharedToken, Edit),
+        new(Check.SharedToken, "lobbyist", SharedToken, Nothing) { StaysInLobby = true },
+        new(Check.SharedToken, "guesser", "not-the-token-of-the-relay", Nothing),
+        new(Check.SharedToken, "anonymous", Token: null, Nothing),
 
-        new(Check.Users, "editor", new { rooms = Room, publish = Room, write = Room }, Edit, Edit),
-        new(Check.Users, "speaker", new { rooms = Room, publish = Room, write = NoRooms }, $"{View} broadcast", $"{View} broadcast"),
-        new(Check.Users, "viewer", new { rooms = Room, publish = NoRooms, write = NoRooms }, View, View),
-        new(Check.Users, "viewer-without-lists", new { rooms = Room }, View, View) { AtLenientCommand = Edit },
-        new(Check.Users, "other-audience", new { rooms = Room, aud = "mail" }, Nothing, Nothing) { AtLenientCommand = Edit },
-        new(Check.Users, "lookalike", new { rooms = "teamblue", publish = "teamblue", write = "teamblue" }, Nothing, Edit),
-        new(Check.Users, "lookalike-editor", new { rooms = Room, publish = "teamblue", write = "teamblue" }, View, Edit),
-        new(Check.Users, "other-room", new { rooms = "TEAM-GREY", publish = "*", write = "*" }, Nothing, Nothing),
-        new(Check.Users, "lobbyist", new { rooms = "*", publish = "*", write = "*" }, Nothing, "list") { StaysInLobby = true },
-        new(Check.Users, "expired", new { rooms = Room, exp = 1 }, Nothing, Nothing),
-        new(Check.Users, "anonymous", Token: null, Nothing, Nothing),
+        new(Check.Users, "editor", new { rooms = Room, publish = Room, write = Room }, Edit),
+        new(Check.Users, "speaker", new { rooms = Room, publish = Room, write = NoRooms }, $"{View} broadcast"),
+        new(Check.Users, "viewer", new { rooms = Room, publish = NoRooms, write = NoRooms }, View),
+        new(Check.Users, "viewer-without-lists", new { rooms = Room }, View),
+        new(Check.Users, "other-audience", new { rooms = Room, aud = "mail" }, Nothing),
+        new(Check.Users, "lookalike", new { rooms = "teamblue", publish = "teamblue", write = "teamblue" }, Nothing),
+        new(Check.Users, "lookalike-editor", new { rooms = Room, publish = "teamblue", write = "teamblue" }, View),
+        new(Check.Users, "other-room", new { rooms = "TEAM-GREY", publish = "*", write = "*" }, Nothing),
+        new(Check.Users, "lobbyist", new { rooms = "*", publish = "*", write = "*" }, Nothing) { StaysInLobby = true },
+        new(Check.Users, "expired", new { rooms = Room, exp = 1 }, Nothing),
+        new(Check.Users, "anonymous", Token: null, Nothing),
     ];
 
     public static TheoryData<Host, Check, string> Relays()
     {
-        var relays = new TheoryData<Host, Check, string> { { Host.CommandWithAuthority, Check.Users, "" } };
+        var relays = new TheoryData<Host, Check, string>
+        {
+            { Host.CommandWithAuthority, Check.Users, "" },
+            { Host.Command, Check.None, Open },
+            { Host.Middleware, Check.None, Open },
+        };
         foreach (var host in Enum.GetValues<Host>().Except([Host.CommandWithAuthority]))
         {
-            relays.Add(host, Check.Users, $"{Strict}, {Secret}");
+            relays.Add(host, Check.Users, Secret);
             foreach (var check in Enum.GetValues<Check>())
-            {
                 relays.Add(host, check, "");
-                relays.Add(host, check, Strict);
-            }
         }
 
         return relays;
@@ -60,7 +61,6 @@ public sealed class AccessTableTests(Issuer issuer) : IClassFixture<Issuer>
     [MemberData(nameof(Relays))]
     public async Task Each_client_and_peer_may_do_only_what_the_table_says(Host host, Check check, string config)
     {
-        var isStrict = config != "" || host == Host.CommandWithAuthority;
         var rows = Table.Where(row => row.Check == check).ToArray();
         await using var relay = await new HostedRelay(issuer).StartAsync(host, check, config);
         using var witness = await Visitor.EnterAsync(relay, TokenOf(rows[0] with { Caller = "witness" }), Room);
@@ -70,7 +70,7 @@ public sealed class AccessTableTests(Issuer issuer) : IClassFixture<Issuer>
 
         foreach (var row in rows)
         {
-            var rights = isStrict ? row.Strict : host == Host.Command ? row.AtLenientCommand ?? row.Lenient : row.Lenient;
+            var rights = row.Rights;
 
             // RelayServer authenticates nobody, and only today's pages have state and a user.
             var user = check == Check.Users && host != Host.Server && rights.Contains("enter") ? $" as {row.Caller}" : "";
@@ -82,9 +82,8 @@ public sealed class AccessTableTests(Issuer issuer) : IClassFixture<Issuer>
         }
 
         const string Trusted = $"{Edit} as server";
-        var admitsStrangers = !isStrict && host != Host.MiddlewareInClosedCluster;
-        outcomes.Add(("stranger's relay", admitsStrangers ? Trusted : Nothing, await TryPeerAsync(relay, "", witness)));
-        outcomes.Add(("relay with the secret", config.Contains(Secret) ? Trusted : Nothing, await TryPeerAsync(relay, Secret, witness)));
+        outcomes.Add(("stranger's relay", config == Open ? Trusted : Nothing, await TryPeerAsync(relay, Open, witness)));
+        outcomes.Add(("relay with the secret", config == Secret ? Trusted : Nothing, await TryPeerAsync(relay, Secret, witness)));
         if (relay.Peer is not null)
             outcomes.Add(("own server code", Trusted, await TryServerCodeAsync(relay.Peer, witness)));
 
@@ -182,11 +181,8 @@ public sealed class AccessTableTests(Issuer issuer) : IClassFixture<Issuer>
     }
 
     /// <summary>A caller with a token, or with the claims of a JWT.</summary>
-    private sealed record Row(Check Check, string Caller, object? Token, string Strict, string Lenient)
+    private sealed record Row(Check Check, string Caller, object? Token, string Rights)
     {
-        /// <summary>The rights where the command reads the JWT, and not the application.</summary>
-        public string? AtLenientCommand { get; init; }
-
         public bool StaysInLobby { get; init; }
     }
 }

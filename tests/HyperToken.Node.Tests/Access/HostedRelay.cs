@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Net;
 using System.Security.Claims;
 using Akka.Actor;
@@ -37,7 +38,7 @@ public enum Check
 internal sealed class HostedRelay(Issuer issuer) : IAsyncDisposable
 {
     public const string SharedToken = "a-token-that-all-clients-share";
-    public const string Strict = "hypertoken.relay.access = strict";
+    public const string Open = "hypertoken.open = on";
     public const string Secret = "hypertoken.network-secret = the-secret-of-our-own-peers";
 
     private const string InCluster = "akka { actor.provider = cluster, remote.dot-netty.tcp { hostname = 127.0.0.1, port = 0 } }";
@@ -51,6 +52,9 @@ internal sealed class HostedRelay(Issuer issuer) : IAsyncDisposable
 
     /// <summary>The relay's peer, unless the command hosts it.</summary>
     public HyperTokenPeer Peer { get; private set; } = null!;
+
+    /// <summary>The query strings that an application would log.</summary>
+    public ConcurrentQueue<string> RequestLog { get; } = new();
 
     public async Task<HostedRelay> StartAsync(Host host, Check check, string config, params string[] options)
     {
@@ -104,11 +108,9 @@ internal sealed class HostedRelay(Issuer issuer) : IAsyncDisposable
     private async Task<string> StartCommandAsync(Host host, Check check, string config, string[] options)
     {
         string[] jwt = check != Check.Users ? []
-            : host == Host.CommandWithAuthority ? ["--jwt-authority", issuer.Address, "--jwt-audience", Issuer.Audience]
+            : host == Host.CommandWithAuthority ? ["--jwt-authority", issuer.Address]
             : ["--jwt-key-file", Own(new TemporaryFile(issuer.Key.Rsa.ExportSubjectPublicKeyInfoPem())).Path];
-
-        // Only a strict relay needs this option to accept tokens with an audience.
-        if (host == Host.Command && check == Check.Users && config.Contains(Strict, StringComparison.Ordinal))
+        if (check == Check.Users)
             jwt = [.. jwt, "--jwt-audience", Issuer.Audience];
 
         Node = Own(await RunningNode.StartAsync(["relay", "--config", Own(new TemporaryFile(config)).Path, .. jwt, .. options]));
@@ -144,13 +146,18 @@ internal sealed class HostedRelay(Issuer issuer) : IAsyncDisposable
         });
         var application = Own(builder.Build());
         application.Urls.Add($"http://{address}");
+        application.Use((http, next) =>
+        {
+            RequestLog.Enqueue($"{http.Request.QueryString}");
+            return next(http);
+        });
         if (host == Host.Route)
         {
             application.UseWebSockets();
             application.MapHyperTokenOverlay(Peer);
             var relay = await ClientRelay.StartAsync(Peer, check == Check.Users ? new() { Authorize = Authorize } : null);
-            application.MapHyperTokenRelay("/relay", relay)
-                .RequireAuthorization(policy => policy.RequireAssertion(context => context.User.FindFirst("locked") is null));
+            application.MapHyperTokenRelay("/relay", relay).RequireAuthorization(policy => policy.RequireAssertion(context =>
+                check != Check.Users || (context.User.Identity!.IsAuthenticated && context.User.FindFirst("locked") is null)));
         }
         else if (check == Check.Users)
         {

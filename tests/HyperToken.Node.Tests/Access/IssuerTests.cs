@@ -68,7 +68,7 @@ public sealed class IssuerTests(Issuer issuer) : IClassFixture<Issuer>
             .CreateSelfSigned(DateTimeOffset.UtcNow, DateTimeOffset.UtcNow.AddDays(1));
         using var file = new TemporaryFile(certificate.ExportCertificatePem());
         await using var relay = await new HostedRelay(issuer).StartAsync(
-            Host.Command, Check.None, HostedRelay.Strict, "--jwt-key-file", file.Path, "--jwt-user-claim", "oid",
+            Host.Command, Check.None, "", "--jwt-key-file", file.Path, "--jwt-user-claim", "oid",
             "--jwt-rooms-claim", "realm_access.roles", "--jwt-write-claim", "https://app.example/edits", "--jwt-publish-claim", "speaks");
         var claims = new Dictionary<string, object>
         {
@@ -86,26 +86,28 @@ public sealed class IssuerTests(Issuer issuer) : IClassFixture<Issuer>
     }
 
     [Fact]
-    public async Task A_lenient_relay_that_checks_access_names_what_is_open_and_a_strict_one_has_no_trouble()
+    public async Task Strict_access_may_still_be_asked_for()
     {
-        await using var lenient = await new HostedRelay(issuer).StartAsync(Host.Command, Check.Users, "");
-        await using var strict = await new HostedRelay(issuer).StartAsync(Host.Command, Check.Users, HostedRelay.Strict);
-        var status = await lenient.Node.StatusShowsAsync("trouble");
+        await using var relay = await new HostedRelay(issuer)
+            .StartAsync(Host.Command, Check.None, "hypertoken.relay.access = strict", "--access", "strict");
 
-        foreach (var text in (string[])["any peer", "outlives", "lobby", "teamblue", "writing", "any audience", "(--access strict)."])
-        {
-            Assert.Contains(text, status);
-            await lenient.Node.Process.ShowsAsync(text);
-        }
-
-        Assert.DoesNotContain("checks access", await strict.Node.StatusShowsAsync("1 peer"));
+        using var page = await Visitor.EnterAsync(relay, token: null, "PLAN");
     }
 
     [Theory]
-    [InlineData("--access tight", "strict or lenient")]
-    [InlineData("--access strict --join ws://127.0.0.1:1", "Add --secret-file")]
-    [InlineData("--jwt-authority http://login.example", "an https:// address")]
-    [InlineData("--jwt-authority https://login.example --access lenient", "implies --access strict")]
+    [InlineData("--access lenient", "Remove --access")]
+    [InlineData("--jwt-authority ISSUER", "Add --jwt-audience")]
+    public async Task A_relay_that_would_admit_too_many_does_not_start(string options, string remedy)
+    {
+        using var relay = NodeProcess.Start(["relay", "--listen", "127.0.0.1:0", .. options.Replace("ISSUER", issuer.Address).Split(' ')]);
+
+        Assert.Equal(ExitCode.Usage, await relay.ExitAsync());
+        Assert.Contains(remedy, relay.Error);
+    }
+
+    [Theory]
+    [InlineData("--join ws://127.0.0.1:1", "--secret-file")]
+    [InlineData("--jwt-authority http://login.example --jwt-audience rooms", "an https:// address")]
     [InlineData("--jwt-authority https://login.example --jwt-key-file key", "exclude each other")]
     [InlineData("--jwt-rooms-claim groups", "makes no sense without")]
     public async Task Options_that_would_leave_rooms_open_are_refused(string options, string error) =>

@@ -4,6 +4,7 @@ namespace HyperToken.Node.Tests.Access;
 [Trait("Category", "Slow")]
 public sealed class RealIssuerTests : IAsyncLifetime
 {
+    private const string Application = "our-application";
     private const string OurTenant = "aaaabbbb-0000-cccc-1111-dddd2222eeee";
     private const string OtherTenant = "bbbbcccc-1111-dddd-2222-eeee3333ffff";
 
@@ -20,7 +21,7 @@ public sealed class RealIssuerTests : IAsyncLifetime
 
         await AssertEntersAsync(relay, Token("client_id", "57cbishk4j24pabc1234567890"));
         await AssertEntersAsync(relay, Token("azp", "https://app.example"));
-        foreach (var other in (string[])[Token("client_id", "other"), Token("azp", "https://other.example"), Token("sub", "ann")])
+        foreach (var other in (string[])[Token("client_id", "other"), Token("azp", "https://other.example"), Token("azp", null)])
             Assert.Contains("--jwt-client", await relay.CauseAsync(other));
     }
 
@@ -32,7 +33,7 @@ public sealed class RealIssuerTests : IAsyncLifetime
     public async Task A_firewall_s_refusal_is_shown_and_one_that_demands_a_user_agent_is_passed()
     {
         _issuer.IsBlocked = _ => true;
-        await using var relay = await StartAsync();
+        await using var relay = await StartAsync("--jwt-client", Application);
         await relay.Node.Process.ShowsAsync("HTTP status 403");
 
         _issuer.IsBlocked = request => request.Headers.UserAgent.Count == 0;
@@ -68,16 +69,16 @@ public sealed class RealIssuerTests : IAsyncLifetime
     {
         _issuer.PublishesKey = false;
         _issuer.Name = IssuerOf("{tenantid}");
-        await using var relay = await StartAsync();
+        await using var relay = await StartAsync("--jwt-client", Application);
 
-        foreach (var option in (string[])["--jwt-key-file", "--jwt-tenant", "--jwt-client"])
+        foreach (var option in (string[])["--jwt-key-file", "--jwt-tenant"])
             await relay.Node.Process.ShowsAsync(option);
     }
 
     [Fact]
     public async Task A_claim_is_found_inside_one_whose_name_has_dots_as_Auth0_demands()
     {
-        await using var relay = await StartAsync("--jwt-rooms-claim", "https://app.example/app_metadata.rooms");
+        await using var relay = await StartAsync("--jwt-client", Application, "--jwt-rooms-claim", "https://app.example/app_metadata.rooms");
 
         await AssertEntersAsync(relay, Token("https://app.example/app_metadata", new { rooms = "PLAN" }));
     }
@@ -85,7 +86,7 @@ public sealed class RealIssuerTests : IAsyncLifetime
     [Fact]
     public async Task An_issuer_beside_the_authority_s_own_is_accepted_with_a_warning()
     {
-        await using var relay = await StartAsync("--jwt-issuer", "https://login.example");
+        await using var relay = await StartAsync("--jwt-client", Application, "--jwt-issuer", "https://login.example");
 
         await relay.Node.Process.ShowsAsync($"accepted too: {_issuer.Address}");
         await AssertEntersAsync(relay, Token("iss", "https://login.example"));
@@ -104,8 +105,8 @@ public sealed class RealIssuerTests : IAsyncLifetime
     private Task<HostedRelay> StartAsync(params string[] options) =>
         new HostedRelay(_issuer).StartAsync(Host.Command, Check.None, "", ["--jwt-authority", _issuer.Address, .. options]);
 
-    private string Token(string claim, object value) =>
-        _issuer.Sign(new Dictionary<string, object?> { ["aud"] = null, ["rooms"] = "*", [claim] = value });
+    private string Token(string claim, object? value) =>
+        _issuer.Sign(new Dictionary<string, object?> { ["aud"] = null, ["rooms"] = "*", ["azp"] = Application, [claim] = value });
 
     private string EntraToken(string tenant, string issuedBy) => _issuer.Sign(new { tid = tenant, iss = IssuerOf(issuedBy), rooms = "*" });
 }

@@ -12,27 +12,14 @@ public sealed class TokenLifetimeTests(Issuer issuer) : IClassFixture<Issuer>
     [Theory]
     [InlineData(Host.Command)]
     [InlineData(Host.Middleware)]
-    public async Task An_expired_token_opens_no_further_room_until_it_is_renewed(Host host)
+    public async Task A_connection_ends_with_its_token(Host host)
     {
         await using var relay = await new HostedRelay(issuer).StartAsync(host, Check.Users, "");
-        using var ann = await Visitor.EnterAsync(relay, TokenOf("ann"), "FIRST", Renewing);
-        await RenewAsync(ann, TokenOf("ann", seconds: 3));
-
-        await Poll.UntilAsync(async () => !await ann.TryEnterAsync("SECOND"), "the token expires");
-        Assert.Contains("its token has expired", ann.Received[^1]);
-
-        await RenewAsync(ann, TokenOf("ann"));
-        Assert.True(await ann.TryEnterAsync("THIRD"));
-    }
-
-    [Fact]
-    public async Task A_strict_relay_ends_a_connection_with_the_token_that_the_application_has_accepted()
-    {
-        await using var relay = await new HostedRelay(issuer).StartAsync(Host.Middleware, Check.Users, Strict);
         using var first = await Visitor.EnterAsync(relay, TokenOf("ben"), "PLAN");
-        using var ann = await Visitor.TryConnectAsync(relay, TokenOf("ann", seconds: 4));
+        using var ann = await Visitor.EnterAsync(relay, TokenOf("ann"), "PLAN", Renewing);
 
-        await ann!.Socket.ReadToEndAsync();
+        await RenewAsync(ann, TokenOf("ann", seconds: 4));
+        await ann.Socket.ReadToEndAsync();
 
         Assert.Equal("The token has expired", ann.Socket.CloseReason);
         await first.CatchUpAsync();
@@ -41,7 +28,7 @@ public sealed class TokenLifetimeTests(Issuer issuer) : IClassFixture<Issuer>
     [Fact]
     public async Task A_new_token_has_to_pass_the_checks_of_the_first_and_ends_the_connection_if_it_grants_less()
     {
-        await using var relay = await new HostedRelay(issuer).StartAsync(Host.Route, Check.Users, Strict);
+        await using var relay = await new HostedRelay(issuer).StartAsync(Host.Route, Check.Users, "");
         using var ann = await Visitor.EnterAsync(relay, TokenOf("ann"), "PLAN", Renewing);
         (object Token, string Cause)[] refused =
         [
@@ -63,12 +50,12 @@ public sealed class TokenLifetimeTests(Issuer issuer) : IClassFixture<Issuer>
     }
 
     [Fact]
-    public async Task A_strict_relay_disconnects_the_clients_of_a_shared_token_that_a_reload_removes()
+    public async Task A_relay_disconnects_the_clients_of_a_shared_token_that_a_reload_removes()
     {
         const string NewToken = "the-token-that-replaces-it";
         using var tokens = new TemporaryFile($"{SharedToken}\n{NewToken}");
         await using var relay = await new HostedRelay(issuer)
-            .StartAsync(Host.Command, Check.None, "", "--access", "strict", "--client-token-file", tokens.Path);
+            .StartAsync(Host.Command, Check.None, "", "--client-token-file", tokens.Path);
         using Visitor old = await Visitor.EnterAsync(relay, SharedToken, "PLAN"), kept = await Visitor.EnterAsync(relay, NewToken, "PLAN");
 
         await File.WriteAllTextAsync(tokens.Path, NewToken);
@@ -82,8 +69,8 @@ public sealed class TokenLifetimeTests(Issuer issuer) : IClassFixture<Issuer>
     [Fact]
     public async Task A_removed_user_is_disconnected_at_every_relay_and_stays_out_until_that_is_lifted()
     {
-        await using var command = await new HostedRelay(issuer).StartAsync(Host.Command, Check.Users, $"{Strict}, {Secret}");
-        await using var application = await new HostedRelay(issuer).StartAsync(Host.Route, Check.Users, $"{Strict}, {Secret}");
+        await using var command = await new HostedRelay(issuer).StartAsync(Host.Command, Check.Users, Secret);
+        await using var application = await new HostedRelay(issuer).StartAsync(Host.Route, Check.Users, Secret);
         await application.JoinAsync(command);
         using var here = await Visitor.EnterAsync(command, TokenOf("ann"), "PLAN");
         using var there = await Visitor.EnterAsync(application, TokenOf("ann"), "PLAN");

@@ -81,11 +81,11 @@ public sealed class NodeLifeCycleTests
     {
         Condition alone = new(ConditionSource.Bootstrap, "Its bootstrap peer is down.", BlocksReadiness: true);
         Condition expelled = new(ConditionSource.Expulsion, "It was expelled.", BlocksReadiness: true);
-        Condition open = new(ConditionSource.RelayAccess, "Anybody can join.", BlocksReadiness: false);
-        foreach (var condition in (Condition[])[open, alone, expelled])
+        Condition stuck = new(ConditionSource.Subscriber, "Its handler fails.", BlocksReadiness: false);
+        foreach (var condition in (Condition[])[stuck, alone, expelled])
             _node.Set(condition.Source, condition, _now);
 
-        Assert.Equal([expelled, alone, open], _node.Report(_now).Conditions);
+        Assert.Equal([expelled, alone, stuck], _node.Report(_now).Conditions);
         Assert.Equal(expelled, _node.Probe(_now).Obstacle);
 
         _node.Set(ConditionSource.Expulsion, condition: null, _now);

@@ -4,13 +4,13 @@ using HyperToken.Overlay.Tests.Support;
 
 namespace HyperToken.Overlay.Tests.Relaying;
 
-/// <summary>Strict relays keep rooms closed, also while they disagree or miss each other's messages.</summary>
+/// <summary>Relays keep rooms closed, also while they disagree or miss each other's messages.</summary>
 public sealed class AccessTests
 {
     /// <summary>Two names with the same FNV-1a hash.</summary>
     private const string Name = "hHO4T0Ms78t3x3A8lpEm7S91k4GdoT", CraftedName = "hOCyEgF1rdlH57KlP2Lxw4x606Nj9k";
 
-    private readonly VirtualNetwork _network = VirtualNetwork.ForRelays(settings: new RelaySettings { IsStrict = true });
+    private readonly VirtualNetwork _network = VirtualNetwork.ForRelays();
     private readonly RelayMachine _x;
     private readonly RelayMachine _y;
 

@@ -9,14 +9,12 @@ public sealed class CrowdedLobbyTests
 {
     private static readonly TimeSpan Moment = TimeSpan.FromSeconds(2);
 
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public void The_notices_for_filling_and_emptying_a_lobby_grow_linearly(bool isStrict)
+    [Fact]
+    public void The_notices_for_filling_and_emptying_a_lobby_grow_linearly()
     {
         const int Limit = 10;
         const int Clients = 600;
-        var relay = VirtualNetwork.ForRelays(settings: new RelaySettings { MaxLocalPresence = Limit, IsStrict = isStrict }).Start(0);
+        var relay = VirtualNetwork.ForRelays(settings: new RelaySettings { MaxLocalPresence = Limit }).Start(0);
 
         var clients = Enumerable.Range(0, Clients).Select(_ => relay.Connect()).ToArray();
         Assert.Equal(Limit * (Clients - 1), clients.Sum(client => Notices(client.Take()).Length));

@@ -16,7 +16,7 @@ internal sealed record RoomPermit(string? Room, bool MayEnter, bool MayPublish, 
 
 /// <summary>The result of checking a new token that a connected client has presented.</summary>
 /// <param name="ExpiresAt">When the new token expires.</param>
-/// <param name="Lobby">The permit for the lobby under the new token, or null if the application was not asked again.</param>
+/// <param name="Lobby">The permit for the lobby under the new token, or null if the application has no access check.</param>
 /// <param name="Room">Likewise for the last room that the client was permitted to enter.</param>
 internal sealed record TokenRenewal(Instant ExpiresAt, RoomPermit? Lobby, RoomPermit? Room)
 {

@@ -3,17 +3,15 @@ using HyperToken.Overlay.Clients;
 namespace HyperToken.Overlay.Relaying;
 
 /// <summary>
-/// Asks clients for new tokens in time. A client whose token has expired enters no further room, and a strict relay disconnects it.
+/// Asks clients for new tokens in time. A client whose token has expired enters no further room, and is disconnected.
 /// The relay asks, and not the page, because browsers throttle the timers of hidden pages.
 /// </summary>
-internal sealed class TokenExpiry(RelaySettings settings, ClientList clients, Evictions evictions)
+internal sealed class TokenExpiry(ClientList clients, Evictions evictions)
 {
     private static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(1);
 
     /// <summary>The relay first asks this long before the expiry, or at half of a shorter token's lifetime.</summary>
     private static readonly TimeSpan RenewalLead = TimeSpan.FromMinutes(1);
-
-    private static readonly TimeSpan RetryAfterExpiry = TimeSpan.FromSeconds(30);
 
     /// <summary>A page gives up if its first room refuses it, so that must not depend on the last milliseconds of its token.</summary>
     private static readonly TimeSpan FirstRoomGrace = TimeSpan.FromSeconds(10);
@@ -39,7 +37,7 @@ internal sealed class TokenExpiry(RelaySettings settings, ClientList clients, Ev
         // A pending room request still has the permit of the old token.
         var hasSameRights = client.PendingRoomRequest is null && client.Traits.LobbyPermit == renewal.Lobby
             && (client.Room is null || client.Permit == renewal.Room);
-        if (settings.IsStrict && !hasSameRights)
+        if (!hasSameRights)
         {
             evictions.Add(client, EvictionReason.RightsChanged, now);
             return;
@@ -58,7 +56,7 @@ internal sealed class TokenExpiry(RelaySettings settings, ClientList clients, Ev
         foreach (var client in clients.All.Where(client => client.Traits.ExpiresAt != Instant.Never))
         {
             NextDeadline = now + CheckInterval;
-            if (settings.IsStrict && client.Traits.ExpiresAt <= now)
+            if (client.Traits.ExpiresAt <= now)
             {
                 evictions.Add(client, EvictionReason.TokenExpired, now);
             }
@@ -74,8 +72,6 @@ internal sealed class TokenExpiry(RelaySettings settings, ClientList clients, Ev
     private static void ScheduleRenewal(RelayClient client, Instant now)
     {
         var expiresAt = client.Traits.ExpiresAt;
-        client.RenewalDueAt = expiresAt <= now
-            ? now + RetryAfterExpiry
-            : Instant.Max(now + ((expiresAt - now) / 2), expiresAt - RenewalLead);
+        client.RenewalDueAt = Instant.Max(now + ((expiresAt - now) / 2), expiresAt - RenewalLead);
     }
 }

@@ -77,14 +77,12 @@ internal sealed class LetterReceiver(
         var isSameRoom = letter.Room == (receiver.Room ?? "");
         var isEcho = letter.Client == receiver.Id;
 
-        // A strict relay's clients, clients with a permit (the result of an authorization check) and clients inside the relay's process
-        // receive letters only from their own room or lobby, or from themselves.
-        var isRestricted = settings.IsStrict || receiver.Permit is not null || receiver.Traits.IsInProcess;
-        if (isRestricted && !isEcho && (!isSameRoom || receiver.Audience is null))
+        // Rooms and the lobby are partitions.
+        if (!isEcho && (!isSameRoom || receiver.Audience is null))
         {
             counters.Forbidden++;
         }
-        else if (receiver is { Member: not null, Room: { } code } && letter.Author.Length > 0 && isSameRoom && !isEcho)
+        else if (receiver is { Member: not null, Room: { } code } && letter.Author.Length > 0 && !isEcho)
         {
             rooms.Find(code)!.News.SendAheadOfLetter(letter.Author, receiver);
             receiver.Send(RoomNotices.Letter(letter.Author, letter.User, message.From(letter.Client)), Urgency.Certain);

@@ -4,7 +4,6 @@ namespace HyperToken.Overlay.Relaying;
 
 /// <summary>Sends each new client a welcome with its id and the addresses of other relays, and then the list of other clients.</summary>
 internal sealed class Greeter(
-    RelaySettings settings,
     ClientList own,
     RemoteClientList remote,
     RemoteRelayList relays,
@@ -53,16 +52,14 @@ internal sealed class Greeter(
         var count = own.Count + remote.Announced.Count;
         client.Send(
             jsModule.ExtendWelcome(ServerNotices.Welcome(client.Id, count, OtherRelays(), isResumed: true), client, now), Urgency.Certain);
-        if (settings.IsStrict ? client.IsInLobby : client.Traits.StartsInLobby)
+        if (client.IsInLobby)
             SendClientList([client]);
 
         // Only a plain client is told its room. A RoomMember requests the room again itself, to report which posts it has received.
         if (client is not { Room: { } room, Member: null })
             return;
 
-        if (settings.IsStrict)
-            rooms.Find(room)!.SendClientList(client);
-
+        rooms.Find(room)!.SendClientList(client);
         client.Send(ServerNotices.RoomJoined(room), Urgency.Certain);
     }
 

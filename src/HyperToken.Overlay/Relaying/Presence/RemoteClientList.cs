@@ -4,8 +4,8 @@ using HyperToken.Overlay.Wire.Messages;
 namespace HyperToken.Overlay.Relaying;
 
 /// <summary>
-/// The clients of all other relays. The lobby (local clients outside rooms) is notified when a remote client connects while the network is
-/// small, and when that client disconnects outside a room. A strict relay notifies it when the client enters or leaves the lobby instead.
+/// The clients of all other relays. The lobby (local clients outside rooms) is notified when a remote client enters it while the network is
+/// small, and when that client leaves it.
 /// A legacy relay's clients also enter their rooms here; for the others, see <see cref="RoomEventReceiver"/>.
 /// </summary>
 internal sealed class RemoteClientList(
@@ -39,20 +39,17 @@ internal sealed class RemoteClientList(
             client = new RemoteClient(state.Id, state.Module);
             relay.Clients.Add(state.Id, client);
             Count++;
-            if (!settings.IsStrict)
-                Announce(client);
         }
         else
         {
             return;
         }
 
-        if (settings.IsStrict && room is null && !state.SkipsLobby)
+        if (room is null && !state.SkipsLobby)
             Announce(client);
-        else if (settings.IsStrict && _announced.Remove(client))
+        else if (_announced.Remove(client))
             rooms.Lobby.Send(new MessageBatch([ServerNotices.PeerLeft(client.Id)]));
 
-        client.IsInRoom = room is not null;
         if (relay.PlacesRooms == true)
             return;
 
@@ -94,7 +91,7 @@ internal sealed class RemoteClientList(
     {
         Count--;
         moves.Move(client, code: null, member: null, departure, now);
-        if (_announced.Remove(client) && !client.IsInRoom)
+        if (_announced.Remove(client))
             rooms.Lobby.Send(new MessageBatch([ServerNotices.PeerLeft(client.Id)]));
     }
 }

@@ -132,9 +132,6 @@ internal sealed class RemoteClient
     /// <inheritdoc cref="RelayClient.PlainUser"/>
     public string PlainUser { get; set; } = "";
 
-    /// <summary>Whether the client is in a room, even one that this relay does not hold.</summary>
-    public bool IsInRoom { get; set; }
-
     /// <summary>The room that has this record, or null.</summary>
     public string? Room { get; set; }
 

@@ -8,7 +8,6 @@ namespace HyperToken.Overlay.Relaying;
 /// room is either a <see cref="RoomMember"/> or <i>plain</i>: without member list, state and history.
 /// </summary>
 internal sealed class RoomMoves(
-    RelaySettings settings,
     RoomList rooms,
     ClientList clients,
     PresencePublisher presence,
@@ -28,17 +27,14 @@ internal sealed class RoomMoves(
         presence.NoteChange(client, now);
     }
 
-    /// <summary>
-    /// Moves a client of this relay to the lobby, if it may enter there. Only a strict relay tells the lobby when a client enters a room or
-    /// returns from one.
-    /// </summary>
+    /// <summary>Moves a client of this relay to the lobby, if it may enter there.</summary>
     public void MoveToLobby(RelayClient client, Instant now)
     {
         LeaveRoom(client, now);
         if (client.IsInLobby || client.Permit?.MayEnter == false)
             return;
 
-        if (settings.IsStrict && clients.TryAnnounce(client))
+        if (clients.TryAnnounce(client))
             rooms.Lobby.Send(new MessageBatch([client.JoinedNotice]));
 
         rooms.Lobby.Add(client);
@@ -101,12 +97,7 @@ internal sealed class RoomMoves(
     }
 
     /// <summary>Removes disconnected clients of this relay, and notifies their rooms or the lobby.</summary>
-    public void Remove(IReadOnlyCollection<RelayClient> gone, Instant now)
-    {
-        Leave(gone, client => client.Departure, now);
-        if (!settings.IsStrict)
-            rooms.Lobby.Send(LeaveNoticesOf(Withdraw(gone).Where(client => client.Room is null)));
-    }
+    public void Remove(IReadOnlyCollection<RelayClient> gone, Instant now) => Leave(gone, client => client.Departure, now);
 
     /// <summary>
     /// Moves a client of another relay to a room or the lobby, or replaces its member record. Notifies the affected rooms.
@@ -148,10 +139,10 @@ internal sealed class RoomMoves(
     /// <summary>Returns the clients that were announced. The lobby has never heard of the others.</summary>
     private RelayClient[] Withdraw(IEnumerable<RelayClient> gone) => [.. gone.Where(clients.Withdraw)];
 
-    /// <summary>Takes clients of this relay out of their audiences, and notifies their rooms and a strict relay's lobby.</summary>
+    /// <summary>Takes clients of this relay out of their audiences, and notifies their rooms and the lobby.</summary>
     private void Leave(IReadOnlyCollection<RelayClient> gone, Func<RelayClient, Departure> departureOf, Instant now)
     {
-        var fromLobby = settings.IsStrict ? Withdraw(gone) : [];
+        var fromLobby = Withdraw(gone);
         foreach (var client in gone)
             client.Audience?.Remove(client);
 

@@ -47,7 +47,7 @@ internal sealed class RoomRequests(
                 return true;
             case "room:leave":
                 moves.MoveToLobby(client, now);
-                if (settings.IsStrict && client.IsInLobby)
+                if (client.IsInLobby)
                     greeter.SendClientList([client]);
 
                 var isBarred = client.UsesJsModule && !client.IsInLobby;

@@ -220,12 +220,8 @@ export class PeerList {
       if (peer.isPresent && peer.link)
         peer.push(JSON.stringify({ bye: { room: this.#client.room } }));
 
-      // A strict relay carries nothing between rooms, and a data channel must not either.
-      if (peer.dormantSince || this.#client.welcome.isStrict)
-        this.forget(peer, peer.dormantSince, "This client");
-      else if (peer.isPresent)
-        this.part(peer);
-
+      // A relay carries nothing between rooms, and a data channel must not either.
+      this.forget(peer, peer.dormantSince, "This client");
       peer.resetOrdering(next);
     }
   }
