@@ -54,6 +54,12 @@ internal sealed class RelayCommand
         HelpName = "FILE",
     };
 
+    private readonly Option<bool> _publicLobby = new("--public-lobby")
+    {
+        Description = "Let clients without a token exchange broadcasts, direct messages and claims with the peers of a network that has "
+            + "a secret, or of a cluster",
+    };
+
     private readonly Option<string?> _turnSecret = new("--turn-secret-file")
     {
         Description = "File with the secret of the TURN servers in relay.ice.servers (static-auth-secret of coturn)",
@@ -97,7 +103,7 @@ internal sealed class RelayCommand
         });
         Option[] own =
             [relay._rateLimit, relay._certificate, relay._certificateKey, relay._clientToken, relay._turnSecret, relay._roomFolder];
-        relay._network.AddTo(command, [.. own, relay._access, .. relay._jwt.All]);
+        relay._network.AddTo(command, [.. own, relay._publicLobby, relay._access, .. relay._jwt.All]);
         command.SetAction(relay.RunAsync);
         command.Options.Add(new HelpOption { Action = new VerbHelp(RelayHelp.Text) });
         return command;
@@ -141,6 +147,7 @@ internal sealed class RelayCommand
             parsed, UpSettings.MergeConfig(_network.ConfigPath(parsed), strategy: null, links: null, k: null, alpha: null, ttl: null))
             .WithFallback(Defaults);
         var clientHocon = RateLimit(parsed.GetValue(_rateLimit), baseConfig)
+            + (parsed.GetValue(_publicLobby) ? "hypertoken.relay.public-lobby = on\n" : "")
             + SecretFile.ToHocon(
                 "hypertoken.relay.client-token", _clientToken.Name, parsed.GetValue(_clientToken), SettingsReader.MaxSecrets)
             + SecretFile.ToHocon("hypertoken.relay.ice.turn-secret", _turnSecret.Name, parsed.GetValue(_turnSecret), maxCount: 1)

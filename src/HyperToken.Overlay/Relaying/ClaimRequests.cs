@@ -73,6 +73,14 @@ internal sealed class ClaimRequests(ClientList clients, Func<ulong> secrets, Rel
 
     private void Handle(Request request, ClientMessage message, RelayTurn turn)
     {
+        // A visitor could read the peers' claims, and block their keys by contradicting them.
+        if (request.Client.Traits.IsVisitor)
+        {
+            counters.Withheld++;
+            request.Respond(ClaimMessage.Failure(request.Type, request.Number, Visitors.Rule));
+            return;
+        }
+
         var state = request.Client.ClaimState ??= new ClientClaimState();
         if (request.Type == "relay:contradictions")
         {

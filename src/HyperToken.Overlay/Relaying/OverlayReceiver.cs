@@ -52,7 +52,7 @@ internal sealed class OverlayReceiver(
     public void OnPeerBroadcast(in PeerId peer, string type, ReadOnlyMemory<byte> payload)
     {
         if (PeerMessage.TryCreate(type, payload, peer.ToString()) is { } message)
-            rooms.Lobby.Send(message, Urgency.Broadcast);
+            counters.Withheld += rooms.Lobby.SendExceptToVisitors(message);
         else
             counters.Refused++;
     }

@@ -2,13 +2,14 @@ using Google.Protobuf;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Clients;
 using HyperToken.Overlay.Identity;
+using HyperToken.Overlay.Wire;
 using HyperToken.Overlay.Wire.Messages;
 
 namespace HyperToken.Overlay.Relaying;
 
 /// <summary>
 /// Sends messages of this relay's clients to the rest of the overlay. A broadcast in the lobby is an ordinary broadcast of the overlay,
-/// so peers that are not relays receive it too.
+/// so peers that are not relays receive it too, unless its sender is one of the <see cref="Visitors"/>.
 /// </summary>
 internal sealed class OverlaySender(
     PeerId self,
@@ -33,7 +34,12 @@ internal sealed class OverlaySender(
             return;
 
         presence.PublishChanges(turn);
-        if (client.Room is null)
+        if (client is { Room: null, Traits.IsVisitor: true })
+        {
+            counters.Withheld++;
+            turn.Output.Publish(InternalMessageTypes.Lobby, message.Bytes, client.Id);
+        }
+        else if (client.Room is null)
         {
             turn.Output.Publish(TypeOf(message), message.Bytes, client.Id);
         }
@@ -77,13 +83,26 @@ internal sealed class OverlaySender(
         letter.Message = ContentOf(message);
         letter.AfterEvent = client.LastWriteEvent.Room == client.Room ? client.LastWriteEvent.Number : 0;
         if (PeerId.TryParse(letter.Target, out var peer))
-            turn.Output.SendFor(client.Id, peer, TypeOf(message), message.Bytes);
+            SendToPeer(peer, client, message, turn);
         else if (!ClientId.TryReadHome(letter.Target, out var home) || home == self.Prefix)
             counters.Unaddressable++;
         else if (message.Bytes.Length > MaxBytesOf(client))
             RefuseTooLong(message, client);
         else
             letters.Send(home, letter, turn);
+    }
+
+    private void SendToPeer(PeerId peer, RelayClient client, ClientMessage message, RelayTurn turn)
+    {
+        if (client.Traits.IsVisitor)
+        {
+            counters.Withheld++;
+            client.Send(ServerNotices.Error(Visitors.Rule), Urgency.Certain);
+        }
+        else
+        {
+            turn.Output.SendFor(client.Id, peer, TypeOf(message), message.Bytes);
+        }
     }
 
     /// <summary>

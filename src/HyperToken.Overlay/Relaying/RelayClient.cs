@@ -188,6 +188,9 @@ internal sealed record ClientTraits
     /// <summary>Whether the application's validator has to accept the client's broadcasts and writes.</summary>
     public bool IsValidated { get; init; }
 
+    /// <summary>See <see cref="Visitors"/>.</summary>
+    public bool IsVisitor { get; init; }
+
     public bool StartsInLobby => !SkipsLobby && LobbyPermit?.MayEnter != false;
 }
 

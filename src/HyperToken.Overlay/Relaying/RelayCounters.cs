@@ -66,6 +66,9 @@ public sealed class RelayCounters
     /// <summary>Messages in which clients of the original project present a credential. They were dropped.</summary>
     internal long Admissions { get; set; }
 
+    /// <summary>Messages and claim requests that have not passed between <see cref="Visitors"/> and peers.</summary>
+    internal long Withheld { get; set; }
+
     /// <summary>Rejections because of a limit: room requests, profiles, state entries, and WebRTC signals for forwarding.</summary>
     internal long OverLimit { get; set; }
 

@@ -3,11 +3,18 @@ using HyperToken.Relay.Clients;
 
 namespace HyperToken.Relay.Access;
 
-/// <summary>Keeps a relay's rooms from strangers who come as peers. Rooms travel as broadcasts, which every peer can read.</summary>
+/// <summary>Keeps a relay's rooms from strangers who come as peers, and its peers from strangers who come as clients.</summary>
 internal static class AccessRules
 {
-    /// <summary>Refuses the links of peers for which nothing vouches, unless the network is open.</summary>
+    /// <summary>Refuses the links of strangers, unless the network is open. Rooms travel as broadcasts, which every peer can read.</summary>
     public static void GuardLinks(HyperTokenPeer peer) => peer.Connections.RefuseStrangers(evenIfDialled: true);
+
+    /// <summary>Whether only authenticated clients may exchange messages with peers. A lone relay has no peers to keep them from.</summary>
+    public static bool GuardsPeers(HyperTokenPeer peer, ClientSettings clients)
+    {
+        var isPrivate = peer.Settings.ChecksPeers || (peer.Log.Cluster is not null && !peer.Settings.IsOpen);
+        return isPrivate && !clients.HasPublicLobby;
+    }
 
     /// <exception cref="HyperTokenConfigurationException">The relay would check its clients, although any peer may join.</exception>
     public static void ThrowIfOpenAndChecked(HyperTokenSettings network, ClientSettings clients)

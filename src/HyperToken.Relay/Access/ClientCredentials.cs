@@ -22,15 +22,21 @@ internal sealed class ClientCredentials(SharedRelayState shared, HttpContext htt
     private static readonly TimeSpan MaxLifetime = TimeSpan.FromDays(3650);
 
     private AuthenticationTicket? _ticket = http.Features.Get<IAuthenticateResultFeature>()?.AuthenticateResult?.Ticket;
+    private bool _hasSharedToken;
 
     /// <summary>The user's id, or empty if the client is anonymous.</summary>
     public string User => IdOf(http.User);
+
+    /// <summary>Whether the client has presented the relay's shared token, or has a user.</summary>
+    public bool IsAuthenticated => _hasSharedToken || HasUser;
 
     public Instant ExpiresAt { get; private set; } = Instant.Never;
 
     /// <summary>Whether the client has a JWT, and has offered to replace it. A page cannot send a new cookie over its WebSocket.</summary>
     public bool IsRenewable =>
         _ticket is not null && http.User.FindFirst(ExpiryClaim) is not null && http.Request.Query["hypertoken-renews"] == "1";
+
+    private bool HasUser => http.User.Identities.Any(identity => identity.IsAuthenticated);
 
     /// <param name="required">The relay's shared token, if it has one.</param>
     /// <returns>Why the client is refused, or null.</returns>
@@ -40,6 +46,8 @@ internal sealed class ClientCredentials(SharedRelayState shared, HttpContext htt
         var token = AccessToken.ReadFrom(http.Request);
         if (required?.IsPresentedBy(http.Request) == false)
             return token is null ? Missing : "The token is not one of this relay's.";
+
+        _hasSharedToken = required is not null;
         if (shared.Settings.Authenticator is not null)
             return token is null ? Missing : TryAccept(await AuthenticateAsync(token).ConfigureAwait(false));
 

@@ -195,6 +195,9 @@ internal sealed class ClientEndpoint
         var credentials = context.Features.GetRequiredFeature<ClientCredentials>();
         var authorizer = new RoomAuthorizer(_shared, context, credentials);
         var start = StartOf(context.Request);
+
+        // The access check may authenticate the client itself.
+        var lobbyPermit = await authorizer.AuthorizeLobbyAsync().ConfigureAwait(false);
         var traits = new ClientTraits
         {
             CanBeMember = start is not null && ModuleVersionOf(context.Request) > 0,
@@ -210,7 +213,8 @@ internal sealed class ClientEndpoint
             ExpiresAt = credentials.ExpiresAt,
             RenewsToken = credentials.IsRenewable,
             IsValidated = _shared.Settings.Validator is not null,
-            LobbyPermit = await authorizer.AuthorizeLobbyAsync().ConfigureAwait(false),
+            LobbyPermit = lobbyPermit,
+            IsVisitor = !credentials.IsAuthenticated && AccessRules.GuardsPeers(_shared.Peer, _shared.Settings),
         };
 
         // Browsers drop a connection if they have offered subprotocols and the server names none of them.

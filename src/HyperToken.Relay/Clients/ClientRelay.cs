@@ -83,6 +83,7 @@ public sealed class ClientRelay : IAsyncDisposable, IRelayCompanion
             ClientPath = running.ClientPath,
             Authorize = running.Authorize,
             Validator = running.Validator,
+            HasPublicLobby = running.HasPublicLobby,
             Authenticator = settings.Authenticator ?? running.Authenticator,
             Relay = running.Relay with { Ice = settings.Relay.Ice },
         };

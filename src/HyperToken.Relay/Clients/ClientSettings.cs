@@ -38,6 +38,12 @@ public sealed record ClientSettings
     /// </summary>
     public string? ClientToken { get; init; }
 
+    /// <summary>
+    /// Whether clients without credentials exchange broadcasts, direct messages and claims with the peers of a private network: one that
+    /// has a secret or a list of peers, or is a cluster. If it is false, the configuration's <c>public-lobby</c> applies.
+    /// </summary>
+    public bool HasPublicLobby { get; init; }
+
     /// <summary>The tokens that are accepted beside <see cref="ClientToken"/>.</summary>
     internal IReadOnlyList<string> OtherTokens { get; init; } = [];
 
@@ -139,6 +145,7 @@ public sealed record ClientSettings
             AllowedOrigins = AllowedOrigins.Count > 0
                 ? AllowedOrigins
                 : reader.List("allowed-origins", "the origins of web pages, such as https://app.example", WebOrigin.Parse),
+            HasPublicLobby = HasPublicLobby || reader.Flag("public-lobby"),
             ClientToken = tokens.Count > 0 ? tokens[0] : null,
 
             // Records compare lists by reference, so all empty lists must be the same instance.

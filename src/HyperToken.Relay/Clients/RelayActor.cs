@@ -458,6 +458,11 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
         _crowdWarning.Check(_relay.Rooms.Lobby.Count);
         _relay.AnswersStatus = _shared.Peer.Companions.Find<IStatusCompanion>() is not null;
         _relay.TimeOrigin = _shared.Clock.TimeOrigin;
+
+        // Once, and not as a warning: a network that has only relays is meant to work like this.
+        if (_relay.Counters.Withheld > 0 && _shared.Report.Counters.Withheld == 0)
+            _log.Info("The relay has kept a message between a client and peers from passing. {Rule}", Visitors.Rule);
+
         _shared.Report = new RelayReport(_relay.Clients, _relay.Relays, _relay.RemoteClients, _relay.Counters.Copy())
         {
             Paths = _relay.Paths,

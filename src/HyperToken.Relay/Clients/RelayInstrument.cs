@@ -83,6 +83,10 @@ internal sealed record RelayInstrument(
             "hypertoken.relay.message.admission",
             "Messages dropped because they present a credential of the TypeScript project's client.",
             counters => counters.Admissions),
+        Of(
+            "hypertoken.relay.message.withheld",
+            "Messages and claim requests that did not pass between peers and clients without credentials, because the network is private.",
+            counters => counters.Withheld),
         Of("hypertoken.relay.message.broadcasts", "Broadcasts of clients.", counters => counters.Broadcasts),
         Of(
             "hypertoken.relay.message.direct",

@@ -51,7 +51,7 @@ public sealed class RoomAccessRequest(HttpContext http, string? code)
 
     /// <summary>
     /// The room's code, in upper case. Null for the lobby, which is authorized when a client connects. Clients in the lobby exchange
-    /// broadcasts with each other and with peers.
+    /// broadcasts with each other. In a private network, only authenticated ones do so with peers.
     /// </summary>
     public string? Code => code;
 

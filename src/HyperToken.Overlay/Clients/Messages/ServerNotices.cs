@@ -59,16 +59,11 @@ public static class ServerNotices
     }
 
     /// <summary>Adds a client's user to its announcement, if it has one. Only the client's room may learn it.</summary>
-    internal static ServerMessage WithUser(ServerMessage joined, string user)
-    {
-        if (user.Length == 0)
-            return joined;
+    internal static ServerMessage WithUser(ServerMessage joined, string user) =>
+        user.Length == 0 ? joined : WithField(joined, ",\"user\":"u8, user);
 
-        var writer = new JsonWriter(RoomNotices.OverheadBytes);
-        writer.Raw(joined.In(MessageFormat.Json).Span[..^1]);
-        writer.WriteField(",\"user\":"u8, user);
-        return writer.ToMessage();
-    }
+    /// <summary>Adds a remark for the client's developer to a welcome.</summary>
+    internal static ServerMessage WithNote(ServerMessage welcome, string note) => WithField(welcome, ",\"note\":"u8, note);
 
     /// <summary>Announces that a client has left.</summary>
     /// <param name="peerId">The client's id.</param>
@@ -142,6 +137,14 @@ public static class ServerNotices
         joinsParts ? "{}"u8
         : moduleVersion >= FirstVersionWithRelayUpdates ? """{"type":"relay:relays","relays":[]}"""u8
         : [];
+
+    private static ServerMessage WithField(ServerMessage message, ReadOnlySpan<byte> prefix, string value)
+    {
+        var writer = new JsonWriter(RoomNotices.OverheadBytes);
+        writer.Raw(message.In(MessageFormat.Json).Span[..^1]);
+        writer.WriteField(prefix, value);
+        return writer.ToMessage();
+    }
 
     private static void EndWith(IReadOnlyList<string> relays, JsonWriter writer)
     {

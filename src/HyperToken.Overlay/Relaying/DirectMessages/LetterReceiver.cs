@@ -122,10 +122,12 @@ internal sealed class LetterReceiver(
     {
         if (message is null)
             counters.Refused++;
-        else if (clients.Find(target) is { } client)
-            client.Send(message, Urgency.Certain);
-        else
+        else if (clients.Find(target) is not { } client)
             counters.Unaddressable++;
+        else if (client.Traits.IsVisitor)
+            counters.Withheld++;
+        else
+            client.Send(message, Urgency.Certain);
     }
 }
 

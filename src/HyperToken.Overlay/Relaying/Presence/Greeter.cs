@@ -43,15 +43,14 @@ internal sealed class Greeter(
     {
         var count = own.Count + remote.Announced.Count;
         foreach (var client in newcomers)
-            client.Send(jsModule.ExtendWelcome(ServerNotices.Welcome(client.Id, ++count, OtherRelays()), client, now), Urgency.Certain);
+            SendWelcome(ServerNotices.Welcome(client.Id, ++count, OtherRelays()), client, now);
     }
 
     /// <summary>Welcomes a client that has resumed its session, and sends it the other clients and its room.</summary>
     public void WelcomeBack(RelayClient client, Instant now)
     {
         var count = own.Count + remote.Announced.Count;
-        client.Send(
-            jsModule.ExtendWelcome(ServerNotices.Welcome(client.Id, count, OtherRelays(), isResumed: true), client, now), Urgency.Certain);
+        SendWelcome(ServerNotices.Welcome(client.Id, count, OtherRelays(), isResumed: true), client, now);
         if (client.IsInLobby)
             SendClientList([client]);
 
@@ -74,6 +73,15 @@ internal sealed class Greeter(
             if (remotes.Count > 0)
                 client.Send(remotes);
         }
+    }
+
+    /// <summary>A visitor's broadcasts are valid, so it learns here, and not from an error, that they reach no peer.</summary>
+    private void SendWelcome(ServerMessage welcome, RelayClient client, Instant now)
+    {
+        if (client is { Traits.IsVisitor: true, Traits.StartsInLobby: true })
+            welcome = ServerNotices.WithNote(welcome, Visitors.Rule);
+
+        client.Send(jsModule.ExtendWelcome(welcome, client, now), Urgency.Certain);
     }
 
     /// <summary>

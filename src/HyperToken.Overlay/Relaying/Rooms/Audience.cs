@@ -71,6 +71,21 @@ internal sealed class Audience
 
         return skipped;
     }
+
+    /// <summary>Sends a peer's broadcast, and returns the number of <see cref="Visitors"/> that do not get it.</summary>
+    public int SendExceptToVisitors(ServerMessage message)
+    {
+        var visitors = 0;
+        foreach (var member in _members)
+        {
+            if (member.Traits.IsVisitor)
+                visitors++;
+            else
+                member.Send(message, Urgency.Broadcast);
+        }
+
+        return visitors;
+    }
 }
 
 /// <summary>How to treat a message if its receiver is too slow.</summary>
