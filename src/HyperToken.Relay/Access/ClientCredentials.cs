@@ -5,7 +5,9 @@ using HyperToken.Relay.Clients;
 using Microsoft.AspNetCore.Authentication;
 using Microsoft.AspNetCore.Authorization;
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Net.Http.Headers;
 
 namespace HyperToken.Relay.Access;
 
@@ -23,6 +25,7 @@ internal sealed class ClientCredentials(SharedRelayState shared, HttpContext htt
 
     private AuthenticationTicket? _ticket = http.Features.Get<IAuthenticateResultFeature>()?.AuthenticateResult?.Ticket;
     private bool _hasSharedToken;
+    private bool _isForeign;
 
     /// <summary>The user's id, or empty if the client is anonymous.</summary>
     public string User => IdOf(http.User);
@@ -37,6 +40,24 @@ internal sealed class ClientCredentials(SharedRelayState shared, HttpContext htt
         _ticket is not null && http.User.FindFirst(ExpiryClaim) is not null && http.Request.Query["hypertoken-renews"] == "1";
 
     private bool HasUser => http.User.Identities.Any(identity => identity.IsAuthenticated);
+
+    /// <summary>
+    /// Leaves only the token that the page itself has presented. The browser adds cookies, passwords and certificates for any page, and a
+    /// proxy in front may have turned them into headers.
+    /// </summary>
+    /// <returns>False if the application has authenticated a user for whom that token does not vouch.</returns>
+    public async Task<bool> TryDropAmbientCredentialsAsync()
+    {
+        var token = AccessToken.ReadFrom(http.Request);
+        http.Request.Headers.Remove(HeaderNames.Cookie);
+        http.Features.Set<ISessionFeature>(null);
+        _isForeign = true;
+        if (!HasUser)
+            return true;
+
+        // Treating the client as anonymous would skip the policies that it has passed as that user.
+        return token is not null && _ticket is not null && TryAccept(await AuthenticateAsync(token).ConfigureAwait(false)) is null;
+    }
 
     /// <param name="required">The relay's shared token, if it has one.</param>
     /// <returns>Why the client is refused, or null.</returns>
@@ -114,7 +135,7 @@ internal sealed class ClientCredentials(SharedRelayState shared, HttpContext htt
         copy.Request.PathBase = request.PathBase;
         copy.Request.Path = request.Path;
         copy.Request.QueryString = QueryWith(token);
-        foreach (var header in request.Headers)
+        foreach (var header in request.Headers.Where(each => !_isForeign || each.Key == HeaderNames.Host))
             copy.Request.Headers.Add(header);
 
         copy.Request.Headers.Authorization = $"Bearer {token}";

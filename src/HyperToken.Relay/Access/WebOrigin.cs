@@ -6,7 +6,7 @@ namespace HyperToken.Relay.Access;
 internal static class WebOrigin
 {
     /// <summary>The wildcard that allows every origin.</summary>
-    private const string Any = "*";
+    public const string Any = "*";
 
     /// <summary>The origin of pages that have no site, such as local files.</summary>
     private const string Opaque = "null";

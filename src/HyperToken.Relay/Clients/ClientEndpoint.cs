@@ -99,6 +99,13 @@ internal sealed class ClientEndpoint
         var admission = _admission;
         var credentials = new ClientCredentials(_shared, context);
         context.Features.Set(credentials);
+        if (await FindRefusalAsync(new PageOrigin(context, admission.Origins), credentials).ConfigureAwait(false) is { } refusal)
+        {
+            _shared.Peer.Extension.LimitLog.WarnOf(nameof(PageOrigin), $"A page is refused with 403. {refusal}");
+            await RefuseAsync(context, RefusalReason.Origin, StatusCodes.Status403Forbidden, refusal).ConfigureAwait(false);
+            return;
+        }
+
         if (await credentials.TryAdmitAsync(admission.Token).ConfigureAwait(false) is { } cause)
         {
             _shared.Peer.Extension.LimitLog.WarnOf(nameof(ClientCredentials), $"A client is refused with 401. {cause}");
@@ -138,18 +145,22 @@ internal sealed class ClientEndpoint
         {
             UpgradeInterceptor.Install(context.Features, stream => WrapStream(context, stream, isInline, aborter, address));
             await admission.Handshake.Invoke(context).ConfigureAwait(false);
-            if (context.Response.StatusCode == StatusCodes.Status403Forbidden)
-            {
-                _shared.Counters.Count(RefusalReason.Origin);
-                _shared.Peer.Extension.LimitLog.WarnOfLimit(
-                    "hypertoken.relay.allowed-origins", "clients of other pages are refused with 403");
-            }
         }
         finally
         {
             aborter.OnRequestEnding();
             _connections.Leave(address);
         }
+    }
+
+    private static async Task<string?> FindRefusalAsync(PageOrigin origin, ClientCredentials credentials)
+    {
+        if (origin.FindRefusal() is { } refusal)
+            return refusal;
+
+        return origin.IsTrusted || await credentials.TryDropAmbientCredentialsAsync().ConfigureAwait(false)
+            ? null
+            : $"A user's cookie counts only for the application's own pages. {origin.Remedy}";
     }
 
     /// <summary>Whether a page may find its room empty or stale, although this relay may join soon, or another may have it.</summary>
@@ -162,11 +173,9 @@ internal sealed class ClientEndpoint
     {
         // The relay pings its clients itself, with one timer for all of them.
         var options = new WebSocketOptions { KeepAliveInterval = Timeout.InfiniteTimeSpan };
-        foreach (var origin in settings.AllowedOrigins)
-            options.AllowedOrigins.Add(WebOrigin.Parse(origin) ?? origin);
-
         return new AdmissionChecks(
             AccessToken.Of(settings.ClientToken, settings.OtherTokens),
+            [.. settings.AllowedOrigins.Select(origin => WebOrigin.Parse(origin) ?? origin)],
             new CallerAddress(listener.TrustedProxies),
             new WebSocketMiddleware(ConnectAsync, Options.Create(options), NullLoggerFactory.Instance));
     }
@@ -309,5 +318,5 @@ internal sealed class ClientEndpoint
     }
 
     /// <summary>The checks that a new client has to pass.</summary>
-    private sealed record AdmissionChecks(AccessToken? Token, CallerAddress Callers, WebSocketMiddleware Handshake);
+    private sealed record AdmissionChecks(AccessToken? Token, string[] Origins, CallerAddress Callers, WebSocketMiddleware Handshake);
 }

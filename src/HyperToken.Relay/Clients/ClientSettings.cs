@@ -26,9 +26,10 @@ public sealed record ClientSettings
     public int MaxClientsPerAddress { get; init; } = 1000;
 
     /// <summary>
-    /// The origins of the web pages that may connect, such as <c>https://app.example</c>. If the list is empty, the
-    /// configuration's applies, which by default allows every origin. Clients that send no <c>Origin</c> header, as most programs do, are
-    /// not checked.
+    /// The origins of the only web pages that may connect, such as <c>https://app.example</c>. Their cookies count. If the list is empty,
+    /// the configuration's applies. Without any, all pages may connect, but cookies count only from the application's own origin, and a
+    /// relay that is reached as <c>localhost</c> takes only local pages and files. Clients that send no <c>Origin</c> header, as most
+    /// programs do, are not checked.
     /// </summary>
     public IReadOnlyList<string> AllowedOrigins { get; init; } = [];
 

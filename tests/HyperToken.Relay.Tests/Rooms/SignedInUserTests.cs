@@ -1,4 +1,5 @@
 using System.Net;
+using System.Net.WebSockets;
 using System.Security.Claims;
 using System.Text.Json;
 using HyperToken.Overlay.Broadcast;
@@ -23,9 +24,11 @@ public sealed class SignedInUserTests : IAsyncLifetime
 
     private Uri Site => new(_application.Urls.First());
 
-    public async Task InitializeAsync()
+    public Task InitializeAsync() => StartAsync(config: "");
+
+    private async Task StartAsync(string config)
     {
-        _peer = await NetworkPeer.StartAsync();
+        _peer = await NetworkPeer.StartAsync(config);
         await _peer.Peer.JoinAsync();
         var builder = WebApplication.CreateSlimBuilder();
         builder.Logging.ClearProviders();
@@ -35,7 +38,8 @@ public sealed class SignedInUserTests : IAsyncLifetime
         _application = builder.Build();
         _application.UseAuthentication();
         _application.UseHyperTokenRelay("/relay", request => ValueTask.FromResult(
-            request.User.FindAll("edits").Any(room => request.Is(room.Value)) ? RoomAccess.Full
+            request.Http.Request.Cookies.ContainsKey("backstage") ? RoomAccess.Full
+            : request.User.FindAll("edits").Any(room => request.Is(room.Value)) ? RoomAccess.Full
             : request.User.FindAll("reads").Any(room => request.Is(room.Value)) ? RoomAccess.Read
             : RoomAccess.None), RefuseShouts);
         _application.MapGet("/sign-in/{user}/{right}/{room}", (HttpContext http, string user, string right, string room) =>
@@ -106,6 +110,62 @@ public sealed class SignedInUserTests : IAsyncLifetime
         }
     }
 
+    [Theory]
+    [InlineData("https://app.example", "https")]
+    [InlineData("http://app.example", "http")]
+    public async Task A_cookie_counts_from_the_application_s_own_origin_behind_a_proxy(string origin, string scheme)
+    {
+        using var ann = await AskThroughProxyAsync(await SignInAsync("ann/edits/plan"), origin, scheme);
+
+        Assert.Contains("room:joined", await ann.NextAsync());
+    }
+
+    [Theory]
+    [InlineData("https://blog.app.example", "")]
+    [InlineData("https://blog.app.example", "&token=anything")]
+    [InlineData("https://app.example:8443", "")]
+    [InlineData("http://app.example", "")]
+    [InlineData("null", "")]
+    public async Task A_page_of_another_origin_cannot_use_the_cookie(string origin, string query)
+    {
+        var cookies = await SignInAsync("ann/edits/plan");
+
+        var refusal = await Assert.ThrowsAsync<WebSocketException>(() => AskThroughProxyAsync(cookies, origin, query: query));
+
+        Assert.Contains("'403'", refusal.Message);
+    }
+
+    [Fact]
+    public async Task An_access_check_that_reads_cookies_itself_gets_none_from_another_origin()
+    {
+        var cookies = new CookieContainer();
+        cookies.Add(Site, new Cookie("backstage", "pass"));
+
+        using var own = await AskThroughProxyAsync(cookies, "https://app.example");
+        using var other = await AskThroughProxyAsync(cookies, "https://blog.app.example");
+
+        Assert.Contains("room:joined", await own.NextAsync());
+        Assert.Contains("may not enter", await other.NextAsync());
+    }
+
+    [Theory]
+    [InlineData("https://blog.app.example", true)]
+    [InlineData("*", false)]
+    public async Task A_cookie_counts_from_an_origin_that_is_listed_by_name(string listed, bool counts)
+    {
+        await DisposeAsync();
+        await StartAsync($"hypertoken.relay.allowed-origins = \"{listed}\"");
+        var cookies = await SignInAsync("ann/edits/plan");
+
+        var refusal = await Record.ExceptionAsync(async () =>
+        {
+            using var ann = await AskThroughProxyAsync(cookies, "https://blog.app.example");
+            Assert.Contains("room:joined", await ann.NextAsync());
+        });
+
+        Assert.Equal(counts ? null : typeof(WebSocketException), refusal?.GetType());
+    }
+
     private static ValueTask<MessageVerdict> RefuseShouts(ValidationRequest request, CancellationToken token) => ValueTask.FromResult(
         request.Type == "shout"
             ? MessageVerdict.Reject($"Quiet, {request.User.FindFirstValue(ClaimTypes.NameIdentifier)}.")
@@ -128,10 +188,19 @@ public sealed class SignedInUserTests : IAsyncLifetime
         return cookies;
     }
 
-    private async Task<ProtocolClient> AskToEnterAsync(CookieContainer cookies)
+    private Task<ProtocolClient> AskThroughProxyAsync(CookieContainer cookies, string origin, string scheme = "https", string query = "") =>
+        AskToEnterAsync(cookies, query, ("Origin", origin), ("X-Forwarded-Host", "app.example"), ("X-Forwarded-Proto", scheme));
+
+    private async Task<ProtocolClient> AskToEnterAsync(
+        CookieContainer cookies, string query = "", params (string Name, string Value)[] headers)
     {
-        var page = await ProtocolClient.ConnectAsync(
-            new Uri($"ws://{Site.Authority}/relay?hypertoken-client=2&hypertoken-start=room"), options => options.Cookies = cookies);
+        var address = new Uri($"ws://{Site.Authority}/relay?hypertoken-client=2&hypertoken-start=room{query}");
+        var page = await ProtocolClient.ConnectAsync(address, options =>
+        {
+            options.Cookies = cookies;
+            foreach (var (name, value) in headers)
+                options.SetRequestHeader(name, value);
+        });
         await page.AskToEnterAsync("plan");
         return page;
     }

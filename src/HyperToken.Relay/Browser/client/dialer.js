@@ -238,6 +238,6 @@ async function refusalOf({ url, href }) {
     return `${relay} wants a token, and this client has none or a wrong one. ${cause}`;
 
   // A proxy whose relay is down responds with 503 too, usually in HTML.
-  if ([429, 503].includes(response.status) && response.headers.get("content-type") === "text/plain")
+  if ([403, 429, 503].includes(response.status) && response.headers.get("content-type") === "text/plain")
     return `${relay} refuses this client. ${cause}`;
 }
