@@ -57,7 +57,7 @@ internal sealed class EdgeServer : IAsyncDisposable
             kestrel.AddServerHeader = false;
             kestrel.Limits.RequestHeadersTimeout = HeadersTimeout;
 
-            // Browsers send their token in the URL. A longer one than allowed should reach the relay too, which names the cause.
+            // A token comes in a header or in the URL. A longer one than allowed should reach the relay too, which names the cause.
             kestrel.Limits.MaxRequestLineSize = kestrel.Limits.MaxRequestHeadersTotalSize = 2 * ClientCredentials.MaxTokenLength;
             kestrel.Listen(endpoint, listen =>
             {

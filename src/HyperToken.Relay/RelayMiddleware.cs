@@ -72,6 +72,7 @@ public static class RelayMiddleware
     {
         ArgumentNullException.ThrowIfNull(application);
         RequestDrain.Register(application.ApplicationServices, system: null);
+        OfferedTokenObserver.Register(application.ApplicationServices);
         var edge = new Edge(application.ApplicationServices, path, settings);
         if (application.ApplicationServices.GetService<IHostApplicationLifetime>() is { } host)
             host.ApplicationStarted.Register(() => _ = edge.StartWithPeerAsync(host.ApplicationStopping));

@@ -38,6 +38,8 @@ internal sealed class JsModuleRequests(RelaySettings settings, RelayCounters cou
         writer.WriteField(",\"key\":"u8, client.Key ?? "");
         if (client.Traits.RequiresAuthorization || client.Traits.IsValidated)
             writer.Raw(",\"isChecked\":true"u8);
+        if (client.Traits.HasOfferedToken)
+            writer.Raw(",\"hasToken\":true"u8);
 
         // Pages keep their own copies of the module, and those up to 9c241c00 end their links between rooms only with this field.
         writer.Raw(",\"isStrict\":true"u8);

@@ -176,6 +176,9 @@ internal sealed record ClientTraits
     /// <summary>When the client's token or cookie expires.</summary>
     public Instant ExpiresAt { get; init; } = Instant.Never;
 
+    /// <summary>Whether the client's token has arrived outside its URL.</summary>
+    public bool HasOfferedToken { get; init; }
+
     /// <summary>Whether the client can present a new token on its connection.</summary>
     public bool RenewsToken { get; init; }
 

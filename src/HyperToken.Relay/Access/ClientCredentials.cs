@@ -63,7 +63,7 @@ internal sealed class ClientCredentials(SharedRelayState shared, HttpContext htt
     /// <returns>Why the client is refused, or null.</returns>
     public async Task<string?> TryAdmitAsync(AccessToken? required)
     {
-        const string Missing = "A token is required, as in ws://relay?token=TOKEN.";
+        const string Missing = "A token is required: the option 'token' of a page, or ws://relay?token=TOKEN for other clients.";
         var token = AccessToken.ReadFrom(http.Request);
         if (required?.IsPresentedBy(http.Request) == false)
             return token is null ? Missing : "The token is not one of this relay's.";
@@ -84,7 +84,7 @@ internal sealed class ClientCredentials(SharedRelayState shared, HttpContext htt
 
         // The access check may read the token from the request.
         if (refusal is null)
-            http.Request.QueryString = QueryWith(token);
+            OfferedCredentials.ShowInQuery(http, token);
 
         return refusal;
     }
@@ -134,7 +134,8 @@ internal sealed class ClientCredentials(SharedRelayState shared, HttpContext htt
         copy.Request.Scheme = request.Scheme;
         copy.Request.PathBase = request.PathBase;
         copy.Request.Path = request.Path;
-        copy.Request.QueryString = QueryWith(token);
+        copy.Request.QueryString = request.QueryString;
+        OfferedCredentials.ShowInQuery(copy, token);
         foreach (var header in request.Headers.Where(each => !_isForeign || each.Key == HeaderNames.Host))
             copy.Request.Headers.Add(header);
 
@@ -164,7 +165,4 @@ internal sealed class ClientCredentials(SharedRelayState shared, HttpContext htt
             || (await services.GetRequiredService<IAuthorizationService>().AuthorizeAsync(user, http, policy).ConfigureAwait(false))
                 .Succeeded;
     }
-
-    private QueryString QueryWith(string token) =>
-        QueryString.Create(http.Request.Query.Where(parameter => parameter.Key != "token")).Add("token", token);
 }

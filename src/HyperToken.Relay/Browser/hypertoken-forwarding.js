@@ -15,7 +15,7 @@ export class ForwardingSocket {
   #socket;
   #session;
 
-  constructor(address) {
+  constructor(address, protocols) {
     const url = new URL(address);
     askForParts(url);
 
@@ -23,7 +23,7 @@ export class ForwardingSocket {
     if (globalThis.RTCPeerConnection && globalThis.crypto?.subtle)
       url.searchParams.set("hypertoken-forwarding", this instanceof ReceivingSocket ? "receive" : "forward");
 
-    this.#socket = new WebSocket(url.href);
+    this.#socket = new WebSocket(url.href, protocols);
     this.#session = new Session(text => this.send(text), data => this.onmessage?.({ data }));
     this.#socket.onmessage = joinParts(text => this.#session.receive(text));
     this.#socket.onerror = event => this.onerror?.(event);

@@ -17,6 +17,7 @@ using Microsoft.AspNetCore.Server.Kestrel.Core.Features;
 using Microsoft.AspNetCore.WebSockets;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Options;
+using Microsoft.Net.Http.Headers;
 
 namespace HyperToken.Relay.Clients;
 
@@ -62,6 +63,14 @@ internal sealed class ClientEndpoint
     /// </param>
     public async Task HandleAsync(HttpContext context, bool isInline)
     {
+        // A page that asks why it is refused sends its token in a header, for which the browser needs consent.
+        if (HttpMethods.IsOptions(context.Request.Method))
+        {
+            context.Response.Headers.AccessControlAllowHeaders = HeaderNames.Authorization;
+            await ExplainAsync(context, StatusCodes.Status200OK, "").ConfigureAwait(false);
+            return;
+        }
+
         // A page without another relay waits here, because after a refusal it would back off for up to 45 seconds.
         while (HasOtherRelays(context.Request) == false && IsTooEarly(context.Request) && !context.RequestAborted.IsCancellationRequested)
             await Task.Delay(JoinPollInterval).ConfigureAwait(false);
@@ -96,6 +105,7 @@ internal sealed class ClientEndpoint
             return;
         }
 
+        OfferedCredentials.ShowTokenInQuery(context);
         var admission = _admission;
         var credentials = new ClientCredentials(_shared, context);
         context.Features.Set(credentials);
@@ -188,7 +198,7 @@ internal sealed class ClientEndpoint
             return;
         }
 
-        if (SessionSecretOf(context.Request) is { Length: < MinSessionLength or > MaxSessionLength })
+        if (OfferedCredentials.SessionSecretOf(context.Request) is { Length: < MinSessionLength or > MaxSessionLength })
         {
             await PlainTextResponse.WriteAsync(
                 context,
@@ -220,6 +230,7 @@ internal sealed class ClientEndpoint
             },
             User = authorizer.User,
             ExpiresAt = credentials.ExpiresAt,
+            HasOfferedToken = OfferedCredentials.TokenOf(context.Request) is not null,
             RenewsToken = credentials.IsRenewable,
             IsValidated = _shared.Settings.Validator is not null,
             LobbyPermit = lobbyPermit,
@@ -233,7 +244,7 @@ internal sealed class ClientEndpoint
         connection.Traits = traits;
         connection.ModuleVersion = ModuleVersionOf(context.Request);
         connection.JoinsParts = context.Request.Query["hypertoken-parts"].FirstOrDefault() == "1";
-        connection.SessionSecret = SessionSecretOf(context.Request);
+        connection.SessionSecret = OfferedCredentials.SessionSecretOf(context.Request);
         connection.SharedToken = _admission.Token is null ? null : AccessToken.ReadFrom(context.Request);
         connection.HasClaims = context.Request.Query["hypertoken-claims"].FirstOrDefault() == "1";
         _relay.Tell(new RelayMessages.Connected(connection), ActorRefs.NoSender);
@@ -266,9 +277,6 @@ internal sealed class ClientEndpoint
     private static bool? IsMoving(HttpRequest request) => FlagOf(request, "hypertoken-moving");
 
     private static bool? FlagOf(HttpRequest request, string name) => request.Query[name].FirstOrDefault() is { } flag ? flag == "1" : null;
-
-    /// <summary>Reads the secret from the query string, because browsers cannot set headers for a WebSocket.</summary>
-    private static string? SessionSecretOf(HttpRequest request) => request.Query["hypertoken-session"].FirstOrDefault();
 
     /// <summary>Reads the version of <c>hypertoken.js</c> from the query string; 0 if there is none.</summary>
     internal static int ModuleVersionOf(HttpRequest request) =>

@@ -23,6 +23,7 @@ public static class RelayRoute
         ArgumentNullException.ThrowIfNull(relay);
         ArgumentNullException.ThrowIfNull(routes);
         RequestDrain.Register(routes.ServiceProvider, relay.Shared.Peer.Extension.System);
+        OfferedTokenObserver.Register(routes.ServiceProvider);
         MapFiles(routes, pattern);
         var route = routes.Map(pattern, context => relay.Endpoint.HandleAsync(context, isInline: false));
         route.Finally(endpoint =>

@@ -6,7 +6,7 @@ const MAX_RELAYS = 16;
 /** A load balancer may lead a moving client back to its own relay, which refuses it. So one round is not enough. */
 const ROUNDS_TO_MOVE = 4;
 
-/** Most web servers and proxies refuse a URL of over 8 KiB, with a response that pages cannot read. */
+/** Most web servers and proxies refuse a header of over 8 KiB, with a response that pages cannot read. */
 const SAFE_TOKEN_LENGTH = 8000;
 
 // Times in milliseconds.
@@ -18,7 +18,16 @@ const ATTEMPT_DELAY = 1000;
 const BUSY_ATTEMPT_DELAY = 4000;
 const CONNECT_TIMEOUT = 20_000;
 
-const renewSession = url => url.searchParams.set("hypertoken-session", randomText());
+const TOKEN_IS_LOST = "has not got the token. Update the relay, and let a class in the option WebSocket pass on both of its arguments.";
+
+/** The value in the URL only lets a load balancer lead the client back to its relay. Proxies log it, so it resumes nothing. */
+function renewSession(relay) {
+  relay.sessionSecret = randomText();
+  relay.url.searchParams.set("hypertoken-session", randomText());
+}
+
+/** Escapes the characters that the name of a subprotocol cannot have. */
+const escapeOffer = text => encodeURIComponent(text).replaceAll("(", "%28").replaceAll(")", "%29");
 
 /**
  * Finds a relay that responds. Each round starts with the last relay, which has this client's session. Then come the configured relays, and
@@ -78,7 +87,7 @@ export class Dialer {
   fetchToken() { return Promise.resolve().then(this.#tokenProvider).catch(error => this.#client.emit("error", error)); }
 
   /** Makes the next connection a new one for every relay, instead of resuming an earlier one. */
-  renewSessions() { this.#relays.forEach(({ url }) => renewSession(url)); }
+  renewSessions() { this.#relays.forEach(renewSession); }
 
   resetBackOff() { this.#backOff = MIN_BACK_OFF; }
 
@@ -109,11 +118,12 @@ export class Dialer {
     if (this.#relays.some(relay => relay.href === href))
       return;
 
-    renewSession(url);
+    const added = { href, url, isGiven };
+    renewSession(added);
 
     // The most recently advertised relays are the most likely to be alive.
     const given = this.#relays.filter(relay => relay.isGiven).length;
-    this.#relays.splice(given, 0, { href, url, isGiven });
+    this.#relays.splice(given, 0, added);
     this.#relays.splice(given + MAX_RELAYS).forEach(relay => this.#endAttempt(relay)?.close(1000));
   }
 
@@ -157,10 +167,9 @@ export class Dialer {
     // A relay that has not joined its network sends the page on, until all others have failed too.
     searchParams.set("hypertoken-others", Number(this.#isMoving || this.#failures < this.#relays.length - 1));
     searchParams.set("hypertoken-moving", Number(this.#isMoving));
+    searchParams.set("hypertoken-offers", 1);
     if (this.#tokenProvider)
       searchParams.set("hypertoken-renews", 1);
-    if (this.#token)
-      searchParams.set("token", this.#token);
 
     try {
       if (!this.#Socket)
@@ -170,27 +179,48 @@ export class Dialer {
       if (this.#Socket === globalThis.WebSocket || Object.hasOwn(this.#Socket, "OPEN"))
         askForParts(relay.url);
 
-      const socket = relay.socket = new this.#Socket(relay.url.href);
+      const socket = relay.socket = new this.#Socket(relay.url.href, this.#offersFor(relay));
       relay.timer = setTimeout(() => this.#failed(relay), CONNECT_TIMEOUT);
       socket.onerror = ignore;
       socket.onclose = ({ reason }) => this.#failed(relay, reason);
-      socket.onmessage = ({ data }) => {
-        this.#endAttempt(relay);
-        this.stop();
-        this.#lastRelay = relay;
-        this.#failures = 0;
-        this.#onWelcome(socket, JSON.parse(data));
-      };
+      socket.onmessage = ({ data }) => this.#welcomed(relay, JSON.parse(data));
     } catch ({ message }) {
       // The page may not have added its listeners yet.
       queueMicrotask(() => this.#failed(relay, message));
     }
   }
 
+  /** Secrets travel as subprotocols, the only header that a page can set. The relay's response repeats the first, which has none. */
+  #offersFor(relay) {
+    const offers = ["hypertoken", `hypertoken-session.${escapeOffer(relay.sessionSecret)}`];
+    if (this.#token)
+      offers.push(`hypertoken-token.${escapeOffer(this.#token)}`);
+
+    return offers;
+  }
+
+  #welcomed(relay, welcome) {
+    // Without the token, the access check would refuse the room, which is final. Another relay may get the token.
+    relay.hasMissedToken = Boolean(this.#token && welcome.isChecked && !welcome.hasToken);
+    if (relay.hasMissedToken)
+      return this.#failed(relay);
+
+    const socket = this.#endAttempt(relay);
+    this.stop();
+    relay.hasWelcomed = true;
+    this.#lastRelay = relay;
+    this.#failures = 0;
+    this.#onWelcome(socket, welcome);
+  }
+
   #failed(relay, reason) {
     this.#endAttempt(relay)?.close(1000);
     if (this.#client.closer.signal.aborted)
       return;
+
+    // There is no session to resume, and a load balancer should not lead to the same relay for ever.
+    if (!relay.hasWelcomed)
+      renewSession(relay);
 
     if (this.#untried.length > 0)
       this.#tryNext(BUSY_ATTEMPT_DELAY);
@@ -206,7 +236,7 @@ export class Dialer {
   /** Reports why no relay accepts the client. Some may be down while another refuses it, so all are asked. */
   async #reportFailure(last) {
     const relays = [...new Set([this.#lastRelay ?? this.#relays[0], ...this.#relays])];
-    const refusals = await Promise.all(relays.map(relay => refusalOf(relay).catch(() => null)));
+    const refusals = await Promise.all(relays.map(relay => refusalOf(relay, this.#token).catch(() => null)));
     const hint = this.#token?.length > SAFE_TOKEN_LENGTH ? "The token may be too long. " : "";
     if (this.#failures > 0 && !this.#client.closer.signal.aborted)
       this.#client.emit("error", new Error(refusals.find(Boolean) ?? `${hint}No relay answers. The last was ${last.href}.`));
@@ -230,10 +260,14 @@ export class Dialer {
 }
 
 /** Returns why a relay refuses the client, if it does. Browsers do not say why a WebSocket has failed, but they do for a plain request. */
-async function refusalOf({ url, href }) {
-  const response = await fetch(url.href.replace("ws", "http"), { signal: AbortSignal.timeout(DEFAULT_TIMEOUT / 5) });
-  const cause = await response.text();
+async function refusalOf({ url, href, hasMissedToken }, token) {
   const relay = `The relay at ${href.replace(/\?.*/, "")}`;
+  if (hasMissedToken)
+    return `${relay} ${TOKEN_IS_LOST}`;
+
+  const headers = token ? { Authorization: `Bearer ${token}` } : {};
+  const response = await fetch(url.href.replace("ws", "http"), { headers, signal: AbortSignal.timeout(DEFAULT_TIMEOUT / 5) });
+  const cause = await response.text();
   if (response.status === 401)
     return `${relay} wants a token, and this client has none or a wrong one. ${cause}`;
 
