@@ -51,7 +51,7 @@ internal sealed record StopNotice(KeptKind Kind, StopNoticeSeverity Severity, st
         KeptKind.DurableMessages => "Set hypertoken.log.path to keep them in a file.",
         KeptKind.Rooms => "Set hypertoken.relay.room.folder to keep them in files.",
         KeptKind.Claims => "Set hypertoken.claims.file to keep them in a file.",
-        _ => "Remove these users again when a relay runs.",
+        _ => "Remove these users again when a relay runs, and set hypertoken.relay.room.folder to keep them in a file.",
     };
 }
 

@@ -21,6 +21,9 @@ internal sealed class RelayDrain(
 
     public bool IsDraining => presence.Profile.IsDraining;
 
+    /// <summary>Whether the host's last attempt to save the removed users has failed.</summary>
+    public bool AreRemovalsUnsaved { private get; set; }
+
     /// <summary>Whether the relays that stay have all rooms of this one, so that they need not expect it back.</summary>
     public bool HasHandedOver => homes.IsSettled
         && (homes.Placement.Staying.Any() || !homes.Archive.Codes.Any())
@@ -127,6 +130,8 @@ internal sealed class RelayDrain(
         var lastCopies = isCopied ? 0 : removedUsers.CountRefused(now);
         return new Holding(KeptKind.RemovedUsers)
         {
+            Path = settings.FolderPath,
+            Unsaved = AreRemovalsUnsaved ? lastCopies : 0,
             IsDraining = IsDraining,
             IsCounting = !IsDraining && (IsStarting || !syncs.IsIdle),
             Missing = IsDraining ? lastCopies : 0,

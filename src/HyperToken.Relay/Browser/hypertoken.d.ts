@@ -32,8 +32,11 @@ export interface Options<Me = any> {
     /** Whether the client connects to peers directly when that is possible. The default is true. */
     direct?: boolean;
 
-    /** The class to connect with: that of the package `ws`, for example, or one of `hypertoken-client/forwarding`. */
-    WebSocket?: new (address: string) => object;
+    /**
+     * The class to connect with: that of the package `ws`, for example, or one of `hypertoken-client/forwarding`. It must pass on the
+     * subprotocols, which carry the token and the session.
+     */
+    WebSocket?: new (address: string, protocols: string[]) => object;
 }
 
 export interface Peer<Me = any> {

@@ -123,6 +123,13 @@ internal sealed class ClientEndpoint
             return;
         }
 
+        if (_shared.AreRemovalsUnknown && credentials.User.Length > 0)
+        {
+            const string reason = "The relay cannot read its list of removed users.";
+            await RefuseAsync(context, RefusalReason.Disk, StatusCodes.Status503ServiceUnavailable, reason).ConfigureAwait(false);
+            return;
+        }
+
         if (IsTooEarly(context.Request))
         {
             const string reason = "The relay has not joined its network yet.";

@@ -23,4 +23,7 @@ internal enum RefusalReason
 
     /// <summary>The client wants a room, and the relay has not joined its network yet.</summary>
     Joining,
+
+    /// <summary>The client has a user, and the relay cannot read from its folder which users are removed.</summary>
+    Disk,
 }

@@ -32,6 +32,7 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
     private readonly LocalClients _local;
     private readonly RoomFileStore? _roomStore;
     private readonly RelayCountFile? _relayCount;
+    private readonly RemovedUsersFile? _removals;
     private readonly CrowdWarning _crowdWarning;
 
     // Client events that back-pressure has deferred, in order. Their senders get no further read credit meanwhile, so the back-pressure
@@ -57,8 +58,13 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
         _writer = new ClientWriter(Self);
         _batcher = new ConnectionBatcher(_relay, _writer);
         _local = new LocalClients(_relay, _output);
-        _roomStore = shared.Settings.RoomFolder is { } folder ? new RoomFileStore(folder, _relay, shared.Clock, _log) : null;
-        _relayCount = shared.Settings.RoomFolder is { } path ? new RelayCountFile(path, _relay.Homes.Unmet, _log) : null;
+        if (shared.Settings.RoomFolder is { } folder)
+        {
+            _roomStore = new RoomFileStore(folder, _relay, shared.Clock, _log);
+            _relayCount = new RelayCountFile(folder, _relay.Homes.Unmet, _log);
+            _removals = new RemovedUsersFile(folder, _relay.RemovedUsers, _log);
+        }
+
         _crowdWarning = new CrowdWarning(CoreSettings, _log);
         _onOverflow = connection => Close(connection, CloseReason.TooSlow);
     }
@@ -87,6 +93,7 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
 
         _ = _roomStore?.Open(_shared.Clock.Now);
         _relayCount?.Load();
+        SynchronizeRemovals(_shared.Clock.Now);
         _relay.IsAlone = !_shared.Peer.Connections.HasLinks;
         var isLinkedOrJoining = !_relay.IsAlone || _shared.IsJoining;
         _relay.SetJoining(_shared.IsJoining, _shared.Clock.Now);
@@ -122,6 +129,7 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
             connection.Abort(CloseReason.Stopping);
         }
 
+        _relay.Drain.AreRemovalsUnsaved = _removals?.SaveAsync(_shared.Clock.Now).GetAwaiter().GetResult() is not null;
         _roomStore?.Close(_shared.Clock.Now);
         if (!_isRestarting)
         {
@@ -202,9 +210,7 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
                 Reload(_shared.Settings);
                 break;
             case RemoveUser remove:
-                _batcher.Flush(_now);
-                var isRefused = _relay.RemovedUsers.TryRemove(remove.User, remove.RefuseFor, new RelayTurn(_now, _output));
-                Sender.Tell(new UserRemoved(isRefused, _relay.Homes.Missing.DescribeSilence()));
+                Remove(remove);
                 break;
             case EraseRoom erase:
                 var caller = Sender;
@@ -373,6 +379,22 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
             Close(connection, CloseReason.TokenExpired);
     }
 
+    /// <summary>Responds when the removal is saved, so that it holds even if the relay crashes right afterwards.</summary>
+    private void Remove(RemoveUser request)
+    {
+        _batcher.Flush(_now);
+        var isRefused = _relay.RemovedUsers.TryRemove(request.User, request.RefuseFor, new RelayTurn(_now, _output));
+        var silence = _relay.Homes.Missing.DescribeSilence();
+        var saving = _removals?.SaveAsync(_now) ?? Task.FromResult<string?>(null);
+        _ = saving.PipeTo(Sender, success: failure => new UserRemoved(isRefused, silence, failure));
+    }
+
+    private void SynchronizeRemovals(Instant now)
+    {
+        _removals?.Synchronize(now);
+        _shared.AreRemovalsUnknown = _removals is { IsRead: false };
+    }
+
     private void RefuseNewClients()
     {
         if (!_shared.IsStopping)
@@ -451,6 +473,7 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
         _maintenanceAt = _now + MaintenanceInterval;
         _roomStore?.SaveSoon(_now);
         _relayCount?.SaveSoon();
+        SynchronizeRemovals(_now);
         if (_roomStore is not null)
             RoomWarnings.Check(_roomStore.Disk.StateAt(_now), _shared.Peer.Extension.LimitLog);
 

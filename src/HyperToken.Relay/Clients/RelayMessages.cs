@@ -18,7 +18,8 @@ internal static class RelayMessages
 
     /// <param name="IsRefused">False if the list of refused users is full.</param>
     /// <param name="Silence">A clause that names the relays which cannot be told now, or null.</param>
-    internal sealed record UserRemoved(bool IsRefused, string? Silence) : IInternalMessage;
+    /// <param name="SaveFailure">A sentence that says why the relay's folder lacks the removal, or null.</param>
+    internal sealed record UserRemoved(bool IsRefused, string? Silence, string? SaveFailure) : IInternalMessage;
 
     /// <summary>Answered with <see cref="ErasureEnded"/>.</summary>
     internal sealed record EraseRoom(string Code) : IInternalMessage;

@@ -15,6 +15,7 @@ internal sealed class SharedRelayState
     private volatile bool _hadLink;
     private volatile bool _hasStoppedWaiting;
     private volatile bool _isStopping;
+    private volatile bool _areRemovalsUnknown;
 
     public SharedRelayState(HyperTokenPeer peer, ClientSettings settings)
     {
@@ -64,6 +65,13 @@ internal sealed class SharedRelayState
     {
         get => _hasStoppedWaiting;
         set => _hasStoppedWaiting = value;
+    }
+
+    /// <summary>Whether the relay cannot read from its folder which users are removed.</summary>
+    public bool AreRemovalsUnknown
+    {
+        get => _areRemovalsUnknown;
+        set => _areRemovalsUnknown = value;
     }
 
     /// <summary>Whether the relay has begun to stop. It takes no clients then, but may hand its rooms over for a long time.</summary>

@@ -47,14 +47,14 @@ public static class RoomExtensions
     }
 
     /// <summary>
-    /// Disconnects a user's clients at all relays. The task completes when this peer's relay has done so, and has told the others. If the
-    /// peer has no relay, this starts one that accepts no clients.
+    /// Disconnects a user's clients at all relays. The task completes when this peer's relay has done so, has told the others, and has
+    /// saved the removal in its room folder, if it has one. If the peer has no relay, this starts one that accepts no clients.
     /// </summary>
     /// <param name="peer">A peer of the relays' network.</param>
     /// <param name="user">The user's id, as members see it. Only a relay with an access check knows its clients' users.</param>
     /// <param name="refuseFor">
     /// How long the relays refuse the user. Pages reconnect by themselves, so pass the lifetime of your tokens or cookies if these grant
-    /// the rights. With zero, the access check decides anew at once. A later call replaces the time. Relays keep it only in memory.
+    /// the rights. With zero, the access check decides anew at once. A later call replaces the time.
     /// </param>
     /// <exception cref="ArgumentException">The id is empty or too long, or the time is negative.</exception>
     /// <exception cref="InvalidOperationException">The relays refuse 10,000 users already, so this one was only disconnected.</exception>
@@ -94,7 +94,7 @@ public static class RoomExtensions
             peer.Extension.LimitLog.WarnOf(nameof(EraseRoomAsync), $"A room was erased at the relays that respond. {warning}");
     }
 
-    /// <returns>A warning about relays that could not be told, or null.</returns>
+    /// <returns>A warning about relays that could not be told or a folder that fails, or null.</returns>
     internal static async Task<string?> RemoveAsync(HyperTokenPeer peer, string user, TimeSpan refuseFor)
     {
         var request = new RelayMessages.RemoveUser(user, refuseFor);
@@ -103,9 +103,17 @@ public static class RoomExtensions
         if (!removed.IsRefused)
             throw new InvalidOperationException($"The user can reconnect, because {RemovedUsers.Capacity} others are refused already.");
 
-        return removed.Silence is { } silence
-            ? $"A removed user may still be connected, because {silence}. A relay that is away removes the user when it returns."
-            : null;
+        List<string> warnings = [];
+        if (removed.Silence is { } silence)
+        {
+            warnings.Add(
+                $"A removed user may still be connected, because {silence}. A relay that is away removes the user when it returns.");
+        }
+
+        if (removed.SaveFailure is { } failure)
+            warnings.Add($"The removal is not saved yet, and would not survive a restart of all relays. {failure}");
+
+        return warnings is [] ? null : string.Join(' ', warnings);
     }
 
     internal static async Task<Erasure> EraseAsync(HyperTokenPeer peer, string code)

@@ -80,7 +80,7 @@ internal sealed class HostedRelay(Issuer issuer) : IAsyncDisposable
     public async Task<string> CauseAsync(string token)
     {
         using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
-        using var response = await http.GetAsync($"{Address.Replace("ws:", "http:")}/?{Visitor.Page}&token={token}");
+        using var response = await http.GetAsync($"{Address.Replace("ws:", "http:")}/relay?{Visitor.Page}&token={token}");
         return await response.Content.ReadAsStringAsync();
     }
 

@@ -13,7 +13,7 @@ namespace HyperToken.Relay.Rooms;
 /// </summary>
 internal sealed class RoomFiles(string folder)
 {
-    private const string Extension = ".room", EndsName = "ended-rooms.bin";
+    private const string Extension = ".room", EndsName = "ended-rooms.bin", RemovalsName = "removed-users.bin";
 
     /// <summary>The damaged files that could not be set aside yet, as on a full disk.</summary>
     private readonly ConcurrentDictionary<string, bool> _damaged = [];
@@ -22,11 +22,15 @@ internal sealed class RoomFiles(string folder)
 
     public string EndsPath => Path.Combine(folder, EndsName);
 
+    public string RemovalsPath => Path.Combine(folder, RemovalsName);
+
     public string SetAsideFolder => Path.Combine(folder, "set-aside");
 
     private static ReadOnlySpan<byte> RoomMagic => "hypertoken-room 1\n"u8;
 
     private static ReadOnlySpan<byte> EndsMagic => "hypertoken-ends 1\n"u8;
+
+    private static ReadOnlySpan<byte> RemovalsMagic => "hypertoken-removals 1\n"u8;
 
     /// <summary>Creates the folder if it is missing. Only its owner may read it, because a room's code grants access to the room.</summary>
     public static void Prepare(string path)
@@ -50,6 +54,9 @@ internal sealed class RoomFiles(string folder)
 
     public static RoomEndList ReadEnds(string path) => RoomEndList.Parser.ParseFrom(ContentOf(File.ReadAllBytes(path), EndsMagic));
 
+    public static UserRemovalList ReadRemovals(string path) =>
+        UserRemovalList.Parser.ParseFrom(ContentOf(File.ReadAllBytes(path), RemovalsMagic));
+
     public string PathOf(string code) => Path.Combine(folder, NameOf(code));
 
     public string[] ListRooms() => Directory.GetFiles(folder, $"*{Extension}");
@@ -59,6 +66,9 @@ internal sealed class RoomFiles(string folder)
 
     /// <inheritdoc cref="Write(RoomWrites)"/>
     public void Write(RoomEndList ends) => Write(EndsPath, EndsMagic, ends);
+
+    /// <inheritdoc cref="Write(RoomWrites)"/>
+    public void Write(UserRemovalList removals) => Write(RemovalsPath, RemovalsMagic, removals);
 
     /// <summary>Moves a file to where no relay reads or replaces it, and returns its new path. Equal files take one place.</summary>
     public string SetAside(string path)
@@ -101,7 +111,7 @@ internal sealed class RoomFiles(string folder)
     /// <summary>Deletes the temporary files that a crash has left.</summary>
     public void DeleteUnfinished()
     {
-        foreach (var name in (string[])[$"*{Extension}", EndsName])
+        foreach (var name in (string[])[$"*{Extension}", EndsName, RemovalsName])
             Array.ForEach(Directory.GetFiles(folder, $"{name}.*{AtomicFile.TemporaryExtension}"), File.Delete);
     }
 
