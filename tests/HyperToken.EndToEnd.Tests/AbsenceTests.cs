@@ -55,7 +55,7 @@ public sealed partial class AbsenceTests : IDisposable
         _machines.Dispose();
     }
 
-    private static string[] Listen(int machine) => ["--listen", $"{Machines.AddressOf(machine)}:4100"];
+    private static string[] Listen(int machine) => ["--listen", $"{Machines.AddressOf(machine)}:4100", "--open"];
 
     [GeneratedRegex(Warning + " some between (?<from>.{20}) and (?<to>.{20})")]
     private static partial Regex Times();

@@ -170,7 +170,8 @@ public sealed class FaultTests : IDisposable
     {
         string[] join = peer == 0 ? [] : ["--join", $"{Machines.AddressOf(0)}:4100"];
         _peers[peer] = NodeProcess.StartOn(
-            [.. _machines.On(peer), .. before ?? []], ["peer", "--listen", $"{Machines.AddressOf(peer)}:4100", .. join, .. options ?? []]);
+            [.. _machines.On(peer), .. before ?? []],
+            ["peer", "--listen", $"{Machines.AddressOf(peer)}:4100", "--open", .. join, .. options ?? []]);
         await (peer == 0 ? _peers[0].ReadyAsync() : _peers[peer].JoinedAsync());
     }
 

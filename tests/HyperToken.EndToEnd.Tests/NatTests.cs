@@ -123,7 +123,7 @@ public sealed class NatTests(ITestOutputHelper output) : IDisposable
             var peer = Keep(NodeProcess.StartOn(
                 office.On,
                 [
-                    "peer", "--listen", $"{office.Address}:{Port + 1}", "--join", _network.Bootstrap!,
+                    "peer", "--listen", $"{office.Address}:{Port + 1}", "--open", "--join", _network.Bootstrap!,
                     "--advertise", $"ws://{Machines.AddressOf(proxyMachine)}:{Port}/overlay",
                 ]));
             await peer.JoinedAsync();

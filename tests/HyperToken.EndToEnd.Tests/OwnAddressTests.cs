@@ -215,6 +215,9 @@ public sealed class OwnAddressTests(ITestOutputHelper output) : IDisposable
     private async Task<Peer> StartAsync(Internet.Host host, string? release = null)
     {
         string[] command = ["peer", "--listen", $"0.0.0.0:{Port}", "--admin", Peer.Admin, "--log-level", "info"];
+
+        // The release is open without being told, and does not know the option.
+        command = release is null ? [.. command, "--open"] : command;
         var process = NodeProcess.StartFrom(release ?? Today, host.On, _bootstrap is null ? command : [.. command, "--join", _bootstrap]);
         var peer = new Peer(host, process);
         _peers.Add(peer);

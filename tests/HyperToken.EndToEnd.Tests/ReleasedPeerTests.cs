@@ -152,7 +152,7 @@ public sealed class ReleasedPeerTests(ITestOutputHelper output) : IDisposable
 
         await AssertNoneRefusedOrHeardAgainAsync(first, second, released);
         await Poll.UntilAsync(
-            async () => await CarriersAsync(second) is ["akkaRemote none", "tcp tls1.3"], () => "today's members do not link directly");
+            async () => await CarriersAsync(second) is ["akkaRemote tls1.3", "tcp tls1.3"], () => "today's members do not link directly");
 
         string[] Member(int number) => MemberAt(port + number, seedPort: port);
     }

@@ -182,7 +182,7 @@ public sealed class SlowUplinkTests(ITestOutputHelper output) : IDisposable
 
     private Task StartAsync(int machine, params string[] options)
     {
-        var peer = NodeProcess.StartOn([.. _machines.On(machine), "env", LongHandshake], ["peer", .. options]);
+        var peer = NodeProcess.StartOn([.. _machines.On(machine), "env", LongHandshake], ["peer", "--open", .. options]);
         _peers.Add(peer);
         return options.Contains("--join") ? peer.JoinedAsync() : peer.ReadyAsync();
     }

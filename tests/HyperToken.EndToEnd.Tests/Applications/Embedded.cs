@@ -8,7 +8,7 @@ namespace HyperToken.EndToEnd.Tests.Applications;
 internal static class Embedded
 {
     public static ActorSystem CreateSystem() =>
-        ActorSystem.Create("app", "akka.loglevel = WARNING, hypertoken.link.handshake-timeout = 30 s");
+        ActorSystem.Create("app", "akka.loglevel = WARNING, hypertoken { open = on, link.handshake-timeout = 30 s }");
 
     public static async Task<HyperTokenPeer> JoinAsLeafAsync(ActorSystem system, string seed)
     {
