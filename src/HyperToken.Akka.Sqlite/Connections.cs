@@ -18,6 +18,9 @@ internal static class Connections
     /// <summary>SQLITE_FCNTL_CHUNK_SIZE.</summary>
     private const int ChunkSizeCode = 6;
 
+    /// <summary>SQLITE_FCNTL_FILE_POINTER.</summary>
+    private const int FilePointerCode = 7;
+
     /// <summary>SQLITE_FCNTL_HAS_MOVED.</summary>
     private const int HasMovedCode = 20;
 
@@ -37,6 +40,7 @@ internal static class Connections
     /// <returns>Whether other programs can read the file.</returns>
     public static bool OpenForWriting(this SqliteConnection connection, Action<string> prepare)
     {
+        DatabaseFiles.CreateIfMissing(connection.DataSource);
         try
         {
             Open("NORMAL");
@@ -85,6 +89,17 @@ internal static class Connections
             || FileControl(connection.Handle!, MainDatabase, SizeHintCode, ref bytes) == raw.SQLITE_OK;
     }
 
+    /// <summary>Returns the <c>sqlite3_file</c> of the open database.</summary>
+    /// <exception cref="IOException">The application has chosen another native library.</exception>
+    public static nint FileHandle(this SqliteConnection connection)
+    {
+        nint file = 0;
+        return raw.GetNativeLibraryName() == Library
+            && FileControl(connection.Handle!, MainDatabase, FilePointerCode, ref file) == raw.SQLITE_OK
+            ? file
+            : throw new IOException($"only the native library {Library} gives access to its pages.");
+    }
+
     public static SqliteCommand Command(this SqliteConnection connection, string text, params (string Name, object? Value)[] parameters)
     {
         var command = connection.CreateCommand();
@@ -117,4 +132,7 @@ internal static class Connections
 
     [DllImport(Library, EntryPoint = "sqlite3_file_control", CallingConvention = CallingConvention.Cdecl)]
     private static extern int FileControl(SafeHandle database, nint name, int code, ref long value);
+
+    [DllImport(Library, EntryPoint = "sqlite3_file_control", CallingConvention = CallingConvention.Cdecl)]
+    private static extern int FileControl(SafeHandle database, nint name, int code, ref nint value);
 }

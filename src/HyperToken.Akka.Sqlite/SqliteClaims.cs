@@ -39,6 +39,8 @@ internal sealed class SqliteClaims : IClaimDatabase
         }
     }
 
+    public string? Warning { get; private set; }
+
     public IReadOnlyList<byte[]> Read(PeerId peer)
     {
         lock (_lock)
@@ -91,6 +93,8 @@ internal sealed class SqliteClaims : IClaimDatabase
         bool isNew;
         using (_connection.BeginTransaction())
             isNew = FileKind.Claims.IsNew(_connection, path);
+
+        Warning = DatabaseFiles.Restrict(_connection.DataSource);
 
         // FULL: a batch survives a crash of the machine.
         _connection.Run("PRAGMA journal_mode = WAL; PRAGMA synchronous = FULL");

@@ -33,6 +33,7 @@ internal sealed class LogTables
     /// </summary>
     private bool _hasAddedTables;
     private bool _hasCommitted;
+    private string? _secureDelete;
 
     /// <param name="connection">The file.</param>
     /// <param name="sql">Its statements.</param>
@@ -116,7 +117,14 @@ internal sealed class LogTables
         }
     }
 
-    public void Commit(DurableBatch batch, Instant now) => Durable.OnCommit(Transact(() => Durable.Apply(batch, now, Bytes)));
+    /// <param name="batch">The changes.</param>
+    /// <param name="now">The time.</param>
+    /// <param name="overwrites">
+    /// Whether to overwrite the pages that become free, which takes their size in the -wal file. Not only a purge has to: any commit may
+    /// move a message to another page, and leave a copy that a later purge would not find.
+    /// </param>
+    public void Commit(DurableBatch batch, Instant now, bool overwrites = true) =>
+        Durable.OnCommit(Transact(() => Durable.Apply(batch, now, Bytes), secureDelete: overwrites ? "ON" : "FAST"));
 
     /// <summary>Removes the oldest entries in a commit of their own. Returns false if there are none.</summary>
     public bool RemoveOldest(long bytes) => Transact(() => _retention.RemoveOldest(bytes));
@@ -124,8 +132,15 @@ internal sealed class LogTables
     /// <summary>Removes the first entries of a stream in a commit of their own. Returns false if there are none.</summary>
     public bool RemoveFirst(StreamId stream, long count) => Transact(() => Entries.RemoveFirst(stream, count));
 
-    private T Transact<T>(Func<T> change)
+    /// <summary>Broadcasts cannot be purged, so their commits need not pay for SQLite's <c>secure_delete</c>.</summary>
+    private T Transact<T>(Func<T> change, string secureDelete = "OFF")
     {
+        if (secureDelete != _secureDelete)
+        {
+            SqliteException.ThrowExceptionForRC(sqlite3_exec(_connection.Handle, $"PRAGMA secure_delete = {secureDelete}"), db: null);
+            _secureDelete = secureDelete;
+        }
+
         _sql["BEGIN IMMEDIATE"].Run();
         try
         {

@@ -25,6 +25,7 @@ internal sealed class SqliteLog : ILogStore, IDurableStore
     private readonly Statements _sql;
     private readonly LogTables _tables;
     private readonly BatchWriter _writer;
+    private readonly PurgeEraser _eraser;
     private readonly WalFlusher? _flusher;
 
     /// <summary>Whether the file had a cursor of this node when it was opened. If not, it may be the replacement of a lost file.</summary>
@@ -58,6 +59,7 @@ internal sealed class SqliteLog : ILogStore, IDurableStore
             var space = new DiskSpace(Connection, _sql, _walBytes);
             _tables = new LogTables(Connection, _sql, space, settings, Warn);
             _writer = new BatchWriter(_tables, space, Warn);
+            _eraser = new PurgeEraser(Connection, space, Warn);
             _flusher = settings.Sync ? null : new WalFlusher($"{Connection.DataSource}-wal", Warn);
             _hadLocalCursor = _tables.Cursors.HasLocalCursor();
         }
@@ -94,6 +96,7 @@ internal sealed class SqliteLog : ILogStore, IDurableStore
     {
         _writer.Write(batch, now);
         CheckpointIfDue(batch.Entries);
+        _eraser.EraseIfDue(now);
         return true;
     });
 
@@ -109,6 +112,10 @@ internal sealed class SqliteLog : ILogStore, IDurableStore
         _writer.Write(batch, now);
         _flusher?.OnCommitted(MinCommitBytes + batch.Added.Sum(entry => entry.Bytes.Length));
         CheckpointIfDue(batch.Added);
+        if (batch.EndsPurge)
+            _eraser.OnPurged(now);
+
+        _eraser.EraseIfDue(now);
         return true;
     });
 
@@ -153,6 +160,8 @@ internal sealed class SqliteLog : ILogStore, IDurableStore
         _lock ??= new WriterLock(Connection);
         if (_lock.Failure is { } cause)
             Warn("not locked", $"cannot be locked: {cause}. Make sure that no other peer uses it.");
+        if (DatabaseFiles.Restrict(Connection.DataSource) is { } exposure)
+            _warn("not private", exposure);
 
         Connection.Run($"""
             PRAGMA busy_timeout = 1000;

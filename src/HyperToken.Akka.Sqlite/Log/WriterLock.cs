@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using HyperToken.Storage;
 using Microsoft.Data.Sqlite;
-using Microsoft.Win32.SafeHandles;
 
 namespace HyperToken.Sqlite.Log;
 
@@ -13,7 +12,7 @@ internal sealed class WriterLock : IDisposable
 {
     private readonly SqliteConnection _connection;
     private readonly string _path;
-    private readonly SafeFileHandle _lock;
+    private readonly FileStream _lock;
     private bool _isGone;
 
     public WriterLock(SqliteConnection connection)
@@ -22,7 +21,7 @@ internal sealed class WriterLock : IDisposable
         _connection = connection;
         _path = connection.DataSource;
         _lock = Acquire();
-        Failure = FileLocks.FailureToLock(_lock);
+        Failure = FileLocks.FailureToLock(_lock.SafeFileHandle);
     }
 
     /// <summary>Why the lock keeps nobody out, or null if it works.</summary>
@@ -40,14 +39,14 @@ internal sealed class WriterLock : IDisposable
 
     public void Dispose() => _lock.Dispose();
 
-    private SafeFileHandle Acquire()
+    private FileStream Acquire()
     {
         var path = $"{_path}-lock";
         for (var waited = Stopwatch.StartNew(); ; Thread.Sleep(50))
         {
             try
             {
-                return File.OpenHandle(path, FileMode.OpenOrCreate, FileAccess.Write, FileShare.None, FileOptions.DeleteOnClose);
+                return PrivateFiles.Open(path, FileMode.OpenOrCreate, FileShare.None, FileOptions.DeleteOnClose);
             }
             catch (IOException failure)
             {

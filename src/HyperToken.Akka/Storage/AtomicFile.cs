@@ -22,13 +22,9 @@ internal static class AtomicFile
     public static void WriteInBatch(string path, ReadOnlySpan<byte> content, bool isPrivate, bool overwrite)
     {
         var temporaryPath = $"{path}.{Guid.NewGuid():N}{TemporaryExtension}";
-        var options = new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.Write };
-        if (isPrivate && !OperatingSystem.IsWindows())
-            options.UnixCreateMode = KeyFileMode.OwnerOnly;
-
         try
         {
-            using (var file = new FileStream(temporaryPath, options))
+            using (var file = Create(temporaryPath, isPrivate))
             {
                 file.Write(content);
 
@@ -44,4 +40,7 @@ internal static class AtomicFile
                 File.Delete(temporaryPath);
         }
     }
+
+    private static FileStream Create(string path, bool isPrivate) =>
+        isPrivate ? PrivateFiles.Open(path, FileMode.CreateNew) : new FileStream(path, FileMode.CreateNew, FileAccess.Write);
 }

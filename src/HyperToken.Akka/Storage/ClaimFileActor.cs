@@ -39,6 +39,12 @@ internal sealed class ClaimFileActor(
             .WithDeploy(Deploy.Local)
             .WithDispatcher(HyperTokenSettings.Dispatcher);
 
+    protected override void PreStart()
+    {
+        if (database.Warning is { } warning)
+            _log.Warning("{0}", warning);
+    }
+
     protected override void OnReceive(object message)
     {
         switch (message)

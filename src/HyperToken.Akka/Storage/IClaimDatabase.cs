@@ -6,6 +6,9 @@ namespace HyperToken.Storage;
 /// <summary>A file with the claims that the peers of a process keep. Calls from several threads run one at a time.</summary>
 internal interface IClaimDatabase : IDisposable
 {
+    /// <summary>A problem of the file that does not keep it from being used, or null.</summary>
+    string? Warning => null;
+
     /// <summary>Returns the claims of a peer, as <see cref="Claim.ToByteArray"/> has written them.</summary>
     IReadOnlyList<byte[]> Read(PeerId peer);
 

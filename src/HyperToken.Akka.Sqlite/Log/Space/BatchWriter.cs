@@ -103,20 +103,38 @@ internal sealed class BatchWriter(LogTables tables, DiskSpace space, StoreWarnin
         var reserve = batch.Added.Count > 0 ? DurableTables.ReserveBytes : 0;
         space.RewindWal();
         MakeSpaceFor(bytes, now, reserve);
-        tables.Commit(batch with { Removed = [] }, now);
+        tables.Commit(batch with { Removed = [] }, now, overwrites: false);
 
         var added = batch.Added.Select(entry => (entry.Stream, entry.Last));
         try
         {
             foreach (var step in batch.Removed.ExceptBy(added, entry => (entry.Stream, entry.Last)).Chunk(RowsPerStep))
-            {
-                space.RewindWal();
-                tables.Commit(new DurableBatch([], step, ReadOnlyDictionary<StreamId, byte[]?>.Empty), now);
-            }
+                RemoveOnFullDisk(step, now);
         }
         catch (SqliteException failure)
         {
             warn("not deleted", $"could not free the space of some confirmed messages: {failure.Message}");
+        }
+    }
+
+    /// <summary>Overwriting takes space in the -wal file. An entry that is too large for that must still go, to free space.</summary>
+    private void RemoveOnFullDisk(LogEntry[] entries, Instant now)
+    {
+        var batch = new DurableBatch([], entries, ReadOnlyDictionary<StreamId, byte[]?>.Empty);
+        space.RewindWal();
+        try
+        {
+            tables.Commit(batch, now);
+        }
+        catch (SqliteException failure) when (entries.Length > 1 && space.IsCauseOf(failure))
+        {
+            foreach (var entry in entries)
+                RemoveOnFullDisk([entry], now);
+        }
+        catch (SqliteException failure) when (space.IsCauseOf(failure))
+        {
+            tables.Commit(batch, now, overwrites: false);
+            warn("not overwritten", "has no space to overwrite a large message that it has deleted. VACUUM removes its bytes.");
         }
     }
 

@@ -79,9 +79,12 @@ internal sealed class DiskSpace
     /// <summary>Runs a checkpoint, so that the next commit has the whole -wal file. Throws if a reader prevents that.</summary>
     public void RewindWal()
     {
-        if (_connection.QueryInt64("PRAGMA wal_checkpoint(RESTART)") != 0)
+        if (!TryRewindWal())
             SqliteException.ThrowExceptionForRC(SQLITE_FULL, db: null);
     }
+
+    /// <summary>Like <see cref="RewindWal"/>, but returns false if a reader prevents it.</summary>
+    public bool TryRewindWal() => _connection.QueryInt64("PRAGMA wal_checkpoint(RESTART)") == 0;
 
     /// <summary>
     /// Truncates the -wal file to its share of the total size, after <see cref="RewindWal"/>. Returns false if it is hardly larger than

@@ -25,6 +25,21 @@ internal static class FileSpace
         return canGrow;
     }
 
+    /// <summary>Overwrites the rest of a file with zeros. It skips parts that are zero already, so a repetition is cheap.</summary>
+    public static void ZeroFrom(FileStream file, long position)
+    {
+        var part = new byte[Zeros.Length];
+        file.Position = position;
+        while (file.Read(part) is > 0 and var length)
+        {
+            if (!part.AsSpan(0, length).ContainsAnyExcept((byte)0))
+                continue;
+
+            file.Position -= length;
+            file.Write(Zeros, 0, length);
+        }
+    }
+
     public static FileStream Open(string path) => new(path, FileMode.Open, FileAccess.ReadWrite, FileShare.ReadWrite, bufferSize: 0);
 
     private static bool TryExtend(FileStream file, long length)

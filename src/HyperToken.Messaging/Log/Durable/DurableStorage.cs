@@ -21,6 +21,9 @@ internal sealed class DurableStorage(LogContext context, StreamCatalog catalog, 
 
     /// <summary>The streams of which the store is to keep only what their topic's <see cref="RetiredStreams"/> have, if anything.</summary>
     private readonly Dictionary<StreamId, DurableTopic> _forgotten = [];
+
+    /// <summary>The topics of which the next commit removes obsolete messages.</summary>
+    private readonly HashSet<DurableTopic> _purged = [];
     private List<Action<IOException?>> _waiting = [];
     private Instant _retryAt;
 
@@ -90,6 +93,8 @@ internal sealed class DurableStorage(LogContext context, StreamCatalog catalog, 
         change.Held.Remove(entry.First, entry.Last);
         change.Bytes -= SizeOf(header);
         _removed.Add(entry);
+        if (stream.Obsolete.Overlaps(entry.First, entry.Last))
+            _purged.Add(stream.Topic);
     }
 
     /// <summary>Saves a stream's head and released messages with the next commit.</summary>
@@ -175,7 +180,8 @@ internal sealed class DurableStorage(LogContext context, StreamCatalog catalog, 
         try
         {
             using var operation = context.UseDisk();
-            store.Write(new DurableBatch(_added, _removed, descriptions) { Emptied = emptied }, context.Now);
+            var endsPurge = _purged.Any(topic => !topic.Streams.Any(WillHoldObsolete));
+            store.Write(new DurableBatch(_added, _removed, descriptions) { Emptied = emptied, EndsPurge = endsPurge }, context.Now);
             _retryAt = _removed.Count > 0 ? Instant.Zero : _retryAt;
             foreach (var (stream, change) in _changes)
             {
@@ -199,8 +205,12 @@ internal sealed class DurableStorage(LogContext context, StreamCatalog catalog, 
             _changes.Clear();
             _added.Clear();
             _removed.Clear();
+            _purged.Clear();
         }
     }
+
+    private bool WillHoldObsolete(DurableStream stream) =>
+        !(_changes.GetValueOrDefault(stream)?.Held ?? stream.Held).Intersect(stream.Obsolete).IsEmpty;
 
     private static byte[]? DescribeRetired(StreamId id, DurableTopic topic) =>
         topic.Retired.Find(id) is { } record ? new StoredStream { Topic = topic.Name, Retired = record }.ToByteArray() : null;

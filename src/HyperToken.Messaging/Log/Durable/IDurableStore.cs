@@ -33,4 +33,7 @@ internal sealed record DurableBatch(
 {
     /// <summary>Streams of which only the description stays. Any entries that are left are removed.</summary>
     public IReadOnlyCollection<StreamId> Emptied { get; init; } = [];
+
+    /// <summary>Whether this removes the last of some obsolete messages, as of a purge. A file then keeps no trace of them.</summary>
+    public bool EndsPurge { get; init; }
 }

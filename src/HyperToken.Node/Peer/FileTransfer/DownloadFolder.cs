@@ -54,7 +54,8 @@ internal sealed class DownloadFolder(string path, FolderQuota quota)
         var file = Path.Combine(folder, $"{Guid.NewGuid():N}{TemporaryExtension}");
         try
         {
-            File.WriteAllBytes(file, content.Span);
+            using var stream = PrivateFiles.Open(file, FileMode.CreateNew);
+            stream.Write(content.Span);
             return file;
         }
         catch

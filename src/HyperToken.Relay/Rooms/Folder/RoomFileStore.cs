@@ -4,6 +4,7 @@ using HyperToken.Overlay;
 using HyperToken.Overlay.LifeCycle;
 using HyperToken.Overlay.Relaying;
 using HyperToken.Overlay.Wire.Messages;
+using HyperToken.Storage;
 
 namespace HyperToken.Relay.Rooms;
 
@@ -55,6 +56,9 @@ internal sealed class RoomFileStore : IRoomFolder
     /// <summary>Starts to list the stored rooms. That reads every file, so the relay serves its clients meanwhile.</summary>
     public Task Open(Instant now)
     {
+        if (PrivateFiles.Restrict(_files.Folder) is { } exposure)
+            _log.Warning("{Warning}", exposure);
+
         _sharing.Check();
         _hasReadEnds = TryRead(_files.EndsPath, RoomFiles.ReadEnds, warnsOfDisk: true, out var ends);
         Archive.Use(this, ends ?? new RoomEndList(), now);

@@ -14,6 +14,7 @@ namespace HyperToken.Relay.Rooms;
 internal sealed class RoomFiles(string folder)
 {
     private const string Extension = ".room", EndsName = "ended-rooms.bin", RemovalsName = "removed-users.bin";
+    private const string SetAsideName = "set-aside";
 
     /// <summary>The damaged files that could not be set aside yet, as on a full disk.</summary>
     private readonly ConcurrentDictionary<string, bool> _damaged = [];
@@ -24,7 +25,7 @@ internal sealed class RoomFiles(string folder)
 
     public string RemovalsPath => Path.Combine(folder, RemovalsName);
 
-    public string SetAsideFolder => Path.Combine(folder, "set-aside");
+    public string SetAsideFolder => Path.Combine(folder, SetAsideName);
 
     private static ReadOnlySpan<byte> RoomMagic => "hypertoken-room 1\n"u8;
 
@@ -33,12 +34,18 @@ internal sealed class RoomFiles(string folder)
     private static ReadOnlySpan<byte> RemovalsMagic => "hypertoken-removals 1\n"u8;
 
     /// <summary>Creates the folder if it is missing. Only its owner may read it, because a room's code grants access to the room.</summary>
+    /// <exception cref="IOException">Others have access to the folder, and may need it.</exception>
     public static void Prepare(string path)
     {
         if (OperatingSystem.IsWindows())
+        {
             Directory.CreateDirectory(path);
-        else
-            Directory.CreateDirectory(path, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
+            return;
+        }
+
+        var folder = Directory.CreateDirectory(path, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
+        if (PrivateFiles.IsOpenToOthers(path) && HasOtherUse(folder))
+            throw new IOException($"Others can read {path}, which is not only for rooms. If they need not, run 'chmod 700 {path}'.");
     }
 
     /// <summary>Whether an exception says that the disk has failed, or that a file is damaged.</summary>
@@ -122,6 +129,10 @@ internal sealed class RoomFiles(string folder)
 
         DiskFlush.FlushFolder(folder);
     }
+
+    /// <summary>A relay makes its folder private, which must not happen to one such as /tmp or /var/lib.</summary>
+    private static bool HasOtherUse(DirectoryInfo folder) => folder.UnixFileMode.HasFlag(UnixFileMode.StickyBit)
+        || folder.EnumerateDirectories().Any(each => each.Name is not (['.', ..] or SetAsideName or "lost+found"));
 
     private static ReadOnlySpan<byte> ContentOf(ReadOnlySpan<byte> bytes, ReadOnlySpan<byte> magic)
     {
