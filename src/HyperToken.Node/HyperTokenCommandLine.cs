@@ -106,7 +106,7 @@ internal static class HyperTokenCommandLine
             new(
                 "Operate a network",
                 SubscriptionsCommand.Create(), DrainVerb.Create(), BanVerb.Create(), EraseRoomVerb.Create(), NewSecretVerb.Create(),
-                ReloadCommand.Create()),
+                AdminTokenVerb.Create(), ReloadCommand.Create()),
             new("Measure and test", SimulateCommand.Create(simulator, searcher), SoakCommand.Create()),
             new("Get help", HelpVerb.Create(root), CompletionVerb.Create()),
         ];

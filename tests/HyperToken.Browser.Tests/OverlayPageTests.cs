@@ -14,6 +14,19 @@ public sealed class OverlayPageTests(Browser browser) : PageTests(browser)
     private readonly ConcurrentQueue<string> _faults = new();
 
     [BrowserFact]
+    public async Task With_the_token_the_text_of_a_line_should_be_shown_and_stay_text()
+    {
+        using var up = NodeProcess.StartOn(Browser.Machine, "up", "--peers", "5", "--admin");
+        var page = await OpenAsync(up);
+        await page.EvaluateAsync("token => { sessionStorage.token = token; }", await AdminToken.OfAsync(up, Browser));
+        await page.ReloadAsync();
+
+        await up.BroadcastAsync("<b>text</b>");
+
+        await SaysAsync(page, "#tree", "“<b>text</b>” from peer");
+    }
+
+    [BrowserFact]
     public async Task A_typed_line_a_lookup_and_a_kill_should_be_drawn()
     {
         using var up = NodeProcess.StartOn(Browser.Machine, "up", "--seed", "1", "--admin");
@@ -22,8 +35,8 @@ public sealed class OverlayPageTests(Browser browser) : PageTests(browser)
         await page.FillAsync("#buckets input", "7");
         await SaysAsync(page, "#buckets", "Peer 7 has");
 
-        await up.BroadcastAsync("<b>text</b>");
-        await SaysAsync(page, "#tree", "“<b>text</b>” from peer");
+        await up.BroadcastAsync("first");
+        await SaysAsync(page, "#tree", "The latest line from peer");
         await up.BroadcastAsync("/lookup 3\nhello\n/lookup 42");
         await SaysAsync(page, "#lookup", "found peer 42.");
         Assert.False(await page.EvaluateAsync<bool>(

@@ -41,6 +41,8 @@ public sealed class StatusPageTests(Browser browser) : PageTests(browser), IDisp
         // Pages choose the codes of their rooms, so these must stay text.
         var member = await Browser.OpenAsync(Relays[0], "/hypertoken.js");
         await member.EvaluateAsync("import('/hypertoken.js').then(({ HyperToken }) => new HyperToken(undefined, { room: '<B>' }).ready)");
+        await page.Locator("#token:has-text('To see clients and rooms') input").FillAsync(await AdminToken.OfAsync(Relays[0], Browser));
+        await page.ClickAsync("#token button");
         await ShowsAsync(page, "#rooms td:nth-child(-n+3):visible", "<B>", "1", "1");
         await ShowsAsync(page, "#clients td:last-child:visible", "<B>");
     }
@@ -128,7 +130,12 @@ public sealed class StatusPageTests(Browser browser) : PageTests(browser), IDisp
             Browser.Machine, "peer", "--join", ready.GetProperty("address").GetString()!, "--name", "<b>south</b>");
         var id = (await peer.ReadyAsync()).GetProperty("id").GetString()!;
 
-        await page.EvaluateAsync("id => fetch(`ban?peer=${id}&seconds=604800`, { method: 'POST' }).then(answer => answer.text())", id);
+        await page.EvaluateAsync(
+            """
+            ([id, token]) => fetch(`ban?peer=${id}&seconds=604800`, { method: 'POST', headers: { Authorization: `Bearer ${token}` } })
+                .then(answer => answer.text())
+            """,
+            (string[])[id, await AdminToken.OfAsync(Relays[0], Browser)]);
         await ShowsAsync(page, "#bans td:visible", id[..8], "<b>south</b>", "north", "7 days");
 
         // The program has no validator.

@@ -11,8 +11,14 @@ internal sealed class CommandProcess : IDisposable
     private readonly Task<string> _error;
 
     public CommandProcess(params string[] arguments)
+        : this(prefix: [], arguments)
     {
-        _process = Process.Start(new ProcessStartInfo("dotnet", [Path.Combine(AppContext.BaseDirectory, "hypertoken.dll"), .. arguments])
+    }
+
+    public CommandProcess(string[] prefix, string[] arguments)
+    {
+        string[] command = [.. prefix, "dotnet", Path.Combine(AppContext.BaseDirectory, "hypertoken.dll"), .. arguments];
+        _process = Process.Start(new ProcessStartInfo(command[0], command[1..])
         {
             RedirectStandardOutput = true,
             RedirectStandardError = true,

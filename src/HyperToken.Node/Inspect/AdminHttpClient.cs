@@ -2,11 +2,15 @@ using System.Net;
 using System.Net.Http.Headers;
 using System.Text.Json;
 using HyperToken.Node.Reporting;
+using HyperToken.Relay.Admin;
 
 namespace HyperToken.Node.Inspect;
 
 internal sealed class AdminHttpClient : IDisposable
 {
+    public const string LocalTokenAdvice =
+        "If it has no configured token, run this command on its machine as the account that runs the process, or as root.";
+
     /// <summary>Exceeds the time that the endpoint waits for its peer, so that the endpoint's own error arrives first.</summary>
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(35);
 
@@ -19,13 +23,16 @@ internal sealed class AdminHttpClient : IDisposable
         _settings = settings;
 
         // Send the token to the named endpoint only: not to where it redirects, and not through a proxy.
-        _http = new HttpClient(new SocketsHttpHandler { AllowAutoRedirect = false, UseProxy = false, UseCookies = false })
+        var handler = new SocketsHttpHandler
         {
-            Timeout = RequestTimeout,
-            MaxResponseContentBufferSize = MaxAnswerBytes,
+            AllowAutoRedirect = false,
+            UseProxy = false,
+            UseCookies = false,
+
+            // A connection that is older than a token may lead to an earlier owner of the port.
+            PooledConnectionLifetime = TimeSpan.Zero,
         };
-        if (settings.Token is { } token)
-            _http.DefaultRequestHeaders.Authorization = new AuthenticationHeaderValue("Bearer", token);
+        _http = new HttpClient(handler) { Timeout = RequestTimeout, MaxResponseContentBufferSize = MaxAnswerBytes };
     }
 
     /// <summary>Sends the query.</summary>
@@ -35,9 +42,7 @@ internal sealed class AdminHttpClient : IDisposable
     {
         try
         {
-            using var response = await (_settings.IsCommand
-                ? _http.PostAsync(_settings.RequestUri, content: null, stop)
-                : _http.GetAsync(_settings.RequestUri, stop));
+            using var response = await SendAsync(stop);
             var answer = Read(await response.Content.ReadAsByteArrayAsync(stop));
             if (response.IsSuccessStatusCode && answer is { } good)
                 return good;
@@ -57,6 +62,38 @@ internal sealed class AdminHttpClient : IDisposable
     }
 
     public void Dispose() => _http.Dispose();
+
+    /// <summary>The user's token comes first, but it may be one for other processes, as in an environment variable.</summary>
+    private async Task<HttpResponseMessage> SendAsync(CancellationToken stop)
+    {
+        if (_settings.Token is null)
+            return await SendWithLocalTokenAsync(stop) ?? await SendAsync(_settings.RequestUri, token: null, stop);
+
+        var response = await SendAsync(_settings.RequestUri, _settings.Token, stop);
+        if (response.StatusCode != HttpStatusCode.Unauthorized || await SendWithLocalTokenAsync(stop) is not { } second)
+            return response;
+
+        response.Dispose();
+        return second;
+    }
+
+    /// <summary>Returns null if the process tells this account no token. It has a new one after each restart.</summary>
+    private async Task<HttpResponseMessage?> SendWithLocalTokenAsync(CancellationToken stop) =>
+        await LocalToken.FindAsync(_settings.Endpoint, stop) is { } found
+            ? await SendAsync(new UriBuilder(_settings.RequestUri) { Host = found.Address.ToString() }.Uri, found.Token, stop)
+            : null;
+
+    private async Task<HttpResponseMessage> SendAsync(Uri url, string? token, CancellationToken stop)
+    {
+        using var request = new HttpRequestMessage(_settings.IsCommand ? HttpMethod.Post : HttpMethod.Get, url);
+        request.Headers.Authorization = token is null ? null : new AuthenticationHeaderValue("Bearer", token);
+
+        // A certificate is checked against the name that the user has given.
+        if (url.Host != _settings.Endpoint.Host)
+            request.Headers.Host = _settings.Endpoint.Authority;
+
+        return await _http.SendAsync(request, stop);
+    }
 
     private string Explain(HttpResponseMessage response, JsonElement? answer)
     {
@@ -80,7 +117,7 @@ internal sealed class AdminHttpClient : IDisposable
             return $"{_settings.Endpoint} refuses: {error.TrimEnd('.')}.";
 
         return _settings.Token is null
-            ? $"{_settings.Endpoint} requires a token: set HYPERTOKEN_ADMIN_TOKEN or use --token."
+            ? $"{_settings.Endpoint} requires a token: set HYPERTOKEN_ADMIN_TOKEN or use --token. {LocalTokenAdvice}"
             : $"{_settings.Endpoint} does not accept this token.";
     }
 

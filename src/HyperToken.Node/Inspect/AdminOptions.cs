@@ -20,7 +20,8 @@ internal sealed class AdminOptions
 
     private readonly Option<string?> _tokenFile = new("--admin-token-file")
     {
-        Description = $"File with the token that every request to --admin must carry, at least {AdminSettings.MinTokenLength} characters",
+        Description = $"File with the token that every request to --admin must carry, at least {AdminSettings.MinTokenLength} characters. "
+            + "Without it, only the process's account and root can change something, or see payloads and rooms",
         HelpName = "FILE",
     };
 

@@ -3,9 +3,15 @@ using Akka.Actor;
 using HyperToken.Inspection;
 using HyperToken.Metrics;
 using HyperToken.Operations;
+using HyperToken.Relay.Clients;
 using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Hosting.Server;
+using Microsoft.AspNetCore.Hosting.Server.Features;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
 
 namespace HyperToken.Relay.Admin;
 
@@ -23,6 +29,7 @@ public sealed class AdminEndpoint : IDisposable
     private readonly AdminLimits _limits;
     private readonly PeerMetrics? _peer;
     private readonly MetricsCollector _metrics;
+    private readonly LocalToken _localToken = new();
     private volatile AdminGate _gate;
 
     /// <summary>
@@ -61,11 +68,15 @@ public sealed class AdminEndpoint : IDisposable
         _limits = new AdminLimits(settings);
     }
 
+    /// <summary>Logs a warning. By default, the web application's logger does.</summary>
+    internal Action<string>? Warn { private get; init; }
+
     private IEnumerable<IInspectionQuery> ReadOnlyQueries => _queries.Values.Where(query => query is not IAdminCommand);
 
     /// <summary>Stops measuring. Remove the endpoint from its server first.</summary>
     public void Dispose()
     {
+        WithdrawToken();
         _peer?.Dispose();
         _metrics.Dispose();
         _limits.Dispose();
@@ -73,6 +84,9 @@ public sealed class AdminEndpoint : IDisposable
 
     /// <summary>Replaces the accepted tokens.</summary>
     internal void Reload(AdminSettings settings) => _gate = new AdminGate(settings);
+
+    /// <inheritdoc cref="LocalToken.Dispose"/>
+    internal void WithdrawToken() => _localToken.Dispose();
 
     internal void Map(IEndpointRouteBuilder routes)
     {
@@ -83,6 +97,18 @@ public sealed class AdminEndpoint : IDisposable
             routes.Map($"/admin/view/{file}", http => ShowAsync(http, file));
 
         routes.Map("/admin/{query}/{argument?}", http => AnswerAsync(http, QueryAsync));
+        if (_settings.Token is null)
+            OfferTokenWhileListening(routes.ServiceProvider);
+    }
+
+    private void OfferTokenWhileListening(IServiceProvider services)
+    {
+        var logger = services.GetRequiredService<ILogger<AdminEndpoint>>();
+        var warn = Warn ?? (text => logger.LogWarning("{Warning}", text));
+        var lifetime = services.GetRequiredService<IHostApplicationLifetime>();
+        lifetime.ApplicationStarted.Register(() =>
+            _localToken.Offer(services.GetRequiredService<IServer>().Features.Get<IServerAddressesFeature>()?.Addresses ?? [], warn));
+        lifetime.ApplicationStopping.Register(WithdrawToken);
     }
 
     /// <summary>
@@ -125,6 +151,10 @@ public sealed class AdminEndpoint : IDisposable
                 http.Response.Headers.Allow = method;
                 throw new AdminException(StatusCodes.Status405MethodNotAllowed, $"only {method} is answered");
             }
+
+            if (NeedsToken(http) && !HasToken(http))
+                throw new AdminException(
+                    StatusCodes.Status401Unauthorized, $"{AdminGate.TokenRequired}; 'hypertoken admin-token' prints it");
 
             using var lease = _limits.Enter();
             if (!lease.IsAcquired)
@@ -173,6 +203,9 @@ public sealed class AdminEndpoint : IDisposable
                 StatusCodes.Status429TooManyRequests,
                 $"'{name}' was refused: queries that ask other peers share a limit of {_settings.LookupsPerSecond} a second");
 
+        if (query is IQueryWithPayload drawing && !HasToken(http))
+            return AdminResponse.Of(drawing.AnswerWithoutPayload());
+
         var answer = query is SubscriptionsQuery subscriptions && SubscriptionVerb.Find(ArgumentIn(http)) is { } verb
             ? subscriptions.RunAsync(SubscriptionCommand.Of(verb, key => http.Request.Query[key].ToString()), http.RequestAborted)
             : query is IAdminCommand command ? command.RunAsync(http.Request.Query, http.RequestAborted)
@@ -185,6 +218,16 @@ public sealed class AdminEndpoint : IDisposable
         SubscriptionsQuery => SubscriptionVerb.Find(ArgumentIn(http)) is { IsChange: true },
         var query => query is IAdminCommand,
     };
+
+    /// <summary>Whether a request changes something, or shows payloads or the codes of rooms.</summary>
+    private bool NeedsToken(HttpContext http) => IsChange(http) || _queries.GetValueOrDefault(NameIn(http)) switch
+    {
+        SubscriptionsQuery => SubscriptionVerb.Find(ArgumentIn(http)) is { ShowsMessages: true },
+        RelayQuery => ArgumentIn(http).Length > 0,
+        _ => false,
+    };
+
+    private bool HasToken(HttpContext http) => _gate.HasConfiguredToken(http) || _localToken.IsInHeaderOf(http.Request);
 
     private async Task<AdminResponse> MeasureAsync(HttpContext http)
     {

@@ -5,11 +5,14 @@ using Microsoft.AspNetCore.Http;
 namespace HyperToken.Relay.Admin;
 
 /// <summary>
-/// Authorizes requests to the admin endpoint. If no token is configured, only local programs are allowed. An endpoint on loopback also
-/// rejects other sites' pages in a local browser, because they could reach it directly or through DNS rebinding.
+/// Authorizes requests to the admin endpoint. If no token is configured, only local programs are allowed, and some requests also need the
+/// <see cref="LocalToken"/>. An endpoint on loopback rejects other sites' pages in a local browser, because they could reach it directly
+/// or through DNS rebinding.
 /// </summary>
 internal sealed class AdminGate
 {
+    public const string TokenRequired = "a token is required, as 'Authorization: Bearer TOKEN'";
+
     private static readonly string[] LocalHosts = ["localhost", "127.0.0.1", "[::1]"];
     private readonly bool _listensOnLoopback;
     private readonly AccessToken? _token;
@@ -22,9 +25,9 @@ internal sealed class AdminGate
 
     /// <summary>Returns why a request is refused, or null if it is allowed.</summary>
     public AdminRefusal? Authorize(HttpContext http) => CheckOrigin(http)
-        ?? (_token?.IsInHeaderOf(http.Request) == false
-            ? new AdminRefusal(StatusCodes.Status401Unauthorized, "a token is required, as 'Authorization: Bearer TOKEN'")
-            : null);
+        ?? (_token is null || HasConfiguredToken(http) ? null : new AdminRefusal(StatusCodes.Status401Unauthorized, TokenRequired));
+
+    public bool HasConfiguredToken(HttpContext http) => _token?.IsInHeaderOf(http.Request) == true;
 
     /// <summary>Checks only the request's address, host and origin, but not its token. Returns null if they are allowed.</summary>
     public AdminRefusal? CheckOrigin(HttpContext http)

@@ -1,3 +1,4 @@
+using Akka.Event;
 using HyperToken.Inspection;
 using HyperToken.Metrics;
 using HyperToken.Relay.Shutdown;
@@ -55,7 +56,8 @@ public sealed class AdminServer : IAsyncDisposable
         AdminSettings settings, IReadOnlyList<IInspectionQuery> queries, PeerMetrics? peer = null)
     {
         ArgumentNullException.ThrowIfNull(settings);
-        var endpoint = new AdminEndpoint(settings, queries, peer);
+        var log = peer is null ? null : Logging.GetLogger(peer.Peer.Extension.System, typeof(AdminServer));
+        var endpoint = new AdminEndpoint(settings, queries, peer) { Warn = log is null ? null : text => log.Warning("{Warning}", text) };
         var server = new AdminServer(Build(settings, endpoint), endpoint);
         try
         {
@@ -77,6 +79,7 @@ public sealed class AdminServer : IAsyncDisposable
     /// <summary>Closes the port, and aborts the requests in flight.</summary>
     public async ValueTask DisposeAsync()
     {
+        _endpoint.WithdrawToken();
         await _application.DisposeAsync().ConfigureAwait(false);
         _endpoint.Dispose();
     }

@@ -16,7 +16,8 @@ public sealed record AdminSettings
 
     /// <summary>
     /// The token that a request has to carry as <c>Authorization: Bearer</c>: at least 16 printable ASCII characters without spaces. On
-    /// loopback it may be null.
+    /// loopback it may be null. The endpoint then makes a token for changes, payloads and the codes of rooms, and tells it only to commands
+    /// of the same account and of root.
     /// </summary>
     public string? Token { get; init; }
 

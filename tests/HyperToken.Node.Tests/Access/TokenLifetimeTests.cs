@@ -76,6 +76,7 @@ public sealed class TokenLifetimeTests(Issuer issuer) : IClassFixture<Issuer>
         using var there = await Visitor.EnterAsync(application, TokenOf("ann"), "PLAN");
         using var ben = await Visitor.EnterAsync(application, TokenOf("ben"), "PLAN");
         using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false }) { BaseAddress = new Uri(command.Node.Admin) };
+        http.DefaultRequestHeaders.Authorization = new("Bearer", await command.Node.AskAsync("admin-token"));
 
         Assert.Equal(HttpStatusCode.BadRequest, (await http.PostAsync("/admin/remove-user?user=ann", null)).StatusCode);
         Assert.Equal(HttpStatusCode.OK, (await http.PostAsync("/admin/remove-user?user=ann&seconds=3600", null)).StatusCode);

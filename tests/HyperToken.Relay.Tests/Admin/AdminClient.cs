@@ -1,4 +1,5 @@
 using System.Net;
+using System.Net.Http.Headers;
 using System.Text.Json;
 using HyperToken.Relay.Admin;
 
@@ -19,6 +20,15 @@ internal sealed class AdminClient : IDisposable
         // Loopback also reaches a server that listens on all addresses.
         BaseAddress = new UriBuilder(address) { Host = "127.0.0.1" }.Uri,
     };
+
+    /// <summary>Returns a client that sends the token which the server tells this account.</summary>
+    public static async Task<AdminClient> WithLocalTokenAsync(Uri address)
+    {
+        var client = new AdminClient(address);
+        var found = await LocalToken.FindAsync(address, CancellationToken.None);
+        client._http.DefaultRequestHeaders.Authorization = new AuthenticationHeaderValue("Bearer", found!.Value.Token);
+        return client;
+    }
 
     /// <summary>Sends a request with the given headers.</summary>
     public async Task<HttpResponseMessage> SendAsync(string path, HttpMethod? method = null, params (string Name, string Value)[] headers)

@@ -27,7 +27,7 @@ public sealed class BanCommandTests : IAsyncLifetime
         _peer = await StartPeerAsync(Asked);
         await _peer.JoinAsync(neighbour.Contact);
         _server = await AdminServer.StartAsync(AdminSettings.Parse("127.0.0.1:0"), _peer);
-        _client = new AdminClient(_server);
+        _client = await AdminClient.WithLocalTokenAsync(_server.Address);
     }
 
     public async Task DisposeAsync()

@@ -21,7 +21,7 @@ public sealed class DrainCommandTests : IAsyncLifetime
         using var author = KeyPair.Generate();
         await _peer.ClaimAsync("coin", "spent"u8.ToArray(), DateTimeOffset.UtcNow.AddHours(1), author);
         _server = await AdminServer.StartAsync(AdminSettings.Parse("127.0.0.1:0"), _peer);
-        _client = new AdminClient(_server);
+        _client = await AdminClient.WithLocalTokenAsync(_server.Address);
     }
 
     public async Task DisposeAsync()

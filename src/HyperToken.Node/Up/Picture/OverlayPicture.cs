@@ -3,6 +3,7 @@ using HyperToken.Operations;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Status;
 using HyperToken.Overlay.Strategy;
+using HyperToken.Relay.Admin;
 
 namespace HyperToken.Node.Up;
 
@@ -10,7 +11,7 @@ namespace HyperToken.Node.Up;
 /// The query behind the page of <c>up</c>: all peers, the latest line and the latest lookup. It only reads the peers' memory, because any
 /// message of its own would find the killed peers before the user's line does.
 /// </summary>
-internal sealed class OverlayPicture(UpNetwork network) : IInspectionQuery
+internal sealed class OverlayPicture(UpNetwork network) : IQueryWithPayload
 {
     private const int MaxPeers = 5000;
     private const int MaxTextLength = 80;
@@ -26,7 +27,15 @@ internal sealed class OverlayPicture(UpNetwork network) : IInspectionQuery
 
     public void Show(LookupPicture lookup) => _lookup = lookup;
 
-    public Task<object> AnswerAsync(string argument, CancellationToken stop)
+    public Task<object> AnswerAsync(string argument, CancellationToken stop) => Task.FromResult<object>(Draw());
+
+    public object AnswerWithoutPayload()
+    {
+        var view = Draw();
+        return view.Line is { } line ? view with { Line = line with { Text = null } } : view;
+    }
+
+    private View Draw()
     {
         var live = network.LivePeers;
         if (live.Count > MaxPeers)
@@ -34,7 +43,7 @@ internal sealed class OverlayPicture(UpNetwork network) : IInspectionQuery
 
         PeerDot[] peers = [.. live.Select(PeerDot.OfLive), .. network.LastKilled.Take(MaxPeers)];
         string[] strategies = [.. live.Select(peer => peer.Peer.Memory.Strategy).Distinct().Order().Select(ViewFormat.Of)];
-        return Task.FromResult<object>(new View(peers, strategies, _line is { } line ? PictureOf(line, live) : null, _lookup));
+        return new View(peers, strategies, _line is { } line ? PictureOf(line, live) : null, _lookup);
     }
 
     private static LinePicture PictureOf(PublishedLine line, IReadOnlyList<UpPeer> live)
@@ -52,7 +61,7 @@ internal sealed class OverlayPicture(UpNetwork network) : IInspectionQuery
 
     private sealed record View(IReadOnlyList<PeerDot> Peers, IReadOnlyList<string> Strategies, LinePicture? Line, LookupPicture? Lookup);
 
-    private sealed record LinePicture(string Id, string Text, string Strategy, TraceView Trace);
+    private sealed record LinePicture(string Id, string? Text, string Strategy, TraceView Trace);
 }
 
 /// <summary>A line that a peer has accepted. Its receivers are the peers that were live then, with the publisher.</summary>

@@ -66,7 +66,9 @@ export class LivePictures {
     if (id !== this.#line.id)
       this.#line = { id, shownAt: performance.now() };
 
-    drawTree(tree, trace, { subject: `“${text}”`, strategy, playedSeconds: (performance.now() - this.#line.shownAt) / 1000 });
+    // Only a request with the token gets the text.
+    const subject = text === null ? "The latest line" : `“${text}”`;
+    drawTree(tree, trace, { subject, strategy, playedSeconds: (performance.now() - this.#line.shownAt) / 1000 });
   }
 
   #replay(card) {

@@ -9,10 +9,13 @@ internal sealed record SubscriptionVerb(string Name, string Description)
     public const string IdArgument = "id", SinceArgument = "since";
 
     public static readonly SubscriptionVerb List = new("list", "Lists the named subscriptions and groups of all nodes.");
-    public static readonly SubscriptionVerb Failed = new("failed", "Lists the parked and failing messages of a subscription.");
+    public static readonly SubscriptionVerb Failed =
+        new("failed", "Lists the parked and failing messages of a subscription.") { ShowsMessages = true };
+
     public static readonly SubscriptionVerb Show = new("show", "Shows a failed message with its cause and its content.")
     {
         ValueName = IdArgument,
+        ShowsMessages = true,
     };
 
     public static readonly SubscriptionVerb Retry =
@@ -41,6 +44,9 @@ internal sealed record SubscriptionVerb(string Name, string Description)
 
     /// <summary>Whether the verb changes state, and so needs the permission for changes.</summary>
     public bool IsChange { get; private init; }
+
+    /// <summary>Whether the answer has the content of messages, or the causes of their failures, which may quote it.</summary>
+    public bool ShowsMessages { get; private init; }
 
     public static SubscriptionVerb? Find(string name) => All.FirstOrDefault(verb => verb.Name == name);
 }
