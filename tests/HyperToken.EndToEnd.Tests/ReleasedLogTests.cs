@@ -14,7 +14,8 @@ public sealed class ReleasedLogTests : IAsyncLifetime
 
     [ReleasedFact]
     [Trait("Run", "Nightly")]
-    public Task Files_of_today_should_go_on_where_they_were_after_a_rollback() => GoOnFromFilesAsync(Libraries.Today, Libraries.LatestRelease);
+    public Task Files_of_today_should_go_on_where_they_were_after_a_rollback() =>
+        GoOnFromFilesAsync(Libraries.Today, Libraries.LatestRelease);
 
     [ReleasedFact]
     [Trait("Run", "Nightly")]
