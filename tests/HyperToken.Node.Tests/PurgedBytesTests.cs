@@ -3,7 +3,6 @@ using Akka.Actor;
 using Akka.Cluster;
 using HyperToken.Clustering;
 using HyperToken.Node.Tests.Simulate;
-using HyperToken.Topics;
 
 namespace HyperToken.Node.Tests;
 

@@ -44,7 +44,7 @@ internal sealed class SmallDisk : IDisposable
         return obstacle is null ? null : $"It needs the right to mount: {obstacle}";
     }
 
-    private static string? Mount(string folder) => Try("mount", "-t", "tmpfs", "-o", $"size={Bytes}", "tmpfs", folder);
+    private static string? Mount(string folder) => Try("mount", "-t", "tmpfs", "-o", $"mode=700,size={Bytes}", "tmpfs", folder);
 
     /// <summary>Runs a program, and returns its error message if it fails.</summary>
     private static string? Try(string program, params string[] arguments)
