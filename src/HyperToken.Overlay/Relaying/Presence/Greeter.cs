@@ -41,7 +41,7 @@ internal sealed class Greeter(
     /// <summary>Welcomes clients that are not in the <see cref="ClientList"/> yet.</summary>
     public void Welcome(IReadOnlyList<RelayClient> newcomers, Instant now)
     {
-        var count = own.Count + remote.Announced.Count;
+        var count = own.Count + remote.Count;
         foreach (var client in newcomers)
             SendWelcome(ServerNotices.Welcome(client.Id, ++count, OtherRelays()), client, now);
     }
@@ -49,7 +49,7 @@ internal sealed class Greeter(
     /// <summary>Welcomes a client that has resumed its session, and sends it the other clients and its room.</summary>
     public void WelcomeBack(RelayClient client, Instant now)
     {
-        var count = own.Count + remote.Announced.Count;
+        var count = own.Count + remote.Count;
         SendWelcome(ServerNotices.Welcome(client.Id, count, OtherRelays(), isResumed: true), client, now);
         if (client.IsInLobby)
             SendClientList([client]);
