@@ -49,7 +49,7 @@ internal sealed class RelayCommand
 
     private readonly Option<string?> _clientToken = new("--client-token-file")
     {
-        Description = "File with the accepted client tokens, one per line. A client must present one, as a page does with its option 'token'. "
+        Description = "File with the accepted client tokens, one per line. A client must present one, a page as its option 'token'. "
             + "Without a token or JWT keys, clients are not authenticated",
         HelpName = "FILE",
     };

@@ -10,10 +10,16 @@ internal sealed record RelayReadyEvent(string Engine, string Id, string Clients,
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Admin { get; init; }
 
+    /// <summary>Whether the relay links to peers outside its cluster.</summary>
+    [JsonIgnore]
+    public bool AdmitsPeers { get; init; }
+
+    private string Invitation => AdmitsPeers ? $"other relays join with --join {Address}" : "with --secret-file, other relays could join";
+
     public override IEnumerable<string> ToLines() =>
     [
         $"clients connect to {Clients}",
-        $"  other relays join with --join {Address}; peer {Id[..8]}, engine {Engine}",
+        $"  {Invitation}; peer {Id[..8]}, engine {Engine}",
         .. AdminLine.Of(Admin),
     ];
 }

@@ -51,6 +51,7 @@ internal sealed class RelayRun
             _output.Report(new RelayReadyEvent(VersionInfo.EngineName, peer.Id.ToString(), clientAddress, PeerSetup.AddressOf(peer))
             {
                 Admin = admin?.Address.ToString(),
+                AdmitsPeers = peer.Settings.ChecksPeers || peer.Settings.IsOpen,
             });
             PbmHost.Announce(peerSettings.Pbm, _output);
             PeerSetup.WarnAboutListenAddress(peerSettings, peer, _output);

@@ -1,13 +1,22 @@
 using HyperToken.Configuration;
 using HyperToken.Relay.Clients;
+using HyperToken.Transport;
 
 namespace HyperToken.Relay.Access;
 
 /// <summary>Keeps a relay's rooms from strangers who come as peers, and its peers from strangers who come as clients.</summary>
 internal static class AccessRules
 {
-    /// <summary>Refuses the links of strangers, unless the network is open. Rooms travel as broadcasts, which every peer can read.</summary>
-    public static void GuardLinks(HyperTokenPeer peer) => peer.Connections.RefuseStrangers(evenIfDialled: true);
+    /// <summary>Refuses the links of strangers, unless the network is open. Every peer can read all rooms.</summary>
+    public static void GuardLinks(HyperTokenPeer peer)
+    {
+        // Server code may enter its first room long after the peer has joined.
+        if (peer.Connections.RefuseStrangers(evenIfDialled: true))
+        {
+            peer.Extension.LimitLog.WarnOf(
+                nameof(GuardLinks), $"This peer closes its links to outside peers, because it now keeps rooms. {Admission.Remedy}");
+        }
+    }
 
     /// <summary>Whether only authenticated clients may exchange messages with peers. A lone relay has no peers to keep them from.</summary>
     public static bool GuardsPeers(HyperTokenPeer peer, ClientSettings clients)

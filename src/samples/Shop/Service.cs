@@ -29,6 +29,7 @@ internal static class Service
             .AddHocon($$"""
                 akka.loglevel = {{settings["akka-log"] ?? "WARNING"}}
                 hypertoken { strategy = hybrid, supernode.permanent = on }
+                hypertoken.relay.public-lobby = on    # the demo's page shows the orders to anybody
                 hypertoken.topics.durable = [
                   { topic = {{Order.Topic}}, min-copies = 2, keep-bytes = 256 MiB },
                   { topic = {{Reminders.Topic}}, min-copies = 2, keep-bytes = 16 MiB }

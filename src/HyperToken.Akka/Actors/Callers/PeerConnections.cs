@@ -68,7 +68,13 @@ internal sealed class PeerConnections(PeerBlueprint peer, IActorRef actor, Func<
     public void ReloadAdmission(HyperTokenSettings settings) => Revoke(Authentication.Admission.Reload(settings));
 
     /// <summary>Closes the links to strangers, and refuses new ones. See <see cref="Admission.RefuseStrangers"/>.</summary>
-    public void RefuseStrangers(bool evenIfDialled) => Revoke(Admission?.RefuseStrangers(evenIfDialled) ?? []);
+    /// <returns>Whether there were such links.</returns>
+    public bool RefuseStrangers(bool evenIfDialled)
+    {
+        var strangers = Admission?.RefuseStrangers(evenIfDialled) ?? [];
+        Revoke(strangers);
+        return strangers is not [];
+    }
 
     private void Revoke(IByteChannel[] channels)
     {
