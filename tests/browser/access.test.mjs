@@ -1,13 +1,14 @@
-// Access checks as pages see them: refusals, tokens that expire, and a strict relay's lobby.
+// Access checks as pages see them: refusals, tokens that expire, and the lobby.
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { WebSocket } from 'ws';
-import { releasedProgram, startRelay, startRelayWith } from '../compat/relay.mjs';
+import { released, startRelay, startRelayWith } from '../compat/relay.mjs';
 import { folder, inSeconds, jwt, keyFile } from './jwt.mjs';
 import { Network } from './network.mjs';
-import { connectPair, moduleAddress, numbers, Page, until, window } from './page.mjs';
+import { connectPair, download, moduleAddress, numbers, Page, until, untilReady, window } from './page.mjs';
 
 const errorsOf = page => page.details('error').map(({ message }) => message);
 
@@ -21,35 +22,126 @@ function pagesAt(t, relay) {
     return (options, address = relay.ready.clients) => pages[pages.push(new Page(address, options)) - 1];
 }
 
-for (const program of [undefined, ...[releasedProgram('2f6d450c')].filter(Boolean)]) {
-    test(`a page that its room refuses is not in the lobby of ${program ? 'a released' : "today's"} relay`, async t => {
-        const relay = await startRelayWith({ program, variables: { HYPERTOKEN__RELAY__ROOM__MAX_MEMBERS: '1' } });
-        const [open, network] = [pagesAt(t, relay), await Network.to(relay)];
-        const lobbyist = open();
-        await Promise.all([open({ room: 'FULL' }).client.ready, lobbyist.client.ready]);
-        const [ann, ben] = [open({ room: 'FULL' }, network.address), open({ room: 'KEPT', keepState: 1e10 })];
-        await Promise.all([assert.rejects(ann.client.ready, /is full/), assert.rejects(ben.client.ready, /at most/)]);
+test('a page that its room refuses is not in the lobby', async t => {
+    const relay = await startRelayWith({ variables: { HYPERTOKEN__RELAY__ROOM__MAX_MEMBERS: '1' } });
+    const [open, network] = [pagesAt(t, relay), await Network.to(relay)];
+    const lobbyist = open();
+    await Promise.all([open({ room: 'FULL' }).client.ready, lobbyist.client.ready]);
+    const [ann, ben] = [open({ room: 'FULL' }, network.address), open({ room: 'KEPT', keepState: 1e10 })];
+    await Promise.all([assert.rejects(ann.client.ready, /is full/), assert.rejects(ben.client.ready, /at most/)]);
 
-        network.fail();
-        network.restore();
-        window.dispatchEvent(new Event('online'));
-        await ann.until(() => ann.details('open').length > 1);
-        await lobbyist.client.broadcast('gossip');
-        for (const page of [ann, ben]) {
-            await assert.rejects(page.client.broadcast('secret'), /may not broadcast/);
-            await lobbyist.client.send(page.client.id, 'end');
-            await page.until(() => page.payloads('end').length === 1);
-            assert.deepEqual(page.payloads('gossip'), []);
+    network.fail();
+    network.restore();
+    window.dispatchEvent(new Event('online'));
+    await ann.until(() => ann.details('open').length > 1);
+    await lobbyist.client.broadcast('gossip');
+    for (const page of [ann, ben]) {
+        await assert.rejects(page.client.broadcast('secret'), /may not broadcast/);
+        await page.client.leaveRoom();
+        await lobbyist.client.broadcast('end');
+        await page.until(() => page.payloads('end').length > 0);
+        assert.deepEqual(page.payloads('gossip'), []);
+    }
+
+    await ann.client.broadcast('hello');
+    await lobbyist.until(() => lobbyist.payloads('hello').length === 1);
+});
+
+test('the URL of a page has neither its token nor a value that resumes its session', async t => {
+    const token = 'a(token)"with",/every;kind=of%mark+';
+    const relay = await startRelayWith({ variables: { HYPERTOKEN__RELAY__CLIENT_TOKEN: token } });
+    const [open, network] = [pagesAt(t, relay), await Network.to(relay)];
+    const addresses = [];
+    class Logged extends WebSocket {
+        constructor(address, protocols) {
+            super(address, protocols);
+            addresses.push(new URL(address));
         }
+    }
 
-        await ann.client.leaveRoom();
-        await ann.client.broadcast('hello');
-        await lobbyist.until(() => lobbyist.payloads('hello').length === 1);
+    const ann = open({ token, WebSocket: Logged }, network.address);
+    await ann.client.ready;
+    const [logged] = addresses;
+    assert.equal(logged.searchParams.get('token'), null);
+    assert.ok(logged.searchParams.get('hypertoken-session'));
+
+    for (const query of [logged.search, logged.search.replace('hypertoken-offers', 'other')]) {
+        const reader = new WebSocket(relay.ready.clients + query, { headers: { Authorization: `Bearer ${token}` } });
+        const [welcome] = await once(reader, 'message');
+        reader.close(1000);
+        assert.notEqual(JSON.parse(welcome).peerId, ann.client.id);
+    }
+
+    network.fail();
+    network.restore();
+    window.dispatchEvent(new Event('online'));
+    await ann.until(() => ann.details('open').length > 1);
+    const [first, second] = ann.details('open');
+    assert.equal(second.address, first.address);
+    assert.equal(addresses.at(-1).searchParams.get('hypertoken-session'), logged.searchParams.get('hypertoken-session'));
+});
+
+test('a page keeps its room for another relay if an access check has not got its token', async t => {
+    const relay = await startRelay('--jwt-key-file', keyFile);
+    const token = jwt({ sub: 'ann' });
+    let losesToken = true;
+
+    /** The relay then admits a user without rooms, as an application does that finds no token. */
+    class Forgetful extends WebSocket {
+        constructor(address, protocols) {
+            super(losesToken ? `${address}&token=${jwt({ rooms: [] })}` : address, losesToken ? [] : protocols);
+        }
+    }
+
+    const ann = pagesAt(t, relay)({ room: 'PLAN', token, WebSocket: Forgetful });
+    await ann.until(() => errorsOf(ann).length > 0);
+    assert.match(errorsOf(ann)[0], /has not got the token/);
+
+    losesToken = false;
+    assert.equal(await ann.client.ready, 'PLAN');
+});
+
+test('pages with tokens keep their room and messages while a released relay is replaced', { skip: !released }, async t => {
+    const options = ['--jwt-key-file', keyFile];
+    const old = await startRelayWith({ program: released }, ...options, '--access', 'strict');
+    const current = await startRelay(...options, '--join', old.ready.clients);
+    pagesAt(t, current);
+    await untilReady(current);
+    const { HyperToken: Released } = await import(await download(old, 'hypertoken.js'));
+    const addresses = [old.ready.clients, current.ready.clients];
+    const enter = (sub, Client) => new Page(addresses[0], { room: 'PLAN', token: jwt({ sub }), relays: addresses }, Client);
+    const [ann, ben] = [enter('ann', Released), enter('ben')];
+    await until(() => [ann, ben].every(({ client }) => client.peers.size === 1));
+
+    let sent = 0;
+    let hasStopped = false;
+    old.stop().then(() => hasStopped = true);
+    await until(() => {
+        [ann, ben].forEach(({ client }) => client.broadcast('number', sent));
+        sent++;
+        return hasStopped;
     });
-}
+
+    await until(() => [ann, ben].every(page => page.payloads('number').length === sent));
+    for (const page of [ann, ben]) {
+        assert.deepEqual([page.payloads('number'), page.details('left')], [numbers(sent), []]);
+        page.client.close();
+    }
+});
+
+test('visitors in the lobbies of a released relay and of a new one hear each other', { skip: !released }, async t => {
+    const old = await startRelayWith({ program: released }, '--access', 'strict');
+    const current = await startRelay('--join', old.ready.clients);
+    const pages = [pagesAt(t, old)(), pagesAt(t, current)()];
+    await until(() => pages.every(({ client }) => client.peers.size === 1));
+
+    pages.forEach(({ client }) => client.broadcast('hello'));
+
+    await until(() => pages.every(page => page.payloads('hello').length === 1));
+});
 
 test('a page renews its token unnoticed, and one that cannot is told why it is out', async t => {
-    const open = pagesAt(t, await startRelay('--access', 'strict', '--jwt-key-file', keyFile));
+    const open = pagesAt(t, await startRelay('--jwt-key-file', keyFile));
     const ben = open({ room: 'PLAN', token: jwt({ sub: 'ben' }) });
     await ben.client.ready;
     const exp = inSeconds(16);
@@ -68,7 +160,7 @@ test('a page renews its token unnoticed, and one that cannot is told why it is o
 });
 
 test('pages at all relays see the user of an original client, and not the one that it claims to be', async t => {
-    const options = ['--access', 'strict', '--secret-file', keyFile, '--jwt-key-file', keyFile];
+    const options = ['--jwt-key-file', keyFile];
     const first = await startRelay(...options);
     const openers = [pagesAt(t, first), pagesAt(t, await startRelay(...options, '--join', first.ready.clients))];
     const enter = () => openers.map(open => open({ room: 'PLAN-2345', token: jwt({ sub: 'page' }) }));
@@ -109,7 +201,7 @@ test('a token for a crafted name does not open the room with the same code, not 
     await ann.client.leaveRoom();
     await first.stop();
 
-    const open = pagesAt(t, await startRelay(...options, '--access', 'strict'));
+    const open = pagesAt(t, await startRelay(...options));
     const token = jwt({ rooms: crafted });
     await assert.rejects(open({ exactRoom: crafted, token }).client.ready, /another name has the same code/);
     await assert.rejects(open({ exactRoom: name, token }).client.ready, /may not enter/);
@@ -120,10 +212,9 @@ test('a token for a crafted name does not open the room with the same code, not 
     assert.equal(client.state.plan, 1);
 });
 
-test('the lobby of strict relays has only the pages that are in it', async t => {
-    const options = ['--access', 'strict', '--secret-file', keyFile];
-    const first = await startRelay(...options);
-    const second = await startRelay(...options, '--join', first.ready.clients);
+test('the lobby has only the pages that are in it', async t => {
+    const first = await startRelay();
+    const second = await startRelay('--join', first.ready.clients);
     const [open] = [pagesAt(t, first), pagesAt(t, second)];
     const [ann, ben] = await connectPair(first.ready.clients, second.ready.clients);
     await ben.client.send(ann.client.id, 'in the room');

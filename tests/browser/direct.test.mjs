@@ -83,9 +83,9 @@ test('a position that is lost holds up nothing, and does not come again', async 
     shouldDrop = () => false;
 });
 
-test('at a strict relay, a direct connection does not outlast the room', async () => {
-    const strict = await startRelay('--access', 'strict');
-    const [stayer, leaver] = await connectPair(strict.ready.clients, strict.ready.clients);
+test('a direct connection does not outlast the room', async () => {
+    const own = await startRelay();
+    const [stayer, leaver] = await connectPair(own.ready.clients, own.ready.clients);
     await leaver.until(() => leaver.client.peers.get(stayer.client.id)?.path === 'direct');
 
     await leaver.client.leaveRoom();
@@ -97,7 +97,7 @@ test('at a strict relay, a direct connection does not outlast the room', async (
     await until(() => leaver.payloads('welcome back').length === 1);
     assert.deepEqual(stayer.payloads('from'), ['the room']);
     [stayer, leaver].forEach(({ client }) => client.close());
-    await strict.stop();
+    await own.stop();
 });
 
 test('a page that closes its client still says everything', async () => {

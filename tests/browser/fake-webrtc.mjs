@@ -15,8 +15,8 @@ export class RecordingSocket extends WebSocket {
     /** Returns the messages that reach a child in place of a chunk. */
     tamper = bytes => [bytes.buffer];
 
-    constructor(address) {
-        super(address);
+    constructor(address, protocols) {
+        super(address, protocols);
         RecordingSocket.last = this;
         this.on('message', data => {
             receiver = this;

@@ -1,14 +1,12 @@
 // The module for forwarding as relays serve it, with real relays and faulty pages.
 import assert from 'node:assert/strict';
-import { createHmac } from 'node:crypto';
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { readFileSync } from 'node:fs';
 import { after, test } from 'node:test';
 import { WebSocket } from 'ws';
 import { Meter } from '../../src/HyperToken.Relay/Browser/forwarding/meter.js';
-import { releasedProgram, startRelay, startRelayWith } from '../compat/relay.mjs';
+import { startRelay, startRelayWith } from '../compat/relay.mjs';
 import { FakeConnection, RecordingSocket } from './fake-webrtc.mjs';
+import { jwt, keyFile } from './jwt.mjs';
 import { download, moduleAddress, numbers, Page, until } from './page.mjs';
 
 const relay = await startRelay();
@@ -52,15 +50,15 @@ class TestRoom {
 
     get branch() { return this.pages.find(({ socket }) => socket.children.length > 0 && socket.parent); }
 
-    async enter(at, { Socket = ForwardingSocket, Client, ...options } = {}) {
+    async enter(at, { Socket = ForwardingSocket, ...options } = {}) {
         const sockets = [];
         const WebSocket = class extends Socket {
-            constructor(address) {
-                super(address);
+            constructor(address, protocols) {
+                super(address, protocols);
                 sockets.push(RecordingSocket.last);
             }
         };
-        const page = new Page(at.ready.clients, { room: this.room, direct: false, WebSocket, ...options }, Client);
+        const page = new Page(at.ready.clients, { room: this.room, direct: false, WebSocket, ...options });
         this.pages.push(Object.defineProperty(page, 'socket', { get: () => sockets.findLast(socket => socket.bytes > 0) }));
         page.first = this.published;
         await page.client.ready;
@@ -177,16 +175,7 @@ test('faults cost no broadcast', { concurrency: 5 }, t => Promise.all([
     }),
 
     t.test('pages that may not broadcast forward, but cannot put in words of their own', async t => {
-        const [folder, secret] = [mkdtempSync(join(tmpdir(), 'hypertoken-')), 's'.repeat(32)];
-        t.after(() => rmSync(folder, { recursive: true }));
-        writeFileSync(join(folder, 'key'), secret);
-        function jwt(claims) {
-            const parts = [{ alg: 'HS256' }, { exp: Math.floor(Date.now() / 1000) + 3600, rooms: '*', ...claims }];
-            const text = parts.map(part => Buffer.from(JSON.stringify(part)).toString('base64url')).join('.');
-            return `${text}.${createHmac('sha256', secret).update(text).digest('base64url')}`;
-        }
-
-        const guarded = await startRelay('--jwt-key-file', join(folder, 'key'));
+        const guarded = await startRelay('--jwt-key-file', keyFile);
         const group = await TestRoom.open(t, guarded, { token: jwt({ sub: 'eve', publish: [] }) }, { token: jwt({ sub: 'ann' }) });
         const forge = text => text.replace('"user":"ann"', '"user":"eve"');
         const { socket } = group.root;
@@ -246,19 +235,4 @@ test('a link\'s rate leaves out idle time and round trips, and its loss the chec
 
     assert.deepEqual(await transfer(200_000, 9, 1), [NaN, 0]);
     assert.deepEqual(await transfer(400_000, 19, 8), [800_000, 0.2]);
-});
-
-const released = releasedProgram('5c140d6a');
-
-test('the module and the relay of 5c140d6a work beside pages that forward', { skip: !released }, async t => {
-    const old = await startRelayWith({ program: released }, '--join', relay.ready.clients);
-    const { HyperToken: Released } = await import(await download(old, 'hypertoken.js'));
-
-    // Nothing is said until all are there: through another relay, a newcomer can hear broadcasts from before it came.
-    const group = await TestRoom.populate(t);
-    const forwarding = [...group.pages];
-    const others = [await group.enter(relay, { Client: Released }), await group.enter(old)];
-    await until(() => group.publisher.client.peers.size === 22 && others.every(({ client }) => client.peers.size === 22));
-    await group.untilForwarded(forwarding);
-    assert.deepEqual(others.flatMap(page => [...page.details('error'), ...page.socket.reports]), []);
 });

@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { WebSocket } from 'ws';
-import { releasedProgram, startRelay, startRelayWith } from '../compat/relay.mjs';
+import { released, startRelay, startRelayWith } from '../compat/relay.mjs';
 import { Network } from './network.mjs';
 import { download, numbers, Page, until, untilReady } from './page.mjs';
 
@@ -108,8 +108,8 @@ test('a page whose browser closes with 1001 has left', async () => {
     const resumable = await startRelayWith({ variables: { HYPERTOKEN__RELAY__RESUME_LIMIT: '1 h' } });
     let socket;
     class Capturing extends WebSocket {
-        constructor(address) {
-            super(address);
+        constructor(address, protocols) {
+            super(address, protocols);
             socket = this;
         }
     }
@@ -126,8 +126,8 @@ test('a page whose browser closes with 1001 has left', async () => {
 for (const who of ['sender', 'receiver']) test(`a message does not overtake a write while its ${who} resumes its session`, async () => {
     let socket;
     class Capturing extends WebSocket {
-        constructor(address) {
-            super(address);
+        constructor(address, protocols) {
+            super(address, protocols);
             socket = this;
         }
     }
@@ -228,56 +228,29 @@ for (const [alg, [key, signText]] of Object.entries(signers)) test(`a JWT with $
     await guarded.stop();
 });
 
-/** A room opens provisionally if another relay is slow to answer. Released pages then report their writes as errors. */
-async function establish(at, room) {
-    let isProvisional = false;
-    let hasLeft = false;
-    class WatchedSocket extends WebSocket {
-        emit(event, data, ...rest) {
-            hasLeft ||= event === 'close';
-            const stamp = event === 'message' && /"provisional":([\d.]+)/.exec(data)?.[1];
-            isProvisional = stamp ? Number(stamp) > 0 : isProvisional;
-            return super.emit(event, data, ...rest);
-        }
+test('released pages and new ones share state and one host, over both kinds of relay', { skip: !released }, async () => {
+    const current = await startRelay();
+    const old = await startRelayWith({ program: released }, '--join', current.ready.clients);
+    await untilReady(old);
+    const { HyperToken: Released } = await import(await download(old, 'hypertoken.js'));
+    const pages = [];
+    for (const [at, Client] of [[current, Released], [current], [old], [old, Released], [current]]) {
+        pages.push(await enter(at, { room: 'MIXED', me: pages.length }, Client));
+        pages.at(-1).client.state[pages.length] = true;
+        await until(() => pages.every(({ client }) => client.peers.size === pages.length - 1 && client.state[pages.length]));
     }
 
-    const { client } = await enter(at, { room, WebSocket: WatchedSocket });
-    await until(() => !isProvisional);
-    client.state[1] = false;
-    await client.saved({ timeout: Infinity });
-    client.close();
-    await until(() => hasLeft);
-}
+    const atOld = pages[2].client;
+    atOld.state[3] = 'again';
+    await atOld.saved({ timeout: Infinity });
+    pages.forEach(({ client }) => client.broadcast('said', client.me));
+    await until(() => pages.every(page => page.payloads('said').length === 4 && Object.keys(page.client.state).length === 5));
+    await until(() => pages.filter(({ client }) => client.isHost).length === 1);
+    for (const page of pages) {
+        const others = numbers(5).filter(me => me !== page.client.me);
+        assert.deepEqual([page.details('joined').map(({ me }) => me).sort(), page.details('error')], [others, []]);
+    }
 
-for (const commit of ['5c140d6a', 'f8387604', '6b3b4bc2']) {
-    const program = releasedProgram(commit);
-
-    test(`pages of release ${commit} and new ones share state and one host, over both kinds of relay`, { skip: !program }, async () => {
-        // Relays of its own, because a released page that waits for its room announces the pages that other tests have in the lobby.
-        const current = await startRelay();
-        const old = await startRelayWith({ program }, '--join', current.ready.clients);
-        await untilReady(old);
-        await establish(current, `MIXED-${commit}`);
-        const { HyperToken: Released } = await import(await download(old, 'hypertoken.js'));
-        const pages = [];
-        for (const [at, Client] of [[current, Released], [current], [old], [old, Released], [current]]) {
-            pages.push(await enter(at, { room: `MIXED-${commit}`, me: pages.length }, Client));
-            pages.at(-1).client.state[pages.length] = true;
-            await until(() => pages.every(({ client }) => client.peers.size === pages.length - 1 && client.state[pages.length]));
-        }
-
-        const atOld = pages[2].client;
-        atOld.state[3] = 'again';
-        await (commit === '5c140d6a' ? assert.rejects(atOld.saved(), /No relay keeps/) : atOld.saved({ timeout: Infinity }));
-        pages.forEach(({ client }) => client.broadcast('said', client.me));
-        await until(() => pages.every(page => page.payloads('said').length === 4 && Object.keys(page.client.state).length === 5));
-        await until(() => pages.filter(({ client }) => client.isHost).length === 1);
-        for (const page of pages) {
-            const others = numbers(5).filter(me => me !== page.client.me);
-            assert.deepEqual([page.details('joined').map(({ me }) => me).sort(), page.details('error')], [others, []]);
-        }
-
-        closeAll(pages);
-        await Promise.all([old.stop(), current.stop()]);
-    });
-}
+    closeAll(pages);
+    await Promise.all([old.stop(), current.stop()]);
+});

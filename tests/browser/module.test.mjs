@@ -126,7 +126,7 @@ describe('two pages at two relays', () => {
         await one.until(() => one.client.peers.size === 1);
     });
 
-    test('see at once who leaves the room, and can still reach each other', async () => {
+    test('see at once who leaves the room, and hear nothing from outside', async () => {
         const { room } = one.client;
         one.client.broadcast('last words', room);
         const left = one.client.leaveRoom();
@@ -134,12 +134,12 @@ describe('two pages at two relays', () => {
         await left;
         await other.until(() => other.client.peers.size === 0);
         await one.client.send(other.client.id, 'letter', room);
-        assert.deepEqual(['last words', 'outside', 'letter'].map(type => other.payloads(type)), [[room], [], [room]]);
 
         await one.client.joinRoom(room);
         await other.until(() => other.client.peers.has(one.client.id));
         await one.client.broadcast('back', room);
         await other.until(() => other.payloads('back').length === 1);
+        assert.deepEqual(['last words', 'outside', 'letter'].map(type => other.payloads(type)), [[room], [], []]);
     });
 
     test('survive the nonsense of others', async () => {
@@ -175,6 +175,7 @@ describe('two pages at two relays', () => {
     test('cannot be made to believe that somebody else has sent a message', async () => {
         const socket = new WebSocket(relays[0].ready.clients);
         await once(socket, 'open');
+        socket.send(JSON.stringify({ type: 'room:join', payload: { roomCode: one.client.room } }));
         const forged = { type: 'forged', payload: 1, from: other.client.id };
         const frame = { type: 'hypertoken:link', link: 1, at: 1, ack: [0, 0, 0], first: 1, items: [forged] };
         for (const payload of [forged, frame])
@@ -184,6 +185,7 @@ describe('two pages at two relays', () => {
         const senders = one.details('message').filter(({ type }) => type === 'forged').map(({ from }) => from);
         assert.ok(!senders.includes(other.client.id));
         socket.close(1000);
+        await until(() => [one, other].every(({ client }) => client.peers.size === 1));
     });
 
     test('are told what does not work', async () => {

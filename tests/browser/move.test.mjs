@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { WebSocket } from 'ws';
-import { releasedProgram, startRelay, startRelayWith } from '../compat/relay.mjs';
+import { released, startRelay, startRelayWith } from '../compat/relay.mjs';
 import { download, numbers, Page, until } from './page.mjs';
 
 /** Starts two relays that know each other. The first is the one that stays. */
@@ -65,11 +65,11 @@ for (const verb of ['drain', 'stop']) test(`a page moves unnoticed and loses not
 test('a page that reaches no other relay stays at one that drains, and is disconnected when that one stops', async t => {
     const [staying, leaving] = await startRelays(t);
     class Walled extends WebSocket {
-        constructor(address) {
+        constructor(address, protocols) {
             if (address.startsWith(staying.ready.clients))
                 throw new Error('A firewall is in the way.');
 
-            super(address);
+            super(address, protocols);
             this.on('error', () => { });
         }
     }
@@ -84,20 +84,15 @@ test('a page that reaches no other relay stays at one that drains, and is discon
     await page.until(() => page.details('away').length > 0);
 });
 
-const release = releasedProgram('6b3b4bc2');
-
-test('a page of the last release stays during a drain, and moves unseen at the stop', { skip: !release }, async t => {
-    const source = await startRelayWith({ program: release });
+test('a page with the released module moves unseen when its relay drains', { skip: !released }, async t => {
+    const source = await startRelayWith({ program: released });
     const { HyperToken: Released } = await import(await download(source, 'hypertoken.js'));
     await source.stop('SIGKILL');
     const [staying, leaving] = await startRelays(t);
     const mover = await enter(t, leaving, { room: 'EARLIER' }, Released);
     const other = await enter(t, staying, { room: 'EARLIER' });
 
-    await leaving.drain();
-    assert.deepEqual(mover.details('away'), []);
-
-    await assertHasAll(mover, await countUntil(leaving.stop(), other, mover));
+    await assertHasAll(mover, await countUntil(leaving.drain(), other, mover));
     await mover.until(() => mover.details('open').length === 2);
-    assert.deepEqual(other.details('left'), []);
+    assert.deepEqual([mover.details('away'), other.details('left')], [[], []]);
 });

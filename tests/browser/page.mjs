@@ -5,8 +5,8 @@ import { startRelay } from '../compat/relay.mjs';
 
 // What browsers have, and not every version of Node.js.
 globalThis.WebSocket = class extends WebSocket {
-    constructor(address) {
-        super(address);
+    constructor(address, protocols) {
+        super(address, protocols);
         this.on('error', () => { });
     }
 };
@@ -42,7 +42,7 @@ export async function until(condition) {
     }
 }
 
-/** Waits until a relay has joined its network. Until then, an earlier release refuses the pages that want a room. */
+/** Waits until a relay has joined its network. */
 export const untilReady = relay => until(async () => (await fetch(`${relay.ready.clients.replace('ws:', 'http:')}/ready`)).ok);
 
 /** Returns a function that sets the clock of all pages forward, for the length of a test. */

@@ -85,7 +85,9 @@ test('a page finds a relay that has come after it, although another address stay
     const received = [];
     silent.fail();
     class Listening extends WebSocket {
-        constructor(address) { super(address).on('message', text => received.push(...JSON.parse(text).relays ?? [])); }
+        constructor(address, protocols) {
+            super(address, protocols).on('message', text => received.push(...JSON.parse(text).relays ?? []));
+        }
     }
 
     const page = new Page(first.ready.clients, { room: 'MOVE-2345', relays: [silent.address], WebSocket: Listening });

@@ -4,7 +4,7 @@ import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { after, before, test } from 'node:test';
 import { WebSocket } from 'ws';
-import { releasedProgram, startRelay, startRelayWith } from '../compat/relay.mjs';
+import { released, startRelay, startRelayWith } from '../compat/relay.mjs';
 import { mockClock, download, numbers, Page, until } from './page.mjs';
 
 const token = 'a+b/c+0123456789abcdef=';
@@ -45,12 +45,12 @@ test('a page on its way into a room does not hear those who are in none', async 
     const stranger = new WebSocket(`${relay.ready.clients}?token=${encodeURIComponent(token)}`);
     await once(stranger, 'message');
 
-    /** Begins in the lobby, as at a released relay, and holds the page's requests back until the stranger's broadcast has arrived. */
+    /** Begins in the lobby, and holds the page's requests back until the stranger's broadcast has arrived. */
     class Late extends WebSocket {
         #received = new Promise(resolve => this.on('message', text => String(text).includes('for nobody') && resolve()));
 
-        constructor(address) {
-            super(address.replace('hypertoken-start=room', 'hypertoken-start=lobby'));
+        constructor(address, protocols) {
+            super(address.replace('hypertoken-start=room', 'hypertoken-start=lobby'), protocols);
             this.once('message', () => stranger.send('{"type":"for nobody"}'));
         }
 
@@ -65,9 +65,11 @@ test('a page on its way into a room does not hear those who are in none', async 
 test('a page on its way into a room does not take a page that greets it from the lobby for a member', async () => {
     const lobbyist = await enter({});
 
-    /** Holds the page's requests back until the greeting has arrived, as if the relay had to fetch the room first. */
+    /** Begins in the lobby, and holds the page's requests back until the greeting has arrived, as if the room had to be fetched. */
     class Late extends WebSocket {
         #greeted = new Promise(resolve => this.on('message', text => String(text).includes('"start"') && resolve()));
+
+        constructor(address, protocols) { super(address.replace('hypertoken-start=room', 'hypertoken-start=lobby'), protocols); }
 
         send(text) { this.#greeted.then(() => super.send(text)); }
     }
@@ -213,8 +215,6 @@ test('the round trip is measured anew while the page looks at it', async t => {
 
     await until(() => roundTrip() < 5000);
 });
-
-const released = releasedProgram('bb3fb8d');
 
 for (const age of ['new', 'released'])
     test(`pages with the released module share a room with new ones, at a ${age} relay`, { skip: !released }, async () => {

@@ -13,8 +13,8 @@ const relays = [];
 let key, author;
 
 before(async () => {
-    relays.push(await startRelay());
-    relays.push(await startRelay('--join', relays[0].ready.address));
+    relays.push(await startRelay('--public-lobby'));
+    relays.push(await startRelay('--public-lobby', '--join', relays[0].ready.address));
     key = await createKey();
     author = await authorOf(key);
 });
@@ -263,7 +263,7 @@ describe('claims', () => {
 });
 
 test('a page claims what it wanted to although its relay dies, and hears of contradictions at the next one', async () => {
-    const relay = await startRelay('--join', relays[0].ready.address);
+    const relay = await startRelay('--public-lobby', '--join', relays[0].ready.address);
     const page = new Page(relay.ready.clients, { key, relays: [relays[1].ready.clients] }, HyperToken);
     await page.client.ready;
     await relay.stop();

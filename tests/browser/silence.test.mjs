@@ -77,8 +77,8 @@ test('where no relay keeps the room, a default yields to the value of a member t
     const advance = mockClock(t);
     let socket;
     class Sleeping extends Unkept {
-        constructor(address) {
-            super(address);
+        constructor(address, protocols) {
+            super(address, protocols);
             socket = this;
         }
     }

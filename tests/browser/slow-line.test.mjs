@@ -2,9 +2,9 @@
 import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
 import { WebSocket } from 'ws';
-import { releasedProgram, startRelay, startRelayWith } from '../compat/relay.mjs';
+import { startRelay } from '../compat/relay.mjs';
 import { Network } from './network.mjs';
-import { download, numbers, Page, until, untilReady } from './page.mjs';
+import { download, numbers, Page, until } from './page.mjs';
 import { mockTimers } from './timers.mjs';
 
 const relay = await startRelay();
@@ -20,19 +20,19 @@ const STEP_SECONDS = 8;
 
 /** A page behind a network that the test controls. */
 class SlowPage extends Page {
-    static async open(t, options, Client) {
+    static async open(t, options) {
         const network = await Network.to(relay);
         const seen = { bytes: () => 0, texts: [] };
         const { WebSocket: original } = globalThis;
         t.after(() => globalThis.WebSocket = original);
         globalThis.WebSocket = class extends original {
-            constructor(address) {
-                super(address);
+            constructor(address, protocols) {
+                super(address, protocols);
                 this.on('upgrade', ({ socket }) => seen.bytes = () => socket.bytesRead).on('message', text => seen.texts.push(`${text}`));
             }
         };
         const tick = mockTimers(t);
-        const page = Object.assign(new SlowPage(network.address, options, Client), { network, seen, tick });
+        const page = Object.assign(new SlowPage(network.address, options), { network, seen, tick });
         t.after(() => page.client.close());
         await page.creepUntil(() => page.client.room);
         return page;
@@ -79,9 +79,9 @@ async function enter(t, room, at = relay) {
 }
 
 /** Returns a page and a slow page in a room of their own. The line is still fast. */
-async function meet(t, options, Client) {
+async function meet(t, options) {
     const fast = await enter(t, crypto.randomUUID());
-    const slow = await SlowPage.open(t, { room: fast.client.room, ...options }, Client);
+    const slow = await SlowPage.open(t, { room: fast.client.room, ...options });
     await slow.until(() => slow.client.peers.size === 1);
     return [fast, slow];
 }
@@ -156,8 +156,8 @@ test('the parts of a message that a lost connection has cut off do not spoil the
     assert.deepEqual([slow.details('open').length, slow.details('error')], [2, []]);
 });
 
-async function uploadSlowly(t, Client) {
-    const [fast, slow] = await meet(t, {}, Client);
+test('a slow page sends a long broadcast', async t => {
+    const [fast, slow] = await meet(t);
     const text = textOf(500_000);
     slow.network.toRelay.allow(0);
     sayWithChat(slow, text);
@@ -166,31 +166,6 @@ async function uploadSlowly(t, Client) {
     slow.network.toRelay.allow(Infinity);
     await assertHeard(fast, text);
     assert.deepEqual([slow.isAway, slow.details('error')], [false, []]);
-    return [fast, slow];
-}
-
-test('a slow page sends a long broadcast', t => uploadSlowly(t));
-
-const released = releasedProgram('6b3b4bc2');
-
-test('a slow page with the released module sends a long broadcast, and gets no parts', { skip: !released }, async t => {
-    const old = await startRelayWith({ program: released });
-    const { HyperToken: Released } = await import(await download(old, 'hypertoken.js'));
-    await old.stop();
-
-    const [fast, slow] = await uploadSlowly(t, Released);
-    sayWithChat(fast, textOf(500_000));
-    await assertHeard(slow, textOf(500_000));
-    assert.ok(slow.seen.texts.every(text => JSON.parse(text).type));
-});
-
-test('a long broadcast passes a released relay', { skip: !released }, async t => {
-    const old = await startRelayWith({ program: released });
-    await untilReady(old);
-    const [sender, receiver] = [await enter(t, 'OLD', old), await enter(t, 'OLD', old)];
-    sayWithChat(sender, textOf(500_000));
-    await assertHeard(receiver, textOf(500_000));
-    await old.stop();
 });
 
 test('a class that wraps a WebSocket gets whole messages', async t => {
@@ -198,8 +173,8 @@ test('a class that wraps a WebSocket gets whole messages', async t => {
     class Wrapper {
         #socket;
 
-        constructor(address) {
-            this.#socket = new WebSocket(address);
+        constructor(address, protocols) {
+            this.#socket = new WebSocket(address, protocols);
             this.#socket.onmessage = event => texts.push(event.data) && this.onmessage?.(event);
         }
 
@@ -219,8 +194,8 @@ test('a class that wraps a WebSocket gets whole messages', async t => {
 test('a subclass of WebSocket gets whole messages', async t => {
     const texts = [];
     class Reading extends WebSocket {
-        constructor(address) {
-            super(address);
+        constructor(address, protocols) {
+            super(address, protocols);
             this.addEventListener('message', event => texts.push(event.data));
         }
     }

@@ -73,6 +73,7 @@ for (const codec of ['json', 'binary']) {
                 text.send({ type: 'inside' });
                 await binary.find(found => found.type === 'inside');
 
+                text.send({ type: 'room:leave' });
                 text.send({ type: 'p2p', targetPeerId: outside.id, payload: {} });
                 const heard = [];
                 await outside.find(found => heard.push(found.type) && found.type === 'p2p');

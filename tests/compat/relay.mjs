@@ -10,11 +10,10 @@ import { promisify } from 'node:util';
 const built = fileURLToPath(new URL('../../src/HyperToken.Node/bin/Release/net11.0/hypertoken', import.meta.url));
 const hypertoken = process.env.HYPERTOKEN ?? built;
 
-/** Returns the program of a release, or undefined if .ci/build-released has not built it. */
-export function releasedProgram(commit) {
-    const program = `${process.env.RELEASED_PROGRAMS}/${commit}/hypertoken`;
-    return existsSync(program) ? program : undefined;
-}
+const releasedPath = `${process.env.RELEASED_PROGRAMS}/9c241c00/hypertoken`;
+
+/** The program of the release that still links with today's, or undefined if .ci/build-released has not built it. */
+export const released = existsSync(releasedPath) ? releasedPath : undefined;
 
 // On a busy machine, relays answer each other late. None of these tests waits for a relay to notice that another is dead.
 const env = {
@@ -22,6 +21,7 @@ const env = {
     HYPERTOKEN__KADEMLIA__PING_TIMEOUT: '20 s',
     HYPERTOKEN__KADEMLIA__QUERY_GIVE_UP: '20 s',
     HYPERTOKEN__LINK__HANDSHAKE_TIMEOUT: '30 s',
+    HYPERTOKEN__NETWORK_SECRET: 'the-secret-of-these-relays',
     HYPERTOKEN__RELAY__ROOM_PATIENCE: '5 s',
     HYPERTOKEN__RELAY__SILENCE_LIMIT: '30 s',
 };

@@ -13,7 +13,8 @@ const ignoreMessages = { count() { }, afterRead() { } };
 /** Clients of the original protocol fill one lobby. Then a relay is killed, and its clients connect to the others. */
 export async function lobby(start, { members, atOnce, announced, patience }) {
     console.log(`${whole(members)} original clients in one lobby at three relays`);
-    const relays = await startWithLimit(start, announced);
+    const relays = await start(relayCount, () => [`HYPERTOKEN__RELAY__MAX_LOCAL_PRESENCE=${announced}`]);
+    print('max-local-presence', whole(announced));
     const clients = [];
     const total = () => clients.reduce(
         (sum, { received, socket }) => ({ frames: sum.frames + received, bytes: sum.bytes + socket.bytesRead }), { frames: 0, bytes: 0 });
@@ -47,20 +48,5 @@ export async function lobby(start, { members, atOnce, announced, patience }) {
 
         const { frames, bytes } = total();
         print(label, `${whole(frames - before.frames)} frames, ${whole((bytes - before.bytes) / 1e6)} MB`);
-    }
-}
-
-/** Releases up to 6b3b4bc2 refuse the setting. */
-async function startWithLimit(start, announced) {
-    try {
-        const relays = await start(relayCount, () => [`HYPERTOKEN__RELAY__MAX_LOCAL_PRESENCE=${announced}`]);
-        print('max-local-presence', whole(announced));
-        return relays;
-    } catch (error) {
-        if (!error.message.includes('is not a setting'))
-            throw error;
-
-        print('max-local-presence', 'this program has no such setting');
-        return start();
     }
 }

@@ -5,6 +5,7 @@ import { ServerProcess } from '../server-process.mjs';
 
 export const relayCount = 3;
 const joinLimit = 60_000;
+const secret = `HYPERTOKEN__NETWORK_SECRET=${crypto.randomUUID()}`;
 
 const quote = text => `'${text.replaceAll("'", "'\\''")}'`;
 
@@ -12,7 +13,7 @@ const quote = text => `'${text.replaceAll("'", "'\\''")}'`;
 export async function startRelays(program, count = relayCount, variablesOf = () => []) {
     const relays = [];
     while (relays.length < count) {
-        const variables = ['HYPERTOKEN__RELAY__MAX_CLIENTS_PER_ADDRESS=1000000', ...variablesOf(relays.length)];
+        const variables = [secret, 'HYPERTOKEN__RELAY__MAX_CLIENTS_PER_ADDRESS=1000000', ...variablesOf(relays.length)];
         const command = `env ${[...variables, program].map(quote).join(' ')} relay`;
         const join = relays.map(({ port }) => `--join ws://127.0.0.1:${port}`).join(' ');
         relays.push(await ServerProcess.start(`relay ${relays.length + 1}`, `${command} --listen 127.0.0.1:{port} ${join}`));
