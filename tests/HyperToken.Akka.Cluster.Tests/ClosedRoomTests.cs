@@ -1,4 +1,5 @@
 using System.Net;
+using System.Net.WebSockets;
 using Akka.Actor;
 using HyperToken.Inspection;
 using HyperToken.Operations;
@@ -25,6 +26,22 @@ public sealed class ClosedRoomTests
         await here.SetAsync("score", 1);
 
         await Poll.UntilAsync(() => there.Get<int>("score") == 1, "the other member has the state");
+    }
+
+    [Fact]
+    public async Task A_client_without_credentials_should_not_get_the_broadcasts_of_members()
+    {
+        await using var member = await ClusterNode.StartAsync();
+        await using var server = await RelayServer.StartAsync(new IPEndPoint(IPAddress.Loopback, 0));
+        var relay = await server.ServeAsync(member.Peer.Peer);
+        using var visitor = new ClientWebSocket();
+        await visitor.ConnectAsync(new Uri($"ws://{server.Endpoint}"), default);
+        await visitor.ReceiveAsync(new byte[1], default).WaitAsync(Poll.Timeout);
+
+        await member.Peer.Peer.BroadcastAsync("price", "3"u8.ToArray());
+
+        await member.Log.WaitForTextAsync("hypertoken.relay.public-lobby = on");
+        await Poll.UntilAsync(() => relay.Report.Counters.Withheld == 1, "the relay counts the broadcast");
     }
 
     [Fact]

@@ -18,7 +18,8 @@ internal sealed class Relays(Browser browser, string address, int machine = 0) :
         for (var i = 0; i < count; i++)
         {
             string[] join = _relays.Count == 0 ? [] : ["--join", (await _relays[0].ReadyAsync()).GetProperty("address").GetString()!];
-            _relays.Add(NodeProcess.StartOn(browser.Machines.On(machine), ["relay", "--listen", $"{address}:0", .. join, .. options]));
+            string[] arguments = ["relay", "--open", "--listen", $"{address}:0", .. join, .. options];
+            _relays.Add(NodeProcess.StartOn(browser.Machines.On(machine), arguments));
             await _relays[^1].ReadyAsync();
         }
 

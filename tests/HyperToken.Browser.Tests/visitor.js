@@ -13,8 +13,8 @@ export let bandwidthReports = 0;
 let socket;
 
 globalThis.WebSocket = class extends WebSocket {
-    constructor(address) {
-        super(address);
+    constructor(address, protocols) {
+        super(address, protocols);
         socket = this;
         this.addEventListener('message', ({ data }) => {
             framesFromRelays++;

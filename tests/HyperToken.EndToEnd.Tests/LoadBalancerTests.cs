@@ -37,7 +37,7 @@ public sealed partial class LoadBalancerTests : IDisposable
         {
             string[] join = relay == 0 ? [] : ["--join", $"127.0.0.1:{PortOf(0)}"];
             _relays[relay] = NodeProcess.Start(
-                ["relay", "--listen", $"127.0.0.1:{PortOf(relay)}", "--admin", $"127.0.0.1:{AdminPortOf(relay)}", .. join]);
+                ["relay", "--open", "--listen", $"127.0.0.1:{PortOf(relay)}", "--admin", $"127.0.0.1:{AdminPortOf(relay)}", .. join]);
             await (relay == 0 ? _relays[0].ReadyAsync() : _relays[relay].JoinedAsync());
         }
 

@@ -42,7 +42,7 @@ internal sealed class RelayFleet : IDisposable
         var port = inPlaceOf?.Port ?? Ports.Free();
         folder ??= PathOf($"{_started.Count}");
         var config = PathOf($"{_started.Count}.conf");
-        await File.WriteAllTextAsync(config, $"hypertoken {{\n{Settings}\n}}");
+        await File.WriteAllTextAsync(config, $"hypertoken {{\nnetwork-secret = the-secret-of-this-fleet\n{Settings}\n}}");
         string[] seed = join is null ? [] : ["--join", $"127.0.0.1:{join.Port}"];
         string[] options = ["--listen", $"127.0.0.1:{port}", "--admin", "127.0.0.1:0", "--room-folder", folder, "--config", config];
         string[] arguments = ["relay", .. options, .. seed, .. ClosedNetwork.RelayOptions(_folder)];

@@ -70,13 +70,13 @@ public sealed class RelayNetworkTests : IDisposable
 
     private async Task<NodeProcess[]> StartRelaysAsync()
     {
-        var first = Start("relay", "--listen", "127.0.0.1:0", "--rate-limit", "off");
+        var first = Start("relay", "--open", "--listen", "127.0.0.1:0", "--rate-limit", "off");
         var address = (await first.ReadyAsync()).GetProperty("address").GetString()!;
         NodeProcess[] relays =
         [
             first,
-            Start("relay", "--listen", "127.0.0.1:0", "--rate-limit", "off", "--join", address),
-            Start("relay", "--listen", "127.0.0.1:0", "--rate-limit", "off", "--join", address),
+            Start("relay", "--open", "--listen", "127.0.0.1:0", "--rate-limit", "off", "--join", address),
+            Start("relay", "--open", "--listen", "127.0.0.1:0", "--rate-limit", "off", "--join", address),
         ];
         await Task.WhenAll(relays.Select(relay => relay.ReadyAsync()));
         return relays;

@@ -59,6 +59,7 @@ public sealed class RestartTests(ITestOutputHelper output) : IDisposable
     private string[] ArgumentsOf(int node, bool hasFiles) =>
     [
         node < Relays ? "relay" : "peer",
+        "--open",
         "--listen",
         $"127.0.0.1:{_firstPort + node}",
         .. node == 0 ? Array.Empty<string>() : ["--join", $"ws://127.0.0.1:{_firstPort + (node < Relays ? 0 : node % Relays)}"],

@@ -17,10 +17,11 @@ public sealed class RelayVerbTests
     [UnixFact]
     public async Task Clients_of_two_relays_should_hear_each_other_and_be_told_when_their_relay_stops()
     {
-        using var first = NodeProcess.Start("relay", "--listen", "127.0.0.1:0", "--json");
+        using var first = NodeProcess.Start("relay", "--open", "--listen", "127.0.0.1:0", "--json");
         await first.ShowsAsync("\"event\":\"ready\"");
         var ready = first.Events[0];
-        using var second = NodeProcess.Start("relay", "--listen", "127.0.0.1:0", "--join", ready.GetProperty("address").GetString()!);
+        using var second = NodeProcess.Start(
+            "relay", "--open", "--listen", "127.0.0.1:0", "--join", ready.GetProperty("address").GetString()!);
         await second.ShowsAsync("other relays join with --join ws://127.0.0.1:");
         await first.ShowsAsync("\"relays\":1");
         await second.ShowsAsync("1 other relay");
@@ -45,13 +46,14 @@ public sealed class RelayVerbTests
     [Fact]
     public async Task A_relay_that_joins_should_name_the_others_to_its_first_client()
     {
-        using var first = NodeProcess.Start("relay", "--listen", "127.0.0.1:0", "--json");
+        using var first = NodeProcess.Start("relay", "--open", "--listen", "127.0.0.1:0", "--json");
         await first.ShowsAsync("\"event\":\"ready\"");
 
         // It waits for up to three heartbeats, and a busy machine needs more than three seconds.
         using var config = new TemporaryFile("hypertoken.relay.heartbeat-interval = 4 s");
         using var second = NodeProcess.Start(
             "relay",
+            "--open",
             "--listen",
             "127.0.0.1:0",
             "--json",
@@ -134,7 +136,7 @@ public sealed class RelayVerbTests
     public async Task A_relay_that_reaches_no_peer_should_never_be_ready_and_report_that_it_is_alone()
     {
         var (listen, admin) = ($"127.0.0.1:{Ports.Free()}", $"127.0.0.1:{Ports.Free()}");
-        using var relay = NodeProcess.Start("relay", "--listen", listen, "--admin", admin, "--join", $"127.0.0.1:{Ports.Free()}");
+        using var relay = NodeProcess.Start("relay", "--open", "--listen", listen, "--admin", admin, "--join", $"127.0.0.1:{Ports.Free()}");
         using var http = new HttpClient();
         var tried = relay.ShowsAsync("not joined yet: ");
         while (await Task.WhenAny(tried, Task.Delay(10)) != tried)
@@ -158,11 +160,11 @@ public sealed class RelayVerbTests
     [Fact]
     public async Task A_relay_that_has_joined_should_not_say_otherwise_because_another_address_fails()
     {
-        using var first = NodeProcess.Start("relay", "--listen", "127.0.0.1:0", "--json");
+        using var first = NodeProcess.Start("relay", "--open", "--listen", "127.0.0.1:0", "--json");
         await first.ShowsAsync("\"event\":\"ready\"");
         var gone = $"ws://127.0.0.1:{Ports.Free()}";
         using var second = NodeProcess.Start(
-            "relay", "--listen", "127.0.0.1:0", "--join", first.Events[0].GetProperty("address").GetString()!, "--join", gone);
+            "relay", "--open", "--listen", "127.0.0.1:0", "--join", first.Events[0].GetProperty("address").GetString()!, "--join", gone);
 
         await second.ShowsAsync($"joined, but: {gone}");
         Assert.DoesNotContain("not joined yet", second.Output.Split("joined through")[1]);

@@ -12,8 +12,8 @@ public sealed class RoomStatusTests
     [Trait("Category", "Slow")]
     public async Task Status_should_show_the_room_of_each_client_and_the_rooms_of_all_relays()
     {
-        using var near = await RunningNode.StartAsync("relay");
-        using var far = await RunningNode.StartAsync("relay", "--join", near.Address);
+        using var near = await RunningNode.StartAsync("relay", "--open");
+        using var far = await RunningNode.StartAsync("relay", "--open", "--join", near.Address);
         Assert.Equal("0 clients", await near.AskAsync("status", "--clients"));
 
         // A relay refuses pages that want a room until it has joined.

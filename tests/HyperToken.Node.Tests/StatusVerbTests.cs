@@ -7,7 +7,8 @@ public sealed class StatusVerbTests
     [Fact]
     public async Task Every_process_should_be_shown_by_its_name_and_be_missed_when_it_has_gone()
     {
-        using var north = NodeProcess.Start("relay", "--listen", "127.0.0.1:0", "--admin", "127.0.0.1:0", "--name", "north", "--json");
+        using var north = NodeProcess.Start(
+            "relay", "--open", "--listen", "127.0.0.1:0", "--admin", "127.0.0.1:0", "--name", "north", "--json");
         await north.ShowsAsync("\"event\":\"ready\"");
         var ready = north.Events.First(notification => notification.GetProperty("event").GetString() == "ready");
         var (address, admin) = (ready.GetProperty("address").GetString()!, ready.GetProperty("admin").GetString()!);

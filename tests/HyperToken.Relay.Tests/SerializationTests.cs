@@ -14,6 +14,7 @@ namespace HyperToken.Relay.Tests;
 public sealed class SerializationTests
 {
     private const string Verifying = """
+        hypertoken.open = on
         akka.actor {
           serialize-messages = on
           serialize-creators = on

@@ -48,7 +48,7 @@ public sealed class ShutdownTests
     [Fact]
     public async Task A_web_application_should_close_all_connections_without_the_shutdown_timeout_of_its_host()
     {
-        await using var peer = await NetworkPeer.StartAsync();
+        await using var peer = await NetworkPeer.StartAsync(TestRelay.Open);
         await using var relay = await ClientRelay.StartAsync(peer.Peer);
         await using var application = await StartApplicationAsync(peer.Peer, relay);
         var endpoint = IPEndPoint.Parse(new Uri(application.Urls.First()).Authority);

@@ -1,4 +1,3 @@
-using System.Net.WebSockets;
 using HyperToken.Configuration;
 using HyperToken.Relay.Clients;
 using HyperToken.Relay.Rooms;
@@ -22,10 +21,12 @@ public sealed class OpenRelayTests(Issuer issuer) : IClassFixture<Issuer>
         Assert.Contains("--secret-file", relay.Error);
     }
 
+    /// <summary>A route counts as protected if it has a policy, even without an access check.</summary>
     [Theory]
     [InlineData(Host.Server, Check.SharedToken)]
     [InlineData(Host.Server, Check.Users)]
     [InlineData(Host.Route, Check.Users)]
+    [InlineData(Host.Route, Check.None)]
     public async Task The_library_refuses_that_too(Host host, Check check)
     {
         await using var relay = new HostedRelay(issuer);
@@ -45,16 +46,6 @@ public sealed class OpenRelayTests(Issuer issuer) : IClassFixture<Issuer>
 
         await Assert.ThrowsAsync<HyperTokenConfigurationException>(
             () => ClientRelay.StartAsync(peer, new ClientSettings { Authorize = _ => new(RoomAccess.None) }));
-    }
-
-    [Fact]
-    public async Task A_route_with_a_policy_serves_nobody_at_an_open_relay()
-    {
-        await using var relay = await new HostedRelay(issuer).StartAsync(Host.Route, Check.None, Open);
-
-        var refusal = await Assert.ThrowsAsync<WebSocketException>(() => Visitor.TryConnectAsync(relay, token: null));
-
-        Assert.Contains("'500'", refusal.Message);
     }
 
     [Fact]

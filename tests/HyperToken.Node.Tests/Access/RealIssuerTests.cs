@@ -78,7 +78,8 @@ public sealed class RealIssuerTests : IAsyncLifetime
     [Fact]
     public async Task A_claim_is_found_inside_one_whose_name_has_dots_as_Auth0_demands()
     {
-        await using var relay = await StartAsync("--jwt-client", Application, "--jwt-rooms-claim", "https://app.example/app_metadata.rooms");
+        await using var relay = await StartAsync(
+            "--jwt-client", Application, "--jwt-rooms-claim", "https://app.example/app_metadata.rooms");
 
         await AssertEntersAsync(relay, Token("https://app.example/app_metadata", new { rooms = "PLAN" }));
     }

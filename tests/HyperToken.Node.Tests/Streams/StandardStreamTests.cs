@@ -15,7 +15,7 @@ public sealed class StandardStreamTests
     [InlineData($"""{FullPipe} exec "$@" 2>&3""")]
     public async Task A_log_that_cannot_be_written_should_stop_nothing(string script)
     {
-        using var relay = NodeProcess.StartInShell(script, ["relay", .. Anywhere, "--log-level", "debug"]);
+        using var relay = NodeProcess.StartInShell(script, ["relay", "--open", .. Anywhere, "--log-level", "debug"]);
         using var peer = await JoinAsync(relay);
         await relay.SignalAsync("TERM");
 

@@ -74,7 +74,7 @@ public sealed class RoomLifeCycleTests
         relay.LifeCycle.Stop(TimeSpan.FromMinutes(1));
         Run(5);
 
-        Assert.Equal([StopNoticeSeverity.Info, StopNoticeSeverity.Error], relay.LifeCycle.StopNotices.Select(notice => notice.Severity));
+        Assert.Equal([StopNoticeSeverity.Info, StopNoticeSeverity.Info], relay.LifeCycle.StopNotices.Select(notice => notice.Severity));
     }
 
     private RelayMachine Start(VirtualFolder? folder)

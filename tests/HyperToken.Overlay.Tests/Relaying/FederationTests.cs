@@ -158,7 +158,7 @@ public sealed class FederationTests
         a.Disconnect();
         _network.RunFor(Moment);
         Assert.Equal([Left(a)], b.Take());
-        Assert.Empty(outside.Take());
+        Assert.Equal([Left(a), Left(b)], outside.Take());
     }
 
     [Fact]

@@ -65,7 +65,7 @@ public sealed class KeptRoomTests
         Run(1);
 
         Assert.Equal(2, page.Received);
-        Assert.Contains(original.Take(), notice => notice.Contains(page.Id));
+        Assert.DoesNotContain(original.Take(), notice => notice.Contains(page.Id));
     }
 
     [Fact]

@@ -17,7 +17,7 @@ public sealed class ModuleClientTests
 
     /// <summary>The end of a welcome with these settings.</summary>
     private const string Extras = """
-        ,"iceServers":[{"urls":["stun:s.example"]}],"rateLimit":{"maxMessages":100,"windowMs":1000}}
+        ,"iceServers":[{"urls":["stun:s.example"]}],"isStrict":true,"rateLimit":{"maxMessages":100,"windowMs":1000}}
         """;
 
     private readonly VirtualNetwork _network = VirtualNetwork.ForRelays(settings: Settings);
@@ -38,7 +38,8 @@ public sealed class ModuleClientTests
     {
         var client = VirtualNetwork.ForRelays().Start(0).ConnectModule();
 
-        Assert.Equal([$$"""{"type":"welcome","peerId":"{{client.Id}}","clientCount":1,"rateLimit":null}"""], client.Take());
+        Assert.Equal(
+            [$$"""{"type":"welcome","peerId":"{{client.Id}}","clientCount":1,"isStrict":true,"rateLimit":null}"""], client.Take());
     }
 
     [Fact]

@@ -116,10 +116,12 @@ public sealed class RelayComponentTests
         a.SendToRelay("""{"type":"room:create"}""");
         var code = CodeIn(Assert.Single(a.Take()));
         Assert.Matches("^[A-HJKMNP-Z2-9]{4}-[A-HJKMNP-Z2-9]{4}$", code);
+        Assert.Equal([Left(a)], b.Take());
 
         b.SendToRelay($$$"""{"type":"room:join","payload":{"roomCode":" {{{code.ToLowerInvariant()}}} "}}""");
         Assert.Equal([Joined(a), $$"""{"type":"room:joined","roomCode":"{{code}}"}"""], b.Take());
         Assert.Equal([Joined(b)], a.Take());
+        Assert.Equal([Left(a), Left(b)], c.Take());
 
         a.SendToRelay("""{"type":"chat"}""");
         c.SendToRelay("""{"type":"other"}""");
@@ -128,9 +130,9 @@ public sealed class RelayComponentTests
         Assert.Empty(c.Take());
 
         b.SendToRelay("""{"type":"room:leave"}""");
-        Assert.Equal(["""{"type":"room:left"}"""], b.Take());
+        Assert.Equal([Joined(c), """{"type":"room:left"}"""], b.Take());
         Assert.Equal([Left(b)], a.Take());
-        Assert.Empty(c.Take());
+        Assert.Equal([Joined(b)], c.Take());
     }
 
     [Fact]
@@ -145,7 +147,7 @@ public sealed class RelayComponentTests
         a.Disconnect();
         b.SendToRelay($$"""{"type":"room:join","roomCode":"{{code}}"}""");
 
-        Assert.Equal(["""{"type":"room:error","message":"Room not found"}"""], b.Take());
+        Assert.Equal([Left(a), """{"type":"room:error","message":"Room not found"}"""], b.Take());
     }
 
     [Fact]

@@ -30,7 +30,7 @@ public sealed class SessionTests
 
         before.Lose();
         member.SendToRelay("""{"type":"news"}""");
-        _witness.SendToRelay($$"""{"type":"p2p","targetPeerId":"{{before.Id}}"}""");
+        member.SendToRelay($$"""{"type":"p2p","targetPeerId":"{{before.Id}}"}""");
         _network.RunFor(TimeSpan.FromSeconds(20));
         var after = _relay.Connect("session");
 
@@ -41,7 +41,7 @@ public sealed class SessionTests
             [
                 $$"""{"type":"room:joined","roomCode":"{{code}}"}""",
                 $$"""{"type":"news","fromPeerId":"{{member.Id}}"}""",
-                $$"""{"type":"p2p","targetPeerId":"{{after.Id}}","fromPeerId":"{{_witness.Id}}"}""",
+                $$"""{"type":"p2p","targetPeerId":"{{after.Id}}","fromPeerId":"{{member.Id}}"}""",
             ],
             told[^3..]);
         Assert.Empty(member.Take());

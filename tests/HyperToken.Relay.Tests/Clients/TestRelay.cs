@@ -10,6 +10,9 @@ namespace HyperToken.Relay.Tests.Clients;
 /// <summary>A relay in an actor system of its own, on a port of this machine.</summary>
 internal sealed class TestRelay : IAsyncDisposable
 {
+    /// <summary>Lets a peer with a relay link to the other peers of a test.</summary>
+    public const string Open = "hypertoken.open = on";
+
     private const string Config = """
         akka { loglevel = OFF, stdout-loglevel = OFF }
         hypertoken { strategy = hybrid, supernode.permanent = on }
@@ -48,8 +51,8 @@ internal sealed class TestRelay : IAsyncDisposable
         var server = await RelayServer.StartAsync(new IPEndPoint(IPAddress.Loopback, Ports.Free()), certificate);
 
         // Any peer of a test may join, unless the relay has rooms to protect.
-        var isOpen = settings is null or { Authorize: null, ClientToken: null };
-        var system = ActorSystem.Create("test", $"{Config}\nhypertoken.open = {isOpen}\n{LongTimeouts.Sockets}\n{config}");
+        var admission = settings is null or { Authorize: null, ClientToken: null } ? Open : "";
+        var system = ActorSystem.Create("test", $"{Config}\n{admission}\n{LongTimeouts.Sockets}\n{config}");
         var address = $"ws://{server.Endpoint}{OverlayListener.Path}";
         var peer = await HyperTokenExtension.For(system).StartPeerAsync(new PeerOptions { Keys = keys, Address = address });
         var relay = await server.ServeAsync(peer, settings);

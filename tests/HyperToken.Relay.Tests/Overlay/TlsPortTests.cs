@@ -24,7 +24,7 @@ public sealed class TlsPortTests
     {
         using var certificate = new TestCertificate();
         await using var server = await RelayServer.StartAsync(new IPEndPoint(IPAddress.Loopback, 0), certificate.Files);
-        await using var relay = await NetworkPeer.StartAsync();
+        await using var relay = await NetworkPeer.StartAsync("hypertoken.open = on");
         await using var peer = await NetworkPeer.StartAsync();
         await server.ServeAsync(relay.Peer);
 

@@ -25,7 +25,8 @@ public sealed class ModuleTests : IAsyncLifetime
 
         Assert.Equal(["type", "peerId", "clientCount"], plain.Welcome.EnumerateObject().Select(field => field.Name));
         Assert.Equal(
-            ["type", "peerId", "clientCount", "iceServers", "rateLimit"], client.Welcome.EnumerateObject().Select(field => field.Name));
+            ["type", "peerId", "clientCount", "iceServers", "isStrict", "rateLimit"],
+            client.Welcome.EnumerateObject().Select(field => field.Name));
         Assert.Equal("""{"maxMessages":100,"windowMs":1000}""", client.Welcome.GetProperty("rateLimit").GetRawText());
         Assert.Equal($$"""{"type":"peer:joined","peerId":"{{client.Id}}","client":1}""", await plain.NextAsync());
     }

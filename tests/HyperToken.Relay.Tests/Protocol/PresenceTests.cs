@@ -70,9 +70,9 @@ public class PresenceTests : ProtocolTests
     public async Task Clients_may_connect_at_any_path(string path) => Assert.NotEmpty((await Relay.ConnectAsync(path)).Id);
 
     [Fact]
-    public async Task Clients_may_come_from_any_web_page() =>
+    public async Task Clients_may_come_from_pages_of_another_origin() =>
         Assert.NotEmpty(
-            (await Relay.ConnectAsync(configure: options => options.SetRequestHeader("Origin", "https://elsewhere.example"))).Id);
+            (await Relay.ConnectAsync(configure: options => options.SetRequestHeader("Origin", "http://localhost:5173"))).Id);
 
     private static string Joined(ProtocolClient client) => $$"""{"type":"peer:joined","peerId":"{{client.Id}}"}""";
 

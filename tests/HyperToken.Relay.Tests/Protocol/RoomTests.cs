@@ -23,7 +23,7 @@ public class RoomTests : ProtocolTests
     public async Task A_joining_client_and_the_members_are_notified_of_each_other(string join)
     {
         await GatherAsync();
-        var code = await CreateAsync(_host);
+        var code = await OpenRoomAsync();
 
         await _guest.SendAsync(
             join.Replace("CODE", code, StringComparison.Ordinal).Replace("code", code.ToLowerInvariant(), StringComparison.Ordinal));
@@ -31,7 +31,8 @@ public class RoomTests : ProtocolTests
         Assert.Equal(Joined(_host), await _guest.NextAsync());
         Assert.Equal($$"""{"type":"room:joined","roomCode":"{{code}}"}""", await _guest.NextAsync());
         Assert.Equal(Joined(_guest), await _host.NextAsync());
-        await _guest.AssertNothingMoreSentToAsync(_host, _guest, _outsider);
+        Assert.Equal(Left(_guest), await _outsider.NextAsync());
+        await _guest.AssertNothingMoreSentToAsync(_host, _guest);
     }
 
     [Fact]
@@ -55,9 +56,11 @@ public class RoomTests : ProtocolTests
 
         await _guest.SendAsync("""{"type":"room:leave"}""");
 
+        Assert.Equal(Joined(_outsider), await _guest.NextAsync());
         Assert.Equal("""{"type":"room:left"}""", await _guest.NextAsync());
         Assert.Equal(Left(_guest), await _host.NextAsync());
-        await _guest.AssertNothingMoreSentToAsync(_host, _guest, _outsider);
+        Assert.Equal(Joined(_guest), await _outsider.NextAsync());
+        await _guest.AssertNothingMoreSentToAsync(_guest, _outsider);
     }
 
     [Fact]
@@ -82,7 +85,7 @@ public class RoomTests : ProtocolTests
         await _guest.SendAsync(message.Replace("OTHER", other, StringComparison.Ordinal));
 
         Assert.Equal(Left(_guest), await _host.NextAsync());
-        await _guest.AssertNothingMoreSentToAsync(_host);
+        await _host.AssertNothingMoreSentToAsync(_host);
     }
 
     [Fact]
@@ -94,16 +97,16 @@ public class RoomTests : ProtocolTests
         await _guest.LeaveAsync();
 
         Assert.Equal(Left(_guest), await _host.NextAsync());
-        await _host.AssertNothingMoreSentToAsync(_outsider);
+        await ReturnToLobbyAsync(_host);
     }
 
     [Fact]
     public async Task A_room_ends_with_its_last_member()
     {
         await GatherAsync();
-        var code = await CreateAsync(_host);
+        var code = await OpenRoomAsync();
         await _host.SendAsync("""{"type":"room:leave"}""");
-        await _host.NextAsync();
+        Assert.Equal(Joined(_host), await _guest.NextAsync());
 
         // Once this message arrives, the guest's relay knows of the room and of its end.
         await _host.SendAsync("""{"type":"outside"}""");
@@ -122,7 +125,8 @@ public class RoomTests : ProtocolTests
         await _host.SendAsync("""{"type":"inside"}""");
 
         Assert.Equal($$"""{"type":"inside","fromPeerId":"{{_host.Id}}"}""", await _guest.NextAsync());
-        await _host.AssertNothingMoreSentToAsync(_host, _guest, _outsider);
+        await _host.AssertNothingMoreSentToAsync(_host, _guest);
+        await ReturnToLobbyAsync(_host);
     }
 
     [Fact]
@@ -135,21 +139,20 @@ public class RoomTests : ProtocolTests
 
         await _outsider.SendAsync("""{"type":"outside"}""");
 
-        for (var i = 0; i < 3; i++)
-            Assert.StartsWith("""{"type":"peer:joined",""", await second.NextAsync());
-
+        Assert.Equal(Joined(_outsider), await second.NextAsync());
         Assert.Equal($$"""{"type":"outside","fromPeerId":"{{_outsider.Id}}"}""", await second.NextAsync());
-        await _outsider.AssertNothingMoreSentToAsync(_host, _guest);
+        await _host.AssertNothingMoreSentToAsync(_host, _guest);
     }
 
     [Fact]
-    public async Task A_message_for_one_client_goes_from_room_to_room()
+    public async Task A_message_for_one_client_does_not_leave_its_room()
     {
         await GatherAsync();
         await ShareRoomAsync();
 
-        await _outsider.AssertNothingMoreSentToAsync(_host, _guest);
-        await _host.AssertNothingMoreSentToAsync(_outsider);
+        await _host.SendAsync($$"""{"type":"p2p","targetPeerId":"{{_outsider.Id}}"}""");
+
+        await ReturnToLobbyAsync(_host);
     }
 
     private async Task GatherAsync()
@@ -161,10 +164,28 @@ public class RoomTests : ProtocolTests
     /// <summary>Puts host and guest into one room, and reads the resulting notices.</summary>
     private async Task ShareRoomAsync()
     {
-        await _guest.SendAsync($$"""{"type":"room:join","roomCode":"{{await CreateAsync(_host)}}"}""");
+        await _guest.SendAsync($$"""{"type":"room:join","roomCode":"{{await OpenRoomAsync()}}"}""");
         await _guest.NextAsync();
         await _guest.NextAsync();
         await _host.NextAsync();
+        Assert.Equal(Left(_guest), await _outsider.NextAsync());
+    }
+
+    /// <summary>Lets the host create a room, and reads the lobby's notices of that.</summary>
+    private async Task<string> OpenRoomAsync()
+    {
+        var code = await CreateAsync(_host);
+        Assert.Equal(Left(_host), await _guest.NextAsync());
+        Assert.Equal(Left(_host), await _outsider.NextAsync());
+        return code;
+    }
+
+    /// <summary>Checks that the outsider has got nothing from a room: a member's return has to be the next that it hears.</summary>
+    private async Task ReturnToLobbyAsync(ProtocolClient member)
+    {
+        await member.SendAsync("""{"type":"room:leave"}""");
+        Assert.Equal(Joined(member), await _outsider.NextAsync());
+        await member.AssertNothingMoreSentToAsync(_outsider);
     }
 
     private static async Task<string> CreateAsync(ProtocolClient client)

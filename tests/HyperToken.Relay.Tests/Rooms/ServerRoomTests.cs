@@ -26,7 +26,7 @@ public sealed class ServerRoomTests
         await using var first = await relay.Peer.JoinRoomAsync(
             "game2345", new RoomOptions { Me = new { Name = "Referee" }, User = "server" });
         await first.SetAsync("score", 41);
-        await using var node = await NetworkPeer.StartAsync();
+        await using var node = await NetworkPeer.StartAsync(TestRelay.Open);
         await node.Peer.JoinAsync(await node.Peer.IntroduceAsync(relay.Peer.Contact.Address));
         await using var second = await node.Peer.JoinRoomAsync("GAME-2345", Recording);
         using var client = await relay.ConnectAsync();
@@ -159,7 +159,7 @@ public sealed class ServerRoomTests
     [Fact]
     public void A_name_that_spells_the_hash_of_a_room_is_not_that_room()
     {
-        var request = new RoomAccessRequest(new DefaultHttpContext(), RoomCode.OfExact("Doc 17"));
+        var request = new RoomAccessRequest(new DefaultHttpContext(), RoomCode.OfExact("Doc 17")) { ExactName = "Doc 17" };
         Assert.Equal((true, false, false), (request.Is("Doc 17"), request.Is("doc 17"), request.Is(request.Code!)));
     }
 
