@@ -25,6 +25,18 @@ public sealed class BrowserFactAttribute : FactAttribute
         }
     }
 
+    /// <summary>Whether the test needs the <see cref="ReleasedPrograms"/>, too.</summary>
+    public bool NeedsRelease
+    {
+        get;
+        init
+        {
+            field = value;
+            if (value)
+                Skip ??= ReleasedPrograms.SkipReason;
+        }
+    }
+
     /// <summary>Why the test is skipped in Firefox, if it is.</summary>
     public string? NotInFirefox
     {
