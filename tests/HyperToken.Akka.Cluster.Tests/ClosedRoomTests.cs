@@ -2,7 +2,6 @@ using System.Net;
 using System.Net.WebSockets;
 using Akka.Actor;
 using HyperToken.Inspection;
-using HyperToken.Operations;
 using HyperToken.Overlay.Identity;
 using HyperToken.Relay.Clients;
 using HyperToken.Relay.Overlay;
@@ -68,17 +67,5 @@ public sealed class ClosedRoomTests
         var refusal = await Assert.ThrowsAsync<InvalidOperationException>(() => ClusterPeer.StartAsync(system));
 
         Assert.Contains("hypertoken.network-secret", refusal.Message);
-    }
-
-    [Fact]
-    public async Task A_relay_should_name_the_member_through_which_strangers_can_join()
-    {
-        await using var member = await ClusterNode.StartAsync();
-        await using var relay = await ClientRelay.StartAsync(member.Peer.Peer);
-        var report = await member.Peer.Peer.InspectAsync() with { Links = [new Contact(default, "ws://127.0.0.1:1/overlay#member")] };
-
-        var problems = new EnvironmentHealth(member.Peer.Peer, report).Problems();
-
-        Assert.Contains(problems, problem => problem.Contains("joins at ws://127.0.0.1:1/overlay can read", StringComparison.Ordinal));
     }
 }

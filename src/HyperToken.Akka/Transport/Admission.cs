@@ -25,13 +25,13 @@ internal sealed class Admission(HyperTokenSettings settings)
     private readonly bool _isOpen = settings.IsOpen;
     private volatile HyperTokenSettings _rules = settings;
     private volatile Mismatch? _lastMismatch;
-    private volatile bool _acceptsStrangers = true;
-    private volatile bool _dialsStrangers = true;
+    private volatile bool _refusesStrangers;
     private long _secretMismatches;
 
     public NetworkSecret? Secret => _rules.NetworkSecret;
 
-    public bool AcceptsStrangers => _acceptsStrangers && !_rules.ChecksPeers;
+    /// <summary>Whether a peer outside the cluster may try the handshake. A listener also asks where that peer is.</summary>
+    public bool AllowsOutsidePeers => _rules.ChecksPeers || _isOpen || !_refusesStrangers;
 
     /// <summary>How many handshakes have failed because the two sides have different secrets.</summary>
     public long SecretMismatches => Interlocked.Read(ref _secretMismatches);
@@ -42,14 +42,10 @@ internal sealed class Admission(HyperTokenSettings settings)
 
     public bool Allows(PeerId peer) => _rules.AllowedPeers is var allowed && (allowed.Count == 0 || allowed.Contains(peer));
 
-    /// <summary>Whether a peer outside the cluster may try the handshake.</summary>
-    /// <param name="isDialler">Whether this peer has dialled it.</param>
-    public bool AllowsOutsidePeer(bool isDialler) => _rules.ChecksPeers || _isOpen || (isDialler ? _dialsStrangers : _acceptsStrangers);
-
     /// <summary>Records a successful handshake. Returns false if the rules have changed during the handshake and now reject it.</summary>
-    public bool TryAdmit(IByteChannel channel, LinkHandshake handshake, bool isDialler)
+    public bool TryAdmit(IByteChannel channel, LinkHandshake handshake)
     {
-        var credentials = new Credentials(handshake.Remote, handshake.ProvenSecretFingerprint, channel.Trust, isDialler);
+        var credentials = new Credentials(handshake.Remote, handshake.ProvenSecretFingerprint, channel.Trust);
         _admitted.AddOrUpdate(channel, credentials);
         return Accepts(credentials);
     }
@@ -70,14 +66,10 @@ internal sealed class Admission(HyperTokenSettings settings)
         return Rejected();
     }
 
-    /// <summary>Refuses strangers from now on, unless the peer is open. Returns those that are open.</summary>
-    /// <param name="evenIfDialled">Whether that includes the connections that this peer opens.</param>
-    public IByteChannel[] RefuseStrangers(bool evenIfDialled)
+    /// <summary>Refuses strangers from now on, whoever dials, unless the peer is open. Returns their connections.</summary>
+    public IByteChannel[] RefuseStrangers()
     {
-        _acceptsStrangers = false;
-        if (evenIfDialled)
-            _dialsStrangers = false;
-
+        _refusesStrangers = true;
         return Rejected();
     }
 
@@ -85,9 +77,9 @@ internal sealed class Admission(HyperTokenSettings settings)
 
     private bool Accepts(Credentials credentials) =>
         Allows(credentials.Id) && (Secret?.Fingerprints.Contains(credentials.SecretFingerprint) ?? true)
-        && (credentials.Trust == LinkTrust.Cluster || AllowsOutsidePeer(credentials.IsDialler));
+        && (credentials.Trust == LinkTrust.Cluster || AllowsOutsidePeers);
 
-    private sealed record Credentials(PeerId Id, string? SecretFingerprint, LinkTrust Trust, bool IsDialler);
+    private sealed record Credentials(PeerId Id, string? SecretFingerprint, LinkTrust Trust);
 
     private sealed record Mismatch(string RemoteName, long At);
 }

@@ -48,7 +48,7 @@ internal sealed class PeerAuthentication(KeyPair keys, HyperTokenSettings settin
         var handshake = new LinkHandshake(keys, isDialler, nonce, expected) { Secret = Admission.Secret };
         try
         {
-            await ExchangeAsync(handshake, channel, isDialler, cancellation).ConfigureAwait(false);
+            await ExchangeAsync(handshake, channel, cancellation).ConfigureAwait(false);
         }
         catch
         {
@@ -90,9 +90,9 @@ internal sealed class PeerAuthentication(KeyPair keys, HyperTokenSettings settin
     };
 
     /// <summary>Completes when the other side is authenticated, or when both have agreed on TLS.</summary>
-    private async Task ExchangeAsync(LinkHandshake handshake, IByteChannel channel, bool isDialler, CancellationToken cancellation)
+    private async Task ExchangeAsync(LinkHandshake handshake, IByteChannel channel, CancellationToken cancellation)
     {
-        if (channel.Trust != LinkTrust.Cluster && !Admission.AllowsOutsidePeer(isDialler))
+        if (channel.Trust != LinkTrust.Cluster && !Admission.AllowsOutsidePeers)
             throw new DialException($"{channel.RemoteName} is refused. {Admission.StrangerRefusal}") { NeedsOperator = true };
 
         _sentChallenges.Add(handshake.Challenge);
@@ -120,7 +120,7 @@ internal sealed class PeerAuthentication(KeyPair keys, HyperTokenSettings settin
         await WriteAsync(channel.Output, ownProof, cancellation).ConfigureAwait(false);
         await ReceiveAsync(handshake, channel, cancellation).ConfigureAwait(false);
         _roundTrips.AddOrUpdate(channel, new StrongBox<TimeSpan>(Stopwatch.GetElapsedTime(challengedAt)));
-        if (!Admission.TryAdmit(channel, handshake, isDialler))
+        if (!Admission.TryAdmit(channel, handshake))
             throw Failure(channel, HandshakeError.OtherNetwork, isTwin: false);
     }
 

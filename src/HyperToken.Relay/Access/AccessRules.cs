@@ -11,7 +11,7 @@ internal static class AccessRules
     public static void GuardLinks(HyperTokenPeer peer)
     {
         // Server code may enter its first room long after the peer has joined.
-        if (peer.Connections.RefuseStrangers(evenIfDialled: true))
+        if (peer.Connections.RefuseStrangers())
         {
             peer.Extension.LimitLog.WarnOf(
                 nameof(GuardLinks), $"This peer closes its links to outside peers, because it now keeps rooms. {Admission.Remedy}");

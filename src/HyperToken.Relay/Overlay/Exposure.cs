@@ -39,7 +39,7 @@ internal static class Exposure
     {
         // Behind a proxy on the same machine, every caller can look local. Only a peer with a loopback address expects no proxy.
         var hasOnlyLocalCallers = !peer.Settings.Link.HasOnlyClusterAddress && PublicAddressOf(peer) is null;
-        return peer.Connections.Authentication.Admission.AllowsOutsidePeer(isDialler: false)
+        return peer.Connections.Authentication.Admission.AllowsOutsidePeers
             && (peer.Settings.AdmitsOtherMachines || (isLocal && hasOnlyLocalCallers));
     }
 

@@ -3,6 +3,7 @@ using System.Net.WebSockets;
 using Akka.Actor;
 using HyperToken.Configuration;
 using HyperToken.Overlay.Identity;
+using HyperToken.Relay.Clients;
 using HyperToken.Relay.Overlay;
 using Microsoft.AspNetCore.Builder;
 
@@ -79,6 +80,21 @@ public sealed class StrangerTests
         await using var peer = await NetworkPeer.StartAsync(setting);
 
         Assert.Equal(HttpStatusCode.Forbidden, await StatusAtAsync(peer, "Origin", origin));
+    }
+
+    [Fact]
+    public async Task A_peer_should_lose_the_strangers_of_its_own_machine_when_it_starts_to_keep_rooms()
+    {
+        await using var host = await NetworkPeer.StartAsync(RecordedLog.Config);
+        var log = RecordedLog.Start(host.System);
+        await using var stranger = await NetworkPeer.StartAsync();
+        await stranger.JoinAsync(host);
+
+        await using var relay = await ClientRelay.StartAsync(host.Peer);
+
+        await Poll.UntilAsync(async () => await stranger.CarriersAsync() is [], "the link is closed");
+        await log.WaitForTextAsync("because it now keeps rooms");
+        Assert.Contains("network-secret", (await Assert.ThrowsAsync<DialException>(() => stranger.JoinAsync(host))).Message);
     }
 
     [Fact]

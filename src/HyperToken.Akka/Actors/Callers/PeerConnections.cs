@@ -69,9 +69,9 @@ internal sealed class PeerConnections(PeerBlueprint peer, IActorRef actor, Func<
 
     /// <summary>Closes the links to strangers, and refuses new ones. See <see cref="Admission.RefuseStrangers"/>.</summary>
     /// <returns>Whether there were such links.</returns>
-    public bool RefuseStrangers(bool evenIfDialled)
+    public bool RefuseStrangers()
     {
-        var strangers = Admission?.RefuseStrangers(evenIfDialled) ?? [];
+        var strangers = Admission?.RefuseStrangers() ?? [];
         Revoke(strangers);
         return strangers is not [];
     }

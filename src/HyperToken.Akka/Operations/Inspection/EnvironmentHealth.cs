@@ -4,9 +4,7 @@ using HyperToken.Inspection;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.LifeCycle;
 using HyperToken.Peers;
-using HyperToken.Runtime;
 using HyperToken.Storage;
-using HyperToken.Transport.Sockets;
 
 namespace HyperToken.Operations;
 
@@ -76,10 +74,6 @@ internal sealed record EnvironmentHealth(HyperTokenPeer Peer, PeerReport Report)
             yield return FullLine.Describe(Report.Role?.Snapshot);
         if (Report.LatestLoss is { } loss && Report.Time - loss.At < LatestLoss.ShownFor)
             yield return loss.Description;
-        if (Peer.Companions.Find<IRelayCompanion>() is not null && Peer.Settings is { ChecksPeers: false, Link.HasOnlyClusterAddress: true }
-            && Report.Links.FirstOrDefault(link => UrlDialler.CanDial(link.Address)) is { } entrance)
-            yield return $"Its cluster is not closed: any peer that joins at {entrance.Address.Split('#')[0]} can read all rooms. "
-                + "Set hypertoken.network-secret on all members.";
     }
 
     /// <summary>Leaves out the path of a disk that hangs, because asking for its free space might hang too.</summary>
