@@ -2,6 +2,7 @@ using System.Text.Json;
 using Akka.Actor;
 using HyperToken.Node.Inspect;
 using HyperToken.Node.Reporting;
+using HyperToken.Operations;
 
 namespace HyperToken.Commands;
 
@@ -27,9 +28,10 @@ internal sealed record PaletteCommand(
         try
         {
             var answer = await Run(invocation).ConfigureAwait(false);
+            var json = allowsChanges ? JsonSerializerOptions.Web : ViewFormat.JsonWithoutCauses;
             var lines = answer is IEnumerable<string> text
                 ? text.Select(Printable.Of)
-                : AnswerView.Of(JsonSerializer.SerializeToElement(answer, answer.GetType(), JsonSerializerOptions.Web));
+                : AnswerView.Of(JsonSerializer.SerializeToElement(answer, answer.GetType(), json));
             return (string.Join('\n', lines), IsError: false);
         }
         catch (AskTimeoutException)

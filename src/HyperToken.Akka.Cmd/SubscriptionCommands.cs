@@ -22,7 +22,7 @@ internal static class SubscriptionCommands
         let name = verb == SubscriptionVerb.List ? SubscriptionsQuery.QueryName : verb.Name
         select new PaletteCommand(name, verb.Description, arguments, invocation => RunAsync(verb, arguments, invocation))
         {
-            IsRestricted = verb.IsChange || verb == SubscriptionVerb.Show,
+            IsRestricted = verb.IsChange || verb.ShowsMessages,
         };
 
     private static PaletteArgument[] NeededBy(SubscriptionVerb verb) => verb.ValueName switch

@@ -17,6 +17,7 @@ public sealed class ChangeTests
     [InlineData("ban -i 01aaaaaa")]
     [InlineData("undo-ban -i 01aaaaaa")]
     [InlineData("leave")]
+    [InlineData("failed -n billing")]
     [InlineData("show -n billing -i 0")]
     [InlineData("retry -n billing -i all")]
     [InlineData("skip -n billing -i all")]

@@ -29,9 +29,6 @@ public sealed class SubscriptionCommandTests
 
         Assert.Matches("billing +named +orders", await pbm.TypeAsync("hypertoken subscriptions"));
         Assert.Contains("FormatException: No·[2J customer.", await pbm.TypeAsync("hypertoken failed -n billing -t orders"));
-        Assert.Equal(
-            "The id is 'all'; allowed: a prefix or suffix of its 16 hexadecimal digits.",
-            await pbm.FailAsync("hypertoken show -n billing -i all"));
         Assert.Matches("\ntext +tea$", await pbm.TypeAsync($"hypertoken show -n billing -i {id[..6]}"));
         Assert.Matches("\nretried +1$", await pbm.TypeAsync("hypertoken retry -n billing -i all"));
         Assert.Equal(id, await NextAsync());
@@ -45,10 +42,11 @@ public sealed class SubscriptionCommandTests
 
     [Theory]
     [InlineData("failed", "'failed' needs the name of a subscription or a group.")]
+    [InlineData("show -n billing -i all", "The id is 'all'; allowed: a prefix or suffix of its 16 hexadecimal digits.")]
     [InlineData("failed -n bil\u001bling", "No subscription or group is named 'bil·ling'. 'hypertoken subscriptions' lists them.")]
-    public async Task Looking_should_need_no_permission_and_explain_a_wrong_argument(string line, string expected)
+    public async Task A_wrong_argument_should_be_explained(string line, string expected)
     {
-        await using var pbm = new Terminal();
+        await using var pbm = new Terminal("hypertoken.cmd.allow-changes = on");
         await pbm.StartPeersAsync(1);
 
         Assert.Equal(expected, await pbm.FailAsync($"hypertoken {line}"));

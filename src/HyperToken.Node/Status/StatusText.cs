@@ -206,7 +206,7 @@ internal static class StatusText
             "first start. If it had run before then, it may have missed messages. Later restarts do not clear this note");
         var failures = nodes.SelectMany(node => node.Subscriptions.Where(each => each.OldestFailed is not null), (node, each) =>
             Printable.Of($"oldest failed message of {each.Name} on {node.Name}: {each.OldestFailed}, " +
-                $"{NumberFormatter.Count(each.Attempts ?? 0, "attempt")}: {each.Cause}"));
+                $"{NumberFormatter.Count(each.Attempts ?? 0, "attempt")}: {each.Cause ?? "the cause needs the admin token"}"));
         return rows.Length == 0
             ? []
             : ["", .. Table([SubscriptionColumns, .. rows], textColumns: 4), .. failures, .. cursorWarnings, .. omissions];

@@ -210,7 +210,7 @@ public sealed class AdminEndpoint : IDisposable
             ? subscriptions.RunAsync(SubscriptionCommand.Of(verb, key => http.Request.Query[key].ToString()), http.RequestAborted)
             : query is IAdminCommand command ? command.RunAsync(http.Request.Query, http.RequestAborted)
             : query.AnswerAsync(ArgumentIn(http), http.RequestAborted);
-        return AdminResponse.Of(await answer.ConfigureAwait(false));
+        return AdminResponse.Of(await answer.ConfigureAwait(false), HasToken(http) ? null : ViewFormat.JsonWithoutCauses);
     }
 
     private bool IsChange(HttpContext http) => _queries.GetValueOrDefault(NameIn(http)) switch

@@ -13,8 +13,8 @@ internal sealed record AdminResponse(int Status, string ContentType, byte[] Cont
 
     public IReadOnlyDictionary<string, string> Headers { get; init; } = new Dictionary<string, string>();
 
-    public static AdminResponse Of(object record) => new(
-        StatusCodes.Status200OK, Json, JsonSerializer.SerializeToUtf8Bytes(record, record.GetType(), JsonSerializerOptions.Web));
+    public static AdminResponse Of(object record, JsonSerializerOptions? options = null) => new(
+        StatusCodes.Status200OK, Json, JsonSerializer.SerializeToUtf8Bytes(record, record.GetType(), options ?? JsonSerializerOptions.Web));
 
     public static AdminResponse Of(string contentType, byte[] content) => new(StatusCodes.Status200OK, contentType, content);
 

@@ -172,6 +172,24 @@ public sealed class SubscriptionsVerbTests : IAsyncLifetime
         Assert.Contains($"{ids[0]}  parked", await TypeAsync("failed", "billing"));
     }
 
+    [Theory]
+    [InlineData("log")]
+    [InlineData("network")]
+    public async Task A_request_without_the_token_should_not_get_a_cause_which_may_quote_the_payload(string query)
+    {
+        await HandleAsync("orders", new() { Name = "billing", MaxAttempts = 1 });
+        var ids = await ParkAsync("orders", "billing", "bad tea");
+        var network = new NetworkQuery(await NetworkStatus.StartAsync(_peer, "shop"));
+        await using var server = await AdminServer.StartAsync(AdminSettings.Parse("127.0.0.1:0"), _peer, network);
+        using var http = new HttpClient();
+
+        var anonymous = await http.GetStringAsync(new Uri(server.Address, $"admin/{query}"));
+
+        Assert.Contains(ids[0], anonymous);
+        Assert.DoesNotContain("bad tea", anonymous);
+        Assert.Contains("bad tea", (await Verb.RunAsync(["inspect", $"{server.Address}", query, "--json"])).Output);
+    }
+
     [Fact]
     public async Task An_endpoint_without_the_query_should_change_nothing_and_say_so()
     {

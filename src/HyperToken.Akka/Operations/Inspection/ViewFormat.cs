@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text.Json;
+using System.Text.Json.Serialization.Metadata;
 using HyperToken.Overlay.Identity;
 
 namespace HyperToken.Operations;
@@ -7,6 +8,12 @@ namespace HyperToken.Operations;
 /// <summary>Formats the values of a report for a view.</summary>
 internal static class ViewFormat
 {
+    /// <summary>For callers that may not see payloads: a handler's exception can quote its message, so it is left out.</summary>
+    public static JsonSerializerOptions JsonWithoutCauses { get; } = new(JsonSerializerOptions.Web)
+    {
+        TypeInfoResolver = new DefaultJsonTypeInfoResolver { Modifiers = { LeaveOutCause } },
+    };
+
     /// <summary>Returns the name of a value in camel case, like the fields of an answer.</summary>
     public static string Of<TEnum>(TEnum value)
         where TEnum : struct, Enum => JsonNamingPolicy.CamelCase.ConvertName(value.ToString());
@@ -22,4 +29,10 @@ internal static class ViewFormat
 
     /// <summary>Returns the address at which other processes can dial a contact, or null if they cannot.</summary>
     public static string? AddressOf(Contact contact) => contact.Address == Contact.InProcessAddress ? null : contact.Address;
+
+    private static void LeaveOutCause(JsonTypeInfo contract)
+    {
+        if (contract.Type == typeof(SubscriptionView))
+            contract.Properties.Remove(contract.Properties.Single(property => property.Name == "cause"));
+    }
 }
