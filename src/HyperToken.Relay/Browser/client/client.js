@@ -171,10 +171,6 @@ export class Client {
    * overtake them.
    */
   emit(type, detail) {
-    // Earlier relays put a refused client into the lobby.
-    if (detail?.isBroadcast && this.rooms.isRefused)
-      return;
-
     if (this.#heldEvents && (MESSAGE_EVENTS.includes(type) || detail?.id && this.#heldEvents.some(([, held]) => held.from === detail.id)))
       this.#heldEvents.push([type, detail]);
     else
