@@ -9,7 +9,7 @@ import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { WebSocket, WebSocketServer } from 'ws';
 import { startRelay } from '../compat/relay.mjs';
-import { HyperToken, connectPair, numbers, Page } from './page.mjs';
+import { HyperToken, connectPair, numbers, Page, until } from './page.mjs';
 
 /** Starts a relay with another limit for the messages of a client. */
 function startLimitedRelay(limit, ...options) {

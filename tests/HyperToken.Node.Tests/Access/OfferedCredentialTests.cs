@@ -41,6 +41,20 @@ public sealed class OfferedCredentialTests(Issuer issuer) : IClassFixture<Issuer
         Assert.Equal(page.Id, back.Id);
     }
 
+    [Fact]
+    public async Task A_page_of_another_origin_may_send_its_token_to_ask_why_it_is_refused()
+    {
+        await using var relay = await new HostedRelay(issuer).StartAsync(Host.Server, Check.SharedToken, "");
+        using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
+        using var preflight = new HttpRequestMessage(HttpMethod.Options, $"{relay.Address.Replace("ws:", "http:")}/?{Visitor.Page}");
+
+        using var response = await http.SendAsync(preflight);
+
+        response.EnsureSuccessStatusCode();
+        Assert.Equal(["Authorization"], response.Headers.GetValues("Access-Control-Allow-Headers"));
+        Assert.Equal(["*"], response.Headers.GetValues("Access-Control-Allow-Origin"));
+    }
+
     private static Task<ProtocolClient> ConnectAsync(HostedRelay relay, string query, params string[] offers) =>
         ProtocolClient.ConnectAsync(new Uri($"{relay.Address}/relay?{query}"), options =>
         {
