@@ -38,8 +38,8 @@ public sealed class HostingTests(Network network) : IClassFixture<Network>
     [Fact]
     public async Task A_service_that_stops_should_no_longer_be_found_while_its_last_requests_still_find_others()
     {
-        using var service = BuildService(akka =>
-            akka.WithHyperTokenDiscovery(new DiscoveryOptions { Listen = "127.0.0.1:0", Seeds = [network.Address], Secret = Network.Secret }));
+        using var service = BuildService(akka => akka.WithHyperTokenDiscovery(
+            new DiscoveryOptions { Listen = "127.0.0.1:0", Seeds = [network.Address], Secret = Network.Secret }));
         await service.StartAsync();
         var system = service.Services.GetRequiredService<ActorSystem>();
         Assert.False(system.Settings.Config.GetBoolean("akka.coordinated-shutdown.run-by-clr-shutdown-hook"));

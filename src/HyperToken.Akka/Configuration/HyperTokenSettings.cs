@@ -64,7 +64,7 @@ public sealed record HyperTokenSettings
     /// <summary>The secret that all peers of the network share, or null (<c>hypertoken.network-secret</c>).</summary>
     public NetworkSecret? NetworkSecret { get; init; }
 
-    /// <summary>The only peers that may link to this peer over a network; empty for no such list (<c>hypertoken.allowed-peers</c>).</summary>
+    /// <summary>The only peers that may link to this peer over a network, if not empty (<c>hypertoken.allowed-peers</c>).</summary>
     public IReadOnlyList<PeerId> AllowedPeers { get; init; } = [];
 
     /// <summary>

@@ -30,7 +30,7 @@ public sealed class BusyPeerTests
     [Fact]
     public async Task A_client_that_was_held_up_should_not_be_overtaken_by_one_that_sends_later()
     {
-        await using var relay = await TestRelay.StartAsync(TestRelay.Lenient);
+        await using var relay = await TestRelay.StartAsync(TestRelay.Relaxed);
         using var reader = await relay.ConnectAsync();
         using var sender = await relay.ConnectAsync();
         var pause = new TaskCompletionSource();

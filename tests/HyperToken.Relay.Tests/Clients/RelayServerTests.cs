@@ -25,7 +25,7 @@ public sealed class RelayServerTests
     public async Task A_hundred_clients_should_hear_each_other_in_both_formats()
     {
         await using var relay = await TestRelay.StartAsync(
-            TestRelay.Lenient with { Relay = new RelaySettings { Codec = MessageFormat.Binary } });
+            TestRelay.Relaxed with { Relay = new RelaySettings { Codec = MessageFormat.Binary } });
         var clients = new List<RawClient>();
         for (var i = 0; i < 100; i++)
             clients.Add(await relay.ConnectAsync());
@@ -95,8 +95,8 @@ public sealed class RelayServerTests
     [Fact]
     public async Task A_document_of_ten_megabytes_should_reach_the_clients_of_all_relays()
     {
-        await using var relay = await TestRelay.StartAsync(TestRelay.Lenient);
-        await using var other = await TestRelay.StartAsync(TestRelay.Lenient, seed: relay);
+        await using var relay = await TestRelay.StartAsync(TestRelay.Relaxed);
+        await using var other = await TestRelay.StartAsync(TestRelay.Relaxed, seed: relay);
         await Poll.UntilAsync(() => relay.Relay.Report.Relays == 1 && other.Relay.Report.Relays == 1, "the relays know each other");
         using var near = await ProtocolClient.ConnectAsync(new Uri($"ws://{relay.Endpoint}"));
         using var far = await ProtocolClient.ConnectAsync(new Uri($"ws://{other.Endpoint}"));
@@ -204,8 +204,8 @@ public sealed class RelayServerTests
     [InlineData(true)]
     public async Task A_compressed_message_of_2_MiB_should_reach_the_clients_of_other_relays(bool isForOne)
     {
-        await using var relay = await TestRelay.StartAsync(TestRelay.Lenient);
-        await using var other = await TestRelay.StartAsync(TestRelay.Lenient, seed: relay);
+        await using var relay = await TestRelay.StartAsync(TestRelay.Relaxed);
+        await using var other = await TestRelay.StartAsync(TestRelay.Relaxed, seed: relay);
         using var receiver = await other.ConnectAsync();
         using var sender = await relay.ConnectAsync();
         await sender.ReadUntilAsync(receiver.Id);
@@ -224,7 +224,7 @@ public sealed class RelayServerTests
     [Fact]
     public async Task Clients_that_break_while_they_are_written_to_should_disturb_nobody()
     {
-        await using var relay = await TestRelay.StartAsync(TestRelay.Lenient);
+        await using var relay = await TestRelay.StartAsync(TestRelay.Relaxed);
         using var steady = await relay.ConnectAsync();
         using var talker = await relay.ConnectAsync();
         for (var i = 0; i < 200; i++)

@@ -12,7 +12,7 @@ public sealed class SlowClientTests
     [Fact]
     public async Task A_stuck_reader_should_lose_broadcasts_while_the_others_get_all_of_them()
     {
-        await using var relay = await TestRelay.StartAsync(TestRelay.Lenient with { QueueBytes = 100_000 });
+        await using var relay = await TestRelay.StartAsync(TestRelay.Relaxed with { QueueBytes = 100_000 });
         using var stuck = await relay.ConnectAsync();
         using var sender = await relay.ConnectAsync();
         using var reader = await relay.ConnectAsync();
@@ -84,7 +84,7 @@ public sealed class SlowClientTests
     [Fact]
     public async Task A_stuck_reader_should_be_closed_with_1013_when_messages_for_it_alone_have_no_room()
     {
-        await using var relay = await TestRelay.StartAsync(TestRelay.Lenient with { QueueBytes = 100_000 });
+        await using var relay = await TestRelay.StartAsync(TestRelay.Relaxed with { QueueBytes = 100_000 });
         using var stuck = await relay.ConnectAsync();
         using var sender = await relay.ConnectAsync();
         var left = sender.ReadUntilAsync("peer:left");
@@ -138,7 +138,7 @@ public sealed class SlowClientTests
     public async Task Clients_that_vanish_while_they_are_sent_to_should_disturb_nobody()
     {
         // The sender reads nothing, so it would answer no ping either.
-        await using var relay = await TestRelay.StartAsync(TestRelay.Lenient);
+        await using var relay = await TestRelay.StartAsync(TestRelay.Relaxed);
         using var sender = await relay.ConnectAsync();
         using var reader = await relay.ConnectAsync();
         for (var i = 0; i < 100; i++)

@@ -25,7 +25,7 @@ internal sealed class TestRelay : IAsyncDisposable
         (_system, _keys, Server, Peer, Relay) = (system, keys, server, peer, relay);
 
     /// <summary>Lets clients send without limit and read late, and other relays be silent, however long a test takes.</summary>
-    public static ClientSettings Lenient { get; } = new()
+    public static ClientSettings Relaxed { get; } = new()
     {
         MessageLimit = null,
         KeepAlive = TimeSpan.FromHours(1),

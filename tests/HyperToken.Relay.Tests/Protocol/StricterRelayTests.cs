@@ -70,7 +70,7 @@ public sealed class StricterRelayTests
     [Fact]
     public async Task A_client_that_reads_no_direct_messages_is_disconnected_and_other_clients_lose_nothing()
     {
-        await using var relay = await RelayUnderTest.StartOwnAsync(TestRelay.Lenient with { QueueBytes = 1 << 16 });
+        await using var relay = await RelayUnderTest.StartOwnAsync(TestRelay.Relaxed with { QueueBytes = 1 << 16 });
         var clients = await relay.ConnectManyAsync(3);
         var text = new string('a', 1 << 14);
 
@@ -96,7 +96,7 @@ public sealed class StricterRelayTests
     [Fact]
     public async Task A_client_that_does_not_read_loses_broadcasts_but_stays_connected()
     {
-        await using var relay = await RelayUnderTest.StartOwnAsync(TestRelay.Lenient with { QueueBytes = 1 << 16 });
+        await using var relay = await RelayUnderTest.StartOwnAsync(TestRelay.Relaxed with { QueueBytes = 1 << 16 });
         var clients = await relay.ConnectManyAsync(3);
         var text = new string('a', 1 << 14);
 

@@ -17,8 +17,8 @@ public sealed class RetryTests
     [Fact]
     public async Task A_relay_makes_pages_wait_while_it_waits_for_its_network()
     {
-        var patient = TestRelay.Lenient.Relay with { AloneTimeout = TimeSpan.FromHours(1) };
-        await using var relay = await TestRelay.StartAsync(TestRelay.Lenient with { Relay = patient });
+        var patient = TestRelay.Relaxed.Relay with { AloneTimeout = TimeSpan.FromHours(1) };
+        await using var relay = await TestRelay.StartAsync(TestRelay.Relaxed with { Relay = patient });
         relay.Peer.LifeCycle.SetCondition(ConditionSource.Bootstrap, SeedKeeper.NotTriedYet, blocksReadiness: true);
         using var http = new HttpClient();
 
@@ -37,8 +37,8 @@ public sealed class RetryTests
     [Fact]
     public async Task A_relay_that_serves_alone_sends_away_only_pages_that_have_another_relay()
     {
-        var impatient = TestRelay.Lenient.Relay with { AloneTimeout = TimeSpan.Zero };
-        await using var relay = await TestRelay.StartAsync(TestRelay.Lenient with { Relay = impatient });
+        var impatient = TestRelay.Relaxed.Relay with { AloneTimeout = TimeSpan.Zero };
+        await using var relay = await TestRelay.StartAsync(TestRelay.Relaxed with { Relay = impatient });
         relay.Peer.LifeCycle.SetCondition(ConditionSource.Bootstrap, SeedKeeper.NotTriedYet, blocksReadiness: true);
         await Poll.UntilAsync(() => relay.Relay.Shared.HasStoppedWaiting, "it serves alone");
         using var http = new HttpClient();
@@ -52,7 +52,7 @@ public sealed class RetryTests
     public async Task A_failed_access_check_refuses_a_newcomer_but_makes_a_member_reconnect()
     {
         await using var relay = await TestRelay.StartAsync(
-            TestRelay.Lenient with { Authorize = _ => throw new InvalidOperationException("The database is down.") });
+            TestRelay.Relaxed with { Authorize = _ => throw new InvalidOperationException("The database is down.") });
         using var page = await ConnectPageAsync(relay);
         await page.AskToEnterAsync("room");
         Assert.Contains("may not enter", await page.NextAsync());
@@ -66,7 +66,7 @@ public sealed class RetryTests
     [Fact]
     public async Task A_member_that_has_lost_its_rights_is_refused_although_the_check_of_the_lobby_has_failed()
     {
-        await using var relay = await TestRelay.StartAsync(TestRelay.Lenient with
+        await using var relay = await TestRelay.StartAsync(TestRelay.Relaxed with
         {
             Authorize = request => request.Code is null ? throw new InvalidOperationException("No lobby.") : new(RoomAccess.None),
         });

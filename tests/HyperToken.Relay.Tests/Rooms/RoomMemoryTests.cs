@@ -8,7 +8,7 @@ namespace HyperToken.Relay.Tests.Rooms;
 public sealed class RoomMemoryTests : IDisposable
 {
     // Kept states may use half of the memory, and a character takes two bytes, so one text needs about 85 % of the space.
-    private static readonly ClientSettings Small = TestRelay.Lenient with { Relay = new() { Rooms = new() { MaxBytes = 240_000 } } };
+    private static readonly ClientSettings Small = TestRelay.Relaxed with { Relay = new() { Rooms = new() { MaxBytes = 240_000 } } };
     private static readonly string Text = new('x', 50_000);
 
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory();

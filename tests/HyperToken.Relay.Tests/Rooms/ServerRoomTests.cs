@@ -22,7 +22,7 @@ public sealed class ServerRoomTests
     [Fact]
     public async Task A_node_without_a_relay_hears_the_room_and_shares_its_state()
     {
-        await using var relay = await TestRelay.StartAsync(TestRelay.Lenient);
+        await using var relay = await TestRelay.StartAsync(TestRelay.Relaxed);
         await using var first = await relay.Peer.JoinRoomAsync(
             "game2345", new RoomOptions { Me = new { Name = "Referee" }, User = "server" });
         await first.SetAsync("score", 41);
@@ -45,7 +45,7 @@ public sealed class ServerRoomTests
     [Fact]
     public async Task A_handler_that_fails_or_falls_behind_still_gets_everything_once()
     {
-        await using var relay = await TestRelay.StartAsync(TestRelay.Lenient with { QueueBytes = 128 << 10 });
+        await using var relay = await TestRelay.StartAsync(TestRelay.Relaxed with { QueueBytes = 128 << 10 });
         var mayGoOn = new TaskCompletionSource();
         await using var slow = await relay.Peer.JoinRoomAsync("room", new RoomOptions
         {
@@ -70,7 +70,7 @@ public sealed class ServerRoomTests
     [Fact]
     public async Task Members_and_their_state_outlast_the_relay()
     {
-        await using var relay = await TestRelay.StartAsync(TestRelay.Lenient);
+        await using var relay = await TestRelay.StartAsync(TestRelay.Relaxed);
         await using var room = await relay.Peer.JoinRoomAsync("room");
         await room.SetAsync("score", 41);
         var id = room.Id;
@@ -87,7 +87,7 @@ public sealed class ServerRoomTests
     public async Task State_that_is_kept_survives_a_restart_and_a_damaged_file_beside_it()
     {
         var folder = Directory.CreateTempSubdirectory();
-        var settings = TestRelay.Lenient with { RoomFolder = folder.FullName };
+        var settings = TestRelay.Relaxed with { RoomFolder = folder.FullName };
         await using (var before = await TestRelay.StartAsync(settings))
         {
             await using var kept = await before.Peer.JoinRoomAsync("Doc 17", new() { IsExact = true, KeepState = TimeSpan.FromHours(1) });
@@ -112,7 +112,7 @@ public sealed class ServerRoomTests
     [InlineData(false)]
     public async Task An_infinite_time_keeps_the_state(bool isWishOfServerCode)
     {
-        await using var relay = await TestRelay.StartAsync(TestRelay.Lenient with
+        await using var relay = await TestRelay.StartAsync(TestRelay.Relaxed with
         {
             Authorize = _ => new(RoomAccess.Full with { KeepState = isWishOfServerCode ? null : Timeout.InfiniteTimeSpan }),
         });
@@ -128,7 +128,7 @@ public sealed class ServerRoomTests
     [Fact]
     public async Task A_broadcast_that_looks_like_signalling_arrives()
     {
-        await using var relay = await TestRelay.StartAsync(TestRelay.Lenient);
+        await using var relay = await TestRelay.StartAsync(TestRelay.Relaxed);
         await using var listener = await relay.Peer.JoinRoomAsync("room", Recording);
         await using var speaker = await relay.Peer.JoinRoomAsync("room");
         await speaker.BroadcastAsync("call", new { Type = "webrtc-offer" });
@@ -142,7 +142,7 @@ public sealed class ServerRoomTests
     [Fact]
     public async Task An_actor_is_told_what_happens_in_its_room()
     {
-        await using var relay = await TestRelay.StartAsync(TestRelay.Lenient);
+        await using var relay = await TestRelay.StartAsync(TestRelay.Relaxed);
         using var inbox = Inbox.Create(relay.Peer.Extension.System);
         await using var heard = await relay.Peer.JoinRoomAsync("room", new() { Receiver = inbox.Receiver });
         await using var other = await relay.Peer.JoinRoomAsync("room", new() { User = "ann" });
@@ -166,7 +166,7 @@ public sealed class ServerRoomTests
     [Fact]
     public async Task The_application_decides_who_enters_and_a_failure_lets_nobody_in()
     {
-        await using var relay = await TestRelay.StartAsync(TestRelay.Lenient with
+        await using var relay = await TestRelay.StartAsync(TestRelay.Relaxed with
         {
             Authorize = request => request.Is("broken") ? throw new InvalidOperationException("The database is down.")
                 : new(request.Is("stage") ? RoomAccess.Read : RoomAccess.None),

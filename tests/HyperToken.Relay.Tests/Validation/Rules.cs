@@ -20,7 +20,7 @@ internal sealed class Rules : IDisposable
 
     public int Cancelled => Volatile.Read(ref _cancelled);
 
-    public ClientSettings Settings => TestRelay.Lenient with { Validator = JudgeAsync, ValidatorTimeout = TimeSpan.FromHours(1) };
+    public ClientSettings Settings => TestRelay.Relaxed with { Validator = JudgeAsync, ValidatorTimeout = TimeSpan.FromHours(1) };
 
     public void Release() => _released.TrySetResult();
 
