@@ -42,7 +42,7 @@ public sealed class StartAndStopTests
     [Fact]
     public async Task A_web_application_with_a_relay_should_answer_its_last_requests_before_the_peer_stops()
     {
-        const string Open = "hypertoken { open = on, broadcast.linger = 200 ms }";
+        const string Open = "hypertoken.open = on, hypertoken.broadcast.linger = 200 ms";
         await using var service = Build(
             $"{NoCluster}, {Open}, akka.coordinated-shutdown.default-phase-timeout = 1 m", _ => { });
         using var outside = ActorSystem.Create("outside", LongTimeouts.Sockets);
