@@ -26,7 +26,7 @@ public sealed class ChartTests
             ("topics", "HyperToken, over Akka.Remote", Ours),
             ("DistributedPubSub", "DistributedPubSub", Theirs),
             ("direct links", "HyperToken, on its own port", Ours),
-            ("NATS", "NATS", Theirs),
+            ("NATS", "NATS with TLS", Theirs),
         ]),
     ];
 
