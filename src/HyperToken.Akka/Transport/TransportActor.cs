@@ -4,6 +4,7 @@ using HyperToken.Actors;
 using HyperToken.Common;
 using HyperToken.Configuration;
 using HyperToken.Overlay;
+using HyperToken.Overlay.Handshake;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Peer;
 using HyperToken.Overlay.Wire;
@@ -223,7 +224,7 @@ internal sealed class TransportActor : UntypedActor, IWithTimers
             return;
         }
 
-        if (FindOpenLink(contact.Id) is { } other)
+        if (FindOpenLink(contact.Id) is { } other && !DuplicateLink.Outranks(channel.Trust, other.Trust))
         {
             // Both peers have dialled, and the other was faster.
             _self.Detach(channel);

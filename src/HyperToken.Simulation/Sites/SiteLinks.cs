@@ -147,7 +147,7 @@ internal sealed class SiteLinks(SitePeer self, SiteNetwork network, RandomSource
             return;
         }
 
-        var verdict = DuplicateLink.Decide(self.Id, (current.Remote, !current.Ends.IsInbound), (link.Remote, !link.Ends.IsInbound));
+        var verdict = DuplicateLink.Decide(self.Id, new(current.Remote, !current.Ends.IsInbound), new(link.Remote, !link.Ends.IsInbound));
         var (kept, closed) = verdict == DuplicateLink.Verdict.Replaces ? (link, current) : (current, link);
         _links[id] = kept;
         Close(closed);

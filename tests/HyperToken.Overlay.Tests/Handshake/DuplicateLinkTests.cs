@@ -1,3 +1,4 @@
+using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Handshake;
 using HyperToken.Overlay.Identity;
 
@@ -16,8 +17,25 @@ public sealed class DuplicateLinkTests
         Assert.False(KeepsOwnDial(Ids[1], new Contact(Ids[0])));
 
         bool KeepsOwnDial(PeerId self, Contact other) =>
-            DuplicateLink.Decide(self, (other, isOwnFirst), (other, !isOwnFirst))
+            DuplicateLink.Decide(self, new(other, isOwnFirst), new(other, !isOwnFirst))
             == (isOwnFirst ? DuplicateLink.Verdict.Redundant : DuplicateLink.Verdict.Replaces);
+    }
+
+    [Theory]
+    [InlineData(true, true)]
+    [InlineData(true, false)]
+    [InlineData(false, true)]
+    [InlineData(false, false)]
+    public void A_link_between_members_should_stay_whoever_has_dialled_and_whichever_opens_first(bool isOutbound, bool isOtherOutbound)
+    {
+        foreach (var (self, remote) in new[] { (Ids[0], new Contact(Ids[1])), (Ids[1], new Contact(Ids[0])) })
+        {
+            var betweenMembers = new DuplicateLink.Candidate(remote, isOutbound, LinkTrust.Cluster);
+            var other = new DuplicateLink.Candidate(remote, isOtherOutbound, LinkTrust.Authenticated);
+
+            Assert.Equal(DuplicateLink.Verdict.Redundant, DuplicateLink.Decide(self, betweenMembers, other));
+            Assert.Equal(DuplicateLink.Verdict.Replaces, DuplicateLink.Decide(self, other, betweenMembers));
+        }
     }
 
     [Fact]
@@ -25,8 +43,8 @@ public sealed class DuplicateLinkTests
     {
         var (here, elsewhere) = (new Contact(Ids[1], "ws://127.0.0.1:1"), new Contact(Ids[1], "ws://127.0.0.1:2"));
 
-        Assert.Equal(DuplicateLink.Verdict.Replaces, DuplicateLink.Decide(Ids[0], (here, false), (here, false)));
-        Assert.Equal(DuplicateLink.Verdict.DuplicateIdentity, DuplicateLink.Decide(Ids[0], (here, false), (elsewhere, false)));
+        Assert.Equal(DuplicateLink.Verdict.Replaces, DuplicateLink.Decide(Ids[0], new(here, false), new(here, false)));
+        Assert.Equal(DuplicateLink.Verdict.DuplicateIdentity, DuplicateLink.Decide(Ids[0], new(here, false), new(elsewhere, false)));
     }
 
     [Theory]
@@ -36,7 +54,7 @@ public sealed class DuplicateLinkTests
     {
         var before = new Contact(Ids[1], "ws://192.168.1.2:1");
 
-        var verdict = DuplicateLink.Decide(Ids[0], (before, wasOutbound), (before.MovedTo("ws://192.168.1.7:1"), false));
+        var verdict = DuplicateLink.Decide(Ids[0], new(before, wasOutbound), new(before.MovedTo("ws://192.168.1.7:1"), false));
 
         Assert.Equal(DuplicateLink.Verdict.Replaces, verdict);
     }

@@ -131,6 +131,8 @@ internal sealed class PeerLinks(
         OnLinkDown(link, reason);
     }
 
+    private static DuplicateLink.Candidate CandidateOf(ILink link) => new(link.Remote, link.IsOutbound, link.Trust);
+
     private StreamLink[] NetworkLinks() =>
         [.. book.Select(contact => book.Find(contact.Id)).OfType<StreamLink>().Where(link => !link.IsInProcess)];
 
@@ -193,7 +195,7 @@ internal sealed class PeerLinks(
     private void KeepOneOf(ILink current, ILink next)
     {
         var verdict = current.IsOpen
-            ? DuplicateLink.Decide(self.Contact.Id, (current.Remote, current.IsOutbound), (next.Remote, next.IsOutbound))
+            ? DuplicateLink.Decide(self.Contact.Id, CandidateOf(current), CandidateOf(next))
             : DuplicateLink.Verdict.Replaces;
         switch (verdict)
         {
