@@ -1,4 +1,3 @@
-using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Identity;
 
 namespace HyperToken.Overlay.Handshake;
@@ -31,7 +30,7 @@ internal static class DuplicateLink
     /// If both peers have dialled, both keep the link that the smaller id dialled. If one has dialled twice, its first link is dead,
     /// unless the second is inbound from another address: see <see cref="Verdict.DuplicateIdentity"/>. The first link is also dead if the
     /// other peer's process dials with a record that has never come over that link, as it does when its machine has a new address.
-    /// Whoever has dialled, a link that <see cref="Outranks"/> the other stays.
+    /// Whoever has dialled, a link between members stays rather than another.
     /// </summary>
     public static Verdict Decide(in PeerId self, Candidate first, Candidate second)
     {
@@ -42,24 +41,18 @@ internal static class DuplicateLink
         if (!first.IsOutbound && !second.IsOutbound && second.Remote.Address != first.Remote.Address)
             return Verdict.DuplicateIdentity;
 
-        if (Outranks(first.Trust, second.Trust))
-            return Verdict.Redundant;
-        if (Outranks(second.Trust, first.Trust))
-            return Verdict.Replaces;
+        // A member that hears of a new node's peer before it hears of the node dials the address for outside peers. That link proves no
+        // membership, so durable topics cannot use it.
+        if (first.IsBetweenMembers != second.IsBetweenMembers)
+            return first.IsBetweenMembers ? Verdict.Redundant : Verdict.Replaces;
 
         var keepsOutbound = self.CompareTo(second.Remote.Id) < 0;
         return first.IsOutbound != second.IsOutbound && first.IsOutbound == keepsOutbound ? Verdict.Redundant : Verdict.Replaces;
     }
 
-    /// <summary>
-    /// Whether only the first of two links proves that both ends are members of one cluster, which durable topics need. A member that hears
-    /// of a new node's peer before it hears of the node dials the address for outside peers, and gets a link without that proof.
-    /// </summary>
-    public static bool Outranks(LinkTrust trust, LinkTrust other) => trust == LinkTrust.Cluster && other != LinkTrust.Cluster;
-
     private static bool IsNewerOfSameProcess(Contact record, Contact other) =>
         record.Sequence > other.Sequence && record.Sequence - other.Sequence < MaxRecordsApart;
 
-    /// <summary>One of the two links.</summary>
-    internal readonly record struct Candidate(Contact Remote, bool IsOutbound, LinkTrust Trust = LinkTrust.None);
+    /// <summary>One of the two links. It is between members if it proves that both ends belong to one cluster.</summary>
+    internal readonly record struct Candidate(Contact Remote, bool IsOutbound, bool IsBetweenMembers = false);
 }

@@ -1,4 +1,3 @@
-using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Handshake;
 using HyperToken.Overlay.Identity;
 
@@ -30,8 +29,8 @@ public sealed class DuplicateLinkTests
     {
         foreach (var (self, remote) in new[] { (Ids[0], new Contact(Ids[1])), (Ids[1], new Contact(Ids[0])) })
         {
-            var betweenMembers = new DuplicateLink.Candidate(remote, isOutbound, LinkTrust.Cluster);
-            var other = new DuplicateLink.Candidate(remote, isOtherOutbound, LinkTrust.Authenticated);
+            var betweenMembers = new DuplicateLink.Candidate(remote, isOutbound, IsBetweenMembers: true);
+            var other = new DuplicateLink.Candidate(remote, isOtherOutbound);
 
             Assert.Equal(DuplicateLink.Verdict.Redundant, DuplicateLink.Decide(self, betweenMembers, other));
             Assert.Equal(DuplicateLink.Verdict.Replaces, DuplicateLink.Decide(self, other, betweenMembers));

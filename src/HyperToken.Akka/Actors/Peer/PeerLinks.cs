@@ -4,6 +4,7 @@ using Akka.Event;
 using HyperToken.Common;
 using HyperToken.Links;
 using HyperToken.Overlay;
+using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Handshake;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Peer;
@@ -131,7 +132,7 @@ internal sealed class PeerLinks(
         OnLinkDown(link, reason);
     }
 
-    private static DuplicateLink.Candidate CandidateOf(ILink link) => new(link.Remote, link.IsOutbound, link.Trust);
+    private static DuplicateLink.Candidate CandidateOf(ILink link) => new(link.Remote, link.IsOutbound, link.Trust == LinkTrust.Cluster);
 
     private StreamLink[] NetworkLinks() =>
         [.. book.Select(contact => book.Find(contact.Id)).OfType<StreamLink>().Where(link => !link.IsInProcess)];
