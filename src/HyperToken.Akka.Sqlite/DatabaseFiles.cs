@@ -24,7 +24,7 @@ internal static class DatabaseFiles
         }
     }
 
-    /// <summary>Restricts the files of an earlier version or a restore. Call it only for a database that is known to be ours.</summary>
+    /// <summary>Makes existing files private, as after a restore. Call it only for a database that is known to be ours.</summary>
     /// <returns>The first warning of <see cref="PrivateFiles.Restrict"/>, or null.</returns>
     public static string? Restrict(string path)
     {

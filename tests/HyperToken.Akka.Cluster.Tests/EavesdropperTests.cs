@@ -3,7 +3,7 @@ using HyperToken.Relay.Tests.Overlay;
 
 namespace HyperToken.Clustering.Tests;
 
-/// <summary>What somebody on the network between two members sees of their topics.</summary>
+/// <summary>An eavesdropper on the network between two members must not be able to read their topics.</summary>
 public sealed class EavesdropperTests
 {
     [Theory]

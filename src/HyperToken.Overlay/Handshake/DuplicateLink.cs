@@ -30,7 +30,7 @@ internal static class DuplicateLink
     /// If both peers have dialled, both keep the link that the smaller id dialled. If one has dialled twice, its first link is dead,
     /// unless the second is inbound from another address: see <see cref="Verdict.DuplicateIdentity"/>. The first link is also dead if the
     /// other peer's process dials with a record that has never come over that link, as it does when its machine has a new address.
-    /// Whoever has dialled, a link between members stays rather than another.
+    /// If only one link is between members, both peers keep that one.
     /// </summary>
     public static Verdict Decide(in PeerId self, Candidate first, Candidate second)
     {
