@@ -4,7 +4,7 @@ using HyperToken.Actors;
 using HyperToken.Common;
 using HyperToken.Configuration;
 using HyperToken.Overlay;
-using HyperToken.Overlay.Broadcast;
+using HyperToken.Overlay.Handshake;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Peer;
 using HyperToken.Overlay.Wire;
@@ -224,8 +224,8 @@ internal sealed class TransportActor : UntypedActor, IWithTimers
             return;
         }
 
-        // A link between members starts beside any other, which it then replaces.
-        if (FindOpenLink(contact.Id) is { } other && (other.Trust == LinkTrust.Cluster || channel.Trust != LinkTrust.Cluster))
+        if (FindOpenLink(contact.Id) is { } other
+            && !DuplicateLink.Outranks(LinkCandidate.OfDialled(channel, contact), LinkCandidate.Of(other)))
         {
             // Both peers have dialled, and the other was faster.
             _self.Detach(channel);

@@ -41,14 +41,20 @@ internal static class DuplicateLink
         if (!first.IsOutbound && !second.IsOutbound && second.Remote.Address != first.Remote.Address)
             return Verdict.DuplicateIdentity;
 
-        // A member that hears of a new node's peer before it hears of the node dials the address for outside peers. That link proves no
-        // membership, so durable topics cannot use it.
-        if (first.IsBetweenMembers != second.IsBetweenMembers)
-            return first.IsBetweenMembers ? Verdict.Redundant : Verdict.Replaces;
+        if (Outranks(first, second))
+            return Verdict.Redundant;
+        if (Outranks(second, first))
+            return Verdict.Replaces;
 
         var keepsOutbound = self.CompareTo(second.Remote.Id) < 0;
         return first.IsOutbound != second.IsOutbound && first.IsOutbound == keepsOutbound ? Verdict.Redundant : Verdict.Replaces;
     }
+
+    /// <summary>
+    /// Whether a link stays beside another, whichever came first. A member that hears of a new node's peer before it hears of the node
+    /// dials the address for outside peers. That link proves no membership, so durable topics cannot use it.
+    /// </summary>
+    public static bool Outranks(Candidate link, Candidate other) => link.IsBetweenMembers && !other.IsBetweenMembers;
 
     private static bool IsNewerOfSameProcess(Contact record, Contact other) =>
         record.Sequence > other.Sequence && record.Sequence - other.Sequence < MaxRecordsApart;

@@ -132,8 +132,6 @@ internal sealed class PeerLinks(
         OnLinkDown(link, reason);
     }
 
-    private static DuplicateLink.Candidate CandidateOf(ILink link) => new(link.Remote, link.IsOutbound, link.Trust == LinkTrust.Cluster);
-
     private StreamLink[] NetworkLinks() =>
         [.. book.Select(contact => book.Find(contact.Id)).OfType<StreamLink>().Where(link => !link.IsInProcess)];
 
@@ -196,7 +194,7 @@ internal sealed class PeerLinks(
     private void KeepOneOf(ILink current, ILink next)
     {
         var verdict = current.IsOpen
-            ? DuplicateLink.Decide(self.Contact.Id, CandidateOf(current), CandidateOf(next))
+            ? DuplicateLink.Decide(self.Contact.Id, LinkCandidate.Of(current), LinkCandidate.Of(next))
             : DuplicateLink.Verdict.Replaces;
         switch (verdict)
         {
