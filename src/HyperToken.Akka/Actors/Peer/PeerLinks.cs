@@ -4,7 +4,6 @@ using Akka.Event;
 using HyperToken.Common;
 using HyperToken.Links;
 using HyperToken.Overlay;
-using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Handshake;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Peer;
