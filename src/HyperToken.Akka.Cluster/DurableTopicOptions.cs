@@ -12,10 +12,13 @@ public sealed record DurableTopicOptions(string Topic)
     public int? Copies { get; init; }
 
     /// <summary>
-    /// The number of copies without which a publish call is refused, even if the cluster has fewer members: by default 1, so that a single
-    /// process works. Use 2 in a production cluster, where a node that is alone has lost the others.
+    /// The number of copies without which a publish call is refused, even if the cluster has fewer members: by default 2, or 1 if
+    /// <see cref="Copies"/> is 1 or in a single process.
     /// </summary>
     public int? MinCopies { get; init; }
+
+    /// <summary>Whether messages are accepted although no node has a log file. A stop of all nodes then loses them.</summary>
+    public bool InMemory { get; init; }
 
     /// <summary>How long confirmed messages stay; by default as long as broadcasts. Unconfirmed ones stay whatever their age.</summary>
     public TimeSpan? KeepFor { get; init; }

@@ -118,7 +118,7 @@ public sealed class HyperTokenExtension : IExtension
     /// <exception cref="ArgumentException">The id does not belong to the key, or the address is invalid or too long.</exception>
     /// <exception cref="ClaimFileException">The file in which the peer should keep claims cannot be used.</exception>
     /// <exception cref="LogFileException">The log file cannot be used.</exception>
-    /// <exception cref="HyperTokenConfigurationException">The settings declare durable topics, which need a cluster.</exception>
+    /// <exception cref="HyperTokenConfigurationException">Durable topics lack a cluster, or a single process lacks their file.</exception>
     public async Task<HyperTokenPeer> StartPeerAsync(PeerOptions? options = null)
     {
         options ??= new PeerOptions();
@@ -126,6 +126,9 @@ public sealed class HyperTokenExtension : IExtension
         settings.Warnings.WriteTo(LimitLog);
         if (options.Cluster is null && settings.Log.DurableTopics.Count > 0)
             throw DurableTopicsSetting.NeedsCluster();
+        if (options.Cluster is { IsSingleProcess: true } && settings.Log.Path is null
+            && settings.Log.DurableTopics.FirstOrDefault(topic => !topic.IsInMemory) is { } onDisk)
+            throw DurableTopicsSetting.NeedsFile(onDisk);
 
         var keys = options.Keys ?? (options.Address is null ? null : KeyPair.Generate());
         if (keys is not null && options.Id is { } id && id != keys.Id)
@@ -245,7 +248,13 @@ public sealed class HyperTokenExtension : IExtension
         return settings with
         {
             Link = settings.Link with { IsInClosedCluster = isInClosedCluster, HasOnlyClusterAddress = advertisesClusterAddress },
-            Log = settings.Log with { DrainTimeout = DrainPhase.HandlerTimeFor(settings, System, LimitLog) },
+            Log = settings.Log with
+            {
+                DrainTimeout = DrainPhase.HandlerTimeFor(settings, System, LimitLog),
+                DurableTopics = options.Cluster is { IsSingleProcess: true }
+                    ? [.. settings.Log.DurableTopics.Select(topic => topic.ForSingleProcess())]
+                    : settings.Log.DurableTopics,
+            },
             Publish = options.Cluster is null
                 ? settings.Publish
                 : settings.Publish.ForCluster(settings.Link.QueueFrames, settings.Link.QueueBytes),

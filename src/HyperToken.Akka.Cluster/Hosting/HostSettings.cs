@@ -126,6 +126,7 @@ internal sealed class HostSettings
         ["replicas"] = topic?.Replicas,
         ["copies"] = topic?.Copies,
         ["min-copies"] = topic?.MinCopies,
+        ["in-memory"] = topic?.InMemory,
         ["keep-for"] = HoconOf(topic?.KeepFor),
         ["keep-bytes"] = topic?.KeepBytes,
     }.Where(option => option.Value is not null).ToDictionary();

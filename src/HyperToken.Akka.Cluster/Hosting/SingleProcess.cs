@@ -54,7 +54,7 @@ internal static class SingleProcess
         {
             system.Log.Warning(
                 "The durable topic '{Topic}' will refuse every message: it needs {Copies} copies (MinCopies), and a single process keeps "
-                + "one. Set MinCopies only where the application forms a cluster.",
+                + "one. Remove MinCopies: a cluster needs two copies by default.",
                 topic.Name, topic.MinCopies);
         }
     }

@@ -15,7 +15,8 @@ internal static class DurableTopicsSetting
     private const string Entry = "entry";
     private const string Example = """a list such as ["orders", {topic = "invoices.>", replicas = 5}]""";
 
-    public static IReadOnlyList<string> Options { get; } = ["topic", "replicas", "copies", "min-copies", "keep-for", "keep-bytes"];
+    public static IReadOnlyList<string> Options { get; } =
+        ["topic", "replicas", "copies", "min-copies", "in-memory", "keep-for", "keep-bytes"];
 
     public static IReadOnlyList<DurableDeclaration> Read(Config config)
     {
@@ -39,6 +40,10 @@ internal static class DurableTopicsSetting
     public static HyperTokenConfigurationException NeedsCluster() => Invalid(
         "set for a peer outside a cluster",
         "durable topics in an Akka cluster, if only of one node. Start the peer with AddHyperToken, ClusterPeer.StartAsync or --cluster");
+
+    public static HyperTokenConfigurationException NeedsFile(DurableDeclaration topic) => Invalid(
+        $"'{topic.Name}' in a single process without a log file, whose stop would lose the accepted messages",
+        "hypertoken.log.path (LogPath) with the package HyperToken.Akka.Sqlite, or the topic's in-memory = on (InMemory)");
 
     private static IEnumerable<DurableDeclaration> ReadEntries(HoconValue? value)
     {
@@ -68,9 +73,9 @@ internal static class DurableTopicsSetting
 
         var reader = new SettingsReader(entry.AtKey(Entry), Entry);
         var replicas = Option("replicas", name => reader.Int(name, 1, LogFrame.MaxReplicas)) ?? topic.Replicas;
-        var minCopies = Option("min-copies", name => reader.Int(name, 1, LogFrame.MaxReplicas)) ?? topic.MinCopies;
+        var minCopies = Option("min-copies", name => reader.Int(name, 1, LogFrame.MaxReplicas));
         var copies = Option("copies", name => reader.Int(name, 1, LogFrame.MaxReplicas))
-            ?? Math.Max(minCopies, Math.Min(topic.Copies, replicas));
+            ?? Math.Max(minCopies ?? 1, Math.Min(topic.Copies, replicas));
         if (minCopies > copies)
             throw Invalid($"'{topic.Name}' with min-copies {minCopies} and copies {copies}", "min-copies of at most copies");
         if (copies > replicas)
@@ -80,14 +85,15 @@ internal static class DurableTopicsSetting
         if (double.TryParse(reader.Text("keep-for"), CultureInfo.InvariantCulture, out _))
             throw Invalid($"'{topic.Name}' with a keep-for that has no unit", "a duration such as 30 s or 7 d");
 
-        return topic with
+        var declaration = topic with
         {
             Replicas = replicas,
             Copies = copies,
-            MinCopies = minCopies,
+            IsInMemory = Option("in-memory", reader.Flag) ?? false,
             KeepFor = Option("keep-for", _ => LogSection.ReadKeepFor(reader)),
             KeepBytes = Option("keep-bytes", _ => LogSection.ReadKeepBytes(reader)),
         };
+        return minCopies is { } wanted ? declaration with { MinCopies = wanted } : declaration;
 
         T? Option<T>(string name, Func<string, T> read)
             where T : struct

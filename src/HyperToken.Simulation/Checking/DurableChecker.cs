@@ -9,6 +9,7 @@ namespace HyperToken.Simulation.Checking;
 internal sealed class DurableChecker(ServiceHistory history)
 {
     public const string AcceptedIsCopied = "an accepted durable message has two copies";
+    public const string AcceptedIsOnDisk = "an accepted durable message is in a file";
     public const string NoLoss = "no durable message is lost while one of its copies survives";
     public const string StopLosesNothing = "a graceful stop loses no durable message";
     public const string LossIsReported = "a node that stops with last copies says so";
@@ -22,12 +23,14 @@ internal sealed class DurableChecker(ServiceHistory history)
     /// <summary>A node that has been a member for this long is known to the others.</summary>
     private static readonly TimeSpan JoinTime = TimeSpan.FromSeconds(1);
 
-    public void OnAccepted(MessageHistory message, int neededCopies, Instant at)
+    public void OnAccepted(MessageHistory message, int neededCopies, bool needsFile, Instant at)
     {
         var copies = message.Copies!;
         copies.Needed = neededCopies;
         if (copies.Made < neededCopies)
             history.RecordViolation(AcceptedIsCopied, at, $"{message} has {copies.Made} of {neededCopies}");
+        if (needsFile && copies.Holders.All(holder => holder.File is null))
+            history.RecordViolation(AcceptedIsOnDisk, at, $"{message} is only in memory");
     }
 
     public void OnReleased(MessageHistory message, ProcessHistory replica, Instant at)

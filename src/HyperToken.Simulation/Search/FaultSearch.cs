@@ -77,16 +77,19 @@ public sealed class FaultSearch
         var deployed = new RandomDeployedService(scenario.Seed);
         var disks = new RandomDiskService(scenario.Seed);
         var stalled = new RandomStalledService(scenario.Seed);
+        var dwindling = new RandomDwindlingService(scenario.Seed);
         plain.Run();
         durable.Run();
         deployed.Run();
         disks.Run();
         stalled.Run();
+        dwindling.Run();
         return FindingsOf(plain.Service, $"service [{plain}]")
             .Concat(FindingsOf(durable.Service, $"durable service [{durable}]"))
             .Concat(FindingsOf(deployed.Service, $"deployed service [{deployed}]"))
             .Concat(FindingsOf(disks.Service, $"service with bad disks [{disks}]"))
-            .Concat(FindingsOf(stalled.Service, $"small service with stalls [{stalled}]"));
+            .Concat(FindingsOf(stalled.Service, $"small service with stalls [{stalled}]"))
+            .Concat(FindingsOf(dwindling.Service, $"dwindling service [{dwindling}]"));
 
         IEnumerable<FaultFinding> FindingsOf(Services.SimulatedService service, string name) => service.History.Violations.Select(
             each => new FaultFinding(scenario.Seed, each.Key, $"{each.Value}, in the seed's {name}", scenario));

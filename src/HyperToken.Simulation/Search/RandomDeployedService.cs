@@ -30,13 +30,13 @@ internal sealed class RandomDeployedService
         // A single replica has no second copy that could outlast a stop which runs out of time.
         _isBacklogLarge = replicas > 1 && _dice.Chance(40);
         var keepBytes = _isBacklogLarge && _dice.Chance(40) ? (long?)(LargeBacklog * LargeOrderBytes * _dice.OneOf(1, 1.2, 2)) : null;
-        _orders = new DurableDeclaration(Orders) { Replicas = replicas, Copies = copies, KeepBytes = keepBytes };
+        var hasFiles = _dice.Chance(50);
+        _orders = new DurableDeclaration(Orders) { Replicas = replicas, Copies = copies, KeepBytes = keepBytes, IsInMemory = !hasFiles };
         var settings = new LogSettings { DurableTopics = [_orders] };
         Service = new SimulatedService(_dice.Random.NextBits())
         {
             LogSettings = _isBacklogLarge ? settings with { ReplayBytesPerSecond = SlowBytesPerSecond } : settings,
         };
-        var hasFiles = _dice.Chance(50);
         for (var nodes = _dice.OneOf(3, 3, 4, 5); nodes > 0; nodes--)
             Service.AddNode(isMember: true, hasFiles);
 

@@ -33,8 +33,11 @@ internal sealed class RandomDurableService
     {
         _dice = new Dice(new RandomSource(seed ^ StatelessRandom.Salt("durable")));
         var (replicas, copies) = _dice.OneOf((2, 2), (3, 2), (3, 2), (3, 2), (3, 3));
+        _filePercent = _dice.OneOf(0, 40, 100);
         _orders = new DurableDeclaration(Orders)
         {
+            // Where only some nodes get a file, the last of those may be removed.
+            IsInMemory = _filePercent < 100,
             Replicas = replicas,
             Copies = copies,
             KeepBytes = _dice.OneOf(32 << 10, 1 << 20, 64 << 20),
@@ -52,7 +55,6 @@ internal sealed class RandomDurableService
             LinkTimeout = TimeSpan.FromSeconds(40),
         };
 
-        _filePercent = _dice.OneOf(0, 40, 100);
         for (var nodes = _dice.Chance(2) ? 10 + _dice.Random.Next(20) : _dice.OneOf(3, 3, 4, 5, 7); nodes > 0; nodes--)
             Service.AddNode(isMember: true, hasFile: _dice.Chance(_filePercent));
         _faults = new RandomFaults(Service, _dice, (node, bytes) => node.Process.Application.Publish(bytes)) { ExpelledNodesRunOn = true };

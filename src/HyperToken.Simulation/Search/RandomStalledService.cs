@@ -33,13 +33,14 @@ internal sealed class RandomStalledService
     public RandomStalledService(ulong seed)
     {
         _dice = new Dice(new RandomSource(seed ^ StatelessRandom.Salt("stalled")));
-        _orders = new DurableDeclaration(Orders) { MinCopies = _dice.OneOf(1, 2) };
+        var hasFiles = _dice.Chance(70);
+        var orders = new DurableDeclaration(Orders) { IsInMemory = !hasFiles };
+        _orders = _dice.Chance(30) ? orders with { MinCopies = 1 } : orders;
         var settings = new LogSettings { DurableTopics = [_orders] };
         Service = new SimulatedService(_dice.Random.NextBits())
         {
             LogSettings = _dice.Chance(40) ? settings with { ReplayBytesPerSecond = SlowBytesPerSecond } : settings,
         };
-        var hasFiles = _dice.Chance(70);
         for (var nodes = _dice.OneOf(2, 3); nodes > 0; nodes--)
             Service.AddNode(isMember: true, hasFiles);
 

@@ -28,6 +28,9 @@ internal sealed class ServiceNode(SimulatedService service, string label, bool i
     /// <summary>False for a node that runs a release without the log protocol.</summary>
     public bool SupportsLog { get; set; } = true;
 
+    /// <summary>Whether its next process forms a cluster of its own, as a first seed node does that reaches no other.</summary>
+    public bool FormsOwnCluster { get; set; }
+
     /// <summary>If set, the node is hostile: this action tampers with each log message before it is sent.</summary>
     public Action<LogMessage>? Tamper { get; set; }
 

@@ -108,14 +108,21 @@ internal sealed class SimulatedApplication(SimulatedService service, SimulatedPr
         service.WriteTrace(process.History, $"{message} {outcome} {reason}");
         message.IsRefused = outcome is DurableOutcome.Refused or DurableOutcome.FileFailed;
         if (outcome == DurableOutcome.Accepted)
-            service.History.Durable.OnAccepted(message, NeededCopiesOf(call.Declaration), service.Now);
+            CheckCopies(message);
         if (outcome == DurableOutcome.NotDurableYet)
             Queue(message, call.Object, call.Route.Fallback);
         else
             message.End(outcome == DurableOutcome.Accepted ? null : new InvalidOperationException(reason));
     }
 
-    private int NeededCopiesOf(DurableDeclaration topic) => Math.Clamp(process.MemberCount, topic.MinCopies, topic.Copies);
+    /// <summary>A publisher that lacks the declaration has to keep the promise of those that have it.</summary>
+    private void CheckCopies(Publication message)
+    {
+        var topic = service.Processes.Values.Prepend(process).SelectMany(each => each.DurableTopics)
+            .First(each => each.Covers(message.Topic));
+        var neededCopies = Math.Clamp(process.MemberCount, topic.MinCopies, topic.Copies);
+        service.History.Durable.OnAccepted(message, neededCopies, needsFile: !topic.IsInMemory, service.Now);
+    }
 
     private static byte[] PayloadOf(Publication message, PublishRoute route)
     {

@@ -27,6 +27,12 @@ internal sealed class SimulatedCluster(SimulatedService service)
 
     public void Join(SimulatedProcess process)
     {
+        if (process.Node.FormsOwnCluster)
+        {
+            service.After(GossipInterval, () => process.OnClusterMembers(others: [], unreachable: []));
+            return;
+        }
+
         service.After(GossipInterval, () => _joining.Add(process));
         if (!_gossips)
             Gossip();

@@ -62,6 +62,7 @@ internal static class Launcher
 
         Process StartNode(int index, int clusterPort) => Start(
             "service", $"node {index + 1}", $"--urls={urls[index]}", $"--HyperToken:Address={AsWebSocket(urls[index])}",
+            $"--HyperToken:Log:Path={Path.Combine(folder.FullName, $"log-{index + 1}.db")}",
             $"--cluster-port={clusterPort}", $"--seeds=127.0.0.1:{port + 3}", "--akka-log=ERROR");
 
         void OnStopSignal(PosixSignalContext signal)

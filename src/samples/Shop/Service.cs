@@ -31,8 +31,8 @@ internal static class Service
                 hypertoken { strategy = hybrid, supernode.permanent = on }
                 hypertoken.relay.public-lobby = on    # the demo's page shows the orders to anybody
                 hypertoken.topics.durable = [
-                  { topic = {{Order.Topic}}, min-copies = 2, keep-bytes = 256 MiB },
-                  { topic = {{Reminders.Topic}}, min-copies = 2, keep-bytes = 16 MiB }
+                  { topic = {{Order.Topic}}, keep-bytes = 256 MiB },
+                  { topic = {{Reminders.Topic}}, keep-bytes = 16 MiB }
                 ]
                 {{settings.ClusterHocon()}}
                 {{settings.SecretHocon()}}

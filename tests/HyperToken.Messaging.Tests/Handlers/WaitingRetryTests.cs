@@ -128,7 +128,7 @@ public sealed class WaitingRetryTests : HandlerTest
     public void The_cursor_should_fit_into_a_frame_with_as_many_scattered_messages_as_may_wait()
     {
         const int Count = 2 * (DeliveryWindow.MaxFailing - 1);
-        Service.LogSettings = new() { DurableTopics = [new(SimulatedService.Topic)] };
+        Service.LogSettings = new() { DurableTopics = [new(SimulatedService.Topic) { IsInMemory = true }] };
         Member();
         var node = Member();
         var subscriber = Handle(node, isGroup: true, new SimulatedHandler
@@ -179,7 +179,7 @@ public sealed class WaitingRetryTests : HandlerTest
     {
         // Failed messages may have 4 MiB.
         Service.PeerSettings = Service.PeerSettings with { MemoryShare = new MemoryShare(Reduction: 15.0 / 16) };
-        Service.LogSettings = new() { DurableTopics = isDurable ? [new(SimulatedService.Topic)] : [] };
+        Service.LogSettings = new() { DurableTopics = isDurable ? [new(SimulatedService.Topic) { IsInMemory = true }] : [] };
         var member = Handle(Member(hasFile), isGroup: true, Postponing(300, seconds: 30));
         PublishInBatches(300, bytes: 20_000);
         PublishObjects(Publisher, Later);
@@ -194,7 +194,7 @@ public sealed class WaitingRetryTests : HandlerTest
     [Fact]
     public void A_node_that_is_no_replica_should_fetch_postponed_messages_again()
     {
-        Service.LogSettings = new() { DurableTopics = [new(SimulatedService.Topic)] };
+        Service.LogSettings = new() { DurableTopics = [new(SimulatedService.Topic) { IsInMemory = true }] };
         var nodes = Enumerable.Range(0, 4).Select(index => Member(hasFile: index < 3)).ToArray();
         Run(10);
         var subscriber = Handle(nodes[3], isGroup: false, new SimulatedHandler
@@ -214,7 +214,7 @@ public sealed class WaitingRetryTests : HandlerTest
     [Fact]
     public void A_postponed_message_that_no_node_has_any_more_should_be_a_gap_and_come_when_a_file_returns()
     {
-        Service.LogSettings = new() { DurableTopics = [new(SimulatedService.Topic)] };
+        Service.LogSettings = new() { DurableTopics = [new(SimulatedService.Topic) { IsInMemory = true }] };
         var nodes = Enumerable.Range(0, 4).Select(index => Member(hasFile: index < 3)).ToArray();
         Run(10);
         var subscriber = Handle(nodes[3], isGroup: false, Postponing(count: 2, seconds: 300));

@@ -25,8 +25,11 @@ public abstract class OrdersTest : ServiceTest
 
     private protected static DurableTopicReport TopicOf(ServiceNode node) => ReportOf(node).DurableTopics[0];
 
+    /// <summary>Declares topics that also work where no node has a file.</summary>
     private protected void Declare(params DurableDeclaration[] topics) =>
-        Service.LogSettings = Service.LogSettings with { DurableTopics = topics };
+        Service.LogSettings = Service.LogSettings with { DurableTopics = [.. topics.Select(topic => topic with { IsInMemory = true })] };
+
+    private protected void DeclareOrdersWithDefaults() => Service.LogSettings = Service.LogSettings with { DurableTopics = [new(Orders)] };
 
     private protected void DeclareOrdersIf(bool isDurable) => Declare(isDurable ? [new DurableDeclaration(Orders)] : []);
 

@@ -250,18 +250,10 @@ public sealed class NetworkStatus : IStatusCompanion
             LifeCycle = report.LifeCycle,
             Validation = ValidationStatus.Of(validator, report.Validation.Bans),
             Troubles = [.. new EnvironmentHealth(_peer, report).Problems()],
-            Advice = _peer.Log.Cluster is { } cluster
-                ? [.. cluster.Advise(), .. AdviseOnCopies(cluster), .. AdviseOnGroups(listeners)]
-                : [],
+            Advice = _peer.Log.Cluster is { } cluster ? [.. cluster.Advise(), .. AdviseOnGroups(listeners)] : [],
             SecretFingerprints = [.. _peer.Connections.Admission?.Secret?.Fingerprints ?? []],
         };
     }
-
-    private IEnumerable<string> AdviseOnCopies(ICluster cluster) => _peer.Settings.Log.DurableTopics
-        .Where(topic => topic is { MinCopies: 1, Copies: > 1 } && !cluster.IsSingleProcess)
-        .Take(1)
-        .Select(topic => $"A node that forms a cluster of its own accepts messages for '{topic.Name}' with one copy, and may lose them. "
-            + "Give the durable topics min-copies = 2 (MinCopies).");
 
     private IEnumerable<string> AdviseOnGroups(ListenerInfo[] listeners) => listeners
         .Where(each => each.Registration.Kind == RegistrationKind.Member)

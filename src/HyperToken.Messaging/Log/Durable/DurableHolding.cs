@@ -43,7 +43,7 @@ internal sealed class DurableHolding(LogContext context, StreamCatalog catalog, 
             IsCounting = (!members.IsKnown && holding.LastCopies > 0) || Topics.Any(HasUnsentRetiredStreams),
             Missing = missing,
             SilentNode = missing > 0 && !members.Listed.Any(member => member.IsStaying) ? SilentMember : null,
-            NeededBecause = WhyNeeded(othersStaying: members.Listed.Count(member => member.IsStaying)),
+            NeededBecause = WhyNeeded(Array.FindAll(members.Listed, member => member.IsStaying), unlinked: 0),
             History = missing - unplaced.Sum(each => each.Key.Unconfirmed(each.Value).Count),
             Obstacle = Topics.SelectMany(topic => SuccessorsOf(topic).Where(each => each.CopyOf(topic).IsFull), (topic, member) =>
                 $"'{topic.Name}' is full on {member.Name}").FirstOrDefault(),
@@ -92,16 +92,23 @@ internal sealed class DurableHolding(LogContext context, StreamCatalog catalog, 
             LastCopies = streams.Sum(stream => WithoutOtherCopy(stream, stream.Unconfirmed(Own(stream, lastOf))).Count),
             Successors = FindSuccessors(hasMessages: streams is not []),
             Partners = [.. members.Partners],
-            NeededBecause = WhyNeeded(othersStaying: members.Count - 1),
+            NeededBecause = WhyNeeded(members.Listed, unlinked: members.Count - 1 - members.Listed.Length),
         };
     }
 
     /// <summary>A topic that needs only one copy has nobody left to refuse when its last node stops.</summary>
-    private string? WhyNeeded(int othersStaying) =>
-        catalog.DurableTopics.MaxBy(topic => topic.Declaration.MinCopies)?.Declaration is { MinCopies: > 1 } topic
-        && othersStaying < topic.MinCopies
-            ? $"'{topic.Name}' refuses all messages with fewer than {topic.MinCopies} nodes (min-copies), and {othersStaying} would stay"
+    private string? WhyNeeded(DurableMember[] staying, int unlinked)
+    {
+        DurableDeclaration[] declared = [.. catalog.DurableTopics.Where(members.IsDeclaredByAny).Select(topic => topic.Declaration)];
+        var count = staying.Length + unlinked;
+        if (declared.MaxBy(topic => topic.MinCopies) is { MinCopies: > 1 } topic && count < topic.MinCopies)
+            return $"'{topic.Name}' refuses all messages with fewer than {topic.MinCopies} nodes (min-copies), and {count} would stay";
+
+        var hasOnlyFile = storage.IsFile && count > 0 && unlinked == 0 && Array.TrueForAll(staying, each => each.Profile?.HasFile == false);
+        return hasOnlyFile && Array.Find(declared, each => !each.IsInMemory) is { } onDisk
+            ? $"'{onDisk.Name}' refuses all messages without a log file, and no other node has one"
             : null;
+    }
 
     private RangeSet WithoutOtherCopy(DurableStream stream, RangeSet messages) => members.Listed.Where(member => member.IsStaying)
         .Aggregate(messages, (last, member) => last.IsEmpty ? last : last.Except(CopiesAt(member, stream)).Except(member.HeldOf(stream)));

@@ -54,6 +54,10 @@ internal sealed class DurableMembers(LogContext context, LogPartners partners, L
 
     public DurableMember? Find(LogPeer peer) => _members.GetValueOrDefault(peer);
 
+    /// <summary>Whether this node or a listed member declares a topic.</summary>
+    public bool IsDeclaredByAny(DurableTopic topic) =>
+        topic.IsDeclared || Array.Exists(Listed, member => member.DeclarationOf(topic)?.IsDeclared == true);
+
     /// <summary>Returns the messages that this node or a responsive member is known to hold.</summary>
     public RangeSet AvailableOf(DurableStream stream) => All.Where(member => member.IsResponsive)
         .Select(member => member.CopyOf(stream.Topic).Held.GetValueOrDefault(stream)).OfType<RangeSet>()

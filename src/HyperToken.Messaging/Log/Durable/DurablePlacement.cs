@@ -14,7 +14,6 @@ internal sealed class DurablePlacement(LogContext context, StreamCatalog catalog
     private readonly Dictionary<DurableTopic, DurableTopicReport> _reports = [];
     private MemberProfile _profile = new();
     private bool _hasSeenFiles;
-    private bool _hasWarnedOfMemory;
     private (int Count, int Outdated, int Topics) _placedFor;
 
     /// <summary>Returns the parts of a topic's report that follow from the members.</summary>
@@ -26,8 +25,7 @@ internal sealed class DurablePlacement(LogContext context, StreamCatalog catalog
     /// <summary>
     /// Whether a topic is declared or holds messages. Otherwise it is passed on to nobody, and ends with the running nodes.
     /// </summary>
-    public bool IsInUse(DurableTopic topic) =>
-        topic.IsDeclared || topic.Bytes > 0 || members.Listed.Any(member => member.DeclarationOf(topic)?.IsDeclared == true);
+    public bool IsInUse(DurableTopic topic) => topic.Bytes > 0 || members.IsDeclaredByAny(topic);
 
     public void Update(bool isDraining, bool isStopping)
     {
@@ -62,8 +60,7 @@ internal sealed class DurablePlacement(LogContext context, StreamCatalog catalog
             topic.HasResigned = hasResigned;
             if (topic.IsActive && members.IsKnown)
                 Place(topic);
-            if (topic.IsActive)
-                WarnOnceWithoutFiles(topic);
+            WarnWithoutFiles(topic);
             Compare(topic);
         }
 
@@ -126,18 +123,16 @@ internal sealed class DurablePlacement(LogContext context, StreamCatalog catalog
         topic.KeepBytes = storage.IsFile ? declared ?? context.Settings.KeepBytes
             : _hasSeenFiles ? Math.Min(declared ?? memory, memory)
             : declared ?? memory;
-        if (_hasSeenFiles && !topic.IsBesideFiles && !_profile.IsDraining)
-            context.Warn(nameof(SetBudget), "No member with a log file is left, so new durable messages are kept only in memory.");
     }
 
-    private void WarnOnceWithoutFiles(DurableTopic topic)
+    private void WarnWithoutFiles(DurableTopic topic)
     {
-        if (storage.IsFile || _hasSeenFiles || _hasWarnedOfMemory || !members.AllRespond)
-            return;
-
-        _hasWarnedOfMemory = true;
-        context.Warn(nameof(WarnOnceWithoutFiles), $"The durable topic '{topic.Name}' is only in memory, because no member has a log file. "
-            + "Its messages are lost if all nodes stop, or if most of them crash. Set hypertoken.log.path (LogPath).");
+        if (!storage.IsFile && !topic.IsBesideFiles && members.AllRespond && !_profile.IsDraining
+            && topic is { IsDeclared: true, Declaration.IsInMemory: false })
+        {
+            context.Warn(nameof(WarnWithoutFiles), $"The durable topic '{topic.Name}' will refuse messages, because no member has a log "
+                + "file. Set hypertoken.log.path (LogPath), or declare the topic with in-memory = on (InMemory).");
+        }
     }
 
     private void Place(DurableTopic topic)

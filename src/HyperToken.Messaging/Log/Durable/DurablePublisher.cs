@@ -52,6 +52,9 @@ internal sealed class DurablePublisher(
 
     private int NeededCopies => Math.Clamp(members.Count, topic.Declaration.MinCopies, topic.Declaration.Copies);
 
+    /// <summary>Whether a message has to wait for another node's file. Copies in memory would not survive a stop of all nodes.</summary>
+    private bool NeedsOtherFile => !storage.IsFile && (!topic.Declaration.IsInMemory || topic.HasOtherReplicaWithFile);
+
     public void Add(IDurableCall request)
     {
         var call = new Call(request) { Deadline = context.Now + context.Publish.MaxWait };
@@ -68,11 +71,18 @@ internal sealed class DurablePublisher(
     public string? FindLackOfMembers()
     {
         if (members.Count < topic.Declaration.MinCopies)
-            return $"it needs {topic.Declaration.MinCopies} copies (min-copies), and this node's cluster has fewer members";
+        {
+            return $"it needs {topic.Declaration.MinCopies} copies, and this node's cluster has fewer members. Start more nodes, "
+                + "or accept the risk of fewer copies with the topic's min-copies (MinCopies)";
+        }
 
         // The cluster is about to expel the smaller side of a partition, with all copies that were made there.
-        return 2 * members.ResponsiveCount <= members.Count || 1 + topic.OtherReplicas.Length < NeededCopies
-            ? $"only {members.ResponsiveCount} of {members.Count} members respond, or the others take no copies"
+        if (2 * members.ResponsiveCount <= members.Count || 1 + topic.OtherReplicas.Length < NeededCopies)
+            return $"only {members.ResponsiveCount} of {members.Count} members respond, or the others take no copies";
+
+        return NeedsOtherFile && !topic.HasOtherReplicaWithFile
+            ? "no member with a log file takes copies. Set hypertoken.log.path (LogPath), "
+                + "or accept that a stop of all nodes loses the messages, with the topic's in-memory = on (InMemory)"
             : null;
     }
 
@@ -268,8 +278,8 @@ internal sealed class DurablePublisher(
         var last = ahead.Select(each => each.Appends.Kept.Last).Concat(isOwnCopyKept ? [_numbered] : [])
             .OrderDescending().ElementAtOrDefault(NeededCopies - 1);
 
-        // A replica without a file responds first, and two copies in memory would not survive a stop of all nodes.
-        if (!storage.IsFile && topic.HasOtherReplicaWithFile)
+        // A replica without a file responds first.
+        if (NeedsOtherFile)
             last = Math.Min(last, ahead.Where(each => each.HasFile).Select(each => each.Appends.Kept.Last).DefaultIfEmpty().Max());
 
         var accepted = new List<OwnObject>();

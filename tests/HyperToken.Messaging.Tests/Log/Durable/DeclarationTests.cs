@@ -106,9 +106,9 @@ public sealed class DeclarationTests : OrdersTest
     }
 
     [Fact]
-    public void A_cluster_of_one_should_accept_with_one_copy_and_say_so()
+    public void A_cluster_of_one_should_accept_with_one_copy_if_asked_to_and_say_so()
     {
-        DeclareOrdersIf(true);
+        Declare(new DurableDeclaration(Orders) { MinCopies = 1 });
         var node = Member();
         Order(node, 3);
         Bill(node);
