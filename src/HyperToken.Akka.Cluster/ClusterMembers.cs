@@ -30,10 +30,7 @@ public sealed class ClusterMembers(ActorSystem system, string? role = null) : IM
                 $"{system.Name} has not joined its cluster: "
                 + $"akka.cluster.seed-nodes must begin with {protocol}://, as its own address does.");
 
-        // A joining node learns the members one by one and the leader last, so wait for the leader.
-        for (var waited = TimeSpan.Zero; waited < JoinTimeout && cluster.State.Leader is null; waited += PollInterval)
-            await Task.Delay(PollInterval, stop).ConfigureAwait(false);
-
+        await WaitForLeaderAsync(system, JoinTimeout, stop).ConfigureAwait(false);
         var state = cluster.State;
         if (state.Members.IsEmpty)
         {
@@ -49,5 +46,12 @@ public sealed class ClusterMembers(ActorSystem system, string? role = null) : IM
             .Select(member => member.Address)
             .Where(address => address != cluster.SelfAddress);
         return [.. members.Select(address => address.ToString())];
+    }
+
+    /// <summary>Waits for the cluster, up to a limit. A joining node learns the members one by one, and the leader last.</summary>
+    internal static async Task WaitForLeaderAsync(ActorSystem system, TimeSpan limit, CancellationToken stop)
+    {
+        for (var waited = TimeSpan.Zero; waited < limit && Cluster.Get(system).State.Leader is null; waited += PollInterval)
+            await Task.Delay(PollInterval, stop).ConfigureAwait(false);
     }
 }

@@ -1,4 +1,5 @@
 using Akka.Actor;
+using HyperToken.Actors;
 using HyperToken.Clustering.Hosting;
 using HyperToken.Clustering.Links;
 using HyperToken.Inspection;
@@ -34,7 +35,7 @@ public sealed class ClusterPeer : IAsyncDisposable
     public NetworkStatus Status { get; }
 
     /// <summary>
-    /// Completes after the node's first attempt to join the other peers, successful or not. Until then, its published messages are queued.
+    /// Completes after the node's first attempt to join the other peers, successful or not. Publish calls wait until the node has joined.
     /// </summary>
     public Task Tried => _keeper.Tried;
 
@@ -204,6 +205,7 @@ public sealed class ClusterPeer : IAsyncDisposable
                 .ConfigureAwait(false);
 
             // A message published before the join would reach other nodes only by repair and out of order, and new nodes would skip it.
+            _ = peer.Sender.Gate.CloseUntilAsync(JoinAsync(system, keeper, peer.Stopped));
             _ = peer.Sender.HoldBroadcastsAsync(keeper.Tried);
             return holder.Peer = new ClusterPeer(peer, topics, status, keeper);
         }
@@ -212,6 +214,16 @@ public sealed class ClusterPeer : IAsyncDisposable
             await peer.KillAsync().ConfigureAwait(false);
             throw;
         }
+    }
+
+    /// <summary>Ends when the peer has found another, or has looked for one while its node was a member.</summary>
+    private static async Task JoinAsync(ActorSystem system, SeedKeeper keeper, CancellationToken stop)
+    {
+        if ((await keeper.Tried.ConfigureAwait(false)).Contacts > 0)
+            return;
+
+        await ClusterMembers.WaitForLeaderAsync(system, TimeSpan.MaxValue, stop).ConfigureAwait(false);
+        await ((IBootstrapCompanion)keeper).DialNowAsync().WaitAsync(stop).ConfigureAwait(false);
     }
 
     /// <summary>Remembers the peer of an actor system.</summary>

@@ -6,6 +6,7 @@ using Akka.Event;
 using Akka.Streams;
 using HyperToken.Actors;
 using HyperToken.Common;
+using HyperToken.Components;
 using HyperToken.Configuration;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Broadcast.Signatures;
@@ -247,7 +248,14 @@ public sealed class HyperTokenExtension : IExtension
         var listensOnNetwork = UrlDialler.CanDial(self.Address);
         return settings with
         {
-            Link = settings.Link with { IsInClosedCluster = isInClosedCluster, HasOnlyClusterAddress = advertisesClusterAddress },
+            Link = settings.Link with
+            {
+                IsInClosedCluster = isInClosedCluster,
+                HasOnlyClusterAddress = advertisesClusterAddress,
+                DurableTopics = options.Cluster is not null && TopicsHandle.IsPrivateNetwork(self, settings)
+                    ? [.. settings.Log.DurableTopics.Select(topic => topic.Name)]
+                    : null,
+            },
             Log = settings.Log with
             {
                 DrainTimeout = DrainPhase.HandlerTimeFor(settings, System, LimitLog),

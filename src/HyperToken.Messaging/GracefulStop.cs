@@ -60,7 +60,7 @@ internal static class GracefulStop
             yield return host.TakeBufferedObjects(wait);
 
             // The topics still have to pass these objects to plain subscribers. A full topic must leave time for the hand-over.
-            if (node.Setup.Log.DurableTopics.Count > 0)
+            if (node.HasLog && node.Setup.Log.DurableTopics.Count + node.Setup.Announced.All.Count > 0)
                 yield return host.FinishDurableCalls(wait / 2);
 
             // The topics may use up the time that further broadcasts would need.

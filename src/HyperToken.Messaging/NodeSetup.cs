@@ -18,6 +18,8 @@ internal sealed record NodeSetup(Contact Self, PeerSettings Peer, LogSettings Lo
 
     public PublishSettings Publish { get; init; } = new();
 
+    public AnnouncedTopics Announced { get; } = new();
+
     /// <summary>The topics and patterns that go only to the nodes with subscribers.</summary>
     public IReadOnlyList<string> SelectiveTopics { get; init; } = [];
 

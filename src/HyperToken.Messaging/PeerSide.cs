@@ -102,6 +102,8 @@ internal sealed class PeerSide
     /// <inheritdoc cref="INodeComponent.OnLinkChanged"/>
     public void OnLinkChanged(PeerId id)
     {
+        if (_setup.IsPrivateNetwork && Host.Describe(id) is { } neighbour)
+            _setup.Announced.OnLinkOpened(neighbour);
         if (_logMailbox is not null || _topicsMailbox is not null)
             UpdateLink(id);
         if (_setup.ClusterAddress.Length == 0)

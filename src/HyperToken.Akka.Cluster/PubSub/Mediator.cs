@@ -164,6 +164,9 @@ internal sealed partial class Mediator(Task<ClusterPeer> starting, DistributedPu
     {
         switch (message)
         {
+            case Subscribe { Group.Length: > 0 } subscribe when _routes.RefuseGroups(subscribe.Topic) is { } reason:
+                sender.Tell(new Status.Failure(new InvalidOperationException(reason)));
+                break;
             case Subscribe subscribe:
                 AddSubscriber(subscribe, sender);
                 _akkaMediator.Tell(subscribe, ActorRefs.Nobody);

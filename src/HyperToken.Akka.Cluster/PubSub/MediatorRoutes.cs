@@ -20,7 +20,6 @@ internal sealed class MediatorRoutes(HyperTokenTopics topics, DistributedPubSubS
     private const int MaxQueuedWhileJoining = 16_384;
 
     private readonly ActorSystem _system = topics.Peer.Extension.System;
-    private bool _hasWarnedOfGroups;
 
     /// <summary>Whether the node does not know the remote subscribers yet. Until it does, sends must not overlap.</summary>
     public bool IsJoining => topics.Handle.Queue.IsPaused;
@@ -35,9 +34,23 @@ internal sealed class MediatorRoutes(HyperTokenTopics topics, DistributedPubSubS
 
     public Task<SendOutcome> TrySendAsync(MediatorCommand command) =>
         string.IsNullOrEmpty(command.Name) || command.Original.Message is null ? Task.FromResult(SendOutcome.NoSubscribers)
+        : command.Route is TopicRoute.OneOfEachQueue or TopicRoute.AllOfEachQueue && RefuseGroups(command.Name) is not null
+            ? Task.FromResult(SendOutcome.Failed)
         : topics.IsDurable(command.Route, command.Name) ? SendDurablyAsync(command)
         : IsJoining ? SendWhileJoiningAsync(command)
         : OutcomeOfAsync(command, RouteAsync(command, scope: null));
+
+    /// <summary>Logs and returns why a topic cannot have the mediator's groups, or returns null if it can.</summary>
+    public string? RefuseGroups(string topic)
+    {
+        if (!topics.IsDurable(TopicRoute.Topic, topic))
+            return null;
+
+        var reason = $"The mediator refuses groups on the durable topic '{topic}', because they get a message at most once. "
+            + "Use a handler with a Group, and publish without sendOneMessageToEachGroup.";
+        topics.Peer.Extension.LimitLog.WarnOf("mediator groups", reason);
+        return reason;
+    }
 
     public void ReportIfUndelivered(MediatorCommand command, SendOutcome outcome)
     {
@@ -98,14 +111,6 @@ internal sealed class MediatorRoutes(HyperTokenTopics topics, DistributedPubSubS
 
     private async Task<int> RouteAsync(MediatorCommand command, RouteScope? scope)
     {
-        if (command.Route is TopicRoute.OneOfEachQueue or TopicRoute.AllOfEachQueue && topics.IsDurable(TopicRoute.Topic, command.Name)
-            && !Interlocked.Exchange(ref _hasWarnedOfGroups, true))
-        {
-            Logging.GetLogger(_system, this).Warning(
-                "The mediator's groups get a message at most once, even on the durable topic '{Topic}'. Use a handler with a Group",
-                command.Name);
-        }
-
         try
         {
             return await topics.RouteAsync(command.Route, command.Name, command.Original.Message, SenderOf(command), scope)

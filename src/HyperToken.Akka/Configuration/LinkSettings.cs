@@ -34,6 +34,9 @@ public sealed record LinkSettings
     /// <inheritdoc cref="Overlay.Peer.PeerSettings.IsInClosedCluster"/>
     internal bool IsInClosedCluster { get; init; }
 
+    /// <summary>The durable topics that this peer names in its hello. Null unless it is a cluster member that runs topics.</summary>
+    internal IReadOnlyList<string>? DurableTopics { get; init; }
+
     /// <summary>Whether the peer is a member of a cluster, and has no address for outside peers.</summary>
     internal bool HasOnlyClusterAddress { get; init; }
 

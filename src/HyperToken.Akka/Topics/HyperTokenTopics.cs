@@ -231,7 +231,10 @@ public sealed class HyperTokenTopics : ITopics
         _publisher.PublishAsync(topic, message, options, cancellationToken);
 
     /// <summary>Publishes an object, and counts the nodes that have it. It goes to all nodes, even if its topic is selective.</summary>
-    /// <remarks>The object is a broadcast even on a durable topic, and is kept only as long as other broadcasts.</remarks>
+    /// <remarks>
+    /// On a durable topic, it does what <see cref="PublishAsync(string, object, IActorRef)"/> does. The result then counts the copies that
+    /// the call has waited for, is never complete, and has no id.
+    /// </remarks>
     /// <param name="topic">The topic.</param>
     /// <param name="message">The object.</param>
     /// <param name="limit">How long to wait for the nodes: more than zero, and less than <c>hypertoken.ask-timeout</c>.</param>

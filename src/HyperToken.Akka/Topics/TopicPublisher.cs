@@ -1,5 +1,4 @@
 using Akka.Actor;
-using Akka.Event;
 using HyperToken.Actors;
 using HyperToken.Components;
 using HyperToken.FanOut;
@@ -17,8 +16,6 @@ namespace HyperToken.Topics;
 /// </summary>
 internal sealed class TopicPublisher(HyperTokenPeer peer, TopicsHandle handle)
 {
-    private bool _hasWarnedOfAcknowledged;
-
     public Task PublishAsync(string topic, object message, IActorRef? sender) =>
         PublishAsync(topic, message, new PublishOptions { Sender = sender }, CancellationToken.None);
 
@@ -84,8 +81,14 @@ internal sealed class TopicPublisher(HyperTokenPeer peer, TopicsHandle handle)
     private Task WriteAndPublishAsync(string topic, object message, in PublishOptions options, CancellationToken stop)
     {
         var own = Write(topic, message, options, out var route);
-        return FollowRouteAsync(own, route, stop).WaitAsync(stop);
+        return (peer.Sender.Gate.IsOpen ? FollowRouteAsync(own, route, stop) : FollowRouteAfterJoinAsync(own, route, stop)).WaitAsync(stop);
     }
+
+    private Task FollowRouteAfterJoinAsync(OwnObject own, PublishRoute route, CancellationToken stop) =>
+        peer.Sender.Gate.PassAsync(() => FollowRouteAsync(own, Renew(route, own), stop), stop).Unwrap();
+
+    /// <summary>A node learns of other nodes' durable topics as it joins, which changes the route of an object that has waited.</summary>
+    private PublishRoute Renew(PublishRoute route, OwnObject own) => route with { Durable = handle.Node.Routes.Of(own.Topic).Durable };
 
     private Task FollowRouteAsync(OwnObject own, PublishRoute route, CancellationToken stop) => route.FirstStop switch
     {
@@ -101,16 +104,15 @@ internal sealed class TopicPublisher(HyperTokenPeer peer, TopicsHandle handle)
     private Task<ReachKnown> WriteAndCountAsync(string topic, object message, TimeSpan limit, IActorRef? sender)
     {
         var own = Write(topic, message, new PublishOptions { Sender = sender }, out var route);
-        if (route.Durable is not null && !Interlocked.Exchange(ref _hasWarnedOfAcknowledged, true))
-        {
-            Logging.GetLogger(peer.Extension.System, this).Warning(
-                "PublishAcknowledgedAsync broadcasts its message, so the durable topic '{Topic}' does not keep it until it is confirmed. "
-                + "Use PublishAsync, which waits for the copies",
-                topic);
-        }
-
         var reachTimeout = peer.Sender.CheckReachTimeout(limit);
-        return CountAsync(BroadcastAsync(own, route, new AcknowledgedPublication(TopicMessage.MessageType, own.Payload, reachTimeout)));
+        return CountAsync(peer.Sender.Gate.PassAsync(Publish).Unwrap());
+
+        Task<ReachKnown> Publish() => Renew(route, own).Durable is { } durable
+            ? DurablePublication.CountAsync(durable, own, Broadcast, handle.Counts, QueueAsync)
+            : Broadcast();
+
+        Task<ReachKnown> Broadcast() =>
+            BroadcastAsync(own, route, new AcknowledgedPublication(TopicMessage.MessageType, own.Payload, reachTimeout));
 
         // A node that was expelled meanwhile has lost its neighbours, and would take itself for the whole network.
         async Task<ReachKnown> CountAsync(Task<ReachKnown> counting)
@@ -124,7 +126,9 @@ internal sealed class TopicPublisher(HyperTokenPeer peer, TopicsHandle handle)
     {
         var own = Write(topic, message, options: default, out var route);
         var inFiles = PeerSender.CheckCopies(copies, limit);
-        return route.Durable is { } durable
+        return peer.Sender.Gate.PassAsync(Publish).Unwrap();
+
+        Task Publish() => Renew(route, own).Durable is { } durable
             ? QueueAsync(new DurablePublication(durable, own, StoreAsync, handle.Counts) { RequiredDiskCopies = inFiles })
             : StoreAsync();
 
@@ -181,7 +185,7 @@ internal sealed class TopicPublisher(HyperTokenPeer peer, TopicsHandle handle)
     /// </summary>
     private Task<TResult> BroadcastAsync<TResult>(OwnObject own, PublishRoute route, Publication<TResult> broadcast)
     {
-        if (RefusalIfExpelled() is { } refusal)
+        if (peer.Sender.RefusalIfExpelled() is { } refusal)
             return Task.FromException<TResult>(refusal);
 
         broadcast.WaitsIndefinitely = route.IsSelective;
@@ -199,18 +203,15 @@ internal sealed class TopicPublisher(HyperTokenPeer peer, TopicsHandle handle)
     private Task<int> QueueAsync(Publication<int> publication)
     {
         var maxBytes = peer.Settings.Peer.Broadcast.MaxPayloadBytes;
-        if (((Exception?)RefusalIfExpelled() ?? MessageFactory.ValidateLength(publication.Payload, maxBytes)) is { } refusal)
+        if (((Exception?)peer.Sender.RefusalIfExpelled() ?? MessageFactory.ValidateLength(publication.Payload, maxBytes)) is { } refusal)
             publication.Fail(refusal);
+        else if (publication is DurablePublication durable)
+            return peer.Log.PublishAsync(durable, handle.Node);
         else
-            (publication is DurablePublication ? peer.Log.DurableCalls.Queue : handle.Queue).Add(publication);
+            handle.Queue.Add(publication);
 
         return publication.Task;
     }
-
-    private PeerUnavailableException? RefusalIfExpelled() =>
-        peer.LifeCycle.ExpulsionReason is { } reason
-            ? new($"{reason} The message was not published, because no member would get it.")
-            : null;
 
     private async Task<ResponseCollector<T>> PublishRequestAsync<T>(string topic, object question, TimeSpan limit)
     {

@@ -29,6 +29,9 @@ internal interface ILink : IPeerConnection
     /// <summary>The frames that the other side accepts beyond those of protocol version 1. Peers of this process accept all.</summary>
     LinkAbilities Abilities => LinkAbilities.All;
 
+    /// <inheritdoc cref="HelloFrame.DurableTopics"/>
+    IReadOnlyList<string> DurableTopics => [];
+
     bool SupportsSessions => Abilities.HasFlag(LinkAbilities.Sessions);
 
     /// <summary>Whether this side has dialled.</summary>

@@ -71,9 +71,12 @@ internal sealed class StreamLink : ILink, IThreadPoolWorkItem
         _announcedContact = self.Contact;
         _ackDelay = channel.Trust == LinkTrust.Cluster ? new AckDelay(WakeWriter, TimeProvider.System) : null;
         _keepAlive = channel.BytesReceived is null ? null : new KeepAlive(isConfigured: settings.IsKeepAliveSet);
-        var abilities = LinkAbilities.All | (settings.IsInClosedCluster ? LinkAbilities.ClosedCluster : LinkAbilities.None);
+        var abilities = LinkAbilities.All | (settings.IsInClosedCluster ? LinkAbilities.ClosedCluster : LinkAbilities.None)
+            | (settings.DurableTopics is null ? LinkAbilities.None : LinkAbilities.DurableProxy);
         var seenAt = RemoteIp is { } ip ? new IPEndPoint(ip, IsOutbound ? channel.RemoteEndPoint!.Port : 0) : null;
-        _queue.Add(FrameCodec.Encode(new HelloFrame(_announcedContact) { Abilities = abilities, SeenAt = seenAt }));
+        var hello =
+            new HelloFrame(_announcedContact) { Abilities = abilities, SeenAt = seenAt, DurableTopics = settings.DurableTopics ?? [] };
+        _queue.Add(FrameCodec.Encode(hello));
     }
 
     public bool IsOutbound { get; }
@@ -120,6 +123,8 @@ internal sealed class StreamLink : ILink, IThreadPoolWorkItem
     public bool NeedsKeepAlive => _keepAlive is not null;
 
     public LinkAbilities Abilities { get; private set; }
+
+    public IReadOnlyList<string> DurableTopics { get; private set; } = [];
 
     /// <summary>Null within a process, and until the other side's hello arrives.</summary>
     public LinkEnds? Ends { get; private set; }
@@ -429,6 +434,7 @@ internal sealed class StreamLink : ILink, IThreadPoolWorkItem
             return StreamEnd.Faulty(FrameError.Forged);
 
         Abilities = hello.Abilities;
+        DurableTopics = hello.DurableTopics;
         Ends = IsInProcess ? null : new LinkEnds(RemoteIp, IsInbound: !IsOutbound, hello.SeenAt);
         Volatile.Write(ref _remote, Ends?.WithSite(hello.Contact) ?? hello.Contact);
         UpdateEnds();

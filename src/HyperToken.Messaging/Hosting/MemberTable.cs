@@ -41,7 +41,11 @@ internal sealed class MemberTable
 /// <param name="ClusterAddress">Its address in the cluster if the link proves that it is a member, otherwise null.</param>
 /// <param name="Abilities">The frames that it accepts.</param>
 /// <param name="Link">The link. Two values are equal if they stand for the same link.</param>
-internal sealed record Neighbour(Contact Contact, string? ClusterAddress, LinkAbilities Abilities, IDirectLink Link);
+internal sealed record Neighbour(Contact Contact, string? ClusterAddress, LinkAbilities Abilities, IDirectLink Link)
+{
+    /// <inheritdoc cref="HelloFrame.DurableTopics"/>
+    public IReadOnlyList<string> DurableTopics { get; init; } = [];
+}
 
 /// <summary>A link that the log and the topics write to from their own threads, which saves the peer's mailbox.</summary>
 internal interface IDirectLink

@@ -30,6 +30,7 @@ internal sealed class LogComponent : INodeComponent
     private readonly BroadcastIntake _intake;
     private readonly FileBackfill? _backfill;
     private readonly DurableTopics _durable;
+    private readonly Dictionary<string, ProxyClient> _proxyClients = [];
     private readonly CursorKeepers _keepers;
     private readonly LogDrain _drain;
     private readonly SubscriptionSurvey _survey;
@@ -112,6 +113,9 @@ internal sealed class LogComponent : INodeComponent
             case { MemberGreeting: not null } or { Inventory: not null } or { Append: not null }:
                 _durable.OnRequest(from, frame.Message);
                 break;
+            case { ProxyCalls: not null }:
+                _durable.OnProxyCalls(from, frame.Message);
+                break;
             case { FindCursor: not null } or { KeepCursor: not null }:
                 _keepers.OnRequest(from, frame.Message);
                 break;
@@ -124,7 +128,13 @@ internal sealed class LogComponent : INodeComponent
         }
     }
 
-    public void Publish(IDurableCall call) => _durable.Publish(call);
+    public void Publish(IDurableCall call)
+    {
+        if (_context.IsClusterMember)
+            _durable.Publish(call);
+        else
+            ProxyClientOf(call.Declaration.Name).Add(call);
+    }
 
     /// <inheritdoc cref="LocalLog.PayloadOf"/>
     public ReadOnlyMemory<byte> PayloadOf(StreamId stream, ulong sequence) => _storage.Entries.PayloadOf(stream, sequence);
@@ -191,6 +201,9 @@ internal sealed class LogComponent : INodeComponent
         if (isTick || (_partners.IsStale && NeedsPartners))
             Tick();
         _durable.Advance(isTick);
+        foreach (var client in _proxyClients.Values)
+            client.Advance();
+
 
         _survey.Advance();
         var hasMore = _backfill?.Advance() == true;
@@ -223,6 +236,8 @@ internal sealed class LogComponent : INodeComponent
     public Holding[] Close()
     {
         _durable.Close();
+        foreach (var client in _proxyClients.Values)
+            client.Close();
         foreach (var subscription in Subscriptions.All)
             subscription.SaveBeforeClose();
 
@@ -244,6 +259,9 @@ internal sealed class LogComponent : INodeComponent
         Unattended = [.. _unattended.Reports.ExceptBy(Subscriptions.All.Select(each => (each.Key.DisplayTopic, each.Key.DisplayName)),
             each => (each.Topic, each.Name))],
     };
+
+    private ProxyClient ProxyClientOf(string topic) =>
+        _proxyClients.GetValueOrDefault(topic) ?? (_proxyClients[topic] = new ProxyClient(_context, topic, _partners, _exchange.Requests));
 
     private void Tick()
     {

@@ -53,6 +53,8 @@ internal sealed class LogContext(NodeSetup setup, ILogOutput output, ILogHost ho
     /// <summary>The limits for callers that wait to publish to a durable topic.</summary>
     public PublishSettings Publish => setup.Publish;
 
+    public AnnouncedTopics Announced => setup.Announced;
+
     /// <summary>Identifies the set of durable topics that this node declares.</summary>
     public ulong DurableTopicsId { get; } =
         setup.Log.DurableTopics.Aggregate(0UL, (id, topic) => id ^ Placement.RankOf(topic.Name, node: ""));

@@ -146,7 +146,11 @@ internal sealed class TopicComponent : INodeComponent, IRouterOutput
         foreach (var own in objects)
         {
             _router.PublishDurable(own.Topic, own.Payload);
-            _host.Deliver(own, _subscribers.Of(own.Topic, isUnordered: null));
+            var receivers = _subscribers.Of(own.Topic, isUnordered: null);
+            if (own.HasOriginal)
+                _host.Deliver(own, receivers);
+            else if (!receivers.IsEmpty)
+                _host.Deliver(TopicMessage.TryRead(own.Payload.Span)!, receivers);
         }
     }
 

@@ -20,9 +20,10 @@ internal sealed class TopicRoutes(NodeSetup setup)
             ? new(FindDurable(name), IsSelective: !_hasTooManyNodes)
             : new(Durable: null, IsSelective: true);
 
-    private DurableDeclaration? FindDurable(string topic)
+    private DurableDeclaration? FindDurable(string topic) => FindIn(setup.Log.DurableTopics, topic) ?? FindIn(setup.Announced.All, topic);
+
+    private static DurableDeclaration? FindIn(IReadOnlyList<DurableDeclaration> declarations, string topic)
     {
-        var declarations = setup.Log.DurableTopics;
         for (var i = 0; i < declarations.Count; i++)
         {
             if (declarations[i].Covers(topic))

@@ -1,9 +1,12 @@
 using System.Runtime.CompilerServices;
 using System.Text.Json.Serialization;
+using HyperToken.Components;
+using HyperToken.Messaging.Payloads;
 using HyperToken.Node.Reporting;
 using HyperToken.Node.Streams;
 using HyperToken.Node.Up.Input;
 using HyperToken.Overlay.Peer;
+using HyperToken.Storage;
 
 namespace HyperToken.Node.Messages;
 
@@ -39,7 +42,7 @@ internal sealed class PublishRun(MessageFormatter format, string? text, EventWri
                 continue;
             }
 
-            _inFlight.Enqueue((_texts, BroadcastAsync(peer, write(next))));
+            _inFlight.Enqueue((_texts, PublishAsync(peer, write(next))));
             var limit = next.Length > MaxShortLength ? 1 : Math.Clamp(peer.Settings.Publish.MaxWaiting, 1, MaxInFlight);
             while (_inFlight.Count >= limit)
                 await FinishOldestAsync(stop);
@@ -68,8 +71,18 @@ internal sealed class PublishRun(MessageFormatter format, string? text, EventWri
             yield return line;
     }
 
-    private async Task<ReachKnown> BroadcastAsync(HyperTokenPeer peer, byte[] payload) =>
-        await peer.BroadcastAcknowledgedAsync(format.BroadcastType, payload, peer.Sender.CapReachTimeout(CountTimeout));
+    private async Task<ReachKnown> PublishAsync(HyperTokenPeer peer, byte[] payload)
+    {
+        if (format.Topic is not { } topic || peer.Node.Routes.Of(topic).Durable is not { } durable)
+            return await BroadcastAsync();
+
+        var own = new OwnObject(topic, Original: default, payload);
+        return await DurablePublication.CountAsync(
+            durable, own, BroadcastAsync, new PublishCounts(), publication => peer.Log.PublishAsync(publication, peer.Node));
+
+        Task<ReachKnown> BroadcastAsync() =>
+            peer.BroadcastAcknowledgedAsync(format.BroadcastType, payload, peer.Sender.CapReachTimeout(CountTimeout));
+    }
 
     private async Task FinishOldestAsync(CancellationToken stop)
     {
@@ -87,9 +100,13 @@ internal sealed class PublishRun(MessageFormatter format, string? text, EventWri
             if (_lowestReach is null || reach.Reached < _lowestReach.Reached)
                 _lowestReach = reach;
         }
-        catch (Exception refused) when (refused is PeerBusyException or ArgumentException)
+        catch (Exception refused) when (refused is PeerBusyException or ArgumentException or LogFileException)
         {
             Fail($"message {number} was not published: {refused.Message}");
+        }
+        catch (Exception unknown) when (unknown is TimeoutException or PeerUnavailableException)
+        {
+            Fail($"message {number} may be lost: {unknown.Message}");
         }
     }
 

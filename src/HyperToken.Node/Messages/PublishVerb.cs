@@ -17,7 +17,7 @@ internal sealed class PublishVerb
     private const string Help = $$"""
         The command joins as a leaf, by default through {{PeerCommand.DefaultListen}}, and leaves when other peers have each message.
         It counts the peers that have a message, whether or not they subscribe to it.
-        A message for a topic is a string, or with --type a JSON object. It is broadcast, so a durable topic keeps no copies of it.
+        A message for a topic is a string, or with --type a JSON object. A durable topic must accept it, as from a member.
 
         {{JoinOptions.Help}}
 

@@ -116,6 +116,7 @@ internal static class ContactFrameCodec
         Abilities = (ulong)hello.Abilities,
         SeenIp = UnsafeByteOperations.UnsafeWrap(hello.SeenAt?.Address.GetAddressBytes() ?? []),
         DialledPort = (uint)(hello.SeenAt?.Port ?? 0),
+        DurableTopics = { hello.DurableTopics },
     };
 
     public static FindNode ToMessage(FindNodeFrame find) => new()
@@ -155,7 +156,13 @@ internal static class ContactFrameCodec
 
     public static HelloFrame? FromMessage(Hello message) =>
         message.Versions.Contains(FrameCodec.Version) && ContactCodec.TryRead(message.Contact, out var contact)
-            ? new HelloFrame(contact) { Abilities = (LinkAbilities)message.Abilities, SeenAt = SeenAtOf(message) }
+        && message.DurableTopics.Count <= LogFrame.MaxDurableTopics && message.DurableTopics.All(LogFrame.IsDurableName)
+            ? new HelloFrame(contact)
+            {
+                Abilities = (LinkAbilities)message.Abilities,
+                SeenAt = SeenAtOf(message),
+                DurableTopics = message.DurableTopics.Count == 0 ? [] : [.. message.DurableTopics],
+            }
             : null;
 
     private static IPEndPoint? SeenAtOf(Hello message) => message is { SeenIp.Length: 4 or 16, DialledPort: <= IPEndPoint.MaxPort }

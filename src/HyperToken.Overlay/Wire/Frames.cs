@@ -28,6 +28,9 @@ public sealed record HelloFrame(Contact Contact) : Frame
     /// <summary>The extensions to protocol version 1 that the sender accepts over this link.</summary>
     internal LinkAbilities Abilities { get; init; }
 
+    /// <summary>The topics and patterns that the sender declares as durable.</summary>
+    internal IReadOnlyList<string> DurableTopics { get; init; } = [];
+
     /// <summary>Where the sender sees the receiver, if it knows. The port is the one that the sender has dialled, or else 0.</summary>
     internal IPEndPoint? SeenAt { get; init; }
 }
@@ -90,6 +93,9 @@ internal enum LinkAbilities : ulong
     /// it is not in <see cref="All"/>.
     /// </summary>
     ClosedCluster = 64,
+
+    /// <summary>Messages of outside peers for durable topics. Only a cluster member has it, so it is not in <see cref="All"/>.</summary>
+    DurableProxy = 65536,
 }
 
 /// <summary>A packet between the topic components of two peers. It requires <see cref="LinkAbilities.Sessions"/>.</summary>

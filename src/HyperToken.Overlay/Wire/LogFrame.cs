@@ -41,6 +41,8 @@ internal sealed record LogFrame(LogMessage Message) : Frame
     /// </summary>
     public static LogFrame? FromMessage(LogMessage message) => IsValid(message) ? new LogFrame(message) : null;
 
+    public static bool IsDurableName(string name) => name.Length is > 0 and <= MaxDurableNameLength;
+
     public static bool IsValid(Cursor cursor) =>
         IsValid(cursor.Name)
         && cursor is { Since: >= 0, Created: >= 0, Saved: >= 0, Version: <= long.MaxValue, Absorbed.Count: <= MaxMergedLineages }
@@ -94,6 +96,8 @@ internal sealed record LogFrame(LogMessage Message) : Frame
         { Inventory: { } inventory } => inventory.Role is not null && inventory.Streams.All(IsValid) && inventory.Retired.All(IsValid),
         { Receipt: { } receipt } => receipt.Settled.All(each => each.Stream.Length == StreamId.Size && AreRanges(each.Numbers)),
         { Append: { } append } => append is { Stream.Length: StreamId.Size, Page.Entries.Count: > 0 },
+        { ProxyCalls: { } batch } => IsDurableName(batch.Topic) && batch.Calls.Count is > 0 and <= MaxItems
+            && batch.Calls.All(call => call.Files <= MaxPeersWithFile),
         _ => true,
     };
 
@@ -104,7 +108,8 @@ internal sealed record LogFrame(LogMessage Message) : Frame
         Copies: > 0 and <= MaxReplicas,
         KeepForMillis: >= 0 and < 1L << 40,
         KeepBytes: >= 0 and < 1L << 50,
-    };
+        MinCopies: >= 0,
+    } && topic.MinCopies <= topic.Copies;
 
     private static bool IsValid(Head head) => IsValidPosition(head.Stream, head.Last) && head.Publisher.Length is 0 or PeerId.Size;
 

@@ -89,6 +89,7 @@ internal sealed class SimulatedApplication(SimulatedService service, SimulatedPr
         {
             case FirstStop.Log:
                 OpenDurableCalls++;
+                Node.Peer.StartLog();
                 Node.TellLog(log => log.Publish(new DurableCall(this, message, own, route)));
                 break;
             case FirstStop.Topics:
@@ -164,6 +165,8 @@ internal sealed class SimulatedApplication(SimulatedService service, SimulatedPr
         public (int Copies, TimeSpan Limit)? InFiles => Message.RequiredFiles > 0 ? (Message.RequiredFiles, DiskTimeout) : null;
 
         public bool IsCancelled => false;
+
+        public int OtherCopies { get; set; }
 
         public bool HasResult => Message.IsAccepted || Message.Failure is not null;
 

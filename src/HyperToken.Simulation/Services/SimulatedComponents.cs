@@ -31,7 +31,8 @@ internal sealed class SimulatedComponents : IPeerHost, ILogHost, ITopicHost, IMa
         _process = process;
         _store = process.Node.Store;
         Messages = memory;
-        var setup = new NodeSetup(process.Contact, settings, service.LogSettings with { NodeName = process.Node.Name })
+        var logSettings = service.LogSettings with { NodeName = process.Node.Name, DurableTopics = process.DurableTopics };
+        var setup = new NodeSetup(process.Contact, settings, logSettings)
         {
             ClusterAddress = process.Node.IsClusterMember ? process.Address : "",
             SelectiveTopics = service.IsSelective ? [">"] : [],
@@ -145,7 +146,13 @@ internal sealed class SimulatedComponents : IPeerHost, ILogHost, ITopicHost, IMa
 
         var address = _process.Node.IsClusterMember && other.Node.IsClusterMember ? other.Address : null;
         var abilities = other.Node.SupportsLog ? LinkAbilities.All : LinkAbilities.Packs;
-        return new Neighbour(other.Contact, address, abilities, new Link(this, other));
+        if (other.Node is { SupportsLog: true, IsClusterMember: true })
+            abilities |= LinkAbilities.DurableProxy;
+
+        return new Neighbour(other.Contact, address, abilities, new Link(this, other))
+        {
+            DurableTopics = [.. other.DurableTopics.Select(topic => topic.Name)],
+        };
     }
 
     bool IPeerHost.IsInRoutingTable(PeerId id) => _process.Peer.Peer.Neighbours.Table.Contains(id);

@@ -32,7 +32,7 @@ internal sealed class SimulatedProcess : IPeerOutput
         Node = node;
         History = history;
         Address = node.Address;
-        DurableTopics = service.LogSettings.DurableTopics;
+        DurableTopics = node.IsClusterMember ? service.LogSettings.DurableTopics : [];
         var keys = service.UsesSignatures ? KeyPair.Generate() : null;
         Contact = keys is null ? new Contact(PeerId.Derive(service.Random.NextBits(), 0)) : Contact.Sign(keys, $"ws://{node}/overlay");
         Stream = StreamId.Of(Contact.Id, Incarnation);

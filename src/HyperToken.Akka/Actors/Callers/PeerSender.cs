@@ -18,6 +18,9 @@ internal sealed class PeerSender(PeerBlueprint peer, PeerRequester requester, Fu
 
     public bool IsBackPressured => _queue.IsBackPressured;
 
+    /// <summary>Its callers must get an answer within <c>hypertoken.ask-timeout</c>.</summary>
+    public JoinGate Gate { get; } = new(peer.Settings.AskTimeout / 2);
+
     public static (int Copies, TimeSpan Limit) CheckCopies(int copies, TimeSpan limit)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(copies, 1);
@@ -43,13 +46,16 @@ internal sealed class PeerSender(PeerBlueprint peer, PeerRequester requester, Fu
     /// <summary>Queues a message, once the validator has accepted it if it is the application's.</summary>
     public Task<TResult> PublishAsync<TResult>(Publication<TResult> publication)
     {
-        if (peer.OwnValidation is { } validation && InternalMessageTypes.IsForApplication(publication.Type, publication.ClientId))
-            validation.Submit(publication);
-        else
-            _queue.Add(publication);
+        if (InternalMessageTypes.IsForApplication(publication.Type, publication.ClientId))
+            return Gate.IsOpen ? ValidateAndQueueAsync(publication) : PublishAfterJoinAsync(publication);
 
+        _queue.Add(publication);
         return publication.Task;
     }
+
+    public PeerUnavailableException? RefusalIfExpelled() => peer.LifeCycle.ExpulsionReason is { } reason
+        ? new($"{reason} The message was not published, because no member would get it.")
+        : null;
 
     public async Task<BroadcastReceipt> BroadcastAsync(
         string type, ReadOnlyMemory<byte> payload, IProgress<BroadcastProgress> progress, CancellationToken stop = default)
@@ -100,5 +106,20 @@ internal sealed class PeerSender(PeerBlueprint peer, PeerRequester requester, Fu
         var transit = payload.Length > settings.Broadcast.MaxWholeBytes ? Timeout.InfiniteTimeSpan : settings.RouteTimeout;
         var request = new PeerRequests.Send(target, type, payload, clientId);
         return (await requester.AskAsync<SendCompleted>(request, transit).ConfigureAwait(false)).Outcome;
+    }
+
+    private Task<TResult> PublishAfterJoinAsync<TResult>(Publication<TResult> publication) =>
+        Gate.PassAsync(() => ValidateAndQueueAsync(publication)).Unwrap();
+
+    private Task<TResult> ValidateAndQueueAsync<TResult>(Publication<TResult> publication)
+    {
+        if (RefusalIfExpelled() is { } refusal)
+            publication.Fail(refusal);
+        else if (peer.OwnValidation is { } validation)
+            validation.Submit(publication);
+        else
+            _queue.Add(publication);
+
+        return publication.Task;
     }
 }

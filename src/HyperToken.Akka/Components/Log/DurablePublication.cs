@@ -2,6 +2,7 @@ using HyperToken.FanOut;
 using HyperToken.Messaging.Log;
 using HyperToken.Messaging.Payloads;
 using HyperToken.Overlay.Broadcast;
+using HyperToken.Overlay.Peer;
 using HyperToken.Overlay.Topics;
 using HyperToken.Storage;
 
@@ -24,6 +25,28 @@ internal sealed class DurablePublication(DurableDeclaration declaration, OwnObje
     public bool IsCancelled => Cancellation.IsCancellationRequested;
 
     public bool HasResult => Task.IsCompleted;
+
+    public int OtherCopies { get; set; }
+
+    /// <summary>Publishes an object, and counts the nodes that have it.</summary>
+    /// <param name="declaration">The declaration that covers the topic.</param>
+    /// <param name="own">The object.</param>
+    /// <param name="broadcast">Broadcasts and counts, if the topic turns out to be not durable yet.</param>
+    /// <param name="counts">Counts the object unless it is refused.</param>
+    /// <param name="queue">Queues the publication for the log.</param>
+    public static async Task<ReachKnown> CountAsync(
+        DurableDeclaration declaration, OwnObject own, Func<Task<ReachKnown>> broadcast, PublishCounts counts,
+        Func<DurablePublication, Task> queue)
+    {
+        Task<ReachKnown>? broadcasting = null;
+        var publication = new DurablePublication(declaration, own, () => broadcasting = broadcast(), counts);
+        await queue(publication).ConfigureAwait(false);
+
+        // Further replicas and the subscribers get the object later, so this count is never complete.
+        return broadcasting is null
+            ? new ReachKnown(Id: default, publication.OtherCopies, IsComplete: false)
+            : await broadcasting.ConfigureAwait(false);
+    }
 
     public override void Succeed(EnvelopeBody message, int sentTo) => Result.TrySetResult(sentTo);
 

@@ -72,6 +72,16 @@ internal sealed class LogHandle(
         }
     }
 
+    /// <summary>Queues a call for a durable topic. If only other nodes declare it, the log may have yet to start.</summary>
+    public Task<int> PublishAsync(DurablePublication publication, MessagingNode node)
+    {
+        DurableCalls.Queue.Add(publication);
+        if (!IsStarted)
+            node.TellPeer(static peer => peer.StartLog());
+
+        return publication.Task;
+    }
+
     /// <summary>Releases the file of a peer that could not start.</summary>
     public void CloseFile() => Interlocked.Exchange(ref _unstartedHost, null)?.ReleaseFile();
 

@@ -80,6 +80,9 @@ internal sealed class LogHost : ComponentHost, ILogHost
             // The topics get the accepted objects first, so that a caller's next request cannot overtake them.
             Flush();
             _calls.Complete();
+
+            // A call of an outside peer ends with an answer to that peer.
+            Flush();
             _hasCallsToTake = !_calls.Queue.RegisterWakeUpIfEmpty(Actor.Self);
         }
     }

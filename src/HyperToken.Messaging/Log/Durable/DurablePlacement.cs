@@ -14,13 +14,21 @@ internal sealed class DurablePlacement(LogContext context, StreamCatalog catalog
     private readonly Dictionary<DurableTopic, DurableTopicReport> _reports = [];
     private MemberProfile _profile = new();
     private bool _hasSeenFiles;
-    private (int Count, int Outdated, int Topics) _placedFor;
+    private (int Count, int Outdated, int Topics, int ActiveTopics) _placedFor;
 
     /// <summary>Returns the parts of a topic's report that follow from the members.</summary>
     public DurableTopicReport ReportOf(DurableTopic topic) => _reports.GetValueOrDefault(topic) ?? new DurableTopicReport(topic.Name);
 
-    /// <summary>Whether a topic is known to be not durable yet. A member that has not been heard from decides nothing.</summary>
-    public bool IsBroadcast(DurableTopic topic) => !topic.IsActive && members.IsKnown && ReportOf(topic).NotDeclaredBy.Count > 0;
+    /// <summary>
+    /// Whether a topic is known to be not durable yet, or not any more. A member that has not been heard from decides nothing.
+    /// </summary>
+    public bool IsBroadcast(DurableTopic topic)
+    {
+        if (topic.IsDeclared)
+            return !topic.IsActive && members.IsKnown && ReportOf(topic).NotDeclaredBy.Count > 0;
+
+        return topic is { IsActive: false, IsKnownFromMember: true } || (members.AllRespond && !members.IsDeclaredByAny(topic));
+    }
 
     /// <summary>
     /// Whether a topic is declared or holds messages. Otherwise it is passed on to nobody, and ends with the running nodes.
@@ -30,7 +38,8 @@ internal sealed class DurablePlacement(LogContext context, StreamCatalog catalog
     public void Update(bool isDraining, bool isStopping)
     {
         var hasChanged = members.Refresh();
-        var sizes = (members.Count, members.Outdated.Length, catalog.DurableTopics.Count(topic => topic.IsActive));
+        var sizes =
+            (members.Count, members.Outdated.Length, catalog.DurableTopics.Count, catalog.DurableTopics.Count(each => each.IsActive));
         hasChanged = hasChanged || sizes != _placedFor;
         _placedFor = sizes;
         if (hasChanged)
@@ -76,8 +85,11 @@ internal sealed class DurablePlacement(LogContext context, StreamCatalog catalog
         KeepBytes = topic.Declaration.KeepBytes ?? 0,
         IsDeclared = topic.IsDeclared,
         IsActive = topic.IsActive,
+        MinCopies = topic.Declaration.MinCopies,
+        IsInMemory = topic.Declaration.IsInMemory,
     };
 
+    /// <summary>Returns the options that all members must agree on.</summary>
     private static DurableDeclaration Read(DeclaredTopic topic) => new(topic.Name)
     {
         Replicas = topic.Replicas,
@@ -85,6 +97,13 @@ internal sealed class DurablePlacement(LogContext context, StreamCatalog catalog
         KeepFor = topic.KeepForMillis == 0 ? null : TimeSpan.FromMilliseconds(topic.KeepForMillis),
         KeepBytes = topic.KeepBytes == 0 ? null : topic.KeepBytes,
     };
+
+    /// <summary>Also takes the options for publishing, so that this node's messages are as safe as those of the declaring member.</summary>
+    private static DurableDeclaration Adopt(DeclaredTopic topic)
+    {
+        var declaration = Read(topic) with { IsInMemory = topic.IsInMemory };
+        return topic.MinCopies == 0 ? declaration : declaration with { MinCopies = topic.MinCopies };
+    }
 
     /// <summary>A draining node resigns as a replica, unless publishers need it for their copies.</summary>
     private bool MayResign()
@@ -105,12 +124,18 @@ internal sealed class DurablePlacement(LogContext context, StreamCatalog catalog
             }
             else if (catalog.ActivateTopic(theirs.Name) is { IsDeclared: false } adopted && theirs.IsDeclared)
             {
-                adopted.Declaration = Read(theirs);
+                adopted.Declaration = Adopt(theirs);
             }
         }
 
         foreach (var topic in catalog.DurableTopics.Where(each => !each.IsActive))
+        {
             topic.IsActive = members.AllRespond && !NotDeclaredBy(topic).Any();
+            topic.IsKnownFromMember |= members.IsDeclaredByAny(topic);
+        }
+
+        var declared = members.Listed.SelectMany(member => member.Profile?.Topics ?? []).Where(each => each.IsDeclared);
+        context.Announced.Update(declared.Select(each => each.Name), isComplete: members.AllRespond);
     }
 
     /// <summary>A budget that is meant for files must not fill the memory of a node that stands in for one.</summary>
@@ -217,7 +242,7 @@ internal sealed class DurablePlacement(LogContext context, StreamCatalog catalog
             var consequence = !topic.IsActive ? "Until all members have it, the topic is broadcast, and is not durable"
                 : members.Outdated.Contains(lacking)
                     ? "It runs an earlier release, whose subscriptions cannot read the topic (up to 0.2.0-alpha.0.1071)"
-                : "The messages that it publishes are broadcast, and are not durable";
+                : "It follows the other members' declaration for as long as one of them has it";
             context.Warn(nameof(NotDeclaredBy), $"Member {lacking} lacks '{topic.Name}' in hypertoken.topics.durable. {consequence}.");
         }
 

@@ -21,10 +21,10 @@ internal sealed class DurablePublisher(
     public const int MaxInFlight = 4096, MaxBytesInFlight = 1 << 20;
 
     /// <summary>This many more than <c>max-waiting</c> may wait while nothing is wrong, for callers that outpace the replicas.</summary>
-    private const int BurstCapacity = 1 << 16;
+    public const int BurstCapacity = 1 << 16;
 
     /// <summary>Long enough for a replica to time out, and for another member to stand in.</summary>
-    private static readonly TimeSpan CopyTimeout = TimeSpan.FromSeconds(10);
+    public static readonly TimeSpan CopyTimeout = TimeSpan.FromSeconds(10);
 
     /// <summary>
     /// The time between a topic's last broadcast and its first durable message. These take different paths, and readers order them by
@@ -286,6 +286,7 @@ internal sealed class DurablePublisher(
         while (_inFlight.TryPeek(out var call) && call.Number <= last)
         {
             accepted.Add(_inFlight.Dequeue().Request.Object);
+            call.Request.OtherCopies = NeededCopies - 1;
             topic.UnacceptedBytes -= call.Payload.Length;
             _awaitingFiles.Add(call);
         }

@@ -14,13 +14,14 @@ internal sealed class DurableTopic(DurableDeclaration declaration)
 
     public string Name => Declaration.Name;
 
-    /// <summary>
-    /// False if this node only knows the topic from other members, or from its file. It then broadcasts what it publishes.
-    /// </summary>
+    /// <summary>False if this node only knows the topic from other members, or from its file.</summary>
     public bool IsDeclared { get; init; }
 
     /// <summary>Whether all members have declared the topic at some time. Until then it is broadcast.</summary>
     public bool IsActive { get; set; }
+
+    /// <summary>Whether a member has greeted this node with the declaration, and so has said whether the topic is active.</summary>
+    public bool IsKnownFromMember { get; set; }
 
     public HashSet<DurableStream> Streams { get; } = [];
 

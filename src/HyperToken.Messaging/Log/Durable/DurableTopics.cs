@@ -1,5 +1,6 @@
 using HyperToken.Overlay.LifeCycle;
 using HyperToken.Overlay.Status;
+using HyperToken.Overlay.Wire;
 using HyperToken.Overlay.Wire.Messages;
 
 namespace HyperToken.Messaging.Log;
@@ -15,6 +16,7 @@ internal sealed class DurableTopics
 
     private readonly LogContext _context;
     private readonly StreamCatalog _catalog;
+    private readonly LocalLog _local;
     private readonly KeptCursors _cursors;
     private readonly LogPartners _partners;
     private readonly LogRequests _requests;
@@ -38,6 +40,7 @@ internal sealed class DurableTopics
     {
         _context = context;
         _catalog = catalog;
+        _local = local;
         _storage = storage;
         _cursors = cursors;
         _partners = partners;
@@ -53,8 +56,7 @@ internal sealed class DurableTopics
         _appends = new AppendExchange(context, catalog, local, Members, storage, requests);
         _spreader = new CursorSpreader(context, Members);
         _figures = new DurableFigures(context, Members, storage);
-        _publishers = catalog.DurableTopics.Where(topic => topic.IsDeclared)
-            .ToDictionary(topic => topic.Name, topic => new DurablePublisher(context, topic, catalog, local, Members, storage, _appends));
+        _publishers = catalog.DurableTopics.Where(topic => topic.IsDeclared).ToDictionary(topic => topic.Name, NewPublisher);
     }
 
     public DurableMembers Members { get; }
@@ -74,9 +76,35 @@ internal sealed class DurableTopics
         && _retentions.All(each => each.Key.OtherReplicas.Length == 0 || each.Value.IsHandedOver);
 
     /// <summary>Whether this process has never broadcast a topic that it declares, and never will.</summary>
-    public bool BroadcastsNone => _publishers.Values.All(each => each is { Topic.IsActive: true, HasDeclined: false });
+    public bool BroadcastsNone =>
+        _publishers.Values.All(each => each is { Topic.IsDeclared: false } or { Topic.IsActive: true, HasDeclined: false });
 
-    public void Publish(IDurableCall request) => _publishers[request.Declaration.Name].Add(request);
+    public void Publish(IDurableCall request)
+    {
+        var name = request.Declaration.Name;
+        if (!_publishers.TryGetValue(name, out var publisher))
+        {
+            _publishers[name] = publisher = NewPublisher(_catalog.GetTopic(name));
+            Members.IsStale = true;
+        }
+
+        publisher.Add(request);
+    }
+
+    /// <summary>Publishes the messages of a peer outside the cluster. A node that drains leaves them to one that stays.</summary>
+    public void OnProxyCalls(LogPeer from, LogMessage request)
+    {
+        var isKnown = _catalog.FindTopic(request.ProxyCalls.Topic) is not null;
+        if (!_context.IsClusterMember || !_context.IsPrivateNetwork
+            || (!isKnown && _catalog.DurableTopics.Count >= 2 * LogFrame.MaxDurableTopics))
+            _context.Counters.Refused++;
+        else if (_isDraining)
+            Answer(new ProxyResults());
+        else
+            Array.ForEach(ProxiedCall.Read(request.ProxyCalls, _context.PeerSettings.Broadcast.MaxPayloadBytes, Answer), Publish);
+
+        void Answer(ProxyResults results) => _requests.Answer(from, request, new LogMessage { ProxyResults = results });
+    }
 
     /// <param name="isDraining">Whether this node hands its messages to the members that stay.</param>
     /// <param name="isStopping">Whether it does so for the last time, and is no replica even if publishers need one.</param>
@@ -190,6 +218,8 @@ internal sealed class DurableTopics
             publisher.Close();
     }
 
+    private DurablePublisher NewPublisher(DurableTopic topic) => new(_context, topic, _catalog, _local, Members, _storage, _appends);
+
     private void AdvancePublishers(bool isTick)
     {
         foreach (var publisher in _publishers.Values.Where(static each => each.HasOpenCalls))
@@ -255,7 +285,8 @@ internal sealed class DurableTopics
 
     private DurableTopicReport ReportOf(DurableTopic topic)
     {
-        var lack = topic.IsActive && Members.IsKnown ? _publishers.GetValueOrDefault(topic.Name)?.FindLackOfMembers() : null;
+        var isDurable = topic.IsActive && Members.IsKnown && Members.IsDeclaredByAny(topic);
+        var lack = isDurable ? _publishers.GetValueOrDefault(topic.Name)?.FindLackOfMembers() : null;
         return _figures.Complete(topic, _placement.ReportOf(topic)) with { RefusesBecause = lack ?? "" };
     }
 

@@ -5,7 +5,7 @@ namespace HyperToken.Messaging.Log;
 /// <summary>A call that publishes an object to a durable topic.</summary>
 internal interface IDurableCall
 {
-    /// <summary>This node's declaration that covers the topic.</summary>
+    /// <summary>The declaration that covers the topic. If it is another node's, only its name counts.</summary>
     DurableDeclaration Declaration { get; }
 
     /// <summary>The host has checked the length of its payload.</summary>
@@ -20,9 +20,13 @@ internal interface IDurableCall
     /// <summary>Whether the caller has its result. After <see cref="DurableOutcome.NotDurableYet"/>, that takes a broadcast.</summary>
     bool HasResult { get; }
 
+    /// <summary>How many other nodes are known to have the object. The log sets it before <see cref="DurableOutcome.Accepted"/>.</summary>
+    int OtherCopies { get; set; }
+
     void End(DurableOutcome outcome, string reason);
 }
 
+/// <summary>The values are on the wire.</summary>
 internal enum DurableOutcome
 {
     Accepted,

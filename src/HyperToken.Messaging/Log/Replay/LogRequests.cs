@@ -15,10 +15,10 @@ internal sealed class LogRequests(LogContext context)
     private ulong _number = (ulong)context.Now.Micros;
 
     /// <summary>Sends a request. The callback runs once, after this call: with the response, or with null after a time-out.</summary>
-    public void Ask(LogPeer peer, LogMessage request, Action<LogMessage?> onAnswer)
+    public void Ask(LogPeer peer, LogMessage request, Action<LogMessage?> onAnswer, TimeSpan extraTime = default)
     {
         request.Request = ++_number;
-        _open.Add(_number, (peer, context.Now + Timeout, onAnswer));
+        _open.Add(_number, (peer, context.Now + Timeout + extraTime, onAnswer));
         Send(peer, request);
     }
 

@@ -65,7 +65,7 @@ public sealed class DeclarationTests : OrdersTest
     }
 
     [Fact]
-    public void A_node_that_joins_without_the_declaration_should_not_undo_it()
+    public void A_node_that_joins_without_the_declaration_should_publish_durably_too()
     {
         DeclareOrdersIf(true);
         var nodes = Cluster(3);
@@ -76,8 +76,30 @@ public sealed class DeclarationTests : OrdersTest
         Order(late, 3);
 
         AssertAllBilled(8);
-        Assert.Equal(5, Published.Count(order => order.Copies is not null));
+        Assert.Equal(8, Published.Count(order => order.Copies is not null));
         Assert.Contains(late.Process.Application.Warnings, each => each.Contains("node-3 lacks 'orders'", StringComparison.Ordinal));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_rolling_restart_that_adds_or_removes_the_declaration_should_refuse_nothing(bool isAdded)
+    {
+        DeclareOrdersIf(!isAdded);
+        var nodes = Cluster(3, files: 3);
+        var outsider = FreePeer();
+        Bill(nodes);
+        DeclareOrdersIf(isAdded);
+        foreach (var restarted in nodes)
+        {
+            Stop(restarted);
+            Array.ForEach([.. nodes.Where(node => node != restarted), outsider], node => Order(node, 5));
+            Start(restarted);
+            Array.ForEach([.. nodes, outsider], node => Order(node, 5));
+        }
+
+        AssertAllBilled(3 * 35);
+        Assert.All(Published.TakeLast(20), order => Assert.Equal(isAdded, order.Copies is not null));
     }
 
     [Fact]
