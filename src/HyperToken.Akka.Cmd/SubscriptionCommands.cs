@@ -9,6 +9,9 @@ internal static class SubscriptionCommands
     private static readonly PaletteArgument Name = new("-n", "name", "The name of the subscription or the group, or its key.");
     private static readonly PaletteArgument Topic = new("-t", "topic", "Only subscriptions to this topic or pattern.", IsMandatory: false);
     private static readonly PaletteArgument Node = new("-o", "node", "Only subscriptions on this node.", IsMandatory: false);
+    private static readonly PaletteArgument Force = new(
+        "-f", SubscriptionCommand.ForceArgument, "true, to go on even if the subscription may run on a silent node.", IsMandatory: false);
+
     private static readonly PaletteArgument Id = new(
         "-i", SubscriptionVerb.IdArgument, "The first or the last digits of the message's id.");
     private static readonly PaletteArgument IdOrAll = Id with { Help = $"{Id.Help} For all parked messages: all." };
@@ -18,12 +21,17 @@ internal static class SubscriptionCommands
     /// <param name="peer">The argument that chooses the peer.</param>
     public static IEnumerable<PaletteCommand> All(PaletteArgument peer) =>
         from verb in SubscriptionVerb.All
-        let arguments = verb == SubscriptionVerb.Purge ? [DurableTopic, peer] : (PaletteArgument[])[.. NeededBy(verb), Topic, Node, peer]
+        let arguments = (PaletteArgument[])[.. ArgumentsOf(verb), peer]
         let name = verb == SubscriptionVerb.List ? SubscriptionsQuery.QueryName : verb.Name
         select new PaletteCommand(name, verb.Description, arguments, invocation => RunAsync(verb, arguments, invocation))
         {
             IsRestricted = verb.IsChange || verb.ShowsMessages,
         };
+
+    private static PaletteArgument[] ArgumentsOf(SubscriptionVerb verb) =>
+        verb == SubscriptionVerb.Purge ? [DurableTopic]
+        : verb.MayBeForced ? [.. NeededBy(verb), Topic, Node, Force]
+        : [.. NeededBy(verb), Topic, Node];
 
     private static PaletteArgument[] NeededBy(SubscriptionVerb verb) => verb.ValueName switch
     {

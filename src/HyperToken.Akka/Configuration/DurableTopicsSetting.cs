@@ -1,4 +1,3 @@
-using System.Globalization;
 using Akka.Configuration;
 using Akka.Configuration.Hocon;
 using HyperToken.Messaging.Log;
@@ -80,10 +79,6 @@ internal static class DurableTopicsSetting
             throw Invalid($"'{topic.Name}' with min-copies {minCopies} and copies {copies}", "min-copies of at most copies");
         if (copies > replicas)
             throw Invalid($"'{topic.Name}' with {copies} copies on {replicas} replicas", "at most as many copies as replicas");
-
-        // HOCON would read milliseconds, which nobody means.
-        if (double.TryParse(reader.Text("keep-for"), CultureInfo.InvariantCulture, out _))
-            throw Invalid($"'{topic.Name}' with a keep-for that has no unit", "a duration such as 30 s or 7 d");
 
         var declaration = topic with
         {

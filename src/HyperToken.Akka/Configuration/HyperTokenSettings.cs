@@ -330,7 +330,7 @@ public sealed record HyperTokenSettings
 
     private static RepairSettings ReadRepair(SettingsReader reader)
     {
-        var window = reader.Duration("window", TimeSpan.FromSeconds(1), TimeSpan.FromHours(12));
+        var window = reader.Retention("window", TimeSpan.FromSeconds(1), TimeSpan.FromHours(12));
         return new RepairSettings
         {
             Window = window,

@@ -24,7 +24,7 @@ internal static class LogSection
     };
 
     public static TimeSpan ReadKeepFor(SettingsReader reader) =>
-        reader.Duration("keep-for", TimeSpan.FromSeconds(1), TimeSpan.FromDays(3650));
+        reader.Retention("keep-for", TimeSpan.FromSeconds(1), TimeSpan.FromDays(3650));
 
     public static long ReadKeepBytes(SettingsReader reader) => reader.LongSize("keep-bytes", 1 << 20, 1L << 44);
 }

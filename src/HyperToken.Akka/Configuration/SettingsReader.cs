@@ -35,6 +35,12 @@ internal sealed class SettingsReader
             ? value
             : throw Invalid(name, $"a duration from {Describe(min)} to {Describe(max)}");
 
+    /// <summary>A duration after which data is deleted. It needs a unit: HOCON would read milliseconds, which nobody means.</summary>
+    public TimeSpan Retention(string name, TimeSpan min, TimeSpan max) =>
+        double.TryParse(Text(name), CultureInfo.InvariantCulture, out var number) && number != 0
+            ? throw new HyperTokenConfigurationException(PathOf(name), $"'{Text(name)}', without a unit", "a duration such as 30 s or 7 d")
+            : Duration(name, min, max);
+
     /// <summary>A number, or the given fallback for the word <c>default</c>.</summary>
     public int Int(string name, int min, int max, int defaultValue) => IsDefault(name) ? defaultValue : Int(name, min, max);
 

@@ -21,6 +21,11 @@ internal sealed class SubscriptionsCommand
         new("--topic") { Description = "Select only the subscriptions to exactly this topic or pattern", HelpName = "TOPIC" };
     private readonly Option<string?> _node =
         new("--node") { Description = "Select only the subscriptions on NODE, as 'list' names it", HelpName = "NODE" };
+    private readonly Option<bool> _force = new("--force")
+    {
+        Description = "Rewind or delete even if the subscription may run on a silent node, and so may lose unconfirmed messages",
+    };
+
     private readonly AdminRequestOptions _requestOptions = new();
 
     private SubscriptionsCommand()
@@ -34,7 +39,7 @@ internal sealed class SubscriptionsCommand
             SubscriptionsQuery.QueryName,
             "Manages named subscriptions and groups: lists, rewinds or deletes them, and retries or skips their failed messages.")
         {
-            verb._words, verb._topic, verb._node,
+            verb._words, verb._topic, verb._node, verb._force,
         };
         verb._requestOptions.AddTo(command);
         command.SetAction(verb.RunAsync);
@@ -84,7 +89,10 @@ internal sealed class SubscriptionsCommand
 
         var command = new SubscriptionCommand(
             verb, words.ElementAtOrDefault(1) ?? "", words.ElementAtOrDefault(2) ?? "",
-            parsed.GetValue(_topic) ?? "", parsed.GetValue(_node) ?? "");
+            parsed.GetValue(_topic) ?? "", parsed.GetValue(_node) ?? "")
+        {
+            IsForced = parsed.GetValue(_force),
+        };
         return command.FindError(DateTimeOffset.UtcNow) is { } mistake ? throw UsageError(mistake) : command;
     }
 }

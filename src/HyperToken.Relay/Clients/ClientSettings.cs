@@ -194,7 +194,7 @@ public sealed record ClientSettings
         MaxHistoryBytes = budgets.Fit($"{Root}.room.all-history", reader.Size("all-history", 0, 1 << 30)),
         Memory = budgets.Share,
         MaxFolderBytes = reader.LongSize("folder-size", 0, 1L << 40),
-        MaxKeepState = reader.Duration("max-keep-state", TimeSpan.Zero, TimeSpan.FromDays(3650)),
+        MaxKeepState = reader.Retention("max-keep-state", TimeSpan.Zero, TimeSpan.FromDays(3650)),
     };
 
     private static RelaySettings ReadRelay(SettingsReader reader, MemoryBudgets budgets)

@@ -23,10 +23,17 @@ internal sealed record ListFailedMessages(CursorName Name) : SubscriptionRequest
 /// <summary>Retries or skips one message, or with no id all parked ones. Answered with the number of messages affected.</summary>
 internal sealed record RetryOrSkipMessages(CursorName Name, ulong? Id, bool IsRetry) : SubscriptionRequest(Name);
 
-/// <summary>Moves a subscription to a point in time. Later messages are redelivered, and earlier ones are skipped.</summary>
-internal sealed record RewindSubscription(CursorName Name, TimeSpan Lookback) : SubscriptionRequest(Name);
+/// <summary>Replaces a subscription's cursor, which may drop messages that it has not confirmed.</summary>
+internal abstract record ReplaceCursor(CursorName Name) : SubscriptionRequest(Name)
+{
+    /// <summary>Whether to go on although the subscription may run on a silent node.</summary>
+    public bool IsForced { get; init; }
+}
 
-internal sealed record DeleteSubscription(CursorName Name) : SubscriptionRequest(Name);
+/// <summary>Moves a subscription to a point in time. Later messages are redelivered, and earlier ones are skipped.</summary>
+internal sealed record RewindSubscription(CursorName Name, TimeSpan Lookback) : ReplaceCursor(Name);
+
+internal sealed record DeleteSubscription(CursorName Name) : ReplaceCursor(Name);
 
 /// <summary>Deletes all messages of a durable topic. Answered with a <see cref="PurgeResult"/>.</summary>
 internal sealed record PurgeTopic(string Topic) : SteeringRequest;

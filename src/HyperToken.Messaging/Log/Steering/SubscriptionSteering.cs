@@ -76,6 +76,10 @@ internal sealed class SubscriptionSteering(
             case RetryOrSkipMessages when found.Doubt is { } doubt:
                 Refuse(request, $"No reachable node runs the {info.Name.Describe()}, but {doubt}. Try again when all nodes respond.");
                 break;
+            case ReplaceCursor { IsForced: false } when found.Doubt is { } doubt:
+                Refuse(request, $"No reachable node runs the {info.Name.Describe()}, but {doubt}. Try again when all nodes respond, "
+                    + "or add --force (force: true) to risk the messages that it has not confirmed.");
+                break;
             case RetryOrSkipMessages when !info.RunsHere:
                 Refuse(request, $"The {info.Name.Describe()} has no subscriber. Start one, and try again.");
                 break;

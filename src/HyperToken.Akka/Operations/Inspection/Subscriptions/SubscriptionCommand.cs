@@ -15,24 +15,33 @@ internal sealed record SubscriptionCommand(SubscriptionVerb Verb, string Name, s
 {
     public const int IdLength = 16;
 
+    public const string ForceArgument = "force";
+
+    public bool IsForced { get; init; }
+
     public bool IsForAllParked => Verb.IsChange && Value.Equals("all", StringComparison.OrdinalIgnoreCase);
 
     /// <summary>Its arguments under the names that they have in a URL.</summary>
     public IEnumerable<(string Name, string Value)> Parameters =>
         new (string Name, string Value)[] { ("name", Name), (Verb.ValueName ?? "", Value), ("topic", Topic), ("node", Node) }
+            .Append((Name: ForceArgument, Value: IsForced ? "true" : ""))
             .Where(parameter => parameter.Value.Length > 0);
 
     /// <summary>
     /// Creates a command from its <see cref="Parameters"/>. The callback returns an empty string for a missing parameter.
     /// </summary>
     public static SubscriptionCommand Of(SubscriptionVerb verb, Func<string, string> parameter) =>
-        new(verb, parameter("name"), verb.ValueName is { } valueName ? parameter(valueName) : "", parameter("topic"), parameter("node"));
+        new(verb, parameter("name"), verb.ValueName is { } valueName ? parameter(valueName) : "", parameter("topic"), parameter("node"))
+        {
+            IsForced = parameter(ForceArgument) == "true",
+        };
 
     /// <summary>Validates the arguments without asking a node. Returns the error, or null.</summary>
     public string? FindError(DateTimeOffset now) => Verb.ValueName switch
     {
         _ when Verb == SubscriptionVerb.Purge && (Name.Length == 0 || Topic.Length + Node.Length > 0) =>
             $"'{Verb.Name}' takes the name of a durable topic, and no filter: it deletes the messages for all subscriptions.",
+        _ when IsForced && !Verb.MayBeForced => $"'{Verb.Name}' cannot be forced; only rewind and delete can.",
         _ when Name.Length == 0 && Verb != SubscriptionVerb.List => $"'{Verb.Name}' needs the name of a subscription or a group.",
         SubscriptionVerb.IdArgument when !IsForAllParked && (Value.Length is 0 or > IdLength || !Value.All(char.IsAsciiHexDigit)) =>
             $"The id is '{Value}'; allowed: a prefix or suffix of its {IdLength} hexadecimal digits" +

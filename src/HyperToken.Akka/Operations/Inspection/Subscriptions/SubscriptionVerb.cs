@@ -48,5 +48,8 @@ internal sealed record SubscriptionVerb(string Name, string Description)
     /// <summary>Whether the answer has the content of messages, or the causes of their failures, which may quote it.</summary>
     public bool ShowsMessages { get; private init; }
 
+    /// <summary>Whether it is refused while the subscription may run on a silent node, unless it is forced.</summary>
+    public bool MayBeForced => this == Rewind || this == Delete;
+
     public static SubscriptionVerb? Find(string name) => All.FirstOrDefault(verb => verb.Name == name);
 }

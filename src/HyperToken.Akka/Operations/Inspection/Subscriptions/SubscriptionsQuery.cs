@@ -99,11 +99,11 @@ internal sealed class SubscriptionsQuery(HyperTokenPeer peer) : IInspectionQuery
         if (verb == SubscriptionVerb.Rewind)
         {
             var time = PastTime.TryParse(command.Value, now)!.Value;
-            await _admin.RewindAsync(subscription, time).ConfigureAwait(false);
+            await _admin.RewindAsync(subscription, time, command.IsForced).ConfigureAwait(false);
             return new ChangeView(name) { RewoundTo = ViewFormat.Of(time) };
         }
 
-        await _admin.DeleteAsync(subscription).ConfigureAwait(false);
+        await _admin.DeleteAsync(subscription, command.IsForced).ConfigureAwait(false);
         return new ChangeView(name) { Deleted = true, Note = DescribeWhatStays(subscription) };
     }
 
