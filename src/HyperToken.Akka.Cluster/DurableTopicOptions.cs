@@ -26,6 +26,12 @@ public sealed record DurableTopicOptions(string Topic)
     /// <summary>The budget on each replica, at least 1 MiB; by default as much as broadcasts have. A full topic refuses messages.</summary>
     public long? KeepBytes { get; init; }
 
+    /// <summary>
+    /// The types whose messages are dropped if no subscription handles them, as <c>hypertoken status</c> names them, such as
+    /// <c>["Shop.Refund"]</c>. Messages of other types are kept until they have a handler.
+    /// </summary>
+    public IReadOnlyList<string>? IgnoredTypes { get; init; }
+
     /// <summary>Declares a topic or a pattern with the defaults.</summary>
     public static implicit operator DurableTopicOptions(string topic) => new(topic);
 }

@@ -102,6 +102,17 @@ internal sealed class RangeSet
         _ranges.Insert(from, (first, last));
     }
 
+    /// <summary>Fills the narrowest gaps until at most the given number of ranges is left.</summary>
+    public void Coalesce(int maxRanges)
+    {
+        if (_ranges.Count <= maxRanges)
+            return;
+
+        var gaps = _ranges.Zip(_ranges.Skip(1), (before, after) => (From: before.Last, To: after.First));
+        foreach (var (from, to) in gaps.OrderBy(gap => gap.To - gap.From).Take(_ranges.Count - maxRanges).ToArray())
+            Add(from, to);
+    }
+
     public void Remove(RangeSet other) => other._ranges.ForEach(range => Remove(range.First, range.Last));
 
     public void Remove(ulong first, ulong last)

@@ -129,23 +129,31 @@ internal sealed class HostSettings
         ["in-memory"] = topic?.InMemory,
         ["keep-for"] = HoconOf(topic?.KeepFor),
         ["keep-bytes"] = topic?.KeepBytes,
+        ["ignored-types"] = topic?.IgnoredTypes,
     }.Where(option => option.Value is not null).ToDictionary();
 
     private static object? DurableEntryOf(IConfigurationSection entry)
     {
         // An environment variable may add an option to an entry that a file gives only by its name.
-        Dictionary<string, string> options = entry.Value is { Length: > 0 } topic ? new() { ["topic"] = topic } : [];
+        Dictionary<string, object> options = entry.Value is { Length: > 0 } topic ? new() { ["topic"] = topic } : [];
         foreach (var option in entry.GetChildren())
         {
             var name = DurableTopicsSetting.Options.FirstOrDefault(name => IsSame(option.Key, name))
                 ?? throw new HyperTokenConfigurationException(
                     option.Path, "not a setting", string.Join(", ", DurableTopicsSetting.Options.Select(PascalCase)));
-            if (TextOf(option) is { } text && !options.TryAdd(name, name == "keep-for" ? ToHoconValue(option.Path, text, "1 d") : text))
+            if (DurableOptionOf(option, name) is { } value && !options.TryAdd(name, value))
                 throw new HyperTokenConfigurationException(option.Path, "given twice", "one spelling");
         }
 
         return options.Count > 0 ? options : null;
     }
+
+    private static object? DurableOptionOf(IConfigurationSection option, string name) => name switch
+    {
+        "ignored-types" when option.GetChildren().Any() => option.GetChildren().Select(TextOf).OfType<string>().ToArray(),
+        "keep-for" when TextOf(option) is { } text => ToHoconValue(option.Path, text, "1 d"),
+        _ => TextOf(option),
+    };
 
     private static string ToHoconValue(string source, string text, string defaultValue)
     {

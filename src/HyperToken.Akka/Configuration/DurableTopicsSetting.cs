@@ -15,7 +15,7 @@ internal static class DurableTopicsSetting
     private const string Example = """a list such as ["orders", {topic = "invoices.>", replicas = 5}]""";
 
     public static IReadOnlyList<string> Options { get; } =
-        ["topic", "replicas", "copies", "min-copies", "in-memory", "keep-for", "keep-bytes"];
+        ["topic", "replicas", "copies", "min-copies", "in-memory", "keep-for", "keep-bytes", "ignored-types"];
 
     public static IReadOnlyList<DurableDeclaration> Read(Config config)
     {
@@ -87,6 +87,7 @@ internal static class DurableTopicsSetting
             IsInMemory = Option("in-memory", reader.Flag) ?? false,
             KeepFor = Option("keep-for", _ => LogSection.ReadKeepFor(reader)),
             KeepBytes = Option("keep-bytes", _ => LogSection.ReadKeepBytes(reader)),
+            IgnoredTypes = given.ContainsKey("ignored-types") ? [.. reader.Entries("ignored-types")] : topic.IgnoredTypes,
         };
         return minCopies is { } wanted ? declaration with { MinCopies = wanted } : declaration;
 

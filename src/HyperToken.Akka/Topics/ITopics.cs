@@ -27,7 +27,7 @@ public interface ITopics
     /// <summary>Calls a method for each message of a topic or a pattern.</summary>
     /// <remarks>
     /// Handlers for different types can share a name or a group. Add them one right after the other: an object without a handler waits for
-    /// one during a subscriber's first two seconds, and is then skipped.
+    /// one during a subscriber's first two seconds, and is then skipped. A durable topic keeps it, unless another subscription handles it.
     /// </remarks>
     /// <typeparam name="T">The type of the objects. Subtypes match too.</typeparam>
     /// <param name="topic">A topic, or a pattern as for <see cref="SubscribePattern"/>.</param>

@@ -89,7 +89,7 @@ internal enum OutcomeKind
 
     Unreadable,
 
-    /// <summary>The subscriber has no handler for the message's type. This confirms it, unless another member has one.</summary>
+    /// <summary>The subscriber has no handler for the message's type. Another member may have one, or a durable topic keeps it.</summary>
     Unwanted,
 
     /// <summary>The message waited behind another with its key, and is handed back because the subscription has recalled it.</summary>

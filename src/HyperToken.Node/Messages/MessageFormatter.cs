@@ -40,8 +40,10 @@ internal sealed record MessageFormatter(string? Topic, string? ObjectType)
             return Encoding.UTF8.GetBytes;
 
         var writer = new TopicWriter((ExtendedActorSystem)system);
+
+        // The topic may be durable, and then needs the name of each object's type.
         if (ObjectType is null)
-            return text => writer.Write(Topic, text, sender: null, isSelective: false);
+            return text => writer.Write(Topic, text, sender: null, isSelective: false, isDurable: true);
 
         var jsonId = system.Serialization.FindSerializerForType(typeof(object)).Identifier;
         return text =>

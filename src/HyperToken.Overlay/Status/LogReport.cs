@@ -52,6 +52,9 @@ internal sealed record SubscriptionReport(
     /// <summary>The message at which the subscriber is stuck, or null. Only the subscription's own node knows it.</summary>
     public StuckMessage? StuckAt { get; init; }
 
+    /// <summary>The types that no subscription handles, and how many messages of each it keeps. Only its own node knows them.</summary>
+    public IReadOnlyList<KeyValuePair<string, long>> Unhandled { get; init; } = [];
+
     /// <summary>The oldest of the messages that are <see cref="Failing"/>, or else the oldest parked one, or null.</summary>
     public Failure? OldestFailure { get; init; }
 

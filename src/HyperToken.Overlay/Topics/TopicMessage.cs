@@ -25,6 +25,9 @@ public sealed record TopicMessage(string Topic, int SerializerId, string Manifes
     /// <summary>The trace context of the publishing span, or empty.</summary>
     internal string TraceParent { get; init; } = "";
 
+    /// <summary>Only written. <see cref="ObjectTypeName"/> reads it on demand.</summary>
+    internal string TypeName { get; init; } = "";
+
     /// <summary>The encoded <see cref="TopicMetadata"/>, or null.</summary>
     internal byte[]? Metadata { get; init; }
 

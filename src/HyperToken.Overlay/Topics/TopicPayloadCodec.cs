@@ -23,7 +23,7 @@ internal static class TopicPayloadCodec
         var serializer = (ulong)message.SerializerId;
         var isSelective = message.IsSelective ? 1UL : 0;
         var length = LengthOf(message.Topic) + LengthOf(message.Manifest) + LengthOf(message.Sender) + LengthOf(message.TraceParent)
-            + ProtobufWriter.LengthOfField(serializer) + ProtobufWriter.LengthOfField(isSelective)
+            + LengthOf(message.TypeName) + ProtobufWriter.LengthOfField(serializer) + ProtobufWriter.LengthOfField(isSelective)
             + ProtobufWriter.LengthOfField(message.Stamp.Id) + ProtobufWriter.LengthOfField((ulong)message.Stamp.PublishedAt.Micros)
             + (message.Metadata is null ? 0 : ProtobufWriter.LengthOfDelimitedField(message.Metadata.Length))
             + (message.Content.IsEmpty ? 0 : ProtobufWriter.LengthOfDelimitedField(message.Content.Length));
@@ -42,6 +42,7 @@ internal static class TopicPayloadCodec
         writer.WriteField(TopicPayload.PublishedAtFieldNumber, (ulong)message.Stamp.PublishedAt.Micros);
         if (message.Metadata is not null)
             writer.WriteField(TopicPayload.MetadataFieldNumber, message.Metadata);
+        Write(ref writer, TopicPayload.TypeNameFieldNumber, message.TypeName);
 
         return bytes;
     }

@@ -23,6 +23,9 @@ internal sealed record LogFrame(LogMessage Message) : Frame
     /// <summary>The maximum number of gaps in one cursor.</summary>
     public const int MaxGaps = 64;
 
+    /// <summary>The maximum number of handled types in one cursor, and of unhandled ones.</summary>
+    public const int MaxTypes = 512;
+
     /// <summary>The maximum number of merged lineages in <c>Cursor.Absorbed</c>; see <c>CursorLineage</c>.</summary>
     public const int MaxMergedLineages = 16;
 
@@ -50,10 +53,13 @@ internal sealed record LogFrame(LogMessage Message) : Frame
         && cursor.Streams.All(
             each => IsValidPosition(
                 each.Stream, each.Read | each.Skipped | each.DeliveryLimit | each.Start | each.ResumeAfter | each.ResumeTo)
-                && AreRanges(each.Done) && AreRanges(each.Unreadable) && each.DurableTopic.Length <= MaxDurableNameLength
+                && AreRanges(each.Done) && AreRanges(each.Unreadable) && AreRanges(each.Unhandled)
+                && each.DurableTopic.Length <= MaxDurableNameLength
                 && each.DoneSteps.Count % 2 == 0 && (each.DoneSteps.Count == 0 || each.Done.Count > 0)
                 && each.DoneSteps.Sum(step => (decimal)step) + each.Done.LastOrDefault() <= long.MaxValue
                 && each.Failures.All(failure => failure is { Attempts: >= 0 and < int.MaxValue / 2, At: >= 0 }))
+        && cursor is { HandledTypes.Count: <= MaxTypes, UnhandledTypes.Count: <= MaxTypes }
+        && cursor.UnhandledTypes.All(type => type is { Stream.Length: 0 or StreamId.Size, Number: <= long.MaxValue })
         && cursor.Gaps.Count <= MaxGaps
         && cursor.Gaps.All(gap => gap.Publisher.Length is 0 or PeerId.Size && gap.First <= gap.Last && gap.Last <= long.MaxValue);
 

@@ -38,12 +38,14 @@ internal sealed class SimulatedApplication(SimulatedService service, SimulatedPr
 
     /// <summary>Publishes an object, and reports when the call has succeeded or failed.</summary>
     /// <remarks>On a durable topic, the call also waits until <paramref name="files"/> log files have the object.</remarks>
-    public void Publish(int payloadLength, string topic = SimulatedService.Topic, Action<Publication>? onEnded = null, int files = 0) =>
+    public void Publish(
+        int payloadLength, string topic = SimulatedService.Topic, Action<Publication>? onEnded = null, int files = 0, string type = "") =>
         RecordAndPublish(topic, payloadLength, message =>
         {
             Node.Peer.StartTopics();
             message.OnEnded = onEnded;
             message.RequiredFiles = files;
+            message.Type = type;
             var route = Node.Routes.Of(topic);
             Queue(message, new OwnObject(topic, new ReadObject(message, Sender: null), PayloadOf(message, route)), route);
         });
@@ -129,7 +131,7 @@ internal sealed class SimulatedApplication(SimulatedService service, SimulatedPr
     {
         var content = new byte[Math.Max(message.Bytes, sizeof(int))];
         BinaryPrimitives.WriteInt32LittleEndian(content, message.Index);
-        var written = new TopicMessage(message.Topic, SerializerId: 0, Manifest: "", content, Sender: "");
+        var written = new TopicMessage(message.Topic, SerializerId: 0, Manifest: message.Type, content, Sender: "");
         return (written with { IsSelective = route.IsSelective }).ToPayload();
     }
 
@@ -190,6 +192,9 @@ internal sealed class Publication(ProcessHistory publisher, ulong number, string
     public List<Publication> Results => field ??= [];
 
     public int RequiredFiles { get; set; }
+
+    /// <summary>The name of the object's type, or empty.</summary>
+    public string Type { get; set; } = "";
 
     public Action<Publication>? OnEnded { private get; set; }
 

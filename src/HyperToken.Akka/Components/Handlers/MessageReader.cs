@@ -43,12 +43,13 @@ internal sealed class MessageReader<T>(SubscriberHost subscriber, Action<Subscri
         return null;
     }
 
-    private bool IsDurable(string topic) => subscriber.Context.Log.Settings.DurableTopics.Any(durable => durable.Covers(topic));
+    private bool IsDurable(string topic) => subscriber.Context.Node.Routes.Of(topic).Durable is not null;
 
     private void SettleOtherType(Attempt attempt)
     {
         var types = subscriber.Setup.Types;
         var type = attempt.Job.Object.Content.GetType();
+        var topic = attempt.Job.Topic;
         var isNamedOrGroup = subscriber.Key is { Name.Length: > 0, IsTransient: false };
         if (isNamedOrGroup && types.NamesakeOf(attempt.Job.Object.Content) is { } own)
         {
@@ -61,7 +62,7 @@ internal sealed class MessageReader<T>(SubscriberHost subscriber, Action<Subscri
         }
 
         // JSON without a type name may well be what the handler waits for, and a durable topic would delete it once it is confirmed.
-        if (isNamedOrGroup && attempt.Job.Object.Content is JToken && IsDurable(attempt.Job.Topic))
+        if (isNamedOrGroup && attempt.Job.Object.Content is JToken && IsDurable(topic))
         {
             subscriber.Core.Decline(attempt, Outcome.Unreadable);
             subscriber.Context.Runtime.LimitLog.WarnOf(
@@ -72,7 +73,9 @@ internal sealed class MessageReader<T>(SubscriberHost subscriber, Action<Subscri
         }
 
         subscriber.Core.Decline(attempt, new Outcome(OutcomeKind.Unwanted) { TypesId = types.Id });
-        if (isNamedOrGroup && _warnedTypes.Count < MaxWarnings && _warnedTypes.Add(type))
+
+        // On a durable topic, the log keeps the message, and warns unless another subscription handles it.
+        if (isNamedOrGroup && !IsDurable(topic) && _warnedTypes.Count < MaxWarnings && _warnedTypes.Add(type))
         {
             Logging.GetLogger(subscriber.Context.Runtime.System, typeof(Subscriber)).Warning(
                 "Subscription {Subscription} reads {Wanted}, and so confirms each {Type} unhandled{Unless}",

@@ -40,8 +40,10 @@ internal sealed class TopicWriter(ExtendedActorSystem system)
 
         // Json.NET still sees the first message that holds a type, to warn of code that changes or refuses its values.
         var (manifest, content) = isFast && !output!.HasNewType ? ("", []) : Serialize(message, serializer, json);
-        return new TopicMessage(topic, serializer.Identifier, manifest, isFast ? output!.Content : content, PathOf(sender))
+        ReadOnlyMemory<byte> written = isFast ? output!.Content : content;
+        return new TopicMessage(topic, serializer.Identifier, manifest, written, PathOf(sender))
         {
+            TypeName = isDurable && ObjectTypeName.InJson(written.Span) is null ? $"{message.GetType()}" : "",
             IsSelective = isSelective,
             Stamp = stamp,
             TraceParent = span?.Id ?? "",

@@ -7,6 +7,7 @@ namespace HyperToken.Messaging.Log;
 internal sealed class DurableBacklog
 {
     private readonly (CursorName Name, MessageFilter Filter, Dictionary<StreamId, CursorStream> Streams)[] _subscriptions;
+    private readonly Dictionary<CursorName, string> _unhandledTypes;
 
     public DurableBacklog(DurableTopic topic, IEnumerable<CursorCopy> copies)
     {
@@ -17,6 +18,8 @@ internal sealed class DurableBacklog
                let streams = copy.Cursor.Streams.ToDictionary(saved => saved.Stream.ToStreamId())
                select (copy.Cursor.Name, new MessageFilter(copy.Cursor.Name.Topic), streams),
         ];
+        _unhandledTypes = copies.Select(copy => copy.Cursor).Where(cursor => cursor.UnhandledTypes.Count > 0)
+            .ToDictionary(cursor => cursor.Name, cursor => cursor.UnhandledTypes.MaxBy(type => type.Count)!.Name);
         IsWhollyRead = Names.Any(name => topic.Declaration.IsWhollyReadBy(name.Topic));
     }
 
@@ -46,7 +49,10 @@ internal sealed class DurableBacklog
                 stream => stream.Held.Except(SavedTrack.FinishedOf(each.Streams.GetValueOrDefault(stream.Id))).Count)))
             .MaxBy(each => each.Count);
         return streams.Sum(stream => stream.Unclaimed.Count) > count ? "some of its topics have no subscription yet"
-            : count > 0 ? $"the {name.Describe()} has unconfirmed or parked messages"
+            : count > 0 ? $"the {name.Describe()} has unconfirmed or parked messages{UnhandledOf(name)}"
             : "a new replica has yet to delete the confirmed messages";
     }
+
+    private string UnhandledOf(CursorName name) =>
+        _unhandledTypes.TryGetValue(name, out var type) ? $", and keeps each {type} for a handler" : "";
 }

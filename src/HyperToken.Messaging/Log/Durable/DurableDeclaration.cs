@@ -1,4 +1,5 @@
 using HyperToken.Messaging.Payloads;
+using HyperToken.Overlay.Topics;
 
 namespace HyperToken.Messaging.Log;
 
@@ -27,6 +28,9 @@ internal sealed record DurableDeclaration(string Name)
 
     /// <summary>The budget on each replica, or null for as much as broadcasts have.</summary>
     public long? KeepBytes { get; init; }
+
+    /// <summary>The types whose messages need no handler, as <see cref="ObjectTypeName"/> names them.</summary>
+    public IReadOnlyList<string> IgnoredTypes { get; init; } = [];
 
     /// <summary>A single process cannot make a second copy, so it takes one unless the user has asked for more.</summary>
     public DurableDeclaration ForSingleProcess() => this with { MinCopies = _minCopies ?? 1 };

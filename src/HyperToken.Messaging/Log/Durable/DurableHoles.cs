@@ -20,6 +20,13 @@ internal sealed class DurableHoles(LogContext context, DurableFetcher fetcher, A
             return true;
         }
 
+        // The ranges of unhandled messages may have grown over handled ones that were released before.
+        if (isReleased && track.InReview.EndOfRangeWith(hole.First) is { } reviewEnd)
+        {
+            track.MarkRead(Math.Min(last, reviewEnd));
+            return true;
+        }
+
         if (!context.IsDueElseSchedule(hole.AskAt) || fetcher.TryFill(stream, hole))
             return false;
 

@@ -269,9 +269,7 @@ internal sealed class DurableRetention(
         }
     }
 
-    /// <summary>Whether a cursor is named by an address that has left the cluster. Where addresses change, nobody returns for it.</summary>
-    private bool IsOfDepartedNode(CursorCopy copy) => copy.Cursor.Name is var name
-        && name.IsNamedByAddress() && name.Node != context.ClusterAddress && !partners.MembersWithPeers.Contains(name.Node);
+    private bool IsOfDepartedNode(CursorCopy copy) => copy.Cursor.Name.IsOfDepartedNode(context.ClusterAddress, partners.MembersWithPeers);
 
     private void AdvanceWithholding(DurableStream stream)
     {

@@ -68,6 +68,12 @@ internal sealed class Track(LogStream stream)
     /// </summary>
     public TimestampedSequence FirstLack { get; set; }
 
+    /// <summary>The ranges that hold <see cref="UnhandledMessages"/>.</summary>
+    public RangeSet Unhandled { get; set; } = new();
+
+    /// <summary>The ranges that held <see cref="UnhandledMessages"/>, until the reader has passed them again.</summary>
+    public RangeSet InReview { get; set; } = new();
+
     /// <summary>The messages that the reader has passed over for now. See <see cref="DeferredMessages"/>.</summary>
     public RangeSet Deferred { get; set; } = new();
 

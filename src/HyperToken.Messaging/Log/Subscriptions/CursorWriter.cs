@@ -7,7 +7,8 @@ namespace HyperToken.Messaging.Log;
 /// before it saves again. After a crash, the messages between position and limit are therefore the only ones that may be delivered twice.
 /// </summary>
 internal sealed class CursorWriter(
-    LogContext context, CursorKeepers keepers, CursorLineage lineage, LogReader reader, DeliveryWindow window, OpenGaps gaps)
+    LogContext context, CursorKeepers keepers, CursorLineage lineage, LogReader reader, DeliveryWindow window, OpenGaps gaps,
+    UnhandledMessages unhandled)
 {
     /// <summary>
     /// The maximum number of failures that are saved with their cause, because a cursor goes to several nodes twice a second.
@@ -93,6 +94,7 @@ internal sealed class CursorWriter(
         _crashRecordsVersion.Saving = window.CrashRecords.Version;
         SavedTrack.Pack(cursor, maxPackedRanges: (2 * context.MaxDeferred) + context.MaxFailing);
         cursor.Gaps.Add(gaps.All.Select(gap => gap.ToSaved()));
+        unhandled.SaveTo(cursor);
         Shorten(cursor);
         LogPeer[] currentKeepers = [.. keepers.CurrentKeepersOf(cursor.Name)];
         if (_saved is { } saved && HasSameContent(saved.Cursor, cursor) && saved.Keepers.SequenceEqual(currentKeepers)
@@ -153,6 +155,7 @@ internal sealed class CursorWriter(
 
     private static bool HasSameContent(Cursor one, Cursor other) =>
         one.Streams.Equals(other.Streams) && one.Gaps.Equals(other.Gaps)
+            && one.HandledTypes.Equals(other.HandledTypes) && one.UnhandledTypes.Equals(other.UnhandledTypes)
             && (one.MarkUntil, one.IsRunning) == (other.MarkUntil, other.IsRunning);
 
     /// <summary>

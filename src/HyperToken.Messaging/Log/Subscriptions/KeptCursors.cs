@@ -197,6 +197,10 @@ internal static class CursorNames
     /// <summary>Whether the cursor's node has no stable name, so that its next process may not come back for the cursor.</summary>
     public static bool IsNamedByAddress(this CursorName name) => name.Node.Contains("://", StringComparison.Ordinal);
 
+    /// <summary>Whether a cursor is named by an address that has left the cluster. No process may ever have that address again.</summary>
+    public static bool IsOfDepartedNode(this CursorName name, string ownAddress, IEnumerable<string> otherMembers) =>
+        name.IsNamedByAddress() && name.Node != ownAddress && !otherMembers.Contains(name.Node);
+
     public static string Describe(this CursorName name) =>
         name.IsGroup ? $"{name.ToKey()}" : $"subscription {name.ToKey()}{(name.Node.Length == 0 ? "" : $" on {name.Node}")}";
 }

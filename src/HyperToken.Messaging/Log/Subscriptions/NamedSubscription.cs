@@ -88,6 +88,9 @@ internal sealed class NamedSubscription
 
     public void Settle(long number, Outcome outcome)
     {
+        if (!Key.IsTransient && _window.Find(number) is { } delivery)
+            _running?.Unhandled.OnOutcome(delivery, outcome.Kind);
+
         if (outcome.Kind != OutcomeKind.Deferred || _running?.Deferred.TryDeferRecalled(number) != true)
             _channel.Settle(number, outcome);
     }
@@ -182,6 +185,7 @@ internal sealed class NamedSubscription
             Failures = _channel.FailureCount,
             IsStalled = _channel.IsStalled || (deferred > 0 && _channel.HasOnlyFailedLately),
             IsStuck = stuck is not null,
+            Unhandled = _running?.Unhandled.Report() ?? [],
             StuckAt = stuck,
             OldestFailure = _window.Open.Concat(Failed).FirstOrDefault(delivery => delivery.Failure is not null)?.Failure,
         };
@@ -210,9 +214,15 @@ internal sealed class NamedSubscription
             _context.Host.OnCursorResolved(Key, origin);
 
         ReportGapsOf(found, hasUnknownGap);
-        var writer = new CursorWriter(_context, _keepers, lineage, reader, _window, _channel.Gaps) { IsTransient = Key.IsTransient };
+        var unhandled = new UnhandledMessages(_context, Name, reader, _window);
+        if (found is not null)
+            unhandled.Restore(found);
+
+        var writer =
+            new CursorWriter(_context, _keepers, lineage, reader, _window, _channel.Gaps, unhandled) { IsTransient = Key.IsTransient };
         var deferred = new DeferredMessages(_context, reader, _window, _channel);
-        return new Running(reader, lineage, writer, deferred, new SettledElsewhere(reader, lineage, _window, deferred, _channel));
+        var settled = new SettledElsewhere(reader, lineage, _window, deferred, _channel);
+        return new Running(reader, lineage, writer, deferred, settled, unhandled);
     }
 
     /// <summary>
@@ -313,6 +323,7 @@ internal sealed class NamedSubscription
             return;
         }
 
+        running.Unhandled.Advance();
         Read(running);
         running.Deferred.RecallBlocked();
         _needsAnotherTurn |= running.Deferred.ReleaseFreeKeys();
@@ -358,7 +369,8 @@ internal sealed class NamedSubscription
         var limit = track.Limit;
         foreach (var message in messages)
         {
-            if (_filter.Wants(message) && IsForSubscriber(message, at, track, running.Reader.Start))
+            if (_filter.Wants(message) && IsForSubscriber(message, at, track, running.Reader.Start)
+                && running.Unhandled.Admits(track, message))
             {
                 if (message.Sequence > limit.GrantedUpTo)
                     running.Writer.SaveSoon();
@@ -370,6 +382,7 @@ internal sealed class NamedSubscription
 
             // The gap of a durable pattern may have included this message, whatever its topic.
             track.Unreadable.Remove(message.Sequence, message.Sequence);
+            track.InReview.Remove(message.Sequence, message.Sequence);
             track.MarkRead(message.Sequence);
             limit.RecentReads.Add(1, _context.Now);
             if (track.SkipConfirmed())
@@ -435,5 +448,6 @@ internal sealed class NamedSubscription
     }
 
     private sealed record Running(
-        LogReader Reader, CursorLineage Lineage, CursorWriter Writer, DeferredMessages Deferred, SettledElsewhere Settled);
+        LogReader Reader, CursorLineage Lineage, CursorWriter Writer, DeferredMessages Deferred, SettledElsewhere Settled,
+        UnhandledMessages Unhandled);
 }

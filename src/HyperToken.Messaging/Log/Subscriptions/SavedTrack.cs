@@ -17,7 +17,7 @@ internal static class SavedTrack
     /// <param name="unconfirmed">Its messages that are unconfirmed or parked.</param>
     public static CursorStream Of(Track track, IReadOnlyList<Delivery> unconfirmed)
     {
-        var confirmed = track.ConfirmedAhead.Union(track.Unreadable);
+        var confirmed = track.ConfirmedAhead.Union(track.Unreadable).Union(track.InReview);
         confirmed.Add(1, track.Position.LastRead);
         confirmed.Remove(track.Deferred);
 
@@ -40,6 +40,8 @@ internal static class SavedTrack
             .Select(each => Write(each.Sequence, each.FailureIfCrashed ?? each.Failure!))
             .Concat(track.RestoredFailures.Where(each => each.Key >= track.Next || track.Deferred.Contains(each.Key, each.Key))
                 .Select(each => Write(each.Key, each.Value)));
+        var unhandled = track.Unhandled.Union(track.InReview);
+        unhandled.Coalesce(UnhandledMessages.MaxRanges);
         return new CursorStream
         {
             Stream = track.Stream.Id.ToBytes(),
@@ -52,6 +54,7 @@ internal static class SavedTrack
             DurableTopic = (track.Stream as DurableStream)?.Topic.Name ?? "",
             Done = { confirmed.Bounds },
             Unreadable = { track.Unreadable.Bounds },
+            Unhandled = { unhandled.Bounds },
             Failures = { failures },
             LastSuspect = unconfirmed.Where(each => each.WasInFlightAtCrash).Select(each => each.Sequence)
                 .Append(track.LimitAtCrash >= track.Next ? track.LimitAtCrash : 0).Max(),
@@ -99,6 +102,7 @@ internal static class SavedTrack
         track.AwaitsEnd = saved.AwaitsEnd;
         track.ConfirmedAhead = ConfirmedAheadOf(saved).Union(RangeSet.Of(PackedBoundsOf(saved)));
         track.Unreadable = RangeSet.Of(saved.Unreadable);
+        track.Unhandled = RangeSet.Of(saved.Unhandled);
         track.LimitAtCrash = cursor.IsRunning ? saved.DeliveryLimit : saved.LastSuspect;
         track.Limit.Use(saved.DeliveryLimit);
         foreach (var (number, failure) in FailuresOf(saved, cursor))
@@ -118,7 +122,9 @@ internal static class SavedTrack
             return new RangeSet();
         var finished = ConfirmedAheadOf(saved);
         finished.Add(1, new Position(saved.Read, saved.Skipped).Next - 1);
-        return saved.Unreadable.Count == 0 ? finished : finished.Except(RangeSet.Of(saved.Unreadable));
+        finished.Remove(RangeSet.Of(saved.Unreadable));
+        finished.Remove(RangeSet.Of(saved.Unhandled));
+        return finished;
     }
 
     /// <summary>

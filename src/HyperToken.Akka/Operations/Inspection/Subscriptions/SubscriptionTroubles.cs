@@ -76,6 +76,12 @@ internal static partial class SubscriptionTroubles
                 $"'hypertoken subscriptions failed {name}'. " +
                 $"Then run 'hypertoken subscriptions retry {name} all', or 'skip' to drop them.";
         }
+
+        foreach (var (type, count) in report.Unhandled)
+        {
+            yield return $"{subject} keeps {Count(count, "message")} of type {type}, which no subscription handles. " +
+                "Add a handler, or list the type in the topic's ignored-types (IgnoredTypes).";
+        }
     }
 
     private static string Count(long number, string thing) => $"{number} {thing}{(number == 1 ? "" : "s")}";
