@@ -26,6 +26,9 @@ internal sealed record LogFrame(LogMessage Message) : Frame
     /// <summary>The maximum number of handled types in one cursor, and of unhandled ones.</summary>
     public const int MaxTypes = 512;
 
+    /// <summary>The maximum number of vacant cursors that one frame lists.</summary>
+    public const int MaxVacantCursors = 64;
+
     /// <summary>The maximum number of merged lineages in <c>Cursor.Absorbed</c>; see <c>CursorLineage</c>.</summary>
     public const int MaxMergedLineages = 16;
 
@@ -87,6 +90,8 @@ internal sealed record LogFrame(LogMessage Message) : Frame
         { FindCursor: { } name } => IsValid(name),
         { KeepCursor: { } cursor } => IsValid(cursor),
         { Kept.Cursor: { } cursor } => IsValid(cursor),
+        { Kept: { } kept } =>
+            kept.Vacant.Count <= MaxVacantCursors && kept.Vacant.All(each => each is { Node.Length: <= MaxNameLength, Saved: >= 0 }),
         { CheckDisk: { } check } => check.Numbers.Count is > 0 and <= MaxItems && IsValidPosition(check.Stream, check.Numbers.Max()),
         { Subscriptions: { } list } => list.Subscriptions.All(each => IsValid(each.Name)
             && each is

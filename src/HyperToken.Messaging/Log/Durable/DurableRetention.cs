@@ -166,10 +166,12 @@ internal sealed class DurableRetention(
             return true;
 
         _expireAt = context.Now + ExpiryInterval;
-        if (!IsFull || !topic.Cursors.Any(IsOfDepartedNode))
+        if (!topic.Cursors.Any(IsOfDepartedNode))
             return false;
+        // A successor may never come, so the cursor of a departed node holds a message only for a time, and only while there is room.
         var withoutDeparted = new DurableBacklog(topic, topic.Cursors.Where(copy => !IsOfDepartedNode(copy)));
-        return Release(withoutDeparted.ConfirmedOf, topic.KeepBytes / 8, expiredBefore: Instant.Zero);
+        var heldSince = Instant.Min(expiredBefore, context.Now - context.Settings.KeepFor);
+        return Release(withoutDeparted.ConfirmedOf, IsFull ? topic.KeepBytes / 8 : 0, heldSince);
     }
 
     private bool Release(Func<DurableStream, RangeSet> confirmedOf, long bytes, Instant expiredBefore)

@@ -124,7 +124,7 @@ internal sealed class LocalSubscriptions(
         {
             Name = cursor.Name,
             Cursor = new CursorHead { Version = cursor.Version, Created = cursor.Created, Generation = cursor.Generation },
-            IsDeleted = cursor.IsDeleted,
+            IsDeleted = cursor.IsDeleted || cursor.HasSuccessor,
             SeemsToRun = isFresh && (cursor.IsRunning || !cursor.HasStarts),
             State = (uint)SubscriptionState.NoSubscriber,
             Behind = behind,

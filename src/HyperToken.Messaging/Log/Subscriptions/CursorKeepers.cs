@@ -1,3 +1,4 @@
+using HyperToken.Overlay.Wire;
 using HyperToken.Overlay.Wire.Messages;
 
 namespace HyperToken.Messaging.Log;
@@ -32,6 +33,14 @@ internal sealed class CursorKeepers(
 
     public CursorSearch BeginSearch(CursorName name) => _searches[name] = new CursorSearch(name);
 
+    /// <summary>Begins a search for another node's cursor. It needs no end, because it gets only the answers to its own requests.</summary>
+    public CursorSearch SearchFor(CursorName name)
+    {
+        // Brings the file's copy into memory, where the search finds it.
+        kept.TryFind(name, out _);
+        return new CursorSearch(name);
+    }
+
     public void EndSearch(CursorSearch search) => _searches.Remove(search.Name);
 
     /// <summary>Asks the keepers that have not been asked yet.</summary>
@@ -45,6 +54,7 @@ internal sealed class CursorKeepers(
             requests.Ask(peer, new LogMessage { FindCursor = search.Name }, answer =>
             {
                 search.AddCopy(answer?.Kept?.Cursor);
+                search.AddVacant(answer?.Kept?.Vacant ?? []);
 
                 // Only a peer with a file receives every cursor. Another member may never have been a keeper of this cursor.
                 search.IsConclusive |= peer.HasFile && answer?.Kept?.RemembersAll == true;
@@ -141,6 +151,20 @@ internal sealed class CursorKeepers(
         }
     }
 
+    /// <summary>Tells the members that another node's cursor has a successor, so that no second node takes it over.</summary>
+    public void MarkSucceeded(Cursor cursor) => Replace(
+        new Cursor(cursor) { Version = cursor.Version + 1, HasSuccessor = true },
+        [.. partners.KnownPeers.Where(peer => peer.IsLinked)],
+        report: static _ => { });
+
+    /// <summary>Lists the cursors that the subscription with a name could take over, the latest first.</summary>
+    public IEnumerable<VacantCursor> VacantFor(CursorName name) => kept.Known
+        .Where(copy => name.IsNamedByAddress() && copy.Cursor is { IsDeleted: false, HasSuccessor: false, Name: var other }
+            && other.Name == name.Name && other.Topic == name.Topic && other.Node != name.Node && other.IsNamedByAddress()
+            && (IsOrphan(copy) || other.IsOfDepartedNode(context.ClusterAddress, partners.MembersWithPeers)))
+        .OrderByDescending(copy => copy.Cursor.Saved).Take(LogFrame.MaxVacantCursors)
+        .Select(copy => new VacantCursor { Node = copy.Cursor.Name.Node, Saved = copy.Cursor.Saved });
+
     /// <summary>Responds to a member that saves or looks up a cursor.</summary>
     public void OnRequest(LogPeer from, LogMessage request)
     {
@@ -168,8 +192,12 @@ internal sealed class CursorKeepers(
             Answer(found);
         }
 
-        void Answer(Cursor? found) =>
-            requests.Answer(from, request, new LogMessage { Kept = new KeptCursor { Cursor = found, RemembersAll = kept.RemembersAll } });
+        void Answer(Cursor? found)
+        {
+            var vacant = found is null && request.FindCursor is not null ? VacantFor(name) : [];
+            var answer = new KeptCursor { Cursor = found, RemembersAll = kept.RemembersAll, Vacant = { vacant } };
+            requests.Answer(from, request, new LogMessage { Kept = answer });
+        }
     }
 
     /// <summary>

@@ -140,6 +140,27 @@ internal sealed class CursorLineage
         return true;
     }
 
+    /// <summary>
+    /// Goes back to the broadcasts that this subscription has skipped at its start, and that a possible predecessor had not read. It has
+    /// skipped none of a durable topic. Returns true if there were any.
+    /// </summary>
+    public bool ReplayUnreadBy(Cursor predecessor)
+    {
+        var saved = predecessor.Streams.ToDictionary(each => each.Stream.ToStreamId());
+        var skipped = _reader.Tracks.Where(track => track.Stream is not DurableStream)
+            .Select(track => (Track: track, Earlier: saved.GetValueOrDefault(track.Stream.Id) ?? new CursorStream()))
+            .Where(each => new Position(each.Earlier.Read, each.Earlier.Skipped).Next <= each.Track.StartsAfter).ToArray();
+        if (skipped is [] || predecessor.IsRewound)
+            return false;
+
+        _reader.ForgetStart();
+        _head.MayHaveLostEarlier = false;
+        foreach (var (track, earlier) in skipped)
+            Rewind(track, earlier);
+
+        return true;
+    }
+
     private void Rewind(Track track, CursorStream earlier)
     {
         var position = new Position(earlier.Read, earlier.Skipped);

@@ -25,6 +25,9 @@ internal sealed class CursorSearch(CursorName name)
     /// <summary>Whether a node that would know of the cursor has responded.</summary>
     public bool IsConclusive { get; set; }
 
+    /// <summary>The nodes whose cursors a <see cref="Succession"/> might take over, and when each was saved.</summary>
+    public Dictionary<string, Instant> Vacant { get; } = [];
+
     public HashSet<LogPeer> Asked { get; } = [];
 
     public HashSet<LogPeer> Answered { get; } = [];
@@ -46,6 +49,12 @@ internal sealed class CursorSearch(CursorName name)
             : _newest.Count < MaxLineages;
         if (isBetter)
             _newest[cursor.Created] = cursor;
+    }
+
+    public void AddVacant(IEnumerable<VacantCursor> cursors)
+    {
+        foreach (var cursor in cursors)
+            Vacant[cursor.Node] = Instant.Max(Vacant.GetValueOrDefault(cursor.Node), new Instant(cursor.Saved));
     }
 
     /// <summary>

@@ -48,11 +48,11 @@ internal sealed class KeptCursors(LogContext context, StreamCatalog catalog, Log
         return AreAllKnown;
     }
 
-    /// <summary>Adds the local copies of one of this node's cursors to a search. Returns false if the file cannot be read.</summary>
+    /// <summary>Adds the local copies of a cursor to a search. Returns false if the file cannot be read.</summary>
     public bool TryAddCopiesTo(CursorSearch search)
     {
         search.AddCopy(_copies.GetValueOrDefault(search.Name)?.Cursor);
-        if (file is null)
+        if (file is null || (!search.Name.IsGroup && search.Name.Node != context.Settings.NodeName))
             return true;
         if (!file.TryReadCursor(FileKeyOf(search.Name), out var bytes))
             return false;

@@ -19,6 +19,7 @@ internal sealed class NamedSubscription
     private readonly CursorKeepers _keepers;
     private readonly LogReaders _readers;
     private readonly CursorSearch _search;
+    private readonly Succession? _succession;
     private readonly DeliveryWindow _window;
     private readonly SubscriberChannel _channel;
     private readonly MessageLoader _loader;
@@ -47,6 +48,7 @@ internal sealed class NamedSubscription
         var node = key.IsGroup ? "" : context.Settings.NodeName;
         var name = new CursorName { Node = node, Topic = key.Topic, Name = key.Name, IsGroup = key.IsGroup };
         _search = keepers.BeginSearch(name);
+        _succession = context.IsClusterMember && !key.IsGroup && !key.IsTransient ? new Succession(context, keepers, _search) : null;
         _window = new DeliveryWindow(context);
         _loader = new MessageLoader(readers.CreateDetached(key.Topic, gap => Subscriber.OnGap(gap)), catalog, local, _window);
         _channel = new SubscriberChannel(context, key, _window, _loader);
@@ -141,7 +143,7 @@ internal sealed class NamedSubscription
         _needsAnotherTurn = false;
         if (_running is null || _running.Writer.NextDeadline <= _context.Now)
             _keepers.Ask(_search);
-        if (_running is null && _keepers.TrySettleSearch(_search))
+        if (_running is null && _keepers.TrySettleSearch(_search) && _succession?.TrySettle() != false)
             _running = Begin(_search.TakeNewest());
 
         while (_running is not null && _search.HasFound && !HasEnded)
@@ -205,6 +207,7 @@ internal sealed class NamedSubscription
                 (SubscriptionOrigin.Rewound, new ReaderStart(Instant.Min(new Instant(found.Since), _context.Now), _context.Now)),
             _ => (SubscriptionOrigin.Cursor, default(ReaderStart)),
         };
+        _succession?.OnBegun(found);
         var hasUnknownGap = found is null ? _search.HasDamagedCopy : origin == SubscriptionOrigin.Cursor && MayHaveForgotten(found);
         var reader = _readers.Open(Key.Topic, start, _channel.OnGap);
         var lineage = new CursorLineage(_context, _catalog, reader, _search, found);
@@ -280,6 +283,9 @@ internal sealed class NamedSubscription
     {
         var reader = running.Reader;
         var writer = running.Writer;
+        if (writer.HasSavedOnce && _succession?.Advance() is { } predecessor && running.Lineage.ReplayUnreadBy(predecessor))
+            _context.Host.OnCursorResolved(Key, SubscriptionOrigin.LateCursor);
+
         if (writer.HasSavedOnce && _channel.IsAttached)
         {
             Deliver(running);
