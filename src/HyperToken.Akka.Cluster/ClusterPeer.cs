@@ -1,9 +1,9 @@
 using Akka.Actor;
-using HyperToken.Actors;
 using HyperToken.Clustering.Hosting;
 using HyperToken.Clustering.Links;
 using HyperToken.Inspection;
 using HyperToken.Metrics;
+using HyperToken.Runtime;
 using HyperToken.Seeds;
 using HyperToken.Topics;
 

@@ -27,6 +27,9 @@ internal sealed class ClusterNode : IAsyncDisposable
     /// <summary>Turns direct links on. They stay off under the throttle adapter, so Akka's failure injector takes its place.</summary>
     public const string Direct = "hypertoken.link.cluster-port = 0\nakka.remote.dot-netty.tcp.applied-adapters = [gremlin]";
 
+    /// <summary>The options with which a durable topic works on a lone node without a log file.</summary>
+    public const string Anywhere = "in-memory = on, min-copies = 1";
+
     private ClusterNode(ActorSystem system, ClusterPeer peer)
     {
         (System, Peer) = (system, peer);

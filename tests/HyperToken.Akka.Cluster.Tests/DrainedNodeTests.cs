@@ -6,7 +6,7 @@ namespace HyperToken.Clustering.Tests;
 /// <summary>The life cycle of live cluster nodes. The simulator tests its rules.</summary>
 public sealed class DrainedNodeTests
 {
-    private const string Durable = "hypertoken.topics.durable = [topic]";
+    private const string Durable = $$"""hypertoken.topics.durable = [{topic = topic, {{ClusterNode.Anywhere}} }]""";
 
     private static readonly string[] Orders = [.. Enumerable.Range(0, 50).Select(number => $"order {number}")];
 
@@ -49,7 +49,6 @@ public sealed class DrainedNodeTests
 
         await node.Log.WaitForTextAsync("This node stops");
         Assert.StartsWith("This node stops with the last copies of 51 durable messages", Assert.Single(node.Log.Errors));
-        Assert.Single(node.Log.Warnings, warning => warning.Contains("is only in memory", StringComparison.Ordinal));
     }
 
     private static Task StatusSaysAsync(ClusterNode node, Func<StopAdvice, bool> isExpected) =>

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Akka.Actor;
+using Akka.Cluster;
 using Akka.Cluster.Tools.PublishSubscribe;
 
 namespace HyperToken.Clustering.Tests;
@@ -7,7 +8,8 @@ namespace HyperToken.Clustering.Tests;
 /// <summary>Every way to publish reaches a durable topic, and every call ends. The simulator tests the protocol itself.</summary>
 public sealed class DurableTopicTests
 {
-    private const string Durable = "hypertoken.topics.durable = [topic, other]";
+    private const string Durable =
+        $$"""hypertoken.topics.durable = [{topic = topic, {{ClusterNode.Anywhere}} }, {topic = other, {{ClusterNode.Anywhere}} }]""";
 
     private static readonly string[] Orders = [.. Enumerable.Range(0, 200).Select(number => $"order {number}")];
 
@@ -65,17 +67,85 @@ public sealed class DurableTopicTests
     }
 
     [Fact]
-    public async Task Only_ways_that_cannot_be_durable_should_warn_and_only_once()
+    public async Task An_acknowledged_message_should_be_durable_or_refused()
+    {
+        await using var node = await ClusterNode.StartAsync(config: $$"""
+            hypertoken.topics.durable = [{topic = topic, keep-bytes = 1 MiB, {{ClusterNode.Anywhere}} }]
+            hypertoken { publish.max-waiting = 0, broadcast.repair.max-bytes = 1 MiB }
+            """);
+        var accepted = new List<string>();
+
+        await Assert.ThrowsAsync<PeerBusyException>(async () =>
+        {
+            foreach (var order in Orders.Select(each => each.PadRight(20_000)))
+            {
+                Assert.False((await node.Peer.Topics.PublishAcknowledgedAsync("topic", order, TimeSpan.FromSeconds(1))).IsComplete);
+                accepted.Add(order);
+            }
+        });
+
+        Assert.NotEmpty(accepted);
+        await ExpectAsync([.. accepted], await JoinGroupAsync(node));
+        Assert.DoesNotContain(node.Log.Warnings, warning => warning.Contains("no earlier cursor", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task The_mediator_should_refuse_groups()
     {
         await using var node = await ClusterNode.StartAsync(config: Durable);
-        await JoinGroupAsync(node);
-        foreach (var order in Orders[..2])
-            await node.Peer.Topics.PublishAcknowledgedAsync("topic", order, TimeSpan.FromSeconds(1));
+        var mediator = HyperTokenPubSub.Get(node.System).Mediator;
 
-        HyperTokenPubSub.Get(node.System).Mediator.Tell(new Publish("topic", "order", sendOneMessageToEachGroup: true));
-        await node.Log.WaitForTextAsync("at most once, even on the durable topic");
-        Assert.Single(node.Log.Warnings, warning => warning.StartsWith("PublishAcknowledgedAsync", StringComparison.Ordinal));
-        Assert.DoesNotContain(node.Log.Warnings, warning => warning.Contains("no earlier cursor", StringComparison.Ordinal));
+        var refusal = await Assert.ThrowsAsync<InvalidOperationException>(
+            () => mediator.Ask<SubscribeAck>(new Subscribe("topic", node.Subscriber, "billing"), Poll.Timeout));
+        await mediator.Ask<PublishFailed>(new PublishWithAck("topic", "tea", Poll.Timeout, sendOneMessageToEachGroup: true), Poll.Timeout);
+
+        Assert.Contains("Use a handler with a Group", refusal.Message);
+    }
+
+    [Fact]
+    public async Task A_member_without_the_declaration_should_publish_durably_from_its_first_call_on()
+    {
+        await using var first = await ClusterNode.StartAsync(config: Durable);
+        await first.PublishAsync(Orders[0]);
+        var system = ActorSystem.Create("shop", ClusterNode.Config);
+        try
+        {
+            var topics = (await ClusterPeer.StartAsync(system)).Topics;
+            var publishing = Task.WhenAll(Orders[1..].Select(order => topics.PublishAsync("topic", order)));
+            Cluster.Get(system).Join(first.Address);
+            await publishing.WaitAsync(Poll.Timeout);
+        }
+        finally
+        {
+            await system.Terminate();
+        }
+
+        // A new group begins with the oldest message only if that is durable.
+        await ExpectAsync(Orders, await JoinGroupAsync(first));
+    }
+
+    [Fact]
+    public async Task Messages_of_a_type_without_a_handler_should_be_named_in_the_status_and_wait_for_one()
+    {
+        await using var node = await ClusterNode.StartAsync(config: Durable);
+        var billed = await JoinGroupAsync(node);
+        foreach (var (number, order) in Orders[..20].Index())
+            await Task.WhenAll(node.PublishAsync(new Refund(number)), node.PublishAsync(order));
+
+        await ExpectAsync(Orders[..20], billed);
+        await Poll.UntilAsync(
+            async () => (await node.Peer.Status.AskAsync()).Nodes[0].Troubles
+                .Any(each => each.Contains($"keeps 20 messages of type {typeof(Refund)}", StringComparison.Ordinal)),
+            "the status names the type");
+
+        var refunded = new ConcurrentBag<int>();
+        await node.Peer.Topics.HandleAsync<Refund>("topic", new() { Group = "billing" }, (refund, _) =>
+        {
+            refunded.Add(refund.Message.Number);
+            return Task.CompletedTask;
+        });
+        await Poll.UntilAsync(() => refunded.Count >= 20, "all refunds are handled");
+        Assert.Equal(Enumerable.Range(0, 20), refunded.Order());
     }
 
     [Fact]
@@ -91,8 +161,10 @@ public sealed class DurableTopicTests
     [Fact]
     public async Task A_full_topic_should_refuse_and_leave_others_alone()
     {
-        await using var node = await ClusterNode.StartAsync(
-            config: "hypertoken { topics.durable = [{topic = topic, keep-bytes = 1 MiB}, other], publish.max-waiting = 0 }");
+        await using var node = await ClusterNode.StartAsync(config: $$"""
+            hypertoken.topics.durable = [{topic = topic, keep-bytes = 1 MiB, {{ClusterNode.Anywhere}} }, {topic = other, {{ClusterNode.Anywhere}} }]
+            hypertoken.publish.max-waiting = 0
+            """);
         var refusal = await Assert.ThrowsAsync<PeerBusyException>(async () =>
         {
             for (var i = 0; i < 100; i++)
@@ -130,4 +202,6 @@ public sealed class DurableTopicTests
         await Poll.UntilAsync(() => received.Count >= expected.Length, "all messages have arrived");
         Assert.Equal(expected, received.Cast<string>());
     }
+
+    public sealed record Refund(int Number);
 }

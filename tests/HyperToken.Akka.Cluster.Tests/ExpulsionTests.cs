@@ -40,7 +40,11 @@ public sealed class ExpulsionTests
     {
         await using var host = new TestHost();
         host.AddAkka("akka.cluster.run-coordinated-shutdown-when-down = off")
-            .AddHyperToken(options => (options.DurableTopics, options.SelectiveTopics) = (["durable"], ["selective"]))
+            .AddHyperToken(options =>
+            {
+                options.DurableTopics = [new("durable") { InMemory = true, MinCopies = 1 }];
+                options.SelectiveTopics = ["selective"];
+            })
             .AddHealthChecks();
         await host.JoinAsync();
         var (topics, health) = (ClusterPeer.Of(host.System).Topics, host.Services.GetRequiredService<HealthCheckService>());
@@ -51,6 +55,7 @@ public sealed class ExpulsionTests
             () => topics.PublishAsync("durable", 1),
             () => topics.PublishAcknowledgedAsync("plain", 1, TimeSpan.FromSeconds(1)),
             () => topics.SendAsync("name", 1),
+            () => ClusterPeer.Of(host.System).Peer.BroadcastAsync("news", new byte[1]),
         ];
         await Task.WhenAll(calls.Select(call => call()));
 

@@ -86,7 +86,8 @@ public sealed class HostedHandlersTests : IAsyncLifetime
     {
         var builder = Host.CreateEmptyApplicationBuilder(settings: null);
         builder.Services.AddSingleton(_handled).AddAkka("shop", akka => addHandlers(akka
-            .AddHocon($"{ClusterNode.Config}\n{RecordedLog.Config}\nhypertoken.topics.durable = [{Orders}]", HoconAddMode.Prepend)
+            .AddHocon($"{ClusterNode.Config}\n{RecordedLog.Config}", HoconAddMode.Prepend)
+            .AddHocon($$"""hypertoken.topics.durable = [{topic = {{Orders}}, {{ClusterNode.Anywhere}} }]""", HoconAddMode.Prepend)
             .WithHyperToken()
             .StartActors(async (system, _) =>
             {

@@ -10,7 +10,7 @@ public sealed class MisspeltTopicTests
     [Fact]
     public async Task A_topic_that_resembles_a_durable_one_should_be_warned_of_once_and_shown_in_the_status()
     {
-        const string Durable = "hypertoken.topics.durable = [orders]";
+        const string Durable = "hypertoken.topics.durable = [{topic = orders, in-memory = on}]";
         await using var billing = await ClusterNode.StartAsync(config: Durable);
         await using var shop = await ClusterNode.StartAsync(billing, config: Durable);
         await billing.Peer.Topics.HandleAsync("orders", new SubscriptionOptions<string> { Group = "billing" }, (_, _) => Task.CompletedTask)

@@ -13,7 +13,10 @@ namespace HyperToken.Clustering.Tests;
 [CollectionDefinition(nameof(PublishOptionsTests), DisableParallelization = true)]
 public sealed class PublishOptionsTests
 {
-    private const string Config = "hypertoken { topics.durable = [durable], topics.selective = [selective], publish.max-wait = 1 m }";
+    private const string Config = $$"""
+        hypertoken.topics.durable = [{topic = durable, {{ClusterNode.Anywhere}} }]
+        hypertoken { topics.selective = [selective], publish.max-wait = 1 m }
+        """;
 
     private static readonly string[] Topics = ["plain", "selective", "durable"];
 

@@ -9,7 +9,10 @@ namespace HyperToken.Clustering.Tests;
 public sealed class PublishSpanTests : IDisposable
 {
     private const string Durable = "traced-durable", Ordinary = "traced";
-    private const string Config = $"hypertoken {{ topics.durable = [{Durable}], publish.max-wait = 5 m }}";
+    private const string Config = $$"""
+        hypertoken.topics.durable = [{topic = {{Durable}}, {{ClusterNode.Anywhere}} }]
+        hypertoken { publish.max-wait = 5 m, ask-timeout = 10 m }
+        """;
 
     private readonly ConcurrentQueue<Activity> _ended = [];
     private readonly ActivityListener _listener;

@@ -8,7 +8,7 @@ namespace HyperToken.Clustering.Tests;
 public sealed class SilentMemberTests
 {
     private const string NoDowning = "akka.cluster.downing-provider-class = \"\"";
-    private const string Config = $"{NoDowning}\nhypertoken.topics.durable = [orders]";
+    private const string Config = $"{NoDowning}\nhypertoken.topics.durable = [{{topic = orders, in-memory = on}}]";
 
     [Fact]
     public async Task Answers_about_subscriptions_should_name_a_silent_member()

@@ -9,5 +9,9 @@ internal static class ReadmeSettings
     /// <summary>Makes ordinary topics write their messages as README's durable topic does.</summary>
     public const string Hocon = "hypertoken.topics.fast-json = on";
 
-    public static string DurableWith(string[] otherTopics) => $"hypertoken.topics.durable = [{string.Join(", ", [Topic, .. otherTopics])}]";
+    public static string DurableWith(string[] otherTopics, bool isInMemory)
+    {
+        var entries = otherTopics.Prepend(Topic).Select(topic => $"{{topic = {topic}, in-memory = {(isInMemory ? "on" : "off")}}}");
+        return $"hypertoken.topics.durable = [{string.Join(", ", entries)}]";
+    }
 }

@@ -18,6 +18,7 @@ public sealed class AdminAccountTests : IAsyncLifetime
     [MachinesFact]
     public async Task Another_account_should_not_purge_the_orders_of_a_service()
     {
+        _orders.TopicOptions = "min-copies = 1";
         var nodes = _orders.Add("a", hasFiles: true);
         await _orders.StartAsync(nodes, seed: nodes[0]);
         await _orders.HoldBillingAsync(nodes[0]);

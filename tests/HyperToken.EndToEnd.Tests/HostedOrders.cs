@@ -19,6 +19,7 @@ internal sealed class HostedOrders : IAsyncDisposable
     private readonly MixedService _service = new();
     private readonly Dictionary<ServiceNode, (int Web, int Admin)> _ports = [];
     private readonly Dictionary<string, List<Report>> _reports = [];
+    private bool _hasFiles;
 
     /// <summary>The options of the durable topic, for the nodes that start from now on.</summary>
     public string TopicOptions { get; set; } = "";
@@ -31,10 +32,11 @@ internal sealed class HostedOrders : IAsyncDisposable
 
     public List<Report> Reported(string kind) => _reports.GetValueOrDefault(kind) ?? (_reports[kind] = []);
 
-    /// <summary>Adds a node for each letter.</summary>
+    /// <summary>Adds a node for each letter. Without files, the topic is declared to be in memory.</summary>
     public ServiceNode[] Add(string letters, bool hasFiles = false) => [.. letters.Select(letter =>
     {
         var node = _service.Add($"{letter}", hasFiles);
+        _hasFiles = hasFiles;
         node.Observer = report => Reported(report.Kind).Add(report);
         _ports[node] = (Ports.Free(), Ports.Free());
         return node;
@@ -60,6 +62,7 @@ internal sealed class HostedOrders : IAsyncDisposable
                 {{HostedProgram.Url}} = "http://127.0.0.1:{{_ports[node].Web}}"
                 {{HostedProgram.AdminPort}} = {{_ports[node].Admin}}
                 hypertoken.topics.durable = [{ topic = {{HostedProgram.Topic}}
+                  {{(_hasFiles ? "" : "in-memory = on")}}
                   {{TopicOptions}}
                 }]
                 {{Settings}}

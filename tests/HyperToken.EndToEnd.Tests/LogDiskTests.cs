@@ -49,6 +49,7 @@ public sealed class LogDiskTests : IAsyncLifetime
     [BadDiskFact]
     public async Task A_publish_call_and_a_stop_should_end_although_the_disk_hangs()
     {
+        _orders.TopicOptions = "min-copies = 1";
         var nodes = _orders.Add("a", hasFiles: true);
         var disk = AddBadDisk(nodes[0]);
         await _orders.StartAsync(nodes, seed: nodes[0]);
@@ -65,6 +66,7 @@ public sealed class LogDiskTests : IAsyncLifetime
     [BadDiskFact]
     public async Task A_flush_that_fails_in_the_background_should_be_logged()
     {
+        _orders.TopicOptions = "min-copies = 1";
         var nodes = _orders.Add("a", hasFiles: true);
         var disk = AddBadDisk(nodes[0]);
         _orders.Settings = "hypertoken.log.sync = off";

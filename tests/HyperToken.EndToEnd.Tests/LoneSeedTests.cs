@@ -3,15 +3,12 @@ namespace HyperToken.EndToEnd.Tests;
 /// <summary>A first seed node that reaches no other node forms a cluster of its own.</summary>
 public sealed class LoneSeedTests : IAsyncLifetime
 {
-    private const string Advice = "Give the durable topics min-copies = 2";
-
     private readonly HostedOrders _orders = new();
 
     [UnixFact]
     [Trait("Run", "Nightly")]
-    public async Task With_min_copies_it_should_refuse_orders_so_that_the_restart_which_heals_the_cluster_loses_none()
+    public async Task It_should_refuse_orders_so_that_the_restart_which_heals_the_cluster_loses_none()
     {
-        _orders.TopicOptions = "min-copies = 2";
         _orders.Settings = HostedOrders.QuickDowning;
         var nodes = _orders.Add("abc");
         var seed = nodes[0];
@@ -23,7 +20,6 @@ public sealed class LoneSeedTests : IAsyncLifetime
 
         await _orders.StartAsync([seed], seed);
         await _orders.OfferAsync([seed], each: 50);
-        var status = await CommandProcess.SucceedAsync("status", _orders.AdminOf(seed));
         await _orders.TerminateAsync(seed);
         await _orders.StartAsync([seed], seed: nodes[1]);
         await _orders.OrderAsync(nodes, each: 10);
@@ -31,12 +27,12 @@ public sealed class LoneSeedTests : IAsyncLifetime
         await _orders.BillAllAsync(nodes);
         Assert.Equal(50, _orders.Reported("refused").Count);
         Assert.All(_orders.Reported("refused"), refusal => Assert.Contains("it needs 2 copies (min-copies)", refusal.Text));
-        Assert.DoesNotContain(status, line => line.Contains(Advice));
     }
 
     [UnixFact]
-    public async Task Without_min_copies_it_should_accept_orders_but_advise_against_that_and_name_its_last_copies()
+    public async Task If_one_copy_is_enough_it_should_accept_orders_and_name_its_last_copies()
     {
+        _orders.TopicOptions = "min-copies = 1";
         var seed = _orders.Add("a")[0];
         await _orders.StartAsync([seed], seed);
         await _orders.HoldBillingAsync(seed);
@@ -45,7 +41,6 @@ public sealed class LoneSeedTests : IAsyncLifetime
         var status = await StatusEndingInAsync("has the last copies of 50 durable messages", _orders.AdminOf(seed));
         await _orders.TerminateAsync(seed);
 
-        Assert.Contains(status, line => line.StartsWith("advice for ", StringComparison.Ordinal) && line.Contains(Advice));
         Assert.StartsWith("not every node may be stopped now: ", status[^1], StringComparison.Ordinal);
         Assert.Matches(@"\[ERROR\].*This node stops with the last copies of 50 durable messages", MixedService.LogOf(seed));
     }

@@ -8,7 +8,6 @@ namespace HyperToken.EndToEnd.Tests;
 [Trait("Run", "Nightly")]
 public sealed class MajorityCrashTests : IAsyncLifetime
 {
-    private const string MemoryWarning = "is only in memory";
     private const string LastCopies = "This node stops with the last copies of";
 
     private readonly HostedOrders _orders = new() { Settings = HostedOrders.QuickDowning };
@@ -19,7 +18,6 @@ public sealed class MajorityCrashTests : IAsyncLifetime
         var nodes = _orders.Add("abc", hasFiles: true);
         await _orders.StartAsync(nodes, seed: nodes[0]);
         await CrashTwoAsync(nodes);
-        Assert.All(nodes, node => Assert.Empty(Logged(node, MemoryWarning)));
         Assert.Empty(Logged(nodes[2], "[ERROR]", LastCopies));
 
         await _orders.StartAsync(nodes, seed: nodes[0]);
@@ -28,18 +26,13 @@ public sealed class MajorityCrashTests : IAsyncLifetime
     }
 
     [UnixFact]
-    public async Task Without_log_files_each_node_should_have_warned_once_and_the_last_should_say_how_many_orders_are_lost()
+    public async Task In_memory_the_last_node_should_say_how_many_orders_are_lost()
     {
         var nodes = _orders.Add("abc");
         await _orders.StartAsync(nodes, seed: nodes[0]);
 
-        // A node warns when it has heard from all members, which can be after it is ready.
-        foreach (var node in nodes)
-            await _orders.UntilLogsAsync(node, MemoryWarning);
-
         await CrashTwoAsync(nodes);
 
-        Assert.All(nodes, node => Assert.Single(Logged(node, "[WARNING]", MemoryWarning)));
         Assert.Single(Logged(nodes[2], "[ERROR]", $"{LastCopies} 1,047 durable messages"));
     }
 

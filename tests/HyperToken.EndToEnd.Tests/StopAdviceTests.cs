@@ -31,8 +31,9 @@ public sealed class StopAdviceTests : IAsyncLifetime
 
     [UnixFact]
     [Trait("Run", "Nightly")]
-    public async Task Two_healthy_nodes_should_be_safe_once_the_cluster_has_removed_the_third()
+    public async Task If_one_copy_is_enough_two_nodes_should_be_safe_once_the_cluster_has_removed_the_third()
     {
+        _orders.TopicOptions = "min-copies = 1";
         _orders.Settings = HostedOrders.QuickDowning;
         var nodes = _orders.Add("abc");
         await _orders.StartAsync(nodes, seed: nodes[0]);
@@ -45,9 +46,8 @@ public sealed class StopAdviceTests : IAsyncLifetime
     }
 
     [UnixFact]
-    public async Task With_two_copies_a_lone_node_should_say_that_it_refuses_and_neither_of_two_should_be_stopped()
+    public async Task A_lone_node_should_say_that_it_refuses_and_neither_of_two_should_be_stopped()
     {
-        _orders.TopicOptions = "min-copies = 2";
         var nodes = _orders.Add("ab");
         await _orders.StartAsync([nodes[0]], seed: nodes[0]);
         await _orders.OfferAsync([nodes[0]], each: 1);

@@ -51,7 +51,7 @@ public sealed class PurgedBytesTests : IAsyncLifetime
             akka.actor.provider = cluster
             akka.remote.dot-netty.tcp { hostname = 127.0.0.1, port = 0 }
             hypertoken.log { path = "{{_folder.Path}}/log.db", sync = off }
-            hypertoken.topics.durable = [orders, invoices]
+            hypertoken.topics.durable = [{topic = orders, min-copies = 1}, {topic = invoices, min-copies = 1}]
             """);
         var cluster = Cluster.Get(_system);
         cluster.Join(cluster.SelfAddress);

@@ -8,10 +8,10 @@ public sealed class ChecklistTests
     [Fact]
     public async Task Status_should_have_the_advice_of_other_nodes_while_it_applies()
     {
-        const string Durable = """hypertoken.topics.durable = [{topic = "orders.>", min-copies = 2}]""";
+        const string Durable = """hypertoken.topics.durable = ["orders.>"]""";
         await using TestHost first = new(), second = new(), third = new();
         first.AddAkka($"{Durable}\nakka.remote.use-passive-connections = off").AddHyperToken();
-        second.AddAkka("""hypertoken.topics.durable = ["orders.>"]""").AddHyperToken();
+        second.AddAkka(Durable).AddHyperToken();
         third.AddAkka(Durable).AddHyperToken();
         await first.JoinAsync();
         await second.JoinAsync(first);
@@ -20,7 +20,7 @@ public sealed class ChecklistTests
         await topics.HandleAsync<string>("mails", new() { Group = "senders" }, (_, _) => Task.CompletedTask);
         await topics.HandleAsync<string>("prices", new(), (_, _) => Task.CompletedTask);
 
-        await AdvisesAsync(second, "only two nodes", "use-passive-connections", "min-copies", "'mails'");
+        await AdvisesAsync(second, "only two nodes", "use-passive-connections", "'mails'");
         await AdvisesAsync(first, "only two nodes");
         await third.JoinAsync(first);
         await AdvisesAsync(first);

@@ -147,7 +147,8 @@ public sealed class DrainTests
     private TestHost NewHost(string config = "", Jobs? jobs = null)
     {
         var host = new TestHost();
-        host.AddAkka($"hypertoken.topics.durable = [invoices]\n{config}", akka => akka.WithHyperToken())
+        const string Durable = $$"""hypertoken.topics.durable = [{topic = invoices, {{ClusterNode.Anywhere}} }]""";
+        host.AddAkka($"{Durable}\n{config}", akka => akka.WithHyperToken())
             .AddSingleton(jobs ?? _jobs)
             .AddScoped<ITopics>(_ => ClusterPeer.Of(host.System).Topics)
             .Configure<HostOptions>(options => options.ShutdownTimeout = TimeSpan.FromSeconds(60));

@@ -63,9 +63,30 @@ public sealed class DurableSettingTests
     [InlineData("[{topic = a, copies = 1, min-copies = 2}]", "min-copies 2 and copies 1")]
     [InlineData("[{topic = a, replicas = 10}]", "'a' with replicas '10'; allowed: a whole number from 1 to 9")]
     [InlineData("[{topic = a, keep-bytes = 1 KiB}]", "'a' with keep-bytes '1 KiB'; allowed: a size from 1048576 B")]
-    [InlineData("[{topic = a, keep-for = 3600}]", "no unit")]
+    [InlineData("[{topic = a, keep-for = 3600}]", "without a unit")]
     public void A_wrong_declaration_should_be_explained(string value, string expected) =>
         Assert.Contains(expected, ErrorOf(() => OfHocon(value)));
+
+    [Fact]
+    public void Memory_and_ignored_types_should_be_declared_in_all_three_ways()
+    {
+        var inCode = new HyperTokenOptions { DurableTopics = [new("a") { InMemory = true, IgnoredTypes = ["Shop.Refund", "Note"] }] };
+        DurableDeclaration[] topics =
+        [
+            .. OfHocon("""[{topic = a, in-memory = on, ignored-types = ["Shop.Refund", Note]}]"""),
+            .. OfJson("""[{ "Topic": "a", "InMemory": true, "IgnoredTypes": ["Shop.Refund", "Note"] }]"""),
+            .. Of(new HostSettings(null, inCode)),
+        ];
+
+        Assert.Equal([true, true, true], topics.Select(topic => topic.IsInMemory));
+        Assert.All(topics, topic => Assert.Equal(["Shop.Refund", "Note"], topic.IgnoredTypes));
+    }
+
+    [Theory]
+    [InlineData("log.keep-for")]
+    [InlineData("broadcast.repair.window")]
+    public void A_retention_without_a_unit_should_be_refused(string setting) => Assert.StartsWith(
+        $"hypertoken.{setting} is '86400', without a unit", ErrorOf(() => HyperTokenSettings.Create($"hypertoken.{setting} = 86400")));
 
     [Fact]
     public void Declarations_should_fit_into_a_frame()

@@ -1,6 +1,7 @@
 using Akka.Actor;
 using Akka.Cluster;
 using Akka.Hosting;
+using HyperToken.Configuration;
 using HyperToken.Topics;
 using Microsoft.Extensions.DependencyInjection;
 
@@ -44,20 +45,45 @@ public sealed class SingleProcessTests
     }
 
     [Fact]
-    public async Task A_node_without_seed_nodes_should_refuse_a_durable_message()
+    public async Task A_host_without_a_log_file_should_not_start_with_a_durable_topic()
     {
-        await using var host = Create(akka => akka.AddHocon(
-            $"{ClusterNode.Config}\nhypertoken.publish.max-wait = 1 s", HoconAddMode.Prepend));
-        await host.StartAsync();
-        await Assert.ThrowsAsync<PeerBusyException>(() => host.Services.GetRequiredService<ITopics>().PublishAsync("orders", "tea"));
+        await using var host = Create(_ => { }, isInMemory: false);
+
+        var refusal = await Assert.ThrowsAsync<HyperTokenConfigurationException>(host.StartAsync);
+
+        Assert.Contains("LogPath", refusal.Message);
+        Assert.Contains("InMemory", refusal.Message);
     }
 
-    private static TestHost Create(Action<AkkaConfigurationBuilder> configure)
+    [Fact]
+    public async Task A_node_should_refuse_every_message_until_it_has_joined()
+    {
+        await using var host = Create(akka => akka.AddHocon($"{ClusterNode.Config}\nhypertoken.ask-timeout = 8 s", HoconAddMode.Prepend));
+        await host.StartAsync();
+        var node = ClusterPeer.Of(host.System);
+        Task[] calls =
+        [
+            node.Topics.PublishAsync("orders", "tea"),
+            node.Topics.PublishAsync("prices", "tea"),
+            node.Topics.PublishAcknowledgedAsync("prices", "tea", TimeSpan.FromSeconds(1)),
+            node.Topics.PublishStoredAsync("prices", "tea", copies: 1, TimeSpan.FromSeconds(1)),
+            node.Peer.BroadcastAsync("news", new byte[1]),
+        ];
+
+        foreach (var call in calls)
+            Assert.Contains("has not joined", (await Assert.ThrowsAsync<PeerBusyException>(() => call)).Message);
+
+        await Cluster.Get(host.System).JoinAsync(Cluster.Get(host.System).SelfAddress).WaitAsync(Poll.Timeout);
+        await Poll.UntilAsync(() => node.Peer.Sender.Gate.IsOpen, "the node has joined");
+        await node.Topics.PublishAsync("prices", "tea");
+    }
+
+    private static TestHost Create(Action<AkkaConfigurationBuilder> configure, bool isInMemory = true)
     {
         var host = new TestHost();
         host.Builder.Services
             .AddAkka("shop", akka => configure(akka.AddHocon("akka { loglevel = OFF, stdout-loglevel = OFF }", HoconAddMode.Prepend)))
-            .AddHyperToken(options => options.DurableTopics = ["orders"]);
+            .AddHyperToken(options => options.DurableTopics = [new("orders") { InMemory = isInMemory }]);
         return host;
     }
 }

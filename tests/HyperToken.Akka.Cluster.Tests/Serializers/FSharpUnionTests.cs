@@ -29,7 +29,9 @@ public sealed class FSharpUnionTests
     [InlineData(true)]
     public async Task A_bare_union_on_a_durable_topic_should_be_parked_and_hold_up_nothing(bool isGroup)
     {
-        await using var node = await ClusterNode.StartAsync(config: "hypertoken { topics.durable = [orders], log.gap-timeout = 1 s }");
+        await using var node = await ClusterNode.StartAsync(config: $$"""
+            hypertoken { topics.durable = [{topic = orders, {{ClusterNode.Anywhere}} }], log.gap-timeout = 1 s }
+            """);
         var topics = node.Peer.Topics;
         var id = isGroup ? SubscriptionId.Group("orders", "billing") : SubscriptionId.Named("orders", "billing");
         var later = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);

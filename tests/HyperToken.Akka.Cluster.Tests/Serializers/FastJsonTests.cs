@@ -123,7 +123,7 @@ public sealed class FastJsonTests : IDisposable
     [Theory]
     [InlineData("selective = []", false)]
     [InlineData("fast-json = on", true)]
-    [InlineData("durable = [orders]", true)]
+    [InlineData($$"""durable = [{topic = orders, {{ClusterNode.Anywhere}} }]""", true)]
     public async Task Settings_should_choose_the_format_and_a_parked_message_should_show(string setting, bool isFast)
     {
         await using var node = await ClusterNode.StartAsync(config: $"hypertoken.topics.{setting}");

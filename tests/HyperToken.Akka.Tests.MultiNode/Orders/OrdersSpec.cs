@@ -33,6 +33,9 @@ internal abstract class OrdersSpec(string logs, TextWriter output) : ServiceSpec
 
     protected bool IsReady(ServiceNode node) => Reported("ready").Exists(each => each.Process == $"{node}");
 
+    /// <summary>The option that lets a durable topic work in the variant without log files.</summary>
+    protected static string InMemory => $"in-memory = {(HasFiles ? "off" : "on")}";
+
     protected void Start(ServiceNode node, IEnumerable<ServiceNode> seeds)
     {
         if (node.Life == 0)

@@ -9,7 +9,7 @@ internal sealed class DurableInvoicesSpec(string logs, TextWriter output) : Orde
         {{OrdersProgram.InvoiceLength}} = 20000
 
         # In memory, only a third copy outlives two nodes. The survivor publishes the orders, and so has a copy of each.
-        hypertoken.topics.durable = [orders, {topic = invoices, copies = {{(HasFiles ? 2 : 3)}}}]
+        hypertoken.topics.durable = [{topic = orders, {{InMemory}} }, {topic = invoices, {{InMemory}}, copies = {{(HasFiles ? 2 : 3)}} }]
 
         # The survivor is a minority, and must not shut down before the others are back.
         akka.cluster.split-brain-resolver.stable-after = 5 m

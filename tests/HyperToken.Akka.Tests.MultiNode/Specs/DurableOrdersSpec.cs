@@ -11,8 +11,8 @@ internal sealed class DurableOrdersSpec(string logs, TextWriter output) : Orders
 {
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(40);
 
-    protected override string Settings => """
-        hypertoken.topics.durable = [orders]
+    protected override string Settings => $$"""
+        hypertoken.topics.durable = [{topic = orders, {{InMemory}} }]
 
         # As in docs/recipes/cluster.md.
         akka.cluster.split-brain-resolver.stable-after = 7 s

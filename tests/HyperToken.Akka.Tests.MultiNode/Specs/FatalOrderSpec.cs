@@ -7,9 +7,9 @@ internal class FatalOrderSpec(string logs, TextWriter output) : OrdersSpec(logs,
 {
     private const int Fatal = 20;
 
-    protected override string Settings => $"""
-        {OrdersProgram.FatalOrder} = {Fatal}
-        hypertoken.topics.durable = [orders]
+    protected override string Settings => $$"""
+        {{OrdersProgram.FatalOrder}} = {{Fatal}}
+        hypertoken.topics.durable = [{topic = orders, {{InMemory}} }]
         akka.cluster.split-brain-resolver.stable-after = 5 s
         akka.cluster.split-brain-resolver.down-all-when-unstable = off
         """;

@@ -32,7 +32,7 @@ internal static class TopicsShop
               cluster.seed-nodes = ["akka.tcp://shop@127.0.0.1:{{setup.FirstPort}}"]
             }
             {{ReadmeSettings.Hocon}}
-            {{(system.IsDurable ? ReadmeSettings.DurableWith(idleTopics) : "")}}
+            {{(system.IsDurable ? ReadmeSettings.DurableWith(idleTopics, isInMemory: !system.HasFiles) : "")}}
             {{(system.HasFiles ? $"hypertoken.log {{ path = \"\"\"{file}\"\"\", sync = {system.Sync} }}" : "")}}
             {{(system.HasHyperion ? HyperionHocon : "")}}
             {{setup.Hocon}}

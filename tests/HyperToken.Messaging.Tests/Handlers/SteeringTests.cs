@@ -137,15 +137,29 @@ public sealed class SteeringTests : HandlerTest
     [InlineData("delete", true)]
     [InlineData("delete", false)]
     [InlineData("rewind", false)]
+    public void A_new_cursor_should_be_refused_while_the_subscription_may_run_on_a_silent_member(string verb, bool isGroup)
+    {
+        var (other, node) = SilenceCaughtUpSubscriber(isGroup);
+        var name = NameOf(node, isGroup);
+
+        var answer = Ask(other, verb == "delete" ? new DeleteSubscription(name) : new RewindSubscription(name, TimeSpan.Zero));
+
+        Assert.Matches($"{node.Address} does not respond.*--force", Assert.IsType<SteeringRefused>(answer).Reason);
+    }
+
+    [Theory]
+    [InlineData("delete", true)]
+    [InlineData("delete", false)]
+    [InlineData("rewind", false)]
     [InlineData("failed", false)]
-    public void A_request_should_warn_that_the_subscription_may_run_on_a_silent_member(string verb, bool isGroup)
+    public void A_forced_request_or_a_list_should_warn_that_the_subscription_may_run_on_a_silent_member(string verb, bool isGroup)
     {
         var (other, node) = SilenceCaughtUpSubscriber(isGroup);
         var name = NameOf(node, isGroup);
         var answer = Ask(other, verb switch
         {
-            "delete" => new DeleteSubscription(name),
-            "rewind" => new RewindSubscription(name, TimeSpan.Zero),
+            "delete" => new DeleteSubscription(name) { IsForced = true },
+            "rewind" => new RewindSubscription(name, TimeSpan.Zero) { IsForced = true },
             _ => new ListFailedMessages(name),
         });
 

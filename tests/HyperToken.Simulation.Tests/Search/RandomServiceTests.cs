@@ -75,6 +75,15 @@ public sealed class RandomServiceTests
 
     [Fact]
     [Trait("Category", "Slow")]
+    public void No_stop_and_no_lone_node_loses_a_message_with_the_defaults() => AssertNoSeedViolates(seed =>
+    {
+        var run = new RandomDwindlingService(seed);
+        run.Run();
+        return run.Service;
+    });
+
+    [Fact]
+    [Trait("Category", "Slow")]
     public void A_plain_subscriber_gets_nothing_twice_when_its_session_begins_anew() => Assert.Empty(Run(1811).History.Violations);
 
     [Fact]

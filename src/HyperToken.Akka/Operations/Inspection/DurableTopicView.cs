@@ -59,7 +59,7 @@ internal sealed record DurableTopicView(string Topic)
         {
             yield return $"It is missing from hypertoken.topics.durable on {Join(NotDeclaredBy)}. " + (State == "broadcast"
                 ? "Until all members have it, it is broadcast, and is not durable."
-                : "Messages that are published there are broadcast, and are not durable.");
+                : "It stops being durable when no member has it any more.");
         }
 
         if (ConflictsWith.Count > 0)

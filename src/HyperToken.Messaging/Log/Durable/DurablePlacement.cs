@@ -242,7 +242,7 @@ internal sealed class DurablePlacement(LogContext context, StreamCatalog catalog
             var consequence = !topic.IsActive ? "Until all members have it, the topic is broadcast, and is not durable"
                 : members.Outdated.Contains(lacking)
                     ? "It runs an earlier release, whose subscriptions cannot read the topic (up to 0.2.0-alpha.0.1071)"
-                : "It follows the other members' declaration for as long as one of them has it";
+                : "The topic stops being durable when no member has it any more";
             context.Warn(nameof(NotDeclaredBy), $"Member {lacking} lacks '{topic.Name}' in hypertoken.topics.durable. {consequence}.");
         }
 

@@ -72,8 +72,8 @@ internal sealed class DurablePublisher(
     {
         if (members.Count < topic.Declaration.MinCopies)
         {
-            return $"it needs {topic.Declaration.MinCopies} copies, and this node's cluster has fewer members. Start more nodes, "
-                + "or accept the risk of fewer copies with the topic's min-copies (MinCopies)";
+            return $"it needs {topic.Declaration.MinCopies} copies (min-copies), and this node's cluster has fewer members. Start more "
+                + "nodes, or risk a single copy with the topic's min-copies = 1 (MinCopies)";
         }
 
         // The cluster is about to expel the smaller side of a partition, with all copies that were made there.
