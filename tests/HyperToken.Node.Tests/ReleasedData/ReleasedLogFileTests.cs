@@ -77,7 +77,7 @@ public sealed class ReleasedLogFileTests : IAsyncLifetime
             akka.extensions = ["HyperToken.Serializers.HyperionExtension, HyperToken.Akka.Hyperion"]
             hypertoken.hyperion.types = ["{{typeof(IBinary).AssemblyQualifiedName}}"]
             hypertoken.log.path = "{{_files.PathOf("log.db")}}"
-            hypertoken.topics.durable = [{{Durable}}]
+            hypertoken.topics.durable = [{topic = {{Durable}}, min-copies = 1}]
 
             # The backlog in an old file waits this long for a node with a newer one.
             hypertoken.log.gap-timeout = 3 s
