@@ -204,7 +204,6 @@ internal sealed class LogComponent : INodeComponent
         foreach (var client in _proxyClients.Values)
             client.Advance();
 
-
         _survey.Advance();
         var hasMore = _backfill?.Advance() == true;
         _exchange.HandOvers.Advance(_drain.IsDraining, _drain.IsStopping);

@@ -35,22 +35,16 @@ public interface ISubscriptionAdmin
     /// <summary>
     /// Moves a subscription to a point in time, whether it is running or not. Later messages are redelivered, marked as possible
     /// duplicates, and earlier messages are skipped. The request is rejected if it could drop a parked message, or if the subscription
-    /// may run on a silent node.
+    /// may run on a silent node and <paramref name="force"/> is false.
     /// </summary>
-    Task RewindAsync(SubscriptionId subscription, DateTimeOffset time);
-
-    /// <summary>Rewinds a subscription. With <paramref name="force"/>, it does so even if that may run on a silent node.</summary>
-    Task RewindAsync(SubscriptionId subscription, DateTimeOffset time, bool force) => RewindAsync(subscription, time);
+    Task RewindAsync(SubscriptionId subscription, DateTimeOffset time, bool force = false);
 
     /// <summary>
     /// Deletes the cursor of a subscription that has no subscriber. A later subscription with the same name starts afresh. On a durable
     /// topic it gets all messages that the topic still has, unless you <see cref="PurgeAsync">purge</see> them. The request is rejected
-    /// if the subscription may run on a silent node.
+    /// if the subscription may run on a silent node and <paramref name="force"/> is false.
     /// </summary>
-    Task DeleteAsync(SubscriptionId subscription);
-
-    /// <summary>Deletes a subscription. With <paramref name="force"/>, it does so even if that may run on a silent node.</summary>
-    Task DeleteAsync(SubscriptionId subscription, bool force) => DeleteAsync(subscription);
+    Task DeleteAsync(SubscriptionId subscription, bool force = false);
 
     /// <summary>
     /// Deletes all messages of a durable topic for good, on all nodes and for all subscriptions, whether they are waiting, parked or

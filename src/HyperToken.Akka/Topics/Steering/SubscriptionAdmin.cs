@@ -46,12 +46,8 @@ internal sealed class SubscriptionAdmin : ISubscriptionAdmin
 
     public Task<int> SkipParkedAsync(SubscriptionId subscription) => RetryOrSkipAsync(subscription, id: null, isRetry: false);
 
-    public Task RewindAsync(SubscriptionId subscription, DateTimeOffset time) => RewindAsync(subscription, time, force: false);
-
     public Task RewindAsync(SubscriptionId subscription, DateTimeOffset time, bool force) => AskAsync<object>(
         new RewindSubscription(NameOf(subscription), _peer.Extension.Clock.WallClock.GetUtcNow() - time) { IsForced = force });
-
-    public Task DeleteAsync(SubscriptionId subscription) => DeleteAsync(subscription, force: false);
 
     public Task DeleteAsync(SubscriptionId subscription, bool force) =>
         AskAsync<object>(new DeleteSubscription(NameOf(subscription)) { IsForced = force });
