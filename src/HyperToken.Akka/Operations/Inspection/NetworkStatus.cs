@@ -2,7 +2,6 @@ using System.ComponentModel;
 using System.Reflection;
 using Akka.Actor;
 using HyperToken.Common;
-using HyperToken.LifeCycle;
 using HyperToken.Messaging.Payloads;
 using HyperToken.Messaging.Topics;
 using HyperToken.Operations;
