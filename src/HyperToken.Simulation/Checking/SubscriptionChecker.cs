@@ -115,6 +115,13 @@ internal sealed class SubscriptionChecker(ServiceHistory history, SubscriptionKi
     /// </summary>
     public void OnFailedOrSlow(MessageHistory message) => _failedOrSlow.Add(message);
 
+    /// <summary>Records that a durable message has found no handler. It is kept, and later messages pass it.</summary>
+    public void OnUnhandled(MessageHistory message)
+    {
+        _failedOrSlow.Add(message);
+        _setAside.Add(message);
+    }
+
     public void OnCursorResolved(ProcessHistory process, Instant at) => _exemptions.CursorUses.Add((process, at));
 
     /// <inheritdoc cref="GuaranteeExemptions.IsRegistered"/>

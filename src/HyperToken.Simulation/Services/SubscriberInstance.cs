@@ -190,6 +190,8 @@ internal sealed class SubscriberInstance : ISubscriberHost, IReceiver
     {
         if (!Handles(message))
         {
+            if (message.Copies is not null)
+                _checker.OnUnhandled(message);
             _core.Decline(attempt, new Outcome(OutcomeKind.Unwanted));
             _core.OnSubscriberMovedOn(attempt);
             return;

@@ -70,6 +70,8 @@ public sealed class DrainTests : OrdersTest
     public void A_durable_topic_should_accept_messages_from_all_nodes_while_some_drain(int size, int draining)
     {
         DeclareOrdersIf(true);
+        if (size == 1)
+            AllowOneCopy();
         var nodes = Cluster(size);
         BeginToDrain(nodes[..draining]);
         foreach (var node in nodes)

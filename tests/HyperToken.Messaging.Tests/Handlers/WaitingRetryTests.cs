@@ -179,7 +179,7 @@ public sealed class WaitingRetryTests : HandlerTest
     {
         // Failed messages may have 4 MiB.
         Service.PeerSettings = Service.PeerSettings with { MemoryShare = new MemoryShare(Reduction: 15.0 / 16) };
-        Service.LogSettings = new() { DurableTopics = isDurable ? [new(SimulatedService.Topic) { IsInMemory = true }] : [] };
+        Service.LogSettings = new() { DurableTopics = isDurable ? [new(SimulatedService.Topic) { IsInMemory = true, MinCopies = 1 }] : [] };
         var member = Handle(Member(hasFile), isGroup: true, Postponing(300, seconds: 30));
         PublishInBatches(300, bytes: 20_000);
         PublishObjects(Publisher, Later);

@@ -63,6 +63,7 @@ public sealed class LogLifeCycleTests : OrdersTest
     [Fact]
     public void A_drain_should_wait_for_confirmed_messages_too_so_that_a_later_subscription_gets_them()
     {
+        AllowOneCopy();
         var old = ClusterWithSlowBacklog(1, files: 1)[0];
         Bill(old);
         var next = Member(hasFile: true);
@@ -125,6 +126,7 @@ public sealed class LogLifeCycleTests : OrdersTest
     [InlineData(3, 1, "the nodes that stay would keep its durable messages only in memory")]
     public void A_drain_should_fail_and_say_why(int count, int files, string why)
     {
+        AllowOneCopy();
         var nodes = Cluster(count, files);
         Order(nodes[0], 5);
 
@@ -135,6 +137,7 @@ public sealed class LogLifeCycleTests : OrdersTest
     [Fact]
     public void A_stop_that_runs_out_of_time_should_say_what_is_left_and_where()
     {
+        AllowOneCopy();
         var old = ClusterWithSlowBacklog(1, files: 1)[0];
         Service.AddNode(isMember: true, hasFile: true).Start();
         Run(1);
@@ -166,6 +169,7 @@ public sealed class LogLifeCycleTests : OrdersTest
     [Fact]
     public void A_lone_node_should_count_its_newest_orders_as_last_copies()
     {
+        AllowOneCopy();
         var node = Cluster(1)[0];
 
         node.Process.Application.Publish(100, Orders);
@@ -204,12 +208,12 @@ public sealed class LogLifeCycleTests : OrdersTest
     [InlineData(1, 0)]
     public void A_durable_topic_without_any_file_should_warn(int files, int warnings)
     {
-        Declare(new DurableDeclaration(Orders), new DurableDeclaration("invoices"));
+        DeclareOrdersWithDefaults();
 
         var nodes = Cluster(3, files);
 
         Assert.All(nodes, node => Assert.Equal(
-            warnings, node.Process.Application.Warnings.Count(text => text.Contains("is only in memory", StringComparison.Ordinal))));
+            warnings, node.Process.Application.Warnings.Count(text => text.Contains("will refuse messages", StringComparison.Ordinal))));
     }
 
     [Fact]

@@ -31,6 +31,9 @@ public abstract class OrdersTest : ServiceTest
 
     private protected void DeclareOrdersWithDefaults() => Service.LogSettings = Service.LogSettings with { DurableTopics = [new(Orders)] };
 
+    /// <summary>Lets a node that is alone accept messages for the declared topics.</summary>
+    private protected void AllowOneCopy() => Declare([.. Service.LogSettings.DurableTopics.Select(topic => topic with { MinCopies = 1 })]);
+
     private protected void DeclareOrdersIf(bool isDurable) => Declare(isDurable ? [new DurableDeclaration(Orders)] : []);
 
     private protected void LimitMemory(int bytes) =>

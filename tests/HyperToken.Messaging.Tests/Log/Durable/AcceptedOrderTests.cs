@@ -62,6 +62,7 @@ public sealed class AcceptedOrderTests : OrdersTest
     public void An_order_should_be_confirmed_only_once_its_invoice_has_two_copies()
     {
         Declare(new(Orders), new("invoices"));
+        AllowOneCopy();
         var nodes = Cluster(3);
         var members = Bill(new SimulatedHandler { Publishes = ("invoices", 20_000) }, nodes);
         Order(nodes[0], 100, perSecond: 200);

@@ -8,6 +8,7 @@ public sealed class FileCacheTests : OrdersTest
     public void A_backlog_beyond_a_sixteenth_of_the_buffer_should_be_read_from_the_file(int orders, bool isCached)
     {
         DeclareOrdersIf(true);
+        AllowOneCopy();
         LimitMemory(1_600_000);
         var node = Cluster(1, files: 1)[0];
         Order(node, orders, bytes: 10_000);

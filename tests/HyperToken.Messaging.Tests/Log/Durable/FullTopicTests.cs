@@ -141,6 +141,7 @@ public sealed class FullTopicTests : OrdersTest
     public void Confirmed_messages_should_make_room_on_a_disk_that_is_smaller_than_the_budget()
     {
         DeclareOrdersIf(true);
+        AllowOneCopy();
         var node = Member(hasFile: true);
         node.Store!.DurableCapacity = 100_000;
         Bill(node);
@@ -152,6 +153,7 @@ public sealed class FullTopicTests : OrdersTest
     [Fact]
     public void A_backlog_should_stay_when_too_many_cursors_push_out_its_own()
     {
+        AllowOneCopy();
         var nodes = Cluster(2);
         nodes[0].Subscribe(SubscriptionKind.Named, Orders);
         Bill(nodes[1]);

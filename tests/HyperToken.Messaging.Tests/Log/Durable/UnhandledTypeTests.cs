@@ -45,7 +45,7 @@ public sealed class UnhandledTypeTests : OrdersTest
     }
 
     [Theory]
-    [InlineData(0.01)]
+    [InlineData(0.1)]
     [InlineData(0.5)]
     [InlineData(2)]
     public void A_crash_of_all_nodes_while_they_are_offered_again_should_lose_none(double secondsUntilCrash)
