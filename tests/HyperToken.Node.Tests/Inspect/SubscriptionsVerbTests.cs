@@ -208,7 +208,8 @@ public sealed class SubscriptionsVerbTests : IAsyncLifetime
     [InlineData("The id is 'xyz'", "retry", "billing", "xyz")]
     [InlineData("The time is 'soon'; allowed: all, an age", "rewind", "billing", "soon")]
     [InlineData("is in the future", "rewind", "billing", "2999-01-01")]
-    [InlineData("'--force' is not an option or argument of 'delete'", "delete", "billing", "--force")]
+    [InlineData("'--now' is not an option or argument of 'delete'", "delete", "billing", "--now")]
+    [InlineData("'skip' cannot be forced", "skip", "billing", "all", "--force")]
     [InlineData("--watch would repeat 'skip'", "skip", "billing", "all", "--watch", "1")]
     public async Task Wrong_usage_should_be_explained(string refusal, params string[] words) =>
         Assert.Contains(refusal, await Verb.RefusalOfAsync(["subscriptions", Address, .. words]));

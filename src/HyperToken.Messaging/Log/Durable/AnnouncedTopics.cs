@@ -13,12 +13,13 @@ internal sealed class AnnouncedTopics
     private const int MaxTopics = 2 * LogFrame.MaxDurableTopics;
     private const int MaxProxies = 4;
 
-    private readonly Lock _lock = new();
-    private volatile DurableDeclaration[] _topics = [];
+    // The peer and the log each write a list of their own, and the later one counts.
+    private volatile DurableDeclaration[] _fromPeer = [];
+    private volatile LogView _fromLog = new([], Replaces: []);
     private volatile Contact[] _proxies = [];
 
     /// <summary>Only their names count. The options come from the members that declare them.</summary>
-    public IReadOnlyList<DurableDeclaration> All => _topics;
+    public IReadOnlyList<DurableDeclaration> All => Latest(_fromPeer);
 
     /// <summary>The members that were linked last, for an outside peer whose links to members have closed.</summary>
     public IReadOnlyList<Contact> Proxies => _proxies;
@@ -30,17 +31,23 @@ internal sealed class AnnouncedTopics
             return;
 
         _proxies = [neighbour.Contact, .. _proxies.Where(each => each.Id != neighbour.Contact.Id).Take(MaxProxies - 1)];
-        Update(neighbour.DurableTopics, isComplete: false);
+        _fromPeer = Merge(neighbour.DurableTopics, All);
     }
 
-    /// <param name="names">Topics and patterns that other nodes declare.</param>
-    /// <param name="isComplete">Whether no node declares any other.</param>
+    /// <summary>Call it on the log's thread.</summary>
+    /// <param name="names">Topics and patterns that other members declare.</param>
+    /// <param name="isComplete">Whether no member declares any other.</param>
     public void Update(IEnumerable<string> names, bool isComplete)
     {
-        lock (_lock)
-        {
-            var known = isComplete ? [] : _topics.Select(topic => topic.Name);
-            _topics = [.. names.Union(known).Take(MaxTopics).Select(name => new DurableDeclaration(name))];
-        }
+        var fromPeer = _fromPeer;
+        _fromLog = new LogView(Merge(names, isComplete ? [] : Latest(fromPeer)), fromPeer);
     }
+
+    private static DurableDeclaration[] Merge(IEnumerable<string> names, IEnumerable<DurableDeclaration> known) =>
+        [.. names.Union(known.Select(topic => topic.Name)).Take(MaxTopics).Select(name => new DurableDeclaration(name))];
+
+    private DurableDeclaration[] Latest(DurableDeclaration[] fromPeer) =>
+        _fromLog is var view && view.Replaces == fromPeer ? view.Topics : fromPeer;
+
+    private sealed record LogView(DurableDeclaration[] Topics, DurableDeclaration[] Replaces);
 }
