@@ -246,15 +246,15 @@ public sealed class HyperTokenExtension : IExtension
         var advertisesClusterAddress = options.Cluster?.Self == self.Address;
         var isInClosedCluster = advertisesClusterAddress && settings.Peer.Signatures == SignaturePolicy.On && !settings.AdmitsOtherMachines;
         var listensOnNetwork = UrlDialler.CanDial(self.Address);
+        var isPrivate = TopicsHandle.IsPrivateNetwork(self, settings);
         return settings with
         {
             Link = settings.Link with
             {
                 IsInClosedCluster = isInClosedCluster,
                 HasOnlyClusterAddress = advertisesClusterAddress,
-                DurableTopics = options.Cluster is not null && TopicsHandle.IsPrivateNetwork(self, settings)
-                    ? [.. settings.Log.DurableTopics.Select(topic => topic.Name)]
-                    : null,
+                IsDurableProxy = options.Cluster is not null && isPrivate,
+                Announced = new(isPrivate ? settings.Log.DurableTopics : []),
             },
             Log = settings.Log with
             {

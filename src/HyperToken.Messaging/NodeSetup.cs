@@ -18,7 +18,7 @@ internal sealed record NodeSetup(Contact Self, PeerSettings Peer, LogSettings Lo
 
     public PublishSettings Publish { get; init; } = new();
 
-    public AnnouncedTopics Announced { get; } = new();
+    public AnnouncedTopics Announced { get; init; } = new(Log.DurableTopics);
 
     /// <summary>The topics and patterns that go only to the nodes with subscribers.</summary>
     public IReadOnlyList<string> SelectiveTopics { get; init; } = [];

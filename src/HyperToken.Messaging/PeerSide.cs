@@ -102,7 +102,9 @@ internal sealed class PeerSide
     /// <inheritdoc cref="INodeComponent.OnLinkChanged"/>
     public void OnLinkChanged(PeerId id)
     {
-        if (_setup.IsPrivateNetwork && Host.Describe(id) is { } neighbour)
+        // A member hears of durable topics only from other members, because an outside peer never learns that one has ended.
+        if (_setup.IsPrivateNetwork && Host.Describe(id) is { } neighbour
+            && (_setup.ClusterAddress.Length == 0 || neighbour.Abilities.HasFlag(LinkAbilities.DurableProxy)))
             _setup.Announced.OnLinkOpened(neighbour);
         if (_logMailbox is not null || _topicsMailbox is not null)
             UpdateLink(id);

@@ -22,7 +22,7 @@ internal sealed class MediatorRoutes(HyperTokenTopics topics, DistributedPubSubS
     private readonly ActorSystem _system = topics.Peer.Extension.System;
 
     /// <summary>Whether the node does not know the remote subscribers yet. Until it does, sends must not overlap.</summary>
-    public bool IsJoining => topics.Handle.Queue.IsPaused;
+    public bool IsJoining => topics.Handle.Queue.IsPaused || !topics.Peer.Sender.Gate.IsOpen;
 
     /// <summary>Whether the node is in no cluster, so that all subscribers are local.</summary>
     public bool IsOutsideCluster => Cluster.Get(_system).State.Members.IsEmpty;
@@ -95,7 +95,7 @@ internal sealed class MediatorRoutes(HyperTokenTopics topics, DistributedPubSubS
         // The outcome is final after a local delivery, or if the node may never join because it has no seed nodes, as in a test.
         var isOutcomeFinal = localOutcome == SendOutcome.Sent || (IsOutsideCluster && Cluster.Get(_system).Settings.SeedNodes.IsEmpty);
         var remoteSend = SendToOtherNodesAsync(command, scope with { IsThisNode = false }, isOutcomeFinal);
-        if (topics.Handle.Queue.Count >= MaxQueuedWhileJoining)
+        if (topics.Handle.Queue is { IsPaused: true } queue && queue.Count + topics.Peer.Sender.Gate.WaitingCount >= MaxQueuedWhileJoining)
             await remoteSend.ConfigureAwait(false);
 
         // An outcome that is not final counts as sent here, because SendToOtherNodesAsync reports the real one later.
@@ -104,9 +104,12 @@ internal sealed class MediatorRoutes(HyperTokenTopics topics, DistributedPubSubS
 
     private async Task SendToOtherNodesAsync(MediatorCommand command, RouteScope others, bool isOutcomeFinal)
     {
-        var outcome = await OutcomeOfAsync(command, RouteAsync(command, others)).ConfigureAwait(false);
+        var outcome = await OutcomeOfAsync(command, topics.Peer.Sender.Gate.PassAsync(Route).Unwrap()).ConfigureAwait(false);
         if (!isOutcomeFinal)
             ReportIfUndelivered(command, outcome);
+
+        // A node without the declaration learns only as it joins that a topic is durable. Local receivers then get the object twice.
+        Task<int> Route() => RouteAsync(command, topics.IsDurable(command.Route, command.Name) ? null : others);
     }
 
     private async Task<int> RouteAsync(MediatorCommand command, RouteScope? scope)

@@ -1,5 +1,6 @@
 using System.Security.Authentication;
 using HyperToken.Links;
+using HyperToken.Messaging.Log;
 using HyperToken.Overlay.Wire;
 
 namespace HyperToken.Configuration;
@@ -34,8 +35,11 @@ public sealed record LinkSettings
     /// <inheritdoc cref="Overlay.Peer.PeerSettings.IsInClosedCluster"/>
     internal bool IsInClosedCluster { get; init; }
 
-    /// <summary>The durable topics that this peer names in its hello. Null unless it is a cluster member that runs topics.</summary>
-    internal IReadOnlyList<string>? DurableTopics { get; init; }
+    /// <summary>Whether this peer is a cluster member that runs topics.</summary>
+    internal bool IsDurableProxy { get; init; }
+
+    /// <summary>Knows the durable topics that this peer names in its hello. Null until the peer starts.</summary>
+    internal AnnouncedTopics? Announced { get; init; }
 
     /// <summary>Whether the peer is a member of a cluster, and has no address for outside peers.</summary>
     internal bool HasOnlyClusterAddress { get; init; }

@@ -72,10 +72,10 @@ internal sealed class StreamLink : ILink, IThreadPoolWorkItem
         _ackDelay = channel.Trust == LinkTrust.Cluster ? new AckDelay(WakeWriter, TimeProvider.System) : null;
         _keepAlive = channel.BytesReceived is null ? null : new KeepAlive(isConfigured: settings.IsKeepAliveSet);
         var abilities = LinkAbilities.All | (settings.IsInClosedCluster ? LinkAbilities.ClosedCluster : LinkAbilities.None)
-            | (settings.DurableTopics is null ? LinkAbilities.None : LinkAbilities.DurableProxy);
+            | (settings.IsDurableProxy ? LinkAbilities.DurableProxy : LinkAbilities.None);
         var seenAt = RemoteIp is { } ip ? new IPEndPoint(ip, IsOutbound ? channel.RemoteEndPoint!.Port : 0) : null;
-        var hello =
-            new HelloFrame(_announcedContact) { Abilities = abilities, SeenAt = seenAt, DurableTopics = settings.DurableTopics ?? [] };
+        var topics = settings.Announced?.ForHello() ?? [];
+        var hello = new HelloFrame(_announcedContact) { Abilities = abilities, SeenAt = seenAt, DurableTopics = topics };
         _queue.Add(FrameCodec.Encode(hello));
     }
 

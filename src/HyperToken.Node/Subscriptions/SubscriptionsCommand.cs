@@ -23,7 +23,7 @@ internal sealed class SubscriptionsCommand
         new("--node") { Description = "Select only the subscriptions on NODE, as 'list' names it", HelpName = "NODE" };
     private readonly Option<bool> _force = new("--force")
     {
-        Description = "Rewind or delete even if the subscription may run on a silent node, and so may lose unconfirmed messages",
+        Description = "Rewind or delete even if that may drop unconfirmed messages, as when the subscription may run on a silent node",
     };
 
     private readonly AdminRequestOptions _requestOptions = new();

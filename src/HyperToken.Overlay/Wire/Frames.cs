@@ -28,7 +28,7 @@ public sealed record HelloFrame(Contact Contact) : Frame
     /// <summary>The extensions to protocol version 1 that the sender accepts over this link.</summary>
     internal LinkAbilities Abilities { get; init; }
 
-    /// <summary>The topics and patterns that the sender declares as durable.</summary>
+    /// <summary>The topics and patterns that the sender knows to be declared as durable.</summary>
     internal IReadOnlyList<string> DurableTopics { get; init; } = [];
 
     /// <summary>Where the sender sees the receiver, if it knows. The port is the one that the sender has dialled, or else 0.</summary>

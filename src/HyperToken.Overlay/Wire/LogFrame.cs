@@ -38,6 +38,8 @@ internal sealed record LogFrame(LogMessage Message) : Frame
     /// <summary>The maximum number of durable topics, and the length of a name. A greeting with that many fits into any frame.</summary>
     public const int MaxDurableTopics = 128, MaxDurableNameLength = 128;
 
+    public static readonly TimeSpan MaxWaitForFiles = TimeSpan.FromHours(1);
+
     public const int MaxReplicas = 9;
 
     public override FrameKind Kind => FrameKind.Log;
@@ -108,7 +110,7 @@ internal sealed record LogFrame(LogMessage Message) : Frame
         { Receipt: { } receipt } => receipt.Settled.All(each => each.Stream.Length == StreamId.Size && AreRanges(each.Numbers)),
         { Append: { } append } => append is { Stream.Length: StreamId.Size, Page.Entries.Count: > 0 },
         { ProxyCalls: { } batch } => IsDurableName(batch.Topic) && batch.Calls.Count is > 0 and <= MaxItems
-            && batch.Calls.All(call => call.Files <= MaxPeersWithFile),
+            && batch.Calls.All(call => call.Files <= MaxPeersWithFile && call.LimitMillis <= MaxWaitForFiles.TotalMilliseconds),
         _ => true,
     };
 

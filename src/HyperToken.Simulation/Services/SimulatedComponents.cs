@@ -151,7 +151,7 @@ internal sealed class SimulatedComponents : IPeerHost, ILogHost, ITopicHost, IMa
 
         return new Neighbour(other.Contact, address, abilities, new Link(this, other))
         {
-            DurableTopics = [.. other.DurableTopics.Select(topic => topic.Name)],
+            DurableTopics = other.Components.Node.Setup.Announced.ForHello(),
         };
     }
 

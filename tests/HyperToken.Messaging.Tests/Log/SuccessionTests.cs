@@ -47,20 +47,59 @@ public sealed class SuccessionTests : OrdersTest
         Assert.All(nodes, node => Assert.Empty(ReportOf(node).Unattended));
     }
 
-    [Fact]
-    public void Two_nodes_that_are_away_together_should_each_take_one_cursor()
+    [Theory]
+    [InlineData(false, 1, 2)]
+    [InlineData(false, 2, 1)]
+    [InlineData(true, 2, 1)]
+    public void Two_nodes_that_are_away_together_should_miss_nothing_whichever_returns_first(bool isDurable, int first, int second)
     {
-        var nodes = Archives(4);
+        DeclareOrdersIf(isDurable);
+        var nodes = Archives(5);
         foreach (var node in nodes[1..3])
         {
             Stop(node);
             Order(nodes[0], 10);
         }
 
-        Array.ForEach(nodes[1..3], node => Start(Move(node)));
+        Start(Move(nodes[first]));
+        Start(Move(nodes[second]));
         Run(10);
 
-        Assert.All(nodes, node => Assert.Equal(Enumerable.Range(1, 20), NumbersOf(node.Subscribers[0])));
+        Assert.All(nodes, node => Assert.Equal(Enumerable.Range(1, 20), NumbersOf(node.Subscribers[0]).Distinct()));
+        Assert.All(nodes, node => Assert.Empty(ReportOf(node).Unattended));
+        Assert.Empty(Gaps);
+    }
+
+    [Fact]
+    public void The_cursor_of_a_node_that_has_returned_before_its_removal_should_not_be_taken_again()
+    {
+        var nodes = Archives(3);
+        Order(nodes[0], 10);
+        nodes[1].Crash();
+        Order(nodes[0], 10);
+        Move(nodes[1]).Start();
+        Run(60);
+
+        Stop(nodes[2]);
+        Start(Move(nodes[2]));
+        Run(10);
+
+        Assert.Equal(Enumerable.Range(1, 20), NumbersOf(nodes[2].Subscribers[0]));
+    }
+
+    [Fact]
+    public void A_cursor_that_nobody_returns_for_should_cause_only_marked_repeats()
+    {
+        var nodes = Archives(3);
+        Stop(nodes[1]);
+        Order(nodes[0], 10);
+
+        Stop(nodes[2]);
+        Start(Move(nodes[2]));
+        Run(10);
+
+        var repeats = nodes[2].Subscribers[0].Deliveries.Skip(10).ToArray();
+        Assert.Equal(10, repeats.Count(each => each.IsMarked));
     }
 
     [Fact]

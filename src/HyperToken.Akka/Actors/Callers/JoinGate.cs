@@ -15,6 +15,8 @@ internal sealed class JoinGate(TimeSpan limit)
 
     public bool IsOpen => _isOpen;
 
+    public int WaitingCount => _waiting.Count;
+
     /// <summary>Holds all calls until a task ends, and then lets them pass in their order.</summary>
     public async Task CloseUntilAsync(Task joined)
     {
@@ -22,10 +24,13 @@ internal sealed class JoinGate(TimeSpan limit)
         await joined.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         lock (_lock)
         {
-            foreach (var pass in _waiting)
+            // A call runs the application's validator, which may add further calls.
+            while (_waiting.First?.Value is { } pass)
+            {
+                _waiting.RemoveFirst();
                 pass();
+            }
 
-            _waiting.Clear();
             _isOpen = true;
         }
     }

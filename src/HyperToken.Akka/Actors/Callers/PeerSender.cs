@@ -26,7 +26,7 @@ internal sealed class PeerSender(PeerBlueprint peer, PeerRequester requester, Fu
         ArgumentOutOfRangeException.ThrowIfLessThan(copies, 1);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(copies, LogFrame.MaxPeersWithFile);
         ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(limit, TimeSpan.Zero);
-        ArgumentOutOfRangeException.ThrowIfGreaterThan(limit, TimeSpan.FromHours(1));
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(limit, LogFrame.MaxWaitForFiles);
         return (copies, limit);
     }
 

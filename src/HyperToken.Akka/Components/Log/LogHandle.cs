@@ -47,6 +47,7 @@ internal sealed class LogHandle(
     {
         ClusterAddress = cluster?.Self ?? "",
         Publish = settings.Publish,
+        Announced = settings.Link.Announced!,
         SelectiveTopics = settings.SelectiveTopics,
         MaxLinks = settings.MaxLinks,
         IsPrivateNetwork = TopicsHandle.IsPrivateNetwork(self, settings),

@@ -34,8 +34,8 @@ public interface ISubscriptionAdmin
 
     /// <summary>
     /// Moves a subscription to a point in time, whether it is running or not. Later messages are redelivered, marked as possible
-    /// duplicates, and earlier messages are skipped. The request is rejected if it could drop a parked message, or if the subscription
-    /// may run on a silent node and <paramref name="force"/> is false.
+    /// duplicates, and earlier messages are skipped. The request is rejected if it could drop a parked message. Without
+    /// <paramref name="force"/>, it is also rejected if the subscription may run on a silent node, or keeps messages for a handler.
     /// </summary>
     Task RewindAsync(SubscriptionId subscription, DateTimeOffset time, bool force = false);
 

@@ -8,7 +8,8 @@ namespace HyperToken.Messaging.Log;
 /// The durable topics that other nodes declare. They come with each link's hello, so a node knows them as soon as it has joined, and never
 /// broadcasts a message that should be durable. Thread-safe.
 /// </summary>
-internal sealed class AnnouncedTopics
+/// <param name="own">The topics that this node declares.</param>
+internal sealed class AnnouncedTopics(IReadOnlyList<DurableDeclaration> own)
 {
     private const int MaxTopics = 2 * LogFrame.MaxDurableTopics;
     private const int MaxProxies = 4;
@@ -24,14 +25,17 @@ internal sealed class AnnouncedTopics
     /// <summary>The members that were linked last, for an outside peer whose links to members have closed.</summary>
     public IReadOnlyList<Contact> Proxies => _proxies;
 
+    /// <summary>Only a node that has met a member passes topics on. Otherwise they would circulate after their cluster has gone.</summary>
+    public string[] ForHello() =>
+        [.. own.Concat(_proxies is [] ? [] : All).Select(topic => topic.Name).Distinct().Take(LogFrame.MaxDurableTopics)];
+
     /// <summary>Call it on the peer's thread.</summary>
     public void OnLinkOpened(Neighbour neighbour)
     {
-        if (!neighbour.Abilities.HasFlag(LinkAbilities.DurableProxy))
-            return;
-
-        _proxies = [neighbour.Contact, .. _proxies.Where(each => each.Id != neighbour.Contact.Id).Take(MaxProxies - 1)];
-        _fromPeer = Merge(neighbour.DurableTopics, All);
+        if (neighbour.Abilities.HasFlag(LinkAbilities.DurableProxy))
+            _proxies = [neighbour.Contact, .. _proxies.Where(each => each.Id != neighbour.Contact.Id).Take(MaxProxies - 1)];
+        if (neighbour.DurableTopics.Count > 0)
+            _fromPeer = Merge(neighbour.DurableTopics, All);
     }
 
     /// <summary>Call it on the log's thread.</summary>

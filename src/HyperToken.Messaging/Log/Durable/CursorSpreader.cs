@@ -41,8 +41,9 @@ internal sealed class CursorSpreader(LogContext context, DurableMembers members)
     }
 }
 
-/// <summary>Identifies one save of a cursor.</summary>
-internal readonly record struct CursorEdition(long Created, uint Generation, bool IsRunning, ulong Version)
+/// <summary>Identifies one save of a cursor. Every member needs its handled types, because other subscriptions skip them.</summary>
+internal readonly record struct CursorEdition(long Created, uint Generation, bool IsRunning, string HandledTypes, ulong Version)
 {
-    public static CursorEdition Of(Cursor cursor) => new(cursor.Created, cursor.Generation, cursor.IsRunning, cursor.Version);
+    public static CursorEdition Of(Cursor cursor) =>
+        new(cursor.Created, cursor.Generation, cursor.IsRunning, string.Join('\n', cursor.HandledTypes), cursor.Version);
 }

@@ -16,6 +16,8 @@ internal sealed class ProxyClient(LogContext context, string topic, LogPartners 
     /// <summary>Room for the fields around a payload.</summary>
     private const int CallOverhead = 16;
 
+    private const string NoProxy = "this peer reaches no member of the cluster that stays. Let it join through one";
+
     private static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(1);
 
     private readonly LinkedList<(IDurableCall Call, Instant Deadline)> _waiting = [];
@@ -41,7 +43,7 @@ internal sealed class ProxyClient(LogContext context, string topic, LogPartners 
         while (_waiting.First?.Value is ({ } call, var deadline) && context.IsDueElseSchedule(deadline))
         {
             _waiting.RemoveFirst();
-            Refuse(call, _sent is [] ? "this peer reaches no member of the cluster that stays" : "earlier messages wait for their copies");
+            Refuse(call, _sent is [] ? NoProxy : "earlier messages wait for their copies");
         }
 
         if (_waiting.Count == 0 || _sent is not [] || !context.IsDueElseSchedule(_retryAt))

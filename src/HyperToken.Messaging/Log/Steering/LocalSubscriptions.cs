@@ -103,6 +103,7 @@ internal sealed class LocalSubscriptions(
             Parked = report.Parked,
             IsStalled = report.IsStalled,
             IsStuck = report.IsStuck,
+            KeepsUnhandled = subscription.KeepsUnhandled,
         };
 
     private IEnumerable<SubscriptionInfo> Idle()
@@ -131,6 +132,7 @@ internal sealed class LocalSubscriptions(
             DelayMillis = (long)(context.Now - oldest).TotalMilliseconds,
             Failing = failures.Count(failure => !failure.IsParked),
             Parked = failures.Count(failure => failure.IsParked),
+            KeepsUnhandled = cursor.UnhandledTypes.Count > 0,
         };
     }
 

@@ -26,7 +26,7 @@ internal sealed record RetryOrSkipMessages(CursorName Name, ulong? Id, bool IsRe
 /// <summary>Replaces a subscription's cursor, which may drop messages that it has not confirmed.</summary>
 internal abstract record ReplaceCursor(CursorName Name) : SubscriptionRequest(Name)
 {
-    /// <summary>Whether to go on although the subscription may run on a silent node.</summary>
+    /// <summary>Whether to go on although the subscription may run on a silent node, or keeps unhandled messages.</summary>
     public bool IsForced { get; init; }
 }
 

@@ -132,6 +132,9 @@ internal sealed class SubscriptionSteering(
         var since = Instant.Max(Instant.Zero, Instant.Min(context.Now, context.Now - request.Lookback));
         if (failed.Count(message => message.IsParked && message.PublishedAt < since.Micros) is > 0 and var parked)
             Refuse(request, $"That could drop {parked} parked messages of the {request.Name.Describe()}. Retry or skip them first.");
+        else if (found.Info.KeepsUnhandled && !request.IsForced)
+            Refuse(request, $"That could drop messages that the {request.Name.Describe()} keeps for a handler. Add the handler first, "
+                + "or add --force (force: true).");
         else
             Replace(request, found, since);
     }

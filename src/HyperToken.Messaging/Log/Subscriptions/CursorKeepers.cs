@@ -151,11 +151,9 @@ internal sealed class CursorKeepers(
         }
     }
 
-    /// <summary>Tells the members that another node's cursor has a successor, so that no second node takes it over.</summary>
-    public void MarkSucceeded(Cursor cursor) => Replace(
-        new Cursor(cursor) { Version = cursor.Version + 1, HasSuccessor = true },
-        [.. partners.KnownPeers.Where(peer => peer.IsLinked)],
-        report: static _ => { });
+    /// <summary>Stores the cursor of a node that has left, as a <see cref="Succession"/> has changed it.</summary>
+    public void ReplaceVacant(Cursor cursor) =>
+        Replace(cursor, [.. partners.KnownPeers.Where(peer => peer.IsLinked)], report: static _ => { });
 
     /// <summary>Lists the cursors that the subscription with a name could take over, the latest first.</summary>
     public IEnumerable<VacantCursor> VacantFor(CursorName name) => kept.Known

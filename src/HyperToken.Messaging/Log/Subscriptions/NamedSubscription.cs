@@ -88,6 +88,8 @@ internal sealed class NamedSubscription
         _running?.Deferred.Reset();
     }
 
+    public bool KeepsUnhandled => _running?.Unhandled.IsEmpty == false;
+
     public void Settle(long number, Outcome outcome)
     {
         if (!Key.IsTransient && _window.Find(number) is { } delivery)
@@ -283,7 +285,7 @@ internal sealed class NamedSubscription
     {
         var reader = running.Reader;
         var writer = running.Writer;
-        if (writer.HasSavedOnce && _succession?.Advance() is { } predecessor && running.Lineage.ReplayUnreadBy(predecessor))
+        if (writer.HasSavedOnce && _succession?.Advance(running.Lineage) == true)
             _context.Host.OnCursorResolved(Key, SubscriptionOrigin.LateCursor);
 
         if (writer.HasSavedOnce && _channel.IsAttached)

@@ -31,6 +31,8 @@ internal sealed class SettledElsewhere(
         track.SkipAhead(numbers);
         track.Unreadable.Remove(numbers);
         track.Lost.Remove(numbers);
+        track.Unhandled.Remove(numbers);
+        track.InReview.Remove(numbers);
 
         // The latest goes first, or the subscriber could take it as soon as its predecessor is withdrawn.
         foreach (var delivery in window.All.Where(IsDropped).Reverse())

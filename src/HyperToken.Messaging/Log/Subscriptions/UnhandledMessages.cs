@@ -28,6 +28,8 @@ internal sealed class UnhandledMessages(LogContext context, CursorName name, Log
     private Instant _sampleAt;
     private bool _needsReview;
 
+    public bool IsEmpty => _kept.Count + _inReview.Count == 0;
+
     /// <summary>The types whose sample has come back, and their numbers of messages.</summary>
     public KeyValuePair<string, long>[] Report() =>
         [.. _kept.Where(each => each.Value.IsReported).Select(each => KeyValuePair.Create(each.Key, each.Value.Count))];
@@ -63,13 +65,19 @@ internal sealed class UnhandledMessages(LogContext context, CursorName name, Log
 
     public void OnOutcome(Delivery delivery, OutcomeKind outcome)
     {
-        if (delivery.Track.Stream is not DurableStream stream)
-            return;
-
-        if (outcome == OutcomeKind.Confirmed)
-            OnHandled(TypeOf(delivery));
-        else if (outcome == OutcomeKind.Unwanted)
-            OnUnwanted(delivery, TypeOf(delivery), stream.Topic);
+        switch (delivery.Track.Stream, outcome)
+        {
+            case (DurableStream, OutcomeKind.Confirmed):
+                OnHandled(TypeOf(delivery));
+                break;
+            case (DurableStream stream, OutcomeKind.Unwanted):
+                OnUnwanted(delivery, TypeOf(delivery), stream.Topic);
+                break;
+            case (_, OutcomeKind.Unwanted) when reader.WantsOnlyDurable:
+                context.Warn($"skipped {name.Describe()}",
+                    $"The {name.Describe()} skips a {TypeOf(delivery)}, which has no handler here and was broadcast, so is not durable.");
+                break;
+        }
     }
 
     /// <summary>Call it before the reader's turn.</summary>

@@ -1,3 +1,7 @@
+using HyperToken.Messaging.Hosting;
+using HyperToken.Messaging.Log;
+using HyperToken.Overlay.Identity;
+using HyperToken.Overlay.Wire;
 using HyperToken.Simulation.Checking;
 
 namespace HyperToken.Messaging.Tests.Log;
@@ -74,6 +78,23 @@ public sealed class OutsidePublisherTests : OrdersTest
 
         Bill(nodes);
         AssertAllBilled(80);
+    }
+
+    [Fact]
+    public void It_should_tell_its_neighbours_of_the_topic_once_it_has_met_a_member()
+    {
+        var entry = new AnnouncedTopics(own: []);
+        var member = new Neighbour(new Contact(PeerId.Derive(1, 0)), ClusterAddress: null, LinkAbilities.DurableProxy, Link: null!)
+        {
+            DurableTopics = [Orders],
+        };
+        entry.OnLinkOpened(member);
+
+        var behind = new AnnouncedTopics(own: []);
+        behind.OnLinkOpened(member with { Abilities = LinkAbilities.All, DurableTopics = entry.ForHello() });
+
+        Assert.Equal(Orders, Assert.Single(behind.All).Name);
+        Assert.Empty(behind.ForHello());
     }
 
     private void AssertRefused(string reason)

@@ -115,6 +115,53 @@ public sealed class UnhandledTypeTests : OrdersTest
     }
 
     [Fact]
+    public void A_subscription_far_from_the_replicas_should_learn_which_types_another_handles()
+    {
+        var nodes = Cluster(16);
+        nodes[0].Subscribe(SubscriptionKind.Named, Orders, handler: new() { Handles = message => message.Type == RefundType });
+        Array.ForEach(nodes[10..], node => node.Subscribe(SubscriptionKind.Named, Orders, handler: Billing));
+        Run(10);
+
+        PublishInTurns(nodes[0], 20);
+        Run(30);
+
+        Assert.Empty(Reported);
+    }
+
+    [Fact]
+    public void A_rewind_should_drop_them_only_if_it_is_forced()
+    {
+        var nodes = Cluster(3, files: 3);
+        Bill(Billing, nodes);
+        PublishInTurns(nodes[0], 20);
+        Run(30);
+        object? answer = null;
+
+        Steer(nodes[1], group => new RewindSubscription(group, TimeSpan.Zero) { Answer = each => answer = each });
+        Assert.Contains("keeps for a handler", Assert.IsType<SteeringRefused>(answer).Reason, StringComparison.Ordinal);
+        Assert.NotEmpty(Reported);
+
+        Steer(nodes[1], group => new RewindSubscription(group, TimeSpan.Zero) { IsForced = true });
+        AssertNoneKept(nodes);
+    }
+
+    [Fact]
+    public void A_purge_should_drop_them_without_a_gap()
+    {
+        var nodes = Cluster(3, files: 3);
+        Bill(Billing, nodes);
+        PublishInTurns(nodes[0], 20);
+        Array.ForEach(nodes, Restart);
+        Run(30);
+
+        Steer(nodes[1], _ => new PurgeTopic(Orders));
+        Run(30);
+
+        AssertNoneKept(nodes);
+        Assert.Empty(Gaps);
+    }
+
+    [Fact]
     public void Declaring_their_type_as_ignored_should_drop_them()
     {
         var nodes = Cluster(3, files: 3);
