@@ -11,6 +11,9 @@ internal sealed class ProcessHistory(string name, string node, Instant startedAt
 {
     public string Node => node;
 
+    /// <summary>The name under which it saves its cursors.</summary>
+    public string CursorNode { get; init; } = "";
+
     public Instant StartedAt => startedAt;
 
     public FileHistory? File => file;

@@ -316,8 +316,12 @@ internal sealed class SubscriptionChecker(ServiceHistory history, SubscriptionKi
 
     private void CheckRedelivery(Receipt earlier, ProcessHistory process, MessageHistory message, bool isMarked, Instant at)
     {
+        // Without a file, a node at a new address cannot tell its cursor from other vacant ones.
+        var hasMoved = process.File is null && process.CursorNode != earlier.Process.CursorNode;
+
         // A stop does not wait for the late confirmation of a message that is parked already.
-        var isNeedless = kind == SubscriptionKind.Named && earlier.IsFinal(history) && !_isRewound && !_setAside.Contains(message);
+        var isNeedless =
+            kind == SubscriptionKind.Named && earlier.IsFinal(history) && !_isRewound && !_setAside.Contains(message) && !hasMoved;
         if (isMarked && !isNeedless)
             return;
 

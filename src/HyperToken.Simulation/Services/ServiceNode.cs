@@ -57,7 +57,7 @@ internal sealed class ServiceNode(SimulatedService service, string label, bool i
     /// <summary>Starts a process with a new peer id.</summary>
     public void Start()
     {
-        var history = new ProcessHistory($"{_label}/{++_processCount}", _label, service.Now, FileHistory);
+        var history = new ProcessHistory($"{_label}/{++_processCount}", _label, service.Now, FileHistory) { CursorNode = Name };
         if (IsCutOff)
             history.Outages.Add((service.Now, _cut.Until));
 

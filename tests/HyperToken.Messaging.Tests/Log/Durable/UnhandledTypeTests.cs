@@ -142,6 +142,7 @@ public sealed class UnhandledTypeTests : OrdersTest
         Assert.NotEmpty(Reported);
 
         Steer(nodes[1], group => new RewindSubscription(group, TimeSpan.Zero) { IsForced = true });
+        Run(30);
         AssertNoneKept(nodes);
     }
 
