@@ -137,11 +137,11 @@ public sealed class UnhandledTypeTests : OrdersTest
         Run(30);
         object? answer = null;
 
-        Steer(nodes[1], group => new RewindSubscription(group, TimeSpan.Zero) { Answer = each => answer = each });
+        Steer(nodes[0], group => new RewindSubscription(group, TimeSpan.Zero) { Answer = each => answer = each });
         Assert.Contains("keeps for a handler", Assert.IsType<SteeringRefused>(answer).Reason, StringComparison.Ordinal);
         Assert.NotEmpty(Reported);
 
-        Steer(nodes[1], group => new RewindSubscription(group, TimeSpan.Zero) { IsForced = true });
+        Steer(nodes[0], group => new RewindSubscription(group, TimeSpan.Zero) { IsForced = true });
         Run(30);
         AssertNoneKept(nodes);
     }
