@@ -34,20 +34,10 @@ public sealed partial class AbsenceTests : IDisposable
     }
 
     [MachinesFact]
-    public async Task A_leaf_that_was_offline_should_learn_for_which_time_and_lose_nothing_of_its_own()
-    {
-        string[] unsent = [.. Enumerable.Range(0, 10).Select(number => $"unsent {number}")];
-
-        await GoOfflineAsync(["--leaf"], unsent);
-
-        foreach (var line in unsent)
-            await HeardAsync(line, _peers[..Absent]);
-
-        Assert.Empty(_peers.SelectMany(peer => peer.Duplicates()));
-    }
+    public Task A_leaf_that_was_offline_should_learn_for_which_time_and_lose_nothing_of_its_own() => GoOfflineAsync(["--leaf"]);
 
     [MachinesFact]
-    public Task A_listening_peer_that_was_offline_should_learn_for_which_time() => GoOfflineAsync(Listen(Absent), unsent: []);
+    public Task A_listening_peer_that_was_offline_should_do_the_same() => GoOfflineAsync(Listen(Absent));
 
     public void Dispose()
     {
@@ -88,8 +78,9 @@ public sealed partial class AbsenceTests : IDisposable
         return (left, returned);
     }
 
-    private async Task GoOfflineAsync(string[] options, string[] unsent)
+    private async Task GoOfflineAsync(string[] options)
     {
+        string[] unsent = [.. Enumerable.Range(0, 30).Select(number => $"unsent {number}")];
         await StartAsync(prefix: [], options);
         await SayAsync("before", speakers: [0], hearers: _peers);
 
@@ -106,6 +97,10 @@ public sealed partial class AbsenceTests : IDisposable
         var returned = DateTimeOffset.UtcNow;
         _machines.Connect();
 
+        foreach (var line in unsent)
+            await HeardAsync(line, _peers[..Absent]);
+
+        Assert.Empty(_peers.SelectMany(peer => peer.Duplicates()));
         await AssertOnlyTheAbsentWarnsAsync(left, returned);
     }
 

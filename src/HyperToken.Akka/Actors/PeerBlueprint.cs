@@ -26,7 +26,7 @@ internal sealed class PeerBlueprint
         Memory = new PeerMemory(self, settings) { MustStayServer = cluster is not null || settings.ClaimsFile is not null };
         LifeCycle = new PeerLifeCycle(runtime, cluster);
         Log = new LogHandle(runtime, self, keys, settings, cluster, LifeCycle);
-        Publications = new PublishQueue(settings.Publish);
+        Publications = new PublishQueue(settings.Publish) { DescribeObstacle = DescribeMissingSupernode };
         Host = new PeerHost(runtime, settings, Log, Memory, Publications, LifeCycle);
         Hops = new HopRecorder(self.Id);
     }
@@ -101,4 +101,8 @@ internal sealed class PeerBlueprint
     public TransportSetup TransportSetup => new(Settings, Memory, Network, Diallers, Authentication, RandomSeed);
 
     public void MarkStopped() => _stopped.Cancel();
+
+    private string? DescribeMissingSupernode() => Memory.Role is { IsLeaf: true, Supernodes.Count: 0 }
+        ? "This leaf has no supernode, and keeps at most hypertoken.publish.max-unacknowledged messages, or 16 MiB of large ones."
+        : null;
 }

@@ -79,7 +79,10 @@ public sealed class SeedKeeper : IAsyncDisposable, IBootstrapCompanion
         var hasSeeds = options.Sources.Count > 0 || saved?.Addresses.Count > 0;
         peer.LifeCycle.SetCondition(ConditionSource.Bootstrap, hasSeeds ? NotTriedYet : null, blocksReadiness: true);
         if (hasSeeds && !_addresses.AreClusterMembersOnly)
+        {
             peer.Companions.Add(this);
+            _reporter.ExpectNetwork(isExpected: true);
+        }
 
         _stop = CancellationTokenSource.CreateLinkedTokenSource(peer.Stopped);
         _stopping = _stop.Token;

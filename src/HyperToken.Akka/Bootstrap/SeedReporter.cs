@@ -1,5 +1,8 @@
+using Akka.Actor;
 using Akka.Event;
+using HyperToken.Overlay.Broadcast.Offline;
 using HyperToken.Overlay.LifeCycle;
+using HyperToken.Runtime;
 using HyperToken.Seeds;
 
 namespace HyperToken.Bootstrap;
@@ -25,6 +28,9 @@ internal sealed class SeedReporter(HyperTokenPeer peer, SeedOptions options, Sav
         peer.LifeCycle.SetCondition(ConditionSource.Bootstrap, text: null);
     }
 
+    /// <summary>Tells the peer whether others would miss the broadcasts that it publishes before it has joined.</summary>
+    public void ExpectNetwork(bool isExpected) => peer.Actor.Tell(new SignalMessage(new NetworkExpected(isExpected)), ActorRefs.NoSender);
+
     public void OnContactsLost() => IsInNetwork = false;
 
     /// <param name="isFirst">Whether the sources name no other peer.</param>
@@ -33,6 +39,8 @@ internal sealed class SeedReporter(HyperTokenPeer peer, SeedOptions options, Sav
         var what = _wasInNetwork ? "It has lost every other peer." : "It has reached none of the peers through which it should join.";
         var why = $"{what} {_lastFailure}".TrimEnd();
         var isFounder = isFirst && !_wasInNetwork && saved is not { Addresses.Count: > 0 };
+        if (isFounder)
+            ExpectNetwork(isExpected: false);
 
         // A ready peer stays ready: if all others are gone, load balancers must not drop the last running relay.
         var blocksReadiness = !isFirst && peer.LifeCycle.WhyNotJoined is not null;

@@ -295,6 +295,7 @@ public sealed record HyperTokenSettings
         MaxWholeBytes = reader.Size("max-whole", 16 << 10, 63 << 20),
         MaxPayloadBytes = reader.Size("max-payload", 1, 63 << 20),
         CatchUp = reader.Flag("catch-up"),
+        KeepsWhileOffline = reader.Flag("keep-while-offline"),
         Linger = reader.Duration("linger", TimeSpan.Zero, TimeSpan.FromSeconds(1)),
         Repair = ReadRepair(reader.Section("repair")),
         Validation = ReadValidation(reader.Section("validation")),

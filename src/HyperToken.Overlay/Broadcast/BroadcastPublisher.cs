@@ -1,5 +1,6 @@
 using HyperToken.Overlay.Broadcast.Chunks;
 using HyperToken.Overlay.Broadcast.Leaves;
+using HyperToken.Overlay.Broadcast.Offline;
 using HyperToken.Overlay.Broadcast.Packs;
 using HyperToken.Overlay.Broadcast.Repair;
 using HyperToken.Overlay.Broadcast.Signatures;
@@ -20,6 +21,8 @@ internal sealed class BroadcastPublisher(
     TreeBroadcasts tree,
     Forwarder forwarder,
     LeafUplink uplink,
+    OfflineBacklog offline,
+    SilenceWatch silence,
     LargeMessages large,
     PublishWindow window,
     RandomSource random,
@@ -100,7 +103,9 @@ internal sealed class BroadcastPublisher(
         if (congestion.HoldsPublisher)
             capacity = capacity with { MaxLength = congestion.LightAllowance };
 
-        return capacity.Minus(UnsentCount, memory.SendBuffer?.Bytes ?? 0).AtMost(limits.MaxUnacknowledged - OwnUnacknowledged);
+        // The large messages of a peer that is offline must not hold up its relay and its topics, which may be all that is left.
+        var unacknowledged = OwnUnacknowledged - (offline.IsEmpty ? 0 : large.OwnChunks.PendingMessageCount);
+        return capacity.Minus(UnsentCount, memory.SendBuffer?.Bytes ?? 0).AtMost(limits.MaxUnacknowledged - unacknowledged);
     }
 
     /// <summary>Tells how far the peer's own messages are, without what waits in its links.</summary>
@@ -161,6 +166,33 @@ internal sealed class BroadcastPublisher(
     }
 
     /// <summary>
+    /// Sends the next messages that have waited through an outage, until the window is full. As for a leaf, one contact spreads each of
+    /// them, because this peer may not know the others again yet.
+    /// </summary>
+    public void PublishOfflineBacklog(Turn turn)
+    {
+        while (offline.Peek(turn.Now) is { } next && (next.IsChunk ? large.OwnChunks.HasFreeSlot : tree.Own.InFlight < WindowSize))
+        {
+            if (uplink.IsInUse(turn.Neighbours))
+            {
+                if (uplink.Count >= WindowSize)
+                    return;
+
+                uplink.Publish(offline.Take(turn.Now), turn);
+            }
+            else
+            {
+                if (new FirstHopSelector(turn.Neighbours, tree.Timeouts, next.RequiredPlans, int.MaxValue, random).Next() is not { } first)
+                    return;
+
+                var held = offline.Take(turn.Now);
+                forwarder.SendToLeaves(held, turn.Neighbours.Table.Self, from: turn.Neighbours.Table.Self, turn);
+                tree.PublishThrough(first, held, turn.Neighbours.Role is null ? BroadcastPlan.Tree : BroadcastPlan.Supernode, turn);
+            }
+        }
+    }
+
+    /// <summary>
     /// Publishes the messages that this peer still had to send to a supernode when it became one itself. After an outage, it may know only
     /// a leaf so far. Repair then has to bring them to all other peers, so they must not have expired.
     /// </summary>
@@ -211,17 +243,28 @@ internal sealed class BroadcastPublisher(
             return sentTo + 1;
         }
 
+        var subtrees = 0;
         if (Forwarder.UsesTree(plan))
-            sentTo += tree.Publish(held, plan, turn);
+            subtrees = tree.Publish(held, plan, turn);
         else
             sentTo += forwarder.Gossip(
                 held, new HopHeader(held.Id, plan, (byte)(settings.TimeToLive - 1), Hops: 1), origin, from: null, turn);
 
-        // No acknowledgement will arrive for this message. An older one comes from a leaf that was cut off, and has elected itself.
         if (held.ForwardingState is not TreeMessage { IsOwnUnacknowledged: true })
-            large.OwnChunks.OnHandedOver(held, isGivenUp: sentTo == 0 && held.ReceivedAt < turn.Now, turn.Now);
+            OnNoAckExpected(held, sentTo, turn);
 
-        return sentTo;
+        return sentTo + subtrees;
+    }
+
+    private void OnNoAckExpected(HeldMessage held, int sentTo, Turn turn)
+    {
+        if (sentTo > 0)
+            silence.OnSent(held, turn.Now);
+        else if (offline.TryKeep(held, turn))
+            return;
+
+        // An older message comes from a leaf that was cut off, and has elected itself.
+        large.OwnChunks.OnHandedOver(held, isGivenUp: sentTo == 0 && held.ReceivedAt < turn.Now, turn.Now);
     }
 
     /// <summary>

@@ -1,5 +1,6 @@
 using HyperToken.Overlay.Broadcast.Chunks;
 using HyperToken.Overlay.Broadcast.Leaves;
+using HyperToken.Overlay.Broadcast.Offline;
 using HyperToken.Overlay.Broadcast.Repair;
 using HyperToken.Overlay.Broadcast.Signatures;
 using HyperToken.Overlay.Broadcast.Tree;
@@ -78,7 +79,9 @@ public sealed class BroadcastRouter : IPeerFeature
         congestion.Arriving = _large.PartialMessages;
 
         var window = new PublishWindow();
-        var own = new OwnBroadcasts(window, _large.OwnChunks, congestion.Unconfirmed);
+        Offline = new OfflineBacklog(settings, memory, congestion.Unconfirmed, _large.OwnChunks, counters);
+        Silence = new SilenceWatch(memory, Offline);
+        var own = new OwnBroadcasts(window, _large.OwnChunks, congestion.Unconfirmed, Offline);
         var meshFanOut = supernode?.MeshFanOut ?? settings.Tree.FanOut;
         _tree = new TreeBroadcasts(
             settings.Tree, meshFanOut, memory, congestion, signatures, scores, random, counters, scratch.Subtrees, own, delaysAcks);
@@ -92,7 +95,7 @@ public sealed class BroadcastRouter : IPeerFeature
         _forwarder = new Forwarder(settings, _tree, congestion, signatures, random, counters, scratch) { ExtraCopies = extraCopies };
         var overloadDetector = delaysAcks ? new ClusterOverloadDetector() : null;
         Publisher = new BroadcastPublisher(
-            settings, memory, congestion, signatures, _tree, _forwarder, Uplink, _large, window, random, counters)
+            settings, memory, congestion, signatures, _tree, _forwarder, Uplink, Offline, Silence, _large, window, random, counters)
         {
             Signer = signer,
             OverloadDetector = overloadDetector,
@@ -107,7 +110,8 @@ public sealed class BroadcastRouter : IPeerFeature
     }
 
     /// <summary>The time at which <see cref="Advance"/> has to be called next.</summary>
-    public Instant NextDeadline => Instant.Min(
+    public Instant NextDeadline => Instant.EarliestOf(
+        Instant.Min(Offline.NextDeadline, Silence.NextDeadline),
         Instant.EarliestOf(Congestion.NextDeadline, _memory.Losses?.NextDeadline ?? Instant.Never, _tree.Counts.NextDeadline),
         Instant.EarliestOf(_subtrees.NextDeadline, Uplink.NextDeadline, Receiver.NextDeadline, _large.NextDeadline));
 
@@ -131,6 +135,10 @@ public sealed class BroadcastRouter : IPeerFeature
     internal PayloadReceiver Receiver { get; }
 
     internal LeafUplink Uplink { get; }
+
+    internal OfflineBacklog Offline { get; }
+
+    internal SilenceWatch Silence { get; }
 
     /// <inheritdoc cref="TreeBroadcasts.Timeouts"/>
     internal ResponseTimeouts Timeouts => _tree.Timeouts;
@@ -254,7 +262,10 @@ public sealed class BroadcastRouter : IPeerFeature
                 break;
         }
 
-        // The frame may have made room in the window for this peer's own chunks.
+        // The frame may have made room in the windows for this peer's own messages.
+        if (!Offline.IsEmpty)
+            Publisher.PublishOfflineBacklog(turn);
+
         Publisher.PublishChunks(turn);
         return true;
     }
@@ -275,6 +286,7 @@ public sealed class BroadcastRouter : IPeerFeature
 
     void IPeerFeature.OnSignal(PeerSignal signal, Turn turn)
     {
+        Offline.OnSignal(signal);
         if (signal is SupernodeAnswered answered)
             Timeouts.RecordRoundTrip(answered.Supernode, answered.RoundTrip, turn.Neighbours.Table, turn.Now);
         else if (signal is SendQueuesSampled sample)
@@ -300,6 +312,9 @@ public sealed class BroadcastRouter : IPeerFeature
         Receiver.Advance(turn);
         _large.Advance(turn);
         _memory.Losses?.Advance(turn);
+        Silence.Advance(turn);
+        Offline.Advance(turn.Now);
+        Publisher.PublishOfflineBacklog(turn);
         Publisher.PublishChunks(turn);
     }
 

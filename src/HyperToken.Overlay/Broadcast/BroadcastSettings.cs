@@ -63,6 +63,9 @@ public sealed record BroadcastSettings
 
     /// <summary>The minimum interval between two packs of this peer, unless the second is full. Zero by default.</summary>
     internal TimeSpan Linger { get; init; }
+
+    /// <summary>Whether a server keeps its own messages while it reaches nobody; see <see cref="Offline.OfflineBacklog"/>.</summary>
+    internal bool KeepsWhileOffline { get; init; } = true;
 }
 
 /// <summary>

@@ -1,4 +1,5 @@
 using HyperToken.Overlay.Broadcast;
+using HyperToken.Overlay.Broadcast.Offline;
 using HyperToken.Overlay.Broadcast.Repair;
 using HyperToken.Overlay.Broadcast.Signatures;
 using HyperToken.Overlay.Broadcast.Validation;
@@ -134,7 +135,10 @@ public sealed class PeerComponent
     public Instant NextDeadline => _dispatcher.NextDeadline;
 
     /// <summary>Whether all broadcasts of this peer, and those that it has accepted from its leaves, are acknowledged.</summary>
-    internal bool IsAllAcknowledged => OwnUnacknowledged == 0 && _features.Broadcasts.PendingFromLeaves == 0;
+    internal bool IsAllAcknowledged => OwnUnacknowledged == 0 && _features.Broadcasts is { PendingFromLeaves: 0, Offline.IsEmpty: true };
+
+    /// <summary>Whether a further broadcast would reach nobody, and could not be kept.</summary>
+    internal bool IsOfflineBacklogFull => _features.Broadcasts.Offline.IsFull && _neighbours.Role is not { PrimaryLeaves.Count: > 0 };
 
     /// <summary>The host uses it to create and number the messages that it passes to <see cref="Buffer"/>.</summary>
     internal MessageFactory MessageFactory => _features.MessageFactory;
@@ -204,6 +208,8 @@ public sealed class PeerComponent
         var isServer = !_features.Strategy.StartsAsLeaf && !_neighbours.IsLeaf;
         if (_features.Strategy.HasRole)
             output.Signal(new RoleStarted(seeds, _features.Strategy.Current, isServer));
+        if (isServer && seeds.Count > 0)
+            _features.Broadcasts.Offline.OnSignal(new NetworkExpected(IsExpected: true));
         if (isServer)
             _membership.Join(seeds, turn);
     }

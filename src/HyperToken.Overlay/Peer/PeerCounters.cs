@@ -39,6 +39,9 @@ public sealed class PeerCounters
     /// <summary>Broadcasts that this peer knows of, but could not fetch while other peers kept them.</summary>
     public long Missed { get; internal set; }
 
+    /// <summary>Messages of topics that reached nobody, and for which this peer had no room until it would be online again.</summary>
+    public long OfflineDropped { get; internal set; }
+
     /// <summary>Messages that this peer has broadcast.</summary>
     public long Published { get; internal set; }
 

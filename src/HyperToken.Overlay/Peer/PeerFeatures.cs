@@ -52,15 +52,20 @@ internal sealed class PeerFeatures
 
         var counters = lookups.Counters;
         var signatures = authentication.Signatures is { } checks ? new BroadcastSignatures(checks) : BroadcastSignatures.None;
+
+        // A cluster decides itself which members are left.
+        var broadcast = settings.DelaysAcks ? settings.Broadcast with { KeepsWhileOffline = false } : settings.Broadcast;
         Broadcasts = new BroadcastRouter(
-            settings.Broadcast, memory, random, counters, scratch, settings.Supernode, signatures, _signer, settings.DelaysAcks,
+            broadcast, memory, random, counters, scratch, settings.Supernode, signatures, _signer, settings.DelaysAcks,
             OnClaimConflict);
         Repair = new RepairExchange(
             settings.Broadcast, memory, Broadcasts.Congestion, signatures, Broadcasts.Scores, Broadcasts.PartialMessages, random, counters,
             scratch, settings.Supernode)
         {
             Uplink = Broadcasts.Uplink,
+            Offline = Broadcasts.Offline,
         };
+        Broadcasts.Silence.Absence = Repair.Absence;
         Records = new RecordExchange(self.Id, settings, incarnation, keys, random, lookups, counters, OnLeafLocated)
         {
             Verifier = authentication.Verifier,

@@ -52,7 +52,11 @@ public sealed record ContactAdded(Contact Contact) : PeerSignal;
 
 /// <summary>A contact was evicted from the routing table.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ContactEvicted(Contact Contact) : PeerSignal;
+public sealed record ContactEvicted(Contact Contact) : PeerSignal
+{
+    /// <summary>Whether the contact has said that it leaves or is a leaf. Any other eviction may be due to this peer's own line.</summary>
+    internal bool HasLeft { get; init; }
+}
 
 /// <summary>A live contact was refused, because the routing table has enough contacts of the same IP network.</summary>
 internal sealed record ContactOverSubnetLimit(Contact Contact) : PeerSignal;

@@ -65,7 +65,7 @@ public static class PeerWiring
         MaintenanceCompleted or SendCompleted or ReachKnown or BroadcastProgressed or PartReceived or PartsGivenUp or LocateCompleted =>
             PeerPart.Application,
         ClaimCompleted or ClaimConflict or Broadcast.Repair.BroadcastsLost => PeerPart.Application,
-        Broadcast.Repair.PeerWoke => PeerPart.Peer,
+        Broadcast.Repair.PeerWoke or Broadcast.Offline.NetworkExpected => PeerPart.Peer,
         Broadcast.Repair.AbsenceNoticed => PeerPart.Application,
         KeptClaimsChanged => PeerPart.Storage,
 

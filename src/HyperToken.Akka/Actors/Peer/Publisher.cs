@@ -126,7 +126,7 @@ internal sealed class Publisher(
             Supply(demand, now);
 
         var capacity = Capacity;
-        _queue.StartAdmitting(_admission, capacity);
+        _queue.StartAdmitting(_admission, peer.IsOfflineBacklogFull ? PublishCapacity.None : capacity);
 
         // After a push, leave the back-pressure as it is until the stream responds: the send buffer may be full only for that moment.
         var isBackPressured = !capacity.IsAvailable;
@@ -171,6 +171,9 @@ internal sealed class Publisher(
 
     private void Publish(Publication publication, Instant now)
     {
+        if (peer.IsOfflineBacklogFull && TryRefuseWhileOffline(publication))
+            return;
+
         try
         {
             if (publication is AcknowledgedPublication acknowledged)
@@ -196,6 +199,25 @@ internal sealed class Publisher(
             _messaging.OnBroadcastTaken(receipt);
         else if (publication.ClientId is null)
             blueprint.Subscribers.NotifyOwnBroadcast(publication.Type, publication.Payload);
+    }
+
+    /// <summary>A relay and the topics go on: their messages have receivers on this node, which may be the only one left.</summary>
+    private bool TryRefuseWhileOffline(Publication publication)
+    {
+        if (publication.Type == InternalMessageTypes.Topic)
+        {
+            blueprint.Runtime.LimitLog.WarnOfLimit(
+                "hypertoken.broadcast.repair.max-bytes",
+                "this peer reaches no other, and keeps no further messages of topics until it does");
+        }
+
+        if (publication.ClientId is not null || !InternalMessageTypes.IsForApplication(publication.Type, clientId: null))
+            return false;
+
+        publication.Fail(new PeerBusyException(
+            "The message was not published: this peer reaches no other, and has no room to keep more until it does. Raise "
+            + "hypertoken.broadcast.repair.max-bytes, or set hypertoken.broadcast.keep-while-offline = off to let such messages expire."));
+        return true;
     }
 
     private void PublishPacked(Publication publication, Instant now)

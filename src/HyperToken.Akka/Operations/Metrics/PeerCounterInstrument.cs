@@ -47,6 +47,12 @@ internal sealed record PeerCounterInstrument(string Counter, Func<PeerCounters, 
             Message,
             "Broadcasts that this peer knows of, but could not fetch while other peers kept them."),
         new(
+            nameof(PeerCounters.OfflineDropped),
+            c => c.OfflineDropped,
+            "hypertoken.broadcast.offline.dropped",
+            Message,
+            "Messages of topics that reached no other peer, and did not fit into the backlog of this offline peer."),
+        new(
             nameof(PeerCounters.Expired),
             c => c.Expired,
             "hypertoken.broadcast.expired",

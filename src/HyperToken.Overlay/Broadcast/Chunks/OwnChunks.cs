@@ -32,6 +32,9 @@ internal sealed class OwnChunks(Congestion congestion)
     /// </summary>
     public int PendingMessageCount => _sending?.Messages.Count ?? 0;
 
+    /// <summary>Whether the window has room for another chunk.</summary>
+    public bool HasFreeSlot => _inFlight < _sending?.Window.Size;
+
     /// <summary>Whether the queue is so long that the next message should wait.</summary>
     public bool IsFull => WaitingBytes > MaxWaitingBytes;
 
@@ -59,7 +62,7 @@ internal sealed class OwnChunks(Congestion congestion)
     {
         chunk = null;
         message = null;
-        if (_sending is null || _inFlight >= _sending.Window.Size || !_sending.Waiting.TryPeek(out message))
+        if (!HasFreeSlot || !_sending!.Waiting.TryPeek(out message))
             return false;
 
         chunk = message.NextChunk();
@@ -72,6 +75,12 @@ internal sealed class OwnChunks(Congestion congestion)
 
         return true;
     }
+
+    /// <summary>Takes a chunk out of the window that has reached nobody, and is sent again later.</summary>
+    public void FreeSlots(HeldMessage chunk) => _inFlight -= SlotsOf(chunk.Envelope.OpenAll()[0]);
+
+    /// <summary>Puts a chunk back into the window after <see cref="FreeSlots"/>.</summary>
+    public void TakeSlots(HeldMessage chunk) => _inFlight += SlotsOf(chunk.Envelope.OpenAll()[0]);
 
     /// <summary>Records that another peer has accepted a chunk for forwarding, or that it was given up.</summary>
     public void OnHandedOver(HeldMessage held, bool isGivenUp, Instant now)

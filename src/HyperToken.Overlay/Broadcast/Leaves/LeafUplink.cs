@@ -14,10 +14,13 @@ namespace HyperToken.Overlay.Broadcast.Leaves;
 /// </summary>
 internal sealed class LeafUplink
 {
-    /// <summary>The maximum number of waiting messages. Beyond it, the oldest is left to repair.</summary>
-    private const int MaxWaiting = 1024;
+    /// <summary>
+    /// The maximum number of waiting envelopes. Beyond it, the oldest is left to repair, and the overlay's own first. It exceeds the
+    /// default of <see cref="PublishSettings.MaxUnacknowledged"/> plus a window of chunks, so publishers are refused before that.
+    /// </summary>
+    private const int MaxWaiting = 2048;
 
-    /// <summary>The number of attempts after which a chunk or a message of the overlay's own is left to repair.</summary>
+    /// <summary>The number of attempts after which a message of the overlay's own is left to repair.</summary>
     private const int MaxTries = 8;
 
     /// <summary>The number of contacts that take the place of supernodes for a peer that was cut off.</summary>
@@ -105,13 +108,11 @@ internal sealed class LeafUplink
     public int Publish(HeldMessage held, Turn turn)
     {
         if (_waiting.Count == MaxWaiting)
-        {
-            GiveUp(_waiting[0], turn);
-        }
+            GiveUp(_waiting.Find(waiting => !waiting.IsUnconfirmed) ?? _waiting[0], turn);
 
         var pending = new PendingMessage(held);
         _waiting.Add(pending);
-        held.IsInUplink = true;
+        held.Custody = Custody.Uplink;
         Count += held.Count;
         if (pending.IsUnconfirmed && !held.IsChunk)
             _congestion.Unconfirmed.Add(held.Count, held.Length);
@@ -247,7 +248,7 @@ internal sealed class LeafUplink
 
         (HeldMessage, TimeSpan)[] taken = [.. _waiting.Select(pending => (pending.Held, pending.Uncounted))];
         _waiting.ForEach(LeaveBacklog);
-        _waiting.ForEach(pending => pending.Held.IsInUplink = false);
+        _waiting.ForEach(pending => pending.Held.Custody = Custody.None);
         foreach (var pending in _waiting.Where(pending => pending is { IsUnconfirmed: true, Held.IsChunk: false }))
             _congestion.Unconfirmed.Remove(pending.Held.Count, pending.Held.Length);
 
@@ -295,7 +296,7 @@ internal sealed class LeafUplink
     private void Remove(PendingMessage pending, Instant now)
     {
         LeaveBacklog(pending);
-        pending.Held.IsInUplink = false;
+        pending.Held.Custody = Custody.None;
         if (_waiting.Remove(pending))
             Count -= pending.Held.Count;
 
@@ -405,10 +406,8 @@ internal sealed class LeafUplink
         /// <summary>The time that does not count towards the message's age.</summary>
         public TimeSpan Uncounted { get; private set; }
 
-        /// <summary>
-        /// Whether the message outlasts an outage. A large message reports its own failure, and housekeeping is soon outdated.
-        /// </summary>
-        private bool IsKept => IsUnconfirmed && !Held.IsChunk;
+        /// <summary>Whether the message outlasts an outage. Housekeeping is soon outdated.</summary>
+        private bool IsKept => IsUnconfirmed;
 
         public void Restart(Instant now) => Uncounted = IsKept ? now - Held.ReceivedAt : TimeSpan.Zero;
 

@@ -1,5 +1,6 @@
 using HyperToken.Overlay.Broadcast.Chunks;
 using HyperToken.Overlay.Broadcast.Leaves;
+using HyperToken.Overlay.Broadcast.Offline;
 using HyperToken.Overlay.Broadcast.Signatures;
 using HyperToken.Overlay.Broadcast.Tree;
 using HyperToken.Overlay.Identity;
@@ -89,6 +90,9 @@ internal sealed class RepairExchange : IPeerFeature
     /// <summary>Answers the fetches of messages that this peer has published during an outage.</summary>
     public LeafUplink? Uplink { get; init; }
 
+    /// <summary>The messages that this peer has published during an outage as a server.</summary>
+    public OfflineBacklog? Offline { get; init; }
+
     /// <summary>The time at which <see cref="Advance"/> has to be called next.</summary>
     public Instant NextDeadline =>
         Instant.Min(
@@ -131,7 +135,7 @@ internal sealed class RepairExchange : IPeerFeature
         {
             var message = _memory.Window[index];
             if (message.ForwardingState is TreeMessage { IsOwnUnacknowledged: true }
-                || message.IsInUplink
+                || message.Custody == Custody.Uplink
                 || (message.Hops == 0 && message.Form != MessageForm.Reassembled && message.ReceivedAt >= Absence.LastHeardAt))
                 _memory.DiscountSleep(message, slept);
         }
@@ -197,6 +201,8 @@ internal sealed class RepairExchange : IPeerFeature
     public void OnDigest(Contact from, DigestFrame digest, Turn turn)
     {
         _counters.DigestsReceived++;
+        if (from.Mode != ContactMode.Leaf)
+            Offline?.HideFromRepair();
         if (!digest.IsNext)
             _congestion.OnReport(from, digest.Queue, turn);
 
@@ -328,6 +334,7 @@ internal sealed class RepairExchange : IPeerFeature
     private void SendToReconnected(Turn turn)
     {
         var contact = _reconnected!.Dequeue();
+        Offline?.HideFromRepair();
         _nextReconnectDigestAt = _reconnected.Count > 0 ? turn.Now + Jittered(ReconnectDigestInterval) : Instant.Never;
         _sender.TrySendExtraFull(contact, wantsReply: true, turn);
     }

@@ -1,5 +1,7 @@
 using HyperToken.Overlay.Broadcast.Chunks;
+using HyperToken.Overlay.Broadcast.Offline;
 using HyperToken.Overlay.Broadcast.Repair;
+using HyperToken.Overlay.Peer;
 
 namespace HyperToken.Overlay.Broadcast.Tree;
 
@@ -9,9 +11,11 @@ internal sealed class OwnBroadcasts
     private readonly PublishWindow _window;
     private readonly OwnChunks _chunks;
     private readonly UnconfirmedMessages _unconfirmed;
+    private readonly OfflineBacklog _offline;
 
-    public OwnBroadcasts(PublishWindow window, OwnChunks chunks, UnconfirmedMessages unconfirmed)
+    public OwnBroadcasts(PublishWindow window, OwnChunks chunks, UnconfirmedMessages unconfirmed, OfflineBacklog offline)
     {
+        _offline = offline;
         _window = window;
         _chunks = chunks;
         _unconfirmed = unconfirmed;
@@ -88,8 +92,8 @@ internal sealed class OwnBroadcasts
         InFlight--;
     }
 
-    /// <summary>Records that all subtrees of a message are served.</summary>
-    public void OnAllServed(TreeMessage message, Instant now)
+    /// <summary>Records that all subtrees of a message are served or given up.</summary>
+    public void OnAllServed(TreeMessage message, Turn turn)
     {
         if (message.IsPendingFromLeaf)
             PendingFromLeaves--;
@@ -100,10 +104,26 @@ internal sealed class OwnBroadcasts
 
         message.IsOwnUnacknowledged = false;
         Unacknowledged -= message.Held.Count;
+        if (message is { IsOwnUnconfirmed: true, IsRefused: false } && _offline.TryKeep(message.Held, turn))
+        {
+            LeaveToBacklog(message);
+            return;
+        }
+
         if (message.IsInChunkWindow)
-            ReleaseChunk(message, now);
+            ReleaseChunk(message, turn.Now);
 
         Settle(message, isConfirmed: false);
+    }
+
+    /// <summary>The backlog counts the message from now on.</summary>
+    private void LeaveToBacklog(TreeMessage message)
+    {
+        if (!message.Held.IsChunk)
+            _unconfirmed.Remove(message.Held.Count, message.Held.Length);
+
+        message.IsOwnUnconfirmed = false;
+        message.IsInChunkWindow = false;
     }
 
     private void ReleaseChunk(TreeMessage chunk, Instant now)

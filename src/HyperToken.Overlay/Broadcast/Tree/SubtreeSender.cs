@@ -132,6 +132,7 @@ internal sealed class SubtreeSender
     /// <summary>Excludes a contact that keeps requesting the message. It either refuses the payload or never receives it.</summary>
     private void Exclude(SubtreeTask task, Contact contact, Turn turn)
     {
+        task.Message.IsRefused = true;
         task.Offers!.MarkUnreachable(contact);
         if (task.Offers.Pending == 0)
             EndRound(task, turn);
@@ -173,6 +174,7 @@ internal sealed class SubtreeSender
     public void OnDecline(SubtreeTask task, Contact contact, bool isJunk, Turn turn)
     {
         _counters.Declined++;
+        task.Message.IsRefused = true;
         if (isJunk && task.Rejections.IsConfirmedBy(contact))
         {
             task.Delegate = null;

@@ -220,7 +220,7 @@ internal sealed class SubtreeTracker(
         if (message.OpenSubtreeCount > 0)
             return;
 
-        own.OnAllServed(message, turn.Now);
+        own.OnAllServed(message, turn);
         message.Held.ForwardingState = null;
         counts.Continue(message.Held, turn);
     }

@@ -35,6 +35,9 @@ internal sealed class TreeMessage
     /// <summary>Whether this peer published the message, and no subtree has acknowledged it.</summary>
     public bool IsOwnUnconfirmed { get; set; }
 
+    /// <summary>Whether a contact was reached, and has not taken the message. Sending it again later would not help.</summary>
+    public bool IsRefused { get; set; }
+
     /// <summary>Whether this peer published the message, and the message occupies the publish window.</summary>
     public bool IsOwnInFlight { get; set; }
 

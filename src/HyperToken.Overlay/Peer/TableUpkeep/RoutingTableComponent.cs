@@ -122,7 +122,7 @@ public sealed class RoutingTableComponent
             case ContactFailed or SendFailed when IsAtAnotherAddress(signal):
                 break;
             case ContactFailed failed:
-                OnFailed(failed.Contact, failed.Refused, now, output);
+                OnFailed(failed.Contact, failed.Refused, now, output, hasLeft: failed.Refused);
                 break;
             case SendFailed failed:
                 OnFailed(failed.Contact, refused: true, now, output);
@@ -287,7 +287,7 @@ public sealed class RoutingTableComponent
 
         // The contact has become a leaf and its announcement was lost.
         if (pong.From.Mode == ContactMode.Leaf)
-            OnFailed(pong.From, refused: true, now, output);
+            OnFailed(pong.From, refused: true, now, output, hasLeft: true);
         else
             OnSeen(pong.From, now, output);
     }
@@ -306,7 +306,7 @@ public sealed class RoutingTableComponent
         _probes.Ping(contact, now, output);
     }
 
-    private void OnFailed(Contact contact, bool refused, Instant now, IPeerOutput output)
+    private void OnFailed(Contact contact, bool refused, Instant now, IPeerOutput output, bool hasLeft = false)
     {
         if (_table.Contains(contact.Id))
             _stale.OnFailure();
@@ -327,7 +327,7 @@ public sealed class RoutingTableComponent
 
         _snapshots.MarkUrgent();
         _suspects.Remove(contact.Id, out _);
-        output.Signal(new ContactEvicted(outcome.Evicted));
+        output.Signal(new ContactEvicted(outcome.Evicted) { HasLeft = hasLeft });
         if (outcome.Promoted is null)
             return;
 

@@ -11,14 +11,10 @@ namespace HyperToken.Overlay.Tests.Broadcast.FlowControl;
 /// <summary>A leaf and a forwarding peer know which of their messages nobody else has.</summary>
 public sealed class UnconfirmedMessagesTests
 {
-    private readonly VirtualNetwork _network =
-        new(new PeerSettings { Strategy = RoutingStrategy.Supernode, Supernode = SupernodePreset.Quick.Settings }, seed: 1);
+    private static readonly PeerSettings Settings =
+        new() { Strategy = RoutingStrategy.Supernode, Supernode = SupernodePreset.Quick.Settings };
 
-    public UnconfirmedMessagesTests()
-    {
-        _network.JoinAll(20, TimeSpan.FromMilliseconds(200));
-        _network.RunFor(TimeSpan.FromSeconds(60));
-    }
+    private VirtualNetwork _network = Start(Settings);
 
     public static TheoryData<bool, int> Cases => new() { { true, 100 }, { true, 200_000 }, { false, 100 }, { false, 200_000 } };
 
@@ -37,12 +33,12 @@ public sealed class UnconfirmedMessagesTests
     }
 
     [Theory]
-    [InlineData(true, 200_000)]
-    [InlineData(false, 100)]
-    [InlineData(false, 200_000)]
-    public void A_message_that_is_given_up_should_be_no_progress_and_be_remembered(bool isLeaf, int length)
+    [InlineData(100)]
+    [InlineData(200_000)]
+    public void A_message_that_is_given_up_should_be_no_progress_and_be_remembered(int length)
     {
-        var publisher = Publisher(isLeaf);
+        _network = Start(Settings with { Broadcast = new BroadcastSettings { KeepsWhileOffline = false } });
+        var publisher = Publisher(isLeaf: false);
         _network.CanReach = (from, _) => from != publisher;
         var unconfirmed = Publish(publisher, length);
 
@@ -51,12 +47,13 @@ public sealed class UnconfirmedMessagesTests
         Assert.Equal((0, 0, 0, 1), (unconfirmed.Count, unconfirmed.Bytes, unconfirmed.ConfirmedBytes, unconfirmed.GivenUp));
     }
 
-    [Fact]
-    public void The_message_of_a_leaf_should_count_while_the_leaf_is_offline_and_arrive_when_it_returns()
+    [Theory]
+    [MemberData(nameof(Cases))]
+    public void A_message_should_count_while_its_peer_is_offline_and_arrive_when_it_returns(bool isLeaf, int length)
     {
-        var publisher = Publisher(isLeaf: true);
+        var publisher = Publisher(isLeaf);
         _network.CanReach = (from, to) => from != publisher && to != publisher;
-        var unconfirmed = Publish(publisher, length: 100);
+        var unconfirmed = Publish(publisher, length);
         _network.RunFor(TimeSpan.FromMinutes(10));
         Assert.Equal(1, unconfirmed.Count);
 
@@ -106,6 +103,14 @@ public sealed class UnconfirmedMessagesTests
         _network.RunFor(TimeSpan.FromMinutes(3));
 
         Assert.Equal((0, 0), (unconfirmed.Count, unconfirmed.GivenUp));
+    }
+
+    private static VirtualNetwork Start(PeerSettings settings)
+    {
+        var network = new VirtualNetwork(settings, seed: 1);
+        network.JoinAll(20, TimeSpan.FromMilliseconds(200));
+        network.RunFor(TimeSpan.FromSeconds(60));
+        return network;
     }
 
     private VirtualNode Publisher(bool isLeaf) => _network.Alive.First(node => RoleNetwork.IsSupernode(node) != isLeaf);

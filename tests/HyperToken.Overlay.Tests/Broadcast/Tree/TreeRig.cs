@@ -16,8 +16,13 @@ internal sealed class TreeRig
 
     public TreeRig(IEnumerable<Contact> contacts, TreeSettings? tree = null, RepairSettings? repair = null)
     {
-        var settings =
-            new BroadcastSettings { Tree = tree ?? new TreeSettings { PeersPerCheck = 0 }, Repair = repair ?? new RepairSettings() };
+        // A message that reaches nobody ends with its tree here, so that tests can run until nothing is due.
+        var settings = new BroadcastSettings
+        {
+            Tree = tree ?? new TreeSettings { PeersPerCheck = 0 },
+            Repair = repair ?? new RepairSettings(),
+            KeepsWhileOffline = false,
+        };
         Neighbours = new PeerNeighbours(Tables.Snapshot(TreeTables.Self, contacts));
         foreach (var entry in Tables.All(Neighbours.Table))
             Neighbours.OnLinkOpened(entry.Contact);

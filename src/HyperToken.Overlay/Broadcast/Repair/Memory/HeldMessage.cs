@@ -45,8 +45,8 @@ public sealed class HeldMessage
     /// <summary>Whether this peer has published it, and it matters only to the overlay, such as a relay's heartbeat.</summary>
     internal bool IsOwnHousekeeping { get; set; }
 
-    /// <summary>Whether this peer has published it as a leaf, and no supernode has acknowledged it yet.</summary>
-    internal bool IsInUplink { get; set; }
+    /// <summary>What looks after a message of this peer that no other peer is known to have, unless that is its tree.</summary>
+    internal Custody Custody { get; set; }
 
     /// <summary>The age on arrival in tenths of a second.</summary>
     internal ushort ArrivalAgeTenths { get; }
@@ -126,7 +126,7 @@ public sealed class HeldMessage
     /// </summary>
     internal void LeaveArchive()
     {
-        var isInUse = ForwardingState is not null || IsInUplink || Reach is { IsReported: false };
+        var isInUse = ForwardingState is not null || Custody is Custody.Uplink or Custody.Offline || Reach is { IsReported: false };
         if (_envelope.IsArchived)
             _envelope = isInUse ? RestoreFromArchive() : _envelope.WithBuffer(default, isArchived: false);
     }
@@ -162,6 +162,21 @@ public sealed class HeldMessage
     internal TimeSpan AgeAt(Instant now) => now - ReceivedAt + FromTenths(ArrivalAgeTenths);
 
     internal static TimeSpan FromTenths(ushort tenths) => new(tenths * TicksPerTenth);
+}
+
+/// <summary>See <see cref="HeldMessage.Custody"/>.</summary>
+internal enum Custody : byte
+{
+    None = 0,
+
+    /// <summary>This peer has published it as a leaf, and no supernode has acknowledged it yet.</summary>
+    Uplink,
+
+    /// <summary>Its receivers do not acknowledge it, so the <see cref="Offline.SilenceWatch"/> waits for any sign of life.</summary>
+    Unanswered,
+
+    /// <summary>It is in the <see cref="Offline.OfflineBacklog"/>.</summary>
+    Offline,
 }
 
 /// <summary>The form in which a message is kept.</summary>

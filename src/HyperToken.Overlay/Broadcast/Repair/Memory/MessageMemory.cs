@@ -298,6 +298,34 @@ public sealed class MessageMemory
         return again;
     }
 
+    /// <summary>Keeps a message of this peer as if it had just been published. The log has it already.</summary>
+    internal HeldMessage KeepAnew(HeldMessage message, Instant now)
+    {
+        Expire(now);
+        if (_window.Find(message.Id) is { } kept)
+            return kept;
+
+        var again = new HeldMessage(message.Envelope, now, TimeSpan.Zero, message.Form);
+        AddToWindow(again);
+        EvictBeyondLimits(now);
+        return again;
+    }
+
+    /// <summary>Removes the messages of the <see cref="Offline.OfflineBacklog"/>. The window can only be shortened at its start.</summary>
+    internal void RemoveOfflineMessages()
+    {
+        for (var left = _window.Count; left > 0; left--)
+        {
+            var message = _window[0];
+            message.RestoreFromArchive();
+            RemoveOldest();
+            if (message.Custody == Custody.Offline)
+                Expiry?.TakeSleep(message);
+            else
+                AddToWindow(message);
+        }
+    }
+
     /// <summary>Removes messages that have reached their maximum age.</summary>
     internal void Expire(Instant now)
     {
@@ -308,7 +336,10 @@ public sealed class MessageMemory
             if (age < _settings.Window)
             {
                 // The window is in order of arrival, so the message arrives anew. The log has it already.
-                var again = new HeldMessage(oldest.Envelope, now, age, oldest.Form);
+                var again = new HeldMessage(oldest.Envelope, now, age, oldest.Form)
+                {
+                    Custody = oldest.Custody == Custody.Offline ? Custody.Offline : Custody.None,
+                };
                 RemoveOldest();
                 AddToWindow(again);
             }
@@ -411,9 +442,13 @@ public sealed class MessageMemory
     {
         AddToWindow(message);
         NewForLog?.Add(message);
-        var max = _window.Count > MaxInFlood && message.ReceivedAt - _window[^MaxInFlood].ReceivedAt < FloodSpan
-            ? MaxInFlood
-            : _settings.MaxMessages;
+        EvictBeyondLimits(message.ReceivedAt);
+        return message;
+    }
+
+    private void EvictBeyondLimits(Instant now)
+    {
+        var max = _window.Count > MaxInFlood && now - _window[^MaxInFlood].ReceivedAt < FloodSpan ? MaxInFlood : _settings.MaxMessages;
         while (_window.Count > 1 && (_window.Count > Math.Min(max, _settings.MaxMessages) || Bytes > _settings.MaxBytes))
         {
             _evictedUntil = _window[0].ReceivedAt;
@@ -421,8 +456,6 @@ public sealed class MessageMemory
             Expiry?.TakeSleep(_window[0]);
             RemoveOldest();
         }
-
-        return message;
     }
 
     private void AddToWindow(HeldMessage message)
