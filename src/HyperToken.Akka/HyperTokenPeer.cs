@@ -29,7 +29,12 @@ namespace HyperToken;
 /// <remarks>The peer leaves its network by itself when its actor system shuts down: see <see cref="HyperTokenExtension"/>.</remarks>
 public sealed class HyperTokenPeer : IAsyncDisposable
 {
+    /// <summary>Each lookup may dial k peers at once. The dials of more lookups would exceed <c>link.max-waiting-dials</c>.</summary>
+    private const int MaxLookups = 16;
+
     private readonly PeerBlueprint _blueprint;
+    private readonly CallQueue _lookups;
+    private readonly CallQueue _introductions;
 
     internal HyperTokenPeer(HyperTokenExtension extension, PeerBlueprint blueprint, IActorRef actor)
     {
@@ -37,7 +42,9 @@ public sealed class HyperTokenPeer : IAsyncDisposable
         Extension = extension;
         Actor = actor;
         Requester = new PeerRequester(blueprint.Self.Id, actor, blueprint.Settings.AskTimeout, blueprint.Stopped);
-        Sender = new PeerSender(blueprint, Requester, CreateLog);
+        _lookups = new CallQueue("lookups", MaxLookups, Settings.Peer.Calls, Requester);
+        _introductions = new CallQueue("introductions", Settings.Link.MaxDials, Settings.Peer.Calls, Requester);
+        Sender = new PeerSender(blueprint, Requester, _lookups, CreateLog);
         Subscriptions = new PeerSubscriptions(blueprint, Requester, extension.Guardian);
         Connections = new PeerConnections(blueprint, actor, CreateLog);
         Drain = new PeerDrain(blueprint, Requester, Companions);
@@ -129,10 +136,11 @@ public sealed class HyperTokenPeer : IAsyncDisposable
     /// Where the other peer listens: <c>ws://host:port/overlay</c> or <c>wss://…</c>, with or without the path.
     /// </param>
     /// <exception cref="DialException">No peer answers there in time, or this peer has no key.</exception>
+    /// <exception cref="PeerBusyException">Too many calls wait their turn, or it has waited too long (<c>hypertoken.calls</c>).</exception>
     public Task<Contact> IntroduceAsync(string address)
     {
         ArgumentException.ThrowIfNullOrEmpty(address);
-        return Requester.AskAsync<Contact>(new TransportActor.Introduce(PeerAddress.Parse(address) ?? address));
+        return _introductions.AskAsync<Contact>(new TransportActor.Introduce(PeerAddress.Parse(address) ?? address));
     }
 
     /// <summary>
@@ -199,8 +207,9 @@ public sealed class HyperTokenPeer : IAsyncDisposable
     /// <param name="type">The application's name for the kind of message, at most 256 characters.</param>
     /// <param name="payload">The content, at most <c>hypertoken.broadcast.max-payload</c>. Must not be changed afterwards.</param>
     /// <returns>
-    /// Whether the message arrived; known after <c>hypertoken.route.timeout</c> at the latest. If the payload is longer than
-    /// <c>hypertoken.broadcast.max-whole</c>, that time counts for each chunk of it.
+    /// Whether the message arrived. It may first wait its turn, within the limits of <c>hypertoken.calls</c>. The outcome is then known
+    /// after <c>hypertoken.route.timeout</c> at the latest. If the payload is longer than <c>hypertoken.broadcast.max-whole</c>, these
+    /// times count for each chunk of it.
     /// </returns>
     /// <exception cref="ArgumentException">Type or payload is too long.</exception>
     public Task<SendOutcome> SendAsync(PeerId target, string type, ReadOnlyMemory<byte> payload) =>
@@ -278,12 +287,14 @@ public sealed class HyperTokenPeer : IAsyncDisposable
     public Task<ClaimResult> FindClaimAsync(ReadOnlyMemory<byte> key) => FindClaimAsync(Claim.KeyOf(key.Span));
 
     /// <summary>Looks up the live peers closest to an id.</summary>
+    /// <exception cref="PeerBusyException">Too many calls wait their turn, or it has waited too long (<c>hypertoken.calls</c>).</exception>
     public async Task<LookupResult> FindNodeAsync(PeerId target) =>
-        (await Requester.AskAsync<LookupCompleted>(new PeerRequests.FindNode(target)).ConfigureAwait(false)).Result;
+        (await _lookups.AskAsync<LookupCompleted>(new PeerRequests.FindNode(target)).ConfigureAwait(false)).Result;
 
     /// <summary>Finds the supernodes of a leaf from the record that the leaf has published.</summary>
+    /// <exception cref="PeerBusyException">Too many calls wait their turn, or it has waited too long (<c>hypertoken.calls</c>).</exception>
     public async Task<LocateResult> LocateAsync(PeerId leaf) =>
-        (await Requester.AskAsync<LocateCompleted>(new PeerRequests.Locate(leaf)).ConfigureAwait(false)).Result;
+        (await _lookups.AskAsync<LocateCompleted>(new PeerRequests.Locate(leaf)).ConfigureAwait(false)).Result;
 
     /// <summary>
     /// Switches to another strategy without losing or repeating a message. With <see cref="RoutingStrategy.Auto"/> the peer keeps adapting

@@ -327,7 +327,8 @@ public sealed class SeedKeeper : IAsyncDisposable, IBootstrapCompanion
         {
             return (address, await _peer.IntroduceAsync(address).WaitAsync(_stopping).ConfigureAwait(false), null);
         }
-        catch (Exception failure) when (failure is DialException or PeerUnavailableException or AskTimeoutException or ArgumentException)
+        catch (Exception failure)
+            when (failure is DialException or PeerUnavailableException or PeerBusyException or AskTimeoutException or ArgumentException)
         {
             return (address, null, failure);
         }

@@ -2,7 +2,7 @@ namespace HyperToken;
 
 /// <summary>
 /// Thrown when a peer refuses to publish a message because its neighbours cannot keep up with the earlier ones, or because a durable topic
-/// is full or lacks replicas. The application may publish the message again later.
+/// is full or lacks replicas. Also thrown for a lookup that could not wait its turn. The application may repeat the call later.
 /// </summary>
 public sealed class PeerBusyException : Exception
 {

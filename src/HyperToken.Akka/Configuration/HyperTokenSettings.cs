@@ -221,9 +221,16 @@ public sealed record HyperTokenSettings
             RouteTimeout = route.Duration("timeout", TimeSpan.FromMilliseconds(10), TimeSpan.FromMinutes(10)),
             RouteTimeToLive = route.Int("time-to-live", 1, 255),
             MaxRoutes = route.Int("max-routes", 1, 1_000_000),
+            Calls = ReadCalls(reader.Section("calls")),
             MaxNaiveLinks = reader.Section("naive").Int("max-links", 1, 10_000),
         };
     }
+
+    private static CallSettings ReadCalls(SettingsReader reader) => new()
+    {
+        MaxWaiting = reader.Int("max-waiting", 0, 1_000_000),
+        MaxWait = reader.Duration("max-wait", TimeSpan.FromMilliseconds(10), TimeSpan.FromHours(1)),
+    };
 
     private static AutoSettings ReadAuto(SettingsReader reader)
     {

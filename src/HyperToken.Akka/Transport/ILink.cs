@@ -52,6 +52,9 @@ internal interface ILink : IPeerConnection
     /// </summary>
     bool CheckCapacityOrRegister(Action onCapacity);
 
+    /// <inheritdoc cref="SendQueuePolicy.HasRoomForMessage"/>
+    bool HasRoomForMessage(int bytes) => true;
+
     /// <summary>Updates <see cref="LastUsed"/>.</summary>
     void MarkUsed(Instant now);
 

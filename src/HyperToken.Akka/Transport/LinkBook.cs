@@ -65,6 +65,8 @@ internal sealed class LinkBook : ILinkedContacts
 
     LinkAbilities ILinkedContacts.AbilitiesOf(in PeerId id) => Find(id)?.Abilities ?? LinkAbilities.None;
 
+    bool ILinkedContacts.HasRoomFor(in PeerId id, int bytes) => Find(id)?.HasRoomForMessage(bytes) != false;
+
     LinkEnds? ILinkedContacts.EndsOf(in PeerId id) => (Find(id) as StreamLink)?.Ends;
 
     public IEnumerator<Contact> GetEnumerator()

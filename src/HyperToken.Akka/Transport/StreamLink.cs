@@ -217,6 +217,8 @@ internal sealed class StreamLink : ILink, IThreadPoolWorkItem
         return !IsOpen || _queue.CheckCapacityOrRegister();
     }
 
+    public bool HasRoomForMessage(int bytes) => _queue.HasRoomForMessage(bytes);
+
     public void MarkUsed(Instant now) => Volatile.Write(ref _lastUsed, now.Micros);
 
     public void OnConsumed(in EncodedFrame frame, Instant now)

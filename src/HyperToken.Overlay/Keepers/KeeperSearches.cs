@@ -11,7 +11,7 @@ namespace HyperToken.Overlay.Keepers;
 internal abstract class KeeperSearches<TSearch>(LookupStarter lookups, LookupPurpose purpose)
     where TSearch : KeeperSearch
 {
-    /// <summary>The maximum number of searches at a time. Further ones are rejected and counted.</summary>
+    /// <summary>The maximum number of searches at a time.</summary>
     public const int MaxSearches = 64;
 
     private readonly Dictionary<ulong, TSearch> _byLookupNumber = [];

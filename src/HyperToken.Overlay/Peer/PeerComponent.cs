@@ -137,6 +137,9 @@ public sealed class PeerComponent
     /// <summary>Whether all broadcasts of this peer, and those that it has accepted from its leaves, are acknowledged.</summary>
     internal bool IsAllAcknowledged => OwnUnacknowledged == 0 && _features.Broadcasts is { PendingFromLeaves: 0, Offline.IsEmpty: true };
 
+    /// <summary>Whether direct messages of this peer wait their turn.</summary>
+    internal bool HasWaitingSends => _features.DirectRouter.OwnWaiting > 0;
+
     /// <summary>Whether a further broadcast would reach nobody, and could not be kept.</summary>
     internal bool IsOfflineBacklogFull => _features.Broadcasts.Offline.IsFull && _neighbours.Role is not { PrimaryLeaves.Count: > 0 };
 

@@ -45,6 +45,9 @@ public sealed class PeerNeighbours
     /// <inheritdoc cref="ILinkedContacts.AbilitiesOf"/>
     internal LinkAbilities AbilitiesOf(in PeerId id) => _linked.AbilitiesOf(id);
 
+    /// <inheritdoc cref="ILinkedContacts.HasRoomFor"/>
+    internal bool HasRoomFor(in PeerId id, int bytes) => _linked.HasRoomFor(id, bytes);
+
     /// <inheritdoc cref="ILinkedContacts.EndsOf"/>
     internal LinkEnds? EndsOf(in PeerId id) => _linked.EndsOf(id);
 

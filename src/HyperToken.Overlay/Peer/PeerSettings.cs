@@ -70,6 +70,9 @@ public sealed record PeerSettings
     /// <summary>The maximum number of routed messages in flight through this peer, its own included. Further ones are refused.</summary>
     public int MaxRoutes { get; init; } = 4096;
 
+    /// <summary>How many of the application's calls may wait their turn, and for how long.</summary>
+    internal CallSettings Calls { get; init; } = new();
+
     /// <summary>The maximum number of links that a peer opens under the naive strategy, at least 1.</summary>
     public int MaxNaiveLinks { get; init; } = 128;
 

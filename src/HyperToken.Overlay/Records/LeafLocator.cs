@@ -13,11 +13,17 @@ namespace HyperToken.Overlay.Records;
 /// </summary>
 internal sealed class LeafLocator : KeeperSearches<LocateSearch>
 {
+    /// <summary>The maximum number of leaves that wait for a search, because too many are running.</summary>
+    public const int MaxWaiting = 1024;
+
     private readonly PeerSettings _settings;
     private readonly RecordStore _store;
     private readonly PeerCounters _counters;
     private readonly Action<LocateResult, Turn> _onLocated;
     private readonly LocatedLeaves _located = new();
+
+    // Each with the numbers of the application's requests, oldest first. Allocated on first use.
+    private OrderedDictionary<PeerId, List<uint>>? _waiting;
 
     public LeafLocator(
         PeerSettings settings, RecordStore store, LookupStarter lookups, PeerCounters counters, Action<LocateResult, Turn> onLocated)
@@ -45,22 +51,31 @@ internal sealed class LeafLocator : KeeperSearches<LocateSearch>
     }
 
     /// <summary>Starts a search for a leaf, or joins a running one. The result goes to <c>onLocated</c> later.</summary>
-    /// <returns>False if too many searches are running.</returns>
-    public bool Search(in PeerId leaf, Turn turn) =>
-        Begin(leaf, turn) is not null;
+    /// <returns>False if too many searches are running and waiting.</returns>
+    public bool Search(in PeerId leaf, Turn turn)
+    {
+        if (_waiting?.Count >= MaxWaiting && !_waiting.ContainsKey(leaf) && RunningFor(leaf) is null)
+        {
+            _counters.LocatesRefused++;
+            return false;
+        }
+
+        BeginOrWait(leaf, turn);
+        return true;
+    }
 
     /// <summary>Searches for a leaf on behalf of the application. A <see cref="LocateCompleted"/> signal follows in any case.</summary>
     public void Search(in PeerId leaf, uint number, Turn turn)
     {
         // Requests for one leaf share a search, so the limit on searches does not bound the waiting requests.
-        if (Running.Sum(search => search.RequestNumbers.Count) >= MaxSearches)
-            _counters.LocatesRefused++;
-        else if (Begin(leaf, turn) is { } search)
+        var requests = Running.Sum(search => search.RequestNumbers.Count) + (_waiting?.Values.Sum(numbers => numbers.Count) ?? 0);
+        if (requests < MaxSearches)
         {
-            search.RequestNumbers.Add(number);
+            BeginOrWait(leaf, turn).Add(number);
             return;
         }
 
+        _counters.LocatesRefused++;
         turn.Signal(new LocateCompleted(number, new LocateResult(leaf, Supernodes: [], Queries: 0, Rounds: 0)));
     }
 
@@ -86,22 +101,40 @@ internal sealed class LeafLocator : KeeperSearches<LocateSearch>
     {
         var result = search.Result;
         _located.Set(result, search.Record, turn.Now);
+
+        // Before the receiver of the result can take the free place.
+        BeginNextWaiting(turn);
         _onLocated(result, turn);
         foreach (var request in search.RequestNumbers)
             turn.Signal(new LocateCompleted(request, result));
     }
 
-    private LocateSearch? Begin(PeerId leaf, Turn turn)
+    private LocateSearch? RunningFor(PeerId leaf) => Running.FirstOrDefault(search => search.Key == leaf);
+
+    /// <summary>Returns the numbers of the application's requests that end with the search for a leaf.</summary>
+    private List<uint> BeginOrWait(PeerId leaf, Turn turn)
     {
-        if (Running.FirstOrDefault(search => search.Key == leaf) is { } running)
-            return running;
+        if (RunningFor(leaf) is { } running)
+            return running.RequestNumbers;
+        if (Count < MaxSearches)
+            return Begin(leaf, turn).RequestNumbers;
 
-        if (Count >= MaxSearches)
-        {
-            _counters.LocatesRefused++;
-            return null;
-        }
+        (_waiting ??= []).TryAdd(leaf, []);
+        return _waiting[leaf];
+    }
 
+    private void BeginNextWaiting(Turn turn)
+    {
+        if (_waiting is not { Count: > 0 })
+            return;
+
+        var (leaf, numbers) = _waiting.GetAt(0);
+        _waiting.RemoveAt(0);
+        Begin(leaf, turn).RequestNumbers.AddRange(numbers);
+    }
+
+    private LocateSearch Begin(PeerId leaf, Turn turn)
+    {
         _counters.Locates++;
         var begun = new LocateSearch(leaf, turn.Now);
         if (StoredRecord(leaf, turn.Now) is { } stored)

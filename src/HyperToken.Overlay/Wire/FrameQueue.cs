@@ -36,6 +36,9 @@ internal sealed class FrameQueue(SendQueueLimits limits, Action<EncodedFrame> on
         return spills ? long.MaxValue : window.Space;
     }
 
+    /// <inheritdoc cref="SendQueuePolicy.HasRoomForMessage"/>
+    public bool HasRoomForMessage(int bytes) => SendQueuePolicy.HasRoomForMessage(_control.Count, _controlBytes, bytes, limits);
+
     /// <summary>Returns whether <see cref="TakeBatch(long)"/> would take a frame.</summary>
     public bool HasBatch(long payloadSpace) => _control.Count > 0 || HasPayloadFor(payloadSpace);
 

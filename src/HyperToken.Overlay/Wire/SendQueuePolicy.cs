@@ -23,6 +23,12 @@ internal static class SendQueuePolicy
     public static bool Exceeds(long frames, long bytes, int frameBytes, long maxFrames, long maxBytes) =>
         frames > 0 && (frames >= maxFrames || bytes + frameBytes > maxBytes);
 
+    /// <summary>
+    /// Whether a direct message may join these control frames. It can wait, so it leaves half of the queue to the frames that cannot.
+    /// </summary>
+    public static bool HasRoomForMessage(long frames, long bytes, int messageBytes, SendQueueLimits limits) =>
+        !Exceeds(frames, bytes, messageBytes, limits.ControlFrames / 2, limits.ControlBytes / 2);
+
     /// <summary>Whether back-pressure starts: the queue is at least half full.</summary>
     public static bool IsAtHighWatermark(long frames, long bytes, SendQueueLimits limits) =>
         frames > 0 && (frames >= limits.QueueFrames / 2 || bytes >= limits.QueueBytes / 2);

@@ -86,7 +86,7 @@ internal sealed class RelayOutput : IRelayOutput
         {
             closest = (await _peer.FindNodeAsync(target).ConfigureAwait(false)).Closest;
         }
-        catch (Exception failure) when (failure is PeerUnavailableException or AskTimeoutException)
+        catch (Exception failure) when (failure is PeerUnavailableException or AskTimeoutException or PeerBusyException)
         {
             // Treat a failed lookup as an empty result.
         }

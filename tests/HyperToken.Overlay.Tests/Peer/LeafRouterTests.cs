@@ -291,8 +291,8 @@ public sealed class LeafRouterTests
     [Fact]
     public void Where_too_many_leaves_are_looked_for_a_message_should_have_no_route()
     {
-        for (var i = 0; i < LeafLocator.MaxSearches; i++)
-            _locator.Search(Ids.Of(i), Turn);
+        for (var i = 0; i < LeafLocator.MaxSearches + LeafLocator.MaxWaiting; i++)
+            _locator.Search(Ids.Of(1 + i), Turn);
 
         var frame = Receive(from: 2000);
         AssertAnswer(2000, frame.Id, RouteOutcome.NoRoute);

@@ -220,6 +220,7 @@ public sealed class LeafLocatorTests : IDisposable
         for (var i = 0; i < LeafLocator.MaxSearches; i++)
             _locator.Search(Ids.Of(100 + i), (uint)i, Turn);
 
+        Assert.All(Enumerable.Range(1_000, LeafLocator.MaxWaiting), leaf => Assert.True(_locator.Search(Ids.Of(leaf), Turn)));
         Assert.Empty(_output.Take<LocateCompleted>());
         Assert.False(_locator.Search(Leaf, Turn));
         _locator.Search(Ids.Of(100), 99, Turn);
@@ -229,6 +230,11 @@ public sealed class LeafLocatorTests : IDisposable
         // A search ends even if its lookup never does.
         Advance(10);
         Assert.Equal(LeafLocator.MaxSearches, _output.Take<LocateCompleted>().Count);
+        Assert.Equal(LeafLocator.MaxSearches, _locator.Count);
+        for (var round = 1; round <= LeafLocator.MaxWaiting / LeafLocator.MaxSearches; round++)
+            Advance(10 + (10 * round));
+
+        Assert.Equal(LeafLocator.MaxSearches + LeafLocator.MaxWaiting, _located.Count);
         Assert.Equal((0, Instant.Never), (_locator.Count, _locator.NextDeadline));
     }
 

@@ -11,10 +11,11 @@ using HyperToken.Runtime;
 namespace HyperToken.Actors;
 
 /// <summary>Submits broadcasts and direct messages to a peer, and applies their time-outs. Any thread may call it.</summary>
-internal sealed class PeerSender(PeerBlueprint peer, PeerRequester requester, Func<ILoggingAdapter> createLog)
+internal sealed class PeerSender(PeerBlueprint peer, PeerRequester requester, CallQueue lookups, Func<ILoggingAdapter> createLog)
 {
     private readonly PublishQueue _queue = peer.Publications;
     private readonly TimeSpan _askTimeout = peer.Settings.AskTimeout;
+    private readonly CallQueue _largeSends = new("large messages", ChunkSender.MaxMessages, peer.Settings.Peer.Calls, requester);
 
     public bool IsBackPressured => _queue.IsBackPressured;
 
@@ -86,19 +87,42 @@ internal sealed class PeerSender(PeerBlueprint peer, PeerRequester requester, Fu
     public async Task<SendOutcome> SendToClientAsync(string clientId, string type, ReadOnlyMemory<byte> payload)
     {
         var home = ClientLetter.HomeOf(clientId);
-        var found = await requester.AskAsync<LookupCompleted>(new PeerRequests.FindNode(home)).ConfigureAwait(false);
-        return ClientId.RelayAmong(found.Result.Closest, home.Prefix) is { } relay
-            ? await SendAsync(relay, RelayComponent.MessageType, ClientLetter.Write(clientId, type, payload)).ConfigureAwait(false)
-            : SendOutcome.NoRoute;
+        try
+        {
+            var found = await lookups.AskAsync<LookupCompleted>(new PeerRequests.FindNode(home)).ConfigureAwait(false);
+            return ClientId.RelayAmong(found.Result.Closest, home.Prefix) is { } relay
+                ? await SendAsync(relay, RelayComponent.MessageType, ClientLetter.Write(clientId, type, payload)).ConfigureAwait(false)
+                : SendOutcome.NoRoute;
+        }
+        catch (PeerBusyException refusal)
+        {
+            return ReportBusy(refusal);
+        }
     }
 
     /// <summary>Sends a message to one peer, optionally on behalf of a client of this peer's relay.</summary>
     public async Task<SendOutcome> SendAsync(PeerId target, string type, ReadOnlyMemory<byte> payload, string? clientId = null)
     {
-        // A large message has no overall time-out: only the links know how long its chunks take.
         var settings = peer.Settings.Peer;
-        var transit = payload.Length > settings.Broadcast.MaxWholeBytes ? Timeout.InfiniteTimeSpan : settings.RouteTimeout;
         var request = new PeerRequests.Send(target, type, payload, clientId);
-        return (await requester.AskAsync<SendCompleted>(request, transit).ConfigureAwait(false)).Outcome;
+        try
+        {
+            // A large message has no overall time-out: only the links know how long its chunks take. Others wait their turn in the core.
+            var sending = payload.Length > settings.Broadcast.MaxWholeBytes
+                ? _largeSends.AskAsync<SendCompleted>(request, Timeout.InfiniteTimeSpan)
+                : requester.AskAsync<SendCompleted>(request, settings.Calls.MaxWait + settings.RouteTimeout);
+            return (await sending.ConfigureAwait(false)).Outcome;
+        }
+        catch (PeerBusyException refusal)
+        {
+            return ReportBusy(refusal);
+        }
+    }
+
+    /// <summary>An outcome cannot name the setting, so the log does.</summary>
+    private SendOutcome ReportBusy(PeerBusyException refusal)
+    {
+        peer.Runtime.LimitLog.WarnOf(nameof(CallQueue), $"A direct message was not sent. {refusal.Message}");
+        return SendOutcome.Busy;
     }
 }

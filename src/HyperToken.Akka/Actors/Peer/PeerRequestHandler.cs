@@ -194,6 +194,10 @@ internal sealed class PeerRequestHandler
             case PeerRequests.FindClaims find:
                 _claims[_peer.FindClaims(find.Key, now, output)] = caller;
                 return true;
+            // Each join sends frames at once, so one that is under way serves all callers with the same bootstrap peers.
+            case PeerRequests.Join join when _joins.Count > 0 && _memory.Seeds?.SequenceEqual(join.Seeds) == true:
+                _joins.Add(caller);
+                return true;
             case PeerRequests.Join join:
                 _memory.Seeds = join.Seeds;
                 _joins.Add(caller);

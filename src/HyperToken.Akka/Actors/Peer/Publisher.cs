@@ -46,8 +46,8 @@ internal sealed class Publisher(
     /// <summary>Whether all of this peer's messages have been sent.</summary>
     public bool IsAllSent => _queue.Count == 0 && peer.UnsentCount == 0;
 
-    /// <summary>Whether the queue is empty, and all receivers have acknowledged.</summary>
-    public bool IsAllAcknowledged => _queue.Count == 0 && peer.IsAllAcknowledged;
+    /// <summary>Whether the queue is empty, all receivers have acknowledged, and no direct message waits its turn.</summary>
+    public bool IsAllAcknowledged => _queue.Count == 0 && peer is { IsAllAcknowledged: true, HasWaitingSends: false };
 
     /// <summary>The time at which <see cref="Pump"/> has to be called, unless a message arrives first.</summary>
     public Instant NextDeadline => _lastNotice is PackStream.Demand ? peer.PackDueAt : Instant.Never;

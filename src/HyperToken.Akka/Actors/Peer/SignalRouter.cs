@@ -137,6 +137,11 @@ internal sealed class SignalRouter(
                 limitLog.WarnOf(nameof(LatestLoss), LatestLoss.Description);
                 requestHandler.NotifySubscribers(new MessagesMissed(lost.Origin, lost.First, lost.Last, lost.Count));
                 break;
+            case SendCompleted { Outcome: SendOutcome.Busy }:
+                limitLog.WarnOfLimit(
+                    "hypertoken.calls.max-waiting, calls.max-wait, broadcast.repair.max-bytes or route.max-routes",
+                    "direct messages are refused as busy, because earlier ones still wait for their receivers");
+                break;
             // A peer without a signed contact knows only the peers of its process, which have slept with it.
             case AbsenceNoticed absence when absence.IsWitnessed || peer.Self.IsSigned:
                 Report(absence);

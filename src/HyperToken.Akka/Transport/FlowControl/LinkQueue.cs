@@ -132,6 +132,13 @@ internal sealed class LinkQueue
         }
     }
 
+    /// <inheritdoc cref="FrameQueue.HasRoomForMessage"/>
+    public bool HasRoomForMessage(int bytes)
+    {
+        lock (_lock)
+            return _frames.HasRoomForMessage(bytes);
+    }
+
     /// <summary>Records the roles of the two peers. Returns whether the writer has to be woken.</summary>
     public bool SetEnds(Contact self, Contact remote)
     {

@@ -118,6 +118,11 @@ internal sealed class InProcessLink : ILink
         return _connection.IsClosed || !IsAtHighWatermark;
     }
 
+    /// <remarks>Payloads share the queue, and may fill their part of it.</remarks>
+    public bool HasRoomForMessage(int bytes) => !SendQueuePolicy.Exceeds(
+        QueuedFrames, QueuedBytes, bytes,
+        _limits.QueueFrames + (_limits.ControlFrames / 2), (long)_limits.QueueBytes + (_limits.ControlBytes / 2));
+
     public void MarkUsed(Instant now) => Volatile.Write(ref _lastUsed, now.Micros);
 
     public void OnConsumed(in EncodedFrame frame, Instant now)

@@ -13,7 +13,7 @@ namespace HyperToken.Overlay.Peer;
 internal sealed class ChunkSender : IPeerFeature
 {
     /// <summary>The maximum number of large messages in flight or waiting. Further ones are refused.</summary>
-    private const int MaxMessages = 128;
+    public const int MaxMessages = 128;
 
     /// <summary>
     /// The maximum number of chunks in flight, over all messages. All of them may have to wait for the same link, and together they
@@ -64,8 +64,8 @@ internal sealed class ChunkSender : IPeerFeature
         {
             // Add the message before the request goes out: a host may run the whole search synchronously.
             _searching.Add(body);
-            if (!_records.Locator.Search(target, turn))
-                OnLeafLocated(new LocateResult(target, Supernodes: [], Queries: 0, Rounds: 0), turn);
+            if (!_records.Locator.Search(target, turn) && _searching.Remove(body))
+                turn.Signal(new SendCompleted(body.Id, SendOutcome.Busy));
         }
     }
 

@@ -12,7 +12,7 @@ namespace HyperToken.Overlay.Peer;
 /// the same path. If a hop cannot be reached, the next closest contact takes its place. If the target is a leaf or behind a firewall, the
 /// <see cref="Peer.LeafRouter"/> of the closest peer finds the last hop. If that fails or takes long, the first server on the path tries
 /// too, and later a sending leaf tries another supernode. If nobody knows the target, the sender tries once more later, because the target
-/// may just be joining.
+/// may just be joining. Messages wait their turn for each contact in the <see cref="HopWindows"/>.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class DirectRouter : IPeerFeature
@@ -27,6 +27,7 @@ public sealed class DirectRouter : IPeerFeature
 
     // Allocated on first use: most simulated peers never route a message.
     private PendingRoutes? _routes;
+    private HopWindows? _windows;
     private DirectReceiver? _receiver;
     private LeafRouter? _leafRouter;
 
@@ -40,7 +41,9 @@ public sealed class DirectRouter : IPeerFeature
     }
 
     /// <summary>The time at which <see cref="Advance"/> has to be called next.</summary>
-    public Instant NextDeadline => Instant.Min(_routes?.NextDeadline ?? Instant.Never, _receiver?.NextDeadline ?? Instant.Never);
+    public Instant NextDeadline => Instant.Min(
+        _routes is null ? Instant.Never : Instant.Min(_routes.NextDeadline, Windows.NextDeadline),
+        _receiver?.NextDeadline ?? Instant.Never);
 
     /// <summary>The number of messages in flight through this peer.</summary>
     public int Count => _routes?.Count ?? 0;
@@ -68,11 +71,16 @@ public sealed class DirectRouter : IPeerFeature
     /// <inheritdoc cref="PendingRoutes.DeadlineCount"/>
     internal int DeadlineCount => _routes?.DeadlineCount ?? 0;
 
+    /// <inheritdoc cref="HopWindows.OwnWaiting"/>
+    internal int OwnWaiting => _windows?.OwnWaiting ?? 0;
+
+    private HopWindows Windows => _windows ??= new HopWindows(_settings);
+
     private DirectReceiver Receiver => _receiver ??= new DirectReceiver(_settings, _seen, Signatures, _counters);
 
     private int OwnCount => _routes?.OwnCount ?? 0;
 
-    private bool IsFull => Count >= _settings.MaxRoutes;
+    private bool IsFull => Count - OwnWaiting >= _settings.MaxRoutes;
 
     private IPeerFeature Feature => this;
 
@@ -168,11 +176,23 @@ public sealed class DirectRouter : IPeerFeature
     /// <summary>Processes an outcome on its way back. Each contact that the message was sent to may report one.</summary>
     private void OnResult(Contact from, RouteResultFrame frame, Turn turn)
     {
-        if (Find(frame.Id) is not { } route || !route.Unanswered.Remove(from.Id))
-        {
+        _windows?.OnHeard(from.Id, turn.Now);
+        if (Find(frame.Id) is { } route && route.Unanswered.Remove(from.Id))
+            OnOutcome(route, from, frame.Outcome, turn);
+        else
             _counters.UnmatchedReplies++;
-        }
-        else if (frame.Outcome == RouteOutcome.Delivered)
+
+        SendWaiting(turn);
+
+        // Messages wait to be signed as a batch only while others are in flight. Sign now if all of this peer's messages are waiting.
+        if (OwnCount <= Signer?.Waiting)
+            Signer.SignAll(turn.Now, turn.Output);
+    }
+
+    private void OnOutcome(Route route, Contact from, RouteOutcome outcome, Turn turn)
+    {
+        Windows.Leave(route, from.Id, measuredAt: outcome == RouteOutcome.Delivered ? turn.Now : null);
+        if (outcome == RouteOutcome.Delivered)
         {
             if (route.IsLong)
                 _longMessageConfirmedAt = turn.Now;
@@ -189,17 +209,17 @@ public sealed class DirectRouter : IPeerFeature
             route.WasReturned = true;
             OnHopFailed(route, from, turn);
         }
-
-        // Messages wait to be signed as a batch only while others are in flight. Sign now if all of this peer's messages are waiting.
-        if (OwnCount <= Signer?.Waiting)
-            Signer.SignAll(turn.Now, turn.Output);
     }
 
     /// <summary>Tries the next contact because the last one could not be reached.</summary>
     void IPeerFeature.OnSendFailed(Contact contact, Frame frame, Turn turn)
     {
-        if (frame is RouteFrame message && Find(message.Id) is { } route && route.Unanswered.Remove(contact.Id))
-            OnHopFailed(route, contact, turn);
+        if (frame is not RouteFrame message || Find(message.Id) is not { } route || !route.Unanswered.Remove(contact.Id))
+            return;
+
+        Windows.Leave(route, contact.Id, measuredAt: null);
+        OnHopFailed(route, contact, turn);
+        SendWaiting(turn);
     }
 
     /// <summary>Gives up messages that are past their deadline, and tries other contacts where one was silent for too long.</summary>
@@ -213,11 +233,25 @@ public sealed class DirectRouter : IPeerFeature
             TryNext(retry, turn);
 
         while (_routes?.PeekExpired(turn.Now) is { } oldest)
+            OnDeadline(oldest, turn);
+
+        SendWaiting(turn);
+    }
+
+    /// <summary>A message of this peer keeps waiting its turn while those ahead of it make progress.</summary>
+    private void OnDeadline(Route route, Turn turn)
+    {
+        var later = turn.Now + _settings.RouteTimeout;
+        if (turn.Now - route.WaitsIn?.ProgressAt < _settings.RouteTimeout && later <= route.OpenedAt + _settings.Calls.MaxWait)
         {
-            Forget(oldest);
-            if (oldest.From is null)
-                Complete(oldest, SendOutcome.TimedOut, turn);
+            _routes!.SetDeadline(route, later);
+            return;
         }
+
+        var outcome = route.WaitsIn is null ? SendOutcome.TimedOut : SendOutcome.Busy;
+        Forget(route, timedOutAt: turn.Now);
+        if (route.From is null)
+            Complete(route, outcome, turn);
     }
 
     /// <summary>Continues with the messages that waited for the result of a search for their leaf.</summary>
@@ -238,8 +272,8 @@ public sealed class DirectRouter : IPeerFeature
 
     private void Open(RouteFrame frame, Contact? from, Turn turn)
     {
-        var route = new Route(frame, from, turn.Now + _settings.RouteTimeout);
-        (_routes ??= new PendingRoutes(_settings.MaxRoutes)).Add(route);
+        var route = new Route(frame, from, turn.Now);
+        (_routes ??= new PendingRoutes(_settings.MaxRoutes)).Add(route, turn.Now + _settings.RouteTimeout);
         TryNext(route, turn);
     }
 
@@ -302,13 +336,39 @@ public sealed class DirectRouter : IPeerFeature
     {
         route.IsExhausted = false;
         route.OnSent(to);
-        LimitWait(route, turn);
+        if (Windows.TryEnter(route, to, turn))
+            Transmit(route, to, turn);
+        else if (Windows.TryQueue(route, to, turn.Now))
+            LimitWait(route, turn);
+        else
+            Close(route, SendOutcome.Busy, turn);
+    }
+
+    private void SendWaiting(Turn turn)
+    {
+        while (_windows?.TakeReady(turn) is var (route, to))
+        {
+            // The time that a message of this peer has waited does not count towards its time-out.
+            if (route is { From: null, WasSent: false })
+                _routes!.SetDeadline(route, turn.Now + _settings.RouteTimeout);
+
+            Transmit(route, to, turn);
+        }
+    }
+
+    private void Transmit(Route route, Contact to, Turn turn)
+    {
+        route.WasSent = true;
+        if (route.Awaited?.Id == to.Id)
+            LimitWait(route, turn);
+
         turn.Send(to, route.Frame);
     }
 
     private void LimitWait(Route route, Turn turn)
     {
         route.IsDialling = !turn.Neighbours.HasLink(route.Awaited!.Id);
+        route.NextTryAt = Instant.Never;
         if (WaitFor(route, turn.Neighbours) is { } wait)
             _routes!.ScheduleNextTry(route, turn.Now + wait);
     }
@@ -318,6 +378,8 @@ public sealed class DirectRouter : IPeerFeature
     {
         if (route.IsDialling)
             return DialWait;
+        if (route.IsQueued)
+            return null;
         if (route.LeafDelivery is not null)
             return HandOverWait;
         if (route.Awaited!.Id == route.Frame.Target || LeafRouter is null)
@@ -382,7 +444,7 @@ public sealed class DirectRouter : IPeerFeature
 
     private void Close(Route route, SendOutcome outcome, Turn turn)
     {
-        Forget(route);
+        Forget(route, timedOutAt: null);
         if (route.From is null)
             Complete(route, outcome, turn);
         else
@@ -390,9 +452,10 @@ public sealed class DirectRouter : IPeerFeature
                 route.From, route.Frame.Id, outcome == SendOutcome.Delivered ? RouteOutcome.Delivered : RouteOutcome.NoRoute, turn.Output);
     }
 
-    private void Forget(Route route)
+    private void Forget(Route route, Instant? timedOutAt)
     {
         _routes!.Remove(route);
+        Windows.Forget(route, timedOutAt);
         _leafRouter?.Forget(route);
     }
 

@@ -8,8 +8,9 @@ internal sealed class PendingRoutes(int maxRoutes)
 {
     private readonly Dictionary<MessageId, Route> _routes = [];
 
-    // All messages have the same time-out and retry delay, so these queues are sorted by time.
-    private readonly Queue<Route> _deadlines = [];
+    // All messages have the same time-out and retry delay, so these queues are sorted by time. An entry of the first counts only while
+    // its time is the route's Deadline.
+    private readonly Queue<(Route Route, Instant At)> _deadlines = [];
     private readonly Queue<Route> _retries = [];
 
     // An entry counts only while its time is the route's NextTryAt.
@@ -24,19 +25,30 @@ internal sealed class PendingRoutes(int maxRoutes)
     public int DeadlineCount => _deadlines.Count;
 
     public Instant NextDeadline => Instant.EarliestOf(
-        _deadlines.TryPeek(out var oldest) ? oldest.Deadline : Instant.Never,
+        _deadlines.TryPeek(out var oldest) ? oldest.At : Instant.Never,
         PeekNextTry()?.NextTryAt ?? Instant.Never,
         _retries.TryPeek(out var retry) ? retry.RetryAt : Instant.Never);
 
     public Route? Find(MessageId id) => _routes.GetValueOrDefault(id);
 
-    public void Add(Route route)
+    public void Add(Route route, Instant deadline)
     {
         _routes.Add(route.Frame.Id, route);
         if (route.From is null)
             OwnCount++;
 
-        _deadlines.Enqueue(route);
+        SetDeadline(route, deadline);
+    }
+
+    /// <summary>Gives a message a deadline that is no earlier than any other.</summary>
+    public void SetDeadline(Route route, Instant deadline)
+    {
+        if (route.Deadline == deadline)
+            return;
+
+        route.Deadline = deadline;
+        _deadlines.Enqueue((route, deadline));
+        DropOutdatedDeadlines();
     }
 
     public void ScheduleRetry(Route route, Instant at)
@@ -66,7 +78,7 @@ internal sealed class PendingRoutes(int maxRoutes)
     public Route? TakeDueRetry(Instant now) => _retries.TryPeek(out var retry) && retry.RetryAt <= now ? _retries.Dequeue() : null;
 
     /// <summary>Returns the oldest message that is past its deadline, or null.</summary>
-    public Route? PeekExpired(Instant now) => _deadlines.TryPeek(out var oldest) && oldest.Deadline <= now ? oldest : null;
+    public Route? PeekExpired(Instant now) => _deadlines.TryPeek(out var oldest) && oldest.At <= now ? oldest.Route : null;
 
     /// <summary>Removes a message. Its deadline stays queued until it is the oldest, or until the queue is compacted.</summary>
     public void Remove(Route route)
@@ -75,13 +87,20 @@ internal sealed class PendingRoutes(int maxRoutes)
             OwnCount--;
 
         route.HasEnded = true;
-        while (_deadlines.TryPeek(out var oldest) && oldest.HasEnded)
+        DropOutdatedDeadlines();
+    }
+
+    private static bool IsCurrent((Route Route, Instant At) entry) => !entry.Route.HasEnded && entry.Route.Deadline == entry.At;
+
+    private void DropOutdatedDeadlines()
+    {
+        while (_deadlines.TryPeek(out var oldest) && !IsCurrent(oldest))
             _deadlines.Dequeue();
 
-        if (_deadlines.Count <= 2 * maxRoutes)
+        if (_deadlines.Count <= 2 * Math.Max(maxRoutes, Count))
             return;
 
-        var open = _deadlines.Where(kept => !kept.HasEnded).ToList();
+        var open = _deadlines.Where(IsCurrent).ToList();
         _deadlines.Clear();
         open.ForEach(_deadlines.Enqueue);
     }

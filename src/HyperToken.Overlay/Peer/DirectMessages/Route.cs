@@ -5,7 +5,7 @@ using HyperToken.Overlay.Wire;
 namespace HyperToken.Overlay.Peer;
 
 /// <summary>A direct message in flight: its frame, the contact it came from (null for this peer) and the contacts tried so far.</summary>
-internal sealed class Route(RouteFrame frame, Contact? from, Instant deadline)
+internal sealed class Route(RouteFrame frame, Contact? from, Instant openedAt)
 {
     private readonly List<Contact> _tried = [];
 
@@ -13,7 +13,21 @@ internal sealed class Route(RouteFrame frame, Contact? from, Instant deadline)
 
     public Contact? From { get; } = from;
 
-    public Instant Deadline { get; } = deadline;
+    public Instant OpenedAt { get; } = openedAt;
+
+    public Instant Deadline { get; set; }
+
+    /// <summary>The length at the start. A signature may add to it later.</summary>
+    public int Length { get; } = frame.Envelope.Length;
+
+    /// <summary>Whether the message has left for any contact.</summary>
+    public bool WasSent { get; set; }
+
+    /// <summary>The window at which a message of this peer waits before it is first sent, or null.</summary>
+    public HopWindow? WaitsIn { get; set; }
+
+    /// <summary>The windows in which the message takes a place.</summary>
+    public List<(HopWindow Window, Instant SentAt)> InFlight { get; } = [];
 
     public bool HasEnded { get; set; }
 
@@ -24,6 +38,9 @@ internal sealed class Route(RouteFrame frame, Contact? from, Instant deadline)
 
     /// <summary>The contacts that were tried and have reported nothing. Each of them may still deliver the message.</summary>
     public List<PeerId> Unanswered { get; } = [];
+
+    /// <summary>Whether the message has yet to leave for <see cref="Awaited"/>.</summary>
+    public bool IsQueued => !InFlight.Exists(copy => copy.Window.Contact == Awaited?.Id);
 
     /// <summary>The contact that the message was sent to last, until it answers or another one is tried.</summary>
     public Contact? Awaited { get; private set; }

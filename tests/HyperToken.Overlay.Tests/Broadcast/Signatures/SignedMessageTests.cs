@@ -154,13 +154,20 @@ public sealed class SignedMessageTests : IDisposable
         using var carol = new SignedPeer("carol");
         _alice.Meet(carol.Contact, _now);
         _bob.Meet(carol.Contact, _now);
+        List<RouteFrame> frames = [];
         for (var i = 0; i <= PeerRateLimiter.Burst; i++)
+        {
             _alice.Peer.Send(carol.Contact.Id, "note", BitConverter.GetBytes(i), _now);
+            frames.Add(Assert.Single(_alice.Host.TakeSent<RouteFrame>()).Frame);
+            _alice.Peer.Receive(carol.Contact, new RouteResultFrame(frames[i].Id, RouteOutcome.Delivered), _now);
+        }
 
-        _alice.Peer.Advance(_now + MessageSigner.MaxBatchDelay);
-        var frames = _alice.Host.TakeSent<RouteFrame>().ConvertAll(sent => sent.Frame);
-        Assert.All(frames.SkipLast(1), frame => Assert.Equal(FrameVerdict.Accepted, PassOn(frame)));
-        Assert.Equal(PeerRateLimiter.Burst, _bob.Host.TakeSent<RouteFrame>().Count);
+        foreach (var frame in frames.SkipLast(1))
+        {
+            Assert.Equal(FrameVerdict.Accepted, PassOn(frame));
+            Assert.Single(_bob.Host.TakeSent<RouteFrame>());
+            _bob.Peer.Receive(carol.Contact, new RouteResultFrame(frame.Id, RouteOutcome.Delivered), _now);
+        }
 
         var last = frames[^1];
         Assert.True(last.Envelope.TryOpen(out var body));
