@@ -212,6 +212,10 @@ public sealed class BroadcastRouter : IPeerFeature
     {
         switch (frame)
         {
+            case DeclineFrame { IsTooLong: true } notice:
+                TooLongNotices.OnNotice(from, _memory.Find(notice.Id), turn);
+                break;
+
             // The TryMatch methods also process the frame, if it answers a request for a count, or a message of this leaf.
             case not null when _tree.Counts.TryMatch(from, frame, turn):
             case AckFrame ack when Uplink.TryMatchAck(from, ack, turn):

@@ -223,6 +223,9 @@ public sealed record EnvelopeBody(
     /// <summary>The id of the message that this is a chunk of, or of this message if it is whole.</summary>
     internal MessageId WholeId =>
         Chunk is { } chunk ? MessageId.Of(Origin, Chunks.Chunk.PairedIncarnation(Incarnation), chunk.MessageSequence) : Id;
+
+    /// <summary>The length of the payload that the application knows. For a chunk, it is that of the whole message.</summary>
+    internal int WholeLength => Chunk?.MessageLength ?? Payload.Length;
 }
 
 /// <summary>

@@ -30,6 +30,9 @@ internal sealed class PayloadReceiver(
     // Allocated on first use: only leaves need it.
     private Announcements? _announcements;
 
+    // Allocated on first use: most networks have one limit.
+    private TooLongNotices? _tooLong;
+
     /// <summary>
     /// Handles the broadcast of a claim conflict. It runs in the middle of processing a pack, so it must not publish anything.
     /// </summary>
@@ -222,10 +225,7 @@ internal sealed class PayloadReceiver(
         return Refuse(messages.Length, isSendersFault: verdict == SignatureVerdict.Forged);
     }
 
-    /// <summary>
-    /// Rejects a message that exceeds the size limit. Only the origin is at fault: a peer that forwards the message has a higher limit, and
-    /// cannot know this peer's limit.
-    /// </summary>
+    /// <summary>Rejects a message that exceeds the size limit. Nobody is at fault, because other peers cannot know this limit.</summary>
     private ReceiveOutcome RefuseTooLong(Contact from, BroadcastFrame frame, EnvelopeBody message, Turn turn)
     {
         memory.MarkReceived(frame.Envelope.Stream, message, turn.Now);
@@ -237,7 +237,8 @@ internal sealed class PayloadReceiver(
         if (Forwarder.TryAcceptSubtree(from, frame.Header, turn))
             tree.AcknowledgeOnly(from, frame.Header, turn);
 
-        return Refuse(count: 1, isSendersFault: message.Origin == from.Id && SignatureChecks.IsToBlame(from));
+        (_tooLong ??= new TooLongNotices()).OnRefused(from, frame.Header.Id, message, turn);
+        return Refuse(count: 1, isSendersFault: false);
     }
 
     private ReceiveOutcome Refuse(int count, bool isSendersFault)
@@ -251,7 +252,7 @@ internal sealed class PayloadReceiver(
     {
         foreach (var message in messages)
         {
-            if ((message.Chunk?.MessageLength ?? message.Payload.Length) > settings.MaxPayloadBytes)
+            if (message.WholeLength > settings.MaxPayloadBytes)
                 return true;
         }
 

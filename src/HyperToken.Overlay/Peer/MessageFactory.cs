@@ -33,7 +33,10 @@ internal sealed class MessageFactory
     /// <summary>Returns the exception for a payload that is too long, or null.</summary>
     public static ArgumentException? ValidateLength(ReadOnlyMemory<byte> payload, int maxBytes) =>
         payload.Length > maxBytes
-            ? new ArgumentException($"A payload can have at most {maxBytes} bytes, but this one has {payload.Length}.", nameof(payload))
+            ? new ArgumentException(
+                $"A payload can have at most {maxBytes} bytes, but this one has {payload.Length}. "
+                + "Raise hypertoken.broadcast.max-payload on all peers.",
+                nameof(payload))
             : null;
 
     /// <summary>Whether a broadcast is valid, and short enough for the send buffer.</summary>

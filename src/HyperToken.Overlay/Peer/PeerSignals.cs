@@ -396,4 +396,7 @@ public enum SendOutcome
 
     /// <summary>The message was not sent because too many were in flight.</summary>
     Busy = 3,
+
+    /// <summary>The target has refused the message, because it exceeds the target's <c>hypertoken.broadcast.max-payload</c>.</summary>
+    TooLong = 4,
 }

@@ -67,6 +67,7 @@ public static class PeerWiring
         ClaimCompleted or ClaimConflict or Broadcast.Repair.BroadcastsLost => PeerPart.Application,
         Broadcast.Repair.PeerWoke or Broadcast.Offline.NetworkExpected => PeerPart.Peer,
         Broadcast.Repair.AbsenceNoticed => PeerPart.Application,
+        Broadcast.TooLongReceived or Broadcast.RefusedAsTooLong => PeerPart.Application,
         KeptClaimsChanged => PeerPart.Storage,
 
         // The host calls the application's validator, which may take its time.

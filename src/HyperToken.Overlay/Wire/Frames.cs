@@ -82,8 +82,14 @@ internal enum LinkAbilities : ulong
     /// <summary><see cref="DeclineFrame"/>. Peers without this flag find out by a time-out.</summary>
     Declines = 4096,
 
+    /// <summary>
+    /// <see cref="DeclineFrame.IsTooLong"/>, <see cref="RouteOutcome.TooLong"/> and <see cref="RouteOutcome.Busy"/>. Peers without this
+    /// flag get no such frame, and <see cref="RouteOutcome.NoRoute"/>.
+    /// </summary>
+    RefusalCauses = 8192,
+
     All = Packs | Log | Sessions | HandOver | Steering | LateAcks | Summaries | DurableTopics | DialBack | RollCall | WideChunks
-        | Declines,
+        | Declines | RefusalCauses,
 
     /// <summary>
     /// Broadcasts without a signature, from other members of a <see cref="Broadcast.Signatures.ClosedCluster"/>. It depends on settings, so
@@ -213,6 +219,12 @@ public enum RouteOutcome : byte
 
     /// <summary>No peer closer to the target was known, or the time to live was spent.</summary>
     NoRoute = 2,
+
+    /// <summary>The target accepts no message of this length.</summary>
+    TooLong = 3,
+
+    /// <summary>A peer on the way has too many messages in flight.</summary>
+    Busy = 4,
 }
 
 /// <summary>Announces that the sender leaves the network, so that the receiver can forget it without waiting for time-outs.</summary>

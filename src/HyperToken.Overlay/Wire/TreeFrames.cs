@@ -63,6 +63,9 @@ public sealed record WantFrame(MessageId Id) : Frame
 internal sealed record DeclineFrame(MessageId Id, bool IsJunk) : Frame
 {
     public override FrameKind Kind => FrameKind.Decline;
+
+    /// <summary>Whether the frame is no answer, but only says that the message is too long for the sender or a peer behind it.</summary>
+    public bool IsTooLong { get; init; }
 }
 
 /// <summary>Tree plan: asks a peer that has a message to serve a subtree. The response is an <see cref="AckFrame"/>.</summary>
@@ -119,6 +122,7 @@ internal static class TreeFrameCodec
     private const int LengthAt = PointAt + PeerId.Size;
     private const int FlagsAt = LeadingIdAt + MessageId.Size;
     private const byte JunkFlag = 1;
+    private const byte TooLongFlag = 2;
 
     /// <summary>Stands for an unknown number of peers reached.</summary>
     private const uint ReachedUnknown = uint.MaxValue;
@@ -154,7 +158,7 @@ internal static class TreeFrameCodec
     {
         var bytes = FrameLayout.CreateFrame(FrameKind.Decline, DeclineBytes);
         decline.Id.Write(bytes.AsSpan(LeadingIdAt));
-        bytes[FlagsAt] = decline.IsJunk ? JunkFlag : (byte)0;
+        bytes[FlagsAt] = (byte)((decline.IsJunk ? JunkFlag : 0) | (decline.IsTooLong ? TooLongFlag : 0));
         return bytes;
     }
 
@@ -202,10 +206,15 @@ internal static class TreeFrameCodec
 
     public static FrameError DecodeDecline(in EncodedFrame encoded, out Frame? frame)
     {
+        frame = null;
         var error = FrameLayout.CheckLength(encoded, DeclineBytes);
+        if (error != FrameError.None)
+            return error;
+
         var bytes = encoded.Head.Span;
-        frame = error == FrameError.None ? new DeclineFrame(MessageId.Read(bytes[LeadingIdAt..]), (bytes[FlagsAt] & JunkFlag) != 0) : null;
-        return error;
+        var flags = bytes[FlagsAt];
+        frame = new DeclineFrame(MessageId.Read(bytes[LeadingIdAt..]), (flags & JunkFlag) != 0) { IsTooLong = (flags & TooLongFlag) != 0 };
+        return FrameError.None;
     }
 
     public static FrameError DecodeServe(in EncodedFrame encoded, out Frame? frame)

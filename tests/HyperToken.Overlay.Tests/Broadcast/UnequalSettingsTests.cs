@@ -39,14 +39,16 @@ public sealed class UnequalSettingsTests : IDisposable
     }
 
     [Fact]
-    public void A_message_for_one_peer_that_is_too_long_should_cost_only_its_origin_the_link()
+    public void A_message_for_one_peer_that_is_too_long_should_cost_nobody_the_link_and_say_why_to_those_who_understand()
     {
         _alice.Peer.Send(_carol.Contact.Id, "note", new byte[101], Now);
         var frame = Assert.Single(_alice.Host.TakeSent<RouteFrame>()).Frame;
 
         Assert.Equal(FrameVerdict.Accepted, _carol.Peer.Receive(_bob.Contact, frame, Now));
         Assert.Equal(RouteOutcome.NoRoute, Assert.Single(_carol.Host.TakeSent<RouteResultFrame>()).Frame.Outcome);
-        Assert.Equal(FrameVerdict.Malformed, _carol.Peer.Receive(_alice.Contact, frame, Now));
+        _carol.Peer.Handle(new LinkOpened(_alice.Contact), Now);
+        Assert.Equal(FrameVerdict.Accepted, _carol.Peer.Receive(_alice.Contact, frame, Now));
+        Assert.Equal(RouteOutcome.TooLong, Assert.Single(_carol.Host.TakeSent<RouteResultFrame>()).Frame.Outcome);
     }
 
     [Fact]

@@ -253,6 +253,24 @@ public sealed class DirectRouterTests
     }
 
     [Fact]
+    public void A_peer_on_the_way_that_is_full_should_say_so_and_not_that_the_target_is_missing()
+    {
+        _neighbours = Knows(10);
+        _neighbours.OnLinkOpened(At(2000));
+        var id = Send();
+        Result(10, id, RouteOutcome.Busy);
+        Assert.Equal(new SendCompleted(id, SendOutcome.Busy), Completed());
+
+        for (var i = 0; i < Settings.MaxRoutes; i++)
+            Send();
+
+        _output.Sent.Clear();
+        var frame = Incoming();
+        Receive(2000, frame);
+        AssertAnswer(2000, frame.Id, RouteOutcome.Busy);
+    }
+
+    [Fact]
     public void A_message_to_oneself_or_to_nobody_should_have_no_route()
     {
         _router.Send(Body(Self), _neighbours, _now, _output);

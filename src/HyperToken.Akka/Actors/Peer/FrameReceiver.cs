@@ -63,6 +63,12 @@ internal sealed class FrameReceiver(PeerBlueprint blueprint, PeerComponent peer,
     public void Reject(ILink link, FrameError error)
     {
         _errorCounts[error] = _errorCounts.GetValueOrDefault(error) + 1;
+        if (error == FrameError.Oversized)
+        {
+            blueprint.Runtime.LimitLog.WarnOfLimit(
+                "hypertoken.max-frame", "a link is closed that has delivered a larger frame. Compare broadcast.max-whole on all peers");
+        }
+
         links.Close(link, LinkCloseReason.Faulty);
     }
 

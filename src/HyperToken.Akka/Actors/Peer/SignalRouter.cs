@@ -2,6 +2,7 @@ using Akka.Actor;
 using Akka.Event;
 using HyperToken.Common;
 using HyperToken.Overlay;
+using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Broadcast.Repair;
 using HyperToken.Overlay.Peer;
 using HyperToken.Overlay.Strategy;
@@ -28,6 +29,8 @@ internal sealed class SignalRouter(
     private DateTimeOffset _absencesReportedUntil = blueprint.Memory.FirstStartedAt.ToDate(blueprint.Clock.TimeOrigin);
 
     public LatestLoss? LatestLoss { get; private set; }
+
+    private int MaxPayloadBytes => blueprint.Settings.Peer.Broadcast.MaxPayloadBytes;
 
     public void Add(PeerSignal signal)
     {
@@ -141,6 +144,18 @@ internal sealed class SignalRouter(
                 limitLog.WarnOfLimit(
                     "hypertoken.calls.max-waiting, calls.max-wait, broadcast.repair.max-bytes or route.max-routes",
                     "direct messages are refused as busy, because earlier ones still wait for their receivers");
+                break;
+            case TooLongReceived received:
+                limitLog.WarnOf(
+                    nameof(TooLongReceived),
+                    $"Peer {peer.Self.Id.ShortId} has refused a message of {received.Length} bytes from {received.Origin.ShortId}, because "
+                    + $"its hypertoken.broadcast.max-payload allows {MaxPayloadBytes}. Set the same value on all peers.");
+                break;
+            case RefusedAsTooLong refused:
+                limitLog.WarnOf(
+                    nameof(RefusedAsTooLong),
+                    $"A message of {peer.Self.Id.ShortId} was too long for {refused.By.ShortId}, or for a peer behind it. That peer's "
+                    + $"hypertoken.broadcast.max-payload is below this one's {MaxPayloadBytes} bytes. Set the same value on all peers.");
                 break;
             // A peer without a signed contact knows only the peers of its process, which have slept with it.
             case AbsenceNoticed absence when absence.IsWitnessed || peer.Self.IsSigned:

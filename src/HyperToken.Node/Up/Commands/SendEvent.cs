@@ -28,6 +28,7 @@ internal sealed record SendEvent(
             SendOutcome.Delivered => "delivered",
             SendOutcome.NoRoute => "NOT DELIVERED, nobody knew the target",
             SendOutcome.TimedOut => "NOT CONFIRMED in time",
+            SendOutcome.TooLong => "NOT DELIVERED, too long for the target's broadcast.max-payload",
             _ => "NOT SENT, too many messages are in flight",
         };
         return [$"send from {Origin[..8]} to {Target[..8]}: {outcome}, {NumberFormatter.Count(Bytes, "byte")}, {Ms:0.0} ms"];

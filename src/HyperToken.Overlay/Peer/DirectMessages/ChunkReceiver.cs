@@ -85,7 +85,7 @@ internal sealed class ChunkReceiver
         if (isKnown && reassembly!.Chunks.Header.IsOfSameMessage(chunk.Chunk!))
             return reassembly;
 
-        if (isKnown || chunk.Chunk!.IsParity || chunk.Chunk.MessageLength > _settings.MaxPayloadBytes)
+        if (isKnown || chunk.Chunk!.IsParity)
         {
             _counters.Refused++;
             return null;

@@ -24,10 +24,15 @@ internal sealed class DirectReceiver(PeerSettings settings, SeenCache seen, Sign
         {
             if (Check(from, frame, out var body) is not SignatureVerdict.Accepted and var verdict)
                 return Refuse(from, frame, verdict, turn.Output);
-            // The verdict Forged blames the sender, here for the length and not for a signature. A sender that only forwarded the message
-            // is not to blame, because its own limit may be higher.
-            if (body.Payload.Length > settings.Broadcast.MaxPayloadBytes)
-                return Refuse(from, frame, body.Origin == from.Id ? SignatureVerdict.Forged : SignatureVerdict.Refused, turn.Output);
+
+            // Nobody is at fault, because other peers cannot know this limit.
+            if (body.WholeLength > settings.Broadcast.MaxPayloadBytes)
+            {
+                counters.Refused++;
+                turn.Signal(TooLongReceived.Of(body));
+                RouteResults.Send(from, frame.Id, SendOutcome.TooLong, turn);
+                return true;
+            }
 
             if (body.Chunk is not null)
             {

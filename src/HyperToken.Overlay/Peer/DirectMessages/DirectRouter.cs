@@ -157,10 +157,11 @@ public sealed class DirectRouter : IPeerFeature
         if (frame.Target == _self)
             return Receiver.Receive(from, frame, turn);
 
-        if (Find(frame.Id) is not null || IsFull || frame.TimeToLive == 0)
+        var leadsNowhere = Find(frame.Id) is not null || frame.TimeToLive == 0;
+        if (leadsNowhere || IsFull)
         {
             _counters.RoutesRefused++;
-            SendResult(from, frame.Id, RouteOutcome.NoRoute, turn.Output);
+            RouteResults.Send(from, frame.Id, leadsNowhere ? SendOutcome.NoRoute : SendOutcome.Busy, turn);
             return true;
         }
 
@@ -199,6 +200,13 @@ public sealed class DirectRouter : IPeerFeature
 
             Close(route, SendOutcome.Delivered, turn);
         }
+        else if (outcome == RouteOutcome.TooLong)
+        {
+            if (route.From is null)
+                turn.Signal(new RefusedAsTooLong(route.Frame.Target));
+
+            Close(route, SendOutcome.TooLong, turn);
+        }
         else if (from.Id == route.Frame.Target && route.Unanswered.Count == 0)
         {
             // The target has refused the message, so another way to it would not help.
@@ -207,6 +215,7 @@ public sealed class DirectRouter : IPeerFeature
         else
         {
             route.WasReturned = true;
+            route.HasMetBusyPeer |= outcome == RouteOutcome.Busy;
             OnHopFailed(route, from, turn);
         }
     }
@@ -328,7 +337,7 @@ public sealed class DirectRouter : IPeerFeature
             // A contact that has not answered may still deliver the message.
             route.IsExhausted = true;
             if (route.Unanswered.Count == 0 && !TryScheduleRetry(route, turn))
-                Close(route, SendOutcome.NoRoute, turn);
+                Close(route, route.HasMetBusyPeer ? SendOutcome.Busy : SendOutcome.NoRoute, turn);
         }
     }
 
@@ -448,8 +457,7 @@ public sealed class DirectRouter : IPeerFeature
         if (route.From is null)
             Complete(route, outcome, turn);
         else
-            SendResult(
-                route.From, route.Frame.Id, outcome == SendOutcome.Delivered ? RouteOutcome.Delivered : RouteOutcome.NoRoute, turn.Output);
+            RouteResults.Send(route.From, route.Frame.Id, outcome, turn);
     }
 
     private void Forget(Route route, Instant? timedOutAt)
@@ -473,7 +481,4 @@ public sealed class DirectRouter : IPeerFeature
         else
             OnChunkCompleted?.Invoke(body.Id, outcome, turn);
     }
-
-    private static void SendResult(Contact to, MessageId id, RouteOutcome outcome, IPeerOutput output) =>
-        output.Send(to, new RouteResultFrame(id, outcome));
 }

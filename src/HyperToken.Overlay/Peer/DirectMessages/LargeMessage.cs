@@ -71,6 +71,9 @@ internal sealed class LargeMessage
             return ++_delivered == _chunks.Length ? outcome : null;
         }
 
+        if (outcome == SendOutcome.TooLong)
+            return outcome;
+
         _waiting.Enqueue(attempt.Index);
         _hasTimedOut |= outcome == SendOutcome.TimedOut;
         if (outcome != SendOutcome.TimedOut)

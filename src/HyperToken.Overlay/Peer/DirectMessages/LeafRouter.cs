@@ -33,8 +33,13 @@ internal sealed class LeafRouter(PeerId self, LeafLocator locator)
     /// <summary>Searches for the target's supernodes. Returns false if that is not this peer's job, or would not help.</summary>
     public bool TrySearch(Route route, Turn turn)
     {
-        if (route.LeafDelivery is not { MaySearch: true } || !locator.Search(route.Frame.Target, turn))
+        if (route.LeafDelivery is not { MaySearch: true })
             return false;
+        if (!locator.Search(route.Frame.Target, turn))
+        {
+            route.HasMetBusyPeer = true;
+            return false;
+        }
 
         GetOrAddSearchWaiters(route.Frame.Target).Add(route);
         return true;

@@ -54,6 +54,9 @@ internal sealed class Route(RouteFrame frame, Contact? from, Instant openedAt)
     /// <summary>Whether a peer closer to the target has reported that it found no route.</summary>
     public bool WasReturned { get; set; }
 
+    /// <summary>Whether a way was not tried because this peer or another had too much to do. The target may exist then.</summary>
+    public bool HasMetBusyPeer { get; set; }
+
     /// <summary>Whether nobody is left to try.</summary>
     public bool IsExhausted { get; set; }
 
