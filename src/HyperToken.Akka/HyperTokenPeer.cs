@@ -368,8 +368,11 @@ public sealed class HyperTokenPeer : IAsyncDisposable
     /// </summary>
     public Task KillAsync() => Stop.KillAsync();
 
-    /// <summary>Calls <see cref="KillAsync"/>. Prefer <see cref="LeaveAsync()"/>, which notifies the neighbours.</summary>
-    public async ValueTask DisposeAsync() => await KillAsync().ConfigureAwait(false);
+    /// <summary>
+    /// Sends a backlog of broadcasts, while that makes progress, and then calls <see cref="KillAsync"/>. Prefer <see cref="LeaveAsync()"/>,
+    /// which also waits for the last acknowledgements, and notifies the neighbours.
+    /// </summary>
+    public async ValueTask DisposeAsync() => await Stop.SendBacklogAndKillAsync().ConfigureAwait(false);
 
     /// <summary>Makes a claim that its author has signed elsewhere. The caller has verified the signature.</summary>
     internal async Task<ClaimResult> ClaimAsync(Claim claim) =>

@@ -37,10 +37,10 @@ public sealed class SlowUplinkTests(ITestOutputHelper output) : IDisposable
     }
 
     [MachinesFact]
-    public async Task A_peer_that_is_disposed_should_say_what_it_has_not_sent()
+    public async Task A_peer_that_is_killed_should_say_what_it_has_not_sent()
     {
         await StartAsync(machine: 0, "--listen", AddressOf(0));
-        using var application = await StartApplicationAsync(AddressOf(0), LastMessage.None, Ending.Dispose);
+        using var application = await StartApplicationAsync(AddressOf(0), LastMessage.None, Ending.Kill);
 
         LimitUplink(Own, bytesPerSecond: 10_000);
         application.Continue();

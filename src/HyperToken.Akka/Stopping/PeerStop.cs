@@ -76,6 +76,22 @@ internal sealed class PeerStop(PeerBlueprint peer, PeerRequester requester, Peer
         }
     }
 
+    /// <summary>Ends the actors when a backlog of the peer's own broadcasts has left, or makes no more progress.</summary>
+    public async Task SendBacklogAndKillAsync()
+    {
+        try
+        {
+            if (!peer.Stopped.IsCancellationRequested)
+                await steps.SendBacklog(peer.Settings.Publish.ConfiguredLeaveWait ?? GracefulStop.MaxSendTime).ConfigureAwait(false);
+        }
+        catch (Exception failure) when (failure is PeerUnavailableException or AskTimeoutException)
+        {
+            // The peer has stopped or hangs, so it sends nothing more. It warns of what is left when it ends.
+        }
+
+        await KillAsync().ConfigureAwait(false);
+    }
+
     /// <summary>Ends the actors at once. A graceful stop ends with this too, when nothing is left to send.</summary>
     public async Task KillAsync()
     {

@@ -21,8 +21,8 @@ internal static class LastMessage
         await peer.BroadcastAsync("line", System.Text.Encoding.UTF8.GetBytes(Text));
         if (ending == Ending.Leave)
             await peer.LeaveAsync();
-        else if (ending == Ending.Dispose)
-            await peer.DisposeAsync();
+        else if (ending == Ending.Kill)
+            await peer.KillAsync();
 
         await system.Terminate();
     }
@@ -32,6 +32,6 @@ internal static class LastMessage
 internal enum Ending
 {
     Leave,
-    Dispose,
+    Kill,
     Terminate,
 }

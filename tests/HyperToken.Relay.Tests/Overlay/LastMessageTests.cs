@@ -44,6 +44,20 @@ public sealed class LastMessageTests : IAsyncLifetime
         Assert.Contains(log.Warnings, warning => warning.Contains(why, StringComparison.Ordinal));
     }
 
+    [Fact]
+    public async Task A_peer_that_is_disposed_should_first_send_its_backlog()
+    {
+        var film = new string('y', 10_000_000);
+        var publisher = await PublishAsync(isLeaf: true);
+        await publisher.BroadcastAsync(film);
+
+        var disposing = publisher.Peer.DisposeAsync();
+        _wire.Resume();
+        await disposing;
+
+        await Poll.UntilAsync(() => _supernode.Received.Contains(film), "the message has arrived");
+    }
+
     [Theory]
     [InlineData(true, "has stopped without leaving, and 1 of its messages were not sent")]
     [InlineData(false, "of its messages have not reached 1 of its neighbours")]
