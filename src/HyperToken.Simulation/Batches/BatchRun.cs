@@ -194,6 +194,7 @@ internal static class JoinedNetwork
         ExtraCopies = run.ExtraCopies,
         SupernodesPerLeaf = run.SupernodesPerLeaf,
         StandardSupernodes = run.StandardSupernodes,
+        LiveTimeouts = run.LiveTimeouts,
         ExplicitK = run.ExplicitK,
         ExplicitAlpha = run.ExplicitAlpha,
         Seed = run.Seed,

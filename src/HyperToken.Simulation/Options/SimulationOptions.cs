@@ -175,6 +175,9 @@ public sealed record SimulationOptions
     /// <summary>Whether supernodes have the timing of live peers. Otherwise the quick preset lets the roles settle in seconds.</summary>
     public bool StandardSupernodes { get; init; }
 
+    /// <summary>Whether the tree plan has the shortest time-out of live peers, although the machines are never busy.</summary>
+    internal bool LiveTimeouts { get; init; }
+
     /// <summary>The time without any message or fault after the network is built, up to a day, or null for none.</summary>
     public TimeSpan? Silence { get; init; }
 

@@ -235,7 +235,9 @@ internal static class PeerSettingsOfRun
                 // A simulated machine is only busy if its processing is limited. Otherwise time-outs need not allow for slow responses.
                 Tree = settings.Broadcast.Tree with
                 {
-                    MinTimeout = options.Processing is null ? TimeSpan.FromMilliseconds(20) : settings.Broadcast.Tree.MinTimeout,
+                    MinTimeout = options is { Processing: null, LiveTimeouts: false }
+                        ? TimeSpan.FromMilliseconds(20)
+                        : settings.Broadcast.Tree.MinTimeout,
                     ConfiguredExtraCopies = options.ExtraCopies > 0 ? options.ExtraCopies : null,
                     PeersPerCheck = options.Undefended ? 0 : settings.Broadcast.Tree.PeersPerCheck,
                     DialRoundTrips = options.DialCost ? settings.Broadcast.Tree.DialRoundTrips : 0,

@@ -15,7 +15,7 @@ internal sealed class FairShareRun(ulong seed, CancellationToken stop)
 
     private const double MillisecondsWithoutQueues = 2_000;
 
-    public SimulationOptions Scenario { get; } = Draw(seed);
+    public SimulationOptions Scenario { get; } = LiveDefaults.ApplyTo(Draw(seed));
 
     /// <summary>
     /// Nothing overtakes the message that a link is writing. All links of the slowest line may be writing one, and so share the

@@ -18,7 +18,7 @@ internal sealed class InternetRun(ulong seed, CancellationToken stop)
     /// <summary>Long enough for the keep-alives to find crashed peers, and for repair to end.</summary>
     private static readonly TimeSpan RecoveryTime = TimeSpan.FromSeconds(90);
 
-    public SimulationOptions Scenario { get; } = Draw(seed);
+    public SimulationOptions Scenario { get; } = LiveDefaults.ApplyTo(Draw(seed));
 
     public IReadOnlyList<FaultFinding> Run()
     {
@@ -49,7 +49,7 @@ internal sealed class InternetRun(ulong seed, CancellationToken stop)
         var topology = topologies[random.Next(topologies.Length)];
         var hasNat = Chance(80);
         var hasLiveLimits = Chance(50);
-        var scenario = new SimulationOptions
+        return new SimulationOptions
         {
             Seed = seed,
             Threads = 1,
@@ -64,7 +64,6 @@ internal sealed class InternetRun(ulong seed, CancellationToken stop)
             Claims = Between(1, 3),
             Silence = Chance(25) ? TimeSpan.FromSeconds(Between(300, 900)) : null,
         };
-        return scenario with { StandardSupernodes = scenario.Silence is not null };
     }
 
     private static void CheckSends(SimulationRun run, Findings findings)

@@ -20,7 +20,8 @@ internal static class RandomScenario
     private const int LargestMesh = 120;
 
     /// <summary>Returns the scenario for a random seed.</summary>
-    public static SimulationOptions Of(ulong seed) => RandomSleep.AddTo(new RandomLoad(seed).AddTo(WithLightLoad(seed)));
+    public static SimulationOptions Of(ulong seed) =>
+        LiveDefaults.ApplyTo(RandomSleep.AddTo(new RandomLoad(seed).AddTo(WithLightLoad(seed))));
 
     /// <summary>Returns the network and the faults for a random seed, with a few small broadcasts.</summary>
     public static SimulationOptions WithLightLoad(ulong seed)

@@ -15,7 +15,7 @@ internal sealed class ValidationRun(ulong seed, CancellationToken stop)
 {
     private const int Seconds = 6;
 
-    public SimulationOptions Scenario { get; } = Draw(seed);
+    public SimulationOptions Scenario { get; } = LiveDefaults.ApplyTo(Draw(seed));
 
     /// <summary>The deliveries that were due, and how many of them are missing with an excuse.</summary>
     public (int Due, int Excused) Deliveries { get; private set; }

@@ -70,6 +70,7 @@ public sealed class SimulationSettingTests
         { "settle", "2", new() { Settle = 2 } },
         { "silence", "600", new() { Silence = TimeSpan.FromMinutes(10) } },
         { "standardSupernodes", "true", new() { StandardSupernodes = true } },
+        { "liveTimeouts", "true", new() { LiveTimeouts = true } },
         { "maintenancePause", "4", new() { MaintenancePause = 4 } },
         { "lookups", "1000", new() { Lookups = 1000 } },
         { "sends", "1000", new() { Sends = 1000 } },

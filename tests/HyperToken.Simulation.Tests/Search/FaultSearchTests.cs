@@ -1,5 +1,7 @@
+using HyperToken.Overlay.Peer;
 using HyperToken.Overlay.Strategy;
 using HyperToken.Simulation.Options;
+using HyperToken.Simulation.Runs;
 using HyperToken.Simulation.Search;
 
 namespace HyperToken.Simulation.Tests.Search;
@@ -72,6 +74,27 @@ public sealed class FaultSearchTests
         Assert.InRange(examination.Ledger.Packs, 1, scenario.Broadcasts / 2);
         Assert.NotEqual(0, examination.Ledger.Chunks);
         Assert.NotEqual(0, examination.Ledger.Contradictions);
+    }
+
+    [Fact]
+    public void The_search_runs_with_the_time_outs_and_supernodes_that_users_get()
+    {
+        var defaults = new PeerSettings();
+        var scenarios = Enumerable.Range(1, 100).SelectMany(IEnumerable<SimulationOptions> (seed) =>
+        [
+            FaultSearch.ScenarioOf((ulong)seed),
+            new InternetRun((ulong)seed, default).Scenario,
+            new FairShareRun((ulong)seed, default).Scenario,
+            new ValidationRun((ulong)seed, default).Scenario,
+        ]);
+
+        Assert.All(scenarios, scenario =>
+        {
+            var settings = PeerSettingsOfRun.Of(scenario);
+            Assert.Equal(defaults.Broadcast.Repair, settings.Broadcast.Repair);
+            Assert.Equal(defaults.Broadcast.Tree.MinTimeout, settings.Broadcast.Tree.MinTimeout);
+            Assert.True(!scenario.HasLeaves || settings.Supernode == defaults.Supernode);
+        });
     }
 
     [Fact]

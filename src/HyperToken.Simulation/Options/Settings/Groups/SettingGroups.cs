@@ -69,6 +69,11 @@ internal static class NetworkSettings
                 + "minutes of --silence to settle",
             o => o.StandardSupernodes,
             (o, on) => o with { StandardSupernodes = on }),
+        make.Flag(
+            "liveTimeouts",
+            "The tree plan waits at least 100 ms for an acknowledgement, as live peers do, instead of 20 ms",
+            o => o.LiveTimeouts,
+            (o, on) => o with { LiveTimeouts = on }),
         make.Seconds(
             "silence",
             "Virtual time without any message or fault after the network is built, in s; peers reduce their upkeep meanwhile",
