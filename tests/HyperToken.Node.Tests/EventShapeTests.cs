@@ -36,8 +36,8 @@ public sealed class EventShapeTests
         {
             "stats",
             "peers connections:{min avg max} contacts:{min avg max} broadcasts:{broadcasts deliveryRate copiesPerPeer deliveriesPerSecond} "
-            + "counters:{published delivered largeGivenUp missed expired tooOld unknownPlan payloadsSent payloadsReceived duplicates "
-            + "payloadsLost framesReceived refused unmatchedReplies "
+            + "counters:{published delivered largeGivenUp missed offlineDropped expired tooOld unknownPlan payloadsSent "
+            + "payloadsReceived duplicates payloadsLost framesReceived refused unmatchedReplies "
             + "contactsRefused contactsCrowded streamsRefused gapsGivenUp repaired served servesRefused forgottenEarly digestsSent "
             + "digestsReceived digestsRefused digestsDropped "
             + "fetchesSent fetchesReceived fetchesRefused signatureChecks messagesForged unsignedRefused timeouts offersSent servesSent "

@@ -29,7 +29,7 @@ public sealed class EveryOptionTests
         "--peers 40 --sleep 0.2@100+5000,vm --broadcasts 3",
         "--peers 40 --hostile 0.2@drop --undefended --broadcasts 3",
         "--peers 40 --topology supernode --extra-copies 4 --supernodes-per-leaf 5 --broadcasts 3",
-        "--peers 40 --topology hybrid --standard-supernodes --silence 300 --sends 20 --broadcasts 3",
+        "--peers 40 --topology hybrid --standard-supernodes --live-timeouts --silence 300 --sends 20 --broadcasts 3",
         "--peers 60 --claims 4 --claim-time 2 --second-claims 1 --hostile-keepers 3 --stale 0.5 --broadcasts 1",
     ];
 
