@@ -242,9 +242,6 @@ public sealed class HyperTokenExtension : IExtension
         var advertisesClusterAddress = options.Cluster?.Self == self.Address;
         var isInClosedCluster = advertisesClusterAddress && settings.Peer.Signatures == SignaturePolicy.On && !settings.AdmitsOtherMachines;
         var listensOnNetwork = UrlDialler.CanDial(self.Address);
-
-        // Within a process no line can fail, and a cluster decides itself which members are left.
-        var canBeOffline = self.Address != Contact.InProcessAddress && options.Cluster is null;
         return settings with
         {
             Link = settings.Link with { IsInClosedCluster = isInClosedCluster, HasOnlyClusterAddress = advertisesClusterAddress },
@@ -254,7 +251,7 @@ public sealed class HyperTokenExtension : IExtension
                 : settings.Publish.ForCluster(settings.Link.QueueFrames, settings.Link.QueueBytes),
             Peer = settings.Peer.For(self) with
             {
-                Broadcast = canBeOffline ? settings.Peer.Broadcast : settings.Peer.Broadcast with { KeepsWhileOffline = false },
+                KnowsWhoIsLeft = self.Address == Contact.InProcessAddress || options.Cluster is not null,
                 DelaysAcks = options.DelaysAcks && AckPolicy.AllowsDelay(settings.Publish),
                 HasLogFile = settings.Log.Path is not null,
                 IsInClosedCluster = isInClosedCluster,

@@ -52,9 +52,7 @@ internal sealed class PeerFeatures
 
         var counters = lookups.Counters;
         var signatures = authentication.Signatures is { } checks ? new BroadcastSignatures(checks) : BroadcastSignatures.None;
-
-        // A cluster decides itself which members are left.
-        var broadcast = settings.DelaysAcks ? settings.Broadcast with { KeepsWhileOffline = false } : settings.Broadcast;
+        var broadcast = settings.KnowsWhoIsLeft ? settings.Broadcast with { KeepsWhileOffline = false } : settings.Broadcast;
         Broadcasts = new BroadcastRouter(
             broadcast, memory, random, counters, scratch, settings.Supernode, signatures, _signer, settings.DelaysAcks,
             OnClaimConflict);

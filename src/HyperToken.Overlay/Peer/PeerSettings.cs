@@ -82,6 +82,16 @@ public sealed record PeerSettings
     /// </summary>
     internal bool DelaysAcks { get; init; }
 
+    /// <summary>
+    /// Whether a peer that reaches nobody is really alone, and so keeps no broadcasts for others. Within a process no line can fail, and a
+    /// cluster decides itself which members are left.
+    /// </summary>
+    internal bool KnowsWhoIsLeft
+    {
+        get => field || DelaysAcks;
+        init;
+    }
+
     /// <summary>Whether this peer is a member of a <see cref="Overlay.Broadcast.Signatures.ClosedCluster"/>.</summary>
     internal bool IsInClosedCluster { get; init; }
 
