@@ -268,6 +268,7 @@ public sealed class HyperTokenExtension : IExtension
                 : settings.Publish.ForCluster(settings.Link.QueueFrames, settings.Link.QueueBytes),
             Peer = settings.Peer.For(self) with
             {
+                KnowsWhoIsLeft = self.Address == Contact.InProcessAddress || options.Cluster is not null,
                 DelaysAcks = options.DelaysAcks && AckPolicy.AllowsDelay(settings.Publish),
                 HasLogFile = settings.Log.Path is not null,
                 IsInClosedCluster = isInClosedCluster,

@@ -79,7 +79,10 @@ public sealed class SeedKeeper : IAsyncDisposable, IBootstrapCompanion
         var hasSeeds = options.Sources.Count > 0 || saved?.Addresses.Count > 0;
         peer.LifeCycle.SetCondition(ConditionSource.Bootstrap, hasSeeds ? NotTriedYet : null, blocksReadiness: true);
         if (hasSeeds && !_addresses.AreClusterMembersOnly)
+        {
             peer.Companions.Add(this);
+            _reporter.ExpectNetwork(isExpected: true);
+        }
 
         _stop = CancellationTokenSource.CreateLinkedTokenSource(peer.Stopped);
         _stopping = _stop.Token;
@@ -324,7 +327,8 @@ public sealed class SeedKeeper : IAsyncDisposable, IBootstrapCompanion
         {
             return (address, await _peer.IntroduceAsync(address).WaitAsync(_stopping).ConfigureAwait(false), null);
         }
-        catch (Exception failure) when (failure is DialException or PeerUnavailableException or AskTimeoutException or ArgumentException)
+        catch (Exception failure)
+            when (failure is DialException or PeerUnavailableException or PeerBusyException or AskTimeoutException or ArgumentException)
         {
             return (address, null, failure);
         }

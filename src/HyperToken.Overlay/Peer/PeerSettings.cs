@@ -70,6 +70,9 @@ public sealed record PeerSettings
     /// <summary>The maximum number of routed messages in flight through this peer, its own included. Further ones are refused.</summary>
     public int MaxRoutes { get; init; } = 4096;
 
+    /// <summary>How many of the application's calls may wait their turn, and for how long.</summary>
+    internal CallSettings Calls { get; init; } = new();
+
     /// <summary>The maximum number of links that a peer opens under the naive strategy, at least 1.</summary>
     public int MaxNaiveLinks { get; init; } = 128;
 
@@ -78,6 +81,16 @@ public sealed record PeerSettings
     /// acknowledgement costs as much as the message.
     /// </summary>
     internal bool DelaysAcks { get; init; }
+
+    /// <summary>
+    /// Whether a peer that reaches nobody is really alone, and so keeps no broadcasts for others. Within a process no line can fail, and a
+    /// cluster decides itself which members are left.
+    /// </summary>
+    internal bool KnowsWhoIsLeft
+    {
+        get => field || DelaysAcks;
+        init;
+    }
 
     /// <summary>Whether this peer is a member of a <see cref="Overlay.Broadcast.Signatures.ClosedCluster"/>.</summary>
     internal bool IsInClosedCluster { get; init; }
