@@ -13,7 +13,8 @@ public static class PeerStreams
 {
     /// <summary>
     /// A source of the messages that a peer receives from now on. It completes when the peer stops, and fails with
-    /// <see cref="BufferOverflowException"/> if a slow stream overflows the buffer: no message is skipped silently.
+    /// <see cref="BufferOverflowException"/> if a slow stream overflows the buffer. Messages that the peer itself has missed are
+    /// logged as a warning, and do not fail the stream.
     /// </summary>
     /// <param name="peer">The peer.</param>
     /// <param name="bufferSize">The capacity of the buffer. It holds the peer's other events as well as its messages.</param>

@@ -1,4 +1,5 @@
 using HyperToken.Seeds;
+using HyperToken.Topics;
 
 namespace HyperToken.Relay.Tests.Overlay;
 
@@ -22,6 +23,17 @@ public sealed class OfflinePeerTests
         Assert.Equal(accepted.Order(), other.Received.Order());
         await publisher.BroadcastAsync("later");
         await Poll.UntilAsync(() => other.Received.Contains("later"), "a later line has arrived");
+    }
+
+    [Fact]
+    public async Task It_should_refuse_the_messages_of_topics_too()
+    {
+        await using var publisher = await StartAndLoseTheOtherAsync($"{Small}hypertoken.network-secret = correct-horse-battery");
+        var topics = await HyperTokenTopics.StartAsync(publisher.Peer);
+
+        await PublishUntilRefusedAsync(publisher);
+
+        await Assert.ThrowsAsync<PeerBusyException>(() => topics.PublishAsync("prices", "tea"));
     }
 
     [Fact]
@@ -63,7 +75,7 @@ public sealed class OfflinePeerTests
     private static async Task<NetworkPeer> StartAndLoseTheOtherAsync(string config)
     {
         var publisher = await NetworkPeer.StartAsync(config);
-        await using (var other = await NetworkPeer.StartAsync())
+        await using (var other = await NetworkPeer.StartAsync(config))
         {
             await publisher.JoinAsync(other);
         }

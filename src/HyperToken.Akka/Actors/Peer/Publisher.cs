@@ -201,17 +201,19 @@ internal sealed class Publisher(
             blueprint.Subscribers.NotifyOwnBroadcast(publication.Type, publication.Payload);
     }
 
-    /// <summary>A relay and the topics go on: their messages have receivers on this node, which may be the only one left.</summary>
+    /// <summary>A relay and selective topics go on: their messages have reached the receivers on this node already.</summary>
     private bool TryRefuseWhileOffline(Publication publication)
     {
-        if (publication.Type == InternalMessageTypes.Topic)
+        var isOfTopic = publication.Type == InternalMessageTypes.Topic;
+        if (isOfTopic && publication.WaitsIndefinitely)
         {
             blueprint.Runtime.LimitLog.WarnOfLimit(
                 "hypertoken.broadcast.repair.max-bytes",
-                "this peer reaches no other, and keeps no further messages of topics until it does");
+                "this peer reaches no other, and keeps no further messages of selective topics until it does");
+            return false;
         }
 
-        if (publication.ClientId is not null || !InternalMessageTypes.IsForApplication(publication.Type, clientId: null))
+        if (publication.ClientId is not null || !(isOfTopic || InternalMessageTypes.IsForApplication(publication.Type, clientId: null)))
             return false;
 
         publication.Fail(new PeerBusyException(

@@ -51,7 +51,7 @@ internal sealed record PeerCounterInstrument(string Counter, Func<PeerCounters, 
             c => c.OfflineDropped,
             "hypertoken.broadcast.offline.dropped",
             Message,
-            "Messages of topics that reached no other peer, and did not fit into the backlog of this offline peer."),
+            "Messages of selective topics that reached no other peer, and did not fit into the backlog of this offline peer."),
         new(
             nameof(PeerCounters.Expired),
             c => c.Expired,
