@@ -49,7 +49,8 @@ public sealed class RoomStatusTests
         var bytes = new byte[4096];
         var length = (await page.ReceiveAsync(bytes, default)).Count;
         var welcome = JsonElement.Parse(bytes.AsSpan(0, length));
-        var member = new { id = welcome.GetProperty("peerId"), key = welcome.GetProperty("key"), entry = 1, stay = 1, keepState };
+        var id = welcome.GetProperty("peerId");
+        var member = new { id, key = welcome.GetProperty("key"), entry = 1, stay = 1, keepState, knowsProvisional = true };
         await SendAsync(page, new { type = "room:join", roomCode, create = true, member });
         return page;
     }

@@ -4,7 +4,7 @@ import { randomBytes } from 'node:crypto';
 import { after, before, test } from 'node:test';
 import { startRelay } from '../compat/relay.mjs';
 import { reserveAddress } from './network.mjs';
-import { connectPair, Page, until } from './page.mjs';
+import { connectPair, numbers, Page, until } from './page.mjs';
 
 const connections = [];
 const closeListeners = [];
@@ -109,27 +109,22 @@ test('a page that closes its client still says everything', async () => {
     assert.deepEqual([other.payloads('long'), other.payloads('last')], [[text], [null]]);
 });
 
-test('at a lone relay, the default of an earlier module stays provisional in the page that gets it directly', async () => {
-    class EarlierSocket extends WebSocket {
-        send(text) { super.send(text.replace(',"knowsProvisional":true', '')); }
+test('in a provisional room, neither a message nor a broadcast overtakes a write', async () => {
+    const lone = await startRelay('--join', (await reserveAddress()).address);
+    const [sender, receiver] = [new Page(lone.ready.clients, { room: 'LONE' }), new Page(lone.ready.clients, { room: 'LONE' })];
+    await Promise.all([sender.client.ready, receiver.client.ready]);
+    await sender.until(() => sender.client.peers.get(receiver.client.id)?.path === 'direct');
+    await sender.client.send(receiver.client.id, 'hello');
+    const seen = [];
+    receiver.client.addEventListener('message', () => seen.push(receiver.client.state.turn));
+
+    for (const turn of numbers(10)) {
+        sender.client.state.turn = turn;
+        await (turn % 2 === 0 ? sender.client.send(receiver.client.id, 'turn') : sender.client.broadcast('turn'));
+        await until(() => seen.length > turn);
     }
 
-    const down = await reserveAddress();
-    const lone = await startRelay('--join', down.address);
-    const owner = new Page(relay.ready.clients, { room: 'LONE' });
-    const earlier = new Page(lone.ready.clients, { room: 'LONE', WebSocket: EarlierSocket });
-    const current = new Page(lone.ready.clients, { room: 'LONE', relays: [down.address] });
-    await Promise.all([owner, earlier, current].map(({ client }) => client.ready));
-    owner.client.state.score = 41;
-    await earlier.until(() => earlier.client.peers.get(current.client.id)?.path === 'direct');
-
-    earlier.client.state.score ??= 0;
-    await current.until(() => current.client.state.score === 0);
-    earlier.client.close();
-    await lone.stop('SIGKILL');
-    down.leadTo(relay);
-
-    await until(() => current.client.state.score === owner.client.state.score);
-    assert.equal(owner.client.state.score, 41);
-    [owner, current].forEach(({ client }) => client.close());
+    assert.deepEqual(seen, numbers(10));
+    [sender, receiver].forEach(({ client }) => client.close());
+    await lone.stop();
 });

@@ -73,8 +73,8 @@ public sealed class RelayClient
     /// <summary>Whether the page has reported on its current connection that the browser freezes it.</summary>
     internal bool HasFrozen { get; set; }
 
-    /// <summary>Null unless the room that the client last entered as a member is provisional.</summary>
-    internal ProvisionalStay? ProvisionalStay { get; set; }
+    /// <summary>Whether the room that the client last entered as a member is provisional.</summary>
+    internal bool IsProvisional { get; set; }
 
     /// <summary>Set if a member may have missed an erasure, until its first write. That brings back all that the relay lacks.</summary>
     internal double? LastErasedStamp { get; set; }

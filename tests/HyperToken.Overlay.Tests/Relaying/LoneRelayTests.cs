@@ -25,15 +25,14 @@ public sealed class LoneRelayTests
     }
 
     [Theory]
-    [InlineData(false, 0)]
-    [InlineData(false, 24)]
-    [InlineData(true, 0)]
-    public void A_default_yields_and_a_write_without_a_conflict_stays(bool isEarlierVersion, int hoursAhead)
+    [InlineData(0)]
+    [InlineData(24)]
+    public void A_default_yields_and_a_write_without_a_conflict_stays(int hoursAhead)
     {
         var other = Start();
         Keep(other, "score=41");
         var lone = StartAlone();
-        var page = Enter(lone, isEarlierVersion, hoursAhead);
+        var page = Enter(lone, hoursAhead);
         Assert.Equal("", page.FirstState);
 
         page.FillIn("score", "0");
@@ -86,14 +85,12 @@ public sealed class LoneRelayTests
         Assert.Equal("note=7 score=41", Enter(other).FirstState);
     }
 
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public void A_default_stays_provisional_in_a_page_that_fails_over(bool isEarlierVersion)
+    [Fact]
+    public void A_default_stays_provisional_in_a_page_that_fails_over()
     {
         var other = Start();
         Keep(other, "score=41");
-        var page = Enter(StartAlone(), isEarlierVersion);
+        var page = Enter(StartAlone());
         Write(page, "note=7 score=0");
 
         Move(page, other);
@@ -117,13 +114,11 @@ public sealed class LoneRelayTests
         Assert.Equal("score=41", page.State);
     }
 
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public void State_that_a_page_brings_to_a_lone_relay_does_not_become_provisional(bool isEarlierVersion)
+    [Fact]
+    public void State_that_a_page_brings_to_a_lone_relay_does_not_become_provisional()
     {
         var other = Start();
-        var page = Enter(other, isEarlierVersion);
+        var page = Enter(other);
         Write(page, "score=41");
         Run(2);
         _network.Kill(other);
@@ -177,14 +172,12 @@ public sealed class LoneRelayTests
         Assert.Equal("lives=3 score=41", page.State);
     }
 
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public void After_the_relays_have_met_the_last_writer_wins_again(bool isEarlierVersion)
+    [Fact]
+    public void After_the_relays_have_met_the_last_writer_wins_again()
     {
         var other = Start();
         var lone = StartAlone();
-        var page = Enter(lone, isEarlierVersion);
+        var page = Enter(lone);
         var pageAtOther = Enter(other);
         Join(lone);
 
@@ -205,35 +198,12 @@ public sealed class LoneRelayTests
     }
 
     [Fact]
-    public void An_earlier_page_changes_a_value_from_the_folder_without_an_error()
+    public void A_page_that_knows_no_provisional_stamps_is_refused()
     {
-        var relay = Start();
-        Keep(relay, "score=41");
-        _network.Kill(relay);
-        var lone = StartAlone(relay);
-        var page = Enter(lone, isEarlierVersion: true);
-
-        Write(page, "score=42");
-
-        Assert.Empty(page.Events);
-        Assert.Equal("score=42", Enter(lone).FirstState);
-    }
-
-    [Fact]
-    public void An_earlier_page_gives_up_a_default_that_it_has_received_directly()
-    {
-        var other = Start();
-        Keep(other, "score=41");
-        var lone = StartAlone();
-        var author = Enter(lone, isEarlierVersion: true);
-        var neighbour = Enter(lone, isEarlierVersion: true);
-        author.FillIn("score", "0");
-        neighbour.View.SetStateEntry(author.View.State.Find("score")!, author.Id, user: null);
+        var page = new VirtualPage(_network, Start(), new RoomJoinOptions("ROOM")) { IsEarlierVersion = true };
         Run(1);
 
-        Move(neighbour, other);
-
-        Assert.Equal("score=41", neighbour.State);
+        Assert.StartsWith("refused: This copy of hypertoken.js is too old", Assert.Single(page.Events));
     }
 
     private void Run(int seconds) => _network.RunFor(TimeSpan.FromSeconds(seconds));
@@ -266,16 +236,15 @@ public sealed class LoneRelayTests
         Run(10);
     }
 
-    private VirtualPage Connect(RelayMachine relay, bool isEarlierVersion = false, int hoursAhead = 0) =>
+    private VirtualPage Connect(RelayMachine relay, int hoursAhead = 0) =>
         new(_network, relay, new RoomJoinOptions("ROOM") { StateRetention = TimeSpan.FromHours(1) })
         {
-            IsEarlierVersion = isEarlierVersion,
             ClockError = TimeSpan.FromHours(hoursAhead),
         };
 
-    private VirtualPage Enter(RelayMachine relay, bool isEarlierVersion = false, int hoursAhead = 0)
+    private VirtualPage Enter(RelayMachine relay, int hoursAhead = 0)
     {
-        var page = Connect(relay, isEarlierVersion, hoursAhead);
+        var page = Connect(relay, hoursAhead);
         Run(5);
         Assert.True(page.Client.IsInRoom, "The page still waits.");
         return page;

@@ -41,7 +41,7 @@ internal sealed class VirtualPage : IRoomClientOutput
     /// <summary>The application's answer to each request for a room.</summary>
     public RoomPermit? Permit { get; init; }
 
-    /// <summary>Whether it stamps every write with its clock, as an earlier <c>hypertoken.js</c> does.</summary>
+    /// <summary>Whether it does not declare that it knows provisional stamps.</summary>
     public bool IsEarlierVersion { get; init; }
 
     /// <summary>How far its clock is ahead.</summary>

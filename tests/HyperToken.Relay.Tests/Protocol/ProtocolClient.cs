@@ -44,7 +44,7 @@ internal sealed class ProtocolClient : IDisposable
     /// <summary>Asks to be a member of a room, as <c>hypertoken.js</c> does, and claims a user that no relay may believe.</summary>
     public Task AskToEnterAsync(string roomCode)
     {
-        var member = new { id = Id, key = Welcome.GetProperty("key"), entry = 1, stay = 1, user = "admin" };
+        var member = new { id = Id, key = Welcome.GetProperty("key"), entry = 1, stay = 1, knowsProvisional = true, user = "admin" };
         return SendAsync(JsonSerializer.Serialize(new { type = "room:join", roomCode, create = true, member }));
     }
 

@@ -82,7 +82,8 @@ public sealed class RetryTests
 
     private static Task ReenterAsync(ProtocolClient page)
     {
-        var member = new { id = page.Id, key = page.Welcome.GetProperty("key"), entry = 2, stay = 1, at = new { } };
+        var key = page.Welcome.GetProperty("key");
+        var member = new { id = page.Id, key, entry = 2, stay = 1, at = new { }, knowsProvisional = true };
         return page.SendAsync(JsonSerializer.Serialize(new { type = "room:join", roomCode = "room", create = true, member }));
     }
 }

@@ -48,7 +48,8 @@ public sealed class ValidatedContentTests : IAsyncLifetime
         Assert.Equal((3, 3), (CountOf(ValidationOutcome.Accepted), CountOf(ValidationOutcome.Rejected)));
 
         using var moved = await other.OpenAsync($"{Pages.Module}room");
-        var member = new { id = page.Id, key = page.Welcome.GetProperty("key"), entry = 2, stay = 1, at = new { } };
+        var key = page.Welcome.GetProperty("key");
+        var member = new { id = page.Id, key, entry = 2, stay = 1, at = new { }, knowsProvisional = true };
         await moved.SendAsync(JsonSerializer.Serialize(new { type = "room:join", roomCode = "game", member }));
         Assert.Contains("\"heard\":6", await moved.NextWithAsync("room:joined"));
     }

@@ -99,7 +99,7 @@ internal sealed class RoomAdmission(
                 continue;
 
             open.IsLive = !room.IsEmpty;
-            ProvisionalStay.EndAll(room);
+            room.EndProvisionalStays();
             rooms.AdvanceRoom(room, now);
         }
     }

@@ -58,10 +58,10 @@ internal sealed class MemberRequests(
         room.TryExtendRetention(member.KeepMs, isOwn: true);
         client.Permit = permit;
         client.ReceivesNews = true;
-        client.ProvisionalStay = isProvisional ? new ProvisionalStay(enter, now.ToDate(module.TimeOrigin)) : null;
+        client.IsProvisional = isProvisional;
         client.LastErasedStamp = LastErasedStampOf(enter, room);
         room.News.NoteNewcomer(client.Audience!);
-        Welcome(client, room, request, hasLeft, lastPostNumber);
+        Welcome(client, room, request, hasLeft, lastPostNumber, now);
         if (client.Forwarding != ForwardingRole.None)
             (client.Audience!.Tree ??= new ForwardingTree(rooms.Forwarding)).Add(client, now);
 
@@ -145,7 +145,7 @@ internal sealed class MemberRequests(
         : room?.Members.HasReenteredSince(enter.Id, enter.Number) == true ? "This client has entered again since"
         : null;
 
-    private static void Welcome(RelayClient client, Room room, RoomRequest request, bool hasLeft, ulong? lastPostNumber)
+    private void Welcome(RelayClient client, Room room, RoomRequest request, bool hasLeft, ulong? lastPostNumber, Instant now)
     {
         var enter = request.Entry!;
         foreach (var joined in room.LocalPlainClients.Members.Select(other => other.RoomNotice)
@@ -166,8 +166,8 @@ internal sealed class MemberRequests(
         response.WriteField(",\"hasLeft\":"u8, hasLeft);
         if (lastPostNumber is { } last)
             response.WriteField(",\"heard\":"u8, last);
-        if (enter.KnowsProvisional && client.ProvisionalStay is { } stay)
-            response.WriteField(",\"provisional\":"u8, stay.NewKeyStamp);
+        if (client.IsProvisional)
+            response.WriteField(",\"provisional\":"u8, RoomState.NewKeyStamp(now.ToDate(module.TimeOrigin)));
 
         response.Raw("}"u8);
         response.WriteList(",\"members\":"u8, others.Select(other => (ReadOnlyMemory<byte>)other.Json));
@@ -202,6 +202,10 @@ internal sealed class MemberRequests(
     {
         var enter = request.Entry!;
         var pageChoseRetention = !client.Traits.IsInProcess && request.Permit?.StateRetention is null;
+
+        // It would stamp its defaults by the clock in a provisional room, and so overwrite the real state.
+        if (!enter.KnowsProvisional)
+            return "This copy of hypertoken.js is too old. Replace it with the one that the relay serves";
         if (enter.Profile.Json.Length > MemberMessage.MaxProfileLength)
             return $"'me' can have {MemberMessage.MaxProfileLength} characters of JSON";
         if (pageChoseRetention && RetentionOf(request) > settings.Rooms.MaxKeepState)
@@ -295,10 +299,7 @@ internal sealed class MemberRequests(
     private void Apply(RelayClient client, Room room, StateEntry[] entries, ClientMessage message, RelayTurn turn)
     {
         var member = client.Member!;
-        var restamped = client.ProvisionalStay?.Restamp(entries, room.State);
         var (accepted, refused) = room.Write(entries, member.Id, member.User, isOwn: true);
-        if (restamped is { Count: > 0 })
-            ProvisionalStay.CorrectPages(room, restamped);
         if (refused.Count > 0)
             Refuse(client, room, refused, "The state is too large for the room, or for the relay's memory.");
         if (accepted.Count > 0)

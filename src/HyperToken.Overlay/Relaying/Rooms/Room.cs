@@ -187,6 +187,18 @@ internal sealed class Room
         StateRetention = retention;
     }
 
+    /// <summary>Lets the members stamp by their clocks again, after they have received the state that has arrived so far.</summary>
+    public void EndProvisionalStays()
+    {
+        News.Flush();
+        var notice = RoomNotices.ProvisionalEnded();
+        foreach (var client in OwnClients.Where(client => client.IsProvisional))
+        {
+            client.IsProvisional = false;
+            client.Send(notice, Urgency.Certain);
+        }
+    }
+
     /// <summary>Stops counting the state against the memory budget. The state itself is unchanged.</summary>
     private void ReleaseState()
     {

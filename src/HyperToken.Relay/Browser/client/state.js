@@ -63,10 +63,6 @@ export class SharedState {
       return;
     }
 
-    // A member with an earlier module stamps by its clock even in a provisional room. Its relay sends the write with the right stamp.
-    if (peer.isMember && this.#client.kept.newKeyStamp)
-      return;
-
     for (const [key, stamp, text] of this.#client.requiresAuth ? [] : writes) {
       // Allow twice the limit, because members that write at the same time can exceed it together.
       const isValid = typeof key === "string" && Number.isFinite(stamp) && this.#sizeWith(key, text) <= 2 * MAX_STATE;
