@@ -13,6 +13,17 @@ internal sealed class JsModuleRequests(RelaySettings settings, RelayCounters cou
     /// <summary>A page that forwards sends up to ten reports a second, and the network may bunch them.</summary>
     private const int ReportsPerSecond = 15;
 
+    /// <summary>Enough for the ids and the user with which a client's message goes to another relay.</summary>
+    private const int EnvelopeBytes = 2048;
+
+    /// <summary>Whether this relay has known another. The lower limit for messages then stays, even while the other restarts.</summary>
+    public bool HasMetRelays { get; set; }
+
+    /// <summary>The longest message of a page that reaches everybody.</summary>
+    public int MaxBytes => Math.Min(
+        Settings.MaxClientMessageBytes,
+        HasMetRelays ? Math.Max(Settings.MaxPayloadBytes - EnvelopeBytes, Settings.MaxPayloadBytes / 2) : int.MaxValue);
+
     public RelaySettings Settings { get; set; } = settings;
 
     /// <summary>The date that corresponds to <see cref="Instant.Zero"/>.</summary>
@@ -36,6 +47,8 @@ internal sealed class JsModuleRequests(RelaySettings settings, RelayCounters cou
         }
 
         writer.WriteField(",\"key\":"u8, client.Key ?? "");
+        if (client.Key is not null)
+            writer.WriteField(",\"maxBytes\":"u8, MaxBytes);
         if (client.Traits.RequiresAuthorization || client.Traits.IsValidated)
             writer.Raw(",\"isChecked\":true"u8);
         if (client.Traits.HasOfferedToken)

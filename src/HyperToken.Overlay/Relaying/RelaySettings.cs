@@ -95,6 +95,9 @@ public sealed record RelaySettings
     /// </summary>
     public int MaxUnpackedBytes { get; init; } = ClientMessage.DefaultMaxBytes;
 
+    /// <summary>The longest message that the relay's server accepts from a client. This value only informs pages.</summary>
+    internal int MaxClientMessageBytes { get; init; } = 16 << 20;
+
     /// <summary>The maximum number of other relays, at least 1. Further ones are ignored.</summary>
     public int MaxRelays { get; init; } = 1024;
 

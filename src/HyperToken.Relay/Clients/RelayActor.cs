@@ -76,6 +76,7 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
         Address = RelayAddress.Of(_shared.Settings.Relay, _shared.Peer, _shared.Settings.ClientPath),
         MaxPayloadBytes = _shared.Peer.Settings.Peer.Broadcast.MaxPayloadBytes,
         MaxUnpackedBytes = Math.Max(_shared.Settings.Relay.MaxUnpackedBytes, _shared.Settings.MaxMessageBytes),
+        MaxClientMessageBytes = _shared.Settings.MaxMessageBytes,
         RateLimit = _shared.Settings.MessageLimit is { } limit ? (limit.MaxMessages, limit.Window) : null,
         FolderPath = _shared.Settings.RoomFolder,
         Region = _shared.Peer.Contact.Region,

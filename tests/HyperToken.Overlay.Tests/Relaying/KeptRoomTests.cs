@@ -302,6 +302,16 @@ public sealed class KeptRoomTests
         Assert.Equal("", victim.State);
     }
 
+    [Fact]
+    public void An_invalid_write_does_not_cost_the_others_in_its_message()
+    {
+        var (reader, writer) = (Enter(_x), Enter(_y));
+        writer.Send("""{"type":"room:write","entries":[["bad",1,"{no json"],["good",1,"7"]]}"""u8.ToArray());
+        Run(1);
+
+        Assert.Equal("good=7", reader.State);
+    }
+
     [Theory]
     [InlineData(true)]
     [InlineData(false)]

@@ -130,6 +130,14 @@ public static class ServerNotices
         return new ServerMessage(MessageFormat.Json, writer.Written);
     }
 
+    /// <summary>Tells a page the length of the longest message from now on. The empty list changes nothing for any module.</summary>
+    internal static ServerMessage MessageLimit(int maxBytes)
+    {
+        var writer = new JsonWriter(RoomNotices.OverheadBytes);
+        writer.WriteField("{\"type\":\"relay:relays\",\"relays\":[],\"maxBytes\":"u8, maxBytes);
+        return writer.ToMessage();
+    }
+
     /// <summary>Returns the JSON of a message that only proves that the connection works; empty if the client understands none.</summary>
     /// <param name="moduleVersion">The client's version of <c>hypertoken.js</c>, or 0.</param>
     /// <param name="joinsParts">Whether it joins the parts of long messages. An earlier module gets an empty list of relays to add.</param>

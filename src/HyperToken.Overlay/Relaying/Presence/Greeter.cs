@@ -19,14 +19,20 @@ internal sealed class Greeter(
     private (long Version, Instant NotBefore) _relayUpdate;
 
     /// <summary>The time at which <see cref="Advance"/> has to be called next.</summary>
-    public Instant NextDeadline => _relayUpdate.Version == relays.AddressesVersion ? Instant.Never : _relayUpdate.NotBefore;
+    public Instant NextDeadline => HasJustMetRelay ? Instant.Zero : RelayUpdateAt;
+
+    private bool HasJustMetRelay => relays.Count > 0 && !jsModule.HasMetRelays;
+
+    private Instant RelayUpdateAt => _relayUpdate.Version == relays.AddressesVersion ? Instant.Never : _relayUpdate.NotBefore;
 
     /// <summary>
     /// Notifies clients when the list of relays changes. A rolling update may replace every relay that their welcome named.
     /// </summary>
     public void Advance(Instant now)
     {
-        if (now < NextDeadline)
+        if (HasJustMetRelay)
+            LowerLimit();
+        if (now < RelayUpdateAt)
             return;
 
         _relayUpdate = (relays.AddressesVersion, now + RelayUpdateInterval);
@@ -73,6 +79,14 @@ internal sealed class Greeter(
             if (remotes.Count > 0)
                 client.Send(remotes);
         }
+    }
+
+    private void LowerLimit()
+    {
+        jsModule.HasMetRelays = true;
+        var notice = ServerNotices.MessageLimit(jsModule.MaxBytes);
+        foreach (var client in own.All.Where(each => each is { UsesJsModule: true, Key: not null }))
+            client.Send(notice, Urgency.Certain);
     }
 
     /// <summary>A visitor's broadcasts are valid, so it learns here, and not from an error, that they reach no peer.</summary>

@@ -282,14 +282,16 @@ internal sealed class MemberRequests(
             return;
         }
 
-        if (!entries.All(entry => RoomState.IsValid(entry) && RoomState.IsPlausible(entry.Stamp, room.State.LastStamp)))
+        var byValidity = entries.ToLookup(entry => RoomState.IsValid(entry) && RoomState.IsPlausible(entry.Stamp, room.State.LastStamp));
+        if (byValidity.Contains(false))
         {
             counters.Unreadable++;
-            Refuse(client, room, entries, "A value is not JSON, or a stamp is not a valid time.");
-            return;
+            Refuse(client, room, [.. byValidity[false]], "A value is not JSON, or a stamp is not a valid time.");
+            if (!byValidity.Contains(true))
+                return;
         }
 
-        entries = RefuseErased(client, room, entries);
+        entries = RefuseErased(client, room, [.. byValidity[true]]);
         if (client.Traits.IsValidated)
             client.Submission = new WriteSubmission(client, message, entries, room.State);
         else

@@ -2,13 +2,14 @@ import { SendLog } from "./broadcasts.js";
 import { Echoes } from "./echoes.js";
 import { sendFile } from "./file-sender.js";
 import { KeptRoom } from "./kept-room.js";
+import { Limits } from "./limits.js";
 import { Outbox } from "./outbox.js";
 import { isBinary, payloadOf, textFor, writeMessage } from "./payloads.js";
 import { PeerList } from "./peer-list.js";
 import { Presence } from "./presence.js";
 import { RelayConnection } from "./relay-connection.js";
 import { Rooms } from "./rooms.js";
-import { announcesFreezing, DEFAULT_TIMEOUT, RELAY_FRAME, SMALL_GROUP, toPeer } from "./shared.js";
+import { announcesFreezing, DEFAULT_TIMEOUT, SMALL_GROUP, toPeer } from "./shared.js";
 import { Sleep } from "./sleep.js";
 import { SharedState } from "./state.js";
 import { UnsavedWrites } from "./unsaved-writes.js";
@@ -38,6 +39,7 @@ export class Client {
   unsaved = new UnsavedWrites(this);
   echoes = new Echoes(this);
   sleep = new Sleep(this);
+  limits = new Limits();
   outbox = new Outbox();
   closer = new AbortController();
 
@@ -122,8 +124,12 @@ export class Client {
 
     const message = options?.newestOnly ? { type, payload, newest: ++this.#lastNewest } : { type, payload };
     const text = textFor([peer], writeMessage(message), message);
+    if (peer?.version && !options?.newestOnly)
+      return peer.push(text);
+
+    this.limits.check(text);
     if (!options?.newestOnly)
-      await (peer?.version ? peer.push(text) : this.post(toPeer(id, text)));
+      await this.post(toPeer(id, text));
     else if (!peer?.channel?.sendNewest(text))
       await this.post(toPeer(peer?.address ?? id, text), { replaces: `${id} ${type}` });
   }
@@ -157,6 +163,7 @@ export class Client {
 
     const { sendLog, peers: { recipients } } = this;
     const text = textFor(recipients, written, message);
+    this.limits.check(text);
     const item = options?.newestOnly ? null : sendLog.add(text);
     const direct = recipients.filter(peer => item ? peer.sendDirectly(item) : peer.channel?.sendNewest(text)).map(peer => peer.address);
     const order = item ? { sendLog, number: sendLog.last } : { replaces: `${sendLog.stream} ${type}` };
@@ -244,6 +251,7 @@ export class Client {
   opened(welcome, downtime, wasConnected) {
     const hasMoved = this.address !== null && this.address !== welcome.peerId;
     this.welcome = welcome;
+    this.limits.learn(welcome);
     this.address = welcome.peerId;
 
     // Keep the id if others will recognize it at the new address: friends (peers with exchanged keys), or a relay that keeps the room.
@@ -389,7 +397,7 @@ export class Client {
 
     for (const peer of this.#peersToFlush) {
       this.#peersToFlush.delete(peer);
-      const frame = peer.next(RELAY_FRAME);
+      const frame = peer.next(this.limits.frameLength);
       if (frame) {
         this.#peersToFlush.add(peer);
 
@@ -405,7 +413,8 @@ export class Client {
       return undefined;
 
     // Clients without this module cannot read batched broadcasts. Outside rooms, such clients may be at any relay.
-    const entry = this.outbox.next(this.room && this.peers.recipients.every(peer => peer.version), this.kept.isInUse);
+    const canBatch = this.room && this.peers.recipients.every(peer => peer.version);
+    const entry = this.outbox.next(canBatch ? this.limits.frameLength : 0, this.kept.isInUse);
     return entry?.request ? this.rooms.ask(entry.request) : entry && this.#afterWrites(entry.write?.() ?? entry.text);
   }
 

@@ -55,8 +55,11 @@ export class Link {
     const at = Date.now();
     const first = this.#first + this.#sent;
     const texts = [];
-    for (let size = 0; size < limit && this.#inFlight < maxInFlight && this.hasMore; this.#sent++) {
+    for (let size = 0; this.#inFlight < maxInFlight && this.hasMore; this.#sent++) {
       const { text } = this.#items[this.#sent];
+      if (size > 0 && size + text.length > limit)
+        break;
+
       texts.push(text);
       size += text.length;
       this.#inFlight += text.length;

@@ -1,4 +1,4 @@
-import { rejected, MAX_BACKLOG, markHandled, RELAY_FRAME } from "./shared.js";
+import { rejected, MAX_BACKLOG, markHandled } from "./shared.js";
 
 /** The queue of messages for the relay. */
 export class Outbox {
@@ -33,15 +33,15 @@ export class Outbox {
     this.#entries = [...entries, ...this.#entries];
   }
 
-  /** Dequeues the next message, batching broadcasts if allowed. If the relay keeps the room, it adds the numbers that order them. */
-  next(canBatch, isKept) {
+  /** Dequeues the next message, or a batch of broadcasts up to a length. If the relay keeps the room, it adds their numbers. */
+  next(batchLength, isKept) {
     const direct = this.#entries[0]?.direct;
     const fits = entry => entry?.sendLog && entry.direct === direct;
-    let count = 1;
-    for (let size = 0; canBatch && fits(this.#entries[0]) && size < RELAY_FRAME && fits(this.#entries[count]); count++)
-      size += this.#entries[count].text.length;
+    let count = 0;
+    for (let size = 0; fits(this.#entries[count]) && (size += this.#entries[count].text.length) <= batchLength;)
+      count++;
 
-    const entries = this.#entries.splice(0, count);
+    const entries = this.#entries.splice(0, count || 1);
     const texts = entries.map(({ text, resolve }) => {
       this.#size -= text.length;
       resolve?.();

@@ -3,14 +3,32 @@ import { fromBase64, toBase64 } from "./shared.js";
 const BYTES = "hypertoken:bytes";
 const BINARY_TYPE = /^((Big)?(Int|Uint|Float)\d+(Clamped)?Array|DataView)$/;
 
+/** Relays refuse a message that is nested deeper than 128 levels, and the protocol's own objects take some of them. */
+const MAX_DEPTH = 120;
+
 export const isBinary = payload => payload instanceof Blob || payload instanceof ArrayBuffer || ArrayBuffer.isView(payload);
+
+/** Serializes a value, and throws if it has more levels than a relay takes. `replace` gets each value after and before its `toJSON`. */
+export function writeJson(root, maxDepth = MAX_DEPTH, replace = null) {
+  const path = [];
+  return JSON.stringify(root, function (key, converted) {
+    const value = replace ? replace(converted, this[key]) : converted;
+    if (typeof value !== "object" || value === null)
+      return value;
+
+    path.length = path.lastIndexOf(this) + 1;
+    if (path.push(value) > maxDepth)
+      throw new RangeError("This value is nested too deeply for a relay.");
+
+    return value;
+  });
+}
 
 /** Writes a message whose payload may contain binary data. Only clients from version 2 on can read that. */
 export function writeMessage(message) {
   let hasBytes = false;
-  const text = JSON.stringify(message, function (key, value) {
+  const text = writeJson(message, MAX_DEPTH + 1, (value, original) => {
     // The value of a Buffer has been through its toJSON already.
-    const original = this[key];
     const isView = ArrayBuffer.isView(original);
     if (!isView && !(original instanceof ArrayBuffer))
       return value;

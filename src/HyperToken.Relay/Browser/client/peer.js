@@ -5,7 +5,7 @@ import { Link } from "./link.js";
 import { payloadOf, withUser } from "./payloads.js";
 import { Member } from "./presence.js";
 import { PendingRequests } from "./pending-requests.js";
-import { rejected, ignore, MAX_PIECE, DEFAULT_TIMEOUT, randomText, RELAY_FRAME, toBase64, toPeer, VERSION } from "./shared.js";
+import { rejected, ignore, MAX_PIECE, DEFAULT_TIMEOUT, randomText, toBase64, toPeer, VERSION } from "./shared.js";
 
 const MAX_NEWEST_TYPES = 1000;
 
@@ -115,8 +115,10 @@ export class Peer {
   }
 
   push(item) {
-    if (this.#failure)
-      return rejected(this.#failure);
+    // The link splits a long item, so only its pieces have to pass the relay.
+    const error = this.#failure ?? this.#client.limits.errorFor(item.slice(0, MAX_PIECE));
+    if (error)
+      return rejected(error);
 
     this.greet();
     return this.link.push(item) ?? rejected(new Error("Too much data is queued for this peer."));
@@ -253,7 +255,7 @@ export class Peer {
       this.link.push(JSON.stringify({ bye }));
 
     this.link.repeat();
-    for (let frame; (frame = this.link.next(RELAY_FRAME, Infinity));)
+    for (let frame; (frame = this.link.next(this.#client.limits.frameLength, Infinity));)
       yield toPeer(this.address, frame);
   }
 

@@ -1,4 +1,4 @@
-import { readFrozen, withUser } from "./payloads.js";
+import { readFrozen, withUser, writeJson } from "./payloads.js";
 import { DEFAULT_TIMEOUT, SMALL_GROUP, stampAfter, VERSION } from "./shared.js";
 
 const MAX_ME = 16 << 10;
@@ -40,7 +40,7 @@ export class Presence {
   get me() { return this.#me; }
 
   set me(me) {
-    const text = JSON.stringify(me ?? null);
+    const text = writeJson(me ?? null);
     if (text.length > MAX_ME)
       throw new RangeError(`'me' can have ${MAX_ME} characters of JSON.`);
 

@@ -154,6 +154,9 @@ export class RelayConnection {
     const message = JSON.parse(text);
     this.#client.sleep.heardRelay();
     this.#recordActivity();
+    if (message.maxBytes && !message.fromPeerId)
+      this.#client.limits.learn(message);
+
     if (text === KEEP_ALIVE)
       this.#client.rooms.restartTimeout();
     else if (message.type === "relay:relays" && !message.fromPeerId)

@@ -1,7 +1,8 @@
-import { readFrozen, withUser } from "./payloads.js";
+import { readFrozen, withUser, writeJson } from "./payloads.js";
 import { DEFAULT_TIMEOUT, stampAfter } from "./shared.js";
 
 const MAX_STATE = 256 << 10;
+const MAX_VALUE_DEPTH = 512;
 const MAX_DELETED = 1000;
 
 /**
@@ -21,7 +22,7 @@ export class SharedState {
   #hasFetched = false;
 
   values = new Proxy(this.#values, {
-    set: (_, key, value) => this.#write(key, JSON.stringify(value) ?? null),
+    set: (_, key, value) => this.#write(key, writeJson(value, MAX_VALUE_DEPTH) ?? null),
     deleteProperty: (_, key) => !(key in this.#values) || this.#write(key, null),
     defineProperty: () => false,
   });
@@ -155,6 +156,7 @@ export class SharedState {
     if (this.#sizeWith(key, text) > Math.max(MAX_STATE, this.#size))
       throw new RangeError(`The state of a room can have ${MAX_STATE} characters of JSON.`);
 
+    this.#client.limits.check(JSON.stringify([key, text]));
     const stamp = this.#stampFor(key, text);
     this.#sendToPeers([[key, stamp, text]], peer => !peer.isMember || peer.channel?.isOpen);
     kept.write(key);
