@@ -104,7 +104,7 @@ public sealed class ServerRoom : IAsyncDisposable
         ArgumentNullException.ThrowIfNull(key);
         return _session.SubmitAsync((client, clock) =>
         {
-            if (!client.TryWrite(key, value, clock.Now.ToDate(clock.TimeOrigin)))
+            if (!client.TryWrite(key, value, clock.Now.ToDate(clock.TimeOrigin), clock.Now))
                 throw new ArgumentException($"The state of a room can have {RoomState.MaxCharacters} characters of JSON.", nameof(value));
         });
     }

@@ -141,7 +141,7 @@ internal sealed class VirtualPage : IRoomClientOutput
         Client.Broadcast("number", Encoding.UTF8.GetBytes($"{++Broadcasts},\"padding\":\"{new string('x', padding)}\""), _network.Now);
 
     public void Write(string key, string value) =>
-        Assert.True(Client.TryWrite(key, value, _network.Now.ToDate(DateTimeOffset.UnixEpoch) + ClockError));
+        Assert.True(Client.TryWrite(key, value, _network.Now.ToDate(DateTimeOffset.UnixEpoch) + ClockError, _network.Now));
 
     /// <summary>Writes its next turn to a key of its own, and then tells another page.</summary>
     public void Announce(VirtualPage receiver)

@@ -75,10 +75,20 @@ internal static class RoomNotices
     }
 
     /// <summary>Writes a snapshot of the state, which a member receives just before the response to its room request.</summary>
-    public static ServerMessage StateSnapshot(IEnumerable<StateEntry> entries)
+    /// <param name="entries">The state.</param>
+    /// <param name="firstStamp">The lowest stamp that it has ever had.</param>
+    /// <param name="forgottenStamp">The highest stamp of a deletion that it no longer lists, or 0.</param>
+    public static ServerMessage StateSnapshot(IEnumerable<StateEntry> entries, double firstStamp, double forgottenStamp)
     {
         var writer = new JsonWriter(OverheadBytes);
         writer.WriteEntries("{\"type\":\"room:state\",\"entries\":"u8, entries);
+        if (forgottenStamp > 0)
+        {
+            writer.WriteField(",\"forgotten\":["u8, firstStamp);
+            writer.WriteField(","u8, forgottenStamp);
+            writer.Raw("]"u8);
+        }
+
         return writer.ToMessage();
     }
 

@@ -13,11 +13,15 @@ internal sealed class RoomClient
 {
     private const int MaxKeptBytes = 2 << 20;
 
+    /// <summary>As JSON, so many bytes of entries still fit into a message between relays.</summary>
+    private const int MaxWriteBytes = 64 << 10;
+
     private readonly RoomJoinOptions _joinOptions;
     private readonly IRoomClientOutput _output;
     private readonly Func<ulong> _secrets;
     private readonly RoomView _view;
     private readonly WakeCheck _wake = new();
+    private readonly RecentWrites _recentWrites = new();
     private readonly Queue<(ulong Number, ReadOnlyMemory<byte> Message, Instant At)> _posts = [];
 
     /// <summary>The messages for single clients that wait until this client is in the room again, and has resent its writes.</summary>
@@ -79,6 +83,9 @@ internal sealed class RoomClient
         var message = document.RootElement;
         _lastReceivedAt = IsInRoom ? now : _lastReceivedAt;
         _wake.OnReceived(EchoNumberOf(message), now);
+        if (IsInRoom)
+            _recentWrites.OnConnected(now);
+
         switch (TextOf(message, "fromPeerId") is not null ? null : TextOf(message, "type") ?? "error")
         {
             case "welcome":
@@ -144,8 +151,9 @@ internal sealed class RoomClient
     /// <param name="key">The key.</param>
     /// <param name="value">JSON, or empty to delete the key.</param>
     /// <param name="date">The present date, by which concurrent writes are ordered.</param>
+    /// <param name="now">The current time.</param>
     /// <returns>False if the state would be too large.</returns>
-    public bool TryWrite(string key, string value, DateTimeOffset date)
+    public bool TryWrite(string key, string value, DateTimeOffset date, Instant now)
     {
         var state = _view.State;
         var stamp = _view.NewKeyStamp > 0
@@ -156,8 +164,12 @@ internal sealed class RoomClient
             return false;
 
         _view.SetStateEntry(entry, Id, _view.OwnUser);
+        _recentWrites.Add(entry, now);
         if (IsInRoom)
+        {
+            _recentWrites.OnConnected(now);
             SendWrites([entry]);
+        }
 
         return true;
     }
@@ -237,7 +249,7 @@ internal sealed class RoomClient
         _view.OwnUser = TextOf(member, "user");
 
         // The writes go first, so that no message overtakes them.
-        if (_view.CompleteJoin(response) is [_, ..] entriesRelayLacks)
+        foreach (var entriesRelayLacks in Pagination.Split(_view.CompleteJoin(response, _recentWrites), MaxWriteBytes))
             SendWrites(entriesRelayLacks);
 
         // A relay that does not know this member cannot report what is missing. In that case, skip the broadcasts made more than a

@@ -50,7 +50,7 @@ internal sealed class RoomState
     public double LastStamp => Stamps.Last;
 
     /// <summary>All entries as one message. Members that enter share it until the next change.</summary>
-    public ServerMessage Snapshot => _snapshot ??= RoomNotices.StateSnapshot(_entries.Values);
+    public ServerMessage Snapshot => _snapshot ??= RoomNotices.StateSnapshot(_entries.Values, Stamps.First, Stamps.Forgotten);
 
     /// <summary>
     /// Returns the time in Unix milliseconds, raised if necessary above the given stamp. A random fraction breaks ties between writers.
@@ -70,6 +70,9 @@ internal sealed class RoomState
     /// <summary>Whether pages can read an entry.</summary>
     public static bool IsValid(StateEntry entry) =>
         double.IsFinite(entry.Stamp) && (entry.Value.Length == 0 || MemberMessage.IsJson(entry.Value));
+
+    public static bool Replaces(StateEntry entry, StateEntry? known) => known is null
+        || entry.Stamp > known.Stamp || (entry.Stamp == known.Stamp && string.CompareOrdinal(entry.Value, known.Value) > 0);
 
     /// <summary>Returns the FNV-1a hash of a text and a number, mixed so that sums of such hashes do not cancel out.</summary>
     public static ulong HashOf(string text, ulong number)
@@ -105,8 +108,7 @@ internal sealed class RoomState
     }
 
     /// <summary>Whether an entry would replace the one for its key.</summary>
-    public bool IsNewer(StateEntry entry) => Find(entry.Key) is not { } known
-        || entry.Stamp > known.Stamp || (entry.Stamp == known.Stamp && string.CompareOrdinal(entry.Value, known.Value) > 0);
+    public bool IsNewer(StateEntry entry) => Replaces(entry, Find(entry.Key));
 
     public long CharactersAddedBy(StateEntry entry) => LengthOf(entry) - LengthOf(Find(entry.Key));
 
@@ -136,7 +138,13 @@ internal sealed class RoomState
     }
 
     /// <summary>Records the stamps of a snapshot whose entries are merged.</summary>
-    public void Include(StampRange stamps) => Stamps = Stamps.Union(stamps);
+    public void Include(StampRange stamps)
+    {
+        var before = Stamps;
+        Stamps = Stamps.Union(stamps);
+        if (Stamps != before)
+            _snapshot = null;
+    }
 
     /// <summary>Frees the <see cref="Snapshot"/> of a room that nobody is in.</summary>
     public void DropSnapshot() => _snapshot = null;

@@ -20,6 +20,9 @@ internal sealed class RoomView(IRoomClientOutput output)
     private Dictionary<string, (ulong Stay, ulong Last)> _olderLastByAuthor = [];
     private StateEntry[] _snapshot = [];
 
+    /// <summary>The range of the stamps whose deletions the relay may have forgotten.</summary>
+    private (double First, double Last) _forgotten;
+
     public string OwnId { get; set; } = "";
 
     public string? OwnUser { get; set; }
@@ -43,12 +46,13 @@ internal sealed class RoomView(IRoomClientOutput output)
     public void BeginJoin()
     {
         _plainClients.Clear();
+        _forgotten = default;
         _snapshot = [];
     }
 
     /// <summary>Applies the relay's snapshot of the room.</summary>
     /// <returns>The entries of the state that the relay lacks.</returns>
-    public StateEntry[] CompleteJoin(JsonElement response)
+    public StateEntry[] CompleteJoin(JsonElement response, RecentWrites recent)
     {
         var listed = response.GetProperty("members").EnumerateArray().Select(PeerOf)
             .Concat(_plainClients.Values).ToArray();
@@ -60,13 +64,9 @@ internal sealed class RoomView(IRoomClientOutput output)
         Positions ??= [];
         NewKeyStamp = response.GetProperty("member").TryGetProperty("provisional", out var stamp) ? stamp.GetDouble() : 0;
         ApplyHeader(response);
-        var theirs = new RoomState();
-        foreach (var entry in _snapshot)
-            theirs.Set(entry);
-
-        Merge(_snapshot, from: null, user: null);
+        var lacking = MergeSnapshot(recent.ByKey());
         _snapshot = [];
-        return [.. State.Entries.Where(theirs.IsNewer)];
+        return lacking;
     }
 
     /// <summary>Processes a message of the relay about the room.</summary>
@@ -92,6 +92,7 @@ internal sealed class RoomView(IRoomClientOutput output)
                 break;
             case "room:state":
                 _snapshot = MemberMessage.EntriesOf(message.GetProperty("entries"));
+                _forgotten = message.TryGetProperty("forgotten", out var range) ? (range[0].GetDouble(), range[1].GetDouble()) : default;
                 break;
             case "room:letter":
                 ApplyItem(message);
@@ -118,6 +119,33 @@ internal sealed class RoomView(IRoomClientOutput output)
 
     private static KnownPeer PeerOf(JsonElement member) =>
         new(TextOf(member, "id")!, TextOf(member, "user"), FieldOf(member, "me").GetRawText());
+
+    /// <summary>Returns the entries that the relay lacks. Either side may have forgotten deletions that the other has missed.</summary>
+    private StateEntry[] MergeSnapshot(Dictionary<string, (double Stamp, bool IsDeletion)> recent)
+    {
+        var theirs = _snapshot.ToDictionary(entry => entry.Key);
+        foreach (var entry in State.Entries.Where(IsDeletedAtRelay).ToArray())
+        {
+            State.Remove(entry.Key);
+            if (entry.Value.Length > 0)
+                output.StateChanged(entry.Key, "", from: null, user: null);
+        }
+
+        var byDeletedHere = _snapshot.ToLookup(IsDeletedHere);
+        StateEntry[] lacking =
+        [
+            .. byDeletedHere[true].Select(entry => new StateEntry { Key = entry.Key, Stamp = recent[entry.Key].Stamp }),
+            .. State.Entries.Where(entry => RoomState.Replaces(entry, theirs.GetValueOrDefault(entry.Key))),
+        ];
+        Merge([.. byDeletedHere[false]], from: null, user: null);
+        return lacking;
+
+        bool IsDeletedAtRelay(StateEntry entry) => entry.Stamp >= _forgotten.First && entry.Stamp <= _forgotten.Last
+            && !theirs.ContainsKey(entry.Key) && !recent.ContainsKey(entry.Key);
+
+        bool IsDeletedHere(StateEntry entry) =>
+            State.Find(entry.Key) is null && recent.TryGetValue(entry.Key, out var own) && own.IsDeletion && own.Stamp > entry.Stamp;
+    }
 
     private void ApplyHeader(JsonElement message)
     {

@@ -419,7 +419,7 @@ export class Client {
   }
 
   /** Puts the unsent writes before a text, so that no message overtakes them. Behind a room request, they would reach the wrong room. */
-  #afterWrites(text) { return [this.rooms.hasPendingRequest ? "" : this.kept.takeWrites(), text]; }
+  #afterWrites(text) { return [...this.rooms.hasPendingRequest ? [] : this.kept.takeWrites(), text]; }
 
   /**
    * Runs the periodic work. Browsers throttle this timer to once a minute in a hidden page, so components compare times instead of counting
@@ -432,6 +432,7 @@ export class Client {
     this.rooms.tick(now);
     this.kept.list.tick(now);
     this.state.fetch();
+    this.state.pruneDeletions();
     this.presence.update();
     this.#relay.check(this.presence.isSenior && this.sleep.isViewStale);
     this.requestEchoIfAwaited();

@@ -29,7 +29,7 @@ export class KeptRoom {
   #joinCount = 0;
   #positions = null;
   #authors = new Map();
-  #snapshot = [];
+  #snapshot = {};
   #unsent = new Set();
 
   /** The members' messages that a new connection has brought before the room's state. Null unless the client is re-entering. */
@@ -72,7 +72,7 @@ export class KeptRoom {
   describe(isSameRoom) {
     const { id, presence, sendLog, welcome } = this.#client;
     const [me, rank] = [presence.me, isSameRoom ? presence.rank : null];
-    this.#snapshot = [];
+    this.#snapshot = {};
     this.#requestedProfile = me;
     return this.key && welcome.key && {
       id, key: this.key, entry: ++this.#joinCount, stay: sendLog.stream + Number(!isSameRoom), me, rank,
@@ -103,7 +103,8 @@ export class KeptRoom {
 
     this.#applyHeader(response);
     client.outbox.requeue(client.sendLog, lastReceivedPost, lostAt);
-    client.state.compare(this.#snapshot.splice(0));
+    client.state.compare(this.#snapshot);
+    this.#snapshot = {};
     this.list.replace(members, hasLeft, lastReceivedPost === undefined && !hasLeft);
     this.publish();
   }
@@ -125,10 +126,10 @@ export class KeptRoom {
 
   /** Returns false if the message is not about this room. */
   received(message) {
-    const { type, entries, items } = message;
+    const { type, items } = message;
     const client = this.#client;
     if (type === "room:state") {
-      this.#snapshot = entries;
+      this.#snapshot = message;
     } else if (type === "room:news") {
       this.#applyHeader(message);
       items.forEach(item => client.guard(item.from ?? item.id, () => this.#applyItem(item)));
@@ -172,11 +173,23 @@ export class KeptRoom {
     this.#unsent.add(key);
   }
 
-  /** Returns the message with the writes that have not been sent, or an empty text. */
+  /** Returns the messages with the writes that have not been sent. */
   takeWrites() {
-    const entries = this.#client.state.entriesOf([...this.#unsent]);
+    const { limits, state } = this.#client;
+    const batches = [];
+    let length = Infinity;
+    for (const text of state.entriesOf([...this.#unsent]).map(entry => JSON.stringify(entry))) {
+      length += text.length;
+      if (length > limits.frameLength) {
+        batches.push([]);
+        length = text.length;
+      }
+
+      batches.at(-1).push(text);
+    }
+
     this.#unsent.clear();
-    return entries.length > 0 ? JSON.stringify({ type: "room:write", entries }) : "";
+    return batches.map(texts => `{"type":"room:write","entries":[${texts}]}`);
   }
 
   authorOf(id, user) {

@@ -18,6 +18,10 @@ export class SharedState {
   #entries = new Map();
   #size = 0;
   #lastStamp = 0;
+  #isPruningDue = false;
+
+  /** A relay with too many deleted keys forgets the oldest. With a lower stamp, a deletion would be forgotten before it has spread. */
+  #lowestDeletionStamp = 0;
   #fetching = null;
   #hasFetched = false;
 
@@ -46,6 +50,7 @@ export class SharedState {
     keys.forEach(key => delete this.#values[key]);
     this.#entries.clear();
     this.#size = 0;
+    this.#lowestDeletionStamp = 0;
     this.#fetching = null;
     this.#hasFetched = false;
     this.#client.unsaved.abandon(new Error("This client has left the room before a relay confirmed its writes."));
@@ -87,17 +92,36 @@ export class SharedState {
       this.#sendToPeers(entries, peer => !peer.isMember);
   }
 
-  /** Merges the relay's snapshot, and sends the entries that it lacks. A read-only client rolls those entries back instead. */
-  compare(entries) {
-    const { kept } = this.#client;
+  /**
+   * Merges the relay's snapshot, and sends the entries that it lacks. A read-only client rolls those entries back instead. If the relay has
+   * forgotten deletions, `forgotten` has the range of their values' stamps: a key from that time is missing there because it was deleted.
+   */
+  compare({ entries = [], forgotten = [0, 0] }) {
+    const [first, last] = forgotten;
+    const { kept, unsaved } = this.#client;
     const remote = new Map(entries.map(([key, ...entry]) => [key, entry]));
     const own = this.all.filter(([key, stamp, text]) => isNewer(stamp, text, remote.get(key)));
-    if (kept.access.mayWrite)
-      own.forEach(([key]) => kept.write(key));
-    else
-      this.rollBack(own, entries);
-
+    const isObsolete = (key, stamp) => !kept.access.mayWrite || stamp >= first && stamp <= last && !remote.has(key) && !unsaved.has(key);
+    const obsolete = own.filter(([key, stamp]) => isObsolete(key, stamp));
+    own.filter(([key, stamp]) => !isObsolete(key, stamp)).forEach(([key]) => kept.write(key));
+    this.rollBack(obsolete, entries);
     this.mergeFromRelay(entries);
+    this.pruneDeletions();
+  }
+
+  /** Forgets all but the latest deletions. The client's own stay until they are saved, because it may have to send them again. */
+  pruneDeletions() {
+    if (!this.#isPruningDue)
+      return;
+
+    const deletions = this.all.filter(([, , text]) => text === null);
+    const surplus = deletions.splice(0, deletions.length - MAX_DELETED);
+    const saved = surplus.filter(([key]) => !this.#client.unsaved.has(key));
+    saved.forEach(([key]) => this.#entries.delete(key));
+    this.#isPruningDue = saved.length < surplus.length;
+
+    const stamps = deletions.map(([, stamp]) => stamp).sort((one, other) => one - other);
+    this.#lowestDeletionStamp = stamps.length < MAX_DELETED ? 0 : stamps[MAX_DELETED / 2];
   }
 
   /** Undoes writes that the relay has refused, unless they are overwritten already. */
@@ -147,7 +171,7 @@ export class SharedState {
   }
 
   #write(key, text) {
-    const { closer, id, kept } = this.#client;
+    const { closer, id, kept, limits, unsaved } = this.#client;
     closer.signal.throwIfAborted();
     if (!kept.access.mayWrite)
       throw new Error("This client may not write here.");
@@ -155,8 +179,10 @@ export class SharedState {
       throw new TypeError("The keys of the state are texts.");
     if (this.#sizeWith(key, text) > Math.max(MAX_STATE, this.#size))
       throw new RangeError(`The state of a room can have ${MAX_STATE} characters of JSON.`);
+    if (unsaved.isFull)
+      throw new RangeError("Too many writes are queued for the relay.");
 
-    this.#client.limits.check(JSON.stringify([key, text]));
+    limits.check(JSON.stringify([key, text]));
     const stamp = this.#stampFor(key, text);
     this.#sendToPeers([[key, stamp, text]], peer => !peer.isMember || peer.channel?.isOpen);
     kept.write(key);
@@ -178,10 +204,7 @@ export class SharedState {
     if (!known)
       return newKeyStamp;
 
-    // A relay with too many deleted keys forgets the oldest. With its key's old stamp, a deletion would be forgotten before it has spread.
-    const deletions = text === null ? this.all.filter(entry => entry[2] === null).map(([, stamp]) => stamp) : [];
-    const lowest = deletions.length < MAX_DELETED ? 0 : deletions.sort((one, other) => one - other)[MAX_DELETED / 2];
-    return Math.max(known[0], lowest) * (1 + Number.EPSILON);
+    return Math.max(known[0], text === null ? this.#lowestDeletionStamp : 0) * (1 + Number.EPSILON);
   }
 
   #sendToPeers(state, isRecipient) {
@@ -205,7 +228,7 @@ export class SharedState {
     this.#entries.set(key, [stamp, text]);
     if (text === null) {
       delete this.#values[key];
-      this.all.filter(entry => entry[2] === null).slice(0, -MAX_DELETED).forEach(([old]) => this.#entries.delete(old));
+      this.#isPruningDue = true;
     } else {
       this.#values[key] = value;
     }

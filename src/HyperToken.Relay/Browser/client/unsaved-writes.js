@@ -1,5 +1,8 @@
 import { DEFAULT_TIMEOUT, MAX_PENDING } from "./shared.js";
 
+/** More keys than a state can have. Deleted keys take none of its size, so only this bounds them. */
+const MAX_UNSAVED = 100_000;
+
 /** The writes that no relay has confirmed yet, and the calls that wait for them. An echo confirms all that were not refused before it. */
 export class UnsavedWrites {
   #client;
@@ -18,6 +21,10 @@ export class UnsavedWrites {
   constructor(client) { this.#client = client; }
 
   get isSaving() { return this.#echoByKey.size > 0; }
+
+  get isFull() { return this.#echoByKey.size >= MAX_UNSAVED; }
+
+  has(key) { return this.#echoByKey.has(key); }
 
   add(key) {
     if (this.#obstacle)

@@ -106,11 +106,12 @@ export class RoomStore {
       this.#isAway = false;
       this.#error = null;
     });
-    on("state", ({ from }) => {
+    on("state", ({ from, value }) => {
       this.#isStateStale = true;
 
-      // Render local writes at once, because a controlled input loses its cursor position if its value arrives late.
-      if (from === client.id)
+      // Render local writes at once, because a controlled input loses its cursor position if its value arrives late. Each render
+      // copies the state, so deletions wait: a loop may make thousands.
+      if (from === client.id && value !== undefined)
         this.#publish();
     });
     client.ready.then(() => client === this.#client && this.#begin(), error => client === this.#client && this.#end("closed", error));
