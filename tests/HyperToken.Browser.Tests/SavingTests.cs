@@ -6,7 +6,7 @@ public sealed class SavingTests(Browser browser) : PageTests(browser)
     [BrowserFact]
     public async Task A_write_on_a_dead_line_should_be_saved_only_when_the_relay_has_it()
     {
-        await Relays.StartAsync(1);
+        await Relays.StartAsync(1, "--rooms-in-memory");
         var writer = await Visitor.OpenAsync(Browser, Relays[0], "{ room: 'SAVE-2345', keepState: 600000 }");
 
         // The event makes the client probe its line.

@@ -24,7 +24,7 @@ test('a relay whose bootstrap peer is down serves a page, whose default yields w
     const [other, down] = await Promise.all([startRelay(), reserveAddress()]);
     const owner = await enter(other);
     owner.client.state.score = 41;
-    const lone = await startRelay('--join', down.address);
+    const lone = await startRelay('--rooms-in-memory', '--join', down.address);
 
     const page = await enter(lone);
     page.client.state.score ??= 0;

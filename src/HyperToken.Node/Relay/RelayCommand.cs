@@ -73,6 +73,11 @@ internal sealed class RelayCommand
         HelpName = "FOLDER",
     };
 
+    private readonly Option<bool> _roomsInMemory = new("--rooms-in-memory")
+    {
+        Description = "Accept that a restart loses such state, because no relay has a --room-folder. Otherwise its pages get an error",
+    };
+
     private readonly JwtOptions _jwt = new();
 
     private RelayCommand()
@@ -103,7 +108,7 @@ internal sealed class RelayCommand
         });
         Option[] own =
             [relay._rateLimit, relay._certificate, relay._certificateKey, relay._clientToken, relay._turnSecret, relay._roomFolder];
-        relay._network.AddTo(command, [.. own, relay._publicLobby, relay._access, .. relay._jwt.All]);
+        relay._network.AddTo(command, [.. own, relay._roomsInMemory, relay._publicLobby, relay._access, .. relay._jwt.All]);
         command.SetAction(relay.RunAsync);
         command.Options.Add(new HelpOption { Action = new VerbHelp(RelayHelp.Text) });
         return command;
@@ -148,6 +153,7 @@ internal sealed class RelayCommand
             .WithFallback(Defaults);
         var clientHocon = RateLimit(parsed.GetValue(_rateLimit), baseConfig)
             + (parsed.GetValue(_publicLobby) ? "hypertoken.relay.public-lobby = on\n" : "")
+            + (parsed.GetValue(_roomsInMemory) ? "hypertoken.relay.room.in-memory = on\n" : "")
             + SecretFile.ToHocon(
                 "hypertoken.relay.client-token", _clientToken.Name, parsed.GetValue(_clientToken), SettingsReader.MaxSecrets)
             + SecretFile.ToHocon("hypertoken.relay.ice.turn-secret", _turnSecret.Name, parsed.GetValue(_turnSecret), maxCount: 1)

@@ -87,7 +87,7 @@ public sealed class RelayComponent
         _letterReceiver.FindHolder = (room, relay) => Homes.Open.Find(room)?.Find(relay);
 
         var sender = new OverlaySender(self, settings, _presence, _relays, Homes.Events, _letterSender, Counters);
-        var members = new MemberRequests(settings, secrets, _rooms, _moves, sequencer, _jsModule, sender, Counters);
+        var members = new MemberRequests(settings, secrets, _rooms, _moves, sequencer, _jsModule, sender, Homes.Saves, Counters);
         _roomRequests = new RoomRequests(settings, secrets, _rooms, _moves, members, _greeter, _start, Homes.Admission, _relays, Counters);
         _router = new ClientRouter(
             settings, _clients, _rooms, _roomRequests, members, _claims, _jsModule, _tokens, _letterReceiver, sender, Counters);

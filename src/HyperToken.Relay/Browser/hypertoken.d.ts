@@ -20,7 +20,10 @@ export interface Options<Me = any> {
     /** False suits rooms of thousands: `peers` is then empty, and `memberCount` is all that the client learns of the others. */
     memberList?: boolean;
 
-    /** For how many milliseconds the relays keep the room's state after the last member has left. By default they allow a day. */
+    /**
+     * For how many milliseconds the relays keep the room's state after the last member has left. By default they allow a day. If no relay
+     * has a folder for it, the client gets an `error`, unless the operator has chosen memory.
+     */
     keepState?: number;
 
     /** The relay's token, if it requires one. A function is called before each connection, and before a JWT expires. */
@@ -216,9 +219,9 @@ export class HyperToken<Messages = AnyMessages, Me = any, State = Record<string,
     readonly isSaving: boolean;
 
     /**
-     * Resolves when a relay has this client's writes so far, or later writes to the same keys. Rejects if the relay has refused one since
-     * the previous call, if the client leaves the room first, where no relay keeps the state, and after the time-out, by default 10,000 ms.
-     * After a time-out, the client keeps trying.
+     * Resolves when a relay has this client's writes so far, or later writes to the same keys; in a room that keeps its state, when they
+     * are in a relay's folder. Rejects if the relay has refused one since the previous call, if the client leaves the room first, where no
+     * relay keeps the state or has a folder for it, and after the time-out, by default 10,000 ms. The client then keeps trying.
      */
     saved(options?: { timeout?: number }): Promise<void>;
 

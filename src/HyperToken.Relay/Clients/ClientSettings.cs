@@ -194,6 +194,7 @@ public sealed record ClientSettings
         MaxHistoryBytes = budgets.Fit($"{Root}.room.all-history", reader.Size("all-history", 0, 1 << 30)),
         Memory = budgets.Share,
         MaxFolderBytes = reader.LongSize("folder-size", 0, 1L << 40),
+        InMemory = reader.Flag("in-memory"),
         MaxKeepState = reader.Duration("max-keep-state", TimeSpan.Zero, TimeSpan.FromDays(3650)),
     };
 

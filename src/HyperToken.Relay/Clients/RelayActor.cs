@@ -82,6 +82,9 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
         Region = _shared.Peer.Contact.Region,
     };
 
+    private Instant NextDeadline => Instant.EarliestOf(
+        _relay.NextDeadline, _batcher.NextDeadline, _lifeCycle.NextDeadline, _roomStore?.NextDeadline ?? Instant.Never, _maintenanceAt);
+
     public static Props Props(SharedRelayState shared) =>
         Akka.Actor.Props.Create<RelayActor>(shared).WithDeploy(Deploy.Local).WithDispatcher(HyperTokenSettings.Dispatcher);
 
@@ -202,6 +205,9 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
                 _relay.Advance(_now, _output);
                 StopWaitingIfDue();
                 RunMaintenance();
+                if (_roomStore?.NextDeadline <= _now)
+                    _roomStore.SaveSoon(_now);
+
                 break;
             case ListClients:
                 var asker = Sender;
@@ -255,7 +261,7 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
         if (_lifeCycle.MayStop && _connections.Count == 0)
             Leave();
         else
-            _timer.Arm(Instant.EarliestOf(_relay.NextDeadline, _batcher.NextDeadline, _lifeCycle.NextDeadline, _maintenanceAt));
+            _timer.Arm(NextDeadline);
     }
 
     private static bool IsMessage(IClientEvent clientEvent) => clientEvent is Received or Validated or LocalConnection.Submitted;

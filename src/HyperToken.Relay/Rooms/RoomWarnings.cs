@@ -27,7 +27,9 @@ internal static class RoomWarnings
         WarnOfMissingRelays(homes, log);
         WarnIf(homes.Obsolete.MayHaveErasedRooms, $"Over {EndTable.Capacity} rooms were erased before this relay started, and the "
             + "earliest erasures are forgotten. If its folder is older than those, it may bring such rooms back.");
+        WarnIf(homes.Saves.HasLackedFolder, SaveEchoes.NoFolder);
         budget.WasScarce = false;
+        homes.Saves.HasLackedFolder = false;
         homes.Obsolete.MayHaveErasedRooms = false;
 
         void WarnIf(bool holds, string message)

@@ -58,6 +58,9 @@ internal sealed class VirtualPage : IRoomClientOutput
     /// <summary>The arrivals, changes, departures, losses and refusals that the page was notified of.</summary>
     public List<string> Events { get; } = [];
 
+    /// <summary>The number of its echoes from <see cref="AskIfSaved"/> that have returned.</summary>
+    public int SaveEchoes { get; private set; }
+
     /// <summary>The state when it first entered.</summary>
     public string? FirstState { get; private set; }
 
@@ -150,6 +153,10 @@ internal sealed class VirtualPage : IRoomClientOutput
         Client.SendTo(receiver.Id, "turn", Encoding.UTF8.GetBytes($"{Turn}"));
     }
 
+    /// <summary>Sends the echo for which <c>saved()</c> waits.</summary>
+    public void AskIfSaved() => Send(Encoding.UTF8.GetBytes(
+        $$$"""{"type":"p2p","targetPeerId":"{{{AtRelay.Id}}}","payload":{"type":"hypertoken:echo","number":1,"save":"now"}}"""));
+
     /// <summary>Does what <c>state.key ??= value</c> does.</summary>
     public void FillIn(string key, string value)
     {
@@ -241,6 +248,8 @@ internal sealed class VirtualPage : IRoomClientOutput
             _page.Received++;
             if (message.Span.SequenceEqual("""{"type":"relay:move"}"""u8))
                 _page.AskedToMove?.Invoke();
+            else if (message.Span.IndexOf("\"save\":\"now\""u8) >= 0)
+                _page.SaveEchoes++;
             else if (Socket is null)
                 _page.Client.Receive(message, Relay.Now);
             else

@@ -18,6 +18,7 @@ internal static class MemberMessage
     public const int MaxValueDepth = 512;
 
     private const int MaxWritesBytes = 8 << 20;
+    private const int MaxEchoBytes = 256;
 
     /// <summary>Reads the field <c>member</c> of a request for a room.</summary>
     /// <param name="message">The request.</param>
@@ -42,6 +43,12 @@ internal static class MemberMessage
     /// <summary>Reads <c>room:write</c>.</summary>
     public static StateEntry[]? ReadWrites(ClientMessage message) =>
         Read(message, MaxWritesBytes, root => EntriesOf(root.GetProperty("entries")));
+
+    /// <summary>Reads a member's message to itself, if it asks whether the member's writes are saved.</summary>
+    public static SaveEcho? ReadSaveEcho(ClientMessage message) => Read(message, MaxEchoBytes, root =>
+        root.GetProperty("payload") is var echo && echo.TryGetProperty("save", out var save)
+            ? new SaveEcho(echo.GetProperty("number").GetUInt64(), IsUrgent: save.ValueEquals("now"u8))
+            : null);
 
     /// <summary>Reads a list of keys, timestamps and values.</summary>
     public static StateEntry[] EntriesOf(JsonElement list) =>
@@ -142,3 +149,8 @@ internal sealed record EnterRequest(string Id, string Key, ulong Number, ulong S
 /// <param name="Rank">The member's seniority (lowest is oldest), or 0 if the relay should assign it.</param>
 /// <param name="IsFrozen">Whether the browser is stopping the page's scripts.</param>
 internal sealed record Profile(string Json, double Rank, bool IsFrozen);
+
+/// <summary>A member's question whether its writes so far are saved.</summary>
+/// <param name="Number">Grows with each echo.</param>
+/// <param name="IsUrgent">Whether the application waits for the response.</param>
+internal sealed record SaveEcho(ulong Number, bool IsUrgent);

@@ -106,6 +106,15 @@ internal static class RoomNotices
         return writer.ToMessage();
     }
 
+    /// <summary>Writes the response to an echo: the relay has the writes before it, but cannot save them.</summary>
+    public static ServerMessage Unsaved(ulong number, string reason)
+    {
+        var writer = new JsonWriter(reason.Length + OverheadBytes);
+        writer.WriteField("{\"type\":\"room:at-risk\",\"number\":"u8, number);
+        writer.WriteField(",\"message\":"u8, reason);
+        return writer.ToMessage();
+    }
+
     /// <summary>Writes the notice that a room is no longer provisional. As news, it is harmless for clients that do not know it.</summary>
     public static ServerMessage ProvisionalEnded()
     {

@@ -29,6 +29,9 @@ internal sealed class RoomArchive(RoomSettings settings, RoomList rooms, RoomSna
 
     public int UnsavedCount => _saves?.Count ?? 0;
 
+    /// <inheritdoc cref="SaveQueue.IsUrgent"/>
+    public bool IsSaveUrgent => _saves?.IsUrgent == true;
+
     public bool IsListing => _listed is not null;
 
     /// <summary>Whether the folder had rooms at the relay's start.</summary>
@@ -130,6 +133,9 @@ internal sealed class RoomArchive(RoomSettings settings, RoomList rooms, RoomSna
 
     /// <inheritdoc cref="SaveQueue.AfterSave"/>
     public void AfterSave(string code, Action<Instant> run, Instant now) => AfterSave(code, needsEnds: false, run, now);
+
+    /// <summary>Makes the save urgent that will have a room's present state.</summary>
+    public void Hurry(string code) => _saves?.Hurry(code);
 
     /// <summary>Runs an action once the folder has lost an erased room and remembers the erasure, and never if that fails.</summary>
     public void AfterErasure(string code, Action<Instant> run, Instant now)

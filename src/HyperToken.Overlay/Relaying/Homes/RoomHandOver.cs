@@ -21,6 +21,9 @@ internal sealed class RoomHandOver(
     /// <summary>Clients wait while this many rooms are placed.</summary>
     private const int RoomsPerTurn = 256;
 
+    /// <summary>A home that hangs must not let waiters pile up. They ask again.</summary>
+    private const int MaxWaitersPerRoom = 1000;
+
     private static readonly TimeSpan ReceiptTimeout = TimeSpan.FromSeconds(10);
 
     private readonly Queue<string> _queue = [];
@@ -32,6 +35,9 @@ internal sealed class RoomHandOver(
 
     /// <summary>Those of them for which some home has sent a receipt.</summary>
     private readonly HashSet<string> _copied = [];
+
+    /// <summary>For each room, the actions that wait for its next offer to be saved.</summary>
+    private readonly Dictionary<string, List<Action>> _waiters = [];
 
     private long _offeredBytes;
     private long _viewVersion = -1;
@@ -55,6 +61,18 @@ internal sealed class RoomHandOver(
             _queue.Enqueue(code);
     }
 
+    /// <summary>Runs an action once a home has saved a room's present state in its folder, and never if the offer fails.</summary>
+    public void AfterSaveAtHome(string code, Action run)
+    {
+        var waiters = _waiters.GetValueOrDefault(code) ?? (_waiters[code] = []);
+        if (waiters.Count < MaxWaitersPerRoom)
+            waiters.Add(run);
+
+        // A new offer would end the running one. With busy pages, none would ever be complete.
+        if (!_offers.ContainsKey(code))
+            Enqueue(code);
+    }
+
     public void Advance(Instant now)
     {
         if (HasWork && _viewVersion != placement.Version)
@@ -62,6 +80,7 @@ internal sealed class RoomHandOver(
             _viewVersion = placement.Version;
             _offeredBytes = 0;
             _offers.Clear();
+            _waiters.Clear();
             _unsettled.Clear();
             _copied.Clear();
             foreach (var code in archive.Codes)
@@ -113,6 +132,12 @@ internal sealed class RoomHandOver(
         if (!offer.Awaited.Remove(from))
             return;
 
+        if (from.Profile is { HasFolder: true })
+        {
+            offer.Waiters.ForEach(run => run());
+            offer.Waiters.Clear();
+        }
+
         if (_unsettled.Contains(message.Room))
             _copied.Add(message.Room);
         if (offer.Awaited.Count == 0)
@@ -135,13 +160,14 @@ internal sealed class RoomHandOver(
     {
         _queued.Remove(code);
         Withdraw(code);
+        _waiters.Remove(code, out var waiters);
         if (archive.Describe(code, now) is not { } state || placement.HomesOf(code) is not { Others.Length: > 0 } homes)
         {
             Settle(code);
             return;
         }
 
-        var offer = _offers[code] = new Offer(channel.NextNumber(now), state, homes.IncludesSelf, [.. homes.Others]);
+        var offer = _offers[code] = new Offer(channel.NextNumber(now), state, homes.IncludesSelf, [.. homes.Others], waiters ?? []);
         offer.EndsAt = now + ReceiptTimeout;
         _offeredBytes += state.Bytes;
         channel.Send(homes.Others, new() { Room = code, Number = offer.Number, Offer = new() { Fingerprint = state.Fingerprint } }, now);
@@ -183,6 +209,8 @@ internal sealed class RoomHandOver(
     {
         Withdraw(code);
         Settle(code);
+        if (_waiters.ContainsKey(code))
+            Enqueue(code);
 
         // A legacy relay would send the room again, and this one may return. An open room is offered again when it closes.
         if (offer.IsHome || relays.HasLegacy || placement.IsDraining || _viewVersion != placement.Version
@@ -206,7 +234,7 @@ internal sealed class RoomHandOver(
             _offeredBytes -= offer.State.Bytes;
     }
 
-    private sealed record Offer(ulong Number, KeptState State, bool IsHome, List<RemoteRelay> Awaited)
+    private sealed record Offer(ulong Number, KeptState State, bool IsHome, List<RemoteRelay> Awaited, List<Action> Waiters)
     {
         public Instant EndsAt { get; set; }
 

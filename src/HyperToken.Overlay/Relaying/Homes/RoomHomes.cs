@@ -46,6 +46,7 @@ internal sealed class RoomHomes
         _seats = new Seats(settings.Rooms, Open, rooms, _channel);
         _receiver = new RoomEventReceiver(settings, rooms, moves, snapshots, posts, _exchange, _seats, heldLetters, counters);
         HandOver = new RoomHandOver(Placement, Open, archive, snapshots, relays, Events, _channel);
+        Saves = new SaveEchoes(settings.Rooms, rooms, archive, Placement, HandOver);
         _upkeep = new RoomUpkeep(Open, rooms, _exchange, _receiver, HandOver, _channel);
         Admission = new RoomAdmission(Open, rooms, Placement, Missing, Unmet, _exchange, _seats, start);
         Census = new RoomCensus(Placement, Missing, Unmet, Open, rooms, archive, _channel);
@@ -77,6 +78,8 @@ internal sealed class RoomHomes
     public RoomCensus Census { get; }
 
     public RoomHandOver HandOver { get; }
+
+    public SaveEchoes Saves { get; }
 
     public RoomEraser Eraser { get; }
 

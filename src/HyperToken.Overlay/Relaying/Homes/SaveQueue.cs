@@ -14,6 +14,8 @@ internal sealed class SaveQueue(RoomEnds ends)
     private HashSet<string> _saving = [];
     private List<Waiter> _afterThisSave = [];
     private List<Waiter> _afterNextSave = [];
+    private bool _isThisSaveUrgent;
+    private bool _isNextSaveUrgent;
 
     /// <summary>The hash of the ends that are saved or being saved; null after a failure.</summary>
     private ulong? _endsHash = ends.Hash;
@@ -22,6 +24,15 @@ internal sealed class SaveQueue(RoomEnds ends)
     public HashSet<string> Changed { get; } = [];
 
     public int Count => Changed.Union(_saving).Count();
+
+    /// <summary>Whether the host should begin and end saves as soon as it can, because an application waits.</summary>
+    public bool IsUrgent => _isThisSaveUrgent || _isNextSaveUrgent;
+
+    public void Hurry(string code)
+    {
+        _isThisSaveUrgent |= _saving.Contains(code);
+        _isNextSaveUrgent |= Changed.Contains(code);
+    }
 
     public bool Contains(string code) => Changed.Contains(code) || _saving.Contains(code);
 
@@ -57,6 +68,8 @@ internal sealed class SaveQueue(RoomEnds ends)
         Changed.ExceptWith(_saving);
         _afterThisSave = _afterNextSave.FindAll(waiter => !Changed.Contains(waiter.Code));
         _afterNextSave = [];
+        _isThisSaveUrgent = _isNextSaveUrgent;
+        _isNextSaveUrgent = false;
         _running = new FolderChanges(
             [.. states.Select(each => TakeChange(each.Key, each.Value))], _endsHash == ends.Hash ? null : ends.Snapshot(), [.. _erased]);
         _endsHash = ends.Hash;
@@ -83,6 +96,7 @@ internal sealed class SaveQueue(RoomEnds ends)
         _running = FolderChanges.None;
         _saving = [];
         _afterThisSave = [];
+        _isThisSaveUrgent = false;
     }
 
     private RoomChange TakeChange(string code, RoomWrites? state) =>

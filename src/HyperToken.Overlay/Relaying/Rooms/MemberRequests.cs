@@ -15,6 +15,7 @@ internal sealed class MemberRequests(
     RelaySequencer sequencer,
     JsModuleRequests module,
     OverlaySender overlay,
+    SaveEchoes saves,
     RelayCounters counters)
 {
     public const string RoomIsFull = "The room is full";
@@ -62,6 +63,7 @@ internal sealed class MemberRequests(
         client.LastErasedStamp = LastErasedStampOf(enter, room);
         room.News.NoteNewcomer(client.Audience!);
         Welcome(client, room, request, hasLeft, lastPostNumber, now);
+        saves.OnEntered(client);
         if (client.Forwarding != ForwardingRole.None)
             (client.Audience!.Tree ??= new ForwardingTree(rooms.Forwarding)).Add(client, now);
 
@@ -79,6 +81,8 @@ internal sealed class MemberRequests(
     {
         if (message.Type == ForwardingReport.Type && client.Forwarding != ForwardingRole.None)
             return TryHandleReport(client, message, turn.Now);
+        if (saves.TryHandle(client, message, turn.Now))
+            return true;
 
         // Only clients that can become members have a key, with which they prove their id.
         if (client.Key is null || message.Type is not ("room:me" or "room:write"))

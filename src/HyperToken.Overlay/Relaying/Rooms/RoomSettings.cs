@@ -32,6 +32,12 @@ public sealed record RoomSettings
     /// <summary>The longest retention that a page may request for the state after the last member has left.</summary>
     public TimeSpan MaxKeepState { get; init; } = TimeSpan.FromDays(1);
 
+    /// <summary>
+    /// Whether it is accepted that a restart loses retained state where no relay has a folder. If not, a member that asks to retain state
+    /// there gets an error, and a page's <c>saved()</c> rejects.
+    /// </summary>
+    public bool InMemory { get; init; }
+
     /// <summary>The limit for the states that are only in the relay's folder.</summary>
     internal long MaxFolderBytes { get; init; } = 4L << 30;
 

@@ -208,7 +208,9 @@ export class Client {
 
   /** Runs once a second, because an echo for each write would double a page's messages, and because an echo may get lost. */
   requestEchoIfAwaited() {
-    if (this.unsaved.isSaving || this.sleep.isViewStale)
+    if (this.unsaved.awaitsEcho)
+      this.echoes.request("soon");
+    if (this.sleep.isViewStale)
       this.echoes.request();
   }
 
@@ -273,7 +275,7 @@ export class Client {
       return;
 
     if (fromPeerId === this.address && type === "p2p" && payload?.type === "hypertoken:echo")
-      this.#handleEcho(payload.number);
+      this.#handleEcho(payload);
     else if (fromPeerId)
       this.guard(fromPeerId, () => this.peers.receiveRelayed(message));
     else if (/^(peer|room):/.test(type))
@@ -295,7 +297,7 @@ export class Client {
     }
   }
 
-  #handleEcho(number) {
+  #handleEcho({ number, save }) {
     if (!number)
       return this.rooms.echoed();
 
@@ -303,7 +305,9 @@ export class Client {
     if (this.kept.isReentering)
       return;
 
-    this.unsaved.echoed(number);
+    if (save)
+      this.unsaved.echoed(number);
+
     this.sleep.echoed(number);
   }
 

@@ -13,8 +13,9 @@ export class Echoes {
   /** The lowest number of an echo that is sent from now on. */
   get nextNumber() { return this.#lastNumber + 1; }
 
-  request() {
-    const write = () => toPeer(this.#client.address, JSON.stringify({ type: "hypertoken:echo", number: ++this.#lastNumber }));
-    this.#client.post("", { replaces: "echo", write });
+  /** With `save`, the relay returns the echo only when the writes before it are saved: "now" if a call waits for that, or else "soon". */
+  request(save) {
+    const write = () => toPeer(this.#client.address, JSON.stringify({ type: "hypertoken:echo", number: ++this.#lastNumber, save }));
+    this.#client.post("", { replaces: `echo ${save}`, write });
   }
 }

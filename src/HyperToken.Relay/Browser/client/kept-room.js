@@ -139,6 +139,9 @@ export class KeptRoom {
       client.guard(message.from, () => this.#dispatch(this.authorOf(message.from, message.user), message.message));
     } else if (type === "room:refused") {
       this.#applyRefusal(message);
+    } else if (type === "room:at-risk") {
+      if (!this.isReentering)
+        client.unsaved.echoed(message.number, new Error(message.message));
     } else {
       return false;
     }

@@ -16,11 +16,16 @@ export class UnsavedWrites {
 
   /** Why no write can be saved where the client is, or null. */
   #obstacle = null;
+
+  /** Whether the relay has writes that it cannot save. A call then asks again, because a relay with a folder may have joined since. */
+  #isAtRisk = false;
   #wasSaving = false;
 
   constructor(client) { this.#client = client; }
 
   get isSaving() { return this.#echoByKey.size > 0; }
+
+  get awaitsEcho() { return this.isSaving || this.#waiters.size > 0; }
 
   get isFull() { return this.#echoByKey.size >= MAX_UNSAVED; }
 
@@ -42,12 +47,12 @@ export class UnsavedWrites {
     this.#refusals.clear();
     if (failure)
       throw failure;
-    if (!this.isSaving)
+    if (!this.isSaving && !this.#isAtRisk)
       return;
 
     const waiter = { keys: new Set(this.#echoByKey.keys()), echo: echoes.nextNumber };
     let timer;
-    echoes.request();
+    echoes.request("now");
     await new Promise((resolve, reject) => {
       this.#waiters.add(Object.assign(waiter, { resolve, reject }));
 
@@ -60,9 +65,11 @@ export class UnsavedWrites {
     });
   }
 
-  echoed(number) {
+  /** `error` says why the relay cannot save the writes that it has. */
+  echoed(number, error) {
+    this.#isAtRisk = Boolean(error);
     this.#echoByKey.forEach((echo, key) => echo <= number && this.#echoByKey.delete(key));
-    this.#waiters.forEach(({ echo, resolve }) => echo <= number && resolve());
+    this.#waiters.forEach(({ echo, resolve, reject }) => echo <= number && (error ? reject(error) : resolve()));
     this.#announceSoon();
   }
 
@@ -82,6 +89,7 @@ export class UnsavedWrites {
 
   abandon(error) {
     this.#waiters.forEach(({ reject }) => reject(error));
+    this.#isAtRisk = false;
     this.#echoByKey.clear();
     this.#refusals.clear();
     this.#announceSoon();

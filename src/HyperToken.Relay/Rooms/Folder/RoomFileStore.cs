@@ -17,6 +17,7 @@ internal sealed class RoomFileStore : IRoomFolder
     private const int MaxReadsWithoutListing = 100_000;
 
     private static readonly TimeSpan HangCheckInterval = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan UrgentInterval = TimeSpan.FromMilliseconds(20);
 
     private readonly RelayComponent _relay;
     private readonly PeerClock _clock;
@@ -33,6 +34,7 @@ internal sealed class RoomFileStore : IRoomFolder
     /// <summary>Its result is null if the folder could not be listed.</summary>
     private Task<List<ListedRoom>?>? _listing;
     private volatile bool _hasListingFailed;
+    private Instant _urgentSaveAt;
     private int _readsWithoutListing;
     private bool _isUnreadable;
     private bool _hasReadEnds;
@@ -50,6 +52,9 @@ internal sealed class RoomFileStore : IRoomFolder
     }
 
     public DiskWatch Disk { get; }
+
+    /// <summary>The time at which <see cref="SaveSoon"/> has to be called for a page that waits.</summary>
+    public Instant NextDeadline => Archive.IsSaveUrgent ? _urgentSaveAt : Instant.Never;
 
     private RoomArchive Archive => _relay.Homes.Archive;
 
@@ -92,6 +97,7 @@ internal sealed class RoomFileStore : IRoomFolder
     /// <summary>Reports finished work, and starts to save the changed rooms, unless a save is in progress.</summary>
     public void SaveSoon(Instant now)
     {
+        _urgentSaveAt = now + UrgentInterval;
         if (_listing is { IsCompleted: true } listing)
             EndListing(listing.GetAwaiter().GetResult(), now);
 
