@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { after, before, test } from 'node:test';
 import { startRelay, startRelayWith } from '../compat/relay.mjs';
-import { Network } from './network.mjs';
+import { Network, reserveAddress } from './network.mjs';
 import { mockClock, moduleAddress, numbers, Page, until, window } from './page.mjs';
 
 let relay;
@@ -152,6 +152,45 @@ test('a page with HTTPS does not try the addresses without', async t => {
     page.client.close();
 
     assert.deepEqual(new Set(tried), new Set(['first.invalid', 'outer.invalid']));
+});
+
+/** Opens a page that sends its data on `joined`, and drops another's on `left`, as the demo does. */
+function openBoard(t, address, room) {
+    const page = Object.assign(new Page(address, { room }), { strokes: new Map() });
+    const { client, strokes } = page;
+    client.addEventListener('joined', ({ detail: { id } }) => {
+        strokes.set(id, null);
+        client.send(id, 'show', client.id);
+    });
+    client.addEventListener('left', ({ detail: { id } }) => strokes.delete(id));
+    client.addEventListener('message', ({ detail: { from, payload } }) => strokes.has(from) && strokes.set(from, payload));
+    t.after(() => client.close());
+    return page;
+}
+
+const haveAllStrokes = pages => pages.every(({ strokes }) =>
+    strokes.size === pages.length - 1 && [...strokes].every(([id, stroke]) => stroke === id));
+
+test('two pages that return far apart to a restarted relay both see the other leave and join', async t => {
+    const [advance, first, lines] = [mockClock(t), await startRelay(), [await reserveAddress(), await reserveAddress()]];
+    lines.forEach(line => line.leadTo(first));
+    const [early, late] = lines.map(({ address }) => openBoard(t, address, 'BOARD'));
+    await until(() => haveAllStrokes([early, late]));
+    await first.stop('SIGKILL');
+    const restarted = await startRelay();
+    t.after(() => restarted.stop('SIGKILL'));
+
+    lines[0].leadTo(restarted);
+    window.dispatchEvent(new Event('online'));
+    await early.until(() => early.details('open').length === 2);
+    await passTime(advance, () => early.details('left').length === 1);
+    lines[1].leadTo(restarted);
+    window.dispatchEvent(new Event('online'));
+    await early.until(() => early.details('joined').length === 2);
+    await early.client.send(late.client.id, 'show', early.client.id);
+
+    assert.deepEqual([early, late].map(page => [page.details('left').length, page.details('joined').length]), [[1, 2], [1, 2]]);
+    await until(() => haveAllStrokes([early, late]));
 });
 
 test('the four players of the docs see each other, although one is late, one sleeps and one reloads', async t => {

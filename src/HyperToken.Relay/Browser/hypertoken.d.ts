@@ -122,7 +122,7 @@ export interface Events<Messages = AnyMessages, Me = any> {
     /** A part of binary content has arrived. */
     progress: { from: string; type: string; received: number; size: number };
 
-    /** A peer is in this client's room. A client that the others have seen leave gets `left` and `joined` for each of them, too. */
+    /** A peer is in this client's room. If a peer has seen this client leave, this client gets `left` and `joined` for that peer, too. */
     joined: { id: string; me: Me | null; user?: string };
 
     /** A peer has changed its `me`. */

@@ -15,7 +15,7 @@ public sealed class RoomDeploymentTests
     [MemberData(nameof(Seeds))]
     public void A_deployment_loses_no_room_and_no_removed_user(int seed)
     {
-        var run = new Run((ulong)seed);
+        var run = new Run((ulong)seed, hasBoard: RoomFaultTests.SearchedSeeds.Contains(seed));
 
         run.Deploy();
         run.Deploy();
@@ -32,10 +32,11 @@ public sealed class RoomDeploymentTests
         private readonly RoomDeployment _deployment;
         private readonly string _text;
         private readonly VirtualPage _player;
+        private readonly DrawingBoard? _board;
         private int _turn;
         private bool _isPlaying;
 
-        public Run(ulong seed)
+        public Run(ulong seed, bool hasBoard)
         {
             _network = VirtualNetwork.ForRelays(seed);
             _network.TimerResolution = TimeSpan.FromMilliseconds(20);
@@ -59,6 +60,7 @@ public sealed class RoomDeploymentTests
             _network.RunFor(TimeSpan.FromSeconds(2));
             writers.ForEach(writer => writer.Leave());
             _network.RunFor(TimeSpan.FromSeconds(_network.Random.Next(8)));
+            _board = hasBoard ? new DrawingBoard(_network) : null;
 
             Array.ForEach(Relays, SetSpeed);
             _isPlaying = true;
@@ -85,6 +87,7 @@ public sealed class RoomDeploymentTests
             Assert.All(Relays, relay => Assert.True(relay.Component.RemovedUsers.Refuses(RemovedUser, _network.Now), run));
             Assert.True(
                 _deployment is { Errors: [] } or { IsSlow: true, AlwaysDrains: false }, $"{_deployment.Errors.FirstOrDefault()} In: {run}");
+            _board?.AssertEventsWereMutualAndLeave();
         }
 
         private void Start(RelayMachine relay)

@@ -13,6 +13,8 @@ public sealed class RoomDiskTests
         var run = new Run((ulong)seed);
         for (var step = 0; step < 12; step++)
             run.Step();
+
+        run.Board.AssertEventsWereMutualAndLeave();
     }
 
     private sealed class Run
@@ -44,7 +46,10 @@ public sealed class RoomDiskTests
             _world.StartEmpty(Any([3, 4, 6]));
             VisitAll();
             TakeBackup();
+            Board = new DrawingBoard(_world.Network);
         }
+
+        public DrawingBoard Board { get; }
 
         public void Step()
         {

@@ -27,7 +27,7 @@ public sealed class RoomFaultTests
     [MemberData(nameof(Seeds))]
     public void Nothing_is_lost_or_comes_twice_and_lists_and_states_agree(int seed)
     {
-        var run = new Run((ulong)seed, members: seed % 5 == 0 ? 120 : 9);
+        var run = new Run((ulong)seed, members: seed % 5 == 0 ? 120 : 9, hasBoard: SearchedSeeds.Contains(seed));
         for (var step = 0; step < 600; step++)
             run.Step();
 
@@ -52,6 +52,7 @@ public sealed class RoomFaultTests
         Assert.All(run.Visitors, visitor => Assert.Equal("score=41", visitor.FirstState));
         Assert.All(run.LoneVisitors, visitor => Assert.Equal("score=41", visitor.State));
 
+        run.Board?.AssertEventsWereMutualAndLeave();
         VirtualPage[] everybody = [.. run.Pages, .. newcomers, .. run.Visitors, .. run.LoneVisitors];
         foreach (var page in everybody.Where(page => page.Relay is not null))
             page.Leave();
@@ -71,7 +72,7 @@ public sealed class RoomFaultTests
         private ulong _started;
         private Instant _calmUntil;
 
-        public Run(ulong seed, int members)
+        public Run(ulong seed, int members, bool hasBoard)
         {
             Network = VirtualNetwork.ForRelays(seed);
             (Network.TimerResolution, _hasFolders) = (TimeSpan.FromMilliseconds(20), Network.Random.Next(2) == 0);
@@ -85,6 +86,7 @@ public sealed class RoomFaultTests
 
             Network.RunFor(TimeSpan.FromSeconds(2));
             writers.ForEach(writer => writer.Leave());
+            Board = hasBoard ? new DrawingBoard(Network) : null;
             Network.LossPercent = 2 * Network.Random.Next(2);
             Pages.ForEach(page => page.Events.Clear());
             Host = Pages[0].View.HostPageId;
@@ -93,6 +95,9 @@ public sealed class RoomFaultTests
         }
 
         public VirtualNetwork Network { get; }
+
+        /// <summary>Null for the seeds that repeat a rare fault, because the board would change their draws.</summary>
+        public DrawingBoard? Board { get; }
 
         public List<VirtualPage> Pages { get; } = [];
 

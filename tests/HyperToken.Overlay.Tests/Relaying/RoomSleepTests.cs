@@ -30,6 +30,8 @@ public sealed class RoomSleepTests
                 run.Pages.Where(other => other != page),
                 other => Assert.Equal(Enumerable.Range(1, other.Broadcasts), page.PayloadsBySender.GetValueOrDefault(other.Id) ?? []));
         }
+
+        run.Board.AssertEventsWereMutualAndLeave();
     }
 
     private static bool IsActive(VirtualPage page) => !page.IsAsleep && page.Client.IsInRoom;
@@ -58,10 +60,13 @@ public sealed class RoomSleepTests
                 Enter(_relays[0], new ClientTraits { IsInProcess = true });
 
             Network.RunFor(TimeSpan.FromSeconds(2));
+            Board = new DrawingBoard(Network);
             Network.LossPercent = 2 * Network.Random.Next(2);
         }
 
         public VirtualNetwork Network { get; }
+
+        public DrawingBoard Board { get; }
 
         public VirtualPage[] Pages { get; }
 

@@ -20,7 +20,7 @@ public sealed class RoomStallTests
     [MemberData(nameof(Seeds))]
     public void Stalls_cost_no_saved_value_and_relays_tell_the_truth(int seed)
     {
-        var run = new Run((ulong)seed);
+        var run = new Run((ulong)seed, hasBoard: RoomFaultTests.SearchedSeeds.Contains(seed));
 
         run.Deploy();
         run.Deploy();
@@ -40,9 +40,10 @@ public sealed class RoomStallTests
         private readonly Dictionary<string, string> _saved = [];
         private readonly Queue<string> _toErase = new(["NOTES-1", "NOTES-2", "NOTES-3"]);
         private readonly bool _isSlow;
+        private readonly DrawingBoard? _board;
         private bool _isDisturbed;
 
-        public Run(ulong seed)
+        public Run(ulong seed, bool hasBoard)
         {
             _network = VirtualNetwork.ForRelays(seed);
             _network.TimerResolution = TimeSpan.FromMilliseconds(20);
@@ -60,6 +61,7 @@ public sealed class RoomStallTests
             _deployment.Add(2 + _network.Random.Next(2));
             _network.HasPlainPeer = Chance(30);
             SaveRooms($"\"{new string('x', _isSlow ? 10_000 : 10)}\"");
+            _board = hasBoard ? new DrawingBoard(_network) : null;
 
             _isDisturbed = true;
             Array.ForEach(_deployment.Relays, SetSpeed);
@@ -97,6 +99,7 @@ public sealed class RoomStallTests
             Assert.True(_statements.Untruths is [], $"{_statements.Untruths.FirstOrDefault()} in: {_deployment}");
             var advice = _statements.Advise();
             Assert.True(advice.IsSafe, $"All is well, but {advice.Summary} after: {_deployment}");
+            _board?.AssertEventsWereMutualAndLeave();
         }
 
         private void SaveRooms(string text)

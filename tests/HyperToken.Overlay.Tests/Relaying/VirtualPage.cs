@@ -44,6 +44,12 @@ internal sealed class VirtualPage : IRoomClientOutput
     /// <summary>Whether it does not declare that it knows provisional stamps.</summary>
     public bool IsEarlierVersion { get; init; }
 
+    /// <summary>Whether it sends its data to each member that joins, as the tutorial teaches.</summary>
+    public bool IntroducesItself { get; init; }
+
+    /// <summary>The members whose data it has. It drops the data of one that leaves, and ignores that of one that has not joined.</summary>
+    public HashSet<string> Introduced { get; } = [];
+
     /// <summary>How far its clock is ahead.</summary>
     public TimeSpan ClockError { get; init; }
 
@@ -188,14 +194,22 @@ internal sealed class VirtualPage : IRoomClientOutput
     {
         if (type == "turn")
             Announcements.Add((from, payload.GetInt32(), int.Parse(View.State.Find(from)?.Value ?? "0")));
+        else if (type == "introduction")
+            Introduced.UnionWith(View.Peers.Keys.Where(id => id == from));
         else
             (PayloadsBySender.GetValueOrDefault(from) ?? (PayloadsBySender[from] = [])).Add(payload.GetInt32());
     }
 
     void IRoomClientOutput.Missed(string from, ulong count) => Events.Add($"missed {count}");
 
-    void IRoomClientOutput.PeerChanged(KnownPeer? before, KnownPeer? now) =>
+    void IRoomClientOutput.PeerChanged(KnownPeer? before, KnownPeer? now)
+    {
         Events.Add(now is null ? $"left {before!.Id}" : $"{(before is null ? "joined" : "changed")} {now.Id}");
+        if (now is null)
+            Introduced.Remove(before!.Id);
+        else if (before is null && IntroducesItself)
+            Client.SendTo(now.Id, "introduction", "null"u8);
+    }
 
     void IRoomClientOutput.StateChanged(string key, string value, string? from, string? user)
     {

@@ -1,3 +1,5 @@
+using System.Globalization;
+using System.Text;
 using System.Text.Json;
 using HyperToken.Overlay.Clients;
 using HyperToken.Overlay.Wire.Messages;
@@ -41,7 +43,7 @@ internal sealed class RoomClient
         _joinOptions = joinOptions;
         _output = output;
         _secrets = secrets;
-        _view = new RoomView(output);
+        _view = new RoomView(output, new Reunions(SendReunion));
     }
 
     /// <summary>The member's id. Empty until a relay's first message, the welcome, has arrived.</summary>
@@ -188,6 +190,9 @@ internal sealed class RoomClient
         && FieldOf(FieldOf(message, "payload"), "number") is { ValueKind: JsonValueKind.Number } number
             ? number.GetUInt64()
             : null;
+
+    private void SendReunion(string id, ulong count) =>
+        SendTo(id, Reunions.MessageType, Encoding.UTF8.GetBytes(count.ToString(CultureInfo.InvariantCulture)));
 
     private void SetFrozen(bool isFrozen)
     {

@@ -6,7 +6,7 @@ using static HyperToken.Overlay.Clients.JsonFields;
 namespace HyperToken.Overlay.Relaying;
 
 /// <summary>A <see cref="RoomClient"/>'s view of its room: the other clients, the state, and each author's last sequence number.</summary>
-internal sealed class RoomView(IRoomClientOutput output)
+internal sealed class RoomView(IRoomClientOutput output, Reunions reunions)
 {
     /// <summary>More authors than a relay's history holds, so that no replayed broadcast is delivered twice.</summary>
     private const int MaxAuthors = 20_000;
@@ -54,12 +54,13 @@ internal sealed class RoomView(IRoomClientOutput output)
     /// <returns>The entries of the state that the relay lacks.</returns>
     public StateEntry[] CompleteJoin(JsonElement response, RecentWrites recent)
     {
-        var listed = response.GetProperty("members").EnumerateArray().Select(PeerOf)
-            .Concat(_plainClients.Values).ToArray();
-        foreach (var id in _peers.Keys.Except(listed.Select(peer => peer.Id)).ToArray())
+        JsonElement[] members = [.. response.GetProperty("members").EnumerateArray()];
+        foreach (var id in _peers.Keys.Except(members.Select(member => TextOf(member, "id")!)).Except(_plainClients.Keys).ToArray())
             Remove(id);
-        foreach (var peer in listed)
-            Put(peer);
+        foreach (var member in members)
+            PutMember(member, hasReconnected: true);
+        foreach (var plainClient in _plainClients.Values)
+            Put(plainClient);
 
         Positions ??= [];
         NewKeyStamp = response.GetProperty("member").TryGetProperty("provisional", out var stamp) ? stamp.GetDouble() : 0;
@@ -170,7 +171,7 @@ internal sealed class RoomView(IRoomClientOutput output)
         var user = TextOf(item, "user");
         var post = PairOf(FieldOf(item, "post"));
         if (item.TryGetProperty("id", out _))
-            Put(PeerOf(item));
+            PutMember(item, hasReconnected: false);
         else if (TextOf(item, "left") is { } id)
             Remove(id);
         else if (item.TryGetProperty("entries", out var entries))
@@ -188,7 +189,11 @@ internal sealed class RoomView(IRoomClientOutput output)
         var type = TextOf(message, "type");
         var payload = FieldOf(message, "payload");
         var isBroadcast = string.IsNullOrEmpty(TextOf(message, "targetPeerId"));
-        if (!isBroadcast && type == "p2p")
+        if (!isBroadcast && type == "p2p" && TextOf(payload, "type") == Reunions.MessageType)
+        {
+            OnReunion(from, FieldOf(payload, "payload"));
+        }
+        else if (!isBroadcast && type == "p2p")
         {
             Deliver(payload);
         }
@@ -257,6 +262,31 @@ internal sealed class RoomView(IRoomClientOutput output)
         }
 
         output.Failed(TextOf(refusal, "message")!);
+    }
+
+    private void OnReunion(string from, JsonElement count)
+    {
+        if (count.ValueKind == JsonValueKind.Number && count.TryGetUInt64(out var number) && reunions.OnCount(from, number)
+            && _peers.TryGetValue(from, out var peer))
+        {
+            Remove(from);
+            Put(peer);
+        }
+    }
+
+    private void PutMember(JsonElement member, bool hasReconnected)
+    {
+        var peer = PeerOf(member);
+        var address = TextOf(member, "address") ?? peer.Id;
+        if (peer.Id == OwnId)
+            return;
+
+        if (!_peers.ContainsKey(peer.Id))
+            reunions.OnJoined(peer.Id, address);
+        else if (reunions.OnListedAgain(peer.Id, address, hasReconnected))
+            Remove(peer.Id);
+
+        Put(peer);
     }
 
     private void Put(KnownPeer peer)

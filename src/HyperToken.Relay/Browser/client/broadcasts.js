@@ -1,5 +1,5 @@
 import { payloadOf, withUser } from "./payloads.js";
-import { MAX_PENDING, DEFAULT_TIMEOUT } from "./shared.js";
+import { MAX_PENDING, DEFAULT_TIMEOUT, REUNION } from "./shared.js";
 
 /** In characters of JSON. */
 const MAX_RETAINED = 2 << 20;
@@ -101,6 +101,8 @@ export class Author {
   receiveUnnumbered(message) {
     const isBroadcast = !message.targetPeerId;
     const item = isBroadcast ? message : message.payload;
+    if (item.type === REUNION && !isBroadcast)
+      return this.#owner.reunions.receive(this.id, item.payload, true);
 
     // Drop an overtaken `newestOnly` message (`newest` is its counter), and the protocol's own message types.
     if (item.newest <= this.#newest || /^(hypertoken:|webrtc-)/.test(item.type))

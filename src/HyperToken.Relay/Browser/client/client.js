@@ -8,6 +8,7 @@ import { isBinary, payloadOf, textFor, writeMessage } from "./payloads.js";
 import { PeerList } from "./peer-list.js";
 import { Presence } from "./presence.js";
 import { RelayConnection } from "./relay-connection.js";
+import { Reunions } from "./reunions.js";
 import { Rooms } from "./rooms.js";
 import { announcesFreezing, DEFAULT_TIMEOUT, SMALL_GROUP, toPeer } from "./shared.js";
 import { Sleep } from "./sleep.js";
@@ -35,6 +36,7 @@ export class Client {
 
   peers = new PeerList(this);
   presence = new Presence(this);
+  reunions = new Reunions(this);
   state = new SharedState(this);
   unsaved = new UnsavedWrites(this);
   echoes = new Echoes(this);

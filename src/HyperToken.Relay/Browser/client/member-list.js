@@ -36,7 +36,7 @@ export class MemberList {
     const listed = new Set(members.map(({ id }) => id));
     for (const member of this.all) {
       if (listed.has(member.id))
-        hasLeft && this.#announceAgain(member);
+        hasLeft && this.#meetAgain(member);
       else if (!isRelayNew)
         this.remove(member.id, true);
       else if (!this.#missing.has(member))
@@ -58,6 +58,8 @@ export class MemberList {
     this.#members.set(id, { id, address, client: version, rank, user, isMute, me, since: known?.since ?? client.sendLog.last + 1 });
     if (peer || client.kept.size <= SMALL_GROUP + 1)
       client.kept.peerOf(id);
+    if (!announced)
+      client.reunions.meet(id, version === 0);
     if (!announced || hasChanged)
       client.emit(hasChanged ? "changed" : "joined", withUser({ id, me }, user));
   }
@@ -93,8 +95,18 @@ export class MemberList {
   tick(now) { this.#missing.forEach((since, { id }) => Math.abs(now - since) > DEFAULT_TIMEOUT && this.remove(id, true)); }
 
   /** Raises `left` and `joined` for a member that has seen this client rejoin, because pages introduce themselves on `joined`. */
-  #announceAgain({ id, me, user }) {
-    this.#client.emit("left", { id });
-    this.#client.emit("joined", withUser({ id, me }, user));
+  announceAgain(id) {
+    const client = this.#client;
+    const member = this.#members.get(id);
+    if (!member)
+      return client.peers.lookUp(id)?.member.rejoin();
+
+    client.emit("left", { id });
+    client.emit("joined", withUser({ id, me: member.me }, member.user));
+  }
+
+  #meetAgain({ id, client: version }) {
+    this.#client.reunions.meet(id, version === 0);
+    this.announceAgain(id);
   }
 }

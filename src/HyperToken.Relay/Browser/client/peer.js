@@ -343,6 +343,8 @@ export class Peer {
         peers.forget(this, true);
       else if (bye.room === room)
         bye.mayReturn ? peers.makeDormant(this) : peers.part(this);
+    } else if (item.reunion) {
+      this.#client.reunions.receive(this.id, item.reunion, false);
     } else if (item.ask) {
       this.#handleRequest(item);
     } else if (item.answer) {

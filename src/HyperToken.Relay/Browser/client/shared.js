@@ -17,6 +17,7 @@ export const MAX_PIECE = 32 << 10;
 export const DEFAULT_TIMEOUT = 10_000;
 
 export const ECHO = '{"type":"hypertoken:echo"}';
+export const REUNION = "hypertoken:reunion";
 
 export const toPeer = (address, text) => `{"type":"p2p","targetPeerId":${JSON.stringify(address)},"payload":${text}}`;
 
