@@ -41,6 +41,11 @@ internal sealed class RelayFleet : IDisposable
     {
         var port = inPlaceOf?.Port ?? Ports.Free();
         folder ??= PathOf($"{_started.Count}");
+
+        // The first relay has run alone before. Otherwise the fleet would doubt all rooms for its first minute.
+        if (_started is [] && join is null && !Directory.Exists(folder))
+            await File.WriteAllTextAsync(Path.Combine(Directory.CreateDirectory(folder).FullName, "relay-count.txt"), "1\n");
+
         var config = PathOf($"{_started.Count}.conf");
         await File.WriteAllTextAsync(config, $"hypertoken {{\nnetwork-secret = the-secret-of-this-fleet\n{Settings}\n}}");
         string[] seed = join is null ? [] : ["--join", $"127.0.0.1:{join.Port}"];

@@ -2,6 +2,7 @@ using System.Net.WebSockets;
 using System.Text.Json;
 using System.Text.RegularExpressions;
 using HyperToken.Node.Status;
+using HyperToken.Node.Tests.Simulate;
 
 namespace HyperToken.Node.Tests;
 
@@ -12,7 +13,10 @@ public sealed class RoomStatusTests
     [Trait("Category", "Slow")]
     public async Task Status_should_show_the_room_of_each_client_and_the_rooms_of_all_relays()
     {
-        using var near = await RunningNode.StartAsync("relay", "--open");
+        // A relay that has run alone before knows at once that it has all rooms.
+        using var folder = new TemporaryFolder();
+        await File.WriteAllTextAsync(Path.Combine(folder.Path, "relay-count.txt"), "1\n");
+        using var near = await RunningNode.StartAsync("relay", "--open", "--room-folder", folder.Path);
         using var far = await RunningNode.StartAsync("relay", "--open", "--join", near.Address);
         Assert.Equal("0 clients", await near.AskAsync("status", "--clients"));
 

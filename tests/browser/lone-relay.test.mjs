@@ -40,6 +40,23 @@ test('a relay whose bootstrap peer is down serves a page, whose default yields w
     await Promise.all([lone.stop(), other.stop()]);
 });
 
+test('a default yields at a relay that has a secret but no bootstrap peer, when another relay finds it', async () => {
+    const down = await reserveAddress();
+    const other = await startRelay('--join', down.address);
+    const owner = await enter(other);
+    owner.client.state.score = 41;
+    const restarted = await startRelay();
+
+    const page = await enter(restarted);
+    page.client.state.score ??= 0;
+    down.leadTo(restarted);
+
+    await until(() => page.client.state.score === owner.client.state.score);
+    assert.equal(owner.client.state.score, 41);
+    [page, owner].forEach(({ client }) => client.close());
+    await Promise.all([restarted.stop(), other.stop()]);
+});
+
 test('a relay that restarts alone serves its folder, and a default stays provisional when its page fails over', async () => {
     const [folder, down] = [join(folders, 'a'), await reserveAddress()];
     const other = await startRelay();

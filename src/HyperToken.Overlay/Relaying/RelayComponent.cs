@@ -126,6 +126,12 @@ public sealed class RelayComponent
         set => _start.IsAlone = value;
     }
 
+    /// <inheritdoc cref="RelayStartup.AdmitsRelays"/>
+    internal bool AdmitsRelays
+    {
+        set => _start.AdmitsRelays = value;
+    }
+
     /// <summary>Whether the relay's peer responds to status requests. Only then does a missing response mean that it is silent.</summary>
     internal bool AnswersStatus
     {

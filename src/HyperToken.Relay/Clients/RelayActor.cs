@@ -99,6 +99,7 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
         _relayCount?.Load();
         SynchronizeRemovals(_shared.Clock.Now);
         _relay.IsAlone = !_shared.Peer.Connections.HasLinks;
+        _relay.AdmitsRelays = _shared.Peer.Settings.ChecksPeers || _shared.Peer.Settings.IsOpen;
         var isLinkedOrJoining = !_relay.IsAlone || _shared.IsJoining;
         _relay.SetJoining(_shared.IsJoining, _shared.Clock.Now);
         _relay.Start(_shared.Clock.Now, hasNetwork: isLinkedOrJoining);

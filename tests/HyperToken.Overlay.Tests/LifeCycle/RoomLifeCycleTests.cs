@@ -88,6 +88,7 @@ public sealed class RoomLifeCycleTests
     private RelayMachine StartWithRooms()
     {
         var relay = Start(new VirtualFolder());
+        _network.RunFor(UnmetRelays.FoundingTime);
         var pages = Enumerable.Range(0, Rooms)
             .Select(room => new VirtualPage(_network, relay, new($"ROOM-{room}") { StateRetention = TimeSpan.FromHours(1) }))
             .ToList();

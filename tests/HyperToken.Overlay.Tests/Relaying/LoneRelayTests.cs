@@ -198,6 +198,39 @@ public sealed class LoneRelayTests
     }
 
     [Fact]
+    public void A_default_yields_at_a_relay_without_bootstrap_peers_that_restarts_empty()
+    {
+        var other = Start();
+        Keep(other, "score=41");
+        _network.Kill(other);
+        var restarted = Create(earlier: null);
+        restarted.Start();
+        var page = Enter(restarted);
+        page.FillIn("score", "0");
+        Run(7);
+
+        Start(other);
+        _network.RunFor(UnmetRelays.FoundingTime);
+
+        Assert.Equal(("score=41", 0), (page.State, page.View.NewKeyStamp));
+    }
+
+    [Fact]
+    public void A_relay_without_bootstrap_peers_serves_at_once_and_stops_doubting_if_nobody_finds_it()
+    {
+        var relay = Create(earlier: null);
+        relay.Start();
+        var page = Connect(relay);
+        Run(1);
+        Assert.True(page.Client.IsInRoom);
+        Assert.True(page.View.NewKeyStamp > 0);
+
+        _network.RunFor(UnmetRelays.FoundingTime);
+
+        Assert.Equal(0, page.View.NewKeyStamp);
+    }
+
+    [Fact]
     public void A_page_that_knows_no_provisional_stamps_is_refused()
     {
         var page = new VirtualPage(_network, Start(), new RoomJoinOptions("ROOM")) { IsEarlierVersion = true };
@@ -215,10 +248,14 @@ public sealed class LoneRelayTests
         return _network.Start(earlier?.Index ?? _started, incarnation: _started, earlier?.Folder ?? new());
     }
 
+    /// <summary>The first relay runs until its rooms are no longer provisional.</summary>
     private RelayMachine Start(RelayMachine? earlier = null)
     {
         var relay = Create(earlier);
         relay.Start();
+        if (_started == 1)
+            _network.RunFor(UnmetRelays.FoundingTime);
+
         Run(4);
         return relay;
     }

@@ -276,6 +276,7 @@ public sealed class MissingRelayTests
     private RelayMachine[] StartWithRooms(int count)
     {
         RelayMachine[] relays = [.. Enumerable.Range(0, count).Select(_ => Start())];
+        _network.RunFor(UnmetRelays.FoundingTime);
         var pages = Enumerable.Range(0, Rooms).Select(room => Enter($"ROOM-{room}", relays[0])).ToList();
         Run(5);
         pages.ForEach(page => page.Write("score", "41"));

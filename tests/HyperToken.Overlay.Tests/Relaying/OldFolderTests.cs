@@ -10,7 +10,11 @@ public sealed class OldFolderTests
 
     private readonly RoomWorld _world = new();
 
-    public OldFolderTests() => _world.StartEmpty(3);
+    public OldFolderTests()
+    {
+        _world.StartEmpty(3);
+        _world.Network.RunFor(UnmetRelays.FoundingTime);
+    }
 
     [Theory]
     [InlineData(false)]

@@ -69,7 +69,11 @@ internal sealed class RelayMachine : IRelayOutput, VirtualNetwork.IPolled
     }
 
     /// <summary>Begins as a bootstrap relay if no other relay runs, and otherwise as one that joins them.</summary>
-    public void Start() => Component.Start(Now, hasNetwork: _network.Relays.Any(other => other != this));
+    public void Start()
+    {
+        Component.AdmitsRelays = true;
+        Component.Start(Now, hasNetwork: _network.Relays.Any(other => other != this));
+    }
 
     /// <summary>Stops the process for a while, as SIGSTOP does. Its inputs wait, and its timers are overdue afterwards.</summary>
     public void Stall(TimeSpan length)

@@ -76,6 +76,7 @@ public sealed class RoomHomeTests
     public void Defaults_at_the_first_relay_to_restart_yield_to_the_folders_of_the_others()
     {
         var relays = Start(9, hasFolders: true);
+        _network.RunFor(UnmetRelays.FoundingTime);
         Keep(Enumerable.Range(0, 30), relays[0]);
         Array.ForEach(relays, _network.Kill);
         var first = _network.Start(_started++, folder: relays[0].Folder);

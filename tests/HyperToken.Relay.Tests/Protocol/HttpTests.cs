@@ -62,4 +62,6 @@ public sealed class HttpTests : ProtocolTests
         Assert.Equal(["websocket"], answer.Headers.GetValues("Upgrade"));
         Assert.Equal("WebSocket connection required. Use ws:// protocol.", await answer.Content.ReadAsStringAsync());
     }
+
+    private protected override Task<RelayUnderTest> StartAsync() => RelayUnderTest.StartClosedAsync();
 }

@@ -24,14 +24,18 @@ internal sealed class RelayUnderTest : IAsyncDisposable
     public static Task<RelayUnderTest> StartAsync(ClientSettings? settings = null) =>
         StartAsync("HYPERTOKEN_RELAY_URL", settings ?? new ClientSettings());
 
+    /// <summary>Returns a relay that admits no peers, as the original one and <c>hypertoken relay</c> without options.</summary>
+    public static Task<RelayUnderTest> StartClosedAsync() =>
+        StartAsync("HYPERTOKEN_RELAY_URL", new ClientSettings(), config: "hypertoken.open = off");
+
     public static Task<RelayUnderTest> StartMessagePackAsync() => StartAsync(
         "HYPERTOKEN_MSGPACK_RELAY_URL",
         new ClientSettings { MessageLimit = null, Relay = new RelaySettings { Codec = MessageFormat.Binary } });
 
     /// <summary>Starts our own relay regardless of the environment, for features that other relays lack.</summary>
-    public static async Task<RelayUnderTest> StartOwnAsync(ClientSettings settings)
+    public static async Task<RelayUnderTest> StartOwnAsync(ClientSettings settings, string config = "")
     {
-        var own = await TestRelay.StartAsync(settings);
+        var own = await TestRelay.StartAsync(settings, config: config);
         return new RelayUnderTest([UrlOf(own)], [own]);
     }
 
@@ -98,8 +102,8 @@ internal sealed class RelayUnderTest : IAsyncDisposable
 
     private static Uri UrlOf(TestRelay relay) => new($"ws://{relay.Endpoint}");
 
-    private static async Task<RelayUnderTest> StartAsync(string variable, ClientSettings settings) =>
+    private static async Task<RelayUnderTest> StartAsync(string variable, ClientSettings settings, string config = "") =>
         Environment.GetEnvironmentVariable(variable) is { Length: > 0 } url
             ? new RelayUnderTest([new Uri(url)], [])
-            : await StartOwnAsync(settings);
+            : await StartOwnAsync(settings, config);
 }

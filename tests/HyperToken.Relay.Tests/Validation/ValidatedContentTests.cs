@@ -104,7 +104,7 @@ public sealed class ValidatedContentTests : IAsyncLifetime
 
         // A target does not make a write a direct message. The write of "stale" is older than the room's, and changes nothing.
         await page.SendAsync("""{"type":"room:write","entries":[["round",8e12,"\"junk\""],["score",8e12,"7"],["new",8e12,"\"junk\""]]}""");
-        await page.SendAsync("""{"type":"room:write","targetPeerId":"x","entries":[["owner",1,"\"stale\""],["score",8.1e12,null]]}""");
+        await page.SendAsync("""{"type":"room:write","targetPeerId":"x","entries":[["owner",0.01,"\"stale\""],["score",8.1e12,null]]}""");
 
         var refusal = JsonElement.Parse(await page.NextWithAsync("room:refused"));
         Assert.Equal("No junk.", refusal.GetProperty("message").GetString());

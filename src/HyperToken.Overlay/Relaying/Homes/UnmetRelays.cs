@@ -36,8 +36,8 @@ internal sealed class UnmetRelays(
     /// <summary>The number of relays over which the rooms are spread, including those that are expected back.</summary>
     public int Spread => Math.Max(_hasMetAll ? 0 : _expectedCount ?? 0, KnownCount);
 
-    /// <summary>Whether this relay was told to join a network, and has no evidence yet of the relays that it has.</summary>
-    public bool IsNew => !_isFounded && !HasRestarted && (start.IsJoining || start.IsSynchronizing || HasLinked);
+    /// <summary>Whether this relay may be part of a network, and has no evidence yet of the relays that it has.</summary>
+    public bool IsNew => !_isFounded && !HasRestarted && (start.AdmitsRelays || start.IsJoining || start.IsSynchronizing || HasLinked);
 
     /// <summary>Whether this relay has started with a folder that an earlier one has used.</summary>
     public bool HasRestarted => _expectedCount is not null;

@@ -28,6 +28,9 @@ internal sealed class RelayStartup(RelaySettings settings, RemoteRelayList relay
     /// <summary>Whether the relay's peer has no link now.</summary>
     public bool IsAlone { get; set; }
 
+    /// <summary>Whether other relays can link to this one. They may then exist, even if it has no bootstrap peers.</summary>
+    public bool AdmitsRelays { get; set; }
+
     public bool IsSynchronizing { get; private set; }
 
     /// <summary>The time of the first link of a relay that has started with a network, or never.</summary>
