@@ -1,4 +1,6 @@
+using System.Text;
 using System.Text.Json;
+using HyperToken.Overlay.Clients;
 using HyperToken.Overlay.Relaying;
 
 namespace HyperToken.Relay.Rooms;
@@ -65,26 +67,28 @@ public sealed class ServerRoom : IAsyncDisposable
     /// Sends a message to all other clients in the room, once and in order. The task completes when the relay has the message and can
     /// accept more.
     /// </summary>
-    /// <exception cref="ArgumentException">The type is reserved for relays, or the payload exceeds 5 MiB.</exception>
+    /// <exception cref="ArgumentException">
+    /// The type is reserved for relays, or the payload exceeds 5 MiB, or with several relays <c>broadcast.max-payload</c>.
+    /// </exception>
     public Task BroadcastAsync<T>(string type, T payload)
     {
         ArgumentNullException.ThrowIfNull(type);
         if (RoomClient.IsReserved(type))
             throw new ArgumentException($"'{type}' has a meaning for relays.", nameof(type));
 
-        var json = Serialize(payload);
+        var json = Serialize(type, payload);
         return _session.SubmitAsync((client, clock) => client.Broadcast(type, json, clock.Now));
     }
 
     /// <summary>
     /// Sends a message to one client, without an acknowledgement. The message is lost if that client's connection ends meanwhile.
     /// </summary>
-    /// <exception cref="ArgumentException">The payload has more than 5 MiB.</exception>
+    /// <exception cref="ArgumentException">The payload exceeds 5 MiB, or with several relays <c>broadcast.max-payload</c>.</exception>
     public Task SendAsync<T>(string id, string type, T payload)
     {
         ArgumentException.ThrowIfNullOrEmpty(id);
         ArgumentNullException.ThrowIfNull(type);
-        var json = Serialize(payload);
+        var json = Serialize(type, payload);
         return _session.SubmitAsync((client, _) => client.SendTo(id, type, json));
     }
 
@@ -95,9 +99,14 @@ public sealed class ServerRoom : IAsyncDisposable
         return ValueTask.CompletedTask;
     }
 
-    private byte[] Serialize<T>(T payload) => JsonSerializer.SerializeToUtf8Bytes(payload, _json) is { Length: <= MaxPayloadBytes } json
-        ? json
-        : throw new ArgumentException($"A payload can have {MaxPayloadBytes} bytes of JSON.", nameof(payload));
+    /// <summary>A broadcast that the relay refused would leave a gap, for which the next ones would wait.</summary>
+    private byte[] Serialize<T>(string type, T payload)
+    {
+        var json = JsonSerializer.SerializeToUtf8Bytes(payload, _json);
+        var relayLimit = _session.Read(client => client.MaxMessageBytes) - Encoding.UTF8.GetByteCount(type) - RoomNotices.OverheadBytes;
+        var limit = Math.Min(MaxPayloadBytes, relayLimit);
+        return json.Length <= limit ? json : throw new ArgumentException($"A payload can have {limit} bytes of JSON.", nameof(payload));
+    }
 
     private Task WriteAsync(string key, string value)
     {

@@ -140,6 +140,24 @@ public sealed class ServerRoomTests
     }
 
     [Fact]
+    public async Task A_broadcast_that_is_too_long_for_other_relays_is_refused_and_leaves_no_gap()
+    {
+        const string Config = "hypertoken.broadcast.max-payload = 1 MiB";
+        await using var relay = await TestRelay.StartAsync(TestRelay.Relaxed, config: Config);
+        await using var speaker = await relay.Peer.JoinRoomAsync("room");
+        await using var other = await TestRelay.StartAsync(TestRelay.Relaxed, seed: relay, config: Config);
+        await using var listener = await other.Peer.JoinRoomAsync("room", Recording);
+        await Poll.UntilAsync(() => speaker.MemberCount == 2 && listener.MemberCount == 2, "they have met");
+        await speaker.BroadcastAsync("number", 1);
+
+        await Assert.ThrowsAsync<ArgumentException>(() => speaker.BroadcastAsync("text", new string('x', 2 << 20)));
+        await speaker.BroadcastAsync("number", 2);
+
+        await Poll.UntilAsync(() => Numbers.Count() == 2, "it has both numbers");
+        Assert.Empty(_events.OfType<RoomEvent.Missed>());
+    }
+
+    [Fact]
     public async Task An_actor_is_told_what_happens_in_its_room()
     {
         await using var relay = await TestRelay.StartAsync(TestRelay.Relaxed);

@@ -85,7 +85,7 @@ internal sealed class Greeter(
     {
         jsModule.HasMetRelays = true;
         var notice = ServerNotices.MessageLimit(jsModule.MaxBytes);
-        foreach (var client in own.All.Where(each => each is { UsesJsModule: true, Key: not null }))
+        foreach (var client in own.All.Where(each => each.Key is not null))
             client.Send(notice, Urgency.Certain);
     }
 

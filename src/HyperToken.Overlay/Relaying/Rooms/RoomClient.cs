@@ -52,6 +52,9 @@ internal sealed class RoomClient
     /// <summary>Whether the client is connected, and the relay has admitted it to the room.</summary>
     public bool IsInRoom { get; private set; }
 
+    /// <summary>The length of the longest message that the relay passes on to everybody.</summary>
+    public int MaxMessageBytes { get; private set; } = int.MaxValue;
+
     public RoomView View => _view;
 
     /// <summary>Whether a type has a meaning for relays or for <c>hypertoken.js</c>, so that members cannot broadcast it.</summary>
@@ -91,7 +94,11 @@ internal sealed class RoomClient
         switch (TextOf(message, "fromPeerId") is not null ? null : TextOf(message, "type") ?? "error")
         {
             case "welcome":
+                MaxMessageBytes = message.GetProperty("maxBytes").GetInt32();
                 Enter(message);
+                break;
+            case "relay:relays" when message.TryGetProperty("maxBytes", out var maxBytes):
+                MaxMessageBytes = maxBytes.GetInt32();
                 break;
             case "room:joined" when message.TryGetProperty("member", out var member):
                 Entered(message, member, now);
