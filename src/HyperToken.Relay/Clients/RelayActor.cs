@@ -393,7 +393,8 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
         _batcher.Flush(_now);
         var isRefused = _relay.RemovedUsers.TryRemove(request.User, request.RefuseFor, new RelayTurn(_now, _output));
         var silence = _relay.Homes.Missing.DescribeSilence();
-        var saving = _removals?.SaveAsync(_now) ?? Task.FromResult<string?>(null);
+        var isAtRisk = request.RefuseFor > TimeSpan.Zero && !_relay.Homes.Placement.HasAnyFolder && !_shared.Settings.Relay.Rooms.InMemory;
+        var saving = _removals?.SaveAsync(_now) ?? Task.FromResult(isAtRisk ? $"No relay has a folder. {SaveEchoes.Remedy}" : null);
         _ = saving.PipeTo(Sender, success: failure => new UserRemoved(isRefused, silence, failure));
     }
 

@@ -157,6 +157,18 @@ public sealed class ServerRoomTests
         Assert.Empty(_events.OfType<RoomEvent.Missed>());
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_removal_that_no_folder_has_is_reported_unless_memory_was_chosen(bool inMemory)
+    {
+        await using var relay = await TestRelay.StartAsync(new() { Relay = new() { Rooms = new() { InMemory = inMemory } } });
+
+        var warning = await RoomExtensions.RemoveAsync(relay.Peer, "ann", TimeSpan.FromHours(1));
+
+        Assert.Equal(inMemory ? null : true, warning?.Contains("--room-folder", StringComparison.Ordinal));
+    }
+
     [Fact]
     public async Task An_actor_is_told_what_happens_in_its_room()
     {

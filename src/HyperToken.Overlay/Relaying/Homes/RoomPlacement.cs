@@ -23,6 +23,9 @@ internal sealed class RoomPlacement(PeerId self, RelayProfile own, RemoteRelayLi
     /// <summary>Whether this relay ranks as one with a folder.</summary>
     public bool OffersFolder => own.HasFolder;
 
+    /// <summary>Whether any relay in the view has a folder that works.</summary>
+    public bool HasAnyFolder => own.HasFolder || Others.Any(relay => relay.Profile!.HasFolder);
+
     public ulong ViewHash => Candidates.Aggregate(1UL, (hash, each) => hash + each.Profile.Start);
 
     public IEnumerable<RemoteRelay> Others => relays.All.Where(relay => relay.Profile?.HasRooms == true);

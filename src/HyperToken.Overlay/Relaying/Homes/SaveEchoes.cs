@@ -9,9 +9,10 @@ namespace HyperToken.Overlay.Relaying;
 internal sealed class SaveEchoes(
     RoomSettings settings, RoomList rooms, RoomArchive archive, RoomPlacement placement, RoomHandOver handOver)
 {
-    public const string NoFolder = "No relay has a folder for this room, so a restart of the relays loses the state that it is to keep. "
-        + "Set hypertoken.relay.room.folder (--room-folder FOLDER), or accept that with hypertoken.relay.room.in-memory = on "
-        + "(--rooms-in-memory).";
+    public const string Remedy = "Set hypertoken.relay.room.folder (--room-folder FOLDER), or accept that with "
+        + "hypertoken.relay.room.in-memory = on (--rooms-in-memory).";
+
+    public const string NoFolder = $"No relay has a folder for this room, so a restart of the relays loses its kept state. {Remedy}";
 
     /// <summary>Whether a member was told that <see cref="NoFolder"/> has its room. The host warns, and resets this.</summary>
     public bool HasLackedFolder { get; set; }
