@@ -1,14 +1,13 @@
 // Access checks as pages see them: refusals, tokens that expire, and the lobby.
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
-import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { WebSocket } from 'ws';
 import { released, startRelay, startRelayWith } from '../compat/relay.mjs';
 import { folder, inSeconds, jwt, keyFile } from './jwt.mjs';
 import { Network } from './network.mjs';
-import { connectPair, download, moduleAddress, numbers, Page, until, untilReady, window } from './page.mjs';
+import { connectPair, download, loadGame, numbers, Page, until, untilReady, window } from './page.mjs';
 
 const errorsOf = page => page.details('error').map(({ message }) => message);
 
@@ -250,9 +249,7 @@ test('a page is told of a claim that the relay cannot use', async t => {
 });
 
 test('the game of the docs has a coin although a spectator is first, who can move without errors', async t => {
-    const docs = readFileSync(new URL('../../docs/tutorials/web-page.md', import.meta.url), 'utf8');
-    const [, game] = docs.match(/## Four players[^]*?```js\n([^]*?)```/);
-    const { play } = await import(`data:text/javascript,${encodeURIComponent(game.replace(/http:\S*hypertoken.js/, moduleAddress))}`);
+    const { play } = await loadGame();
     const [relay, coins, errors] = [await startRelay('--jwt-key-file', keyFile), {}, []];
     t.after(() => relay.stop('SIGKILL'));
     async function open(sub, rights) {

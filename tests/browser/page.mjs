@@ -1,4 +1,5 @@
 import { setMaxListeners } from 'node:events';
+import { readFileSync } from 'node:fs';
 import { after } from 'node:test';
 import { WebSocket } from 'ws';
 import { startRelay } from '../compat/relay.mjs';
@@ -44,6 +45,15 @@ export async function until(condition) {
 
 /** Waits until a relay has joined its network. */
 export const untilReady = relay => until(async () => (await fetch(`${relay.ready.clients.replace('ws:', 'http:')}/ready`)).ok);
+
+/** Loads the function that plays the tutorial's game, without the part of its page that needs a browser. */
+export async function loadGame() {
+    const docs = readFileSync(new URL('../../docs/tutorials/web-page.md', import.meta.url), 'utf8');
+    const [, html] = docs.match(/## Four players[^]*?```html\n([^]*?)```/);
+    const script = html.slice(html.indexOf('import '), html.indexOf('const pen')).replace(/http:\S*hypertoken.js/, moduleAddress);
+    const { play } = await import(`data:text/javascript,${encodeURIComponent(`${script} export { play };`)}`);
+    return { html, play };
+}
 
 /** Returns a function that sets the clock of all pages forward, for the length of a test. */
 export function mockClock(test) {

@@ -1,10 +1,9 @@
 // Pages that sleep, go offline and are hidden. The tests set the clock forward instead of waiting.
 import assert from 'node:assert/strict';
-import { readFileSync } from 'node:fs';
 import { after, before, test } from 'node:test';
 import { startRelay, startRelayWith } from '../compat/relay.mjs';
 import { Network, reserveAddress } from './network.mjs';
-import { mockClock, moduleAddress, numbers, Page, until, window } from './page.mjs';
+import { loadGame, mockClock, numbers, Page, until, window } from './page.mjs';
 
 let relay;
 
@@ -194,10 +193,8 @@ test('two pages that return far apart to a restarted relay both see the other le
 });
 
 test('the four players of the docs see each other, although one is late, one sleeps and one reloads', async t => {
-    const docs = readFileSync(new URL('../../docs/tutorials/web-page.md', import.meta.url), 'utf8');
-    const [, game, html] = docs.match(/## Four players[^]*?```js\n([^]*?)```[^]*?```html\n([^]*?)```/);
-    assert.ok((game + html).trim().split('\n').length <= 60);
-    const { play } = await import(`data:text/javascript,${encodeURIComponent(game.replace(/http:\S*hypertoken.js/, moduleAddress))}`);
+    const { html, play } = await loadGame();
+    assert.ok(html.trim().split('\n').length <= 60);
     const [advance, network, screens, players] = [mockClock(t), await Network.to(relay), {}, {}];
     t.after(() => Object.values(players).forEach(({ client }) => client.close()));
     const open = async (name, address = relay.ready.clients) => players[name] = await play(address, name, (all, world) =>
