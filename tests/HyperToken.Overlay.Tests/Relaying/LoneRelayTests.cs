@@ -231,6 +231,31 @@ public sealed class LoneRelayTests
     }
 
     [Fact]
+    public void Broadcasts_from_before_the_relays_have_met_reach_the_pages_on_both_sides()
+    {
+        var other = Start();
+        var far = Enter(other);
+        var unknown = Create(earlier: null);
+        unknown.Side = 1;
+        unknown.Component.Start(_network.Now, hasNetwork: false);
+        var near = Enter(unknown);
+        near.Broadcast();
+        far.Broadcast();
+        Run(10);
+
+        unknown.Side = 0;
+        for (var second = 0; second < 10; second++)
+        {
+            near.Broadcast();
+            far.Broadcast();
+            Run(1);
+        }
+
+        Assert.Equal(Enumerable.Range(1, 11), far.PayloadsBySender[near.Id]);
+        Assert.Equal(Enumerable.Range(1, 11), near.PayloadsBySender[far.Id]);
+    }
+
+    [Fact]
     public void A_page_that_knows_no_provisional_stamps_is_refused()
     {
         var page = new VirtualPage(_network, Start(), new RoomJoinOptions("ROOM")) { IsEarlierVersion = true };
