@@ -3,12 +3,15 @@ import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { after, before, test } from 'node:test';
 import { startRelay } from '../compat/relay.mjs';
-import { reserveAddress } from './network.mjs';
+import { Network, reserveAddress } from './network.mjs';
 import { connectPair, numbers, Page, until } from './page.mjs';
 
 const connections = [];
 const closeListeners = [];
 let shouldDrop = () => false;
+
+/** A page takes its channel for open once it has the statistics. */
+let findPath = () => { };
 
 /** Connects to the one whose description it gets. As in a browser, its channel closes with the other side's. */
 globalThis.RTCPeerConnection = class {
@@ -31,7 +34,10 @@ globalThis.RTCPeerConnection = class {
         queueMicrotask(() => this.#others[0] && this.#channels[0]?.onopen());
     }
 
-    async getStats() { return new Map(); }
+    async getStats() {
+        await findPath();
+        return new Map();
+    }
 
     close() {
         this.#others = [];
@@ -127,4 +133,24 @@ test('in a provisional room, neither a message nor a broadcast overtakes a write
     assert.deepEqual(seen, numbers(10));
     [sender, receiver].forEach(({ client }) => client.close());
     await lone.stop();
+});
+
+test('a message does not overtake a write that has taken the relay while the direct connection was opening', async () => {
+    const found = Promise.withResolvers();
+    const earlier = connections.length;
+    findPath = () => found.promise;
+    const network = await Network.to(relay);
+    const [sender, receiver] = [new Page(network.address, { room: 'OPENING' }), new Page(relay.ready.clients, { room: 'OPENING' })];
+    await Promise.all([sender.client.ready, receiver.client.ready, until(() => closeListeners[earlier] && closeListeners[earlier + 1])]);
+    const seen = [];
+    receiver.client.addEventListener('message', () => seen.push(receiver.client.state.turn));
+
+    network.toRelay.allow(0);
+    sender.client.state.turn = 1;
+    const sent = sender.client.send(receiver.client.id, 'turn');
+    found.resolve();
+    await sent;
+
+    assert.deepEqual(seen, [1]);
+    [sender, receiver].forEach(({ client }) => client.close());
 });

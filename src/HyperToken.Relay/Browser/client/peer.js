@@ -58,6 +58,9 @@ export class Peer {
   #announcedAddress;
   #acknowledgedLog;
   #newest = new Map();
+
+  /** The keys that the page has written while the data channel was opening, and that only the relay has carried. */
+  #relayedKeys = new Set();
   #resumedAt = -Infinity;
   #isBack = false;
   #failure = null;
@@ -121,6 +124,7 @@ export class Peer {
       return rejected(error);
 
     this.greet();
+    this.#pushRelayedWrites();
     return this.link.push(item) ?? rejected(new Error("Too much data is queued for this peer."));
   }
 
@@ -130,7 +134,14 @@ export class Peer {
       return null;
 
     this.#client.scheduleSend(this);
+    this.#pushRelayedWrites();
     return this.link.push(item);
+  }
+
+  /** Notes a write that a later item could overtake. Writes from before the channel's signalling have arrived by the time it opens. */
+  noteWrite(key) {
+    if (this.isMember && this.channel?.isOpen === false)
+      this.#relayedKeys.add(key);
   }
 
   /** Sends the queued items on the data channel. Returns false if the relay has to carry them. */
@@ -283,6 +294,7 @@ export class Peer {
 
   closed(wasOpen) {
     this.channel = null;
+    this.#relayedKeys.clear();
     this.#retryDelay = wasOpen ? 2000 : Math.min(this.#retryDelay * 2, 300_000);
     this.#retryAt = Date.now() + this.#retryDelay;
     if (wasOpen && !this.#failure)
@@ -293,6 +305,15 @@ export class Peer {
   changePath() {
     this.retransmit();
     this.member.emit("path", { id: this.id, path: this.path });
+  }
+
+  #pushRelayedWrites() {
+    if (this.#relayedKeys.size === 0)
+      return;
+
+    const { room, state } = this.#client;
+    this.link.push(JSON.stringify({ state: state.entriesOf([...this.#relayedKeys]), room }));
+    this.#relayedKeys.clear();
   }
 
   #fail(error) {

@@ -171,7 +171,7 @@ export class SharedState {
   }
 
   #write(key, text) {
-    const { closer, id, kept, limits, unsaved } = this.#client;
+    const { closer, id, kept, limits, peers, unsaved } = this.#client;
     closer.signal.throwIfAborted();
     if (!kept.access.mayWrite)
       throw new Error("This client may not write here.");
@@ -185,6 +185,7 @@ export class SharedState {
     limits.check(JSON.stringify([key, text]));
     const stamp = this.#stampFor(key, text);
     this.#sendToPeers([[key, stamp, text]], peer => !peer.isMember || peer.channel?.isOpen);
+    peers.recipients.forEach(peer => peer.noteWrite(key));
     kept.write(key);
     this.#set(key, stamp, text, id, kept.access.user);
     return true;
