@@ -38,7 +38,7 @@ public sealed class RoomDeploymentTests
 
         public Run(ulong seed, bool hasBoard)
         {
-            _network = VirtualNetwork.ForRelays(seed);
+            _network = VirtualNetwork.ForRelays(seed, RoomWorld.LiveSettings);
             _network.TimerResolution = TimeSpan.FromMilliseconds(20);
             _deployment = new RoomDeployment(_network, hasFolders: Chance(70))
             {

@@ -74,7 +74,7 @@ public sealed class RoomFaultTests
 
         public Run(ulong seed, int members, bool hasBoard)
         {
-            Network = VirtualNetwork.ForRelays(seed);
+            Network = VirtualNetwork.ForRelays(seed, RoomWorld.LiveSettings);
             (Network.TimerResolution, _hasFolders) = (TimeSpan.FromMilliseconds(20), Network.Random.Next(2) == 0);
             var relays = Enumerable.Range(0, 3 + (3 * (int)(seed % 4))).Select(_ => Start()).ToArray();
             var writers = Enumerable.Range(0, KeptRooms).Select(Visit).ToList();

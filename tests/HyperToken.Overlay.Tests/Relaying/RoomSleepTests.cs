@@ -48,9 +48,10 @@ public sealed class RoomSleepTests
 
         public Run(ulong seed, int bystanders)
         {
-            Network = VirtualNetwork.ForRelays(seed);
+            Network = VirtualNetwork.ForRelays(seed, RoomWorld.LiveSettings);
             Network.TimerResolution = TimeSpan.FromMilliseconds(20);
             _relays = [.. Enumerable.Range(1, 1 + (int)(seed % 6)).Select(index => Network.Start((ulong)index))];
+            Array.ForEach(_relays, relay => relay.Start());
             Network.RunFor(TimeSpan.FromSeconds(3));
             Pages = [.. Enumerable.Range(0, 5).Select(_ => Enter(Any(_relays)))];
             Network.RunFor(TimeSpan.FromSeconds(2));

@@ -45,7 +45,7 @@ public sealed class RoomStallTests
 
         public Run(ulong seed, bool hasBoard)
         {
-            _network = VirtualNetwork.ForRelays(seed);
+            _network = VirtualNetwork.ForRelays(seed, RoomWorld.LiveSettings);
             _network.TimerResolution = TimeSpan.FromMilliseconds(20);
             _statements = new RelayStatements(_network, _saved);
             _isSlow = Chance(40);

@@ -1,3 +1,4 @@
+using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Relaying;
 using HyperToken.Overlay.Tests.Support;
 
@@ -8,6 +9,13 @@ internal sealed class RoomWorld
 {
     public static readonly TimeSpan Short = TimeSpan.FromSeconds(90), Long = TimeSpan.FromHours(20);
 
+    /// <summary>The settings of a relay without a configuration, including those that its host takes from the peer.</summary>
+    public static readonly RelaySettings LiveSettings = new()
+    {
+        MaxPayloadBytes = new BroadcastSettings().MaxPayloadBytes,
+        MaxUnpackedBytes = new RelaySettings().MaxClientMessageBytes,
+    };
+
     /// <summary>Long enough to notice a crash, and to hand rooms over.</summary>
     private static readonly TimeSpan SettleTime = TimeSpan.FromSeconds(12);
 
@@ -16,7 +24,7 @@ internal sealed class RoomWorld
 
     public RoomWorld(ulong seed = 1)
     {
-        Network = VirtualNetwork.ForRelays(seed);
+        Network = VirtualNetwork.ForRelays(seed, LiveSettings);
         Network.TimerResolution = TimeSpan.FromMilliseconds(100);
     }
 
