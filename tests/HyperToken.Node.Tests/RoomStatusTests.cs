@@ -2,6 +2,7 @@ using System.Net.WebSockets;
 using System.Text.Json;
 using System.Text.RegularExpressions;
 using HyperToken.Node.Status;
+using HyperToken.Node.Tests.Simulate;
 
 namespace HyperToken.Node.Tests;
 
@@ -12,7 +13,10 @@ public sealed class RoomStatusTests
     [Trait("Category", "Slow")]
     public async Task Status_should_show_the_room_of_each_client_and_the_rooms_of_all_relays()
     {
-        using var near = await RunningNode.StartAsync("relay", "--open");
+        // A relay that has run alone before knows at once that it has all rooms.
+        using var folder = new TemporaryFolder();
+        await File.WriteAllTextAsync(Path.Combine(folder.Path, "relay-count.txt"), "1\n");
+        using var near = await RunningNode.StartAsync("relay", "--open", "--room-folder", folder.Path);
         using var far = await RunningNode.StartAsync("relay", "--open", "--join", near.Address);
         Assert.Equal("0 clients", await near.AskAsync("status", "--clients"));
 
@@ -49,7 +53,8 @@ public sealed class RoomStatusTests
         var bytes = new byte[4096];
         var length = (await page.ReceiveAsync(bytes, default)).Count;
         var welcome = JsonElement.Parse(bytes.AsSpan(0, length));
-        var member = new { id = welcome.GetProperty("peerId"), key = welcome.GetProperty("key"), entry = 1, stay = 1, keepState };
+        var id = welcome.GetProperty("peerId");
+        var member = new { id, key = welcome.GetProperty("key"), entry = 1, stay = 1, keepState, knowsProvisional = true };
         await SendAsync(page, new { type = "room:join", roomCode, create = true, member });
         return page;
     }

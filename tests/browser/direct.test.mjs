@@ -3,12 +3,15 @@ import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { after, before, test } from 'node:test';
 import { startRelay } from '../compat/relay.mjs';
-import { reserveAddress } from './network.mjs';
-import { connectPair, Page, until } from './page.mjs';
+import { Network, reserveAddress } from './network.mjs';
+import { connectPair, numbers, Page, until } from './page.mjs';
 
 const connections = [];
 const closeListeners = [];
 let shouldDrop = () => false;
+
+/** A page takes its channel for open once it has the statistics. */
+let findPath = () => { };
 
 /** Connects to the one whose description it gets. As in a browser, its channel closes with the other side's. */
 globalThis.RTCPeerConnection = class {
@@ -31,7 +34,10 @@ globalThis.RTCPeerConnection = class {
         queueMicrotask(() => this.#others[0] && this.#channels[0]?.onopen());
     }
 
-    async getStats() { return new Map(); }
+    async getStats() {
+        await findPath();
+        return new Map();
+    }
 
     close() {
         this.#others = [];
@@ -109,27 +115,42 @@ test('a page that closes its client still says everything', async () => {
     assert.deepEqual([other.payloads('long'), other.payloads('last')], [[text], [null]]);
 });
 
-test('at a lone relay, the default of an earlier module stays provisional in the page that gets it directly', async () => {
-    class EarlierSocket extends WebSocket {
-        send(text) { super.send(text.replace(',"knowsProvisional":true', '')); }
+test('in a provisional room, neither a message nor a broadcast overtakes a write', async () => {
+    const lone = await startRelay('--join', (await reserveAddress()).address);
+    const [sender, receiver] = [new Page(lone.ready.clients, { room: 'LONE' }), new Page(lone.ready.clients, { room: 'LONE' })];
+    await Promise.all([sender.client.ready, receiver.client.ready]);
+    await sender.until(() => sender.client.peers.get(receiver.client.id)?.path === 'direct');
+    await sender.client.send(receiver.client.id, 'hello');
+    const seen = [];
+    receiver.client.addEventListener('message', () => seen.push(receiver.client.state.turn));
+
+    for (const turn of numbers(10)) {
+        sender.client.state.turn = turn;
+        await (turn % 2 === 0 ? sender.client.send(receiver.client.id, 'turn') : sender.client.broadcast('turn'));
+        await until(() => seen.length > turn);
     }
 
-    const down = await reserveAddress();
-    const lone = await startRelay('--join', down.address);
-    const owner = new Page(relay.ready.clients, { room: 'LONE' });
-    const earlier = new Page(lone.ready.clients, { room: 'LONE', WebSocket: EarlierSocket });
-    const current = new Page(lone.ready.clients, { room: 'LONE', relays: [down.address] });
-    await Promise.all([owner, earlier, current].map(({ client }) => client.ready));
-    owner.client.state.score = 41;
-    await earlier.until(() => earlier.client.peers.get(current.client.id)?.path === 'direct');
+    assert.deepEqual(seen, numbers(10));
+    [sender, receiver].forEach(({ client }) => client.close());
+    await lone.stop();
+});
 
-    earlier.client.state.score ??= 0;
-    await current.until(() => current.client.state.score === 0);
-    earlier.client.close();
-    await lone.stop('SIGKILL');
-    down.leadTo(relay);
+test('a message does not overtake a write that has taken the relay while the direct connection was opening', async () => {
+    const found = Promise.withResolvers();
+    const earlier = connections.length;
+    findPath = () => found.promise;
+    const network = await Network.to(relay);
+    const [sender, receiver] = [new Page(network.address, { room: 'OPENING' }), new Page(relay.ready.clients, { room: 'OPENING' })];
+    await Promise.all([sender.client.ready, receiver.client.ready, until(() => closeListeners[earlier] && closeListeners[earlier + 1])]);
+    const seen = [];
+    receiver.client.addEventListener('message', () => seen.push(receiver.client.state.turn));
 
-    await until(() => current.client.state.score === owner.client.state.score);
-    assert.equal(owner.client.state.score, 41);
-    [owner, current].forEach(({ client }) => client.close());
+    network.toRelay.allow(0);
+    sender.client.state.turn = 1;
+    const sent = sender.client.send(receiver.client.id, 'turn');
+    found.resolve();
+    await sent;
+
+    assert.deepEqual(seen, [1]);
+    [sender, receiver].forEach(({ client }) => client.close());
 });

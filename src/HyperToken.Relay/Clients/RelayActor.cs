@@ -76,10 +76,14 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
         Address = RelayAddress.Of(_shared.Settings.Relay, _shared.Peer, _shared.Settings.ClientPath),
         MaxPayloadBytes = _shared.Peer.Settings.Peer.Broadcast.MaxPayloadBytes,
         MaxUnpackedBytes = Math.Max(_shared.Settings.Relay.MaxUnpackedBytes, _shared.Settings.MaxMessageBytes),
+        MaxClientMessageBytes = _shared.Settings.MaxMessageBytes,
         RateLimit = _shared.Settings.MessageLimit is { } limit ? (limit.MaxMessages, limit.Window) : null,
         FolderPath = _shared.Settings.RoomFolder,
         Region = _shared.Peer.Contact.Region,
     };
+
+    private Instant NextDeadline => Instant.EarliestOf(
+        _relay.NextDeadline, _batcher.NextDeadline, _lifeCycle.NextDeadline, _roomStore?.NextDeadline ?? Instant.Never, _maintenanceAt);
 
     public static Props Props(SharedRelayState shared) =>
         Akka.Actor.Props.Create<RelayActor>(shared).WithDeploy(Deploy.Local).WithDispatcher(HyperTokenSettings.Dispatcher);
@@ -95,6 +99,7 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
         _relayCount?.Load();
         SynchronizeRemovals(_shared.Clock.Now);
         _relay.IsAlone = !_shared.Peer.Connections.HasLinks;
+        _relay.AdmitsRelays = _shared.Peer.Settings.ChecksPeers || _shared.Peer.Settings.IsOpen;
         var isLinkedOrJoining = !_relay.IsAlone || _shared.IsJoining;
         _relay.SetJoining(_shared.IsJoining, _shared.Clock.Now);
         _relay.Start(_shared.Clock.Now, hasNetwork: isLinkedOrJoining);
@@ -201,6 +206,9 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
                 _relay.Advance(_now, _output);
                 StopWaitingIfDue();
                 RunMaintenance();
+                if (_roomStore?.NextDeadline <= _now)
+                    _roomStore.SaveSoon(_now);
+
                 break;
             case ListClients:
                 var asker = Sender;
@@ -254,7 +262,7 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
         if (_lifeCycle.MayStop && _connections.Count == 0)
             Leave();
         else
-            _timer.Arm(Instant.EarliestOf(_relay.NextDeadline, _batcher.NextDeadline, _lifeCycle.NextDeadline, _maintenanceAt));
+            _timer.Arm(NextDeadline);
     }
 
     private static bool IsMessage(IClientEvent clientEvent) => clientEvent is Received or Validated or LocalConnection.Submitted;
@@ -385,7 +393,8 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
         _batcher.Flush(_now);
         var isRefused = _relay.RemovedUsers.TryRemove(request.User, request.RefuseFor, new RelayTurn(_now, _output));
         var silence = _relay.Homes.Missing.DescribeSilence();
-        var saving = _removals?.SaveAsync(_now) ?? Task.FromResult<string?>(null);
+        var isAtRisk = request.RefuseFor > TimeSpan.Zero && !_relay.Homes.Placement.HasAnyFolder && !_shared.Settings.Relay.Rooms.InMemory;
+        var saving = _removals?.SaveAsync(_now) ?? Task.FromResult(isAtRisk ? $"No relay has a folder. {SaveEchoes.Remedy}" : null);
         _ = saving.PipeTo(Sender, success: failure => new UserRemoved(isRefused, silence, failure));
     }
 

@@ -30,6 +30,8 @@ public sealed class RoomSleepTests
                 run.Pages.Where(other => other != page),
                 other => Assert.Equal(Enumerable.Range(1, other.Broadcasts), page.PayloadsBySender.GetValueOrDefault(other.Id) ?? []));
         }
+
+        run.Board.AssertEventsWereMutualAndLeave();
     }
 
     private static bool IsActive(VirtualPage page) => !page.IsAsleep && page.Client.IsInRoom;
@@ -46,9 +48,10 @@ public sealed class RoomSleepTests
 
         public Run(ulong seed, int bystanders)
         {
-            Network = VirtualNetwork.ForRelays(seed);
+            Network = VirtualNetwork.ForRelays(seed, RoomWorld.LiveSettings);
             Network.TimerResolution = TimeSpan.FromMilliseconds(20);
             _relays = [.. Enumerable.Range(1, 1 + (int)(seed % 6)).Select(index => Network.Start((ulong)index))];
+            Array.ForEach(_relays, relay => relay.Start());
             Network.RunFor(TimeSpan.FromSeconds(3));
             Pages = [.. Enumerable.Range(0, 5).Select(_ => Enter(Any(_relays)))];
             Network.RunFor(TimeSpan.FromSeconds(2));
@@ -58,10 +61,13 @@ public sealed class RoomSleepTests
                 Enter(_relays[0], new ClientTraits { IsInProcess = true });
 
             Network.RunFor(TimeSpan.FromSeconds(2));
+            Board = new DrawingBoard(Network);
             Network.LossPercent = 2 * Network.Random.Next(2);
         }
 
         public VirtualNetwork Network { get; }
+
+        public DrawingBoard Board { get; }
 
         public VirtualPage[] Pages { get; }
 

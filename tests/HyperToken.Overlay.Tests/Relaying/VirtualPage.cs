@@ -41,8 +41,14 @@ internal sealed class VirtualPage : IRoomClientOutput
     /// <summary>The application's answer to each request for a room.</summary>
     public RoomPermit? Permit { get; init; }
 
-    /// <summary>Whether it stamps every write with its clock, as an earlier <c>hypertoken.js</c> does.</summary>
+    /// <summary>Whether it does not declare that it knows provisional stamps.</summary>
     public bool IsEarlierVersion { get; init; }
+
+    /// <summary>Whether it sends its data to each member that joins, as the tutorial teaches.</summary>
+    public bool IntroducesItself { get; init; }
+
+    /// <summary>The members whose data it has. It drops the data of one that leaves, and ignores that of one that has not joined.</summary>
+    public HashSet<string> Introduced { get; } = [];
 
     /// <summary>How far its clock is ahead.</summary>
     public TimeSpan ClockError { get; init; }
@@ -57,6 +63,9 @@ internal sealed class VirtualPage : IRoomClientOutput
 
     /// <summary>The arrivals, changes, departures, losses and refusals that the page was notified of.</summary>
     public List<string> Events { get; } = [];
+
+    /// <summary>The number of its echoes from <see cref="AskIfSaved"/> that have returned.</summary>
+    public int SaveEchoes { get; private set; }
 
     /// <summary>The state when it first entered.</summary>
     public string? FirstState { get; private set; }
@@ -141,7 +150,7 @@ internal sealed class VirtualPage : IRoomClientOutput
         Client.Broadcast("number", Encoding.UTF8.GetBytes($"{++Broadcasts},\"padding\":\"{new string('x', padding)}\""), _network.Now);
 
     public void Write(string key, string value) =>
-        Assert.True(Client.TryWrite(key, value, _network.Now.ToDate(DateTimeOffset.UnixEpoch) + ClockError));
+        Assert.True(Client.TryWrite(key, value, _network.Now.ToDate(DateTimeOffset.UnixEpoch) + ClockError, _network.Now));
 
     /// <summary>Writes its next turn to a key of its own, and then tells another page.</summary>
     public void Announce(VirtualPage receiver)
@@ -149,6 +158,10 @@ internal sealed class VirtualPage : IRoomClientOutput
         Write(Id, $"{++Turn}");
         Client.SendTo(receiver.Id, "turn", Encoding.UTF8.GetBytes($"{Turn}"));
     }
+
+    /// <summary>Sends the echo for which <c>saved()</c> waits.</summary>
+    public void AskIfSaved() => Send(Encoding.UTF8.GetBytes(
+        $$$"""{"type":"p2p","targetPeerId":"{{{AtRelay.Id}}}","payload":{"type":"hypertoken:echo","number":1,"save":"now"}}"""));
 
     /// <summary>Does what <c>state.key ??= value</c> does.</summary>
     public void FillIn(string key, string value)
@@ -181,14 +194,22 @@ internal sealed class VirtualPage : IRoomClientOutput
     {
         if (type == "turn")
             Announcements.Add((from, payload.GetInt32(), int.Parse(View.State.Find(from)?.Value ?? "0")));
+        else if (type == "introduction")
+            Introduced.UnionWith(View.Peers.Keys.Where(id => id == from));
         else
             (PayloadsBySender.GetValueOrDefault(from) ?? (PayloadsBySender[from] = [])).Add(payload.GetInt32());
     }
 
     void IRoomClientOutput.Missed(string from, ulong count) => Events.Add($"missed {count}");
 
-    void IRoomClientOutput.PeerChanged(KnownPeer? before, KnownPeer? now) =>
+    void IRoomClientOutput.PeerChanged(KnownPeer? before, KnownPeer? now)
+    {
         Events.Add(now is null ? $"left {before!.Id}" : $"{(before is null ? "joined" : "changed")} {now.Id}");
+        if (now is null)
+            Introduced.Remove(before!.Id);
+        else if (before is null && IntroducesItself)
+            Client.SendTo(now.Id, "introduction", "null"u8);
+    }
 
     void IRoomClientOutput.StateChanged(string key, string value, string? from, string? user)
     {
@@ -241,6 +262,8 @@ internal sealed class VirtualPage : IRoomClientOutput
             _page.Received++;
             if (message.Span.SequenceEqual("""{"type":"relay:move"}"""u8))
                 _page.AskedToMove?.Invoke();
+            else if (message.Span.IndexOf("\"save\":\"now\""u8) >= 0)
+                _page.SaveEchoes++;
             else if (Socket is null)
                 _page.Client.Receive(message, Relay.Now);
             else

@@ -48,7 +48,8 @@ public sealed class ValidatedContentTests : IAsyncLifetime
         Assert.Equal((3, 3), (CountOf(ValidationOutcome.Accepted), CountOf(ValidationOutcome.Rejected)));
 
         using var moved = await other.OpenAsync($"{Pages.Module}room");
-        var member = new { id = page.Id, key = page.Welcome.GetProperty("key"), entry = 2, stay = 1, at = new { } };
+        var key = page.Welcome.GetProperty("key");
+        var member = new { id = page.Id, key, entry = 2, stay = 1, at = new { }, knowsProvisional = true };
         await moved.SendAsync(JsonSerializer.Serialize(new { type = "room:join", roomCode = "game", member }));
         Assert.Contains("\"heard\":6", await moved.NextWithAsync("room:joined"));
     }
@@ -103,7 +104,7 @@ public sealed class ValidatedContentTests : IAsyncLifetime
 
         // A target does not make a write a direct message. The write of "stale" is older than the room's, and changes nothing.
         await page.SendAsync("""{"type":"room:write","entries":[["round",8e12,"\"junk\""],["score",8e12,"7"],["new",8e12,"\"junk\""]]}""");
-        await page.SendAsync("""{"type":"room:write","targetPeerId":"x","entries":[["owner",1,"\"stale\""],["score",8.1e12,null]]}""");
+        await page.SendAsync("""{"type":"room:write","targetPeerId":"x","entries":[["owner",0.01,"\"stale\""],["score",8.1e12,null]]}""");
 
         var refusal = JsonElement.Parse(await page.NextWithAsync("room:refused"));
         Assert.Equal("No junk.", refusal.GetProperty("message").GetString());

@@ -75,10 +75,20 @@ internal static class RoomNotices
     }
 
     /// <summary>Writes a snapshot of the state, which a member receives just before the response to its room request.</summary>
-    public static ServerMessage StateSnapshot(IEnumerable<StateEntry> entries)
+    /// <param name="entries">The state.</param>
+    /// <param name="firstStamp">The lowest stamp that it has ever had.</param>
+    /// <param name="forgottenStamp">The highest stamp of a deletion that it no longer lists, or 0.</param>
+    public static ServerMessage StateSnapshot(IEnumerable<StateEntry> entries, double firstStamp, double forgottenStamp)
     {
         var writer = new JsonWriter(OverheadBytes);
         writer.WriteEntries("{\"type\":\"room:state\",\"entries\":"u8, entries);
+        if (forgottenStamp > 0)
+        {
+            writer.WriteField(",\"forgotten\":["u8, firstStamp);
+            writer.WriteField(","u8, forgottenStamp);
+            writer.Raw("]"u8);
+        }
+
         return writer.ToMessage();
     }
 
@@ -93,6 +103,15 @@ internal static class RoomNotices
 
         writer.WriteEntries(",\"refused\":"u8, refused.Select(entry => new StateEntry { Key = entry.Key, Stamp = entry.Stamp }));
         writer.WriteEntries(",\"entries\":"u8, valid);
+        return writer.ToMessage();
+    }
+
+    /// <summary>Writes the response to an echo: the relay has the writes before it, but cannot save them.</summary>
+    public static ServerMessage Unsaved(ulong number, string reason)
+    {
+        var writer = new JsonWriter(reason.Length + OverheadBytes);
+        writer.WriteField("{\"type\":\"room:at-risk\",\"number\":"u8, number);
+        writer.WriteField(",\"message\":"u8, reason);
         return writer.ToMessage();
     }
 

@@ -15,6 +15,7 @@ internal sealed class MemberRequests(
     RelaySequencer sequencer,
     JsModuleRequests module,
     OverlaySender overlay,
+    SaveEchoes saves,
     RelayCounters counters)
 {
     public const string RoomIsFull = "The room is full";
@@ -58,10 +59,11 @@ internal sealed class MemberRequests(
         room.TryExtendRetention(member.KeepMs, isOwn: true);
         client.Permit = permit;
         client.ReceivesNews = true;
-        client.ProvisionalStay = isProvisional ? new ProvisionalStay(enter, now.ToDate(module.TimeOrigin)) : null;
+        client.IsProvisional = isProvisional;
         client.LastErasedStamp = LastErasedStampOf(enter, room);
         room.News.NoteNewcomer(client.Audience!);
-        Welcome(client, room, request, hasLeft, lastPostNumber);
+        Welcome(client, room, request, hasLeft, lastPostNumber, now);
+        saves.OnEntered(client);
         if (client.Forwarding != ForwardingRole.None)
             (client.Audience!.Tree ??= new ForwardingTree(rooms.Forwarding)).Add(client, now);
 
@@ -79,6 +81,8 @@ internal sealed class MemberRequests(
     {
         if (message.Type == ForwardingReport.Type && client.Forwarding != ForwardingRole.None)
             return TryHandleReport(client, message, turn.Now);
+        if (saves.TryHandle(client, message, turn.Now))
+            return true;
 
         // Only clients that can become members have a key, with which they prove their id.
         if (client.Key is null || message.Type is not ("room:me" or "room:write"))
@@ -145,7 +149,7 @@ internal sealed class MemberRequests(
         : room?.Members.HasReenteredSince(enter.Id, enter.Number) == true ? "This client has entered again since"
         : null;
 
-    private static void Welcome(RelayClient client, Room room, RoomRequest request, bool hasLeft, ulong? lastPostNumber)
+    private void Welcome(RelayClient client, Room room, RoomRequest request, bool hasLeft, ulong? lastPostNumber, Instant now)
     {
         var enter = request.Entry!;
         foreach (var joined in room.LocalPlainClients.Members.Select(other => other.RoomNotice)
@@ -166,8 +170,8 @@ internal sealed class MemberRequests(
         response.WriteField(",\"hasLeft\":"u8, hasLeft);
         if (lastPostNumber is { } last)
             response.WriteField(",\"heard\":"u8, last);
-        if (enter.KnowsProvisional && client.ProvisionalStay is { } stay)
-            response.WriteField(",\"provisional\":"u8, stay.NewKeyStamp);
+        if (client.IsProvisional)
+            response.WriteField(",\"provisional\":"u8, RoomState.NewKeyStamp(now.ToDate(module.TimeOrigin)));
 
         response.Raw("}"u8);
         response.WriteList(",\"members\":"u8, others.Select(other => (ReadOnlyMemory<byte>)other.Json));
@@ -202,6 +206,10 @@ internal sealed class MemberRequests(
     {
         var enter = request.Entry!;
         var pageChoseRetention = !client.Traits.IsInProcess && request.Permit?.StateRetention is null;
+
+        // It would stamp its defaults by the clock in a provisional room, and so overwrite the real state.
+        if (!enter.KnowsProvisional)
+            return "This copy of hypertoken.js is too old. Replace it with the one that the relay serves";
         if (enter.Profile.Json.Length > MemberMessage.MaxProfileLength)
             return $"'me' can have {MemberMessage.MaxProfileLength} characters of JSON";
         if (pageChoseRetention && RetentionOf(request) > settings.Rooms.MaxKeepState)
@@ -278,14 +286,16 @@ internal sealed class MemberRequests(
             return;
         }
 
-        if (!entries.All(entry => RoomState.IsValid(entry) && RoomState.IsPlausible(entry.Stamp, room.State.LastStamp)))
+        var byValidity = entries.ToLookup(entry => RoomState.IsValid(entry) && RoomState.IsPlausible(entry.Stamp, room.State.LastStamp));
+        if (byValidity.Contains(false))
         {
             counters.Unreadable++;
-            Refuse(client, room, entries, "A value is not JSON, or a stamp is not a valid time.");
-            return;
+            Refuse(client, room, [.. byValidity[false]], "A value is not JSON, or a stamp is not a valid time.");
+            if (!byValidity.Contains(true))
+                return;
         }
 
-        entries = RefuseErased(client, room, entries);
+        entries = RefuseErased(client, room, [.. byValidity[true]]);
         if (client.Traits.IsValidated)
             client.Submission = new WriteSubmission(client, message, entries, room.State);
         else
@@ -295,10 +305,7 @@ internal sealed class MemberRequests(
     private void Apply(RelayClient client, Room room, StateEntry[] entries, ClientMessage message, RelayTurn turn)
     {
         var member = client.Member!;
-        var restamped = client.ProvisionalStay?.Restamp(entries, room.State);
         var (accepted, refused) = room.Write(entries, member.Id, member.User, isOwn: true);
-        if (restamped is { Count: > 0 })
-            ProvisionalStay.CorrectPages(room, restamped);
         if (refused.Count > 0)
             Refuse(client, room, refused, "The state is too large for the room, or for the relay's memory.");
         if (accepted.Count > 0)

@@ -1,3 +1,5 @@
+using System.Globalization;
+using System.Text;
 using System.Text.Json;
 using HyperToken.Overlay.Clients;
 using HyperToken.Overlay.Wire.Messages;
@@ -13,11 +15,15 @@ internal sealed class RoomClient
 {
     private const int MaxKeptBytes = 2 << 20;
 
+    /// <summary>As JSON, so many bytes of entries still fit into a message between relays.</summary>
+    private const int MaxWriteBytes = 64 << 10;
+
     private readonly RoomJoinOptions _joinOptions;
     private readonly IRoomClientOutput _output;
     private readonly Func<ulong> _secrets;
     private readonly RoomView _view;
     private readonly WakeCheck _wake = new();
+    private readonly RecentWrites _recentWrites = new();
     private readonly Queue<(ulong Number, ReadOnlyMemory<byte> Message, Instant At)> _posts = [];
 
     /// <summary>The messages for single clients that wait until this client is in the room again, and has resent its writes.</summary>
@@ -37,7 +43,7 @@ internal sealed class RoomClient
         _joinOptions = joinOptions;
         _output = output;
         _secrets = secrets;
-        _view = new RoomView(output);
+        _view = new RoomView(output, new Reunions(SendReunion));
     }
 
     /// <summary>The member's id. Empty until a relay's first message, the welcome, has arrived.</summary>
@@ -45,6 +51,9 @@ internal sealed class RoomClient
 
     /// <summary>Whether the client is connected, and the relay has admitted it to the room.</summary>
     public bool IsInRoom { get; private set; }
+
+    /// <summary>The length of the longest message that the relay passes on to everybody.</summary>
+    public int MaxMessageBytes { get; private set; } = int.MaxValue;
 
     public RoomView View => _view;
 
@@ -79,10 +88,17 @@ internal sealed class RoomClient
         var message = document.RootElement;
         _lastReceivedAt = IsInRoom ? now : _lastReceivedAt;
         _wake.OnReceived(EchoNumberOf(message), now);
+        if (IsInRoom)
+            _recentWrites.OnConnected(now);
+
         switch (TextOf(message, "fromPeerId") is not null ? null : TextOf(message, "type") ?? "error")
         {
             case "welcome":
+                MaxMessageBytes = message.GetProperty("maxBytes").GetInt32();
                 Enter(message);
+                break;
+            case "relay:relays" when message.TryGetProperty("maxBytes", out var maxBytes):
+                MaxMessageBytes = maxBytes.GetInt32();
                 break;
             case "room:joined" when message.TryGetProperty("member", out var member):
                 Entered(message, member, now);
@@ -144,8 +160,9 @@ internal sealed class RoomClient
     /// <param name="key">The key.</param>
     /// <param name="value">JSON, or empty to delete the key.</param>
     /// <param name="date">The present date, by which concurrent writes are ordered.</param>
+    /// <param name="now">The current time.</param>
     /// <returns>False if the state would be too large.</returns>
-    public bool TryWrite(string key, string value, DateTimeOffset date)
+    public bool TryWrite(string key, string value, DateTimeOffset date, Instant now)
     {
         var state = _view.State;
         var stamp = _view.NewKeyStamp > 0
@@ -156,8 +173,12 @@ internal sealed class RoomClient
             return false;
 
         _view.SetStateEntry(entry, Id, _view.OwnUser);
+        _recentWrites.Add(entry, now);
         if (IsInRoom)
+        {
+            _recentWrites.OnConnected(now);
             SendWrites([entry]);
+        }
 
         return true;
     }
@@ -176,6 +197,9 @@ internal sealed class RoomClient
         && FieldOf(FieldOf(message, "payload"), "number") is { ValueKind: JsonValueKind.Number } number
             ? number.GetUInt64()
             : null;
+
+    private void SendReunion(string id, ulong count) =>
+        SendTo(id, Reunions.MessageType, Encoding.UTF8.GetBytes(count.ToString(CultureInfo.InvariantCulture)));
 
     private void SetFrozen(bool isFrozen)
     {
@@ -237,7 +261,7 @@ internal sealed class RoomClient
         _view.OwnUser = TextOf(member, "user");
 
         // The writes go first, so that no message overtakes them.
-        if (_view.CompleteJoin(response) is [_, ..] entriesRelayLacks)
+        foreach (var entriesRelayLacks in Pagination.Split(_view.CompleteJoin(response, _recentWrites), MaxWriteBytes))
             SendWrites(entriesRelayLacks);
 
         // A relay that does not know this member cannot report what is missing. In that case, skip the broadcasts made more than a

@@ -6,7 +6,7 @@ using static HyperToken.Overlay.Clients.JsonFields;
 namespace HyperToken.Overlay.Relaying;
 
 /// <summary>A <see cref="RoomClient"/>'s view of its room: the other clients, the state, and each author's last sequence number.</summary>
-internal sealed class RoomView(IRoomClientOutput output)
+internal sealed class RoomView(IRoomClientOutput output, Reunions reunions)
 {
     /// <summary>More authors than a relay's history holds, so that no replayed broadcast is delivered twice.</summary>
     private const int MaxAuthors = 20_000;
@@ -19,6 +19,9 @@ internal sealed class RoomView(IRoomClientOutput output)
     private Dictionary<string, (ulong Stay, ulong Last)> _lastByAuthor = [];
     private Dictionary<string, (ulong Stay, ulong Last)> _olderLastByAuthor = [];
     private StateEntry[] _snapshot = [];
+
+    /// <summary>The range of the stamps whose deletions the relay may have forgotten.</summary>
+    private (double First, double Last) _forgotten;
 
     public string OwnId { get; set; } = "";
 
@@ -43,30 +46,28 @@ internal sealed class RoomView(IRoomClientOutput output)
     public void BeginJoin()
     {
         _plainClients.Clear();
+        _forgotten = default;
         _snapshot = [];
     }
 
     /// <summary>Applies the relay's snapshot of the room.</summary>
     /// <returns>The entries of the state that the relay lacks.</returns>
-    public StateEntry[] CompleteJoin(JsonElement response)
+    public StateEntry[] CompleteJoin(JsonElement response, RecentWrites recent)
     {
-        var listed = response.GetProperty("members").EnumerateArray().Select(PeerOf)
-            .Concat(_plainClients.Values).ToArray();
-        foreach (var id in _peers.Keys.Except(listed.Select(peer => peer.Id)).ToArray())
+        JsonElement[] members = [.. response.GetProperty("members").EnumerateArray()];
+        foreach (var id in _peers.Keys.Except(members.Select(member => TextOf(member, "id")!)).Except(_plainClients.Keys).ToArray())
             Remove(id);
-        foreach (var peer in listed)
-            Put(peer);
+        foreach (var member in members)
+            PutMember(member, hasReconnected: true);
+        foreach (var plainClient in _plainClients.Values)
+            Put(plainClient);
 
         Positions ??= [];
         NewKeyStamp = response.GetProperty("member").TryGetProperty("provisional", out var stamp) ? stamp.GetDouble() : 0;
         ApplyHeader(response);
-        var theirs = new RoomState();
-        foreach (var entry in _snapshot)
-            theirs.Set(entry);
-
-        Merge(_snapshot, from: null, user: null);
+        var lacking = MergeSnapshot(recent.ByKey());
         _snapshot = [];
-        return [.. State.Entries.Where(theirs.IsNewer)];
+        return lacking;
     }
 
     /// <summary>Processes a message of the relay about the room.</summary>
@@ -92,6 +93,7 @@ internal sealed class RoomView(IRoomClientOutput output)
                 break;
             case "room:state":
                 _snapshot = MemberMessage.EntriesOf(message.GetProperty("entries"));
+                _forgotten = message.TryGetProperty("forgotten", out var range) ? (range[0].GetDouble(), range[1].GetDouble()) : default;
                 break;
             case "room:letter":
                 ApplyItem(message);
@@ -119,6 +121,33 @@ internal sealed class RoomView(IRoomClientOutput output)
     private static KnownPeer PeerOf(JsonElement member) =>
         new(TextOf(member, "id")!, TextOf(member, "user"), FieldOf(member, "me").GetRawText());
 
+    /// <summary>Returns the entries that the relay lacks. Either side may have forgotten deletions that the other has missed.</summary>
+    private StateEntry[] MergeSnapshot(Dictionary<string, (double Stamp, bool IsDeletion)> recent)
+    {
+        var theirs = _snapshot.ToDictionary(entry => entry.Key);
+        foreach (var entry in State.Entries.Where(IsDeletedAtRelay).ToArray())
+        {
+            State.Remove(entry.Key);
+            if (entry.Value.Length > 0)
+                output.StateChanged(entry.Key, "", from: null, user: null);
+        }
+
+        var byDeletedHere = _snapshot.ToLookup(IsDeletedHere);
+        StateEntry[] lacking =
+        [
+            .. byDeletedHere[true].Select(entry => new StateEntry { Key = entry.Key, Stamp = recent[entry.Key].Stamp }),
+            .. State.Entries.Where(entry => RoomState.Replaces(entry, theirs.GetValueOrDefault(entry.Key))),
+        ];
+        Merge([.. byDeletedHere[false]], from: null, user: null);
+        return lacking;
+
+        bool IsDeletedAtRelay(StateEntry entry) => entry.Stamp >= _forgotten.First && entry.Stamp <= _forgotten.Last
+            && !theirs.ContainsKey(entry.Key) && !recent.ContainsKey(entry.Key);
+
+        bool IsDeletedHere(StateEntry entry) =>
+            State.Find(entry.Key) is null && recent.TryGetValue(entry.Key, out var own) && own.IsDeletion && own.Stamp > entry.Stamp;
+    }
+
     private void ApplyHeader(JsonElement message)
     {
         if (message.TryGetProperty("size", out var size))
@@ -142,7 +171,7 @@ internal sealed class RoomView(IRoomClientOutput output)
         var user = TextOf(item, "user");
         var post = PairOf(FieldOf(item, "post"));
         if (item.TryGetProperty("id", out _))
-            Put(PeerOf(item));
+            PutMember(item, hasReconnected: false);
         else if (TextOf(item, "left") is { } id)
             Remove(id);
         else if (item.TryGetProperty("entries", out var entries))
@@ -160,7 +189,11 @@ internal sealed class RoomView(IRoomClientOutput output)
         var type = TextOf(message, "type");
         var payload = FieldOf(message, "payload");
         var isBroadcast = string.IsNullOrEmpty(TextOf(message, "targetPeerId"));
-        if (!isBroadcast && type == "p2p")
+        if (!isBroadcast && type == "p2p" && TextOf(payload, "type") == Reunions.MessageType)
+        {
+            OnReunion(from, FieldOf(payload, "payload"));
+        }
+        else if (!isBroadcast && type == "p2p")
         {
             Deliver(payload);
         }
@@ -229,6 +262,31 @@ internal sealed class RoomView(IRoomClientOutput output)
         }
 
         output.Failed(TextOf(refusal, "message")!);
+    }
+
+    private void OnReunion(string from, JsonElement count)
+    {
+        if (count.ValueKind == JsonValueKind.Number && count.TryGetUInt64(out var number) && reunions.OnCount(from, number)
+            && _peers.TryGetValue(from, out var peer))
+        {
+            Remove(from);
+            Put(peer);
+        }
+    }
+
+    private void PutMember(JsonElement member, bool hasReconnected)
+    {
+        var peer = PeerOf(member);
+        var address = TextOf(member, "address") ?? peer.Id;
+        if (peer.Id == OwnId)
+            return;
+
+        if (!_peers.ContainsKey(peer.Id))
+            reunions.OnJoined(peer.Id, address);
+        else if (reunions.OnListedAgain(peer.Id, address, hasReconnected))
+            Remove(peer.Id);
+
+        Put(peer);
     }
 
     private void Put(KnownPeer peer)

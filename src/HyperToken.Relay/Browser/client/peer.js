@@ -5,7 +5,7 @@ import { Link } from "./link.js";
 import { payloadOf, withUser } from "./payloads.js";
 import { Member } from "./presence.js";
 import { PendingRequests } from "./pending-requests.js";
-import { rejected, ignore, MAX_PIECE, DEFAULT_TIMEOUT, randomText, RELAY_FRAME, toBase64, toPeer, VERSION } from "./shared.js";
+import { rejected, ignore, MAX_PIECE, DEFAULT_TIMEOUT, randomText, toBase64, toPeer, VERSION } from "./shared.js";
 
 const MAX_NEWEST_TYPES = 1000;
 
@@ -58,6 +58,9 @@ export class Peer {
   #announcedAddress;
   #acknowledgedLog;
   #newest = new Map();
+
+  /** The keys that the page has written while the data channel was opening, and that only the relay has carried. */
+  #relayedKeys = new Set();
   #resumedAt = -Infinity;
   #isBack = false;
   #failure = null;
@@ -115,10 +118,13 @@ export class Peer {
   }
 
   push(item) {
-    if (this.#failure)
-      return rejected(this.#failure);
+    // The link splits a long item, so only its pieces have to pass the relay.
+    const error = this.#failure ?? this.#client.limits.errorFor(item.slice(0, MAX_PIECE));
+    if (error)
+      return rejected(error);
 
     this.greet();
+    this.#pushRelayedWrites();
     return this.link.push(item) ?? rejected(new Error("Too much data is queued for this peer."));
   }
 
@@ -128,7 +134,14 @@ export class Peer {
       return null;
 
     this.#client.scheduleSend(this);
+    this.#pushRelayedWrites();
     return this.link.push(item);
+  }
+
+  /** Notes a write that a later item could overtake. Writes from before the channel's signalling have arrived by the time it opens. */
+  noteWrite(key) {
+    if (this.isMember && this.channel?.isOpen === false)
+      this.#relayedKeys.add(key);
   }
 
   /** Sends the queued items on the data channel. Returns false if the relay has to carry them. */
@@ -253,7 +266,7 @@ export class Peer {
       this.link.push(JSON.stringify({ bye }));
 
     this.link.repeat();
-    for (let frame; (frame = this.link.next(RELAY_FRAME, Infinity));)
+    for (let frame; (frame = this.link.next(this.#client.limits.frameLength, Infinity));)
       yield toPeer(this.address, frame);
   }
 
@@ -281,6 +294,7 @@ export class Peer {
 
   closed(wasOpen) {
     this.channel = null;
+    this.#relayedKeys.clear();
     this.#retryDelay = wasOpen ? 2000 : Math.min(this.#retryDelay * 2, 300_000);
     this.#retryAt = Date.now() + this.#retryDelay;
     if (wasOpen && !this.#failure)
@@ -291,6 +305,15 @@ export class Peer {
   changePath() {
     this.retransmit();
     this.member.emit("path", { id: this.id, path: this.path });
+  }
+
+  #pushRelayedWrites() {
+    if (this.#relayedKeys.size === 0)
+      return;
+
+    const { room, state } = this.#client;
+    this.link.push(JSON.stringify({ state: state.entriesOf([...this.#relayedKeys]), room }));
+    this.#relayedKeys.clear();
   }
 
   #fail(error) {
@@ -341,6 +364,8 @@ export class Peer {
         peers.forget(this, true);
       else if (bye.room === room)
         bye.mayReturn ? peers.makeDormant(this) : peers.part(this);
+    } else if (item.reunion) {
+      this.#client.reunions.receive(this.id, item.reunion, false);
     } else if (item.ask) {
       this.#handleRequest(item);
     } else if (item.answer) {

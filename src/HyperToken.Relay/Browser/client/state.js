@@ -1,7 +1,8 @@
-import { readFrozen, withUser } from "./payloads.js";
+import { readFrozen, withUser, writeJson } from "./payloads.js";
 import { DEFAULT_TIMEOUT, stampAfter } from "./shared.js";
 
 const MAX_STATE = 256 << 10;
+const MAX_VALUE_DEPTH = 512;
 const MAX_DELETED = 1000;
 
 /**
@@ -17,11 +18,15 @@ export class SharedState {
   #entries = new Map();
   #size = 0;
   #lastStamp = 0;
+  #isPruningDue = false;
+
+  /** A relay with too many deleted keys forgets the oldest. With a lower stamp, a deletion would be forgotten before it has spread. */
+  #lowestDeletionStamp = 0;
   #fetching = null;
   #hasFetched = false;
 
   values = new Proxy(this.#values, {
-    set: (_, key, value) => this.#write(key, JSON.stringify(value) ?? null),
+    set: (_, key, value) => this.#write(key, writeJson(value, MAX_VALUE_DEPTH) ?? null),
     deleteProperty: (_, key) => !(key in this.#values) || this.#write(key, null),
     defineProperty: () => false,
   });
@@ -45,6 +50,7 @@ export class SharedState {
     keys.forEach(key => delete this.#values[key]);
     this.#entries.clear();
     this.#size = 0;
+    this.#lowestDeletionStamp = 0;
     this.#fetching = null;
     this.#hasFetched = false;
     this.#client.unsaved.abandon(new Error("This client has left the room before a relay confirmed its writes."));
@@ -62,10 +68,6 @@ export class SharedState {
       peer.member.digest = -1;
       return;
     }
-
-    // A member with an earlier module stamps by its clock even in a provisional room. Its relay sends the write with the right stamp.
-    if (peer.isMember && this.#client.kept.newKeyStamp)
-      return;
 
     for (const [key, stamp, text] of this.#client.requiresAuth ? [] : writes) {
       // Allow twice the limit, because members that write at the same time can exceed it together.
@@ -90,17 +92,36 @@ export class SharedState {
       this.#sendToPeers(entries, peer => !peer.isMember);
   }
 
-  /** Merges the relay's snapshot, and sends the entries that it lacks. A read-only client rolls those entries back instead. */
-  compare(entries) {
-    const { kept } = this.#client;
+  /**
+   * Merges the relay's snapshot, and sends the entries that it lacks. A read-only client rolls those entries back instead. If the relay has
+   * forgotten deletions, `forgotten` has the range of their values' stamps: a key from that time is missing there because it was deleted.
+   */
+  compare({ entries = [], forgotten = [0, 0] }) {
+    const [first, last] = forgotten;
+    const { kept, unsaved } = this.#client;
     const remote = new Map(entries.map(([key, ...entry]) => [key, entry]));
     const own = this.all.filter(([key, stamp, text]) => isNewer(stamp, text, remote.get(key)));
-    if (kept.access.mayWrite)
-      own.forEach(([key]) => kept.write(key));
-    else
-      this.rollBack(own, entries);
-
+    const isObsolete = (key, stamp) => !kept.access.mayWrite || stamp >= first && stamp <= last && !remote.has(key) && !unsaved.has(key);
+    const obsolete = own.filter(([key, stamp]) => isObsolete(key, stamp));
+    own.filter(([key, stamp]) => !isObsolete(key, stamp)).forEach(([key]) => kept.write(key));
+    this.rollBack(obsolete, entries);
     this.mergeFromRelay(entries);
+    this.pruneDeletions();
+  }
+
+  /** Forgets all but the latest deletions. The client's own stay until they are saved, because it may have to send them again. */
+  pruneDeletions() {
+    if (!this.#isPruningDue)
+      return;
+
+    const deletions = this.all.filter(([, , text]) => text === null);
+    const surplus = deletions.splice(0, deletions.length - MAX_DELETED);
+    const saved = surplus.filter(([key]) => !this.#client.unsaved.has(key));
+    saved.forEach(([key]) => this.#entries.delete(key));
+    this.#isPruningDue = saved.length < surplus.length;
+
+    const stamps = deletions.map(([, stamp]) => stamp).sort((one, other) => one - other);
+    this.#lowestDeletionStamp = stamps.length < MAX_DELETED ? 0 : stamps[MAX_DELETED / 2];
   }
 
   /** Undoes writes that the relay has refused, unless they are overwritten already. */
@@ -150,7 +171,7 @@ export class SharedState {
   }
 
   #write(key, text) {
-    const { closer, id, kept } = this.#client;
+    const { closer, id, kept, limits, peers, unsaved } = this.#client;
     closer.signal.throwIfAborted();
     if (!kept.access.mayWrite)
       throw new Error("This client may not write here.");
@@ -158,9 +179,13 @@ export class SharedState {
       throw new TypeError("The keys of the state are texts.");
     if (this.#sizeWith(key, text) > Math.max(MAX_STATE, this.#size))
       throw new RangeError(`The state of a room can have ${MAX_STATE} characters of JSON.`);
+    if (unsaved.isFull)
+      throw new RangeError("Too many writes are queued for the relay.");
 
+    limits.check(JSON.stringify([key, text]));
     const stamp = this.#stampFor(key, text);
     this.#sendToPeers([[key, stamp, text]], peer => !peer.isMember || peer.channel?.isOpen);
+    peers.recipients.forEach(peer => peer.noteWrite(key));
     kept.write(key);
     this.#set(key, stamp, text, id, kept.access.user);
     return true;
@@ -180,10 +205,7 @@ export class SharedState {
     if (!known)
       return newKeyStamp;
 
-    // A relay with too many deleted keys forgets the oldest. With its key's old stamp, a deletion would be forgotten before it has spread.
-    const deletions = text === null ? this.all.filter(entry => entry[2] === null).map(([, stamp]) => stamp) : [];
-    const lowest = deletions.length < MAX_DELETED ? 0 : deletions.sort((one, other) => one - other)[MAX_DELETED / 2];
-    return Math.max(known[0], lowest) * (1 + Number.EPSILON);
+    return Math.max(known[0], text === null ? this.#lowestDeletionStamp : 0) * (1 + Number.EPSILON);
   }
 
   #sendToPeers(state, isRecipient) {
@@ -207,7 +229,7 @@ export class SharedState {
     this.#entries.set(key, [stamp, text]);
     if (text === null) {
       delete this.#values[key];
-      this.all.filter(entry => entry[2] === null).slice(0, -MAX_DELETED).forEach(([old]) => this.#entries.delete(old));
+      this.#isPruningDue = true;
     } else {
       this.#values[key] = value;
     }
