@@ -6,8 +6,7 @@ namespace HyperToken.Node.Tests;
 public sealed class TimeWithoutUnitTests
 {
     [Theory]
-    [InlineData("hypertoken.log.keep-for", 3600, "3.6 s")]
-    [InlineData("hypertoken.log.keep-for", 31_536_000, "8.76 h")]
+    [InlineData("hypertoken.relay.ice.turn-lifetime", 31_536_000, "8.76 h")]
     [InlineData("hypertoken.log.confirm-timeout", 3600, "3.6 s")]
     [InlineData("hypertoken.kademlia.query-timeout", 2, "2 ms")]
     [InlineData("hypertoken.supernode.min-uptime", 600, "600 ms")]
@@ -30,13 +29,26 @@ public sealed class TimeWithoutUnitTests
     [InlineData("hypertoken.kademlia.k", "8")]
     public void A_plausible_value_should_get_no_warning(string setting, string value) => Assert.Empty(Read(setting, value).Warnings);
 
+    [Theory]
+    [InlineData("hypertoken.log.keep-for")]
+    [InlineData("hypertoken.broadcast.repair.window")]
+    [InlineData("hypertoken.relay.room.max-keep-state")]
+    public async Task A_retention_in_a_file_should_be_refused(string setting)
+    {
+        using var file = new TemporaryFile($"{setting} = 86400");
+
+        var refusal = await Verb.RefusalOfAsync(["relay", "--listen", "127.0.0.1:0", "--config", file.Path]);
+
+        Assert.Contains("is '86400', without a unit", refusal);
+    }
+
     [Fact]
     [Trait("Category", "Slow")]
     public async Task A_peer_should_warn_once_of_each_source_and_show_its_retention()
     {
         using var folder = new Simulate.TemporaryFolder();
         var log = JsonSerializer.Serialize(Path.Combine(folder.Path, "log.db"));
-        using var file = new TemporaryFile($"hypertoken.log {{ path = {log}, keep-for = 3600 }}");
+        using var file = new TemporaryFile($"hypertoken.log {{ path = {log}, keep-for = 3600 ms, confirm-timeout = 3600 }}");
         var (variables, admin) = (new Dictionary<string, string> { ["HYPERTOKEN__LOG__GAP_TIMEOUT"] = "120" }, $"127.0.0.1:{Ports.Free()}");
 
         using var node = NodeProcess.StartWith(variables, "peer", "--listen", "127.0.0.1:0", "--admin", admin, "--config", file.Path);
@@ -49,7 +61,7 @@ public sealed class TimeWithoutUnitTests
         Assert.Collection(
             node.ErrorLines.Where(line => line.Contains("without a unit", StringComparison.Ordinal)),
             line => Assert.Contains("HYPERTOKEN__LOG__GAP_TIMEOUT is 120", line),
-            line => Assert.Contains($"{file.Path}: hypertoken.log.keep-for is 3600", line));
+            line => Assert.Contains($"{file.Path}: hypertoken.log.confirm-timeout is 3600", line));
     }
 
     [Theory]

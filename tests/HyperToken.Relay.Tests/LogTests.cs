@@ -122,9 +122,9 @@ public sealed class LogTests : TestKit
     {
         await using var server = await RelayServer.StartAsync(new IPEndPoint(IPAddress.Loopback, 0));
         await using var peer = await StartPeerAsync();
-        var settings = ClientSettings.Create("hypertoken.relay.room.max-keep-state = 3600");
+        var settings = ClientSettings.Create("hypertoken.relay.resume-limit = 3600");
 
-        await EventFilter.Warning(contains: "max-keep-state is 3600 without").ExpectOneAsync(() => server.ServeAsync(peer, settings));
+        await EventFilter.Warning(contains: "resume-limit is 3600 without").ExpectOneAsync(() => server.ServeAsync(peer, settings));
     }
 
     [Fact]

@@ -8,6 +8,10 @@ namespace HyperToken.Configuration;
 /// <summary>Finds durations without a unit. HOCON reads them as milliseconds, and most people mean seconds.</summary>
 internal sealed class UnitlessDurations
 {
+    /// <summary>These are refused instead, by <see cref="SettingsReader.Retention"/>.</summary>
+    private static readonly string[] Retentions =
+        ["hypertoken.log.keep-for", "hypertoken.broadcast.repair.window", "hypertoken.relay.room.max-keep-state"];
+
     private readonly Dictionary<string, TimeSpan> _defaults = [];
 
     /// <param name="reference">The defaults, which show which settings are durations.</param>
@@ -20,7 +24,7 @@ internal sealed class UnitlessDurations
     /// <summary>Returns the durations without a unit that are implausible as milliseconds.</summary>
     public IEnumerable<UnitlessDuration> FindIn(Config config)
     {
-        foreach (var (path, defaultValue) in _defaults)
+        foreach (var (path, defaultValue) in _defaults.ExceptBy(Retentions, each => each.Key))
         {
             if (config.GetValue(path) is { } value && value.IsString()
                 && double.TryParse(value.GetString(), CultureInfo.InvariantCulture, out var number) && IsImplausible(number, defaultValue))
