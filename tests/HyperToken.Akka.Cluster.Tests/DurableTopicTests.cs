@@ -162,7 +162,9 @@ public sealed class DurableTopicTests
     public async Task A_full_topic_should_refuse_and_leave_others_alone()
     {
         await using var node = await ClusterNode.StartAsync(config: $$"""
-            hypertoken.topics.durable = [{topic = topic, keep-bytes = 1 MiB, {{ClusterNode.Anywhere}} }, {topic = other, {{ClusterNode.Anywhere}} }]
+            hypertoken.topics.durable = [
+              {topic = topic, keep-bytes = 1 MiB, {{ClusterNode.Anywhere}} }, {topic = other, {{ClusterNode.Anywhere}} }
+            ]
             hypertoken.publish.max-waiting = 0
             """);
         var refusal = await Assert.ThrowsAsync<PeerBusyException>(async () =>

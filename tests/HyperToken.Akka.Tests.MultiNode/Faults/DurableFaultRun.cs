@@ -60,7 +60,9 @@ internal sealed class DurableFaultRun : IFaultRun
             Moves = _dice.Chance(25),
             ClockOffset = _dice.Chance(15) ? TimeSpan.FromDays(_dice.OneOf(3, -3)) : TimeSpan.Zero,
             Settings = $$"""
-                hypertoken.topics.durable = [{topic = {{ServiceProgram.Topic}}, keep-for = 5 s, in-memory = {{(_hasFiles ? "off" : "on")}} }]
+                hypertoken.topics.durable = [
+                  {topic = {{ServiceProgram.Topic}}, keep-for = 5 s, in-memory = {{(_hasFiles ? "off" : "on")}} }
+                ]
                 akka.cluster.split-brain-resolver { stable-after = 7 s, down-all-when-unstable = off }
                 {{ServiceProgram.Work}}.member = {{_dice.OneOf(0, 0, 40, 80)}} ms
                 """,

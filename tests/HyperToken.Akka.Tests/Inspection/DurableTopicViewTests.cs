@@ -34,7 +34,7 @@ public sealed class DurableTopicViewTests
 
     [Theory]
     [InlineData(false, "broadcast", "on d. Until all members have it")]
-    [InlineData(true, "durable", "on d. Messages that are published there")]
+    [InlineData(true, "durable", "on d. It stops being durable when no member has it")]
     public void A_member_without_the_declaration_should_be_named_once(bool isActive, string state, string note)
     {
         var report = Other with { IsActive = isActive, NotDeclaredBy = ["d"] };

@@ -68,7 +68,8 @@ public abstract class HandlerTest : ServiceTest
     /// <summary>Starts three nodes. All are members of the group, or else the last has a named subscription.</summary>
     private protected SimulatedSubscriber[] HandleOnThreeNodes(bool isGroup, bool isDurable, SimulatedHandler handler, double work = 0.001)
     {
-        Service.LogSettings = Service.LogSettings with { DurableTopics = isDurable ? [new(SimulatedService.Topic) { IsInMemory = true }] : [] };
+        Service.LogSettings =
+            Service.LogSettings with { DurableTopics = isDurable ? [new(SimulatedService.Topic) { IsInMemory = true }] : [] };
         ServiceNode[] nodes = [.. Enumerable.Range(0, 3).Select(_ => Service.AddNode(isMember: true, hasFile: false))];
         foreach (var node in nodes)
         {
