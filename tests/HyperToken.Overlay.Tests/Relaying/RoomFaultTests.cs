@@ -69,6 +69,9 @@ public sealed class RoomFaultTests
         public const int KeptRooms = 10;
 
         private readonly bool _hasFolders;
+
+        /// <summary>The members that have lost their relay, and are not in the room again yet.</summary>
+        private readonly HashSet<VirtualPage> _displaced = [];
         private ulong _started;
         private Instant _calmUntil;
 
@@ -146,6 +149,16 @@ public sealed class RoomFaultTests
         /// </summary>
         private void Replace(RelayMachine victim)
         {
+            if (_displaced.Any(page => page.Relay == victim))
+                return;
+
+            _displaced.Clear();
+            foreach (var page in Pages.Where(page => page.Relay == victim))
+            {
+                _displaced.Add(page);
+                page.Entered = () => _displaced.Remove(page);
+            }
+
             _calmUntil = Network.Now + TimeSpan.FromSeconds(5);
             if (Network.Random.Next(3) == 0)
                 victim.Component.Leave(Network.Now, victim);
