@@ -8,9 +8,13 @@ using HyperToken.Relay.Rooms;
 
 namespace HyperToken.Browser.Tests;
 
-/// <summary>A relay with a validator. It is the program of this assembly, because it has to run on the browser's machine.</summary>
+/// <summary>
+/// A relay with a validator and server code. It is the program of this assembly, because it has to run on the browser's machine.
+/// </summary>
 internal static class Referee
 {
+    public const string EchoRoom = "ECHO-2345";
+
     public static NodeProcess Start(Browser browser) => NodeProcess.StartProgram(browser.Machine, typeof(Referee).Assembly.Location, []);
 
     public static async Task Main()
@@ -30,9 +34,13 @@ internal static class Referee
         };
         await server.ServeAsync(peer, settings);
         await peer.JoinAsync();
+        await using var room = await peer.JoinRoomAsync(EchoRoom, new RoomOptions { Handler = SendBackAsync });
         Console.WriteLine(JsonSerializer.Serialize(new { @event = "ready", clients = address }));
         await Console.In.ReadToEndAsync();
     }
+
+    private static Task SendBackAsync(RoomEvent roomEvent) =>
+        roomEvent is RoomEvent.Message message ? message.Room.SendAsync(message.From, message.Type, message.Payload) : Task.CompletedTask;
 
     private static MessageVerdict Judge(ValidationRequest request)
     {

@@ -91,16 +91,18 @@ internal sealed class Visitor
     public Task TakesCandidatesLateAsync() => DoAsync("takeCandidatesLate()");
 
     /// <summary>Waits for the given count of numbers from a peer. No number may be missing, duplicated or out of order.</summary>
-    public Task UntilReceivedAsync(Visitor peer, int numbers) => UntilAsync(
+    public Task UntilReceivedAsync(Visitor peer, int numbers) => UntilReceivedAsync(peer.Id, numbers);
+
+    public Task UntilReceivedAsync(string id, int numbers) => UntilAsync(
         async () =>
         {
-            var heard = await AskAsync<JsonElement>($"heardFrom('{peer.Id}')");
+            var heard = await AskAsync<JsonElement>($"heardFrom('{id}')");
             if (heard.GetProperty("wrong").GetString() is { } wrong)
-                Assert.Fail($"it has heard {wrong} from {peer.Id}");
+                Assert.Fail($"it has heard {wrong} from {id}");
 
             return heard.GetProperty("inOrder").GetInt32() >= numbers;
         },
-        $"it has not heard {numbers} numbers of {peer.Id}");
+        $"it has not heard {numbers} numbers of {id}");
 
     /// <summary>Waits until a function of <c>visitor.js</c> returns these texts.</summary>
     public Task UntilReturnsAsync(string call, params string[] texts) => UntilAsync(

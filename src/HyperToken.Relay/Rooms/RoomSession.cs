@@ -18,6 +18,7 @@ internal sealed class RoomSession : IRoomClientOutput
 {
     private const int MaxWaitingEvents = 1024;
 
+    private static readonly TimeSpan SaveTimeout = TimeSpan.FromSeconds(10);
     private static readonly JsonDocumentOptions DocumentOptions = new() { MaxDepth = MemberMessage.MaxValueDepth };
 
     private readonly Lock _lock = new();
@@ -25,6 +26,7 @@ internal sealed class RoomSession : IRoomClientOutput
     private readonly Channel<RoomEvent> _events = Channel.CreateUnbounded<RoomEvent>(new() { SingleReader = true });
     private readonly TaskCompletionSource _entered = NewSignal();
     private readonly TaskCompletionSource _ended = NewSignal();
+    private readonly Dictionary<ulong, TaskCompletionSource> _saves = [];
     private readonly ServerRoom _room;
     private readonly HyperTokenPeer _peer;
     private readonly RoomOptions _options;
@@ -84,7 +86,38 @@ internal sealed class RoomSession : IRoomClientOutput
             await _ended.Task.ConfigureAwait(false);
     }
 
+    public async Task AwaitSaveAsync(CancellationToken stop)
+    {
+        var saved = NewSignal();
+        ulong number = 0;
+        lock (_lock)
+        {
+            if (!_ended.Task.IsCompleted)
+                _saves[number = _client.RequestSave()] = saved;
+        }
+
+        try
+        {
+            var first = await Task.WhenAny(saved.Task, _ended.Task).WaitAsync(SaveTimeout, stop).ConfigureAwait(false);
+            await first.ConfigureAwait(false);
+            ObjectDisposedException.ThrowIf(!saved.Task.IsCompleted, _room);
+        }
+        finally
+        {
+            lock (_lock)
+                _saves.Remove(number);
+        }
+    }
+
     public void Leave() => End(failure: null);
+
+    void IRoomClientOutput.StartTimer(TimeSpan delay) => _ = RunTimerAsync(delay);
+
+    void IRoomClientOutput.Saved(ulong number, string? failure)
+    {
+        foreach (var (_, saved) in _saves.Where(each => each.Key <= number))
+            _ = failure is null ? saved.TrySetResult() : saved.TrySetException(new InvalidOperationException(failure));
+    }
 
     void IRoomClientOutput.Send(ReadOnlyMemory<byte> message) => _lastSubmitted = _connection!.SubmitAsync(message);
 
@@ -148,6 +181,16 @@ internal sealed class RoomSession : IRoomClientOutput
         catch (Exception failure)
         {
             End(failure);
+        }
+    }
+
+    private async Task RunTimerAsync(TimeSpan delay)
+    {
+        await Task.Delay(delay).ConfigureAwait(false);
+        lock (_lock)
+        {
+            if (!_ended.Task.IsCompleted)
+                _client.OnTimer();
         }
     }
 

@@ -63,6 +63,11 @@ public sealed class ServerRoom : IAsyncDisposable
     /// <summary>Deletes a key of the state.</summary>
     public Task DeleteAsync(string key) => WriteAsync(key, DeletedValue);
 
+    /// <summary>Waits until the writes so far survive a crash of the relay, as a page's <c>saved()</c> does.</summary>
+    /// <exception cref="InvalidOperationException">The room keeps its state, but no relay has a folder for it.</exception>
+    /// <exception cref="TimeoutException">They were not saved within 10 seconds, but may be later.</exception>
+    public Task SavedAsync(CancellationToken cancellationToken = default) => _session.AwaitSaveAsync(cancellationToken);
+
     /// <summary>
     /// Sends a message to all other clients in the room, once and in order. The task completes when the relay has the message and can
     /// accept more.
@@ -81,7 +86,8 @@ public sealed class ServerRoom : IAsyncDisposable
     }
 
     /// <summary>
-    /// Sends a message to one client, without an acknowledgement. The message is lost if that client's connection ends meanwhile.
+    /// Sends a message to one client. The task completes when the relay has it. A member gets its messages once and in order, even if it
+    /// reconnects meanwhile.
     /// </summary>
     /// <exception cref="ArgumentException">The payload exceeds 5 MiB, or with several relays <c>broadcast.max-payload</c>.</exception>
     public Task SendAsync<T>(string id, string type, T payload)

@@ -26,6 +26,9 @@ public sealed class RoomSleepTests
         {
             Assert.DoesNotContain(page.Announcements, each => each.TurnInState < each.Turn);
             Assert.Equal(run.Pages[0].State, page.State);
+            foreach (var turns in page.Announcements.GroupBy(each => each.From, each => each.Turn))
+                Assert.Equal(turns.Distinct().Order(), turns);
+
             Assert.All(
                 run.Pages.Where(other => other != page),
                 other => Assert.Equal(Enumerable.Range(1, other.Broadcasts), page.PayloadsBySender.GetValueOrDefault(other.Id) ?? []));

@@ -19,13 +19,16 @@ public sealed class SaveEchoTests
         var page = _world.Enter(Code, RoomWorld.Long, relay);
         folder.Hangs = true;
         page.Write("score", "41");
+        page.Client.RequestSave();
 
-        KeepAsking(page, seconds: 20);
-        Assert.Equal(0, page.SaveEchoes);
+        _world.Network.RunFor(TimeSpan.FromSeconds(20));
+        Assert.False(page.IsSaved);
 
         folder.Hangs = false;
-        KeepAsking(page, seconds: 60);
-        Assert.NotEqual(0, page.SaveEchoes);
+        _world.Network.RunFor(TimeSpan.FromSeconds(30));
+        page.Client.RequestSave();
+        _world.Network.RunFor(TimeSpan.FromSeconds(30));
+        Assert.True(page.IsSaved);
         Assert.Equal("score=41", VirtualPage.Format(folder.Files[Code].Entries));
     }
 
@@ -36,22 +39,11 @@ public sealed class SaveEchoTests
         var page = _world.Enter(Code, RoomWorld.Long, _world.Relays[0]);
         _world.Relays[0].Folder!.IsFull = true;
         page.Write("score", "41");
+        page.Client.RequestSave();
 
-        KeepAsking(page, seconds: 20);
+        _world.Network.RunFor(TimeSpan.FromSeconds(20));
 
-        Assert.NotEqual(0, page.SaveEchoes);
+        Assert.True(page.IsSaved);
         Assert.Equal("score=41", VirtualPage.Format(_world.Relays[1].Folder!.Files[Code].Entries));
-    }
-
-    /// <summary>Asks once a second until an echo has returned, as <c>hypertoken.js</c> does.</summary>
-    private void KeepAsking(VirtualPage page, int seconds)
-    {
-        for (var step = 0; step < 10 * seconds && page.SaveEchoes == 0; step++)
-        {
-            if (step % 10 == 0)
-                page.AskIfSaved();
-
-            _world.Network.RunFor(TimeSpan.FromMilliseconds(100));
-        }
     }
 }

@@ -64,8 +64,8 @@ internal sealed class VirtualPage : IRoomClientOutput
     /// <summary>The arrivals, changes, departures, losses and refusals that the page was notified of.</summary>
     public List<string> Events { get; } = [];
 
-    /// <summary>The number of its echoes from <see cref="AskIfSaved"/> that have returned.</summary>
-    public int SaveEchoes { get; private set; }
+    /// <summary>Whether the relay has confirmed a request to save.</summary>
+    public bool IsSaved { get; private set; }
 
     /// <summary>The state when it first entered.</summary>
     public string? FirstState { get; private set; }
@@ -159,10 +159,6 @@ internal sealed class VirtualPage : IRoomClientOutput
         Client.SendTo(receiver.Id, "turn", Encoding.UTF8.GetBytes($"{Turn}"));
     }
 
-    /// <summary>Sends the echo for which <c>saved()</c> waits.</summary>
-    public void AskIfSaved() => Send(Encoding.UTF8.GetBytes(
-        $$$"""{"type":"p2p","targetPeerId":"{{{AtRelay.Id}}}","payload":{"type":"hypertoken:echo","number":1,"save":"now"}}"""));
-
     /// <summary>Does what <c>state.key ??= value</c> does.</summary>
     public void FillIn(string key, string value)
     {
@@ -179,6 +175,10 @@ internal sealed class VirtualPage : IRoomClientOutput
         Assert.Null(ClientMessage.TryRead(message, int.MaxValue, hasModule: true, out var read));
         _connection!.Carry(Permit is null ? read! : read!.With(Permit));
     }
+
+    void IRoomClientOutput.StartTimer(TimeSpan delay) => _network.After(delay, () => WhenAwake(Client.OnTimer));
+
+    void IRoomClientOutput.Saved(ulong number, string? failure) => IsSaved = failure is null;
 
     void IRoomClientOutput.Entered()
     {
@@ -215,6 +215,14 @@ internal sealed class VirtualPage : IRoomClientOutput
     {
     }
 
+    private void WhenAwake(Action action)
+    {
+        if (_unread is null)
+            action();
+        else
+            _unread.Enqueue(action);
+    }
+
     private sealed class Connection : IClientPort, IClientTraits
     {
         private static readonly TimeSpan Delay = TimeSpan.FromMilliseconds(10);
@@ -240,13 +248,8 @@ internal sealed class VirtualPage : IRoomClientOutput
         public void Carry(ClientMessage message) =>
             Later(() => Relay.WhenRunning(() => Relay.Component.Receive(Client, message, Relay.Now, Relay)));
 
-        public void Send(ReadOnlyMemory<byte> message, MessageFormat format, Urgency urgency) => Later(() =>
-        {
-            if (_page._unread is { } unread)
-                unread.Enqueue(() => Read(message));
-            else
-                Read(message);
-        });
+        public void Send(ReadOnlyMemory<byte> message, MessageFormat format, Urgency urgency) =>
+            Later(() => _page.WhenAwake(() => Read(message)));
 
         public void Evict(EvictionReason reason, Instant now)
         {
@@ -262,8 +265,6 @@ internal sealed class VirtualPage : IRoomClientOutput
             _page.Received++;
             if (message.Span.SequenceEqual("""{"type":"relay:move"}"""u8))
                 _page.AskedToMove?.Invoke();
-            else if (message.Span.IndexOf("\"save\":\"now\""u8) >= 0)
-                _page.SaveEchoes++;
             else if (Socket is null)
                 _page.Client.Receive(message, Relay.Now);
             else

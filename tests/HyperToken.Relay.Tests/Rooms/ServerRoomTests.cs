@@ -169,6 +169,20 @@ public sealed class ServerRoomTests
         Assert.Equal(inMemory ? null : true, warning?.Contains("--room-folder", StringComparison.Ordinal));
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_kept_state_counts_as_saved_without_a_folder_only_if_memory_was_chosen(bool inMemory)
+    {
+        await using var relay = await TestRelay.StartAsync(new() { Relay = new() { Rooms = new() { InMemory = inMemory } } });
+        await using var room = await relay.Peer.JoinRoomAsync("room", new RoomOptions { KeepState = TimeSpan.FromHours(1) });
+        await room.SetAsync("score", 41);
+
+        var failure = await Record.ExceptionAsync(() => room.SavedAsync());
+
+        Assert.Equal(inMemory ? null : true, failure?.Message.Contains("--room-folder", StringComparison.Ordinal));
+    }
+
     [Fact]
     public async Task An_actor_is_told_what_happens_in_its_room()
     {

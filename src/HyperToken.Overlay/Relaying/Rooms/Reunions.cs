@@ -12,73 +12,42 @@ internal sealed class Reunions(Action<string, ulong> tell)
 
     private const int Capacity = 10_000;
 
-    private readonly Dictionary<string, Acquaintance> _byId = [];
+    private readonly Dictionary<string, ulong> _counts = [];
     private readonly Queue<string> _order = [];
 
     /// <summary>Call this before a member is reported as joined.</summary>
-    public void OnJoined(string id, string address)
+    public void OnJoined(string id)
     {
-        var isKnown = _byId.ContainsKey(id);
-        var member = GetOrAdd(id);
-        member.Address = address;
-        if (isKnown)
-            Begin(id, member);
-    }
-
-    /// <summary>
-    /// Notes the address of a member that has stayed. A message is lost with the connection of either side, so a reunion that is not
-    /// confirmed by then begins anew.
-    /// </summary>
-    /// <returns>Whether to report that the member has left and joined.</returns>
-    public bool OnListedAgain(string id, string address, bool hasReconnected)
-    {
-        var member = GetOrAdd(id);
-        var mayBeLost = member.AwaitsConfirmation && (hasReconnected || address != member.Address);
-        member.Address = address;
-        if (mayBeLost)
-            Begin(id, member);
-
-        return mayBeLost;
+        if (_counts.TryGetValue(id, out var count))
+            Tell(id, count + 1);
+        else
+            Store(id, 0);
     }
 
     /// <summary>Handles a member's count, and confirms one that is new.</summary>
     /// <returns>Whether to report that the member has left and joined.</returns>
     public bool OnCount(string id, ulong count)
     {
-        var member = GetOrAdd(id);
-        member.AwaitsConfirmation &= count < member.Count;
-        if (count <= member.Count)
-            return false;
+        var isNew = count > _counts.GetValueOrDefault(id);
+        if (isNew)
+            Tell(id, count);
 
-        member.Count = count;
+        return isNew;
+    }
+
+    private void Tell(string id, ulong count)
+    {
+        Store(id, count);
         tell(id, count);
-        return true;
     }
 
-    private void Begin(string id, Acquaintance member)
+    private void Store(string id, ulong count)
     {
-        member.Count++;
-        member.AwaitsConfirmation = true;
-        tell(id, member.Count);
-    }
+        if (!_counts.ContainsKey(id))
+            _order.Enqueue(id);
+        if (_order.Count > Capacity)
+            _counts.Remove(_order.Dequeue());
 
-    private Acquaintance GetOrAdd(string id)
-    {
-        if (_byId.TryGetValue(id, out var member))
-            return member;
-        if (_order.Count == Capacity)
-            _byId.Remove(_order.Dequeue());
-
-        _order.Enqueue(id);
-        return _byId[id] = new Acquaintance();
-    }
-
-    private sealed class Acquaintance
-    {
-        public ulong Count { get; set; }
-
-        public string Address { get; set; } = "";
-
-        public bool AwaitsConfirmation { get; set; }
+        _counts[id] = count;
     }
 }

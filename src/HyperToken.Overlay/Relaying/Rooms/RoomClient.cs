@@ -18,10 +18,13 @@ internal sealed class RoomClient
     /// <summary>As JSON, so many bytes of entries still fit into a message between relays.</summary>
     private const int MaxWriteBytes = 64 << 10;
 
+    private static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(1);
+
     private readonly RoomJoinOptions _joinOptions;
     private readonly IRoomClientOutput _output;
     private readonly Func<ulong> _secrets;
     private readonly RoomView _view;
+    private readonly Unicasts _unicasts;
     private readonly WakeCheck _wake = new();
     private readonly RecentWrites _recentWrites = new();
     private readonly Queue<(ulong Number, ReadOnlyMemory<byte> Message, Instant At)> _posts = [];
@@ -36,6 +39,8 @@ internal sealed class RoomClient
     private long _keptBytes;
     private double _rank;
     private bool _isFrozen;
+    private bool _hasTimer;
+    private (ulong Requested, ulong Answered) _saves;
     private Instant _lastReceivedAt;
 
     public RoomClient(RoomJoinOptions joinOptions, IRoomClientOutput output, Func<ulong> secrets)
@@ -43,7 +48,8 @@ internal sealed class RoomClient
         _joinOptions = joinOptions;
         _output = output;
         _secrets = secrets;
-        _view = new RoomView(output, new Reunions(SendReunion));
+        _unicasts = new Unicasts(SendLetter);
+        _view = new RoomView(output, new Reunions(SendReunion), _unicasts);
     }
 
     /// <summary>The member's id. Empty until a relay's first message, the welcome, has arrived.</summary>
@@ -87,7 +93,11 @@ internal sealed class RoomClient
         using var document = JsonDocument.Parse(json, new JsonDocumentOptions { MaxDepth = 2 * MemberMessage.MaxValueDepth });
         var message = document.RootElement;
         _lastReceivedAt = IsInRoom ? now : _lastReceivedAt;
-        _wake.OnReceived(EchoNumberOf(message), now);
+        var echo = EchoNumberOf(message);
+        var isSaveEcho = TextOf(FieldOf(message, "payload"), "save") is not null;
+        _wake.OnReceived(isSaveEcho ? null : echo, now);
+        if (isSaveEcho && echo is { } saved)
+            OnSaveAnswered(saved, failure: null);
         if (IsInRoom)
             _recentWrites.OnConnected(now);
 
@@ -102,6 +112,9 @@ internal sealed class RoomClient
                 break;
             case "room:joined" when message.TryGetProperty("member", out var member):
                 Entered(message, member, now);
+                break;
+            case "room:at-risk":
+                OnSaveAnswered(message.GetProperty("number").GetUInt64(), TextOf(message, "message"));
                 break;
             case "room:error":
                 _output.Refused(TextOf(message, "message")!);
@@ -133,27 +146,38 @@ internal sealed class RoomClient
             _output.Send(message);
     }
 
-    /// <summary>Sends a message to one client, without an acknowledgement.</summary>
+    /// <summary>Sends a message to one client. A member gets it even if either side reconnects meanwhile.</summary>
     public void SendTo(string id, string type, ReadOnlySpan<byte> payload)
     {
-        var writer = new JsonWriter(payload.Length + RoomNotices.OverheadBytes);
-        writer.WriteField("{\"type\":\"p2p\",\"targetPeerId\":"u8, id);
-        writer.Raw(",\"payload\":"u8);
-        writer.Raw(MessageOf(type, payload).EndObject().Span);
-        var letter = writer.EndObject();
-        if (IsInRoom)
-        {
-            _output.Send(letter);
-        }
-        else if (_letterBytes < MaxKeptBytes)
-        {
-            _letters.Enqueue(letter);
-            _letterBytes += letter.Length;
-        }
+        var message = MessageOf(type, payload).EndObject();
+        if (_view.IsPlainClient(id))
+            SendLetter(id, message);
         else
-        {
-            _output.Failed($"A message to {id} is dropped, because too many wait for the connection to the relay.");
-        }
+            SendToMember(id, message);
+    }
+
+    /// <summary>Asks the relay to save the writes so far.</summary>
+    /// <returns>The number with which <see cref="IRoomClientOutput.Saved"/> answers, unless a higher one comes first.</returns>
+    public ulong RequestSave()
+    {
+        _saves.Requested++;
+        if (IsInRoom)
+            SendEcho(_saves.Requested, isSave: true);
+
+        StartTimer();
+        return _saves.Requested;
+    }
+
+    /// <summary>Repeats the questions that have no answer yet.</summary>
+    public void OnTimer()
+    {
+        _hasTimer = false;
+        if (IsInRoom)
+            _unicasts.Ask(id => !_view.IsPlainClient(id) && (_view.Peers.ContainsKey(id) || !_joinOptions.WantsMemberList));
+        if (IsInRoom && _saves.Answered < _saves.Requested)
+            SendEcho(_saves.Requested, isSave: true);
+        if (_unicasts.AwaitsAnswers || _saves.Answered < _saves.Requested)
+            StartTimer();
     }
 
     /// <summary>Changes a key of the state.</summary>
@@ -198,8 +222,50 @@ internal sealed class RoomClient
             ? number.GetUInt64()
             : null;
 
+    private void OnSaveAnswered(ulong number, string? failure)
+    {
+        _saves.Answered = Math.Max(_saves.Answered, number);
+        _output.Saved(number, failure);
+    }
+
+    private void StartTimer()
+    {
+        if (!_hasTimer)
+            _output.StartTimer(RetryInterval);
+
+        _hasTimer = true;
+    }
+
     private void SendReunion(string id, ulong count) =>
-        SendTo(id, Reunions.MessageType, Encoding.UTF8.GetBytes(count.ToString(CultureInfo.InvariantCulture)));
+        SendToMember(id, MessageOf(Reunions.MessageType, Encoding.UTF8.GetBytes(count.ToString(CultureInfo.InvariantCulture))).EndObject());
+
+    private void SendToMember(string id, ReadOnlyMemory<byte> message)
+    {
+        _unicasts.Send(id, message);
+        StartTimer();
+    }
+
+    private void SendLetter(string id, ReadOnlyMemory<byte> message)
+    {
+        var writer = new JsonWriter(message.Length + RoomNotices.OverheadBytes);
+        writer.WriteField("{\"type\":\"p2p\",\"targetPeerId\":"u8, id);
+        writer.Raw(",\"payload\":"u8);
+        writer.Raw(message.Span);
+        var letter = writer.EndObject();
+        if (IsInRoom)
+        {
+            _output.Send(letter);
+        }
+        else if (_letterBytes < MaxKeptBytes)
+        {
+            _letters.Enqueue(letter);
+            _letterBytes += letter.Length;
+        }
+        else if (!_unicasts.Keeps(id))
+        {
+            _output.Failed($"A message to {id} is dropped, because too many wait for the connection to the relay.");
+        }
+    }
 
     private void SetFrozen(bool isFrozen)
     {
@@ -216,13 +282,16 @@ internal sealed class RoomClient
 
     private void RequestEchoIfAwaited(Instant now)
     {
-        if (!IsInRoom || !_wake.IsViewStale(now))
-            return;
+        if (IsInRoom && _wake.IsViewStale(now))
+            SendEcho(_wake.EchoNumber, isSave: false);
+    }
 
+    private void SendEcho(ulong number, bool isSave)
+    {
         var writer = new JsonWriter(RoomNotices.OverheadBytes);
         writer.WriteField("{\"type\":\"p2p\",\"targetPeerId\":"u8, _address);
-        writer.WriteField(",\"payload\":{\"type\":\"hypertoken:echo\",\"number\":"u8, _wake.EchoNumber);
-        writer.Raw("}"u8);
+        writer.WriteField(",\"payload\":{\"type\":\"hypertoken:echo\",\"number\":"u8, number);
+        writer.Raw(isSave ? ",\"save\":\"now\"}"u8 : "}"u8);
         _output.Send(writer.EndObject());
     }
 
@@ -304,34 +373,3 @@ internal sealed record RoomJoinOptions(string Code)
 
 /// <summary>Another client in a room.</summary>
 internal sealed record KnownPeer(string Id, string? User, string ProfileJson);
-
-/// <summary>
-/// Receives the outgoing messages and the events of a <see cref="RoomClient"/>. JSON values are valid only during the call.
-/// </summary>
-internal interface IRoomClientOutput
-{
-    /// <summary>Sends a message to the relay.</summary>
-    void Send(ReadOnlyMemory<byte> message);
-
-    /// <summary>The client is in the room, for the first time or again, and has its state.</summary>
-    void Entered();
-
-    /// <summary>The relay has rejected the request to enter.</summary>
-    void Refused(string reason);
-
-    /// <summary>The relay has not carried out a request.</summary>
-    void Failed(string reason);
-
-    void Received(string from, string? user, string type, JsonElement payload, bool isBroadcast);
-
-    /// <summary>At least <paramref name="count"/> broadcasts of an author are lost.</summary>
-    void Missed(string from, ulong count);
-
-    /// <summary>
-    /// A peer has changed. <paramref name="before"/> is null if it has joined, and <paramref name="now"/> is null if it has left.
-    /// </summary>
-    void PeerChanged(KnownPeer? before, KnownPeer? now);
-
-    /// <summary>A key has a new value: JSON, or empty if deleted. Values from a snapshot have no author.</summary>
-    void StateChanged(string key, string value, string? from, string? user);
-}

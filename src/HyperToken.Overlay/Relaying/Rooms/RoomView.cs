@@ -6,7 +6,7 @@ using static HyperToken.Overlay.Clients.JsonFields;
 namespace HyperToken.Overlay.Relaying;
 
 /// <summary>A <see cref="RoomClient"/>'s view of its room: the other clients, the state, and each author's last sequence number.</summary>
-internal sealed class RoomView(IRoomClientOutput output, Reunions reunions)
+internal sealed class RoomView(IRoomClientOutput output, Reunions reunions, Unicasts unicasts)
 {
     /// <summary>More authors than a relay's history holds, so that no replayed broadcast is delivered twice.</summary>
     private const int MaxAuthors = 20_000;
@@ -43,6 +43,9 @@ internal sealed class RoomView(IRoomClientOutput output, Reunions reunions)
     /// <summary>The stamp for new keys while the room is provisional, otherwise 0. It outlasts a lost connection.</summary>
     public double NewKeyStamp { get; private set; }
 
+    /// <summary>Whether a client is in the room without being a member.</summary>
+    public bool IsPlainClient(string id) => _plainClients.ContainsKey(id);
+
     public void BeginJoin()
     {
         _plainClients.Clear();
@@ -58,7 +61,7 @@ internal sealed class RoomView(IRoomClientOutput output, Reunions reunions)
         foreach (var id in _peers.Keys.Except(members.Select(member => TextOf(member, "id")!)).Except(_plainClients.Keys).ToArray())
             Remove(id);
         foreach (var member in members)
-            PutMember(member, hasReconnected: true);
+            PutMember(member);
         foreach (var plainClient in _plainClients.Values)
             Put(plainClient);
 
@@ -171,7 +174,7 @@ internal sealed class RoomView(IRoomClientOutput output, Reunions reunions)
         var user = TextOf(item, "user");
         var post = PairOf(FieldOf(item, "post"));
         if (item.TryGetProperty("id", out _))
-            PutMember(item, hasReconnected: false);
+            PutMember(item);
         else if (TextOf(item, "left") is { } id)
             Remove(id);
         else if (item.TryGetProperty("entries", out var entries))
@@ -189,13 +192,15 @@ internal sealed class RoomView(IRoomClientOutput output, Reunions reunions)
         var type = TextOf(message, "type");
         var payload = FieldOf(message, "payload");
         var isBroadcast = string.IsNullOrEmpty(TextOf(message, "targetPeerId"));
-        if (!isBroadcast && type == "p2p" && TextOf(payload, "type") == Reunions.MessageType)
+        if (!isBroadcast && type == "p2p")
         {
-            OnReunion(from, FieldOf(payload, "payload"));
-        }
-        else if (!isBroadcast && type == "p2p")
-        {
-            Deliver(payload);
+            if (!unicasts.Receive(from, payload))
+                return;
+
+            if (TextOf(payload, "type") == Reunions.MessageType)
+                OnReunion(from, FieldOf(payload, "payload"));
+            else
+                Deliver(payload);
         }
         else if (isBroadcast && type == "hypertoken:broadcasts" && payload.ValueKind == JsonValueKind.Array)
         {
@@ -274,17 +279,11 @@ internal sealed class RoomView(IRoomClientOutput output, Reunions reunions)
         }
     }
 
-    private void PutMember(JsonElement member, bool hasReconnected)
+    private void PutMember(JsonElement member)
     {
         var peer = PeerOf(member);
-        var address = TextOf(member, "address") ?? peer.Id;
-        if (peer.Id == OwnId)
-            return;
-
-        if (!_peers.ContainsKey(peer.Id))
-            reunions.OnJoined(peer.Id, address);
-        else if (reunions.OnListedAgain(peer.Id, address, hasReconnected))
-            Remove(peer.Id);
+        if (peer.Id != OwnId && !_peers.ContainsKey(peer.Id))
+            reunions.OnJoined(peer.Id);
 
         Put(peer);
     }

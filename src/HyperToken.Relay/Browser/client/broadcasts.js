@@ -101,6 +101,8 @@ export class Author {
   receiveUnnumbered(message) {
     const isBroadcast = !message.targetPeerId;
     const item = isBroadcast ? message : message.payload;
+    if (!isBroadcast && !this.#owner.unicasts.receive(this.id, item))
+      return;
     if (item.type === REUNION && !isBroadcast)
       return this.#owner.reunions.receive(this.id, item.payload, true);
 

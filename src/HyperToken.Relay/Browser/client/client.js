@@ -13,6 +13,7 @@ import { Rooms } from "./rooms.js";
 import { announcesFreezing, DEFAULT_TIMEOUT, SMALL_GROUP, toPeer } from "./shared.js";
 import { Sleep } from "./sleep.js";
 import { SharedState } from "./state.js";
+import { Unicasts } from "./unicasts.js";
 import { UnsavedWrites } from "./unsaved-writes.js";
 
 /** Message types that are reserved for relays. */
@@ -37,6 +38,7 @@ export class Client {
   peers = new PeerList(this);
   presence = new Presence(this);
   reunions = new Reunions(this);
+  unicasts = new Unicasts(this);
   state = new SharedState(this);
   unsaved = new UnsavedWrites(this);
   echoes = new Echoes(this);
@@ -86,6 +88,8 @@ export class Client {
   /** Whether the relay authorizes clients or validates their messages. If so, no traffic may bypass it. */
   get requiresAuth() { return this.welcome.isChecked === true; }
 
+  get isOnline() { return this.#relay.isOpen && !this.kept.isReentering; }
+
   get canBeDirect() { return this.#wantsDirect && !this.requiresAuth; }
 
   /** Sends the pending messages, notifies the peers that this client is leaving, and disconnects. */
@@ -131,7 +135,7 @@ export class Client {
 
     this.limits.check(text);
     if (!options?.newestOnly)
-      await this.post(toPeer(id, text));
+      await (!peer && this.kept.isInUse ? this.unicasts.send(id, text) : this.post(toPeer(id, text)));
     else if (!peer?.channel?.sendNewest(text))
       await this.post(toPeer(peer?.address ?? id, text), { replaces: `${id} ${type}` });
   }
@@ -437,6 +441,7 @@ export class Client {
     this.peers.tick(now);
     this.rooms.tick(now);
     this.kept.list.tick(now);
+    this.unicasts.tick();
     this.state.fetch();
     this.state.pruneDeletions();
     this.presence.update();

@@ -121,6 +121,7 @@ export class KeptRoom {
     this.#positions = null;
     this.#authors.clear();
     this.#unsent.clear();
+    this.#client.unicasts.clear();
     this.list.clear();
   }
 

@@ -16,13 +16,15 @@ export class Outbox {
       return Object.assign(older, entry).sent;
     }
 
-    if (entry.text && this.#size + entry.text.length > MAX_BACKLOG)
+    if (entry.text && !this.hasRoomFor(entry.text.length))
       return rejected(new Error("Too much data is queued for the relay."));
 
     this.#size += entry.text.length;
     this.#entries.push(entry);
     return entry.sent = markHandled(new Promise((resolve, reject) => Object.assign(entry, { resolve, reject })));
   }
+
+  hasRoomFor(length) { return this.#size + length <= MAX_BACKLOG; }
 
   addFirst(request) { this.#entries.unshift({ text: "", request }); }
 

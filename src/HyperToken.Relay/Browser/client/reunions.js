@@ -1,4 +1,4 @@
-import { MAX_PENDING, REUNION, toPeer } from "./shared.js";
+import { MAX_PENDING, REUNION } from "./shared.js";
 
 /**
  * Makes `left` and `joined` mutual. Pages drop a member's data on `left`, and send their own on `joined`. But a member may not notice that
@@ -32,7 +32,7 @@ export class Reunions {
   #tell(id, count, isServer) {
     this.#store(id, count);
     if (isServer)
-      this.#client.post(toPeer(id, JSON.stringify({ type: REUNION, payload: count })));
+      this.#client.unicasts.send(id, JSON.stringify({ type: REUNION, payload: count }));
     else
       this.#client.peers.lookUp(id)?.push(JSON.stringify({ reunion: count }));
   }
