@@ -18,6 +18,7 @@ internal sealed class InvariantRun
 
     /// <summary>The lookups start at once. More would fill a limited line for longer than any lookup waits.</summary>
     private const int MaxLookupsPerLine = 5;
+    private const double DefaultK = 20;
     private static readonly TimeSpan DrainTimeout = TimeSpan.FromMinutes(10);
     private static readonly TimeSpan RecoveryTime = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan IdleTimeout = TimeSpan.FromMinutes(2);
@@ -60,8 +61,7 @@ internal sealed class InvariantRun
         RunUntil(() => world.Loop.Now >= recovered);
         _run.Maintain();
         _run.Maintain();
-        var lookups = _scenario.Bandwidth is null ? Lookups : Math.Min(Lookups, MaxLookupsPerLine * world.Alive.Count());
-        _run.LookUp(lookups, TableInvariants.JoinedPeers(world, Ledger));
+        _run.LookUp(_scenario.Bandwidth is null ? Lookups : Math.Min(Lookups, LookupsThatFitLines), TableInvariants.JoinedPeers(world, Ledger));
         _run.FindClaims();
         WaitUntilIdle(findings);
         RunUntil(() => _scenario.Partition is null || world.Loop.Now >= HealedAt() + RepairInvariants.TimeToReconcile);
@@ -80,6 +80,10 @@ internal sealed class InvariantRun
     }
 
     private long FramesInFlight => _run.World.FramesInFlight;
+
+    /// <summary>A lookup gets k responses of 2k contacts, so its bytes grow with the square of k.</summary>
+    private int LookupsThatFitLines =>
+        (int)Math.Ceiling(MaxLookupsPerLine * _run.World.Alive.Count() / Math.Pow(Math.Max(1, _scenario.K / DefaultK), 2));
 
     private Instant EndOfFaults()
     {
