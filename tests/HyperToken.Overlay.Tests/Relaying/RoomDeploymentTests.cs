@@ -6,16 +6,16 @@ namespace HyperToken.Overlay.Tests.Relaying;
 /// <summary>Relays are replaced, added and removed at random, as an orchestrator does it, while pages keep writing.</summary>
 public sealed class RoomDeploymentTests
 {
-    private const int FarewellsDuringHandOver = 963;
+    private const int FarewellsDuringHandOver = 963, ReceiptsBehindCopies = 61;
 
-    public static TheoryData<int> Seeds => [.. RoomFaultTests.SearchedSeeds.Union([FarewellsDuringHandOver])];
+    public static TheoryData<int> Seeds => [.. RoomFaultTests.SearchedSeeds.Union([FarewellsDuringHandOver, ReceiptsBehindCopies])];
 
     [Theory]
     [Trait("Category", "Slow")]
     [MemberData(nameof(Seeds))]
     public void A_deployment_loses_no_room_and_no_removed_user(int seed)
     {
-        var run = new Run((ulong)seed, hasBoard: RoomFaultTests.SearchedSeeds.Contains(seed));
+        var run = new Run((ulong)seed, hasBoard: seed != FarewellsDuringHandOver);
 
         run.Deploy();
         run.Deploy();

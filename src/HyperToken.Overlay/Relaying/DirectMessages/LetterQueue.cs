@@ -13,23 +13,31 @@ internal sealed class LetterQueue
 {
     private const int MaxBatchBytes = 256 << 10;
 
+    /// <summary>
+    /// Batches grow beyond this only while the line is fast. On a slow one, a large batch would hold up the relay's other messages, and
+    /// would look like a stall.
+    /// </summary>
+    private const int FirstBatchBytes = 64 << 10;
+
     /// <summary>Letters about rooms have a limit of their own, so that no client's letters can crowd them out.</summary>
     private const int MaxRoomBytes = 16 << 20;
 
     private static readonly TimeSpan DeliveryTimeout = TimeSpan.FromSeconds(20);
     private static readonly TimeSpan RetryAfter = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan FastDelivery = TimeSpan.FromSeconds(1);
     private readonly int _maxWaitingBytes;
-    private readonly int _batchBytes;
+    private readonly int _maxBatchBytes;
     private Queue<(Letter Letter, Instant Since)> _waiting = [];
     private Letters? _inFlight;
     private Instant _deadline;
+    private (Instant At, int Bytes) _lastBatch;
     private long _waitingBytes;
     private bool _wantsRoster;
 
     public LetterQueue(RelaySettings settings)
     {
         _maxWaitingBytes = settings.MaxWaitingBytes;
-        _batchBytes = Math.Min(MaxBatchBytes, settings.MaxPayloadBytes / 2);
+        _maxBatchBytes = Math.Min(MaxBatchBytes, settings.MaxPayloadBytes / 2);
     }
 
     /// <summary>The receiving relay, or null until it is found.</summary>
@@ -79,14 +87,16 @@ internal sealed class LetterQueue
         _inFlight = new Letters { Sequence = sequence, WantsRoster = _wantsRoster };
         _deadline = (_waiting.TryPeek(out var first) ? first.Since : now) + DeliveryTimeout;
         _wantsRoster = false;
+        var limit = Math.Min(_maxBatchBytes, Math.Max(FirstBatchBytes, now - _lastBatch.At < FastDelivery ? 2 * _lastBatch.Bytes : 0));
         var bytes = 0;
-        while (_waiting.TryPeek(out var next) && (bytes == 0 || bytes + next.Letter.CalculateSize() <= _batchBytes))
+        while (_waiting.TryPeek(out var next) && (bytes == 0 || bytes + next.Letter.CalculateSize() <= limit))
         {
             Account(_waiting.Dequeue().Letter, -1);
             _inFlight.Letters_.Add(next.Letter);
             bytes += next.Letter.CalculateSize();
         }
 
+        _lastBatch = (now, bytes);
         return _inFlight;
     }
 
