@@ -3,7 +3,9 @@ namespace HyperToken.Overlay.Tests.Relaying;
 /// <summary>Rooms change, expire and are erased at random, while folders hang, fill up, lose flushes, and return from the past.</summary>
 public sealed class RoomDiskTests
 {
-    public static TheoryData<int> Seeds => [.. RoomFaultTests.SearchedSeeds];
+    private const int CopyOvertakesDeletions = 286;
+
+    public static TheoryData<int> Seeds => [.. RoomFaultTests.SearchedSeeds.Union([CopyOvertakesDeletions])];
 
     [Theory]
     [Trait("Category", "Slow")]

@@ -73,7 +73,7 @@ internal sealed class RoomExchange(
         var room = rooms.GetOrCreate(open.Code);
         rooms.Bind(room, copy.NameDigest, now);
         room.Members.Await(now + Room.RetentionFromMilliseconds(copy.AwaitMs));
-        if (!snapshots.Merge(copy.Page, now))
+        if (copy.Page.States.Any(state => snapshots.HasOvertakenDeletions(state, now)) || !snapshots.Merge(copy.Page, now))
             holder.TruncatedCopy = number;
 
         rooms.AdvanceRoom(room, now);

@@ -192,7 +192,8 @@ internal sealed class RoomHandOver(
         var before = archive.Describe(code, now)?.Fingerprint;
         offer.Part.Room = code;
         if ((offer.Index > 0 && from.LastOfferedPart != (message.Number, offer.Index - 1))
-            || !archive.TryLoad(code, now) || !snapshots.Merge(offer.Part, now))
+            || !archive.TryLoad(code, now) || snapshots.HasOvertakenDeletions(offer.Part, now)
+            || !snapshots.Merge(offer.Part, now))
             return false;
 
         from.LastOfferedPart = (message.Number, offer.Index);

@@ -15,10 +15,14 @@ internal sealed class Room
     /// <summary>Caps the retention of state at ten years, so that times cannot overflow.</summary>
     private const ulong MaxRetentionMilliseconds = 3650UL * 24 * 60 * 60 * 1000;
 
+    /// <summary>A replica that has had no write for this long does not lag behind: it was cut off.</summary>
+    private static readonly TimeSpan LongestLag = TimeSpan.FromSeconds(4);
+
     private readonly RoomBudget _budget;
     private readonly RelayCounters _counters;
     private readonly Action<Room> _stateChanged;
     private long _stateBytes;
+    private (double LastStamp, Instant EndsAt) _lag;
 
     public Room(string code, RelaySettings settings, RoomBudget budget, RelayCounters counters, Action<Room> stateChanged)
     {
@@ -125,6 +129,20 @@ internal sealed class Room
         AccountState();
         _stateChanged(this);
         return true;
+    }
+
+    /// <summary>
+    /// Whether another replica's snapshot has overtaken deletions that it no longer lists. Merging it would make this replica look
+    /// current, and it would pass the deleted keys on before the deletions arrive.
+    /// </summary>
+    public bool LagsBehind(RoomWrites snapshot, Instant now)
+    {
+        if (!State.Stamps.IsSupersededBy(StampRange.Of(snapshot.Stamps)))
+            return false;
+        if (_lag.LastStamp != State.LastStamp)
+            _lag = (State.LastStamp, now + LongestLag);
+
+        return now < _lag.EndsAt;
     }
 
     /// <summary>Applies the entries that are newer than the room's, and notifies the members.</summary>

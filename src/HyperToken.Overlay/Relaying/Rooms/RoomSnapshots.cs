@@ -54,6 +54,11 @@ internal sealed class RoomSnapshots(RelaySettings settings, RoomList rooms, Rela
             .Concat(Pagination.Split(states.Where(CheckSizeAndCountTooLong), pageBytes).Select(page => new SyncPage { States = { page } }))
             .Concat(Pagination.Split(posts.Select(StripIfTooLong), pageBytes).Select(page => new SyncPage { Posts = { page } }));
 
+    /// <inheritdoc cref="Room.LagsBehind"/>
+    /// <remarks>A replica without members gets no events. <see cref="ObsoleteStates"/> replaces it instead.</remarks>
+    public bool HasOvertakenDeletions(RoomWrites snapshot, Instant now) =>
+        rooms.Find(snapshot.Room) is { IsEmpty: false } room && room.LagsBehind(snapshot, now);
+
     /// <returns>False if the memory is too small for a state.</returns>
     public bool Merge(SyncPage page, Instant now)
     {
