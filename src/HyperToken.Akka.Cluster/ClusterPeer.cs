@@ -188,6 +188,7 @@ public sealed class ClusterPeer : IAsyncDisposable
             Settings = options.Settings,
             Address = options.Address,
             Validator = options.Validator,
+            ClaimValidator = options.ClaimValidator,
         };
         var peer = await StartPeerAsync(system, peerOptions).ConfigureAwait(false);
         try

@@ -1,5 +1,6 @@
 using HyperToken.Configuration;
 using HyperToken.Overlay.Broadcast;
+using HyperToken.Overlay.Claims;
 using HyperToken.Overlay.Identity;
 
 namespace HyperToken.Clustering;
@@ -27,4 +28,7 @@ public sealed record ClusterPeerOptions
 
     /// <inheritdoc cref="PeerOptions.Validator"/>
     public Func<EnvelopeBody, CancellationToken, ValueTask<MessageVerdict>>? Validator { get; init; }
+
+    /// <inheritdoc cref="PeerOptions.ClaimValidator"/>
+    public Func<Claim, CancellationToken, ValueTask<MessageVerdict>>? ClaimValidator { get; init; }
 }

@@ -4,6 +4,7 @@ using Akka.Event;
 using HyperToken.Clustering;
 using HyperToken.Configuration;
 using HyperToken.Overlay.Claims;
+using HyperToken.Overlay.Identity;
 using HyperToken.Stopping;
 
 namespace HyperToken.Discovery;
@@ -118,7 +119,11 @@ public sealed class ServiceDirectory : IExtension
     internal void WarnOfClockSkew(string finding) =>
         _extension.LimitLog.WarnOf(nameof(WarnOfClockSkew), $"Services may not find each other: {finding}. Synchronise the clocks.");
 
-    internal Task<ClaimResult> FindAsync(byte[] key, CancellationToken stop) => AskAsync(peer => peer.FindClaimAsync(key), stop);
+    internal Task<ClaimResult> FindAsync(byte[] key, CancellationToken stop) =>
+        AskAsync(peer => peer.Claims.FindAsync(Claim.KeyOf(key), ClaimCaller.Discovery), stop);
+
+    internal Task<ClaimResult> ClaimAsync(byte[] key, byte[] value, TimeSpan lifetime, KeyPair author, CancellationToken stop) =>
+        AskAsync(peer => peer.Claims.MakeAsync(Claim.Sign(author, Claim.KeyOf(key), value, Now + lifetime), ClaimCaller.Discovery), stop);
 
     /// <summary>Runs a request on the peer. If the caller cancels, the request counts against the limit until it completes.</summary>
     internal async Task<ClaimResult> AskAsync(Func<HyperTokenPeer, Task<ClaimResult>> request, CancellationToken stop)

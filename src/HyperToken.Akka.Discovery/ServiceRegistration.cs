@@ -161,9 +161,7 @@ public sealed class ServiceRegistration : IAsyncDisposable
 
         var markKey = _directory.Keys.PageMarkKeyOf(_service, page);
         using var signer = _directory.Keys.CreateMarkSigner(markKey);
-        return ProblemOf(
-            await _directory.AskAsync(peer => peer.ClaimAsync(markKey, ReadOnlyMemory<byte>.Empty, _directory.Now + Lifetime, signer), stop)
-                .ConfigureAwait(false));
+        return ProblemOf(await _directory.ClaimAsync(markKey, [], Lifetime, signer, stop).ConfigureAwait(false));
     }
 
     /// <summary>
@@ -219,7 +217,7 @@ public sealed class ServiceRegistration : IAsyncDisposable
     }
 
     private Task<ClaimResult> ClaimAsync(byte[] key, byte[] value, TimeSpan lifetime, CancellationToken stop) =>
-        _directory.AskAsync(peer => peer.ClaimAsync(key, value, _directory.Now + lifetime, _author), stop);
+        _directory.ClaimAsync(key, value, lifetime, _author, stop);
 
     /// <summary>Logs only changes in the registration's state, not every attempt.</summary>
     private void Report(string? problem)

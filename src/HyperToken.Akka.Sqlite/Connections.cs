@@ -110,6 +110,15 @@ internal static class Connections
         return command;
     }
 
+    /// <summary>Sets a command's parameters in the order in which they were added.</summary>
+    public static SqliteCommand With(this SqliteCommand command, params ReadOnlySpan<object> values)
+    {
+        for (var i = 0; i < values.Length; i++)
+            command.Parameters[i].Value = values[i];
+
+        return command;
+    }
+
     public static void Run(this SqliteConnection connection, string text)
     {
         using var command = connection.Command(text);

@@ -1,3 +1,4 @@
+using HyperToken.Overlay.Claims;
 using HyperToken.Overlay.Identity;
 using HyperToken.Storage;
 using Microsoft.Data.Sqlite;
@@ -5,23 +6,40 @@ using Microsoft.Data.Sqlite;
 namespace HyperToken.Sqlite;
 
 /// <summary>
-/// The claims of a process's peers in a SQLite file. Every batch is on the disk before the next one begins. Other programs may read the
-/// file meanwhile, but a second HyperToken process is refused.
+/// The claims of a process's peers in a SQLite file. Other programs may read the file meanwhile, but a second HyperToken process is
+/// refused.
 /// </summary>
 internal sealed class SqliteClaims : IClaimDatabase
 {
-    private const string Schema = """
+    private const string FirstSchema = """
         CREATE TABLE claims (
             peer BLOB NOT NULL,     -- the id of the peer that keeps the claim
             key BLOB NOT NULL,      -- what the claim is about
             until INTEGER NOT NULL, -- its end, in Unix time
             claim BLOB NOT NULL     -- the message Claim of overlay.proto
         );
-        CREATE INDEX claims_by_key ON claims (peer, key);
         """;
 
-    private readonly Lock _lock = new();
+    /// <summary>The first index has everything that a start and a comparison need, so they read no claim.</summary>
+    private const string AddedSchema = """
+        ALTER TABLE claims ADD COLUMN tag BLOB;        -- the hash by which keepers compare it
+        ALTER TABLE claims ADD COLUMN length INTEGER;  -- what it counts towards max-bytes
+        ALTER TABLE claims ADD COLUMN author INTEGER;  -- the first 8 bytes of its author's id
+        ALTER TABLE claims ADD COLUMN source INTEGER;  -- a short hash of the address that has brought it
+        ALTER TABLE claims ADD COLUMN checksum INTEGER;
+        DROP INDEX IF EXISTS claims_by_key;
+        CREATE INDEX claims_in_order ON claims (peer, key, tag, length, author, source);
+        CREATE INDEX claims_by_end ON claims (peer, until);
+        CREATE TABLE keepers (
+            peer BLOB PRIMARY KEY,
+            known INTEGER NOT NULL DEFAULT 0, -- the number of keepers that it knew
+            banned BLOB NOT NULL DEFAULT x''  -- the ids of the authors that it refuses
+        );
+        INSERT INTO keepers (peer) SELECT DISTINCT peer FROM claims;
+        """;
+
     private readonly SqliteConnection _connection;
+    private readonly ClaimStatements _statements;
 
     /// <summary>Opens a file, which is created if it does not exist, and removes the claims that have expired.</summary>
     /// <exception cref="ClaimFileException">The file cannot be used.</exception>
@@ -31,6 +49,7 @@ internal sealed class SqliteClaims : IClaimDatabase
         try
         {
             _connection.OpenForWriting(lockingMode => Prepare(path, lockingMode));
+            _statements = new ClaimStatements(_connection);
         }
         catch (Exception failure)
         {
@@ -41,51 +60,9 @@ internal sealed class SqliteClaims : IClaimDatabase
 
     public string? Warning { get; private set; }
 
-    public IReadOnlyList<byte[]> Read(PeerId peer)
-    {
-        lock (_lock)
-        {
-            using var select = _connection.Command(
-                "SELECT claim FROM claims WHERE peer = $peer ORDER BY rowid", ("$peer", peer.ToByteArray()));
-            using var reader = select.ExecuteReader();
-            var claims = new List<byte[]>();
-            while (reader.Read())
-                claims.Add(reader.GetFieldValue<byte[]>(0));
+    public IClaimTable TableOf(PeerId peer) => new SqliteClaimTable(_statements, peer);
 
-            return claims;
-        }
-    }
-
-    public void Write(IReadOnlyCollection<KeyClaims> keys)
-    {
-        lock (_lock)
-        {
-            using var transaction = _connection.BeginTransaction();
-            using var delete = _connection.Command("DELETE FROM claims WHERE peer = $peer AND key = $key", ("$peer", null), ("$key", null));
-            using var insert = _connection.Command(
-                "INSERT INTO claims VALUES ($peer, $key, $until, $claim)",
-                ("$peer", null),
-                ("$key", null),
-                ("$until", null),
-                ("$claim", null));
-            foreach (var keyClaims in keys)
-            {
-                var peer = keyClaims.Peer.ToByteArray();
-                var key = keyClaims.Key.ToByteArray();
-                Run(delete, peer, key);
-                foreach (var claim in keyClaims.Claims)
-                    Run(insert, peer, key, claim.Until.ToUnixTimeSeconds(), claim.ToByteArray());
-            }
-
-            transaction.Commit();
-        }
-    }
-
-    public void Dispose()
-    {
-        lock (_lock)
-            _connection.Dispose();
-    }
+    public void Dispose() => _connection.Dispose();
 
     private void Prepare(string path, string lockingMode)
     {
@@ -96,8 +73,9 @@ internal sealed class SqliteClaims : IClaimDatabase
 
         Warning = DatabaseFiles.Restrict(_connection.DataSource);
 
-        // FULL: a batch survives a crash of the machine.
-        _connection.Run("PRAGMA journal_mode = WAL; PRAGMA synchronous = FULL");
+        // FULL: a batch survives a crash of the machine. Keys are random, so each claim changes a page of its own in the index. A large
+        // cache (in KiB) and rare checkpoints (in pages) let claims share that cost.
+        _connection.Run("PRAGMA journal_mode = WAL; PRAGMA synchronous = FULL; PRAGMA cache_size = -32768; PRAGMA wal_autocheckpoint = 8000");
 
         // Every connection holds a shared lock from its first read until it closes. So one exclusive transaction proves that no other
         // process uses the file. SQLite can leave exclusive mode only if it has read the file in normal mode before.
@@ -107,17 +85,49 @@ internal sealed class SqliteClaims : IClaimDatabase
         // The exclusive lock was granted, so restore the requested mode. It takes effect when the transaction ends.
         _connection.Run($"PRAGMA locking_mode = {lockingMode}");
         if (isNew)
-            _connection.Run(FileKind.Claims.MarkerSql + Schema);
+            _connection.Run(FileKind.Claims.MarkerSql + FirstSchema);
+        if (_connection.QueryInt64("SELECT count(*) FROM sqlite_schema WHERE name = 'keepers'") == 0)
+            Upgrade();
 
-        _connection.Run($"DELETE FROM claims WHERE until <= {DateTimeOffset.UtcNow.ToUnixTimeSeconds()}");
+        _connection.Run($"DELETE FROM claims WHERE peer IN (SELECT peer FROM keepers) AND until <= {DateTimeOffset.UtcNow.ToUnixTimeSeconds()}");
         transaction.Commit();
     }
 
-    private static void Run(SqliteCommand command, params object[] values)
+    /// <summary>Fills the added columns. The claims have had no checksum so far, so their signatures are verified, this one time.</summary>
+    private void Upgrade()
     {
-        for (var i = 0; i < values.Length; i++)
-            command.Parameters[i].Value = values[i];
+        _connection.Run(AddedSchema);
+        using var select = _connection.Command("SELECT rowid, claim FROM claims WHERE rowid > $last ORDER BY rowid LIMIT 10000", ("$last", 0L));
+        using var update = _connection.Command(
+            "UPDATE claims SET tag = $tag, length = $length, author = $author, source = 0, checksum = $checksum WHERE rowid = $row",
+            ("$tag", null), ("$length", null), ("$author", null), ("$checksum", null), ("$row", null));
+        using var delete = _connection.Command("DELETE FROM claims WHERE rowid = $row", ("$row", null));
+        var damaged = 0;
+        while (ReadRows(select) is [.., var last] rows)
+        {
+            foreach (var (row, claim) in rows.AsParallel().Select(each => (each, Claim.TryRead(each.Bytes))).ToArray())
+            {
+                if (claim is null)
+                    damaged += delete.With(row.Id).ExecuteNonQuery();
+                else
+                    update.With(SqliteClaimTable.BytesOf(claim.Tag), claim.Length, (long)claim.Author.Prefix, Checksum.Of(row.Bytes), row.Id)
+                        .ExecuteNonQuery();
+            }
 
-        command.ExecuteNonQuery();
+            select.With(last.Id);
+        }
+
+        if (damaged > 0)
+            Warning = $"{damaged} claims in {_connection.DataSource} are damaged and left out. {Warning}".TrimEnd();
+    }
+
+    private static List<(long Id, byte[] Bytes)> ReadRows(SqliteCommand select)
+    {
+        using var reader = select.ExecuteReader();
+        var rows = new List<(long, byte[])>();
+        while (reader.Read())
+            rows.Add((reader.GetInt64(0), reader.GetFieldValue<byte[]>(1)));
+
+        return rows;
     }
 }

@@ -10,7 +10,6 @@ using HyperToken.Components;
 using HyperToken.Configuration;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Broadcast.Signatures;
-using HyperToken.Overlay.Claims;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Kademlia;
 using HyperToken.Overlay.Strategy;
@@ -61,8 +60,7 @@ public sealed class HyperTokenExtension : IExtension
         Materializer = ActorMaterializer.Create(system, namePrefix: "hypertoken-packs");
         Guardian = system.ActorOf(Props.Create<HyperTokenGuardian>().WithDeploy(Deploy.Local), "hypertoken");
 
-        ClaimFiles = new ClaimFiles(props =>
-            Guardian.Ask<IActorRef>(new HyperTokenGuardian.StartCompanion(props, "claims"), Settings.AskTimeout));
+        ClaimFiles = new ClaimFiles(Logging.GetLogger(system, typeof(ClaimFile)));
 
         // Relays close first: they need a running peer to publish that their clients have disconnected.
         RelayShutdownTask =
@@ -74,7 +72,7 @@ public sealed class HyperTokenExtension : IExtension
         CoordinatedShutdown.Get(system).AddTask(
             CoordinatedShutdown.PhaseBeforeActorSystemTerminate,
             "hypertoken-close-claims",
-            () => ClaimFiles.CloseAsync(Settings.AskTimeout));
+            ClaimFiles.CloseAsync);
     }
 
     /// <summary>The settings of every peer that is started without settings of its own.</summary>
@@ -160,8 +158,9 @@ public sealed class HyperTokenExtension : IExtension
 
     private async Task<PeerBlueprint> CreateBlueprintAsync(Contact self, KeyPair? keys, HyperTokenSettings settings, PeerOptions options)
     {
-        var (claimFile, claims) = await OpenClaimFileAsync(self, settings, options).ConfigureAwait(false);
+        var claimFile = await OpenClaimFileAsync(self, settings, options).ConfigureAwait(false);
         var authentication = keys is null ? null : new PeerAuthentication(keys, settings);
+        var timeout = settings.Peer.Broadcast.Validation.Timeout;
         var blueprint = new PeerBlueprint(_runtime, self, keys, settings, options.Cluster)
         {
             Network = InProcessNetwork,
@@ -171,10 +170,12 @@ public sealed class HyperTokenExtension : IExtension
             RandomSeed = options.RandomSeed ?? BinaryPrimitives.ReadUInt64LittleEndian(RandomNumberGenerator.GetBytes(8)),
             Observer = options.Observer,
             Validator = options.Validator is { } validate
-                ? new ApplicationValidator(validate, settings.Peer.Broadcast.Validation.Timeout, LimitLog)
+                ? new(validate, timeout, LimitLog, message => $"a message of {message.Origin.ShortId}")
+                : null,
+            ClaimJudge = options.ClaimValidator is { } judge
+                ? new ClaimJudge(new(judge, timeout, LimitLog, claim => $"the claim {claim}"), timeout)
                 : null,
             ClaimFile = claimFile,
-            Memory = { InitialClaims = claims },
         };
         if (authentication?.Tls.Certificate is { } certificate)
         {
@@ -214,19 +215,18 @@ public sealed class HyperTokenExtension : IExtension
         }
     }
 
-    /// <summary>Returns the actor that writes the peer's file of claims, or null if it uses none, and the claims in that file.</summary>
-    private async Task<(IActorRef? File, Claim[] Claims)> OpenClaimFileAsync(Contact self, HyperTokenSettings settings, PeerOptions options)
+    /// <summary>Returns the peer's file of claims, or null if it uses none.</summary>
+    private async Task<ClaimFile?> OpenClaimFileAsync(Contact self, HyperTokenSettings settings, PeerOptions options)
     {
         // A peer that nobody can dial stays a leaf, and leaves keep no claims.
         if (settings.ClaimsFile is not { } path || !self.IsDialable)
-            return (null, []);
+            return null;
         if (options.Id is null && options.Keys is null)
             LimitLog.WarnOf(
                 nameof(settings.ClaimsFile),
                 $"A peer keeps claims in {path}, but has a new id after each start, and so will not find them. Give it a key.");
 
-        var file = await ClaimFiles.OpenAsync(path).ConfigureAwait(false);
-        return (file, await file.Ask<Claim[]>(new ClaimFileActor.Read(self.Id), settings.AskTimeout).ConfigureAwait(false));
+        return await ClaimFiles.OpenAsync(path).ConfigureAwait(false);
     }
 
     /// <summary>Returns the application's peer that has a key, and so can link over a network; null if none runs.</summary>
@@ -270,6 +270,7 @@ public sealed class HyperTokenExtension : IExtension
             {
                 KnowsWhoIsLeft = self.Address == Contact.InProcessAddress || options.Cluster is not null,
                 DelaysAcks = options.DelaysAcks && AckPolicy.AllowsDelay(settings.Publish),
+                Claims = settings.Peer.Claims with { SharesByAddress = !isPrivate },
                 HasLogFile = settings.Log.Path is not null,
                 IsInClosedCluster = isInClosedCluster,
                 ChecksReachability = (listensOnNetwork || !self.IsDialable) && settings.Link.ChecksReachability,

@@ -45,6 +45,7 @@ public sealed class HyperTokenPeer : IAsyncDisposable
         _lookups = new CallQueue("lookups", MaxLookups, Settings.Peer.Calls, Requester);
         _introductions = new CallQueue("introductions", Settings.Link.MaxDials, Settings.Peer.Calls, Requester);
         Sender = new PeerSender(blueprint, Requester, _lookups, CreateLog);
+        Claims = new PeerClaims(blueprint, Requester);
         Subscriptions = new PeerSubscriptions(blueprint, Requester, extension.Guardian);
         Connections = new PeerConnections(blueprint, actor, CreateLog);
         Drain = new PeerDrain(blueprint, Requester, Companions);
@@ -80,6 +81,10 @@ public sealed class HyperTokenPeer : IAsyncDisposable
     internal PeerRequester Requester { get; }
 
     internal PeerSender Sender { get; }
+
+    internal PeerClaims Claims { get; }
+
+    internal Storage.ClaimFile? ClaimFile => _blueprint.ClaimFile;
 
     internal PeerSubscriptions Subscriptions { get; }
 
@@ -258,14 +263,15 @@ public sealed class HyperTokenPeer : IAsyncDisposable
 
     /// <summary>
     /// Claims a value for a key, and stores the claim on the peers closest to the key. A claim of another value for the key, or of the same
-    /// value with another key pair, is detected, and all peers receive <see cref="ClaimsContradicted"/>. While 64 claims and searches of
-    /// this peer are in flight, further calls complete at once, without responses.
+    /// value with another key pair, is detected, and all peers receive <see cref="ClaimsContradicted"/>.
     /// </summary>
     /// <param name="key">What the claim is about. Every byte counts; see <see cref="Claim.KeyOf(string)"/>.</param>
     /// <param name="value">The value, at most 4,096 bytes.</param>
     /// <param name="until">When the claim expires: 1 minute to 366 days from now.</param>
     /// <param name="author">Signs the claim. By default the peer's own key, if it was started with a key or an address.</param>
-    /// <returns>How many peers keep the claim, why others do not, and another claim for the key if there is one.</returns>
+    /// <returns>The verdict: <see cref="ClaimVerdict.Claimed"/> if a majority of the keepers stores this claim, and no other.</returns>
+    /// <exception cref="ClaimRefusedException">The peer's own validator has rejected the claim, or no keeper has a file.</exception>
+    /// <exception cref="PeerBusyException">Too many calls wait their turn, or it has waited too long (<c>hypertoken.calls</c>).</exception>
     /// <exception cref="ArgumentException">The value is too long, the expiry is out of range, or there is no key to sign with.</exception>
     public Task<ClaimResult> ClaimAsync(string key, ReadOnlyMemory<byte> value, DateTimeOffset until, KeyPair? author = null) =>
         ClaimAsync(Claim.KeyOf(key), value, until, author);
@@ -275,16 +281,27 @@ public sealed class HyperTokenPeer : IAsyncDisposable
         ReadOnlyMemory<byte> key, ReadOnlyMemory<byte> value, DateTimeOffset until, KeyPair? author = null) =>
         ClaimAsync(Claim.KeyOf(key.Span), value, until, author);
 
-    /// <summary>
-    /// Asks the peers closest to a key for its claims. While 64 claims and searches of this peer are in flight, further calls complete at
-    /// once, without responses.
-    /// </summary>
+    /// <summary>Asks the peers closest to a key for its claims.</summary>
     /// <param name="key">What the claims are about. Every byte counts; see <see cref="Claim.KeyOf(string)"/>.</param>
-    /// <returns>No claim, one, or two that contradict each other, and how many peers have answered.</returns>
-    public Task<ClaimResult> FindClaimAsync(string key) => FindClaimAsync(Claim.KeyOf(key));
+    /// <returns>The verdict, with no claim, one, or two that contradict each other.</returns>
+    /// <exception cref="PeerBusyException">Too many calls wait their turn, or it has waited too long (<c>hypertoken.calls</c>).</exception>
+    public Task<ClaimResult> FindClaimAsync(string key) => Claims.FindAsync(Claim.KeyOf(key), ClaimCaller.Application);
 
     /// <inheritdoc cref="FindClaimAsync(string)"/>
-    public Task<ClaimResult> FindClaimAsync(ReadOnlyMemory<byte> key) => FindClaimAsync(Claim.KeyOf(key.Span));
+    public Task<ClaimResult> FindClaimAsync(ReadOnlyMemory<byte> key) => Claims.FindAsync(Claim.KeyOf(key.Span), ClaimCaller.Application);
+
+    /// <summary>
+    /// Deletes an author's claims at this keeper, and refuses them from now on. Do that at every keeper, and only for an author that floods
+    /// the network: its keys can then be claimed again.
+    /// </summary>
+    /// <returns>The number of claims deleted.</returns>
+    /// <exception cref="InvalidOperationException">10,000 other authors are refused.</exception>
+    /// <exception cref="Storage.ClaimFileException">The file of claims cannot be written.</exception>
+    public Task<long> DeleteClaimsAsync(PeerId author) => Claims.DeleteAsync(author);
+
+    /// <summary>Takes an author's claims again after <see cref="DeleteClaimsAsync"/>. Returns whether they were refused.</summary>
+    /// <exception cref="Storage.ClaimFileException">The file of claims cannot be written.</exception>
+    public Task<bool> AllowClaimsAsync(PeerId author) => Claims.AllowAsync(author);
 
     /// <summary>Looks up the live peers closest to an id.</summary>
     /// <exception cref="PeerBusyException">Too many calls wait their turn, or it has waited too long (<c>hypertoken.calls</c>).</exception>
@@ -374,19 +391,12 @@ public sealed class HyperTokenPeer : IAsyncDisposable
     /// </summary>
     public async ValueTask DisposeAsync() => await Stop.SendBacklogAndKillAsync().ConfigureAwait(false);
 
-    /// <summary>Makes a claim that its author has signed elsewhere. The caller has verified the signature.</summary>
-    internal async Task<ClaimResult> ClaimAsync(Claim claim) =>
-        (await Requester.AskAsync<ClaimCompleted>(new PeerRequests.MakeClaim(claim)).ConfigureAwait(false)).Result;
-
-    internal async Task<ClaimResult> FindClaimAsync(PeerId key) =>
-        (await Requester.AskAsync<ClaimCompleted>(new PeerRequests.FindClaims(key)).ConfigureAwait(false)).Result;
-
     private async Task<ClaimResult> ClaimAsync(PeerId key, ReadOnlyMemory<byte> value, DateTimeOffset until, KeyPair? author)
     {
         if ((author ?? Keys) is not { } signer)
             throw new ArgumentException("This peer has no key of its own, so the claim needs the key of an author.", nameof(author));
 
-        return await ClaimAsync(Claim.Sign(signer, key, value.Span, until)).ConfigureAwait(false);
+        return await Claims.MakeAsync(Claim.Sign(signer, key, value.Span, until), ClaimCaller.Application).ConfigureAwait(false);
     }
 
     /// <summary>

@@ -1,6 +1,7 @@
 using HyperToken.Configuration;
 using HyperToken.LifeCycle;
 using HyperToken.Overlay.Broadcast;
+using HyperToken.Overlay.Claims;
 using HyperToken.Overlay.Identity;
 using HyperToken.Peers;
 using HyperToken.Transport;
@@ -49,6 +50,13 @@ public sealed record PeerOptions
     /// <c>hypertoken.broadcast.validation.timeout</c>. A time-out or an exception counts as <see cref="MessageVerdict.Ignore"/>.
     /// </summary>
     public Func<EnvelopeBody, CancellationToken, ValueTask<MessageVerdict>>? Validator { get; init; }
+
+    /// <summary>
+    /// Judges each genuine claim before this peer makes it, stores it, or takes it for a contradiction. All peers need the same one. It must
+    /// be thread-safe, and may be asked about a claim more than once. After <see cref="MessageVerdict.Ignore"/>, an exception or
+    /// <c>hypertoken.broadcast.validation.timeout</c>, the verdict on the key is <see cref="ClaimVerdict.Undecided"/>.
+    /// </summary>
+    public Func<Claim, CancellationToken, ValueTask<MessageVerdict>>? ClaimValidator { get; init; }
 
     /// <summary>Creates a dialler for addresses that are not WebSocket URLs.</summary>
     internal Func<PeerAuthentication, LinkSettings, IDialler>? Dialler { get; init; }

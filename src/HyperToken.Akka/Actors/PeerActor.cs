@@ -42,7 +42,7 @@ internal sealed class PeerActor : UntypedActor, IWithTimers, IPeerOutput
     private readonly Publisher _publisher;
     private readonly UnsentMessages _unsent;
     private readonly StopWaitHost _stopWait;
-    private readonly ClaimReporter _claims;
+    private readonly ClaimHost _claims;
     private DeadlineTimer _timer = null!;
     private PeerChildren _children = null!;
     private SignalRouter _signals = null!;
@@ -71,8 +71,7 @@ internal sealed class PeerActor : UntypedActor, IWithTimers, IPeerOutput
         };
         _peer.Neighbours.ReadLinksFrom(_book);
         memory.Self = _peer.Self;
-        _peer.RestoreClaims(memory.InitialClaims, blueprint.Clock.Now);
-        memory.InitialClaims = [];
+        _peer.HostClaims(ClaimHost.HostingOf(blueprint));
         if (blueprint.Validator is not null)
             _peer.UseValidator();
         if (!memory.Bans.IsEmpty)
@@ -81,7 +80,7 @@ internal sealed class PeerActor : UntypedActor, IWithTimers, IPeerOutput
         _publisher = new Publisher(blueprint, _peer, _book, Self, this, _log);
         _unsent = new UnsentMessages(_peer, blueprint.Publications, _book);
         _stopWait = new StopWaitHost(memory.Self.Id.ShortId, _publisher, _blueprint.Host, _unsent, _log);
-        _claims = new ClaimReporter(blueprint, _peer, this);
+        _claims = new ClaimHost(blueprint, _peer, Self, this);
         _requestHandler = new PeerRequestHandler(_peer, _publisher, memory, blueprint.Subscribers, blueprint.Host, Report);
     }
 
@@ -151,7 +150,6 @@ internal sealed class PeerActor : UntypedActor, IWithTimers, IPeerOutput
     protected override void PreRestart(Exception reason, object message)
     {
         _isRestarting = true;
-        _blueprint.Memory.InitialClaims = _peer.KeptClaims;
         _blueprint.Subscribers.Flush();
         _requestHandler.FailAll(reason);
         Host.Side.OnPeerCrashed(PeerRequestHandler.CrashResponse(reason).Cause);
@@ -387,6 +385,8 @@ internal sealed class PeerActor : UntypedActor, IWithTimers, IPeerOutput
             _peer.HeldBackCount,
             _blueprint.OwnValidation?.Refused ?? 0,
             [.. _blueprint.Memory.Bans.At(_now)]),
+        Claims = _blueprint.ClaimStore.Figures,
+        IsEstablishedKeeper = _peer.Claims?.IsEstablished == true,
         Region = _blueprint.Settings.RegionName,
         Log = Host.Side.LogReport,
         Topics = Host.TopicReport,

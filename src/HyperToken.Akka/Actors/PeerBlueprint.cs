@@ -1,13 +1,15 @@
-using Akka.Actor;
 using Akka.Streams;
 using HyperToken.Common;
 using HyperToken.Components;
 using HyperToken.Configuration;
 using HyperToken.FanOut;
 using HyperToken.LifeCycle;
+using HyperToken.Overlay.Broadcast;
+using HyperToken.Overlay.Claims;
 using HyperToken.Overlay.Identity;
 using HyperToken.Peers;
 using HyperToken.Runtime;
+using HyperToken.Storage;
 using HyperToken.Transport;
 
 namespace HyperToken.Actors;
@@ -73,7 +75,7 @@ internal sealed class PeerBlueprint
     public IPeerObserver? Observer { get; init; }
 
     /// <summary>Null if the application has none. So are <see cref="OwnValidation"/> and <see cref="ValidatorLoop"/> then.</summary>
-    public ApplicationValidator? Validator
+    public ApplicationValidator<EnvelopeBody>? Validator
     {
         get;
         init
@@ -93,7 +95,13 @@ internal sealed class PeerBlueprint
     public ValidatorLoop? ValidatorLoop { get; private init; }
 
     /// <summary>Persists the peer's claims across restarts of the process; null if they are not persisted.</summary>
-    public IActorRef? ClaimFile { get; init; }
+    public ClaimFile? ClaimFile { get; init; }
+
+    /// <summary>The claims that the peer keeps. They survive a restart of its actor.</summary>
+    public ClaimStore ClaimStore => field ??= new ClaimStore(ClaimFile?.TableOf(Self.Id) ?? new MemoryClaimTable(), Settings.Peer.Claims);
+
+    /// <summary>Null if the application has no validator for claims.</summary>
+    public ClaimJudge? ClaimJudge { get; init; }
 
     /// <summary>Cancelled when the peer has stopped permanently, which ends all pending requests.</summary>
     public CancellationToken Stopped => _stopped.Token;

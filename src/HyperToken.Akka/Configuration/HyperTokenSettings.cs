@@ -23,6 +23,8 @@ public sealed record HyperTokenSettings
     /// <summary>The configuration path of the dispatcher that peers run on.</summary>
     public const string Dispatcher = "hypertoken.dispatcher";
 
+    private const long MaxClaimBytes = 1L << 40;
+
     private const string Root = "hypertoken";
 
     /// <summary>The bytes of a frame that are reserved for ids and the message's type.</summary>
@@ -176,7 +178,9 @@ public sealed record HyperTokenSettings
         {
             MemoryShare = budgets.Share,
             Broadcast = peer.Broadcast with { Repair = repair with { MaxBytes = repairBytes } },
-            Claims = peer.Claims with { MaxBytes = budgets.Fit($"{Root}.claims.max-bytes", (int)peer.Claims.MaxBytes) },
+            Claims = peer.Claims.MaxBytes == new ClaimSettings().MaxBytes
+                ? peer.Claims with { MaxBytes = budgets.Fit($"{Root}.claims.max-bytes", (int)peer.Claims.MaxBytes) }
+                : peer.Claims,
         };
     }
 
@@ -255,15 +259,21 @@ public sealed record HyperTokenSettings
 
     private static ClaimSettings ReadClaims(SettingsReader reader)
     {
-        var ofAuthor = reader.Int("max-claims-of-author", 1, 10_000_000);
+        var defaults = new ClaimSettings();
         return new ClaimSettings
         {
-            MaxKeys = reader.Int("max-keys", 1, 10_000_000),
-            MaxBytes = reader.Size("max-bytes", 1, int.MaxValue),
-            MaxClaimsOfAuthor = ofAuthor,
-            MaxBytesOfAuthor = reader.Size("max-bytes-of-author", 1, int.MaxValue),
-            AuthorBurst = reader.Int("author-burst", ofAuthor, 10_000_000),
-            AuthorPerSecond = reader.Int("author-rate", 1, 1_000_000),
+            IsInMemory = reader.Flag("in-memory"),
+            NetworkSize = reader.Int("network-size", 1, int.MaxValue),
+            MaxKeys = reader.IntOrOff("max-keys", 1, int.MaxValue) ?? defaults.MaxKeys,
+            MaxBytes = reader.Text("max-bytes") != "default" ? reader.LongSize("max-bytes", 1, MaxClaimBytes)
+                : reader.Text("file") is { Length: > 0 } ? ClaimSettings.MaxBytesInFile
+                : defaults.MaxBytes,
+            MaxClaimsOfAuthor = reader.IntOrOff("max-claims-of-author", 1, int.MaxValue) ?? defaults.MaxClaimsOfAuthor,
+            MaxBytesOfAuthor = reader.Text("max-bytes-of-author") == "off"
+                ? defaults.MaxBytesOfAuthor
+                : reader.LongSize("max-bytes-of-author", 1, MaxClaimBytes),
+            AuthorBurst = reader.Int("author-burst", 1, 10_000_000),
+            AuthorPerSecond = reader.IntOrOff("author-rate", 1, 1_000_000) ?? defaults.AuthorPerSecond,
         };
     }
 

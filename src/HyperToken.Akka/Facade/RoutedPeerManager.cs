@@ -135,7 +135,14 @@ public sealed class RoutedPeerManager : IAsyncDisposable
 
         try
         {
-            var options = new PeerOptions { Id = LocalId, Keys = _keys, Settings = _settings, Validator = _options.Validator };
+            var options = new PeerOptions
+            {
+                Id = LocalId,
+                Keys = _keys,
+                Settings = _settings,
+                Validator = _options.Validator,
+                ClaimValidator = _options.ClaimValidator,
+            };
             var joined = await session.OpenAsync(_extension, options, Raise, seeds, _relay).ConfigureAwait(false);
             ObjectDisposedException.ThrowIf(_isDisposed, this);
             return joined;

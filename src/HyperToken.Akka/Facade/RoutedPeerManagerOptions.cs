@@ -1,4 +1,5 @@
 using HyperToken.Overlay.Broadcast;
+using HyperToken.Overlay.Claims;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Strategy;
 
@@ -49,4 +50,7 @@ public sealed record RoutedPeerManagerOptions
 
     /// <inheritdoc cref="PeerOptions.Validator"/>
     public Func<EnvelopeBody, CancellationToken, ValueTask<MessageVerdict>>? Validator { get; init; }
+
+    /// <inheritdoc cref="PeerOptions.ClaimValidator"/>
+    public Func<Claim, CancellationToken, ValueTask<MessageVerdict>>? ClaimValidator { get; init; }
 }

@@ -3,7 +3,6 @@ using HyperToken.Overlay;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Broadcast.Repair;
 using HyperToken.Overlay.Broadcast.Validation;
-using HyperToken.Overlay.Claims;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Kademlia;
 using HyperToken.Overlay.Strategy;
@@ -129,11 +128,6 @@ internal sealed class PeerMemory
 
     /// <summary>The broadcasts seen, and those kept to be sent again. For the peer's actor alone.</summary>
     public MessageMemory Messages { get; }
-
-    /// <summary>
-    /// The claims with which the peer starts: from a file, or from before a crash. For the peer's actor alone once it runs.
-    /// </summary>
-    public IReadOnlyCollection<Claim> InitialClaims { get; set; } = [];
 
     /// <summary>When the peer started for the first time. For the peer's actor alone.</summary>
     public Instant FirstStartedAt { get; private set; } = Instant.Never;

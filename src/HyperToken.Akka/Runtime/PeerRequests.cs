@@ -48,10 +48,13 @@ internal static class PeerRequests
     internal sealed record Locate(PeerId Leaf) : IInternalMessage;
 
     /// <summary>Answered with <see cref="Overlay.Peer.ClaimCompleted"/>.</summary>
-    internal sealed record MakeClaim(Claim Claim) : IInternalMessage;
+    internal sealed record AskKeepers(PeerId Key, Claim? Claim, ClaimCaller Caller) : IInternalMessage;
 
-    /// <summary>Answered with <see cref="Overlay.Peer.ClaimCompleted"/>.</summary>
-    internal sealed record FindClaims(PeerId Key) : IInternalMessage;
+    /// <summary>Answered with <see cref="ClaimStoreUsed"/>. The work may run on any thread.</summary>
+    internal sealed record UseClaimStore(Func<ClaimStore, object> Work) : IInternalMessage;
+
+    /// <summary>The result is null if the disk has failed.</summary>
+    internal sealed record ClaimStoreUsed(object? Result) : IInternalMessage;
 
     /// <summary>Answered with <see cref="Done"/>.</summary>
     internal sealed record SwitchStrategy(RoutingStrategy Strategy) : IInternalMessage;

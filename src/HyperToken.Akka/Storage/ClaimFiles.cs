@@ -1,31 +1,26 @@
 using System.Collections.Concurrent;
 using System.Reflection;
 using Akka;
-using Akka.Actor;
+using Akka.Event;
 
 namespace HyperToken.Storage;
 
 /// <summary>Opens each claim file when the first peer that uses it starts. The peers of an actor system share the open files.</summary>
-/// <param name="start">Starts an actor.</param>
-internal sealed class ClaimFiles(Func<Props, Task<IActorRef>> start)
+internal sealed class ClaimFiles(ILoggingAdapter log)
 {
     /// <summary>
     /// The name of the database's type. It is in a separate package, so that applications without a claim file need not ship a database.
     /// </summary>
     private const string DatabaseTypeName = "HyperToken.Sqlite.SqliteClaims, HyperToken.Akka.Sqlite";
 
-    private readonly ConcurrentDictionary<string, Lazy<Task<IActorRef>>> _open = new();
-    private readonly ConcurrentDictionary<string, ClaimFileState> _states = new();
+    private readonly ConcurrentDictionary<string, Lazy<Task<ClaimFile>>> _open = new();
 
-    public ClaimFileState StateOf(string path) => _states.GetOrAdd(Path.GetFullPath(path), static _ => new ClaimFileState());
-
-    /// <summary>Returns the <see cref="ClaimFileActor"/> of a file, which is created if it does not exist.</summary>
+    /// <summary>Returns a file, which is created if it does not exist.</summary>
     /// <exception cref="ClaimFileException">The file cannot be used.</exception>
-    public async Task<IActorRef> OpenAsync(string path)
+    public async Task<ClaimFile> OpenAsync(string path)
     {
         path = Path.GetFullPath(path);
-        var file = _open.GetOrAdd(
-            path, fullPath => new(() => Task.Run(() => start(ClaimFileActor.Props(Open(fullPath), fullPath, StateOf(fullPath))))));
+        var file = _open.GetOrAdd(path, fullPath => new(() => Task.Run(() => Open(fullPath))));
         try
         {
             return await file.Value.ConfigureAwait(false);
@@ -38,19 +33,24 @@ internal sealed class ClaimFiles(Func<Props, Task<IActorRef>> start)
         }
     }
 
-    /// <summary>
-    /// Closes the files after writing all pending claims. A terminating actor system would stop their actors with messages still in the
-    /// mailbox.
-    /// </summary>
-    public async Task<Done> CloseAsync(TimeSpan timeout)
+    public async Task<Done> CloseAsync()
     {
         var files = _open.Values.Where(file => file is { IsValueCreated: true, Value.IsCompletedSuccessfully: true }).Select(file =>
             file.Value.Result);
-        await Task.WhenAll(files.Select(file => file.GracefulStop(timeout))).ConfigureAwait(false);
+        await Task.WhenAll(files.Select(file => file.CloseAsync())).ConfigureAwait(false);
         return Done.Instance;
     }
 
-    private static IClaimDatabase Open(string path)
+    private ClaimFile Open(string path)
+    {
+        var database = OpenDatabase(path);
+        if (database.Warning is { } warning)
+            log.Warning("{0}", warning);
+
+        return new ClaimFile(database, path, log);
+    }
+
+    private static IClaimDatabase OpenDatabase(string path)
     {
         var type = Type.GetType(DatabaseTypeName)
             ?? throw new ClaimFileException(

@@ -23,6 +23,9 @@ public sealed class Claim
     /// <summary>The longest time for which peers keep a claim: 366 days.</summary>
     public static readonly TimeSpan MaxLifetime = TimeSpan.FromDays(366);
 
+    /// <summary>The maximum of <see cref="Length"/>.</summary>
+    internal const int MaxLength = PeerId.Size + MaxValueLength + KeyPair.PublicKeyBytes + KeyPair.SignatureBytes;
+
     /// <summary>The latest representable date, in Unix seconds.</summary>
     internal static readonly long MaxUnixSeconds = DateTimeOffset.MaxValue.ToUnixTimeSeconds();
 
@@ -31,26 +34,37 @@ public sealed class Claim
     private const int UntilAt = AuthorAt + PeerId.Size;
     private const int ValueAt = UntilAt + 8;
 
-    // Boxed, so that writes are atomic: peers of one process may share a claim across threads.
-    private object? _tag;
-    private object? _isGenuine;
+    /// <summary>The value, the public key and the signature. One array saves memory at a keeper.</summary>
+    private readonly byte[] _bytes;
+    private readonly int _publicKeyAt;
+    private readonly int _signatureAt;
 
-    private Claim(
-        in PeerId key, long untilUnixSeconds, ReadOnlyMemory<byte> value, ReadOnlyMemory<byte> publicKey, ReadOnlyMemory<byte> signature)
+    /// <summary>Peers of one process may share a claim across threads. At worst, two of them verify it.</summary>
+    private Genuineness _genuineness;
+
+    private Claim(in PeerId key, long untilUnixSeconds, ReadOnlySpan<byte> value, ReadOnlySpan<byte> publicKey, ReadOnlySpan<byte> signature)
     {
         Key = key;
         UntilUnixSeconds = untilUnixSeconds;
-        Value = value;
-        PublicKey = publicKey;
-        Signature = signature;
-        Author = PeerId.FromPublicKey(publicKey.Span);
+        _bytes = [.. value, .. publicKey, .. signature];
+        _publicKeyAt = value.Length;
+        _signatureAt = value.Length + publicKey.Length;
+        Author = PeerId.FromPublicKey(publicKey);
+        Tag = ClaimTag.Of(SignedBytes());
+    }
+
+    private enum Genuineness : byte
+    {
+        Unknown,
+        Genuine,
+        Forged,
     }
 
     /// <summary>The hash of the claim's subject. The peers closest to this key keep the claim.</summary>
     public PeerId Key { get; }
 
     /// <summary>The claimed value.</summary>
-    public ReadOnlyMemory<byte> Value { get; }
+    public ReadOnlyMemory<byte> Value => _bytes.AsMemory(.._publicKeyAt);
 
     /// <summary>The date at which the claim expires, in whole seconds.</summary>
     public DateTimeOffset Until => DateTimeOffset.FromUnixTimeSeconds(UntilUnixSeconds);
@@ -59,18 +73,18 @@ public sealed class Claim
     public PeerId Author { get; }
 
     /// <summary>The author's public key as SubjectPublicKeyInfo.</summary>
-    public ReadOnlyMemory<byte> PublicKey { get; }
+    public ReadOnlyMemory<byte> PublicKey => _bytes.AsMemory(_publicKeyAt.._signatureAt);
 
     /// <summary>The author's signature over key, author, expiry and value.</summary>
-    public ReadOnlyMemory<byte> Signature { get; }
+    public ReadOnlyMemory<byte> Signature => _bytes.AsMemory(_signatureAt..);
 
     internal long UntilUnixSeconds { get; }
 
     /// <summary>The length in bytes that counts towards limits: key, value, public key and signature.</summary>
-    internal int Length => PeerId.Size + Value.Length + PublicKey.Length + Signature.Length;
+    internal int Length => PeerId.Size + _bytes.Length;
 
     /// <summary>Identifies this claim in the digests that keepers exchange.</summary>
-    internal ClaimTag Tag => (ClaimTag)(_tag ??= ClaimTag.Of(SignedBytes()));
+    internal ClaimTag Tag { get; }
 
     /// <summary>The SHA-256 over key, author and value. It is equal for claims that differ only in their expiry.</summary>
     internal PeerId StatementHash => KeyOf([.. Key.ToByteArray(), .. Author.ToByteArray(), .. Value.Span]);
@@ -110,33 +124,23 @@ public sealed class Claim
             throw new ArgumentException(
                 $"The value of a claim can have at most {MaxValueLength} bytes, but this one has {value.Length}.", nameof(value));
 
-        var unsigned = new Claim(key, until.ToUnixTimeSeconds(), value.ToArray(), author.PublicKey, default);
-        return new Claim(key, unsigned.UntilUnixSeconds, unsigned.Value, author.PublicKey, author.Sign(unsigned.SignedBytes()));
+        var unsigned = new Claim(key, until.ToUnixTimeSeconds(), value, author.PublicKey.Span, default);
+        return new Claim(key, unsigned.UntilUnixSeconds, value, author.PublicKey.Span, author.Sign(unsigned.SignedBytes()))
+        {
+            _genuineness = Genuineness.Genuine,
+        };
     }
 
     /// <summary>
     /// Parses the output of <see cref="ToByteArray"/>. Returns null if the bytes are malformed or the signature is invalid.
     /// </summary>
-    public static Claim? TryRead(ReadOnlyMemory<byte> bytes)
-    {
-        try
-        {
-            return ClaimFrameCodec.TryReadAll([Messages.Claim.Parser.ParseFrom(bytes.Span)]) is [var claim] && claim.Verify()
-                ? claim
-                : null;
-        }
-        catch (InvalidProtocolBufferException)
-        {
-            return null;
-        }
-    }
+    public static Claim? TryRead(ReadOnlyMemory<byte> bytes) => TryParse(bytes.Span) is { } claim && claim.Verify() ? claim : null;
 
     /// <summary>Serializes the claim, for storage or as proof for a third party. The format never changes.</summary>
     public byte[] ToByteArray() => ClaimFrameCodec.ToMessage(this).ToByteArray();
 
     /// <summary>Whether the author signed the claim. The signature is verified once, and the claim remembers the result.</summary>
-    public bool Verify() =>
-        (bool)(_isGenuine ??= Value.Length <= MaxValueLength && KeyPair.Verify(PublicKey.Span, SignedBytes(), Signature.Span));
+    public bool Verify() => Verify(static claim => KeyPair.Verify(claim.PublicKey.Span, claim.SignedBytes(), claim.Signature.Span));
 
     /// <inheritdoc />
     public override string ToString() => $"{Key.ShortId} by {Author.ShortId}";
@@ -149,7 +153,29 @@ public sealed class Claim
     /// <param name="signature">The signature.</param>
     internal static Claim FromWire(
         in PeerId key, long untilUnixSeconds, ReadOnlyMemory<byte> value, ReadOnlyMemory<byte> publicKey, ReadOnlyMemory<byte> signature) =>
-        new(key, untilUnixSeconds, value, publicKey, signature);
+        new(key, untilUnixSeconds, value.Span, publicKey.Span, signature.Span);
+
+    /// <summary>Parses the output of <see cref="ToByteArray"/> without verifying it. Returns null if the bytes are malformed.</summary>
+    internal static Claim? TryParse(ReadOnlySpan<byte> bytes) =>
+        ProtobufReader.TryParse(Messages.Claim.Parser, bytes) is { } message ? ClaimFrameCodec.TryRead(message) : null;
+
+    /// <summary>Verifies the signature in the given way, unless the result is known.</summary>
+    internal bool Verify(Func<Claim, bool> isSigned)
+    {
+        if (_genuineness == Genuineness.Unknown)
+            _genuineness = Value.Length <= MaxValueLength && isSigned(this) ? Genuineness.Genuine : Genuineness.Forged;
+
+        return _genuineness == Genuineness.Genuine;
+    }
+
+    /// <exception cref="ArgumentException">The remaining lifetime is too short or too long for a new claim.</exception>
+    internal void CheckLifetime(DateTimeOffset now)
+    {
+        // The expiry is rounded down to whole seconds, and a little time passes between signing a claim and submitting it.
+        var left = Until - now;
+        if (left < MinLifetime - TimeSpan.FromSeconds(2) || left > MaxLifetime)
+            throw new ArgumentException($"A claim must last for 1 minute to {MaxLifetime.Days} days, but this one ends at {Until:u}.");
+    }
 
     /// <summary>Whether both claims have the same author, key and value. Their expiry may differ.</summary>
     internal bool HasSameStatement(Claim other) => Key == other.Key && Author == other.Author && Value.Span.SequenceEqual(other.Value.Span);

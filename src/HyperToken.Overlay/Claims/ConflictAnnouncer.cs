@@ -68,9 +68,6 @@ internal sealed class ConflictAnnouncer(PeerCounters counters, Action<byte[], Tu
         Remember(first, second, wasBroadcast, expiry);
     }
 
-    /// <summary>Remembers a conflict that was broadcast before a restart.</summary>
-    public void Restore(Claim first, Claim second) => Remember(first, second, wasBroadcast: true, ExpiryOf(first, second));
-
     public bool WasBroadcast(Claim first, Claim second, DateTimeOffset date) => Find(first, second, date) is { WasBroadcast: true };
 
     /// <summary>Schedules the broadcast of a conflict. It is skipped if another keeper broadcasts first.</summary>

@@ -56,6 +56,13 @@ internal abstract class KeeperSearches<TSearch>(LookupStarter lookups, LookupPur
 
     protected TSearch? SearchOf(ulong lookupNumber) => _byLookupNumber.GetValueOrDefault(lookupNumber);
 
+    /// <summary>Starts a search whose keepers are known without a lookup.</summary>
+    protected void Add(TSearch search)
+    {
+        search.LookupNumber = lookups.TakeNumber();
+        _byLookupNumber.Add(search.LookupNumber, search);
+    }
+
     /// <summary>Starts a search, or gives a running one a new lookup, with a new number.</summary>
     protected void LookUp(TSearch search, int width, Turn turn)
     {

@@ -4,14 +4,11 @@ namespace HyperToken.Overlay.Keepers;
 
 /// <summary>
 /// The values that a peer keeps for other peers: one for each key, until it expires. A full store evicts the keys farthest from the peer's
-/// id, because a search for such a key finds closer keepers first. The caller decides which value a key gets: in
-/// <see cref="Records.RecordStore"/> the newest wins, and in <see cref="Claims.ClaimStore"/> conflicting claims both stay.
+/// id, because a search for such a key finds closer keepers first.
 /// </summary>
 /// <typeparam name="TValue">The value of a key.</typeparam>
-/// <typeparam name="TTime">The type of the expiry: the peer's own time for records, the date for claims.</typeparam>
-internal sealed class KeeperStore<TValue, TTime>(PeerId self, int maxKeys, long maxBytes)
-    where TValue : struct, IKeptValue<TTime>
-    where TTime : struct, IComparable<TTime>
+internal sealed class KeeperStore<TValue>(PeerId self, int maxKeys, long maxBytes)
+    where TValue : struct, IKeptValue
 {
     // No two keys have the same distance, so neither order has ties.
     private static readonly Comparer<Entry> ClosestFirst = Comparer<Entry>.Create(static (left, right) =>
@@ -32,7 +29,7 @@ internal sealed class KeeperStore<TValue, TTime>(PeerId self, int maxKeys, long 
     public long Bytes { get; private set; }
 
     /// <summary>The earliest expiry of a value, or null if the store is empty.</summary>
-    public TTime? NextExpiry { get; private set; }
+    public Instant? NextExpiry { get; private set; }
 
     public IEnumerable<(PeerId Key, TValue Value)> All => _byKey.Select(static pair => (pair.Key, pair.Value.Value));
 
@@ -79,7 +76,7 @@ internal sealed class KeeperStore<TValue, TTime>(PeerId self, int maxKeys, long 
     }
 
     /// <summary>Removes and returns the first expired value, or null.</summary>
-    public TValue? TakeExpired(TTime now) => NextExpiry?.CompareTo(now) <= 0 ? Take(_byExpiry.Min!) : null;
+    public TValue? TakeExpired(Instant now) => NextExpiry <= now ? Take(_byExpiry.Min!) : null;
 
     private TValue Take(Entry entry)
     {
@@ -93,15 +90,15 @@ internal sealed class KeeperStore<TValue, TTime>(PeerId self, int maxKeys, long 
 
     private bool Fits(int keys, long bytes) => keys <= maxKeys && bytes <= maxBytes;
 
-    private sealed record Entry(PeerId Key, Distance Distance, TTime Expiry, int Length);
+    private sealed record Entry(PeerId Key, Distance Distance, Instant Expiry, int Length);
 }
 
-/// <summary>A value in a <see cref="KeeperStore{TValue, TTime}"/>.</summary>
-internal interface IKeptValue<out TTime>
+/// <summary>A value in a <see cref="KeeperStore{TValue}"/>.</summary>
+internal interface IKeptValue
 {
     PeerId Key { get; }
 
-    TTime Expiry { get; }
+    Instant Expiry { get; }
 
     /// <summary>The bytes that count towards the store's limit.</summary>
     int Length { get; }

@@ -261,7 +261,7 @@ public sealed class LocalPeer
     /// <summary>Queues signals while a component runs, so that no component is re-entered, and dispatches them in order.</summary>
     private sealed class SignalPump : IPeerOutput
     {
-        private const PeerPart Outside = PeerPart.Links | PeerPart.Application;
+        private const PeerPart Outside = PeerPart.Links | PeerPart.Application | PeerPart.Claims;
         private readonly LocalPeer _peer;
         private readonly IPeerOutput _host;
         private readonly Queue<PeerSignal> _signals;

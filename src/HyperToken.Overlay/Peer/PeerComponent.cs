@@ -113,10 +113,7 @@ public sealed class PeerComponent
     public int LocatesUnderWay => _features.Records.Searches;
 
     /// <summary>The number of keys for which this peer keeps claims.</summary>
-    public int ClaimKeysKept => _features.ClaimsIfStarted?.KeptKeyCount ?? 0;
-
-    /// <summary>The claims that this peer keeps.</summary>
-    public IReadOnlyList<Claim> KeptClaims => _features.ClaimsIfStarted?.KeptClaims ?? [];
+    public int ClaimKeysKept => (int)(_features.ClaimsIfStarted?.Store.Keys ?? 0);
 
     /// <summary>The date that corresponds to the peer's time zero. Claims expire at a date, and the peer never reads a clock.</summary>
     public DateTimeOffset TimeOrigin
@@ -151,6 +148,9 @@ public sealed class PeerComponent
 
     /// <inheritdoc cref="BroadcastRouter.Scores"/>
     internal NeighbourScores Scores => _features.Broadcasts.Scores;
+
+    /// <summary>The peer's claims, or null before their first use.</summary>
+    internal ClaimExchange? Claims => _features.ClaimsIfStarted;
 
     /// <summary>The number of messages that wait for the validator.</summary>
     internal int HeldBackCount => _features.Broadcasts.Receiver.Filter?.Count ?? 0;
@@ -213,6 +213,7 @@ public sealed class PeerComponent
             output.Signal(new RoleStarted(seeds, _features.Strategy.Current, isServer));
         if (isServer && seeds.Count > 0)
             _features.Broadcasts.Offline.OnSignal(new NetworkExpected(IsExpected: true));
+        _features.AbsentKeepers.ExpectsOthers |= _neighbours.Table.Count == 0 && seeds.Any(seed => seed.Id != Self.Id);
         if (isServer)
             _membership.Join(seeds, turn);
     }
@@ -313,27 +314,27 @@ public sealed class PeerComponent
 
     /// <summary>Asks the peers closest to a claim's key to keep the claim. A <see cref="ClaimCompleted"/> signal follows.</summary>
     /// <returns>The request's number.</returns>
-    /// <exception cref="ArgumentException">The claim's remaining lifetime is too short or too long.</exception>
     public uint MakeClaim(Claim claim, Instant now, IPeerOutput output)
     {
         ArgumentNullException.ThrowIfNull(claim);
-        return _features.Claims.Make(claim, _features.BeginTurn(now, output));
+        return AskKeepers(claim.Key, claim, ClaimCaller.Application, now, output);
     }
 
     /// <summary>Asks the peers closest to a key for the claims of that key. A <see cref="ClaimCompleted"/> signal follows.</summary>
     /// <returns>The request's number.</returns>
-    public uint FindClaims(in PeerId key, Instant now, IPeerOutput output) => _features.Claims.Find(key, _features.BeginTurn(now, output));
+    public uint FindClaims(in PeerId key, Instant now, IPeerOutput output) => AskKeepers(key, null, ClaimCaller.Application, now, output);
 
-    /// <summary>
-    /// Restores the claims that this peer kept before a restart. Expired claims and those beyond the capacity are dropped.
-    /// </summary>
-    /// <param name="claims">The claims.</param>
-    /// <param name="now">The current time.</param>
-    public void RestoreClaims(IReadOnlyCollection<Claim> claims, Instant now)
-    {
-        ArgumentNullException.ThrowIfNull(claims);
-        _features.RestoreClaims(claims, now);
-    }
+    /// <inheritdoc cref="ClaimCalls.Start"/>
+    internal uint AskKeepers(in PeerId key, Claim? claim, ClaimCaller caller, Instant now, IPeerOutput output) =>
+        _features.Claims.Calls.Start(key, claim, caller, _features.BeginTurn(now, output));
+
+    /// <summary>Call this before the peer gets any input.</summary>
+    internal void HostClaims(ClaimHosting hosting) => _features.ClaimHosting = hosting;
+
+    /// <inheritdoc cref="StoreQueue.Run"/>
+    internal void UseClaimStore<TResult>(Func<ClaimStore, TResult> work, Action<TResult?> then, Instant now, IPeerOutput output)
+        where TResult : class =>
+        _features.Claims.Store.Run(work, (result, _) => then(result), _features.BeginTurn(now, output));
 
     /// <summary>Holds the application's broadcasts back from now on, until the host has answered <see cref="ValidationWanted"/>.</summary>
     internal void UseValidator() => _features.Filter.HasValidator = true;
@@ -351,11 +352,8 @@ public sealed class PeerComponent
     internal void CatchUpOnClaims(Instant now, IPeerOutput output) => _features.Claims.CatchUp(_features.BeginTurn(now, output));
 
     /// <inheritdoc cref="ClaimExchange.SetDraining"/>
-    internal void SetDraining(bool isDraining, Instant now, IPeerOutput output)
-    {
-        _features.Claims.SetDraining(isDraining);
-        _features.Claims.Advance(_features.BeginTurn(now, output));
-    }
+    internal void SetDraining(bool isDraining, Instant now, IPeerOutput output) =>
+        _features.Claims.SetDraining(isDraining, _features.BeginTurn(now, output));
 
     /// <inheritdoc cref="ClaimExchange.Measure"/>
     internal Holding MeasureClaims() => _features.ClaimsIfStarted?.Measure(Neighbours) ?? new Holding(KeptKind.Claims);

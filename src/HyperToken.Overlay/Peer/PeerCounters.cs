@@ -196,21 +196,22 @@ public sealed class PeerCounters
     /// <summary>Claims removed when they expired.</summary>
     public long ClaimsEnded { get; internal set; }
 
-    /// <summary>Claims evicted in favour of claims that are closer to this peer.</summary>
-    public long ClaimsDisplaced { get; internal set; }
+    /// <summary>Keys whose claims were found damaged in the file, and are fetched again.</summary>
+    public long ClaimsDamaged { get; internal set; }
 
-    /// <summary>Responses and broadcasts about claims that were invalid or contained expired claims.</summary>
+    /// <summary>Claims that the validator for claims has rejected, or has not judged in time.</summary>
+    public long ClaimsNotAccepted { get; internal set; }
+
+    /// <summary>Forged claims, and broadcasts of conflicts that were invalid or had expired.</summary>
     public long ClaimsRejected { get; internal set; }
 
-    /// <summary>Requests of the application to make or find a claim that were refused because too many were running.</summary>
+    /// <summary>Requests about claims that were refused as busy, because too many waited for the disk or the validator.</summary>
     public long ClaimQueriesRefused { get; internal set; }
 
-    /// <summary>Digests of claims sent to other keepers.</summary>
+    /// <summary>Summaries and lists of claims sent to other keepers.</summary>
     public long ClaimDigestsSent { get; internal set; }
 
-    /// <summary>
-    /// Digests of other keepers that were dropped, at least in part, because the keeper did not respond or listed too many claims.
-    /// </summary>
+    /// <summary>Pulls from other keepers that have failed, for example because the keeper did not respond.</summary>
     public long ClaimDigestsDropped { get; internal set; }
 
     /// <summary>Conflicts between claims that were reported to the application.</summary>

@@ -21,6 +21,7 @@ internal sealed class PeerFeatures
     private readonly MessageSigner? _signer;
     private readonly PeerSettings _settings;
     private readonly LookupStarter _lookups;
+    private readonly Contact _self;
 
     // These start on first use, because most simulated peers never need them.
     private ChunkSender? _directSender;
@@ -45,10 +46,12 @@ internal sealed class PeerFeatures
         RandomSource random,
         PeerScratch scratch)
     {
+        _self = self;
         _settings = settings;
         _neighbours = neighbours;
         _lookups = lookups;
         _signer = authentication.Signer;
+        AbsentKeepers = new AbsentKeepers(self.Id);
 
         var counters = lookups.Counters;
         var signatures = authentication.Signatures is { } checks ? new BroadcastSignatures(checks) : BroadcastSignatures.None;
@@ -122,8 +125,13 @@ internal sealed class PeerFeatures
 
     public ChunkSender DirectSender => _directSender ??= Start(new ChunkSender(_settings.Broadcast, DirectRouter, Records));
 
+    /// <summary>It must not start on first use, because keepers may have vanished before the first claim.</summary>
+    public AbsentKeepers AbsentKeepers { get; }
+
+    public ClaimHosting ClaimHosting { get; set; } = ClaimHosting.None;
+
     public ClaimExchange Claims => _claims ??= Start(
-        new ClaimExchange(_neighbours.Table.Self, _settings.Claims, _lookups, _lookups.Counters, BroadcastClaimConflict)
+        new ClaimExchange(_self, _settings.Claims, ClaimHosting, AbsentKeepers, _lookups, BroadcastClaimConflict)
         {
             TimeOrigin = TimeOrigin,
         });
@@ -168,7 +176,7 @@ internal sealed class PeerFeatures
         DigestFrame or FetchFrame => Repair,
         RouteFrame or RouteResultFrame => DirectRouter,
         StoreFrame or StoreReplyFrame or FindRecordFrame or FindRecordReplyFrame => Records,
-        KeepClaimFrame or FindClaimsFrame or KeptClaimsFrame or ClaimDigestFrame => Claims,
+        KeepClaimFrame or FindClaimsFrame or KeptClaimsFrame or ClaimDigestFrame or CompareClaimsFrame or ClaimRangesFrame => Claims,
         DialBackFrame => _witness ??= Start(new Witness(_settings.ChecksReachability, _lookups.Counters) { Filter = DialFilter }),
         DialBackResultFrame => Reachability,
         _ => null,
@@ -180,6 +188,7 @@ internal sealed class PeerFeatures
             return;
 
         _deadline = null;
+        AbsentKeepers.OnSignal(signal, turn.Now);
         if (signal is SendFailed { Frame: { } frame } failed)
             FeatureOf(frame)?.OnSendFailed(failed.Contact, frame, turn);
         if (signal is MachineChanged)
@@ -204,14 +213,6 @@ internal sealed class PeerFeatures
             feature.Advance(turn);
 
         Broadcasts.ReportDistrusted(turn);
-    }
-
-    /// <inheritdoc cref="PeerComponent.RestoreClaims"/>
-    public void RestoreClaims(IReadOnlyCollection<Claim> claims, Instant now)
-    {
-        _deadline = null;
-        if (claims.Count > 0)
-            Claims.Restore(claims, now);
     }
 
     /// <summary>Schedules digests for a broadcast of another peer, even a repaired one: other peers may still lack it too.</summary>

@@ -211,9 +211,7 @@ public sealed record LeafLocated(LocateResult Result) : PeerSignal;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record LocateCompleted(uint Number, LocateResult Result) : PeerSignal;
 
-/// <summary>
-/// The application's claim or its search for claims has ended. There are no responses if it was refused because too many were running.
-/// </summary>
+/// <summary>The application's claim or its search for claims has ended.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ClaimCompleted(uint Number, ClaimResult Result) : PeerSignal;
 
@@ -227,12 +225,6 @@ public sealed record ClaimConflict(Claim First, Claim Second) : PeerSignal
     /// <summary>The type of the broadcasts that announce a conflict. Neither applications nor clients of relays receive them.</summary>
     public const string MessageType = InternalMessageTypes.Conflict;
 }
-
-/// <summary>The claims that this peer keeps for a key have changed. A host can persist them for the next start.</summary>
-/// <param name="Key">The key.</param>
-/// <param name="Claims">One claim, two conflicting claims, or none.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record KeptClaimsChanged(PeerId Key, IReadOnlyList<Claim> Claims) : PeerSignal;
 
 /// <summary>Requests a link to a contact although there is nothing to send yet.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]

@@ -68,7 +68,10 @@ public static class PeerWiring
         Broadcast.Repair.PeerWoke or Broadcast.Offline.NetworkExpected => PeerPart.Peer,
         Broadcast.Repair.AbsenceNoticed => PeerPart.Application,
         Broadcast.TooLongReceived or Broadcast.RefusedAsTooLong => PeerPart.Application,
-        KeptClaimsChanged => PeerPart.Storage,
+
+        // The host runs what may block: the file of claims, and the validator for claims.
+        Claims.ClaimBatch or Claims.ClaimToJudge => PeerPart.Claims,
+        Claims.ClaimBatchDone or Claims.ClaimJudged => PeerPart.Peer,
 
         // The host calls the application's validator, which may take its time.
         ValidationWanted or BroadcastsDeclined or AuthorMuted => PeerPart.Application,
@@ -103,6 +106,6 @@ public enum PeerPart
     /// <summary><see cref="Supernode.SupernodeComponent"/>, in networks that have roles.</summary>
     Role = 32,
 
-    /// <summary>The storage that persists claims across restarts, if there is one.</summary>
-    Storage = 64,
+    /// <summary>The host's file of claims and its validator for claims, if it has them.</summary>
+    Claims = 64,
 }

@@ -24,7 +24,7 @@ internal sealed class RecordStore
     private readonly PeerCounters _counters;
 
     // Allocated on first use: most peers are never asked to store a record. A second kind of record would need a second store.
-    private KeeperStore<KeptRecord, Instant>? _kept;
+    private KeeperStore<KeptRecord>? _kept;
 
     public RecordStore(PeerId self, RecordSettings settings, PeerCounters counters)
     {
@@ -134,7 +134,7 @@ internal sealed class RecordStore
         _ => StoreOutcome.BadSignature,
     };
 
-    private readonly record struct KeptRecord(SignedRecord Record, Instant Expiry) : IKeptValue<Instant>
+    private readonly record struct KeptRecord(SignedRecord Record, Instant Expiry) : IKeptValue
     {
         public PeerId Key => Record.Key;
 

@@ -29,13 +29,49 @@ internal sealed record KeptClaimsFrame(ulong Request, ClaimOutcome Outcome, IRea
 {
     public override FrameKind Kind => FrameKind.KeptClaims;
 
-    /// <summary>The keepers that the sender knows, itself included, or 0. It lists no suspects to a lookup, but counts them here.</summary>
+    /// <summary>The keepers that the sender knows, itself included. It lists no silent ones to a lookup, but counts them here.</summary>
     public int KnownKeepers { get; init; }
+
+    public KeeperState State { get; init; }
 }
 
+/// <summary>What a keeper says about itself in each response. The values are on the wire.</summary>
+[Flags]
+internal enum KeeperState
+{
+    None = 0,
+
+    /// <summary>It knows <see cref="CompareClaimsFrame"/>. A keeper without this flag sets no other, and lists all its keys.</summary>
+    Compares = 1,
+
+    /// <summary>It has caught up with its neighbours.</summary>
+    Established = 2,
+
+    /// <summary>It has caught up on the key of the request, so it has every claim that a majority has confirmed with it.</summary>
+    Votes = 4,
+
+    /// <summary>It is catching up now, so it may vote soon.</summary>
+    CatchingUp = 8,
+
+    /// <summary>It refuses new keys.</summary>
+    Full = 16,
+
+    /// <summary>It drains, or is a leaf.</summary>
+    Leaving = 32,
+
+    /// <summary>It has a file, or its operator has chosen memory.</summary>
+    Lasting = 64,
+
+    /// <summary>It has no claim at all.</summary>
+    Empty = 128,
+}
+
+/// <summary>A key with the tag (a hash) of its claims.</summary>
+internal readonly record struct ListedKey(PeerId Key, ClaimTag Tag);
+
 /// <summary>Lists claims that the sender keeps and the receiver should keep, too.</summary>
-/// <param name="Keys">Each key with the tag (a hash) of its claims: at least one, at most <see cref="MaxKeys"/>.</param>
-internal sealed record ClaimDigestFrame(IReadOnlyList<(PeerId Key, ClaimTag Tag)> Keys) : Frame
+/// <param name="Keys">At least one, at most <see cref="MaxKeys"/>.</param>
+internal sealed record ClaimDigestFrame(IReadOnlyList<ListedKey> Keys) : Frame
 {
     public const int MaxKeys = 1024;
 
@@ -54,8 +90,8 @@ internal static class ClaimFrameCodec
 {
     private const int RequestAt = FrameLayout.PrefixBytes;
     private const int KeyAt = RequestAt + 8;
-    private const int DigestEntryBytes = PeerId.Size + ClaimTag.Size;
 
+    public const int DigestEntryBytes = PeerId.Size + ClaimTag.Size;
     public const int FindClaimsBytes = KeyAt + PeerId.Size;
 
     public static int LengthOf(ClaimDigestFrame digest) => FrameLayout.PrefixBytes + (digest.Keys.Count * DigestEntryBytes);
@@ -71,15 +107,33 @@ internal static class ClaimFrameCodec
     public static byte[] Encode(ClaimDigestFrame digest)
     {
         var bytes = FrameLayout.CreateFrame(FrameKind.ClaimDigest, LengthOf(digest));
-        var at = bytes.AsSpan(FrameLayout.PrefixBytes);
-        foreach (var (key, tag) in digest.Keys)
+        WriteKeys(digest.Keys, bytes.AsSpan(FrameLayout.PrefixBytes));
+        return bytes;
+    }
+
+    public static void WriteKeys(IReadOnlyList<ListedKey> keys, Span<byte> bytes)
+    {
+        foreach (var (key, tag) in keys)
         {
-            key.Write(at);
-            tag.Write(at[PeerId.Size..]);
-            at = at[DigestEntryBytes..];
+            key.Write(bytes);
+            tag.Write(bytes[PeerId.Size..]);
+            bytes = bytes[DigestEntryBytes..];
+        }
+    }
+
+    public static ListedKey[]? TryReadKeys(ReadOnlySpan<byte> bytes)
+    {
+        if (bytes.Length % DigestEntryBytes != 0 || bytes.Length / DigestEntryBytes > ClaimDigestFrame.MaxKeys)
+            return null;
+
+        var keys = new ListedKey[bytes.Length / DigestEntryBytes];
+        for (var i = 0; i < keys.Length; i++)
+        {
+            var entry = bytes.Slice(i * DigestEntryBytes, DigestEntryBytes);
+            keys[i] = new ListedKey(new PeerId(entry[..PeerId.Size]), ClaimTag.Read(entry[PeerId.Size..]));
         }
 
-        return bytes;
+        return keys;
     }
 
     public static FrameError DecodeFindClaims(in EncodedFrame encoded, out Frame? frame)
@@ -102,15 +156,8 @@ internal static class ClaimFrameCodec
             return FrameError.Oversized;
         if (bytes.Length < DigestEntryBytes)
             return FrameError.Truncated;
-        if (bytes.Length % DigestEntryBytes != 0 || bytes.Length / DigestEntryBytes > ClaimDigestFrame.MaxKeys)
+        if (TryReadKeys(bytes) is not { } keys)
             return FrameError.Malformed;
-
-        var keys = new (PeerId, ClaimTag)[bytes.Length / DigestEntryBytes];
-        for (var i = 0; i < keys.Length; i++)
-        {
-            var entry = bytes.Slice(i * DigestEntryBytes, DigestEntryBytes);
-            keys[i] = (new PeerId(entry[..PeerId.Size]), ClaimTag.Read(entry[PeerId.Size..]));
-        }
 
         frame = new ClaimDigestFrame(keys);
         return FrameError.None;
@@ -121,7 +168,9 @@ internal static class ClaimFrameCodec
     public static Messages.KeptClaims ToMessage(KeptClaimsFrame kept) => new()
     {
         Request = kept.Request,
-        Outcome = (uint)kept.Outcome,
+        Outcome = (uint)(kept.Outcome > ClaimOutcome.Busy ? ClaimOutcome.Full : kept.Outcome),
+        Refusal = kept.Outcome > ClaimOutcome.Busy ? (uint)kept.Outcome : 0,
+        State = (uint)kept.State,
         Claims = { kept.Claims.Select(ToMessage) },
         KnownKeepers = (uint)kept.KnownKeepers,
     };
@@ -133,8 +182,9 @@ internal static class ClaimFrameCodec
         message.Outcome is >= (uint)ClaimOutcome.Kept and <= (uint)ClaimOutcome.Busy
         && message.Claims.Count <= 2
         && TryReadAll(message.Claims) is { } claims
-            ? new KeptClaimsFrame(message.Request, (ClaimOutcome)message.Outcome, claims)
+            ? new KeptClaimsFrame(message.Request, OutcomeOf(message), claims)
             {
+                State = (KeeperState)message.State,
                 KnownKeepers = (int)Math.Min(message.KnownKeepers, int.MaxValue),
             }
             : null;
@@ -163,9 +213,12 @@ internal static class ClaimFrameCodec
         return claims;
     }
 
-    private static Claim? TryRead(Messages.Claim message) =>
+    public static Claim? TryRead(Messages.Claim message) =>
         message.Key.Length == PeerId.Size && message.Until <= (ulong)Claim.MaxUnixSeconds
             ? Claim.FromWire(
                 new PeerId(message.Key.Span), (long)message.Until, message.Value.Memory, message.PublicKey.Memory, message.Signature.Memory)
             : null;
+
+    private static ClaimOutcome OutcomeOf(Messages.KeptClaims message) =>
+        (ClaimOutcome)(message.Refusal is > (uint)ClaimOutcome.Busy and <= (uint)ClaimOutcome.NoFile ? message.Refusal : message.Outcome);
 }

@@ -24,8 +24,8 @@ namespace HyperToken.Overlay.Wire;
 /// <item><term>StoreReply, FindRecord</term><description>see <see cref="RecordFrameCodec"/></description></item>
 /// <item><term>FindClaims, ClaimDigest</term><description>see <see cref="ClaimFrameCodec"/></description></item>
 /// <item>
-/// <term>Hello, FindNode, FindNodeReply, Digest, Fetch, Store, FindRecordReply, KeepClaim, KeptClaims</term><description>a message of
-/// overlay.proto</description>
+/// <term>Hello, FindNode, FindNodeReply, Digest, Fetch, Store, FindRecordReply, KeepClaim, KeptClaims, CompareClaims, ClaimRanges</term>
+/// <description>a message of overlay.proto</description>
 /// </item>
 /// <item><term>Log</term><description>a message of log.proto</description></item>
 /// <item><term>Session</term><description>a message of topic.proto</description></item>
@@ -126,6 +126,10 @@ public static class FrameCodec
                 return Head(EncodeMessage(FrameKind.KeptClaims, ClaimFrameCodec.ToMessage(kept)));
             case ClaimDigestFrame digest:
                 return Head(ClaimFrameCodec.Encode(digest));
+            case CompareClaimsFrame compare:
+                return Head(EncodeMessage(FrameKind.CompareClaims, ClaimRangeCodec.ToMessage(compare)));
+            case ClaimRangesFrame ranges:
+                return Head(EncodeMessage(FrameKind.ClaimRanges, ClaimRangeCodec.ToMessage(ranges)));
             case LogFrame log:
                 return Head(EncodeMessage(FrameKind.Log, log.Message));
             case SessionFrame session:
@@ -252,6 +256,10 @@ public static class FrameCodec
                 return DecodeMessage(encoded, KeptClaims.Parser, ClaimFrameCodec.FromMessage, out frame);
             case FrameKind.ClaimDigest:
                 return ClaimFrameCodec.DecodeDigest(encoded, out frame);
+            case FrameKind.CompareClaims:
+                return DecodeMessage(encoded, CompareClaims.Parser, ClaimRangeCodec.FromMessage, out frame);
+            case FrameKind.ClaimRanges:
+                return DecodeMessage(encoded, ClaimRanges.Parser, ClaimRangeCodec.FromMessage, out frame);
             case FrameKind.Log:
                 return DecodeMessage(encoded, LogMessage.Parser, LogFrame.FromMessage, out frame);
             case FrameKind.Session:

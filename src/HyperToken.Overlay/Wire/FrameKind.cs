@@ -120,4 +120,10 @@ public enum FrameKind : byte
     /// Tree plan: the sender does not forward a message. Fixed layout. Sent only to peers that advertise support in their hello.
     /// </summary>
     Decline = 40,
+
+    /// <summary>Asks a keeper what it has in ranges of keys. Protobuf. Sent only to a keeper that has said that it compares.</summary>
+    CompareClaims = 48,
+
+    /// <summary>Answers a CompareClaims. Protobuf.</summary>
+    ClaimRanges = 49,
 }

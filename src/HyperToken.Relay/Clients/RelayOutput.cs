@@ -98,13 +98,13 @@ internal sealed class RelayOutput : IRelayOutput
     {
         try
         {
-            var result = await (claim is null ? _peer.FindClaimAsync(key) : _peer.ClaimAsync(claim)).ConfigureAwait(false);
+            var call = claim is null ? _peer.Claims.FindAsync(key, ClaimCaller.Page) : _peer.Claims.MakeAsync(claim, ClaimCaller.Page);
+            var result = await call.ConfigureAwait(false);
             _relay.Tell(new KeepersAnswered(number, result), ActorRefs.NoSender);
         }
-        catch (ArgumentException invalid)
+        catch (Exception refusal) when (refusal is ArgumentException or ClaimRefusedException or PeerBusyException)
         {
-            var reason = invalid.Message.Replace($" (Parameter '{invalid.ParamName}')", "", StringComparison.Ordinal);
-            _relay.Tell(new ClaimRequestFailed(number, reason), ActorRefs.NoSender);
+            _relay.Tell(new ClaimRequestFailed(number, refusal.Message), ActorRefs.NoSender);
         }
         catch (Exception failure) when (failure is PeerUnavailableException or AskTimeoutException)
         {

@@ -9,7 +9,7 @@ namespace HyperToken.Actors;
 /// Passes the application's own broadcasts through its validator, and queues the accepted ones in the order of their calls. Any thread may
 /// call it.
 /// </summary>
-internal sealed class OwnValidation(PeerId self, ApplicationValidator validator, int maxWaiting, PublishQueue queue)
+internal sealed class OwnValidation(PeerId self, ApplicationValidator<EnvelopeBody> validator, int maxWaiting, PublishQueue queue)
 {
     private readonly Lock _lock = new();
     private Task _last = Task.CompletedTask;

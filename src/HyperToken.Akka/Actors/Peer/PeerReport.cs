@@ -73,4 +73,10 @@ public sealed record PeerReport(
 
     /// <summary>The counters of the peer's topics.</summary>
     internal TopicReport Topics { get; init; } = TopicReport.Idle;
+
+    /// <summary>The peer's store of claims, or null if it has not been used yet.</summary>
+    internal Overlay.Claims.StoreFigures? Claims { get; init; }
+
+    /// <inheritdoc cref="Overlay.Claims.ClaimExchange.IsEstablished"/>
+    internal bool IsEstablishedKeeper { get; init; }
 }

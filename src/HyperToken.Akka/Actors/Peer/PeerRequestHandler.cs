@@ -188,11 +188,11 @@ internal sealed class PeerRequestHandler
             case PeerRequests.Locate locate:
                 _locates[_peer.Locate(locate.Leaf, now, output)] = caller;
                 return true;
-            case PeerRequests.MakeClaim make:
-                _claims[_peer.MakeClaim(make.Claim, now, output)] = caller;
+            case PeerRequests.AskKeepers ask:
+                _claims[_peer.AskKeepers(ask.Key, ask.Claim, ask.Caller, now, output)] = caller;
                 return true;
-            case PeerRequests.FindClaims find:
-                _claims[_peer.FindClaims(find.Key, now, output)] = caller;
+            case PeerRequests.UseClaimStore use:
+                _peer.UseClaimStore(use.Work, result => caller.Tell(new PeerRequests.ClaimStoreUsed(result)), now, output);
                 return true;
             // Each join sends frames at once, so one that is under way serves all callers with the same bootstrap peers.
             case PeerRequests.Join join when _joins.Count > 0 && _memory.Seeds?.SequenceEqual(join.Seeds) == true:

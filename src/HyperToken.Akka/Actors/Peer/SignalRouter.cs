@@ -10,7 +10,6 @@ using HyperToken.Overlay.Supernode;
 using HyperToken.Overlay.Wire;
 using HyperToken.Peers;
 using HyperToken.Runtime;
-using HyperToken.Storage;
 using HyperToken.Transport;
 
 namespace HyperToken.Actors;
@@ -18,7 +17,7 @@ namespace HyperToken.Actors;
 /// <summary>Queues the signals inside a peer's actor, and dispatches each to the parts that <see cref="PeerWiring"/> names.</summary>
 internal sealed class SignalRouter(
     PeerBlueprint blueprint, PeerComponent peer, PeerChildren children, PeerLinks links, InProcessEndpoint endpoint,
-    PeerRequestHandler requestHandler, Publisher publisher, ClaimReporter claims, ValidationHost validation, IPeerOutput output,
+    PeerRequestHandler requestHandler, Publisher publisher, ClaimHost claims, ValidationHost validation, IPeerOutput output,
     LimitLog limitLog, ILoggingAdapter log)
 {
     private readonly Queue<PeerSignal> _signals = [];
@@ -83,8 +82,8 @@ internal sealed class SignalRouter(
                 children.RoleActor.Tell(new SignalMessage(signal));
             if (to.HasFlag(PeerPart.Links))
                 links.Handle(signal, now);
-            if (to.HasFlag(PeerPart.Storage) && signal is KeptClaimsChanged kept)
-                blueprint.ClaimFile?.Tell(new KeyClaims(peer.Self.Id, kept.Key, kept.Claims));
+            if (to.HasFlag(PeerPart.Claims))
+                claims.Handle(signal);
             if (to.HasFlag(PeerPart.Application) || signal is ContactFailed { Refused: true })
                 PassToApplication(signal, now);
         }

@@ -14,8 +14,9 @@ internal sealed record EnvironmentHealth(HyperTokenPeer Peer, PeerReport Report)
     private const int MaxSilent = 16;
     private const long LowDiskBytes = 64 << 20;
     private const double OpenFilesThreshold = 0.75;
+    private const double ClaimsThreshold = 0.8;
 
-    public ClaimFileState? ClaimFile => Peer.Settings.ClaimsFile is { } path ? Peer.Extension.ClaimFiles.StateOf(path) : null;
+    public ClaimFile? ClaimFile => Peer.ClaimFile;
 
     /// <summary>The free bytes on the disks under the peer's files.</summary>
     public IEnumerable<(string Kind, string Path, long FreeBytes)> Disks()
@@ -52,8 +53,9 @@ internal sealed record EnvironmentHealth(HyperTokenPeer Peer, PeerReport Report)
             yield return condition.Text;
 
         if (ClaimFile?.Failure is { } claimFailure)
-            yield return $"Its file of claims cannot be written, so new claims are in memory only. "
-                + $"Free space on its disk, and do not restart it until then. {claimFailure}";
+            yield return $"Its file of claims cannot be written, so it refuses new claims. Free space on its disk. {claimFailure}";
+        else if (Report.Claims is { } claims && (claims.Fill >= ClaimsThreshold || claims.Room == 0))
+            yield return DescribeFill(claims);
 
         foreach (var (_, path, free) in Disks().Where(disk => disk.FreeBytes < LowDiskBytes))
             yield return Text($"The disk under {path} has {free >> 20} MiB left. Free space there.");
@@ -74,6 +76,17 @@ internal sealed record EnvironmentHealth(HyperTokenPeer Peer, PeerReport Report)
             yield return FullLine.Describe(Report.Role?.Snapshot);
         if (Report.LatestLoss is { } loss && Report.Time - loss.At < LatestLoss.ShownFor)
             yield return loss.Description;
+    }
+
+    private string DescribeFill(Overlay.Claims.StoreFigures claims)
+    {
+        var limits = Peer.Settings.Peer.Claims;
+        var state = claims.Room == 0 ? "is full, and refuses new ones" : Text($"is {Math.Floor(100 * claims.Fill)} % full");
+        var remedy = claims.Keys >= ClaimsThreshold * limits.MaxKeys ? "Raise hypertoken.claims.max-keys"
+            : claims.Capacity < limits.MaxBytes ? "Free space on its disk"
+            : ClaimFile is null ? "Give it a file with --claims, or raise hypertoken.claims.max-bytes"
+            : "Raise hypertoken.claims.max-bytes";
+        return $"Its store of claims {state}. {remedy}, or look for a flood with 'hypertoken claims'.";
     }
 
     /// <summary>Leaves out the path of a disk that hangs, because asking for its free space might hang too.</summary>

@@ -4,18 +4,19 @@ using HyperToken.Overlay.Broadcast;
 namespace HyperToken.Runtime;
 
 /// <summary>Calls the application's validator, limits its time, and logs its failures. Any thread may call it.</summary>
-internal sealed class ApplicationValidator(
-    Func<EnvelopeBody, CancellationToken, ValueTask<MessageVerdict>> validate, TimeSpan timeout, LimitLog limitLog)
+internal sealed class ApplicationValidator<TSubject>(
+    Func<TSubject, CancellationToken, ValueTask<MessageVerdict>> validate, TimeSpan timeout, LimitLog limitLog,
+    Func<TSubject, string> describe)
 {
     /// <summary>Returns the verdict, or null if there is none in time. It never throws.</summary>
-    public ValueTask<MessageVerdict?> JudgeAsync(EnvelopeBody message) => JudgeAsync(message, new CancellationTokenSource());
+    public ValueTask<MessageVerdict?> JudgeAsync(TSubject message) => JudgeAsync(message, new CancellationTokenSource());
 
     /// <summary>Judges one of several messages that share their time-out.</summary>
     /// <param name="message">The message.</param>
     /// <param name="stop">
     /// Is cancelled at the time-out. It gets no timer, which would cost more than most calls, and needs no disposal.
     /// </param>
-    public ValueTask<MessageVerdict?> JudgeAsync(EnvelopeBody message, CancellationTokenSource stop)
+    public ValueTask<MessageVerdict?> JudgeAsync(TSubject message, CancellationTokenSource stop)
     {
         try
         {
@@ -42,7 +43,7 @@ internal sealed class ApplicationValidator(
     private static MessageVerdict Require(MessageVerdict? verdict) =>
         verdict ?? throw new InvalidOperationException("The validator has returned null.");
 
-    private async ValueTask<MessageVerdict?> AwaitAsync(Task<MessageVerdict> call, EnvelopeBody message, CancellationTokenSource stop)
+    private async ValueTask<MessageVerdict?> AwaitAsync(Task<MessageVerdict> call, TSubject message, CancellationTokenSource stop)
     {
         await ((Task)call).WaitAsync(timeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (!call.IsCompleted)
@@ -62,9 +63,9 @@ internal sealed class ApplicationValidator(
         }
     }
 
-    private MessageVerdict OnFailed(Exception failure, EnvelopeBody message)
+    private MessageVerdict OnFailed(Exception failure, TSubject message)
     {
-        limitLog.WarnOf(nameof(ApplicationValidator), failure, $"The validator has failed on a broadcast of {message.Origin.ShortId}.");
+        limitLog.WarnOf(typeof(TSubject).Name, failure, $"The validator has failed on {describe(message)}.");
         return MessageVerdict.Failure with { Cause = failure };
     }
 }

@@ -13,7 +13,7 @@ namespace HyperToken.Runtime;
 /// </summary>
 internal sealed class ValidatorLoop
 {
-    private readonly ApplicationValidator _validator;
+    private readonly ApplicationValidator<EnvelopeBody> _validator;
     private readonly PeerClock _clock;
     private readonly Channel<(ValidationWanted Request, IActorRef Peer)> _requests;
     private readonly ConcurrentQueue<Validated> _answers = [];
@@ -23,7 +23,7 @@ internal sealed class ValidatorLoop
     /// <param name="maxWaiting">The most messages that the peer holds back. It has given up on any request before so many others.</param>
     /// <param name="clock">The clock of the requests' deadlines.</param>
     /// <param name="stopped">Ends the loop.</param>
-    public ValidatorLoop(ApplicationValidator validator, int maxWaiting, PeerClock clock, CancellationToken stopped)
+    public ValidatorLoop(ApplicationValidator<EnvelopeBody> validator, int maxWaiting, PeerClock clock, CancellationToken stopped)
     {
         _validator = validator;
         _clock = clock;

@@ -36,6 +36,9 @@ internal sealed class LookupStarter
     /// <summary>The number of the next lookup.</summary>
     public uint NextNumber => _lastNumber + 1;
 
+    /// <summary>Returns a number that no lookup will have.</summary>
+    public uint TakeNumber() => ++_lastNumber;
+
     /// <summary>Starts a lookup and returns its number.</summary>
     /// <param name="purpose">What the result is for.</param>
     /// <param name="target">The id to search for.</param>

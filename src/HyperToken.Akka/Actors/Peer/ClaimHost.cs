@@ -1,12 +1,18 @@
+using Akka.Actor;
 using HyperToken.LifeCycle;
 using HyperToken.Overlay;
+using HyperToken.Overlay.Claims;
 using HyperToken.Overlay.LifeCycle;
 using HyperToken.Overlay.Peer;
+using HyperToken.Runtime;
 
 namespace HyperToken.Actors;
 
-/// <summary>Connects a peer's claims to its life cycle, inside the peer's actor. It polls only while copies are under way.</summary>
-internal sealed class ClaimReporter(PeerBlueprint blueprint, PeerComponent peer, IPeerOutput output)
+/// <summary>
+/// Connects a peer's claims to its file, its validator and its life cycle, inside the peer's actor. It polls only while copies are under
+/// way.
+/// </summary>
+internal sealed class ClaimHost(PeerBlueprint blueprint, PeerComponent peer, IActorRef self, IPeerOutput output)
 {
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(20);
     private static readonly TimeSpan IntervalWhileWaiting = TimeSpan.FromSeconds(1);
@@ -17,10 +23,25 @@ internal sealed class ClaimReporter(PeerBlueprint blueprint, PeerComponent peer,
 
     private PeerLifeCycle LifeCycle => blueprint.LifeCycle;
 
-    /// <summary>Only a peer that other processes can dial has a readiness probe, and keeps claims for them.</summary>
+    public static ClaimHosting HostingOf(PeerBlueprint blueprint) => new()
+    {
+        Store = blueprint.ClaimStore,
+        HasValidator = blueprint.ClaimJudge is not null,
+        IsInThisProcess = id => blueprint.Network.TryFind(id, out _),
+    };
+
+    public void Handle(PeerSignal signal)
+    {
+        if (signal is ClaimBatch batch)
+            blueprint.ClaimFile!.RunAsync(batch).PipeTo(self, ActorRefs.NoSender, done => new SignalMessage(done));
+        else if (signal is ClaimToJudge request)
+            blueprint.ClaimJudge!.JudgeAsync(request.Claim).PipeTo(self, ActorRefs.NoSender, judged => new SignalMessage(judged));
+    }
+
+    /// <summary>The peers of a process without keys or a file catch up only when they are asked for a claim.</summary>
     public void OnJoined(Instant now)
     {
-        if (_hasCaughtUp || blueprint.Keys is null || !peer.Self.IsDialable)
+        if (_hasCaughtUp || (blueprint.Keys is null && blueprint.ClaimFile is null) || !peer.Self.IsDialable)
             return;
 
         _hasCaughtUp = true;

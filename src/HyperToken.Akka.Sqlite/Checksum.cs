@@ -1,7 +1,7 @@
 using System.Buffers.Binary;
 using System.Numerics;
 
-namespace HyperToken.Sqlite.Log;
+namespace HyperToken.Sqlite;
 
 /// <summary>The CRC-32C of a row. SQLite notices damage to its own structures, but not to the values in them.</summary>
 internal static class Checksum

@@ -1,0 +1,112 @@
+using HyperToken.Overlay.Identity;
+using HyperToken.Overlay.Peer;
+using HyperToken.Overlay.Wire;
+
+namespace HyperToken.Overlay.Claims;
+
+/// <summary>Answers the requests that reach a keeper, and says with each response how much its word is worth.</summary>
+internal sealed class ClaimResponder(
+    ClaimSettings settings, StoreQueue store, ClaimKeeper keeper, KeeperStanding standing, KeeperUpkeep upkeep, PeerCounters counters)
+{
+    /// <summary>The requests of one peer that may wait for the disk or the validator. It needs far fewer.</summary>
+    public const int MaxWaitingOfPeer = 512;
+
+    public const int MaxWaiting = 4096;
+
+    private readonly Dictionary<PeerId, int> _waiting = [];
+    private int _waitingCount;
+
+    /// <summary>Grows while other keepers pull.</summary>
+    public long Served { get; private set; }
+
+    /// <summary>Stores a genuine claim if there is one, and lists the claims of the key.</summary>
+    public void Respond(
+        PeerId requester, SourceId source, ulong request, PeerId key, Claim? claim, Action<KeptClaimsFrame, Turn> respond, Turn turn)
+    {
+        if (RequestNumbers.IsSearch(request))
+            upkeep.OnAsked(turn);
+        else
+            Served++;
+
+        // A vote must not rest on a read from before the keeper had caught up.
+        var couldVote = standing.Votes(key, turn.Neighbours);
+        if (!TryAdmit(requester))
+            respond(Describe(request, ClaimOutcome.Busy, turn), turn);
+        else if (claim is null)
+            keeper.Find(key, ClaimOutcome.Kept, OnResult, turn);
+        else
+            keeper.Keep(claim, new Sender(source), OnResult, turn);
+
+        void OnResult(PutResult? result, Turn later)
+        {
+            Release(requester);
+            var response = Describe(request, result?.Outcome ?? ClaimOutcome.Busy, later);
+            var vote = result is null || !keeper.TakesClaims(later) || !standing.Votes(key, later.Neighbours) ? KeeperState.None
+                : couldVote ? KeeperState.Votes
+                : KeeperState.CatchingUp;
+            respond(response with { Claims = result?.After ?? [], State = response.State | vote }, later);
+        }
+    }
+
+    /// <summary>Answers a keeper that pulls. <paramref name="ranges"/> replaces those of the request.</summary>
+    public void Compare(Contact from, CompareClaimsFrame request, IdRange[] ranges, Turn turn)
+    {
+        Served++;
+        var failure = new ClaimRangesFrame(request.Request, [], []) { HasFailed = true };
+        if (!TryAdmit(from.Id))
+        {
+            turn.Send(from, failure);
+            return;
+        }
+
+        store.Run(
+            each => request.Step == CompareStep.Details
+                ? ClaimComparer.Detail(request.Request, ranges, each.Index)
+                : ClaimComparer.Summarize(request.Request, ranges, each.Index),
+            (response, later) =>
+            {
+                Release(from.Id);
+                counters.ClaimDigestsSent++;
+                later.Send(from, response ?? failure);
+            },
+            turn);
+    }
+
+    /// <summary>Returns a response without claims, and so without a vote.</summary>
+    public KeptClaimsFrame Describe(ulong request, ClaimOutcome outcome, Turn turn)
+    {
+        upkeep.FollowStore(turn);
+        var state = KeeperState.Compares
+            | (standing.IsEstablished ? KeeperState.Established : 0)
+            | (upkeep.MayVoteSoon ? KeeperState.CatchingUp : 0)
+            | (store.Figures is { Room: 0 } ? KeeperState.Full : 0)
+            | (keeper.TakesClaims(turn) ? 0 : KeeperState.Leaving)
+            | (store.IsOnDisk || settings.IsInMemory ? KeeperState.Lasting : 0)
+            | (store.Figures is { Keys: 0 } ? KeeperState.Empty : 0);
+
+        // A newcomer would wait for ever for keepers that only a setting promises.
+        var known = Math.Max(standing.CountKeepers(turn), RequestNumbers.IsSearch(request) ? settings.NetworkSize : 0);
+        return new KeptClaimsFrame(request, outcome, []) { State = state, KnownKeepers = Math.Min(known, ClaimResult.MaxKeepers) };
+    }
+
+    private bool TryAdmit(in PeerId requester)
+    {
+        var waiting = _waiting.GetValueOrDefault(requester);
+        if (waiting >= MaxWaitingOfPeer || _waitingCount >= MaxWaiting)
+        {
+            counters.ClaimQueriesRefused++;
+            return false;
+        }
+
+        _waiting[requester] = waiting + 1;
+        _waitingCount++;
+        return true;
+    }
+
+    private void Release(in PeerId requester)
+    {
+        _waitingCount--;
+        if (--_waiting[requester] == 0)
+            _waiting.Remove(requester);
+    }
+}

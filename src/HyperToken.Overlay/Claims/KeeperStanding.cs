@@ -1,0 +1,96 @@
+using HyperToken.Overlay.Identity;
+using HyperToken.Overlay.Peer;
+
+namespace HyperToken.Overlay.Claims;
+
+/// <summary>
+/// Knows for which keys this keeper's word is evidence. A verdict needs a majority of a key's 20 closest keepers, and two majorities
+/// overlap only among the same keepers. So a newcomer votes only once it has caught up, and a keeper takes over the vote of a lost
+/// neighbour only once it has caught up again.
+/// </summary>
+internal sealed class KeeperStanding(PeerId self, ClaimSettings settings, AbsentKeepers absent)
+{
+    /// <summary>With fewer lost neighbours, each key has enough other keepers that vote.</summary>
+    private const int ManyLost = 5;
+
+    /// <summary>The neighbours that were evicted since this keeper last caught up, and when.</summary>
+    private readonly Dictionary<PeerId, Instant> _lost = [];
+    private (int Keepers, Instant Until) _beforeRestart;
+    private KeeperView? _view;
+
+    /// <summary>Whether this keeper has pulled the claims of most of its neighbours since it began to take claims.</summary>
+    public bool IsEstablished { get; private set; }
+
+    /// <summary>Whether it still has every claim that it has ever confirmed. A keeper that starts empty may have lost some.</summary>
+    public bool HasKeptItsWord { get; private set; }
+
+    /// <summary>When the neighbours that were lost make it worth catching up again.</summary>
+    public Instant RenewalDueAt => _lost.Count == 0 ? Instant.Never
+        : _lost.Count >= ManyLost ? Instant.Zero
+        : Instant.EarliestOf(_lost.Values, at => at) + AbsentKeepers.Retention;
+
+    public KeeperView ViewOf(PeerNeighbours neighbours) =>
+        ReferenceEquals(_view?.Table, neighbours.Table) ? _view : _view = new KeeperView(neighbours.Table, settings);
+
+    /// <summary>Counts the keepers of a small network, with this peer and those that are silent.</summary>
+    public int CountKeepers(Turn turn)
+    {
+        var table = turn.Neighbours.Table;
+        var known = (turn.Neighbours.IsLeaf ? 0 : 1) + ViewOf(turn.Neighbours).All.Length;
+        if (known < ClaimResult.MaxKeepers)
+            known += absent.At(turn.Now).Count(id => !table.Contains(id));
+
+        var expected = Math.Max(absent.ExpectsOthers ? 2 : 0, turn.Now < _beforeRestart.Until ? _beforeRestart.Keepers : 0);
+        return Math.Min(ClaimResult.MaxKeepers, Math.Max(known, expected));
+    }
+
+    /// <summary>The neighbours that have vanished, and whose claims this keeper may lack.</summary>
+    public IEnumerable<PeerId> Vanished(Turn turn) =>
+        absent.At(turn.Now).Where(id => IsEstablished ? _lost.ContainsKey(id) : ViewOf(turn.Neighbours).IsNear(id));
+
+    public bool Votes(in PeerId key, PeerNeighbours neighbours)
+    {
+        var closer = 0;
+        foreach (var other in ViewOf(neighbours).All)
+            closer += key.CompareDistance(other, self) < 0 ? 1 : 0;
+        foreach (var other in _lost.Keys)
+            closer += key.CompareDistance(other, self) < 0 ? 1 : 0;
+
+        return IsEstablished && closer < ClaimResult.MaxKeepers;
+    }
+
+    /// <summary>Takes the count from a file. The neighbours of that time may have taken claims meanwhile, so they are expected back.</summary>
+    public void Restore(int knownKeepers, Instant now)
+    {
+        HasKeptItsWord = knownKeepers > 0;
+        _beforeRestart = (knownKeepers, now + AbsentKeepers.Retention);
+    }
+
+    /// <summary>This keeper has missed claims while it took none, or has lost some.</summary>
+    public void Revoke(bool hasLostClaims)
+    {
+        IsEstablished = false;
+        HasKeptItsWord &= !hasLostClaims;
+    }
+
+    public void OnCaughtUp(Instant begunAt)
+    {
+        IsEstablished = HasKeptItsWord = true;
+        foreach (var (id, _) in _lost.Where(each => each.Value <= begunAt))
+            _lost.Remove(id);
+    }
+
+    public void OnAdded(in PeerId neighbour) => _lost.Remove(neighbour);
+
+    public void OnEvicted(ContactEvicted evicted, Turn turn)
+    {
+        if (evicted.HasLeft)
+            _beforeRestart.Keepers--;
+
+        // In a small network every keeper votes on every key anyway.
+        var view = ViewOf(turn.Neighbours);
+        var isLarge = view.All.Length + _lost.Count >= ClaimResult.MaxKeepers;
+        if (isLarge && KeeperView.KeepsClaims(evicted.Contact) && view.IsNear(evicted.Contact.Id) && _lost.Count < KeeperRange.MaxPeers)
+            _lost[evicted.Contact.Id] = turn.Now;
+    }
+}

@@ -1,0 +1,179 @@
+using HyperToken.Overlay.Identity;
+using HyperToken.Overlay.Wire;
+
+namespace HyperToken.Overlay.Claims;
+
+/// <summary>
+/// The claims that a peer stores as a keeper until they expire: one for each key, or two that conflict. Two claims prove the conflict, so a
+/// third is refused. No claim is evicted, or an author could flush out its first claim and then contradict it undetected.
+/// </summary>
+/// <remarks>Use it only inside <see cref="Transact"/>, on one thread at a time; <see cref="StoreQueue"/> sees to that.</remarks>
+internal sealed class ClaimStore(IClaimTable table, ClaimSettings settings)
+{
+    /// <summary>The maximum remaining lifetime. It exceeds <see cref="Claim.MaxLifetime"/> to allow for clock skew.</summary>
+    public static readonly TimeSpan MaxTimeLeft = Claim.MaxLifetime + TimeSpan.FromDays(1);
+
+    /// <summary>After a failure of the disk, the keeper counts as full for this long, so that reads do not fail with the writes.</summary>
+    public static readonly TimeSpan PauseAfterFailure = TimeSpan.FromSeconds(5);
+
+    /// <summary>This close to its expiry, a claim may be replaced by another: an author whose clock is ahead sees it as expired.</summary>
+    private static readonly TimeSpan ExpiryTolerance = ConflictAnnouncer.MaxClockSkew;
+
+    private ClaimIndex? _index;
+    private HashSet<PeerId>? _banned;
+    private DateTimeOffset _date;
+    private DateTimeOffset _pausedUntil;
+    private long _damaged;
+
+    public IClaimTable Table => table;
+
+    public ClaimIndex Index => _index ??= new ClaimIndex(table, settings);
+
+    /// <summary>The state after the latest transaction, or null before the table was read. Any thread may read it.</summary>
+    public StoreFigures? Figures { get; private set; }
+
+    public IReadOnlyCollection<PeerId> BannedAuthors => Banned;
+
+    private HashSet<PeerId> Banned => _banned ??= [.. table.BannedAuthors];
+
+    /// <summary>Runs some work. If it throws, nothing has changed.</summary>
+    public void Transact(Action work, DateTimeOffset date)
+    {
+        _date = date;
+        StoreFigures? figures = null;
+        try
+        {
+            table.Transact(() =>
+            {
+                Index.Accounts.SetFreeBytes(date < _pausedUntil ? 0 : table.FreeBytes);
+                work();
+                var accounts = Index.Accounts;
+                figures = new StoreFigures(accounts.Keys, accounts.Bytes, accounts.Capacity, accounts.Fill, accounts.Room)
+                {
+                    EarliestExpiry = table.EarliestExpiry,
+                    KnownKeepers = table.KnownKeepers,
+                    Damaged = _damaged,
+                };
+            });
+        }
+        catch
+        {
+            _index?.OnRolledBack();
+            _banned = null;
+            _pausedUntil = date + PauseAfterFailure;
+            Figures = Figures is null ? null : Figures with { Room = 0 };
+            throw;
+        }
+
+        Index.OnCommitted();
+        Figures = figures;
+    }
+
+    /// <summary>Returns the unexpired claims of a key: none, one, or two that conflict.</summary>
+    public Claim[] Find(in PeerId key) => [.. Read(key).Select(stored => stored.Claim).Where(claim => claim.Until > _date)];
+
+    /// <summary>Stores a genuine claim, or renews an equal one that expires earlier.</summary>
+    public PutResult Put(Claim claim, Sender sender)
+    {
+        var stored = Read(claim.Key);
+        var current = Array.FindAll(stored, each => each.Claim.Until > _date);
+        var before = Array.ConvertAll(current, each => each.Claim);
+        var same = Array.Find(before, claim.HasSameStatement);
+        if (same?.UntilUnixSeconds >= claim.UntilUnixSeconds)
+            return new PutResult(ClaimOutcome.Kept, before, before);
+
+        var others = Array.FindAll(current, each => each.Claim != same && each.Claim.Until - _date > ExpiryTolerance);
+        if ((CheckClaim(claim, sender) ?? (same is null ? CheckRoom(claim, others.Length, sender) : null)) is { } refusal)
+            return new PutResult(refusal, before, before);
+
+        StoredClaim[] after = [.. others, new(claim, same is null ? sender.Source : Array.Find(current, each => each.Claim == same).Source)];
+        Index.Replace(claim.Key, after, isNewKey: stored is []);
+        return new PutResult(ClaimOutcome.Kept, before, Array.ConvertAll(after, each => each.Claim));
+    }
+
+    /// <summary>Returns the keys whose claims are worth fetching from a keeper that lists them, and whether others do not fit.</summary>
+    public LackingKeys FindLacking(IEnumerable<ListedKey> listed, Sender keeper)
+    {
+        var takesNewKeys = Index.Accounts.Check(length: 1, isNewKey: true, keeper) is null;
+        var lacking = new LackingKeys([]);
+        foreach (var theirs in listed)
+        {
+            var ownTag = Index.List(IdRange.Of(theirs.Key)).ToArray() is [var own] ? own.Tag : (ClaimTag?)null;
+            if (ownTag is null && !takesNewKeys)
+                lacking = lacking with { LacksRoom = true };
+            else if (ownTag != theirs.Tag && ownTag != ClaimTag.Conflict)
+                lacking.Keys.Add(theirs);
+        }
+
+        return lacking;
+    }
+
+    /// <summary>Removes the expired claims of a limited number of keys, and returns how many claims that were.</summary>
+    public int Sweep(DateTimeOffset until, int maxKeys) =>
+        table.FindExpired(until.ToUnixTimeSeconds(), maxKeys).Sum(key => RemoveWhere(key, claim => claim.Until <= until));
+
+    /// <summary>Refuses an author's claims from now on, or takes them again. Returns whether that is a change.</summary>
+    public bool SetBanned(in PeerId author, bool isBanned)
+    {
+        if (!(isBanned ? Banned.Add(author) : Banned.Remove(author)))
+            return false;
+
+        table.BannedAuthors = [.. Banned];
+        return true;
+    }
+
+    /// <summary>Returns the number of claims removed.</summary>
+    public int RemoveWhere(in PeerId key, Predicate<Claim> isRemoved)
+    {
+        var stored = Read(key);
+        var left = Array.FindAll(stored, each => !isRemoved(each.Claim));
+        Index.Replace(key, left);
+        return stored.Length - left.Length;
+    }
+
+    /// <summary>Removes damaged claims on the way, so that other keepers see the difference and bring them back.</summary>
+    private StoredClaim[] Read(in PeerId key)
+    {
+        var stored = table.Find(key, out var isDamaged);
+        if (!isDamaged)
+            return stored;
+
+        _damaged++;
+        table.KnownKeepers = 0;
+        Index.Replace(key, stored);
+        return stored;
+    }
+
+    private ClaimOutcome? CheckClaim(Claim claim, Sender sender)
+    {
+        // Half of the minimum lifetime allows for clock skew and transit time.
+        var left = claim.Until - _date;
+        return left <= TimeSpan.Zero || (!sender.IsKeeper && left < Claim.MinLifetime / 2) ? ClaimOutcome.Ended
+            : left > MaxTimeLeft ? ClaimOutcome.TooLongLived
+            : Banned.Contains(claim.Author) ? ClaimOutcome.Rejected
+            : null;
+    }
+
+    /// <summary>An author's limits apply only to new keys, so that they never hide a conflict.</summary>
+    private ClaimOutcome? CheckRoom(Claim claim, int otherClaims, Sender sender) => otherClaims == 2 ? ClaimOutcome.Conflict
+        : otherClaims == 0 && !sender.IsKeeper && Index.Accounts.IsAuthorAtLimit(claim) ? ClaimOutcome.OverShare
+        : Index.Accounts.Check(claim.Length, isNewKey: otherClaims == 0, sender);
+}
+
+/// <summary>The outcome of <see cref="ClaimStore.Put"/>, with the key's unexpired claims before and after it.</summary>
+internal sealed record PutResult(ClaimOutcome Outcome, Claim[] Before, Claim[] After);
+
+internal sealed record LackingKeys(List<ListedKey> Keys, bool LacksRoom = false);
+
+/// <summary>The state of a keeper's store. See <see cref="ClaimAccounts"/> for the first five figures.</summary>
+internal sealed record StoreFigures(long Keys, long Bytes, long Capacity, double Fill, long Room)
+{
+    /// <inheritdoc cref="IClaimTable.EarliestExpiry"/>
+    public long? EarliestExpiry { get; init; }
+
+    /// <inheritdoc cref="IClaimTable.KnownKeepers"/>
+    public int KnownKeepers { get; init; }
+
+    /// <summary>The number of keys whose claims were found damaged since the start.</summary>
+    public long Damaged { get; init; }
+}
