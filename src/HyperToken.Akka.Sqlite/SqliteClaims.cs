@@ -35,7 +35,13 @@ internal sealed class SqliteClaims : IClaimDatabase
             known INTEGER NOT NULL DEFAULT 0, -- the number of keepers that it knew
             banned BLOB NOT NULL DEFAULT x''  -- the ids of the authors that it refuses
         );
-        INSERT INTO keepers (peer) SELECT DISTINCT peer FROM claims;
+        """;
+
+    /// <summary>Lists the peers that have claims by skipping through an index, because DISTINCT would read all of it.</summary>
+    private const string Peers = """
+        WITH RECURSIVE peers (id) AS (
+            SELECT min(peer) FROM claims
+            UNION ALL SELECT (SELECT min(peer) FROM claims WHERE peer > id) FROM peers WHERE id IS NOT NULL)
         """;
 
     private readonly SqliteConnection _connection;
@@ -89,7 +95,7 @@ internal sealed class SqliteClaims : IClaimDatabase
         if (_connection.QueryInt64("SELECT count(*) FROM sqlite_schema WHERE name = 'keepers'") == 0)
             Upgrade();
 
-        _connection.Run($"DELETE FROM claims WHERE peer IN (SELECT peer FROM keepers) AND until <= {DateTimeOffset.UtcNow.ToUnixTimeSeconds()}");
+        _connection.Run($"{Peers} DELETE FROM claims WHERE peer IN peers AND until <= {DateTimeOffset.UtcNow.ToUnixTimeSeconds()}");
         transaction.Commit();
     }
 

@@ -24,7 +24,7 @@ public sealed class RestartTests : IDisposable
             {
                 var found = await peers[1].FindClaimAsync(key);
                 Assert.Single(found.Claims);
-                Assert.Equal(ClaimResult.MaxKeepers, found.Keepers);
+                Assert.Equal((ClaimVerdict.Claimed, ClaimResult.MaxKeepers), (found.Verdict, found.Keepers));
             }
         });
     }

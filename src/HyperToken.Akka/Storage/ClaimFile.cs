@@ -42,7 +42,7 @@ internal sealed class ClaimFile(IClaimDatabase database, string path, ILoggingAd
 
     private bool TryRun(ClaimBatch batch)
     {
-        var bytesBefore = batch.Store.Figures?.Bytes;
+        var bytesBefore = batch.Store.Figures?.Bytes ?? 0;
         try
         {
             batch.Run();

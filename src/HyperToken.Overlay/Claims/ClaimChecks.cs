@@ -18,10 +18,10 @@ internal sealed class ClaimChecks(PeerCounters counters)
 
     public bool HasValidator { get; init; }
 
-    /// <summary>Whether a claim's author has signed it. Honest peers pass on no other claim.</summary>
-    public bool IsGenuine(Claim claim)
+    /// <summary>Whether a claim's author has signed it, and for a certain key if one is given. Honest peers send no other.</summary>
+    public bool IsGenuine(Claim claim, PeerId? key = null)
     {
-        if (claim.Verify(IsSigned))
+        if (claim.Key == (key ?? claim.Key) && claim.Verify(IsSigned))
             return true;
 
         counters.ClaimsRejected++;

@@ -116,7 +116,7 @@ internal sealed class ClaimKeeper(
         if (!isKeeper && (store.Keys == 0 || !TakesClaims(turn)))
             return;
 
-        var sender = new Sender(SourceId.Others, IsKeeper: true);
+        var sender = new Sender(SourceId.Others);
         store.Run(
             each => isKeeper || each.Find(first.Key) is not [] ? Array.ConvertAll(accepted, claim => each.Put(claim, sender)) : [],
             (results, later) =>

@@ -138,6 +138,7 @@ public sealed class HyperTokenSettingsTests
         const string hocon = """
             hypertoken.claims {
               file = "my claims.db", max-keys = 2, max-bytes = 3 KiB, max-claims-of-author = 4, max-bytes-of-author = 5 KiB, author-burst = 6, author-rate = 7
+              in-memory = on, network-size = 8
             }
             """;
         var settings = Create(hocon);
@@ -147,6 +148,8 @@ public sealed class HyperTokenSettingsTests
                 MaxKeys = 2,
                 MaxBytes = 3 << 10,
                 MaxClaimsOfAuthor = 4,
+                IsInMemory = true,
+                NetworkSize = 8,
                 MaxBytesOfAuthor = 5 << 10,
                 AuthorBurst = 6,
                 AuthorPerSecond = 7,
@@ -154,6 +157,7 @@ public sealed class HyperTokenSettingsTests
             settings.Peer.Claims);
         Assert.Equal("my claims.db", settings.ClaimsFile);
         Assert.Null(Create("").ClaimsFile);
+        Assert.Equal(4L << 30, Create("hypertoken.claims.file = claims.db").Peer.Claims.MaxBytes);
     }
 
     [Theory]
@@ -191,8 +195,8 @@ public sealed class HyperTokenSettingsTests
     [InlineData("hypertoken.auto.hysteresis = -0.1", "hypertoken.auto.hysteresis", "'-0.1'", "a number from 0 to 10")]
     [InlineData("hypertoken.records.max-record = 5 KiB", "hypertoken.records.max-record", "'5 KiB'", "a size from 1 B to 4096 B")]
     [InlineData("hypertoken.records.accept-unsigned = maybe", "hypertoken.records.accept-unsigned", "'maybe'", "on, off")]
-    [InlineData("hypertoken.claims.max-keys = 0", "hypertoken.claims.max-keys", "'0'", "a whole number from 1 to 10000000")]
-    [InlineData("hypertoken.claims.author-burst = 999", "hypertoken.claims.author-burst", "'999'", "a whole number from 1000 to")]
+    [InlineData("hypertoken.claims.max-keys = 0", "hypertoken.claims.max-keys", "'0'", "off, or a whole number from 1 to")]
+    [InlineData("hypertoken.claims.network-size = 0", "hypertoken.claims.network-size", "'0'", "a whole number from 1 to")]
     [InlineData("hypertoken.route.timeout = 1 ms", "hypertoken.route.timeout", "'1 ms'", "from 10 ms to 10 m")]
     [InlineData("hypertoken.route.timeout = soon", "hypertoken.route.timeout", "'soon'", "from 10 ms to 10 m")]
     [InlineData("hypertoken.kademlia.query-give-up = 100 ms", "hypertoken.kademlia.query-give-up", "'100 ms'", "from 500 ms")]

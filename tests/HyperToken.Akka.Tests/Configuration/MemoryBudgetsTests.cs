@@ -7,13 +7,13 @@ namespace HyperToken.Tests.Configuration;
 public sealed class MemoryBudgetsTests
 {
     [Theory]
-    [InlineData(768, "", 64, 16)]
-    [InlineData(384, "", 32, 8)]
-    [InlineData(96, "", 18, 2)]
-    [InlineData(96, "broadcast.max-payload = 1 MiB", 8, 2)]
-    [InlineData(96, "broadcast.max-payload = 63 MiB", 64, 2)]
+    [InlineData(768, "", 64, 64)]
+    [InlineData(384, "", 32, 32)]
+    [InlineData(96, "", 18, 8)]
+    [InlineData(96, "broadcast.max-payload = 1 MiB", 8, 8)]
+    [InlineData(96, "broadcast.max-payload = 63 MiB", 64, 8)]
     [InlineData(96, "broadcast.repair.max-bytes = 64 MiB, claims.max-bytes = 16 MiB", 64, 16)]
-    [InlineData(96, "broadcast.repair.max-bytes = 1 MiB", 1, 2)]
+    [InlineData(96, "broadcast.repair.max-bytes = 1 MiB", 1, 8)]
     public async Task Only_budgets_that_are_not_set_should_follow_the_memory(long heapMiB, string set, long repairMiB, long claimsMiB)
     {
         var own = ConfigurationFactory.ParseString($"akka.loglevel = OFF, hypertoken {{ {set} }}");

@@ -1,5 +1,8 @@
+using System.Collections;
+using System.Net;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Claims;
+using HyperToken.Overlay.Handshake;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Kademlia;
 using HyperToken.Overlay.Peer;
@@ -13,6 +16,8 @@ namespace HyperToken.Overlay.Tests.Claims;
 /// <summary>One peer that receives requests, forged responses and reports of contradictions.</summary>
 public sealed class ClaimExchangeTests
 {
+    private const KeeperState Voting = KeeperState.Compares | KeeperState.Established | KeeperState.Votes;
+
     private static readonly PeerId Key = Claim.KeyOf("coin 1");
     private static readonly Claim First = Make.Claim(Make.Alice, Key, 1);
     private static readonly Claim Second = Make.Claim(Make.Alice, Key, 2);
@@ -35,22 +40,52 @@ public sealed class ClaimExchangeTests
     }
 
     [Fact]
-    public void A_host_should_be_notified_of_kept_claims_and_be_able_to_restore_them()
+    public void A_forged_claim_should_cost_its_sender_the_link()
     {
-        Answer(new KeepClaimFrame(5, First));
-        Answer(new KeepClaimFrame(6, Second));
-        Assert.Equal([[First], [First, Second]], _output.Take<KeptClaimsChanged>().Select(change => change.Claims));
+        Assert.Equal(FrameVerdict.Malformed, _peer.Receive(Ids.Peer(1), new KeepClaimFrame(5, Make.Forged(First)), default, _output));
+        Assert.Equal((0, 1L), (_peer.ClaimKeysKept, _peer.Counters.ClaimsRejected));
+    }
 
-        var restarted = new PeerComponent(Ids.Peer(0), new PeerSettings(), 2, new RandomSource(1));
-        restarted.RestoreClaims(_peer.KeptClaims, default);
-        Assert.Equal([First, Second], restarted.KeptClaims);
+    [Fact]
+    public void Requests_should_wait_for_a_slow_disk_only_up_to_a_limit_for_each_peer()
+    {
+        _peer.HostClaims(new ClaimHosting { Store = new ClaimStore(new VirtualDisk(), new ClaimSettings()) });
+        for (var request = 0; request < ClaimResponder.MaxWaitingOfPeer; request++)
+            Receive(new FindClaimsFrame(1, Key));
 
-        // The contradiction was already broadcast before the restart.
-        Assert.Single(_output.Take<ClaimConflict>());
-        Hear(restarted, First, Second);
-        Assert.Empty(_output.Take<ClaimConflict>());
-        restarted.Advance(Make.At(1000), _output);
-        Assert.Empty(Assert.Single(_output.Take<KeptClaimsChanged>()).Claims);
+        Assert.Equal((ClaimOutcome.Busy, 0), Answer(new FindClaimsFrame(2, Key)));
+        _peer.Receive(Ids.Peer(2), new FindClaimsFrame(3, Key), default, _output);
+        Assert.Empty(_output.TakeSent<KeptClaimsFrame>());
+        Assert.Equal(1, _peer.Counters.ClaimQueriesRefused);
+    }
+
+    [Fact]
+    public void An_author_should_not_write_faster_than_an_operator_allows()
+    {
+        var settings = new PeerSettings { Claims = new ClaimSettings { AuthorBurst = 2, AuthorPerSecond = 1 } };
+        var peer = new PeerComponent(Ids.Peer(0), settings, 1, new RandomSource(1));
+        foreach (var (key, second) in new[] { (1, 0), (2, 0), (3, 0), (3, 1) })
+            peer.Receive(Ids.Peer(1), new KeepClaimFrame(5, Make.Claim(Make.Alice, Ids.Of(key), 1)), Make.At(second), _output);
+
+        Assert.Equal(
+            [ClaimOutcome.Kept, ClaimOutcome.Kept, ClaimOutcome.Busy, ClaimOutcome.Kept],
+            _output.TakeSent<KeptClaimsFrame>().Select(sent => sent.Frame.Outcome));
+    }
+
+    [Theory]
+    [InlineData("192.0.2.1", "192.0.2.1", ClaimOutcome.OverShare)]
+    [InlineData("192.0.2.1", "192.0.2.2", ClaimOutcome.Kept)]
+    [InlineData("2001:db8:1:2::1", "2001:db8:1:3::1", ClaimOutcome.OverShare)]
+    public void A_flood_should_end_when_the_keeper_is_half_full_whatever_id_it_takes(string flooder, string next, ClaimOutcome outcome)
+    {
+        var peer = new PeerComponent(Ids.Peer(0), new PeerSettings { Claims = new() { MaxKeys = 32 } }, 1, new RandomSource(1));
+        peer.Neighbours.ReadLinksFrom(new LinksFrom(id => IPAddress.Parse(id == Ids.Of(1) ? flooder : next)));
+        for (var key = 0; key < 32; key++)
+            peer.Receive(Ids.Peer(1), new KeepClaimFrame(5, Make.Claim(Make.Alice, Ids.Of(key), 1)), default, _output);
+
+        Assert.Equal(17, peer.ClaimKeysKept);
+        peer.Receive(Ids.Peer(2), new KeepClaimFrame(5, Third), default, _output);
+        Assert.Equal(outcome, _output.TakeSent<KeptClaimsFrame>()[^1].Frame.Outcome);
     }
 
     [Fact]
@@ -263,11 +298,11 @@ public sealed class ClaimExchangeTests
         _peer.MakeClaim(First, default, _output);
         var number = Found(Ids.Peers(5)[1..]);
         Reply(1, number, ClaimOutcome.Full);
-        Reply(2, number, ClaimOutcome.Busy);
-        Reply(3, number, ClaimOutcome.Busy);
+        Reply(2, number, ClaimOutcome.OverShare);
+        Reply(3, number, ClaimOutcome.OverShare);
         Reply(4, number, ClaimOutcome.Kept, First);
         var result = Assert.Single(_output.Take<ClaimCompleted>()).Result;
-        Assert.Equal((2, 5, ClaimOutcome.Busy), (result.Keepers, result.Answers, result.Refusal));
+        Assert.Equal((2, 5, ClaimOutcome.OverShare), (result.Keepers, result.Answers, result.Refusal));
     }
 
     [Fact]
@@ -286,7 +321,7 @@ public sealed class ClaimExchangeTests
     public void A_keeper_should_ask_for_what_it_lacks_of_a_list()
     {
         Answer(new KeepClaimFrame(5, First));
-        Receive(new ClaimDigestFrame([(Key, First.Tag), (Ids.Of(5), First.Tag)]));
+        Receive(new ClaimDigestFrame([new(Key, First.Tag), new(Ids.Of(5), First.Tag)]));
         var (_, asked) = Assert.Single(_output.TakeSent<FindClaimsFrame>());
         Assert.Equal(Ids.Of(5), asked.Key);
 
@@ -294,7 +329,7 @@ public sealed class ClaimExchangeTests
         Assert.Equal(2, _peer.ClaimKeysKept);
 
         // Two claims that contradict each other have a tag of their own.
-        Receive(new ClaimDigestFrame([(Key, ClaimTag.Conflict)]));
+        Receive(new ClaimDigestFrame([new(Key, ClaimTag.Conflict)]));
         Assert.Equal(
             FrameVerdict.Malformed, Reply(1, Assert.Single(_output.TakeSent<FindClaimsFrame>()).Frame.Request, Make.Forged(Second)));
     }
@@ -302,28 +337,29 @@ public sealed class ClaimExchangeTests
     [Fact]
     public void A_keeper_should_ask_for_a_few_claims_at_a_time_and_give_up_on_a_silent_peer()
     {
-        var listed = Enumerable.Range(1, 20).Select(i => Make.Claim(Make.Bob, Ids.Of(i), 1)).ToArray();
-        Receive(new ClaimDigestFrame([.. listed.Select(claim => (claim.Key, claim.Tag))]));
-        Assert.Equal(listed.Take(8).Select(claim => claim.Key), _output.TakeSent<FindClaimsFrame>().Select(sent => sent.Frame.Key));
+        var listed = Enumerable.Range(1, 100).Select(i => Make.Claim(Make.Bob, Ids.Of(i), 1)).ToArray();
+        Receive(new ClaimDigestFrame([.. listed.Select(claim => new ListedKey(claim.Key, claim.Tag))]));
+        var asked = _output.TakeSent<FindClaimsFrame>().ConvertAll(sent => sent.Frame);
+        Assert.Equal(listed.Take(ClaimFetcher.MaxInFlight).Select(claim => claim.Key), asked.Select(find => find.Key));
 
-        // Each response allows one more request. A claim that has arrived from elsewhere is not requested.
-        Answer(new KeepClaimFrame(5, listed[8]));
-        Reply(1, ClaimFetcher.RequestNumber, listed[0]);
-        Assert.Equal(listed[9].Key, Assert.Single(_output.TakeSent<FindClaimsFrame>()).Frame.Key);
+        // Each response allows one more request.
+        Reply(1, asked[0].Request, listed[0]);
+        Assert.Equal(listed[ClaimFetcher.MaxInFlight].Key, Assert.Single(_output.TakeSent<FindClaimsFrame>()).Frame.Key);
 
         _peer.Advance(Make.At(3), _output);
-        Reply(1, ClaimFetcher.RequestNumber, listed[1]);
+        Reply(1, asked[1].Request, listed[1]);
         Assert.Empty(_output.TakeSent<FindClaimsFrame>());
-        Assert.Equal((2, 1L, 1L), (_peer.ClaimKeysKept, _peer.Counters.UnmatchedReplies, _peer.Counters.ClaimDigestsDropped));
+        Assert.Equal((1, 1L, 1L), (_peer.ClaimKeysKept, _peer.Counters.UnmatchedReplies, _peer.Counters.ClaimDigestsDropped));
     }
 
     [Fact]
     public void A_list_that_is_cut_should_be_counted()
     {
-        for (var list = 0; list < 9; list++)
+        for (var list = 0; list <= ClaimFetcher.MaxBacklog / ClaimDigestFrame.MaxKeys; list++)
         {
             var first = list * ClaimDigestFrame.MaxKeys;
-            Receive(new ClaimDigestFrame([.. Enumerable.Range(first, ClaimDigestFrame.MaxKeys).Select(i => (Ids.Of(i), First.Tag))]));
+            var keys = Enumerable.Range(first, ClaimDigestFrame.MaxKeys).Select(i => new ListedKey(Ids.Of(i), First.Tag));
+            Receive(new ClaimDigestFrame([.. keys]));
         }
 
         Assert.Equal(1, _peer.Counters.ClaimDigestsDropped);
@@ -339,8 +375,9 @@ public sealed class ClaimExchangeTests
                 : new Contact(peer.Id, Contact.InProcessAddress, plans: PlanSet.All & ~PlanSet.Claims));
         _peer.Handle(new SnapshotPublished(Tables.Snapshot(self, others)), default, _output);
         Answer(new KeepClaimFrame(5, Make.Claim(Make.Alice, self, 1)));
-        _peer.Advance(Make.At(5), _output);
-        Assert.True(Assert.Single(_output.TakeSent<ClaimDigestFrame>()).To.Plans.HasFlag(PlanSet.Claims));
+        _peer.Advance(default, _output);
+        _peer.Advance(Make.At(60), _output);
+        Assert.True(Assert.Single(TakeOffers()).Plans.HasFlag(PlanSet.Claims));
     }
 
     [Fact]
@@ -349,42 +386,41 @@ public sealed class ClaimExchangeTests
         var neighbour = Ids.Peer(1);
         _peer.Handle(new SnapshotPublished(Tables.Snapshot(Ids.Of(0), [neighbour])), default, _output);
         Answer(new KeepClaimFrame(5, First));
-        Assert.Equal(1, ListsAfterConnecting(neighbour, second: 0));
-        Assert.Equal(0, ListsAfterConnecting(neighbour, second: 10));
+        _peer.Advance(default, _output);
+        Assert.Equal(0, OffersAfterConnecting(neighbour, second: 0));
         Assert.Equal(
-            1, ListsAfterConnecting(new Contact(neighbour.Id, Contact.InProcessAddress, sequence: neighbour.Sequence + 1), second: 20));
+            1, OffersAfterConnecting(new Contact(neighbour.Id, Contact.InProcessAddress, sequence: neighbour.Sequence + 1), second: 10));
 
-        int ListsAfterConnecting(Contact contact, double second)
+        int OffersAfterConnecting(Contact contact, double second)
         {
             _peer.Handle(new LinkOpened(contact), Make.At(second), _output);
             _peer.Advance(Make.At(second + 5), _output);
-            return _output.TakeSent<ClaimDigestFrame>().Count;
+            return TakeOffers().Length;
         }
     }
 
     [Fact]
     public void A_claim_may_last_for_one_minute()
     {
-        _peer.MakeClaim(First, Make.At(940.5), _output);
-        Assert.Throws<ArgumentException>(() => _peer.MakeClaim(First, Make.At(945), _output));
+        First.CheckLifetime(Make.Date(940.5));
+        Assert.Throws<ArgumentException>(() => First.CheckLifetime(Make.Date(945)));
     }
 
     [Fact]
     public void A_claim_that_has_ended_should_be_refused_with_a_reason()
     {
-        Assert.Throws<ArgumentException>(() => _peer.MakeClaim(First, Make.At(1000), _output));
         _peer.TimeOrigin = Make.Date(2000);
-        Assert.Throws<ArgumentException>(() => _peer.MakeClaim(First, default, _output));
         Assert.Equal((ClaimOutcome.Ended, 0), Answer(new KeepClaimFrame(5, First)));
     }
 
     [Fact]
     public void Too_many_requests_at_once_should_be_refused_and_counted()
     {
-        for (var i = 0; i <= ClaimSearches.MaxSearches; i++)
+        for (var i = 0; i <= ClaimCalls.MaxRunning; i++)
             _peer.FindClaims(Key, default, _output);
 
-        Assert.Equal(0, Assert.Single(_output.Take<ClaimCompleted>()).Result.Answers);
+        var result = Assert.Single(_output.Take<ClaimCompleted>()).Result;
+        Assert.Equal((ClaimVerdict.Undecided, ClaimOutcome.Busy), (result.Verdict, result.Refusal));
         Assert.Equal(1, _peer.Counters.ClaimQueriesRefused);
     }
 
@@ -406,10 +442,13 @@ public sealed class ClaimExchangeTests
         return lookup.Number;
     }
 
+    private Contact[] TakeOffers() =>
+        [.. _output.TakeSent<FindClaimsFrame>().Where(sent => sent.Frame.Request == RequestNumbers.Offer).Select(sent => sent.To)];
+
     private FrameVerdict Reply(int from, ulong number, params Claim[] claims) => Reply(from, number, ClaimOutcome.Kept, claims);
 
     private FrameVerdict Reply(int from, ulong number, ClaimOutcome outcome, params Claim[] claims) =>
-        _peer.Receive(Ids.Peer(from), new KeptClaimsFrame(number, outcome, claims), default, _output);
+        _peer.Receive(Ids.Peer(from), new KeptClaimsFrame(number, outcome, claims) { State = Voting }, default, _output);
 
     private (ClaimOutcome Outcome, int Claims) Answer(Frame question)
     {
@@ -427,5 +466,19 @@ public sealed class ClaimExchangeTests
         var body = new EnvelopeBody(Ids.Of(1), 1, ++_sequence, 0, ClaimConflict.MessageType, ConflictCodec.Write(claims));
         var frame = new BroadcastFrame(new HopHeader { Id = body.Id, Plan = BroadcastPlan.Repair }, Envelope.Seal(body));
         Assert.Equal(FrameVerdict.NewPayload, peer.Receive(Ids.Peer(1), frame, default, _output));
+    }
+
+    /// <summary>Gives each peer an IP address, and no link.</summary>
+    private sealed class LinksFrom(Func<PeerId, IPAddress> addressOf) : ILinkedContacts
+    {
+        public int Count => 0;
+
+        public Contact? Find(in PeerId id) => null;
+
+        public LinkEnds EndsOf(in PeerId id) => new(addressOf(id), IsInbound: true, SeenAt: null);
+
+        public IEnumerator<Contact> GetEnumerator() => Enumerable.Empty<Contact>().GetEnumerator();
+
+        IEnumerator IEnumerable.GetEnumerator() => GetEnumerator();
     }
 }

@@ -29,10 +29,10 @@ public sealed class ClaimLifeCycleTests
     }
 
     [Theory]
-    [InlineData(5, ClaimCatchUp.RequestNumber)]
-    [InlineData(30, ClaimCatchUp.RequestNumber)]
-    [InlineData(5, ClaimFetcher.RequestNumber)]
-    [InlineData(30, ClaimFetcher.RequestNumber)]
+    [InlineData(5, RequestNumbers.Greeting)]
+    [InlineData(30, RequestNumbers.Greeting)]
+    [InlineData(5, RequestNumbers.FirstFetch + 1)]
+    [InlineData(30, RequestNumbers.FirstFetch + 1)]
     public void A_peer_whose_only_neighbour_stalls_should_be_ready_only_when_it_has_its_claims(int seconds, ulong stallsAt)
     {
         var old = StartWithClaims(1)[0];
@@ -74,7 +74,7 @@ public sealed class ClaimLifeCycleTests
         var newcomer = Join();
         old.Drops = _ => true;
         var lifeCycle = CatchUp(newcomer);
-        var failure = new SendFailed(old.Contact, new FindClaimsFrame(ClaimCatchUp.RequestNumber, newcomer.Id));
+        var failure = new SendFailed(old.Contact, new FindClaimsFrame(RequestNumbers.Greeting, newcomer.Id));
         if (doDialsTimeOut)
             _network.After(TimeSpan.FromSeconds(5), () => newcomer.Do(peer => peer.Handle(failure, _network.Now)));
 
@@ -149,27 +149,21 @@ public sealed class ClaimLifeCycleTests
     }
 
     [Fact]
-    public void Late_responses_should_not_confirm_the_claims_of_a_later_digest()
+    public void Late_responses_should_not_confirm_a_later_hand_over()
     {
-        const int ThreeDigests = 600;
-        _network.JoinAll(2, TimeSpan.FromMilliseconds(5));
-        var old = _network.Nodes[0];
+        var old = StartWithClaims(2)[0];
         var successor = _network.Nodes[1];
-        var claims = Enumerable.Range(0, ThreeDigests)
-            .Select(key => Make.Claim(Make.Alice, Claim.KeyOf($"coin {key}"), value: 1, until: 3600))
-            .ToList();
-        Do(old, peer => peer.RestoreClaims(claims, _network.Now));
-        Do(successor, peer => peer.RestoreClaims([.. old.Peer.Peer.KeptClaims.Take(256)], _network.Now));
-        var stall = new Stall(_network, successor, _ => true);
-        var lifeCycle = BeginDrain(old);
-        Follow(lifeCycle, old, seconds: 20, HasHandOverEnded);
+        var confirmations = new List<Frame>();
+        _network.Sent = (_, frame) => confirmations.AddRange(frame is KeptClaimsFrame kept && RequestNumbers.IsHandOver(kept.Request) ? [kept] : []);
+        Drain([old]);
+        Do(old, peer => peer.SetDraining(false, _network.Now, old));
+        successor.Drops = _ => true;
 
-        // This peer gets the responses before the successor can fetch anything.
-        old.Drops = frame => frame is FindClaimsFrame { Request: ClaimFetcher.RequestNumber };
-        stall.End();
+        BeginDrain(old);
         _network.RunFor(TimeSpan.FromSeconds(1));
+        old.Do(peer => peer.Receive(successor.Contact, confirmations[^1], _network.Now));
 
-        Assert.Equal(ThreeDigests - 256, HoldingOf(old).Missing);
+        Assert.Equal(Claims, HoldingOf(old).Missing);
     }
 
     [Fact]

@@ -71,9 +71,11 @@ internal sealed partial class VirtualNetwork
     /// <param name="settings">The peer's settings, or null for those of the network.</param>
     /// <param name="abilities">The abilities in its contact record.</param>
     /// <param name="id">The peer's id, or null for a random one.</param>
-    public VirtualNode Add(PeerSettings? settings = null, PlanSet abilities = PlanSet.All, PeerId? id = null)
+    /// <param name="address">The address in its contact record. Frames find the peer by its id.</param>
+    public VirtualNode Add(
+        PeerSettings? settings = null, PlanSet abilities = PlanSet.All, PeerId? id = null, string address = Contact.InProcessAddress)
     {
-        var node = new VirtualNode(this, Nodes.Count, settings ?? Settings, abilities, id);
+        var node = new VirtualNode(this, Nodes.Count, settings ?? Settings, abilities, id, address);
         Nodes.Add(node);
         _nodes.Add(node.Id, node);
         return node;

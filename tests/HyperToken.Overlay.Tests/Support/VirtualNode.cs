@@ -24,11 +24,14 @@ internal sealed class VirtualNode : IPeerOutput
     private int _ticksNow;
     private Action<ValidationWanted>? _onValidationWanted;
 
-    public VirtualNode(VirtualNetwork network, int index, PeerSettings settings, PlanSet abilities, PeerId? id)
+    /// <summary>The inputs that wait while the node stalls, otherwise null.</summary>
+    private List<Action<LocalPeer>>? _stalledInputs;
+
+    public VirtualNode(VirtualNetwork network, int index, PeerSettings settings, PlanSet abilities, PeerId? id, string address)
     {
         _network = network;
         _settings = settings;
-        _first = new Contact(id ?? PeerId.Derive(network.Seed, (ulong)index), plans: abilities).With(network.RegionOf(index));
+        _first = new Contact(id ?? PeerId.Derive(network.Seed, (ulong)index), address, plans: abilities).With(network.RegionOf(index));
         _seed = network.Seed ^ ((ulong)index << 32);
         _memory = new MessageMemory(network.Settings.Broadcast.Repair);
         Peer = Start();
@@ -53,6 +56,9 @@ internal sealed class VirtualNode : IPeerOutput
 
     /// <summary>If set, collects the peers that this node queries for contacts or claims.</summary>
     public HashSet<PeerId>? Asked { get; set; }
+
+    /// <summary>If set, is called for each signal that the application gets.</summary>
+    public Action<PeerSignal>? Signalled { get; set; }
 
     public List<EnvelopeBody> Delivered { get; } = [];
 
@@ -94,8 +100,24 @@ internal sealed class VirtualNode : IPeerOutput
         if (!IsAlive)
             return;
 
+        if (_stalledInputs is not null)
+        {
+            _stalledInputs.Add(input);
+            return;
+        }
+
         input(Peer);
         Arm();
+    }
+
+    /// <summary>Stops the process as SIGSTOP does: frames and timers wait for <see cref="Resume"/>.</summary>
+    public void Stall() => _stalledInputs ??= [];
+
+    public void Resume()
+    {
+        var inputs = _stalledInputs ?? [];
+        _stalledInputs = null;
+        inputs.ForEach(Do);
     }
 
     public void Send(Contact to, Frame frame)
@@ -130,6 +152,7 @@ internal sealed class VirtualNode : IPeerOutput
     public void Signal(PeerSignal signal)
     {
         _signals[signal.GetType()] = signal;
+        Signalled?.Invoke(signal);
         if (signal is ValidationWanted request)
             _onValidationWanted!(request);
         if (signal is LinkWanted wanted)

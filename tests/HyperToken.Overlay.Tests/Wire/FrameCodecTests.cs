@@ -93,6 +93,10 @@ public sealed class FrameCodecTests
                 Assert.Empty(kept.Claims);
             else if (frame is ClaimDigestFrame claims)
                 Assert.Single(claims.Keys);
+            else if (frame is CompareClaimsFrame compare)
+                Assert.Equal(CompareStep.Details, compare.Step);
+            else if (frame is ClaimRangesFrame ranges)
+                Assert.Empty(ranges.Keys);
             else if (frame is RegisteredFrame registered)
                 Assert.Null(registered.Rival);
             else if (frame is AnnounceFrame announce)

@@ -21,8 +21,10 @@ internal static class FrameComparison
             $"record {reply.Request} {(reply.Record is null ? "none" : Describe(reply.Record))} "
             + $"{string.Join(", ", reply.Closest.Select(Describe))}",
         KeepClaimFrame keep => $"keep {keep.Request} {Describe(keep.Claim)}",
-        KeptClaimsFrame kept => $"kept {kept.Request} {kept.Outcome} {string.Join(", ", kept.Claims.Select(Describe))}",
+        KeptClaimsFrame kept => $"kept {kept.Request} {kept.Outcome} {kept.State} {string.Join(", ", kept.Claims.Select(Describe))}",
         ClaimDigestFrame digest => $"claims {string.Join(", ", digest.Keys)}",
+        CompareClaimsFrame compare => $"compare {compare.Request} {compare.Step} {string.Join(", ", compare.Ranges)}",
+        ClaimRangesFrame ranges => $"ranges {ranges.Request} {string.Join(", ", ranges.Summaries)} {string.Join(", ", ranges.Keys)}",
         RegisteredFrame registered =>
             $"{registered with { Others = [] }} "
             + string.Join(", ", registered.Others.Select(each => $"{Describe(each.Contact)} {each.PrimaryLeaves} {each.StandbyLeaves}")),

@@ -118,13 +118,25 @@ public sealed class FrameFuzzTests
         FrameKind.FindClaims => new FindClaimsFrame(random.NextBits(), PeerId.Random(random)),
         FrameKind.KeptClaims => new KeptClaimsFrame(
             random.NextBits(),
-            (ClaimOutcome)(1 + random.Next(8)),
-            Enumerable.Range(0, random.Next(3)).Select(_ => ArbitraryClaim(random)).ToArray()),
-        FrameKind.ClaimDigest => new ClaimDigestFrame(
-            [.. Enumerable.Range(0, 1 + random.Next(9)).Select(_ =>
-                (PeerId.Random(random), new ClaimTag(random.NextBits(), random.NextBits())))]),
+            (ClaimOutcome)(1 + random.Next((int)ClaimOutcome.NoFile)),
+            Enumerable.Range(0, random.Next(3)).Select(_ => ArbitraryClaim(random)).ToArray())
+        {
+            State = (KeeperState)random.Next(256),
+        },
+        FrameKind.ClaimDigest => new ClaimDigestFrame(ArbitraryKeys(random, 1 + random.Next(9))),
+        FrameKind.CompareClaims => new CompareClaimsFrame(random.NextBits(), ArbitraryIdRanges(random), (CompareStep)random.Next(3)),
+        FrameKind.ClaimRanges => new ClaimRangesFrame(
+            random.NextBits(),
+            Array.ConvertAll(ArbitraryIdRanges(random), range => new RangeSummary(range, new(random.Next(9999), random.NextBits()))),
+            ArbitraryKeys(random, random.Next(9))),
         _ => GoodbyeFrame.Instance,
     };
+
+    private static ListedKey[] ArbitraryKeys(RandomSource random, int count) =>
+        [.. Enumerable.Range(0, count).Select(_ => new ListedKey(PeerId.Random(random), new(random.NextBits(), random.NextBits())))];
+
+    private static IdRange[] ArbitraryIdRanges(RandomSource random) =>
+        [.. Enumerable.Range(0, random.Next(9)).Select(_ => new IdRange(PeerId.Random(random), ArbitraryHeight(random)))];
 
     private static ushort ArbitraryHeight(RandomSource random) => (ushort)random.Next(PeerId.Bits + 1);
 

@@ -134,9 +134,16 @@ internal static class GoldenFrames
             "012208ac0210021a350a20000102030405060708090a0b0c0d0e0f101112131415161718191a1b1c1d1e1f1080e2cfaa061a020102220205"
             + "062a03070809"),
         [FrameKind.ClaimDigest] = (
-            new ClaimDigestFrame([(A, new ClaimTag(0x0102030405060708, 0x090a0b0c0d0e0f10)), (B, ClaimTag.Conflict)]),
+            new ClaimDigestFrame([new(A, new ClaimTag(0x0102030405060708, 0x090a0b0c0d0e0f10)), new(B, ClaimTag.Conflict)]),
             "0123000102030405060708090a0b0c0d0e0f101112131415161718191a1b1c1d1e1f0102030405060708090a0b0c0d0e0f10202122232425"
             + "262728292a2b2c2d2e2f303132333435363738393a3b3c3d3e3f00000000000000000000000000000000"),
+        [FrameKind.CompareClaims] = (
+            new CompareClaimsFrame(300, [IdRange.All, new IdRange(B, 12)], CompareStep.Shared),
+            "013008ac0212001206080c120220201802"),
+        [FrameKind.ClaimRanges] = (
+            new ClaimRangesFrame(300, [new(new IdRange(B, 12), new Fingerprint(5, 0x0102))], [new(A, ClaimTag.Conflict)]),
+            "013108ac02121c0a06080c1202202010051a10000000000000000000000000000001021a30000102030405060708090a0b0c0d0e0f101112"
+            + "131415161718191a1b1c1d1e1f00000000000000000000000000000000"),
         [FrameKind.Log] = (
             new LogFrame(new() { Request = 300, ListHeads = new() { After = 7, HasFile = true, Node = "a" } }),
             "012408ac021207080710011a0161"),

@@ -63,7 +63,7 @@ internal sealed class ClaimSearches(
         var clockSkew = reply.Claims.Select(claim => date - claim.Until).Append(TimeSpan.Zero).Max();
         var current = reply.Claims.Where(claim => claim.Until > date).ToLookup(request.Knows);
         Claim[] unknown = [.. current[false]];
-        if (!Array.TrueForAll(unknown, claim => claim.Key == search.Key && checks.IsGenuine(claim)))
+        if (!Array.TrueForAll(unknown, claim => checks.IsGenuine(claim, search.Key)))
         {
             OnResponse(null, turn);
             return false;

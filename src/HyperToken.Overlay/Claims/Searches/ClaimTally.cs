@@ -43,7 +43,7 @@ internal sealed class ClaimTally(ClaimRequest request, KeeperResponse?[] respons
 
     private int Quorum => (Voters / 2) + 1;
 
-    private KeeperResponse[] Votes => field ??= Array.FindAll(_closest, each => each.Votes && (request.Claims is [] ? HasNone(each) : Has(each)));
+    private KeeperResponse[] Votes => field ??= Array.FindAll(_closest, Confirms);
 
     public ClaimResult ToResult()
     {
@@ -79,6 +79,8 @@ internal sealed class ClaimTally(ClaimRequest request, KeeperResponse?[] respons
         _ => $"refusing the claim ({refusal})",
     };
 
+    private bool Confirms(KeeperResponse response) => response.Votes && (request.Claims is [] ? HasNone(response) : Has(response));
+
     private bool Has(KeeperResponse response) => response.Claims?.Any(request.IsWanted) == true;
 
     private bool IsLasting(KeeperResponse[] keepers) => AcceptsMemory
@@ -94,7 +96,7 @@ internal sealed class ClaimTally(ClaimRequest request, KeeperResponse?[] respons
         if (Votes.Length >= Quorum)
             return "None of the keepers that confirm this stores claims in a file.";
 
-        var causes = _closest.Except(Votes).Where(each => !each.Has(KeeperState.Leaving)).Select(CauseOf)
+        var causes = _closest.Where(each => !Confirms(each) && !each.Has(KeeperState.Leaving)).Select(CauseOf)
             .Concat(Enumerable.Repeat("silent", expected - _closest.Length))
             .CountBy(cause => cause)
             .Select(each => $"{each.Value} {each.Key}");

@@ -14,7 +14,7 @@ internal sealed class ClaimCatchUp(ClaimFetcher fetcher, KeeperStanding standing
     private static readonly TimeSpan FirstRetryDelay = TimeSpan.FromMilliseconds(250);
 
     /// <summary>The longest delay while the node's readiness waits for silent neighbours.</summary>
-    private static readonly TimeSpan MaxDelayWhileAwaited = TimeSpan.FromSeconds(8);
+    private static readonly TimeSpan MaxDelayWhileAwaited = TimeSpan.FromSeconds(5);
 
     private static readonly TimeSpan MaxRetryDelay = TimeSpan.FromMinutes(2);
 

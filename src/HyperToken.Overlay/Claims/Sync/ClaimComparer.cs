@@ -7,7 +7,7 @@ namespace HyperToken.Overlay.Claims;
 internal static class ClaimComparer
 {
     /// <summary>A range with more keys than this is split instead of listed.</summary>
-    private const int MaxListedKeys = 128;
+    private const int MaxListedKeys = 32;
 
     private const int SplitBits = 4;
 

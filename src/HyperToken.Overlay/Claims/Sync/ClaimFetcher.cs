@@ -110,7 +110,7 @@ internal sealed class ClaimFetcher(
             return true;
 
         Claim[] claims = [.. response.Claims];
-        if (claims.Any(claim => claim.Key != claims[0].Key || !checks.IsGenuine(claim)))
+        if (!Array.TrueForAll(claims, claim => checks.IsGenuine(claim, claims[0].Key)))
         {
             End(pull, PullResult.Failed, turn);
             return false;
