@@ -2,6 +2,7 @@ using System.Text.RegularExpressions;
 using Akka.Configuration;
 using HyperToken.Configuration;
 using HyperToken.Messaging.Log;
+using HyperToken.Overlay.Claims;
 using HyperToken.Overlay.Strategy;
 using HyperToken.Overlay.Supernode;
 
@@ -41,6 +42,8 @@ public sealed class ReferenceCommentsTests
             ["max-unacknowledged"] = $"By default {publish.MaxUnacknowledged}, and {publish.ForCluster(1, 1).MaxUnacknowledged} in",
             ["drain-timeout"] = $"Without a host it is {settings.Log.DrainTimeout.TotalSeconds} s",
             ["plan"] = $"(?i)for kademlia it is {StrategyPlans.DefaultPlan(RoutingStrategy.Kademlia)}",
+            ["max-bytes"] =
+                $"is {ClaimSettings.MaxBytesInFile >> 30} GiB with a file. Without one it is {new ClaimSettings().MaxBytes >> 20} MiB",
             ["max-unconfirmed"] = $@"up to {settings.Log.SubscriberWindow} unconfirmed .* a group up to {DeliveryWindow.MaxOpen}\.",
         };
 

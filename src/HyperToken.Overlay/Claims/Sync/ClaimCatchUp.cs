@@ -14,15 +14,15 @@ internal sealed class ClaimCatchUp(ClaimFetcher fetcher, KeeperStanding standing
     private static readonly TimeSpan FirstRetryDelay = TimeSpan.FromMilliseconds(250);
 
     /// <summary>The longest delay while the node's readiness waits for silent neighbours.</summary>
-    private static readonly TimeSpan MaxDelayWhileAwaited = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan MaxDelayWhileAwaited = TimeSpan.FromSeconds(1);
 
     private static readonly TimeSpan MaxRetryDelay = TimeSpan.FromMinutes(2);
 
     /// <summary>The neighbours whose pull is running.</summary>
     private readonly HashSet<PeerId> _pulling = [];
 
-    /// <summary>The neighbours whose pull has failed, and those of them whose silence makes the node wait.</summary>
-    private readonly Dictionary<PeerId, Contact> _failed = [];
+    /// <summary>The neighbours whose pull has failed.</summary>
+    private readonly HashSet<PeerId> _failed = [];
     private readonly KeeperSilence _silence = new();
 
     /// <summary>The greetings of the neighbours whose claims this peer has.</summary>
@@ -30,28 +30,32 @@ internal sealed class ClaimCatchUp(ClaimFetcher fetcher, KeeperStanding standing
     private Instant? _begunAt;
     private TimeSpan _retryDelay;
 
+    /// <summary>Whether silent neighbours are no longer expected back. The keeper goes on trying, but rarely.</summary>
+    private bool _isOverdue;
+
     /// <summary>When the neighbours are asked again.</summary>
     public Instant NextDeadline { get; private set; } = Instant.Never;
 
     public bool HasBegun => _begunAt is not null;
 
     /// <summary>Whether it may succeed within moments.</summary>
-    public bool IsUnderWay => HasBegun && (_pulling.Count > 0 || _retryDelay <= 4 * FirstRetryDelay);
+    public bool IsUnderWay => HasBegun && (_pulling.Count > 0 || _retryDelay <= 4 * FirstRetryDelay) && !_silence.Contacts.Any();
 
     /// <summary>Whether the node should not be ready yet: claims are on their way, or most neighbours may only stall.</summary>
-    public bool IsAwaited => _pulling.Count > 0 || (HasBegun && _silence.Contacts.Count() is > 0 and var silent && silent >= _complete.Count);
+    public bool IsAwaited => !_isOverdue && (_pulling.Count > 0 || (_silence.Contacts.Any() && _silence.Contacts.Count() >= _complete.Count));
 
     public void Begin(Turn turn)
     {
         _begunAt = turn.Now;
         _retryDelay = FirstRetryDelay;
+        _isOverdue = false;
         _complete.Clear();
         _pulling.Clear();
         AskOthers(turn);
     }
 
     /// <summary>Adds to a holding which neighbours are silent.</summary>
-    public Holding Explain(Holding holding) => _silence.Explain(holding, IsAwaited ? _failed.Keys : []);
+    public Holding Explain(Holding holding) => _silence.Explain(holding, IsAwaited ? _failed : []);
 
     /// <summary>A new neighbour may be the one that was missing.</summary>
     public void OnNeighboursChanged(Instant now)
@@ -66,8 +70,11 @@ internal sealed class ClaimCatchUp(ClaimFetcher fetcher, KeeperStanding standing
         if (pull.FirstStep != CompareStep.All || !_pulling.Remove(neighbour.Id) || !HasBegun)
             return;
 
-        var mayStall = pull.Result == PullResult.Silent || (pull.Result == PullResult.Unreachable && _silence.IsStalled(neighbour.Id, turn.Now));
-        if (!mayStall || !_silence.OnTimeout(neighbour, turn.Now))
+        var mayStall = pull.Result == PullResult.Silent
+            || (pull.Result == PullResult.Unreachable && _silence.IsStalled(neighbour.Id, turn.Now));
+        if (mayStall && !_isOverdue)
+            _isOverdue = !_silence.OnTimeout(neighbour, turn.Now);
+        if (!mayStall || _isOverdue)
             _silence.Forget(neighbour.Id);
 
         if (pull is { Result: PullResult.Complete, Greeting: { } greeting })
@@ -77,7 +84,7 @@ internal sealed class ClaimCatchUp(ClaimFetcher fetcher, KeeperStanding standing
         }
         else
         {
-            _failed[neighbour.Id] = neighbour;
+            _failed.Add(neighbour.Id);
         }
 
         Conclude(turn);
@@ -105,10 +112,8 @@ internal sealed class ClaimCatchUp(ClaimFetcher fetcher, KeeperStanding standing
         var view = standing.ViewOf(turn.Neighbours);
         Contact[] others = [.. view.Nearby.Concat(view.Suspects).Concat(_silence.Contacts).DistinctBy(each => each.Id)
             .Where(each => !_complete.ContainsKey(each.Id) && !_pulling.Contains(each.Id))];
-        foreach (var id in _failed.Keys.Except(others.Select(each => each.Id)).Except(_pulling).ToArray())
-            _failed.Remove(id);
-
         _pulling.UnionWith(others.Select(each => each.Id));
+        _failed.IntersectWith(_pulling);
         foreach (var neighbour in others)
             fetcher.Start(neighbour, CompareStep.All, turn);
 

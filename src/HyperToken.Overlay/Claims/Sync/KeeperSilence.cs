@@ -10,7 +10,7 @@ namespace HyperToken.Overlay.Claims;
 internal sealed class KeeperSilence
 {
     /// <summary>How long the life cycle is made to wait. Together with its own patience, this outlasts a stall of 30 seconds.</summary>
-    private static readonly TimeSpan StallLimit = TimeSpan.FromSeconds(25);
+    private static readonly TimeSpan StallLimit = TimeSpan.FromSeconds(27);
 
     /// <summary>A keeper that has left refuses the next request within this time. The dial of one that stalls fails only later.</summary>
     private static readonly TimeSpan RefusalTime = TimeSpan.FromSeconds(1);
