@@ -22,6 +22,11 @@ internal sealed class Membership
     private readonly RefreshPace _pace;
     private IReadOnlyList<Contact> _bootstrapPeers = [];
     private TableFill? _fill;
+
+    // Allocated on first use: most simulated peers have one bootstrap peer, and never meet another network.
+    private SeedComparison? _comparison;
+    private NetworkMerge? _merge;
+    private IReadOnlyList<Contact> _comparedSeeds = [];
     private Activity _activity;
     private ProbesFinished? _probed;
     private Instant _refreshDue = Instant.Never;
@@ -34,6 +39,7 @@ internal sealed class Membership
     private bool _isJoinReported = true;
     private bool _isEnteringMesh;
     private bool _isRoundDue;
+    private bool _isMergeDue;
 
     public Membership(PeerId self, PeerSettings settings, RandomSource random, LookupStarter lookups)
     {
@@ -50,6 +56,7 @@ internal sealed class Membership
         None,
         Joining,
         Refresh,
+        Merging,
         Probing,
         Round,
     }
@@ -58,8 +65,22 @@ internal sealed class Membership
     public IReadOnlyList<Contact> Seeds => _bootstrapPeers;
 
     /// <summary>Returns the time at which <see cref="Advance"/> has to be called next.</summary>
-    public Instant NextDeadline(PeerNeighbours neighbours) =>
-        _isJoinDue || IsAlone(neighbours) || _refreshDue < _nextTry ? _nextTry : _refreshDue;
+    public Instant NextDeadline(PeerNeighbours neighbours) => Instant.Min(
+        _isJoinDue || IsAlone(neighbours) || _refreshDue < _nextTry ? _nextTry : _refreshDue,
+        _merge?.NextDeadline ?? Instant.Never);
+
+    /// <summary>Merges the networks of the application's bootstrap peers, if they differ. A leaf does that too.</summary>
+    public void CompareSeeds(IReadOnlyList<Contact> bootstrapPeers, Turn turn)
+    {
+        var earlier = _comparedSeeds;
+        _comparedSeeds = bootstrapPeers;
+        if (bootstrapPeers.Count + earlier.Count > 1 || turn.Neighbours is { Table.Count: > 0 } or { Role.Primary: not null })
+            (_comparison ??= new SeedComparison(_self, _random, _lookups)).OnJoin(bootstrapPeers, earlier, turn);
+    }
+
+    /// <summary>Handles an <see cref="Introduction"/>.</summary>
+    public void OnIntroduced(Contact stranger, Instant now) =>
+        (_merge ??= new NetworkMerge(_settings.Kademlia.K, _random, _lookups)).OnIntroduced(stranger, now);
 
     public void Join(IReadOnlyList<Contact> bootstrapPeers, Turn turn)
     {
@@ -90,6 +111,7 @@ internal sealed class Membership
         _bootstrapPeers = [];
         _isEnteringMesh = false;
         _isJoinDue = false;
+        _isMergeDue = false;
         _isJoinReported = true;
         _nextTry = _refreshDue = Instant.Never;
     }
@@ -132,6 +154,11 @@ internal sealed class Membership
                 else
                     turn.Signal(new SettleTable(SettlePurpose.Maintenance));
                 break;
+            case LookupCompleted completed:
+                _comparison?.OnLookupCompleted(completed, turn);
+                if (_merge?.OnLookupCompleted(completed, turn) == true)
+                    FillAfterMerge(turn);
+                break;
             case TableSettled { Purpose: SettlePurpose.Maintenance }:
                 Continue(turn);
                 break;
@@ -142,7 +169,7 @@ internal sealed class Membership
                 else if (_fill is { HasPending: false })
                     turn.Signal(new SettleTable(SettlePurpose.Maintenance));
                 break;
-            // An added contact counts too: it may be the first peer of another network, and only refreshes merge the two.
+            // An added contact counts too: it may be the first peer of another network that nobody has introduced.
             case ContactAdded or ContactEvicted:
                 _pace.OnChange();
                 _hasLostContacts |= signal is ContactEvicted;
@@ -162,6 +189,7 @@ internal sealed class Membership
 
     public void Advance(Turn turn)
     {
+        _merge?.Advance(turn);
         if (turn.Now < _nextTry)
             return;
 
@@ -208,6 +236,14 @@ internal sealed class Membership
         Continue(turn);
     }
 
+    /// <summary>Fills the farther buckets as a join does, so that the other network's peers there learn of this one too.</summary>
+    private void FillAfterMerge(Turn turn)
+    {
+        _isMergeDue = _activity != Activity.None;
+        if (!_isMergeDue)
+            Begin(Activity.Merging, turn);
+    }
+
     private void BeginRound(IPeerOutput output)
     {
         _activity = Activity.Probing;
@@ -252,6 +288,8 @@ internal sealed class Membership
             Begin(Activity.Joining, turn);
         else if (_isRoundDue)
             BeginRound(turn.Output);
+        else if (_isMergeDue)
+            FillAfterMerge(turn);
     }
 
     private void OnJoinAttemptEnded(TableFill fill, Turn turn)

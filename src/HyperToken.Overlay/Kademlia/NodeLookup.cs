@@ -35,6 +35,13 @@ public sealed class NodeLookup
     /// <param name="settings">Time-outs and limits.</param>
     /// <param name="seeds">The contacts to query first.</param>
     public NodeLookup(PeerId self, PeerId target, int width, int alpha, KademliaSettings settings, IReadOnlyList<Contact> seeds)
+        : this(self, target, width, alpha, settings, seeds, beginsAtLeaves: false)
+    {
+    }
+
+    /// <summary>Prepares a lookup that may query the leaves among its seeds, which respond with their supernodes.</summary>
+    internal NodeLookup(
+        PeerId self, PeerId target, int width, int alpha, KademliaSettings settings, IReadOnlyList<Contact> seeds, bool beginsAtLeaves)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(width, 1);
         ArgumentOutOfRangeException.ThrowIfLessThan(alpha, 1);
@@ -47,7 +54,7 @@ public sealed class NodeLookup
         _candidates = new CandidateList(target, capacity: seeds.Count + (2 * settings.ResponseSizeFor(width)));
         _maxCandidates = width < settings.K ? settings.MaxNarrowCandidates : settings.MaxCandidates;
         foreach (var seed in seeds)
-            AddCandidate(seed, depth: 0);
+            AddCandidate(seed, depth: 0, mayBeLeaf: beginsAtLeaves);
 
         var paths = width < settings.K ? settings.NarrowPaths : settings.Paths;
         _paths = new LookupPaths(_candidates, paths, isNewcomer: target == self && _candidates.Count < width);
@@ -372,9 +379,9 @@ public sealed class NodeLookup
     /// Adds a candidate. Queried contacts do not count towards the limit, because the query limit already bounds them. Evicting them could
     /// cause a second query, or lose live contacts that are farther than many dead ones.
     /// </summary>
-    private void AddCandidate(Contact contact, int depth)
+    private void AddCandidate(Contact contact, int depth, bool mayBeLeaf = false)
     {
-        if (contact.Id != _self && contact.Mode != ContactMode.Leaf)
+        if (contact.Id != _self && (mayBeLeaf || contact.Mode != ContactMode.Leaf))
             _candidates.Add(contact, (byte)depth, limit: _maxCandidates + Queries - _retriedQueries);
     }
 }

@@ -206,6 +206,7 @@ public sealed class PeerComponent
         var turn = _features.BeginTurn(now, output);
         _features.Repair.OnStarted(now);
         _features.DialFilter?.BootstrapPeers = seeds;
+        _membership.CompareSeeds(seeds, turn);
 
         // With the automatic strategy, a peer starts as a server (a peer that is in routing tables) and may have become a leaf since.
         var isServer = !_features.Strategy.StartsAsLeaf && !_neighbours.IsLeaf;

@@ -113,6 +113,9 @@ internal sealed class PeerDispatcher(
                 else
                     turn.Send(from, MeshLinks.ReplyTo(from, find, neighbours));
                 break;
+            case FindNodeReplyFrame { Request: Introduction.Request } introduction:
+                OnIntroduction(from, introduction.Contacts, turn);
+                break;
             case FindNodeReplyFrame reply:
                 turn.Signal(new QueryAnswered(from, reply.Request, reply.Contacts));
                 _strategy.Mesh?.RequestLinks(reply.Contacts, turn);
@@ -155,6 +158,19 @@ internal sealed class PeerDispatcher(
         // The table names its contacts to others, so a new address must not wait for the next batch of seen contacts.
         if (neighbours.Table.Find(from.Id) is { } known && known.Address != from.Address)
             turn.Signal(new ContactSeen(from));
+    }
+
+    private void OnIntroduction(Contact from, IReadOnlyList<Contact> strangers, Turn turn)
+    {
+        if (neighbours.Role is { IsLeaf: true } leaf)
+        {
+            if (leaf.Supernodes.Any(supernode => supernode.Id == from.Id))
+                features.OnNetworksMerging(turn.Now);
+        }
+        else if (strangers is [var stranger] && stranger.Id != Self.Id)
+        {
+            membership.OnIntroduced(stranger, turn.Now);
+        }
     }
 
     private void StartRole(Turn turn)

@@ -214,6 +214,13 @@ internal sealed class PeerFeatures
             Claims.Restore(claims, now);
     }
 
+    /// <inheritdoc cref="LocatePublisher.OnNetworksMerging"/>
+    public void OnNetworksMerging(Instant now)
+    {
+        _deadline = null;
+        Records.OnNetworksMerging(now);
+    }
+
     /// <summary>Schedules digests for a broadcast of another peer, even a repaired one: other peers may still lack it too.</summary>
     public void OnNewMessage(Turn turn)
     {

@@ -178,6 +178,9 @@ public sealed record LookupRequested(
     /// peer's own neighbourhood, which it mostly knows already.
     /// </summary>
     internal int? RoutineWanted { get; init; }
+
+    /// <summary>Whether the leaves among the seeds are queried too. They then appear in the result.</summary>
+    internal bool BeginsAtLeaves { get; init; }
 }
 
 /// <summary>A lookup has ended.</summary>

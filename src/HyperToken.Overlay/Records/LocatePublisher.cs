@@ -27,6 +27,7 @@ internal sealed class LocatePublisher
 
     private static readonly TimeSpan Delay = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan RetryAfter = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan MergeTime = TimeSpan.FromSeconds(15);
     private static readonly TimeSpan ResponseTimeout = TimeSpan.FromSeconds(2);
     private readonly PeerId _self;
     private readonly KeyPair? _keys;
@@ -82,6 +83,17 @@ internal sealed class LocatePublisher
             _dueAt = Instant.Min(_dueAt, now + Delay);
         else
             Stop();
+    }
+
+    /// <summary>Stores the leaf's record anew once the networks have merged, because searches will then ask other keepers.</summary>
+    public void OnNetworksMerging(Instant now)
+    {
+        if (_supernodes.Length == 0)
+            return;
+
+        _keepers = [];
+        _haveKeepersStayed = false;
+        _dueAt = Instant.Min(_dueAt, now + MergeTime + (_random.Next(256) * (MergeTime / 512)));
     }
 
     public void Advance(Turn turn)

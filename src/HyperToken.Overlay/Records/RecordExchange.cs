@@ -80,6 +80,9 @@ internal sealed class RecordExchange : IPeerFeature
         return number;
     }
 
+    /// <inheritdoc cref="LocatePublisher.OnNetworksMerging"/>
+    public void OnNetworksMerging(Instant now) => _publisher?.OnNetworksMerging(now);
+
     public void OnSignal(PeerSignal signal, Turn turn)
     {
         if (signal is RolePublished role)

@@ -54,6 +54,9 @@ internal sealed class VirtualNode : IPeerOutput
     /// <summary>If set, collects the peers that this node queries for contacts or claims.</summary>
     public HashSet<PeerId>? Asked { get; set; }
 
+    /// <summary>If set, is called for each signal that the application gets.</summary>
+    public Action<PeerSignal>? Signalled { get; set; }
+
     public List<EnvelopeBody> Delivered { get; } = [];
 
     public PeerCounters Counters => Peer.Peer.Counters;
@@ -130,6 +133,7 @@ internal sealed class VirtualNode : IPeerOutput
     public void Signal(PeerSignal signal)
     {
         _signals[signal.GetType()] = signal;
+        Signalled?.Invoke(signal);
         if (signal is ValidationWanted request)
             _onValidationWanted!(request);
         if (signal is LinkWanted wanted)

@@ -154,7 +154,7 @@ public sealed class LookupComponent
     }
 
     private NodeLookup Begin(int width) =>
-        new(_self, _request.Target, width, _request.Alpha, _settings, _request.Seeds) { Timing = _request.Timing };
+        new(_self, _request.Target, width, _request.Alpha, _settings, _request.Seeds, _request.BeginsAtLeaves) { Timing = _request.Timing };
 
     private void Query(Instant now, IPeerOutput output)
     {

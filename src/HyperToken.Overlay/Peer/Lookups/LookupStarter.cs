@@ -71,6 +71,10 @@ internal sealed class LookupStarter
         output.Signal(new LookupRequested(++_lastNumber, purpose, target, closest.Count, _settings.Alpha, closest.Count, closest));
     }
 
+    /// <summary>Starts a lookup that begins with one contact alone, and so finds only the peers of that contact's network.</summary>
+    public void StartThrough(Contact entry, in PeerId target, int width, IPeerOutput output) =>
+        Start(LookupPurpose.Maintenance, target, width, [entry], output, beginsAtLeaves: true);
+
     /// <summary>
     /// Starts a lookup that fills the routing table. It begins with the table's closest contacts and <paramref name="extra"/>.
     /// </summary>
@@ -97,7 +101,8 @@ internal sealed class LookupStarter
         IPeerOutput output,
         LookupRange? range = null,
         LookupTiming? timing = null,
-        bool isRoutine = false)
+        bool isRoutine = false,
+        bool beginsAtLeaves = false)
     {
         var number = ++_lastNumber;
         Counters.Lookups++;
@@ -118,6 +123,7 @@ internal sealed class LookupStarter
             Range = range,
             Timing = timing,
             RoutineWanted = isRoutine ? Math.Max(_meshReplySize, _settings.K) : null,
+            BeginsAtLeaves = beginsAtLeaves,
         });
         return number;
     }
