@@ -207,7 +207,8 @@ public sealed class HyperTokenPeer : IAsyncDisposable
     /// <param name="type">The application's name for the kind of message, at most 256 characters.</param>
     /// <param name="payload">The content, at most <c>hypertoken.broadcast.max-payload</c>. Must not be changed afterwards.</param>
     /// <returns>
-    /// Whether the message arrived. It may first wait its turn, within the limits of <c>hypertoken.calls</c>. The outcome is then known
+    /// Whether the message arrived, and passed the receiver's validator if there is one.
+    /// It may first wait its turn, within the limits of <c>hypertoken.calls</c>. The outcome is then known
     /// after <c>hypertoken.route.timeout</c> at the latest. If the payload is longer than <c>hypertoken.broadcast.max-whole</c>, these
     /// times count for each chunk of it.
     /// </returns>

@@ -44,8 +44,9 @@ public sealed record PeerOptions
     public HyperTokenSettings? Settings { get; init; }
 
     /// <summary>
-    /// Judges each of the application's broadcasts, this peer's own too, before it is delivered or forwarded. Topics and direct messages do
-    /// not pass it. It must be thread-safe, and may be asked about a message more than once. Its token is cancelled after
+    /// Judges each of the application's broadcasts, this peer's own too, before it is delivered or forwarded, and each direct message for
+    /// this peer, which alone has a <see cref="EnvelopeBody.Target"/>. Topics do not pass it.
+    /// It must be thread-safe, and may be asked about a message more than once. Its token is cancelled after
     /// <c>hypertoken.broadcast.validation.timeout</c>. A time-out or an exception counts as <see cref="MessageVerdict.Ignore"/>.
     /// </summary>
     public Func<EnvelopeBody, CancellationToken, ValueTask<MessageVerdict>>? Validator { get; init; }

@@ -3,6 +3,7 @@ using Akka.TestKit;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Broadcast.Validation;
 using HyperToken.Overlay.Identity;
+using HyperToken.Overlay.Peer;
 using HyperToken.Peers;
 using HyperToken.Tests.Faults;
 using HyperToken.Topics;
@@ -28,6 +29,25 @@ public sealed class ValidatorTests() : FaultTestKit("hypertoken.broadcast.valida
         Assert.Equal(Good, await NextTypeAsync(probe));
         var counters = (await peer.InspectAsync()).Counters;
         Assert.Equal((1, 1), (counters.ValidationsWith(ValidationOutcome.Accepted), counters.ValidationsWith(ValidationOutcome.Rejected)));
+    }
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(600_000)]
+    public async Task A_subscriber_should_get_no_direct_message_and_no_part_of_one_that_the_validator_has_not_accepted(int length)
+    {
+        var (origin, peer, probe) = await StartPairAsync(
+            (message, stop) => message.Type == "throws" ? throw new InvalidOperationException() : RejectJunk(message, stop));
+
+        var junk = await Task.WhenAll(Enumerable.Range(0, 10).Select(_ => origin.SendAsync(peer.Id, Junk, new byte[length])));
+        var failed = await origin.SendAsync(peer.Id, "throws", new byte[length]);
+        var good = await origin.SendAsync(peer.Id, Good, new byte[length]);
+
+        var first = await probe.FishForMessageAsync(each => each is MessageReceived or MessageArriving, WaitTimeout);
+        var body = Assert.IsType<MessageReceived>(first).Body;
+        Assert.Equal((Good, peer.Id), (body.Type, body.Target));
+        Assert.All(junk, outcome => Assert.Equal(SendOutcome.Rejected, outcome));
+        Assert.Equal((SendOutcome.Undecided, SendOutcome.Delivered), (failed, good));
     }
 
     [Fact]

@@ -84,7 +84,9 @@ internal sealed class PeerBlueprint
             var maxWaiting = Settings.Peer.Broadcast.Validation.MaxWaiting;
             field = value;
             OwnValidation = new OwnValidation(Self.Id, value, maxWaiting, Publications);
-            ValidatorLoop = new ValidatorLoop(value, maxWaiting, Clock, Stopped);
+
+            // As many direct messages as broadcasts may wait, and a flood of the one must not push out the other.
+            ValidatorLoop = new ValidatorLoop(value, 2 * maxWaiting, Clock, Stopped);
         }
     }
 

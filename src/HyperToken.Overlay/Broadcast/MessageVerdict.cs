@@ -1,3 +1,5 @@
+using HyperToken.Overlay.Broadcast.Validation;
+
 namespace HyperToken.Overlay.Broadcast;
 
 /// <summary>The verdict of the application's validator on a message.</summary>
@@ -9,7 +11,7 @@ public sealed record MessageVerdict
         Reason = reason;
     }
 
-    /// <summary>The message is delivered and forwarded.</summary>
+    /// <summary>The message is delivered, and a broadcast is forwarded too.</summary>
     public static MessageVerdict Accept { get; } = new(VerdictKind.Accept);
 
     /// <summary>The validator cannot judge the message now. It is not delivered, and nobody is blamed for it.</summary>
@@ -23,10 +25,18 @@ public sealed record MessageVerdict
 
     internal VerdictKind Kind { get; }
 
+    internal ValidationOutcome Outcome => Kind switch
+    {
+        VerdictKind.Accept => ValidationOutcome.Accepted,
+        VerdictKind.Reject => ValidationOutcome.Rejected,
+        VerdictKind.Ignore => ValidationOutcome.Ignored,
+        _ => ValidationOutcome.Failed,
+    };
+
     /// <summary>The exception that the validator has thrown, if it is known.</summary>
     internal Exception? Cause { get; init; }
 
-    /// <summary>The message is junk. It goes no further, and counts against its author.</summary>
+    /// <summary>The message is junk. It goes no further, and a broadcast counts against its author.</summary>
     /// <param name="reason">What is wrong with it. The author and the log may get this text.</param>
     public static MessageVerdict Reject(string reason)
     {

@@ -140,10 +140,14 @@ public sealed class LocalPeer
     }
 
     /// <inheritdoc cref="PeerComponent.Send"/>
-    public MessageId Send(PeerId target, string type, ReadOnlyMemory<byte> payload, Instant now)
+    public MessageId Send(PeerId target, string type, ReadOnlyMemory<byte> payload, Instant now) =>
+        Send(target, type, payload, clientId: null, now);
+
+    /// <inheritdoc cref="PeerComponent.Send"/>
+    internal MessageId Send(PeerId target, string type, ReadOnlyMemory<byte> payload, string? clientId, Instant now)
     {
         _pump.Hold();
-        var id = Peer.Send(target, type, payload, now, _pump);
+        var id = Peer.Send(target, type, payload, now, _pump, clientId);
         _pump.Release(now);
         return id;
     }

@@ -153,7 +153,7 @@ public sealed class PeerComponent
     internal NeighbourScores Scores => _features.Broadcasts.Scores;
 
     /// <summary>The number of messages that wait for the validator.</summary>
-    internal int HeldBackCount => _features.Broadcasts.Receiver.Filter?.Count ?? 0;
+    internal int HeldBackCount => (_features.Broadcasts.Receiver.Filter?.Count ?? 0) + (_features.DirectRouter.Filter?.Count ?? 0);
 
     /// <summary>The peer's own messages that no other peer has acknowledged.</summary>
     internal UnconfirmedMessages Unconfirmed => _features.Broadcasts.Congestion.Unconfirmed;
@@ -336,8 +336,8 @@ public sealed class PeerComponent
         _features.RestoreClaims(claims, now);
     }
 
-    /// <summary>Holds the application's broadcasts back from now on, until the host has answered <see cref="ValidationWanted"/>.</summary>
-    internal void UseValidator() => _features.Filter.HasValidator = true;
+    /// <summary>Holds the application's messages back from now on, until the host has answered <see cref="ValidationWanted"/>.</summary>
+    internal void UseValidator() => _features.UseValidator();
 
     /// <summary>Drops the broadcasts of these peers from now on, in place of those that were banned before.</summary>
     internal void UseBans(BanList bans) => _features.Filter.Offenders.Bans = bans;

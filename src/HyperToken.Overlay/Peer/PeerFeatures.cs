@@ -21,6 +21,7 @@ internal sealed class PeerFeatures
     private readonly MessageSigner? _signer;
     private readonly PeerSettings _settings;
     private readonly LookupStarter _lookups;
+    private readonly SeenCache _seen;
 
     // These start on first use, because most simulated peers never need them.
     private ChunkSender? _directSender;
@@ -48,6 +49,7 @@ internal sealed class PeerFeatures
         _settings = settings;
         _neighbours = neighbours;
         _lookups = lookups;
+        _seen = seen;
         _signer = authentication.Signer;
 
         var counters = lookups.Counters;
@@ -204,6 +206,13 @@ internal sealed class PeerFeatures
             feature.Advance(turn);
 
         Broadcasts.ReportDistrusted(turn);
+    }
+
+    /// <inheritdoc cref="PeerComponent.UseValidator"/>
+    public void UseValidator()
+    {
+        Filter.HasValidator = true;
+        DirectRouter.Filter ??= Start(new DirectFilter(_settings.Broadcast, _seen, _lookups.Counters));
     }
 
     /// <inheritdoc cref="PeerComponent.RestoreClaims"/>

@@ -402,4 +402,13 @@ public enum SendOutcome
 
     /// <summary>The target has refused the message, because it exceeds the target's <c>hypertoken.broadcast.max-payload</c>.</summary>
     TooLong = 4,
+
+    /// <summary>The target's validator has rejected the message, so it was not delivered.</summary>
+    Rejected = 5,
+
+    /// <summary>
+    /// The message was not delivered, because the target's validator has ignored it, has failed, or was too slow or too busy. It is safe to
+    /// send it again.
+    /// </summary>
+    Undecided = 6,
 }

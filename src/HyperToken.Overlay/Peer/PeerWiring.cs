@@ -71,7 +71,7 @@ public static class PeerWiring
         KeptClaimsChanged => PeerPart.Storage,
 
         // The host calls the application's validator, which may take its time.
-        ValidationWanted or BroadcastsDeclined or AuthorMuted => PeerPart.Application,
+        ValidationWanted or BroadcastsDeclined or DirectMessageUndecided or AuthorMuted => PeerPart.Application,
         Validated => PeerPart.Peer,
         _ => throw new ArgumentOutOfRangeException(nameof(signal), signal, "This signal is not wired to any component."),
     };

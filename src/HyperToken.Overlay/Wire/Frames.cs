@@ -91,8 +91,14 @@ internal enum LinkAbilities : ulong
     /// </summary>
     RefusalCauses = 8192,
 
+    /// <summary>
+    /// <see cref="RouteOutcome.Rejected"/> and <see cref="RouteOutcome.Undecided"/>. Peers without this flag get
+    /// <see cref="RouteOutcome.NoRoute"/>.
+    /// </summary>
+    Verdicts = 65536,
+
     All = Packs | Log | Sessions | HandOver | Steering | LateAcks | Summaries | DurableTopics | DialBack | RollCall | WideChunks
-        | Declines | RefusalCauses,
+        | Declines | RefusalCauses | Verdicts,
 
     /// <summary>
     /// Broadcasts without a signature, from other members of a <see cref="Broadcast.Signatures.ClosedCluster"/>. It depends on settings, so
@@ -231,6 +237,12 @@ public enum RouteOutcome : byte
 
     /// <summary>A peer on the way has too many messages in flight.</summary>
     Busy = 4,
+
+    /// <summary>The target's validator has rejected the message.</summary>
+    Rejected = 5,
+
+    /// <summary>The target has dropped the message, because its validator has given no verdict.</summary>
+    Undecided = 6,
 }
 
 /// <summary>Announces that the sender leaves the network, so that the receiver can forget it without waiting for time-outs.</summary>

@@ -200,7 +200,7 @@ public sealed class FrameCodecTests
     [InlineData(FrameKind.Broadcast, 6, 2)]
     [InlineData(FrameKind.Route, 3, 1)]
     [InlineData(FrameKind.RouteResult, 2, 0)]
-    [InlineData(FrameKind.RouteResult, 2, 5)]
+    [InlineData(FrameKind.RouteResult, 2, 7)]
     [InlineData(FrameKind.RouteResult, 3, 1)]
     [InlineData(FrameKind.Ack, 2, 2)]
     [InlineData(FrameKind.Ack, 3, 1)]

@@ -91,7 +91,7 @@ public sealed class FrameFuzzTests
             random.NextBits(), Enumerable.Range(0, random.Next(40)).Select(_ => ArbitraryContact(random)).ToArray()),
         FrameKind.Broadcast => new BroadcastFrame(ArbitraryHeader(random), ArbitraryEnvelope(random)),
         FrameKind.Route => new RouteFrame(ArbitraryId(random), PeerId.Random(random), (byte)random.Next(256), ArbitraryEnvelope(random)),
-        FrameKind.RouteResult => new RouteResultFrame(ArbitraryId(random), (RouteOutcome)(1 + random.Next(4))),
+        FrameKind.RouteResult => new RouteResultFrame(ArbitraryId(random), (RouteOutcome)(1 + random.Next(6))),
         FrameKind.Ack => new AckFrame(
             ArbitraryId(random), ArbitraryHeight(random), (ushort)random.NextBits(), random.Next(2) == 0
                 ? null

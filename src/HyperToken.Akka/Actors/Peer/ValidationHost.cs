@@ -6,7 +6,7 @@ using HyperToken.Overlay.Peer;
 
 namespace HyperToken.Actors;
 
-/// <summary>Acts on the signals of the core's <see cref="BroadcastFilter"/>, inside the peer's actor.</summary>
+/// <summary>Acts on the signals of <see cref="BroadcastFilter"/> and <see cref="DirectFilter"/>, inside the peer's actor.</summary>
 internal sealed class ValidationHost(PeerBlueprint blueprint, IActorRef self, ILoggingAdapter log)
 {
     /// <summary>Each mute is logged, unless new ids come so fast that they would fill the log.</summary>
@@ -24,6 +24,8 @@ internal sealed class ValidationHost(PeerBlueprint blueprint, IActorRef self, IL
             blueprint.ValidatorLoop!.Post(request, self);
         else if (signal is BroadcastsDeclined declined)
             OnDeclined(declined);
+        else if (signal is DirectMessageUndecided undecided)
+            WarnOfLimit(undecided.Cause, "so a direct message was dropped, and its sender told", "so direct messages are dropped");
         else if (signal is AuthorMuted muted && MuteWarnings.TryAcquire(nameof(AuthorMuted)))
             Report(muted);
     }
@@ -36,11 +38,16 @@ internal sealed class ValidationHost(PeerBlueprint blueprint, IActorRef self, IL
             blueprint.Subscribers.DeliverPlaceholder(placeholder);
         }
 
+        WarnOfLimit(declined.Cause, "and will be asked again", "so broadcasts are late or reported as missed");
+    }
+
+    private void WarnOfLimit(ValidationOutcome cause, string afterTimeout, string afterOverflow)
+    {
         var limitLog = blueprint.Runtime.LimitLog;
-        if (declined.Cause == ValidationOutcome.TimedOut)
-            limitLog.WarnOfLimit($"{Section}.timeout", "the validator has given no verdict in time, and will be asked again");
-        else if (declined.Cause == ValidationOutcome.Overflow)
-            limitLog.WarnOfLimit($"{Section}.max-waiting", "the validator cannot keep up, so broadcasts are late or reported as missed");
+        if (cause == ValidationOutcome.TimedOut)
+            limitLog.WarnOfLimit($"{Section}.timeout", $"the validator has given no verdict in time, {afterTimeout}");
+        else if (cause == ValidationOutcome.Overflow)
+            limitLog.WarnOfLimit($"{Section}.max-waiting", $"the validator cannot keep up, {afterOverflow}");
     }
 
     private void Report(AuthorMuted muted)

@@ -60,7 +60,7 @@ internal sealed record ReportInstrument(
             "Times a neighbour declined to forward a broadcast from this peer, because of its validator or a ban.",
             report => [report.Counters.Declined]),
         new(InstrumentKind.Counter, "hypertoken.validation.outcomes", "{attempt}",
-            "Attempts to validate a broadcast of another peer, by outcome. A broadcast without a verdict is tried again.",
+            "Attempts to validate a message of another peer, by outcome. A broadcast without a verdict is tried again.",
             report => Enum.GetValues<ValidationOutcome>()
                 .Select(outcome => new Reading(report.Counters.ValidationsWith(outcome), "hypertoken.outcome", ViewFormat.Of(outcome)))),
         new(InstrumentKind.Counter, "hypertoken.validation.own_refused", "{message}",

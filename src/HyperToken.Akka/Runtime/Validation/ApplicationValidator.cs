@@ -64,7 +64,7 @@ internal sealed class ApplicationValidator(
 
     private MessageVerdict OnFailed(Exception failure, EnvelopeBody message)
     {
-        limitLog.WarnOf(nameof(ApplicationValidator), failure, $"The validator has failed on a broadcast of {message.Origin.ShortId}.");
+        limitLog.WarnOf(nameof(ApplicationValidator), failure, $"The validator has failed on a message of {message.Origin.ShortId}.");
         return MessageVerdict.Failure with { Cause = failure };
     }
 }

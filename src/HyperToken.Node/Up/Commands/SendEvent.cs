@@ -29,6 +29,8 @@ internal sealed record SendEvent(
             SendOutcome.NoRoute => "NOT DELIVERED, nobody knew the target",
             SendOutcome.TimedOut => "NOT CONFIRMED in time",
             SendOutcome.TooLong => "NOT DELIVERED, too long for the target's broadcast.max-payload",
+            SendOutcome.Rejected => "NOT DELIVERED, the target's validator has rejected it",
+            SendOutcome.Undecided => "NOT DELIVERED, the target's validator has given no verdict",
             _ => "NOT SENT, too many messages are in flight",
         };
         return [$"send from {Origin[..8]} to {Target[..8]}: {outcome}, {NumberFormatter.Count(Bytes, "byte")}, {Ms:0.0} ms"];

@@ -109,7 +109,8 @@ internal sealed class BroadcastFilter(
 
     public void OnSignal(PeerSignal signal, Turn turn)
     {
-        if (signal is not Validated { Request: { Task: var task } request, Verdicts: var verdicts } || QueueOf(task).Find(task.Id) != task)
+        if (signal is not Validated { Request: { Subject: ValidationTask task } request, Verdicts: var verdicts }
+            || QueueOf(task).Find(task.Id) != task)
             return;
 
         // A late answer counts, but one without a verdict must not end a later attempt.
@@ -213,15 +214,8 @@ internal sealed class BroadcastFilter(
 
     private void Record(ValidationTask task, EnvelopeBody message, MessageVerdict verdict, Instant now)
     {
-        var outcome = verdict.Kind switch
-        {
-            // The ban may have begun while the validator was at work.
-            _ when offenders.Bans.Covers(message, now) => ValidationOutcome.Banned,
-            VerdictKind.Accept => ValidationOutcome.Accepted,
-            VerdictKind.Reject => ValidationOutcome.Rejected,
-            VerdictKind.Ignore => ValidationOutcome.Ignored,
-            _ => ValidationOutcome.Failed,
-        };
+        // The ban may have begun while the validator was at work.
+        var outcome = offenders.Bans.Covers(message, now) ? ValidationOutcome.Banned : verdict.Outcome;
         task.Outcomes[message.Sequence - task.Messages[0].Sequence] = outcome;
         task.Reason = verdict.Reason ?? task.Reason;
         counters.CountValidation(outcome);

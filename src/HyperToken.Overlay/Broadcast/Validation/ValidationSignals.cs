@@ -5,10 +5,10 @@ using HyperToken.Overlay.Wire;
 namespace HyperToken.Overlay.Broadcast.Validation;
 
 /// <summary>Asks the host to call the application's validator, and to answer with <see cref="Validated"/>.</summary>
-/// <param name="Task">What the answer belongs to. The host must not read it.</param>
+/// <param name="Subject">What the answer belongs to, for the filter that asks. The host must not read it.</param>
 /// <param name="Messages">The messages to judge. Any thread may read them.</param>
-/// <param name="Deadline">When the peer stops waiting. It still uses a later verdict.</param>
-internal sealed record ValidationWanted(ValidationTask Task, EnvelopeBody[] Messages, Instant Deadline) : PeerSignal;
+/// <param name="Deadline">When the peer stops waiting. It still uses a later verdict on a broadcast.</param>
+internal sealed record ValidationWanted(object Subject, EnvelopeBody[] Messages, Instant Deadline) : PeerSignal;
 
 /// <summary>Brings the verdict on each message of a request, or null where the validator has given none in time.</summary>
 internal sealed record Validated(ValidationWanted Request, MessageVerdict?[] Verdicts) : PeerSignal;
@@ -23,6 +23,9 @@ internal sealed record BroadcastsDeclined(EnvelopeBody[] Messages, ValidationOut
     public IEnumerable<EnvelopeBody> Placeholders =>
         Messages.Select(message => message with { Type = InternalMessageTypes.Status, Payload = default, ClientId = null });
 }
+
+/// <summary>A direct message for this peer was dropped without a verdict, and its sender was told.</summary>
+internal sealed record DirectMessageUndecided(ValidationOutcome Cause) : PeerSignal;
 
 /// <summary>The peer begins to drop an author's broadcasts, or those from its address, without asking the validator.</summary>
 /// <param name="Author">The author of the last rejected message.</param>

@@ -7,7 +7,7 @@ namespace HyperToken.Overlay.Peer;
 
 /// <summary>
 /// Reassembles large messages for this peer. It acknowledges each chunk that it stores, but the last chunk only when the message is
-/// complete. So a sender never counts a message as delivered that this peer has dropped, or lost in a restart.
+/// delivered. So a sender never counts a message as delivered that this peer has dropped, or lost in a restart.
 /// </summary>
 internal sealed class ChunkReceiver
 {
@@ -37,23 +37,26 @@ internal sealed class ChunkReceiver
     public static long MaxBytesPerOrigin(BroadcastSettings settings) => settings.Repair.MaxBytes / 2;
 
     /// <summary>Processes a chunk. A chunk that this peer cannot store is not acknowledged, so its sender retries later.</summary>
-    public void OnChunk(Contact from, RouteFrame frame, EnvelopeBody chunk, int hops, Turn turn)
+    public void OnChunk(Contact from, RouteFrame frame, EnvelopeBody chunk, int hops, DirectFilter? filter, Turn turn)
     {
         var header = chunk.Chunk!;
 
         // Chunks have ids of their own. This is the id of the whole message.
         var id = MessageId.Of(chunk.Origin, Chunk.PairedIncarnation(chunk.Incarnation), header.MessageSequence);
-        if (_seen.Contains(id, turn.Now))
+        var isLast = header.Index == header.Count - 1;
+        if (_seen.Contains(id, turn.Now) || (!isLast && filter?.Holds(id) == true))
         {
             Acknowledge((from, frame.Id), turn.Output);
             return;
         }
 
+        if (filter?.TryTakeCopy(id, (from, frame.Id), turn) == true)
+            return;
         if (FindOrStart(id, chunk, turn.Now) is not { } reassembly)
             return;
 
         reassembly.Chunks.Add(chunk, turn.Now);
-        if (header.Index == header.Count - 1)
+        if (isLast)
             reassembly.Last = (from, frame.Id);
         else
             Acknowledge((from, frame.Id), turn.Output);
@@ -62,9 +65,13 @@ internal sealed class ChunkReceiver
             return;
 
         _reassemblies.Remove(id);
+        var whole = reassembly.Chunks.Reassemble();
+        if (filter?.TryHoldBack(whole, hops, reassembly.Last!.Value, turn) == true)
+            return;
+
         _seen.Add(id, turn.Now);
         _counters.Delivered++;
-        turn.Output.Deliver(reassembly.Chunks.Reassemble(), hops);
+        turn.Output.Deliver(whole, hops);
         Acknowledge(reassembly.Last!.Value, turn.Output);
     }
 

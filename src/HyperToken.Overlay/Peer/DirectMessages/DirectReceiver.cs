@@ -5,7 +5,7 @@ using HyperToken.Overlay.Wire;
 
 namespace HyperToken.Overlay.Peer;
 
-/// <summary>Validates direct messages, and delivers those for this peer once.</summary>
+/// <summary>Checks direct messages, and delivers those for this peer once.</summary>
 internal sealed class DirectReceiver(PeerSettings settings, SeenCache seen, SignatureChecks? signatures, PeerCounters counters)
 {
     private ChunkReceiver? _chunks;
@@ -17,7 +17,7 @@ internal sealed class DirectReceiver(PeerSettings settings, SeenCache seen, Sign
     public void Advance(Instant now) => _chunks?.Advance(now);
 
     /// <summary>Delivers and acknowledges a message for this peer. Returns false if it is invalid and the sender is at fault.</summary>
-    public bool Receive(Contact from, RouteFrame frame, Turn turn)
+    public bool Receive(Contact from, RouteFrame frame, DirectFilter? filter, Turn turn)
     {
         var hops = Math.Max(1, settings.RouteTimeToLive - frame.TimeToLive);
         if (!seen.Contains(frame.Id, turn.Now))
@@ -37,9 +37,12 @@ internal sealed class DirectReceiver(PeerSettings settings, SeenCache seen, Sign
             if (body.Chunk is not null)
             {
                 _chunks ??= new ChunkReceiver(settings, seen, counters);
-                _chunks.OnChunk(from, frame, body, hops, turn);
+                _chunks.OnChunk(from, frame, body, hops, filter, turn);
                 return true;
             }
+
+            if (filter?.TryHoldBack(body, hops, (from, frame.Id), turn) == true)
+                return true;
 
             seen.Add(frame.Id, turn.Now);
             counters.Delivered++;

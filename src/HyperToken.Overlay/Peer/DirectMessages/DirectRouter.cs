@@ -68,6 +68,9 @@ public sealed class DirectRouter : IPeerFeature
     /// <summary>Verifies the signatures of other peers' messages. Null if messages are not signed.</summary>
     internal SignatureChecks? Signatures { get; init; }
 
+    /// <summary>Null unless the application has a validator.</summary>
+    internal DirectFilter? Filter { get; set; }
+
     /// <inheritdoc cref="PendingRoutes.DeadlineCount"/>
     internal int DeadlineCount => _routes?.DeadlineCount ?? 0;
 
@@ -155,7 +158,7 @@ public sealed class DirectRouter : IPeerFeature
     private bool OnMessage(Contact from, RouteFrame frame, Turn turn)
     {
         if (frame.Target == _self)
-            return Receiver.Receive(from, frame, turn);
+            return Receiver.Receive(from, frame, Filter, turn);
 
         var leadsNowhere = Find(frame.Id) is not null || frame.TimeToLive == 0;
         if (leadsNowhere || IsFull)
@@ -206,6 +209,10 @@ public sealed class DirectRouter : IPeerFeature
                 turn.Signal(new RefusedAsTooLong(route.Frame.Target));
 
             Close(route, SendOutcome.TooLong, turn);
+        }
+        else if (outcome is RouteOutcome.Rejected or RouteOutcome.Undecided)
+        {
+            Close(route, outcome == RouteOutcome.Rejected ? SendOutcome.Rejected : SendOutcome.Undecided, turn);
         }
         else if (from.Id == route.Frame.Target && route.Unanswered.Count == 0)
         {

@@ -71,7 +71,7 @@ internal sealed class LargeMessage
             return ++_delivered == _chunks.Length ? outcome : null;
         }
 
-        if (outcome == SendOutcome.TooLong)
+        if (outcome is SendOutcome.TooLong or SendOutcome.Rejected or SendOutcome.Undecided)
             return outcome;
 
         _waiting.Enqueue(attempt.Index);

@@ -12,11 +12,14 @@ internal static class RouteResults
         var onWire = outcome switch
         {
             SendOutcome.Delivered => RouteOutcome.Delivered,
-            _ when !turn.Neighbours.AbilitiesOf(to.Id).HasFlag(LinkAbilities.RefusalCauses) => RouteOutcome.NoRoute,
-            SendOutcome.TooLong => RouteOutcome.TooLong,
-            SendOutcome.Busy => RouteOutcome.Busy,
+            SendOutcome.TooLong when Knows(LinkAbilities.RefusalCauses) => RouteOutcome.TooLong,
+            SendOutcome.Busy when Knows(LinkAbilities.RefusalCauses) => RouteOutcome.Busy,
+            SendOutcome.Rejected when Knows(LinkAbilities.Verdicts) => RouteOutcome.Rejected,
+            SendOutcome.Undecided when Knows(LinkAbilities.Verdicts) => RouteOutcome.Undecided,
             _ => RouteOutcome.NoRoute,
         };
         turn.Send(to, new RouteResultFrame(id, onWire));
+
+        bool Knows(LinkAbilities ability) => turn.Neighbours.AbilitiesOf(to.Id).HasFlag(ability);
     }
 }
