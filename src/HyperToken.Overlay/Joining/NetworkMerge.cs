@@ -19,7 +19,7 @@ internal sealed class NetworkMerge(int k, RandomSource random, LookupStarter loo
 
     private const int Burst = 4;
 
-    /// <summary>Spreads the lookups of a whole network over some time, and lets one serve all introductions that arrive meanwhile.</summary>
+    /// <summary>Spreads the lookups of a whole network over time, and lets one serve all introductions that arrive meanwhile.</summary>
     private static readonly TimeSpan MaxDelay = TimeSpan.FromSeconds(2);
 
     /// <summary>Anybody can send introductions. In the long run, they cost no more lookups than churn does.</summary>
@@ -63,8 +63,8 @@ internal sealed class NetworkMerge(int k, RandomSource random, LookupStarter loo
 
         // A full bucket shows that the peer has no need of further contacts there.
         var found = completed.Result.Closest;
-        Contact[] strangers =
-            [.. found.Where(contact => contact.Mode == ContactMode.Server && !before.Contains(contact.Id) && before.HasRoomFor(contact.Id))];
+        var servers = found.Where(contact => contact.Mode == ContactMode.Server);
+        Contact[] strangers = [.. servers.Where(contact => !before.Contains(contact.Id) && before.HasRoomFor(contact.Id))];
         if (strangers.Length == 0 || strangers.Length * NewRatio < found.Count)
             return false;
 
