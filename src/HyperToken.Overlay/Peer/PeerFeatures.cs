@@ -22,6 +22,7 @@ internal sealed class PeerFeatures
     private readonly PeerSettings _settings;
     private readonly LookupStarter _lookups;
     private readonly Contact _self;
+    private readonly SeenCache _seen;
 
     // These start on first use, because most simulated peers never need them.
     private ChunkSender? _directSender;
@@ -50,6 +51,7 @@ internal sealed class PeerFeatures
         _settings = settings;
         _neighbours = neighbours;
         _lookups = lookups;
+        _seen = seen;
         _signer = authentication.Signer;
         AbsentKeepers = new AbsentKeepers(self.Id);
 
@@ -213,6 +215,20 @@ internal sealed class PeerFeatures
             feature.Advance(turn);
 
         Broadcasts.ReportDistrusted(turn);
+    }
+
+    /// <inheritdoc cref="PeerComponent.UseValidator"/>
+    public void UseValidator()
+    {
+        Filter.HasValidator = true;
+        DirectRouter.Filter ??= Start(new DirectFilter(_settings.Broadcast, _seen, _lookups.Counters));
+    }
+
+    /// <inheritdoc cref="LocatePublisher.OnNetworksMerging"/>
+    public void OnNetworksMerging(Instant now)
+    {
+        _deadline = null;
+        Records.OnNetworksMerging(now);
     }
 
     /// <summary>Schedules digests for a broadcast of another peer, even a repaired one: other peers may still lack it too.</summary>
