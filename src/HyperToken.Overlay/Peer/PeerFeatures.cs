@@ -33,6 +33,7 @@ internal sealed class PeerFeatures
 
     // The cached deadline, or null if it may have changed. Pings and lookups, the bulk of a quiet network's frames, leave it valid.
     private Instant? _deadline;
+    private Instant _latestTurn;
 
     public PeerFeatures(
         Contact self,
@@ -169,7 +170,11 @@ internal sealed class PeerFeatures
     /// <summary>
     /// Begins a turn without invalidating the cached deadline. The turn's output holds back this peer's messages until they are signed.
     /// </summary>
-    public Turn BeginTurnKeepingDeadline(Instant now, IPeerOutput output) => new(_neighbours, now, _signer?.WrapOutput(output) ?? output);
+    public Turn BeginTurnKeepingDeadline(Instant now, IPeerOutput output)
+    {
+        _latestTurn = now;
+        return new Turn(_neighbours, now, _signer?.WrapOutput(output) ?? output);
+    }
 
     /// <summary>Returns the feature that handles a frame, or null. The first frame about claims starts <see cref="Claims"/>.</summary>
     public IPeerFeature? FeatureOf(Frame frame) => frame switch
@@ -283,6 +288,7 @@ internal sealed class PeerFeatures
         foreach (var feature in _features)
             earliest = Instant.Min(earliest, feature.NextDeadline);
 
-        return earliest;
+        // A simulation takes the deadline for the time of the next turn, so what is overdue must not turn its clock back.
+        return Instant.Max(earliest, _latestTurn);
     }
 }

@@ -33,6 +33,7 @@ public sealed class NetworkMergeTests
     [Theory]
     [Trait("Category", "Slow")]
     [InlineData(1000, 1000, RoutingStrategy.Kademlia, Bridge.Newcomer)]
+    [InlineData(1000, 30, RoutingStrategy.Kademlia, Bridge.Newcomer)]
     [InlineData(100, 100, RoutingStrategy.Auto, Bridge.Newcomer)]
     [InlineData(60, 60, RoutingStrategy.Auto, Bridge.Member)]
     public void Large_or_changing_networks_should_be_one_within_a_minute(int first, int second, RoutingStrategy strategy, Bridge bridge) =>
@@ -42,12 +43,8 @@ public sealed class NetworkMergeTests
     [InlineData(200, 5, RoutingStrategy.Kademlia)]
     [InlineData(5, 200, RoutingStrategy.Kademlia)]
     [InlineData(5, 200, RoutingStrategy.Supernode)]
-    public void Lookups_and_messages_should_cross_between_unequal_networks(int first, int second, RoutingStrategy strategy)
-    {
-        var (lookups, sends, _) = Merge(first, second, strategy, Bridge.Member).CountFailures();
-
-        Assert.Equal((0, 0), (lookups, sends));
-    }
+    public void Unequal_networks_should_be_one_within_a_minute(int first, int second, RoutingStrategy strategy) =>
+        Assert.Equal((0, 0, 0), Merge(first, second, strategy, Bridge.Member).CountFailures());
 
     [Fact]
     public void Leaves_should_be_found_after_many_servers_have_displaced_the_keepers_of_their_records()
