@@ -14,15 +14,18 @@ internal sealed class ClaimStatements(SqliteConnection connection)
 
     private readonly SqliteCommand _begin = Prepare(connection, "BEGIN");
     private readonly SqliteCommand _commit = Prepare(connection, "COMMIT");
-    private readonly SqliteCommand _freeInFile = Prepare(connection, "SELECT freelist_count * page_size FROM pragma_freelist_count, pragma_page_size");
+    private readonly SqliteCommand _freeInFile =
+        Prepare(connection, "SELECT freelist_count * page_size FROM pragma_freelist_count, pragma_page_size");
     private (long Bytes, long ValidUntil) _free;
 
-    public SqliteCommand Find { get; } = Prepare(connection, "SELECT claim, source, checksum FROM claims WHERE peer = $0 AND key = $1 ORDER BY rowid");
+    public SqliteCommand Find { get; } =
+        Prepare(connection, "SELECT claim, source, checksum FROM claims WHERE peer = $0 AND key = $1 ORDER BY rowid");
 
     public SqliteCommand Delete { get; } = Prepare(connection, "DELETE FROM claims WHERE peer = $0 AND key = $1");
 
     public SqliteCommand Insert { get; } = Prepare(
-        connection, "INSERT INTO claims (peer, key, until, claim, tag, length, author, source, checksum) VALUES ($0, $1, $2, $3, $4, $5, $6, $7, $8)");
+        connection,
+        "INSERT INTO claims (peer, key, until, claim, tag, length, author, source, checksum) VALUES ($0, $1, $2, $3, $4, $5, $6, $7, $8)");
 
     public SqliteCommand Scan { get; } = Prepare(
         connection, "SELECT key, tag, length, author, source FROM claims WHERE peer = $0 AND key BETWEEN $1 AND $2 ORDER BY key");

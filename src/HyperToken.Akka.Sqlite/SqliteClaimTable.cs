@@ -63,8 +63,8 @@ internal sealed class SqliteClaimTable(ClaimStatements statements, PeerId peer) 
         {
             var bytes = claim.ToByteArray();
             statements.Insert.With(
-                _peer, keyBytes, claim.UntilUnixSeconds, bytes, BytesOf(claim.Tag), claim.Length, (long)claim.Author.Prefix, (int)source.Value,
-                Checksum.Of(bytes)).ExecuteNonQuery();
+                _peer, keyBytes, claim.UntilUnixSeconds, bytes, BytesOf(claim.Tag), claim.Length, (long)claim.Author.Prefix,
+                (int)source.Value, Checksum.Of(bytes)).ExecuteNonQuery();
         }
     }
 

@@ -81,7 +81,8 @@ internal sealed class SqliteClaims : IClaimDatabase
 
         // FULL: a batch survives a crash of the machine. Keys are random, so each claim changes a page of its own in the index. A large
         // cache (in KiB) and rare checkpoints (in pages) let claims share that cost.
-        _connection.Run("PRAGMA journal_mode = WAL; PRAGMA synchronous = FULL; PRAGMA cache_size = -32768; PRAGMA wal_autocheckpoint = 8000");
+        _connection.Run("PRAGMA journal_mode = WAL; PRAGMA synchronous = FULL");
+        _connection.Run("PRAGMA cache_size = -32768; PRAGMA wal_autocheckpoint = 8000");
 
         // Every connection holds a shared lock from its first read until it closes. So one exclusive transaction proves that no other
         // process uses the file. SQLite can leave exclusive mode only if it has read the file in normal mode before.
@@ -103,7 +104,8 @@ internal sealed class SqliteClaims : IClaimDatabase
     private void Upgrade()
     {
         _connection.Run(AddedSchema);
-        using var select = _connection.Command("SELECT rowid, claim FROM claims WHERE rowid > $last ORDER BY rowid LIMIT 10000", ("$last", 0L));
+        using var select = _connection.Command(
+            "SELECT rowid, claim FROM claims WHERE rowid > $last ORDER BY rowid LIMIT 10000", ("$last", 0L));
         using var update = _connection.Command(
             "UPDATE claims SET tag = $tag, length = $length, author = $author, source = 0, checksum = $checksum WHERE rowid = $row",
             ("$tag", null), ("$length", null), ("$author", null), ("$checksum", null), ("$row", null));
@@ -116,8 +118,7 @@ internal sealed class SqliteClaims : IClaimDatabase
                 if (claim is null)
                     damaged += delete.With(row.Id).ExecuteNonQuery();
                 else
-                    update.With(SqliteClaimTable.BytesOf(claim.Tag), claim.Length, (long)claim.Author.Prefix, Checksum.Of(row.Bytes), row.Id)
-                        .ExecuteNonQuery();
+                    Fill(row.Id, claim, Checksum.Of(row.Bytes));
             }
 
             select.With(last.Id);
@@ -125,6 +126,9 @@ internal sealed class SqliteClaims : IClaimDatabase
 
         if (damaged > 0)
             Warning = $"{damaged} claims in {_connection.DataSource} are damaged and left out. {Warning}".TrimEnd();
+
+        void Fill(long row, Claim claim, long checksum) =>
+            update.With(SqliteClaimTable.BytesOf(claim.Tag), claim.Length, (long)claim.Author.Prefix, checksum, row).ExecuteNonQuery();
     }
 
     private static List<(long Id, byte[] Bytes)> ReadRows(SqliteCommand select)

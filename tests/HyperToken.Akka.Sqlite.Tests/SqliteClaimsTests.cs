@@ -87,7 +87,8 @@ public sealed class SqliteClaimsTests : IDisposable
         using var file = new SqliteClaims(Path("claims"));
 
         Assert.Equal(claims.Select(claim => claim.ToByteArray()), Read(file));
-        Use(file, table => Assert.Equivalent(claims.Select(claim => $"{new StoredClaim(claim, default).Row}"), TextsOf(table), strict: true));
+        Use(file, table =>
+            Assert.Equivalent(claims.Select(claim => $"{new StoredClaim(claim, default).Row}"), TextsOf(table), strict: true));
         Assert.StartsWith("1 claims in", file.Warning);
 
         static string[] TextsOf(IClaimTable table) => Array.ConvertAll(AllOf(table), row => $"{row}");

@@ -42,7 +42,8 @@ public sealed class Claim
     /// <summary>Peers of one process may share a claim across threads. At worst, two of them verify it.</summary>
     private Genuineness _genuineness;
 
-    private Claim(in PeerId key, long untilUnixSeconds, ReadOnlySpan<byte> value, ReadOnlySpan<byte> publicKey, ReadOnlySpan<byte> signature)
+    private Claim(
+        in PeerId key, long untilUnixSeconds, ReadOnlySpan<byte> value, ReadOnlySpan<byte> publicKey, ReadOnlySpan<byte> signature)
     {
         Key = key;
         UntilUnixSeconds = untilUnixSeconds;

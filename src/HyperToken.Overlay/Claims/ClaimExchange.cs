@@ -122,15 +122,20 @@ internal sealed class ClaimExchange : IPeerFeature
         {
             case ContactAdded added:
                 _standing.OnAdded(added.Contact.Id);
+                _upkeep.CatchUp.RetrySoon(turn.Now);
                 _handOver?.OnContactAdded(added.Contact.Id);
                 OnNeighboursChanged(turn);
                 break;
             case ContactEvicted evicted:
                 _standing.OnEvicted(evicted, turn);
+                if (evicted.HasLeft)
+                    _upkeep.CatchUp.RetrySoon(turn.Now);
+
                 OnNeighboursChanged(turn);
                 break;
             case ContactReturned returned:
                 _rounds.OnNeighbourSeen(returned.Contact, wasCutOff: true, turn.Now);
+                _upkeep.CatchUp.RetrySoon(turn.Now);
                 OnNeighboursChanged(turn);
                 break;
             case RolePublished:
@@ -226,7 +231,8 @@ internal sealed class ClaimExchange : IPeerFeature
         }
         else if (RequestNumbers.IsHandOver(find.Request))
         {
-            turn.Send(from, _responder.Describe(find.Request, takesClaims ? _takeOvers.Ask(from, find.Request, turn) : ClaimOutcome.Full, turn));
+            var outcome = takesClaims ? _takeOvers.Ask(from, find.Request, turn) : ClaimOutcome.Full;
+            turn.Send(from, _responder.Describe(find.Request, outcome, turn));
         }
         else
         {
@@ -281,7 +287,6 @@ internal sealed class ClaimExchange : IPeerFeature
         _searches.OnNeighboursChanged();
         _rounds.OnNeighboursChanged(turn.Now);
         _strays.OnNeighboursChanged(turn.Now);
-        _upkeep.CatchUp.OnNeighboursChanged(turn.Now);
         _handOver?.OnNeighboursChanged();
     }
 }

@@ -55,7 +55,9 @@ internal sealed class ClaimKeeper(
         }
     }
 
-    /// <summary>Stores the claims of one key that another keeper has. If both of two are new here, that keeper has announced them.</summary>
+    /// <summary>
+    /// Stores the claims of one key that another keeper has. If both of two are new here, that keeper has announced them.
+    /// </summary>
     public void KeepAll(Claim[] claims, Sender keeper, Action<PutResult[]?, Turn> then, Turn turn)
     {
         if (claims is [var only])

@@ -59,7 +59,9 @@ internal sealed class KeeperStanding(PeerId self, ClaimSettings settings, Absent
         return IsEstablished && closer < ClaimResult.MaxKeepers;
     }
 
-    /// <summary>Takes the count from a file. The neighbours of that time may have taken claims meanwhile, so they are expected back.</summary>
+    /// <summary>
+    /// Takes the count from a file. The neighbours of that time may have taken claims meanwhile, so they are expected back.
+    /// </summary>
     public void Restore(int knownKeepers, Instant now)
     {
         HasKeptItsWord = knownKeepers > 0;

@@ -25,7 +25,7 @@ internal sealed class KeeperUpkeep(
     public bool IsAwaited => (_isWanted && !_isLoaded) || CatchUp.IsAwaited;
 
     /// <summary>Whether a search may find this keeper able to vote within moments.</summary>
-    public bool MayVoteSoon => !_isLoaded || CatchUp.IsUnderWay;
+    public bool MayVoteSoon => !_isLoaded || CatchUp.IsUnderWay || (!standing.IsEstablished && !CatchUp.HasBegun);
 
     /// <summary>The time at which <see cref="Advance"/> has to be called next.</summary>
     public Instant NextDeadline => Instant.EarliestOf(
@@ -57,7 +57,7 @@ internal sealed class KeeperUpkeep(
         standing.Revoke(hasLostClaims: false);
         _isWanted = true;
         if (_isLoaded)
-            CatchUp.Begin(turn);
+            CatchUp.Begin(delaysReadiness: true, turn);
         else
             Advance(turn);
     }
@@ -68,10 +68,10 @@ internal sealed class KeeperUpkeep(
         if (!keeper.TakesClaims(turn) || CatchUp.HasBegun)
             return;
 
-        if (!standing.IsEstablished)
-            Begin(turn);
-        else if (standing.RenewalDueAt <= turn.Now)
-            CatchUp.Begin(turn);
+        if (!_isLoaded)
+            Advance(turn);
+        if (_isLoaded && !CatchUp.HasBegun && (!standing.IsEstablished || standing.RenewalDueAt <= turn.Now))
+            CatchUp.Begin(delaysReadiness: false, turn);
     }
 
     /// <summary>Acts on damage that the store has found, and saves the number of keepers for the next start.</summary>
@@ -109,7 +109,7 @@ internal sealed class KeeperUpkeep(
         if (turn.Neighbours.IsLeaf)
             standing.Revoke(hasLostClaims: false);
         else
-            CatchUp.Begin(turn);
+            CatchUp.Begin(delaysReadiness: false, turn);
     }
 
     /// <summary>The first sweep also has the store read its table.</summary>
@@ -133,6 +133,6 @@ internal sealed class KeeperUpkeep(
         _savedKeepers = figures.KnownKeepers;
         standing.Restore(figures.KnownKeepers, turn.Now);
         if (_isWanted)
-            CatchUp.Begin(turn);
+            CatchUp.Begin(delaysReadiness: true, turn);
     }
 }

@@ -96,7 +96,8 @@ internal static class ClaimRangeCodec
         return new() { Range = ToMessage(summary.Range), Count = (ulong)summary.Fingerprint.Count, Sum = ByteString.CopyFrom(sum) };
     }
 
-    private static bool IsValid(Messages.KeyRange? range) => range is { Bits: <= PeerId.Bits } && range.Prefix.Length == (range.Bits + 7) / 8;
+    private static bool IsValid(Messages.KeyRange? range) =>
+        range is { Bits: <= PeerId.Bits } && range.Prefix.Length == (range.Bits + 7) / 8;
 
     private static bool IsValid(Messages.RangeSummary summary) =>
         IsValid(summary.Range) && summary is { Count: <= int.MaxValue, Sum.Length: SumBytes };

@@ -39,7 +39,8 @@ public sealed class ClaimFaultTests
 
         public void Step()
         {
-            var fault = Any<Action>([Flood, StallInTurn, StallInTurn, Restart, FailDisks, Replace, CrashAndReplace, Split, SplitForLong, Merge]);
+            var fault = Any<Action>(
+                [Flood, StallInTurn, StallInTurn, Restart, FailDisks, Replace, CrashAndReplace, Split, SplitForLong, Merge]);
             _steps.Add($"{fault.Method.Name} at {_world.Network.Now.Micros / 1_000_000} s");
             fault();
             Wait(Any([0, 5, 70]));
@@ -79,7 +80,9 @@ public sealed class ClaimFaultTests
             Array.ForEach(stalled, keeper => keeper.Node.Resume());
         }
 
-        /// <summary>Any number of keepers crash with their files. One may also lose its claims, if the others have had time to copy them.</summary>
+        /// <summary>
+        /// Any number of keepers crash with their files. One may also lose its claims, if the others have had time to copy them.
+        /// </summary>
         private void Restart()
         {
             var keepsDisks = _world.HasFiles && Next(3) > 0;

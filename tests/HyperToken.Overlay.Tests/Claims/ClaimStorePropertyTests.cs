@@ -52,7 +52,8 @@ public sealed class ClaimStorePropertyTests
     public void A_kept_claim_should_be_served_at_once_and_never_after_it_expires(ulong seed) =>
         Run(seed, (store, claim, outcome, date) =>
         {
-            Assert.Equal(outcome == ClaimOutcome.Kept, store.Find(claim.Key).Any(kept => kept.HasSameStatement(claim) && kept.Until >= claim.Until));
+            Assert.Equal(
+                outcome == ClaimOutcome.Kept, store.Find(claim.Key).Any(kept => kept.HasSameStatement(claim) && kept.Until >= claim.Until));
             Assert.All(Keys.SelectMany(key => store.Find(key)), kept => Assert.True(kept.Until > date));
         });
 
@@ -63,9 +64,8 @@ public sealed class ClaimStorePropertyTests
         for (var seed = 1UL; seed <= 10; seed++)
             Run(seed, (_, _, outcome, _) => seen.Add(outcome));
 
-        Assert.Superset(
-            new HashSet<ClaimOutcome> { ClaimOutcome.Kept, ClaimOutcome.Conflict, ClaimOutcome.Ended, ClaimOutcome.Full, ClaimOutcome.OverShare },
-            seen);
+        Assert.Equal(
+            [ClaimOutcome.Kept, ClaimOutcome.Conflict, ClaimOutcome.Ended, ClaimOutcome.Full, ClaimOutcome.OverShare], seen.Order());
     }
 
     [Property(MaxTest = 5)]
@@ -83,7 +83,8 @@ public sealed class ClaimStorePropertyTests
             var failure = Record.Exception(() => store.Transact(Write, date));
             Assert.True(failure is null or IOException);
 
-            IdRange[] ranges = [.. Enumerable.Range(0, 30).Select(bits => new IdRange(bits < 8 ? PeerId.Random(random) : crowded.First, bits % 8 * bits / 2))];
+            IdRange[] ranges = [.. Enumerable.Range(0, 30)
+                .Select(bits => new IdRange(bits < 8 ? PeerId.Random(random) : crowded.First, bits % 8 * bits / 2))];
             Assert.All(ranges, range => Assert.Equal(Fingerprint.Of(store.Index.List(range)), store.Index.FingerprintOf(range)));
 
             void Write()

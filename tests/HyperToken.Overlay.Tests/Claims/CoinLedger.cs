@@ -50,7 +50,9 @@ internal sealed class CoinLedger(ClaimWorld world, Func<string> describe)
         Require(fresh.Verdict == ClaimVerdict.Claimed, $"A new coin is {fresh.Verdict}. {fresh.Reason}");
     }
 
-    /// <summary>Nobody has asked for these coins since the sides met, so the keepers must have found the contradictions themselves.</summary>
+    /// <summary>
+    /// Nobody has asked for these coins since the sides met, so the keepers must have found the contradictions themselves.
+    /// </summary>
     public void AssertContradictionsWereRaised(Keeper[] witnesses)
     {
         Require(

@@ -67,7 +67,8 @@ public sealed class ReconciliationTests
     {
         _world.Settings = _world.Settings with { MaxKeys = 200 };
 
-        var keepers = StartWith([_world.Sign(Coin(-1), value: 1), .. Unsigned(0, 199)], [_world.Sign(Coin(-1), value: 2), .. Unsigned(500, 199)]);
+        var keepers = StartWith(
+            [_world.Sign(Coin(-1), value: 1), .. Unsigned(0, 199)], [_world.Sign(Coin(-1), value: 2), .. Unsigned(500, 199)]);
 
         Assert.All(keepers, keeper => Assert.Equal([Coin(-1)], keeper.Contradicted));
     }
@@ -76,7 +77,8 @@ public sealed class ReconciliationTests
     public void Keys_that_differ_only_in_their_last_bits_should_be_reconciled()
     {
         var prefix = Coin(1).ToByteArray();
-        Claim[] claims = [.. Enumerable.Range(0, 1200).Select(each => _world.Sign(new PeerId([.. prefix[..30], (byte)(each >> 8), (byte)each])))];
+        Claim[] claims =
+            [.. Enumerable.Range(0, 1200).Select(each => _world.Sign(new PeerId([.. prefix[..30], (byte)(each >> 8), (byte)each])))];
 
         var keepers = StartWith(claims, []);
 
@@ -92,7 +94,8 @@ public sealed class ReconciliationTests
         Keeper[][] networks = [_world.Start(size), _world.Start(otherSize)];
         _world.Network.RunFor(TimeSpan.FromMinutes(3));
         PeerId[] coins = [.. Enumerable.Range(0, 50).Select(Coin)];
-        Assert.All(coins.Index(), each => Assert.Equal(ClaimVerdict.Claimed, _world.Spend(networks[each.Index % 2][^1], each.Item).Verdict));
+        Assert.All(coins.Index(), each =>
+            Assert.Equal(ClaimVerdict.Claimed, _world.Spend(networks[each.Index % 2][^1], each.Item).Verdict));
 
         _world.Add().Join(networks[0][1], networks[1][1]);
         _world.Network.RunFor(TimeSpan.FromSeconds(55));
@@ -115,12 +118,14 @@ public sealed class ReconciliationTests
         Assert.All(_world.Find(newcomers[0], coins), found => Assert.Equal(ClaimVerdict.Claimed, found.Verdict));
     }
 
-    private static int BytesOf(Frame frame) => frame.Kind is (>= FrameKind.KeepClaim and <= FrameKind.ClaimDigest) or >= FrameKind.CompareClaims
-        ? FrameCodec.LengthOf(frame) + FrameOverhead
-        : 0;
+    private static int BytesOf(Frame frame) =>
+        frame.Kind is (>= FrameKind.KeepClaim and <= FrameKind.ClaimDigest) or >= FrameKind.CompareClaims
+            ? FrameCodec.LengthOf(frame) + FrameOverhead
+            : 0;
 
     /// <summary>Signing takes long, and keepers verify only what they fetch.</summary>
-    private static IEnumerable<Claim> Unsigned(int first, int count) => Enumerable.Range(first, count).Select(each => Unsigned(Coin(each), 86_400));
+    private static IEnumerable<Claim> Unsigned(int first, int count) =>
+        Enumerable.Range(first, count).Select(each => Unsigned(Coin(each), 86_400));
 
     private static Claim Unsigned(PeerId key, long until) => Claim.FromWire(key, until, new byte[8], Make.Alice.PublicKey, new byte[64]);
 

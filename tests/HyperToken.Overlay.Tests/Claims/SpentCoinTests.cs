@@ -40,7 +40,8 @@ public sealed class SpentCoinTests
         PeerId[] coins = [.. Enumerable.Range(0, 30).Select(Coin)];
         _world.Spend(keepers[0], coins.Select(coin => _world.Sign(coin)));
 
-        var flood = _world.Spend(keepers[1], Enumerable.Range(100, 600).Select(each => _world.Sign(Coin(each), 1, TimeSpan.FromMinutes(3))));
+        var flood = _world.Spend(
+            keepers[1], Enumerable.Range(100, 600).Select(each => _world.Sign(Coin(each), 1, TimeSpan.FromMinutes(3))));
         var whileFull = _world.Find(keepers[2], [coins[0], Coin(99)]);
         _world.Network.RunFor(TimeSpan.FromMinutes(5));
 

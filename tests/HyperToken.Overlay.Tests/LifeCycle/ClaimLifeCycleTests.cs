@@ -154,7 +154,8 @@ public sealed class ClaimLifeCycleTests
         var old = StartWithClaims(2)[0];
         var successor = _network.Nodes[1];
         var confirmations = new List<Frame>();
-        _network.Sent = (_, frame) => confirmations.AddRange(frame is KeptClaimsFrame kept && RequestNumbers.IsHandOver(kept.Request) ? [kept] : []);
+        _network.Sent = (_, frame) =>
+            confirmations.AddRange(frame is KeptClaimsFrame kept && RequestNumbers.IsHandOver(kept.Request) ? [kept] : []);
         Drain([old]);
         Do(old, peer => peer.SetDraining(false, _network.Now, old));
         successor.Drops = _ => true;

@@ -102,6 +102,7 @@ internal sealed class PeerClaims(PeerBlueprint blueprint, PeerRequester requeste
     {
         var response = await requester.AskAsync<PeerRequests.ClaimStoreUsed>(new PeerRequests.UseClaimStore(store => work(store)))
             .ConfigureAwait(false);
-        return (TResult)(response.Result ?? throw new ClaimFileException($"The file of claims cannot be used: {blueprint.ClaimFile?.Failure}"));
+        return (TResult)(response.Result
+            ?? throw new ClaimFileException($"The file of claims cannot be used: {blueprint.ClaimFile?.Failure}"));
     }
 }

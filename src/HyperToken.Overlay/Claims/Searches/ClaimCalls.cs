@@ -57,12 +57,14 @@ internal sealed class ClaimCalls(
         if (request.Caller != ClaimCaller.Discovery && tally.HasResponses)
             HasLastingKeeper = tally.HasLastingKeeper;
 
+        // Without a lookup, the search may have missed a newcomer.
         var mayChange = tally.MayChangeSoon || (search.HasSkippedLookup && tally.Silent > 0 && request.Retries == 0);
+        var mayRetry = request is { Retries: < MaxRetries, Caller: not ClaimCaller.Discovery };
         if (isOnlyRead && tally.HasLastingKeeper)
             searches.Start(request, request.Claim, turn);
         else if (isOnlyRead && tally is { HasResponses: true, Silent: 0 })
             Withhold(request, ClaimOutcome.NoFile, ClaimTally.NoFileReason, turn);
-        else if (tally.Verdict == ClaimVerdict.Undecided && mayChange && request is { Retries: < MaxRetries, Caller: not ClaimCaller.Discovery })
+        else if (tally.Verdict == ClaimVerdict.Undecided && mayChange && mayRetry)
             _retries.Enqueue(request, turn.Now + (FirstRetryDelay * (1 << request.Retries++)));
         else
             Complete(request, tally.ToResult() with { PeersQueried = search.PeersQueried, ClockSkew = search.ClockSkew }, turn);

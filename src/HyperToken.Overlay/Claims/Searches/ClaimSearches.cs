@@ -6,7 +6,9 @@ using HyperToken.Overlay.Wire;
 
 namespace HyperToken.Overlay.Claims;
 
-/// <summary>Finds and queries the keepers of keys. If this peer is a keeper itself, its own <see cref="ClaimResponder"/> responds too.</summary>
+/// <summary>
+/// Finds and queries the keepers of keys. If this peer is a keeper itself, its own <see cref="ClaimResponder"/> responds too.
+/// </summary>
 internal sealed class ClaimSearches(
     Contact self, ClaimSettings settings, ClaimResponder responder, ClaimChecks checks, KeeperStanding standing, LookupStarter lookups,
     Func<Instant, DateTimeOffset> dateOf)
@@ -79,7 +81,8 @@ internal sealed class ClaimSearches(
             Array.ForEach(accepted ?? [], request.Learn);
             var response = new KeeperResponse(reply.Outcome, reply.State, accepted is null ? null : [.. current[true], .. accepted])
             {
-                IsInThisProcess = from.Id == self.Id || from.Address == Contact.InProcessAddress || IsInThisProcess?.Invoke(from.Id) == true,
+                IsInThisProcess = from.Id == self.Id || from.Address == Contact.InProcessAddress
+                    || IsInThisProcess?.Invoke(from.Id) == true,
                 IsDoubtful = clockSkew > ConflictAnnouncer.MaxClockSkew || (unknown.Length == 2 && accepted is []),
             };
             OnResponse(response, later);
@@ -153,7 +156,8 @@ internal sealed class ClaimSearches(
         if (isKeeper)
         {
             var source = SourceId.Of(self, turn.Neighbours);
-            responder.Respond(self.Id, source, search.LookupNumber, search.Key, search.Claim, (own, later) => OnKeptClaims(self, own, later), turn);
+            responder.Respond(
+                self.Id, source, search.LookupNumber, search.Key, search.Claim, (own, later) => OnKeptClaims(self, own, later), turn);
         }
 
         bool IsKeeper(in PeerId peer, int closer) => closer < ClaimResult.MaxKeepers || search.Key.DistanceTo(peer).Prefix < radius;

@@ -30,7 +30,8 @@ internal sealed class ClaimTally(ClaimRequest request, KeeperResponse?[] respons
     public bool HasResponses => _all is not [];
 
     /// <summary>Whether a further search may have more luck within moments.</summary>
-    public bool MayChangeSoon => _closest.Any(each => each.Outcome == ClaimOutcome.Busy || (!each.Votes && each.Has(KeeperState.CatchingUp)));
+    public bool MayChangeSoon =>
+        _closest.Any(each => each.Outcome == ClaimOutcome.Busy || (!each.Votes && each.Has(KeeperState.CatchingUp)));
 
     /// <summary>Whether a keeper would keep a new claim across a restart, or may do so, because it does not say.</summary>
     public bool HasLastingKeeper => _all is not [] && (IsLasting(_all) || _all.Any(each => !each.Has(KeeperState.Compares)));
@@ -99,8 +100,9 @@ internal sealed class ClaimTally(ClaimRequest request, KeeperResponse?[] respons
         var causes = _closest.Where(each => !Confirms(each) && !each.Has(KeeperState.Leaving)).Select(CauseOf)
             .Concat(Enumerable.Repeat("silent", expected - _closest.Length))
             .CountBy(cause => cause)
-            .Select(each => $"{each.Value} {each.Key}");
-        return $"It takes {Quorum} of {Voters} keepers, but {Votes.Length} can confirm this: {string.Join(", ", causes.DefaultIfEmpty("all leave"))}.";
+            .Select(each => $"{each.Value} {each.Key}")
+            .DefaultIfEmpty("all leave");
+        return $"It takes {Quorum} of {Voters} keepers, but {Votes.Length} can confirm this: {string.Join(", ", causes)}.";
     }
 
     private string CauseOf(KeeperResponse response) =>
@@ -120,8 +122,8 @@ internal sealed record KeeperResponse(ClaimOutcome Outcome, KeeperState State, C
     public bool IsInThisProcess { get; init; }
 
     /// <summary>
-    /// Whether this peer disagrees with the keeper in a way that may hide a claim: by their clocks, or because two claims that its validator
-    /// rejects take both places of the key.
+    /// Whether this peer disagrees with the keeper in a way that may hide a claim: by their clocks, or because two claims that its
+    /// validator rejects take both places of the key.
     /// </summary>
     public bool IsDoubtful { get; init; }
 

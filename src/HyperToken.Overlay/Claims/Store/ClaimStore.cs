@@ -86,7 +86,9 @@ internal sealed class ClaimStore(IClaimTable table, ClaimSettings settings)
         if ((CheckClaim(claim, sender) ?? (same is null ? CheckRoom(claim, others.Length, sender) : null)) is { } refusal)
             return new PutResult(refusal, before, before);
 
-        StoredClaim[] after = [.. others, new(claim, same is null ? sender.Source : Array.Find(current, each => each.Claim == same).Source)];
+        // A renewal stays on the account of the address that has had room for it.
+        var source = same is null ? sender.Source : Array.Find(current, each => each.Claim == same).Source;
+        StoredClaim[] after = [.. others, new(claim, source)];
         Index.Replace(claim.Key, after, isNewKey: stored is []);
         return new PutResult(ClaimOutcome.Kept, before, Array.ConvertAll(after, each => each.Claim));
     }

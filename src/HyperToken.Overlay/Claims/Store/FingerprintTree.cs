@@ -13,7 +13,9 @@ internal sealed class FingerprintTree
 
     private readonly Node _root = new();
 
-    /// <summary>Adds a key to a tree that is being built, in ascending order. Only the last leaf can overflow, so it reads nothing.</summary>
+    /// <summary>
+    /// Adds a key to a tree that is being built, in ascending order. Only the last leaf can overflow, so it reads nothing.
+    /// </summary>
     public void Append(ListedKey key, Queue<ListedKey> latest)
     {
         latest.Enqueue(key);

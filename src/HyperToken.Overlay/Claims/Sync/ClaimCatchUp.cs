@@ -30,25 +30,25 @@ internal sealed class ClaimCatchUp(ClaimFetcher fetcher, KeeperStanding standing
     private Instant? _begunAt;
     private TimeSpan _retryDelay;
 
-    /// <summary>Whether silent neighbours are no longer expected back. The keeper goes on trying, but rarely.</summary>
-    private bool _isOverdue;
+    /// <summary>Whether the node's readiness depends on this. That ends when silent neighbours are no longer expected back.</summary>
+    private bool _delaysReadiness;
 
     /// <summary>When the neighbours are asked again.</summary>
     public Instant NextDeadline { get; private set; } = Instant.Never;
 
     public bool HasBegun => _begunAt is not null;
 
-    /// <summary>Whether it may succeed within moments.</summary>
-    public bool IsUnderWay => HasBegun && (_pulling.Count > 0 || _retryDelay <= 4 * FirstRetryDelay) && !_silence.Contacts.Any();
+    /// <summary>Whether it may succeed within moments: no neighbour has failed, and it has not been trying for long.</summary>
+    public bool IsUnderWay => HasBegun && _failed.Count == 0 && _retryDelay <= 4 * FirstRetryDelay;
 
     /// <summary>Whether the node should not be ready yet: claims are on their way, or most neighbours may only stall.</summary>
-    public bool IsAwaited => !_isOverdue && (_pulling.Count > 0 || (_silence.Contacts.Any() && _silence.Contacts.Count() >= _complete.Count));
+    public bool IsAwaited => _delaysReadiness && (_pulling.Count > 0 || _silence.Contacts.Count() >= Math.Max(1, _complete.Count));
 
-    public void Begin(Turn turn)
+    public void Begin(bool delaysReadiness, Turn turn)
     {
         _begunAt = turn.Now;
         _retryDelay = FirstRetryDelay;
-        _isOverdue = false;
+        _delaysReadiness = delaysReadiness;
         _complete.Clear();
         _pulling.Clear();
         AskOthers(turn);
@@ -57,8 +57,8 @@ internal sealed class ClaimCatchUp(ClaimFetcher fetcher, KeeperStanding standing
     /// <summary>Adds to a holding which neighbours are silent.</summary>
     public Holding Explain(Holding holding) => _silence.Explain(holding, IsAwaited ? _failed : []);
 
-    /// <summary>A new neighbour may be the one that was missing.</summary>
-    public void OnNeighboursChanged(Instant now)
+    /// <summary>Call it when a neighbour has come or left, because it may be the one that was missing.</summary>
+    public void RetrySoon(Instant now)
     {
         if (HasBegun)
             NextDeadline = Instant.Min(NextDeadline, now + FirstRetryDelay);
@@ -72,9 +72,9 @@ internal sealed class ClaimCatchUp(ClaimFetcher fetcher, KeeperStanding standing
 
         var mayStall = pull.Result == PullResult.Silent
             || (pull.Result == PullResult.Unreachable && _silence.IsStalled(neighbour.Id, turn.Now));
-        if (mayStall && !_isOverdue)
-            _isOverdue = !_silence.OnTimeout(neighbour, turn.Now);
-        if (!mayStall || _isOverdue)
+        if (mayStall && _delaysReadiness)
+            _delaysReadiness = _silence.OnTimeout(neighbour, turn.Now);
+        if (!mayStall || !_delaysReadiness)
             _silence.Forget(neighbour.Id);
 
         if (pull is { Result: PullResult.Complete, Greeting: { } greeting })

@@ -28,7 +28,9 @@ internal sealed class ClaimFetcher(
 
     private readonly OrderedDictionary<PeerId, ClaimPull> _pulls = [];
 
-    /// <summary>What each keeper had at the end of its last pull. Stores that differ for good, as full ones do, are compared once.</summary>
+    /// <summary>
+    /// What each keeper had at the end of its last pull. Stores that differ for good, as full ones do, are compared once.
+    /// </summary>
     private readonly Dictionary<PeerId, (Fingerprint Offered, PullResult Result, long Room)> _pulled = [];
     private (ClaimPull Pull, Instant Until)? _active;
     private ulong _lastNumber = RequestNumbers.FirstFetch;
@@ -43,7 +45,9 @@ internal sealed class ClaimFetcher(
 
     public bool IsPullingFrom(in PeerId other) => _pulls.ContainsKey(other);
 
-    /// <summary>Starts a pull. One for all keys replaces a running one, which may have begun before the keeper had its last claims.</summary>
+    /// <summary>
+    /// Starts a pull. One for all keys replaces a running one, which may have begun before the keeper had its last claims.
+    /// </summary>
     public void Start(Contact from, CompareStep firstStep, Turn turn)
     {
         if (firstStep == CompareStep.Shared && IsPullingFrom(from.Id))
@@ -169,10 +173,8 @@ internal sealed class ClaimFetcher(
 
     private ClaimPull Add(Contact from, CompareStep firstStep, Turn turn)
     {
-        // A newcomer has to take all claims from its neighbours, so each of few addresses may bring more than the usual share.
-        var neighbours = standing.ViewOf(turn.Neighbours).Nearby.Select(each => SourceId.Of(each, turn.Neighbours)).Distinct();
-        var shares = standing.IsEstablished ? ClaimAccounts.Shares : Math.Clamp(neighbours.Count(), 1, ClaimAccounts.Shares);
-        var pull = new ClaimPull(from, ++_lastNumber, new Sender(SourceId.Of(from, turn.Neighbours), IsKeeper: true, shares), firstStep);
+        var sender = new Sender(SourceId.Of(from, turn.Neighbours), IsKeeper: true, CountShares(from, turn.Neighbours));
+        var pull = new ClaimPull(from, ++_lastNumber, sender, firstStep);
         _pulls.Remove(from.Id);
         if (_pulls.Count >= MaxPulls)
             End(_pulls.GetAt(_pulls.Count - 1).Value, PullResult.Failed, turn);
@@ -180,6 +182,13 @@ internal sealed class ClaimFetcher(
         _pulls.Add(from.Id, pull);
         return pull;
     }
+
+    /// <summary>
+    /// A newcomer has to take all claims from its neighbours, so each of few addresses may bring more than the usual share.
+    /// </summary>
+    private int CountShares(Contact from, PeerNeighbours neighbours) => standing.IsEstablished || !neighbours.Table.Trusts(from.Id)
+        ? ClaimAccounts.Shares
+        : standing.ViewOf(neighbours).Nearby.Take(ClaimAccounts.Shares).Select(each => SourceId.Of(each, neighbours)).Distinct().Count();
 
     private bool IsRunning(ClaimPull pull) => _pulls.GetValueOrDefault(pull.Keeper.Id) == pull;
 
@@ -202,7 +211,9 @@ internal sealed class ClaimFetcher(
             FindDiffering(pull, summaries, (differing, _) => differing.ForEach(pull.Ranges.Push), turn);
     }
 
-    /// <summary>Takes the next step of a pull if it has its turn, and then that of the next pull if this one has given up its turn.</summary>
+    /// <summary>
+    /// Takes the next step of a pull if it has its turn, and then that of the next pull if this one has given up its turn.
+    /// </summary>
     private void Continue(ClaimPull pull, Turn turn)
     {
         if (!IsRunning(pull))

@@ -34,7 +34,8 @@ internal sealed class ClaimTakeOvers(ClaimFetcher fetcher)
 
     public void OnPullEnded(ClaimPull pull)
     {
-        if (_latest.TryGetValue(pull.Keeper.Id, out var latest) && (pull.FirstStep == CompareStep.All || pull.Result != PullResult.Complete))
+        if (_latest.TryGetValue(pull.Keeper.Id, out var latest)
+            && (pull.FirstStep == CompareStep.All || pull.Result != PullResult.Complete))
             _latest[pull.Keeper.Id] = latest with { Result = pull.Result };
     }
 }

@@ -16,13 +16,17 @@ internal sealed class KeeperRounds(PeerId self, StoreQueue store, KeeperStanding
     /// <summary>The delay before new neighbours are invited. Most have pulled by then, because they catch up.</summary>
     private static readonly TimeSpan NewcomerDelay = TimeSpan.FromSeconds(5);
 
-    /// <summary>When each neighbour has last pulled or was invited, and its contact's sequence number then, which a restart raises.</summary>
+    /// <summary>
+    /// When each neighbour has last pulled or was invited, and its contact's sequence number then, which a restart raises.
+    /// </summary>
     private readonly Dictionary<PeerId, (Instant At, ulong Sequence)> _invited = [];
     private Instant _roundAt = Instant.Never;
     private Instant _newcomersAt = Instant.Never;
 
     /// <summary>The time at which <see cref="Advance"/> has to be called next.</summary>
-    public Instant NextDeadline => store.Keys == 0 ? Instant.Never : _roundAt == Instant.Never ? Instant.Zero : Instant.Min(_roundAt, _newcomersAt);
+    public Instant NextDeadline => store.Keys == 0 ? Instant.Never
+        : _roundAt == Instant.Never ? Instant.Zero
+        : Instant.Min(_roundAt, _newcomersAt);
 
     public static void Invite(Contact keeper, PeerId self, Turn turn) => turn.Send(keeper, new FindClaimsFrame(RequestNumbers.Offer, self));
 
@@ -79,7 +83,8 @@ internal sealed class KeeperRounds(PeerId self, StoreQueue store, KeeperStanding
     }
 
     /// <summary>
-    /// All keepers sweep at the full minute, and rounds lie between its seconds 20 and 40. So equal stores look equal although clocks differ.
+    /// All keepers sweep at the full minute, and rounds lie between its seconds 20 and 40. So equal stores look equal although
+    /// clocks differ.
     /// </summary>
     private Instant NextRoundAfter(Instant now)
     {
