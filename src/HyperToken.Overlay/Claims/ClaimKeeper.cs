@@ -118,7 +118,7 @@ internal sealed class ClaimKeeper(
         if (!isKeeper && (store.Keys == 0 || !TakesClaims(turn)))
             return;
 
-        var sender = new Sender(SourceId.Others);
+        var sender = new Sender(SourceId.Broadcasts);
         store.Run(
             each => isKeeper || each.Find(first.Key) is not [] ? Array.ConvertAll(accepted, claim => each.Put(claim, sender)) : [],
             (results, later) =>

@@ -1,8 +1,6 @@
-using System.Collections;
 using System.Net;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Claims;
-using HyperToken.Overlay.Handshake;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Kademlia;
 using HyperToken.Overlay.Peer;
@@ -466,19 +464,5 @@ public sealed class ClaimExchangeTests
         var body = new EnvelopeBody(Ids.Of(1), 1, ++_sequence, 0, ClaimConflict.MessageType, ConflictCodec.Write(claims));
         var frame = new BroadcastFrame(new HopHeader { Id = body.Id, Plan = BroadcastPlan.Repair }, Envelope.Seal(body));
         Assert.Equal(FrameVerdict.NewPayload, peer.Receive(Ids.Peer(1), frame, default, _output));
-    }
-
-    /// <summary>Gives each peer an IP address, and no link.</summary>
-    private sealed class LinksFrom(Func<PeerId, IPAddress> addressOf) : ILinkedContacts
-    {
-        public int Count => 0;
-
-        public Contact? Find(in PeerId id) => null;
-
-        public LinkEnds EndsOf(in PeerId id) => new(addressOf(id), IsInbound: true, SeenAt: null);
-
-        public IEnumerator<Contact> GetEnumerator() => Enumerable.Empty<Contact>().GetEnumerator();
-
-        IEnumerator IEnumerable.GetEnumerator() => GetEnumerator();
     }
 }

@@ -14,7 +14,7 @@ internal sealed class ClaimWorld(ulong seed = 1)
 
     public VirtualNetwork Network { get; } = new(seed: seed);
 
-    /// <summary>The settings of the keepers that start next. All have the same address, as in a private network.</summary>
+    /// <summary>The settings of the keepers that start next; by default those of a private network.</summary>
     public ClaimSettings Settings { get; set; } = new() { SharesByAddress = false };
 
     public bool HasFiles { get; set; } = true;

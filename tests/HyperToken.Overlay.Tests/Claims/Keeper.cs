@@ -1,3 +1,4 @@
+using System.Net;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Claims;
 using HyperToken.Overlay.Identity;
@@ -99,6 +100,7 @@ internal sealed class Keeper
     private void Host()
     {
         Store = new ClaimStore(Disk ?? (IClaimTable)new MemoryClaimTable(), _settings);
+        Node.Peer.Peer.Neighbours.ReadLinksFrom(new LinksFrom(id => new IPAddress((uint)id.Prefix)));
         Node.Peer.Peer.HostClaims(new ClaimHosting { Store = Store, HasValidator = Validator is not null });
     }
 

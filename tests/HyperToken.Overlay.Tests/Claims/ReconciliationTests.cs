@@ -74,6 +74,21 @@ public sealed class ReconciliationTests
     }
 
     [Fact]
+    public void A_flood_that_gives_each_keeper_other_claims_should_not_fill_them_through_each_other()
+    {
+        _world.Settings = new ClaimSettings { MaxKeys = 160 };
+        var keepers = _world.Start(12);
+        foreach (var (index, keeper) in keepers.Index())
+            keeper.Preload(Enumerable.Range(80 * index, 80).Select(each => _world.Sign(Coin(each))));
+
+        _world.Spend(keepers[0], Coin(-1));
+        _world.Network.RunFor(TimeSpan.FromMinutes(30));
+
+        Assert.All(keepers, keeper => Assert.InRange(keeper.Keys, 100, 128));
+        Assert.Equal(ClaimVerdict.Claimed, _world.Spend(_world.Start(1, through: keepers[0])[0], Coin(-2)).Verdict);
+    }
+
+    [Fact]
     public void Keys_that_differ_only_in_their_last_bits_should_be_reconciled()
     {
         var prefix = Coin(1).ToByteArray();

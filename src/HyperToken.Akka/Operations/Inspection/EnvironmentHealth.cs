@@ -1,6 +1,7 @@
 using System.Globalization;
 using HyperToken.Actors;
 using HyperToken.Inspection;
+using HyperToken.Overlay.Claims;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.LifeCycle;
 using HyperToken.Peers;
@@ -14,7 +15,6 @@ internal sealed record EnvironmentHealth(HyperTokenPeer Peer, PeerReport Report)
     private const int MaxSilent = 16;
     private const long LowDiskBytes = 64 << 20;
     private const double OpenFilesThreshold = 0.75;
-    private const double ClaimsThreshold = 0.8;
 
     public ClaimFile? ClaimFile => Peer.ClaimFile;
 
@@ -54,7 +54,7 @@ internal sealed record EnvironmentHealth(HyperTokenPeer Peer, PeerReport Report)
 
         if (ClaimFile?.Failure is { } claimFailure)
             yield return $"Its file of claims cannot be written, so it refuses new claims. Free space on its disk. {claimFailure}";
-        else if (Report.Claims is { } claims && (claims.Fill >= ClaimsThreshold || claims.Room == 0))
+        else if (Report.Claims is { } claims && (claims.Fill >= ClaimAccounts.NearlyFull || claims.Room == 0))
             yield return DescribeFill(claims);
 
         foreach (var (_, path, free) in Disks().Where(disk => disk.FreeBytes < LowDiskBytes))
@@ -78,11 +78,11 @@ internal sealed record EnvironmentHealth(HyperTokenPeer Peer, PeerReport Report)
             yield return loss.Description;
     }
 
-    private string DescribeFill(Overlay.Claims.StoreFigures claims)
+    private string DescribeFill(StoreFigures claims)
     {
         var limits = Peer.Settings.Peer.Claims;
         var state = claims.Room == 0 ? "is full, and refuses new ones" : Text($"is {Math.Floor(100 * claims.Fill)} % full");
-        var remedy = claims.Keys >= ClaimsThreshold * limits.MaxKeys ? "Raise hypertoken.claims.max-keys"
+        var remedy = claims.Keys >= ClaimAccounts.NearlyFull * limits.MaxKeys ? "Raise hypertoken.claims.max-keys"
             : claims.Capacity < limits.MaxBytes ? "Free space on its disk"
             : ClaimFile is null ? "Give it a file with --claims, or raise hypertoken.claims.max-bytes"
             : "Raise hypertoken.claims.max-bytes";

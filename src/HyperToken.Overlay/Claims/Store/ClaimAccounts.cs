@@ -6,6 +6,12 @@ internal sealed class ClaimAccounts(ClaimSettings settings)
     /// <summary>Once a keeper is over half full, one address gets this part of it.</summary>
     public const int Shares = 16;
 
+    /// <summary>
+    /// From here on, a keeper that has caught up takes nothing from other keepers. One address could otherwise give each keeper other
+    /// claims, and have them fill each other.
+    /// </summary>
+    public const double NearlyFull = 0.8;
+
     /// <summary>A full keeper has this part of its capacity in reserve for second claims, which prove a contradiction.</summary>
     private const int Reserve = 32;
 
@@ -54,7 +60,9 @@ internal sealed class ClaimAccounts(ClaimSettings settings)
             return null;
 
         var used = _bySource.GetValueOrDefault(sender.Source);
-        return sender.Shares > 1 && PartOf(used.Claims, used.Bytes) >= 1.0 / sender.Shares ? ClaimOutcome.OverShare : null;
+        var isOverShare = PartOf(used.Claims, used.Bytes) >= 1.0 / (sender.SharesOfNewcomer ?? Shares)
+            || (sender is { IsKeeper: true, SharesOfNewcomer: null } && Fill >= NearlyFull);
+        return isOverShare ? ClaimOutcome.OverShare : null;
     }
 
     public bool IsAuthorAtLimit(Claim claim) => _byAuthor?.GetValueOrDefault(claim.Author.Prefix) is { } used
@@ -79,5 +87,5 @@ internal sealed class ClaimAccounts(ClaimSettings settings)
 /// <summary>Who brings a claim to a keeper.</summary>
 /// <param name="Source">Its address.</param>
 /// <param name="IsKeeper">Whether it passes on a claim that the network has already accepted.</param>
-/// <param name="Shares">The address may fill one in this many parts of the keeper.</param>
-internal readonly record struct Sender(SourceId Source, bool IsKeeper = false, int Shares = ClaimAccounts.Shares);
+/// <param name="SharesOfNewcomer">If a newcomer pulls: the address may fill one in this many parts of it.</param>
+internal readonly record struct Sender(SourceId Source, bool IsKeeper = false, int? SharesOfNewcomer = null);

@@ -18,8 +18,10 @@ internal readonly record struct SourceId(ushort Value)
     /// <summary>The peers of this process that have no address. They have no share to use up.</summary>
     public static SourceId None => default;
 
-    /// <summary>This peer's application and pages, broadcasts, and the links whose address is unknown.</summary>
+    /// <summary>This peer's application and pages, and the links whose address is unknown.</summary>
     public static SourceId Others => new(1);
+
+    public static SourceId Broadcasts => new(2);
 
     public static SourceId Of(Contact sender, PeerNeighbours neighbours) =>
         neighbours.EndsOf(sender.Id)?.Remote is { } address ? Of(address, neighbours.Table.Self)
@@ -31,6 +33,6 @@ internal readonly record struct SourceId(ushort Value)
     {
         var bytes = AddressNetwork.Unmapped(address).GetAddressBytes();
         var hash = SHA256.HashData([.. keeper.ToByteArray(), .. bytes.Take(MaxAddressBytes)]);
-        return new SourceId(Math.Max(BinaryPrimitives.ReadUInt16BigEndian(hash), (ushort)(Others.Value + 1)));
+        return new SourceId(Math.Max(BinaryPrimitives.ReadUInt16BigEndian(hash), (ushort)(Broadcasts.Value + 1)));
     }
 }

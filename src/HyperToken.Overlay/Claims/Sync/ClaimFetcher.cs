@@ -186,8 +186,8 @@ internal sealed class ClaimFetcher(
     /// <summary>
     /// A newcomer has to take all claims from its neighbours, so each of few addresses may bring more than the usual share.
     /// </summary>
-    private int CountShares(Contact from, PeerNeighbours neighbours) => standing.IsEstablished || !neighbours.Table.Trusts(from.Id)
-        ? ClaimAccounts.Shares
+    private int? CountShares(Contact from, PeerNeighbours neighbours) => standing.IsEstablished || !neighbours.Table.Trusts(from.Id)
+        ? null
         : standing.ViewOf(neighbours).Nearby.Take(ClaimAccounts.Shares).Select(each => SourceId.Of(each, neighbours)).Distinct().Count();
 
     private bool IsRunning(ClaimPull pull) => _pulls.GetValueOrDefault(pull.Keeper.Id) == pull;
