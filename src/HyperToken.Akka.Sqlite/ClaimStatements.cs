@@ -36,9 +36,9 @@ internal sealed class ClaimStatements(SqliteConnection connection)
 
     public SqliteCommand AddKeeper { get; } = Prepare(connection, "INSERT OR IGNORE INTO keepers (peer) VALUES ($0)");
 
-    public SqliteCommand ReadKnown { get; } = Prepare(connection, "SELECT known FROM keepers WHERE peer = $0");
+    public SqliteCommand ReadNeighbours { get; } = Prepare(connection, "SELECT neighbours FROM keepers WHERE peer = $0");
 
-    public SqliteCommand WriteKnown { get; } = Prepare(connection, "UPDATE keepers SET known = $1 WHERE peer = $0");
+    public SqliteCommand WriteNeighbours { get; } = Prepare(connection, "UPDATE keepers SET neighbours = $1 WHERE peer = $0");
 
     public SqliteCommand ReadBanned { get; } = Prepare(connection, "SELECT banned FROM keepers WHERE peer = $0");
 

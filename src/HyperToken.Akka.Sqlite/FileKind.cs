@@ -18,7 +18,7 @@ internal sealed record FileKind(
 
     /// <summary>A file of claims. The application id spells "HTcl".</summary>
     public static readonly FileKind Claims = new(
-        "file of claims", 0x4854636C, Format: 1, "Replace it by a copy, or name another file: other peers have the claims, too.",
+        "file of claims", 0x4854636C, Format: 2, "Replace it by a copy, or name another file: other peers have the claims, too.",
         (message, cause) => cause is null ? new ClaimFileException(message) : new ClaimFileException(message, cause));
 
     /// <summary>A log file. The application id spells "HTlg".</summary>

@@ -17,16 +17,16 @@ internal sealed class SqliteClaimTable(ClaimStatements statements, PeerId peer) 
 
     public long? EarliestExpiry => statements.EarliestExpiry.With(_peer).ExecuteScalar() as long?;
 
-    public int KnownKeepers
+    public IReadOnlyCollection<PeerId>? Neighbours
     {
-        get => (int)(statements.ReadKnown.With(_peer).ExecuteScalar() as long? ?? 0);
-        set => WriteKeeper(statements.WriteKnown, value);
+        get => ReadIds(statements.ReadNeighbours);
+        set => WriteIds(statements.WriteNeighbours, value);
     }
 
     public IReadOnlyCollection<PeerId> BannedAuthors
     {
-        get => [.. (statements.ReadBanned.With(_peer).ExecuteScalar() as byte[] ?? []).Chunk(PeerId.Size).Select(id => new PeerId(id))];
-        set => WriteKeeper(statements.WriteBanned, value.SelectMany(id => id.ToByteArray()).ToArray());
+        get => ReadIds(statements.ReadBanned) ?? [];
+        set => WriteIds(statements.WriteBanned, value);
     }
 
     public static byte[] BytesOf(ClaimTag tag)
@@ -93,9 +93,12 @@ internal sealed class SqliteClaimTable(ClaimStatements statements, PeerId peer) 
         (ulong)sqlite3_column_int64(row, 3),
         new SourceId((ushort)sqlite3_column_int(row, 4)));
 
-    private void WriteKeeper(SqliteCommand update, object value)
+    private PeerId[]? ReadIds(SqliteCommand select) =>
+        select.With(_peer).ExecuteScalar() is byte[] ids ? [.. ids.Chunk(PeerId.Size).Select(id => new PeerId(id))] : null;
+
+    private void WriteIds(SqliteCommand update, IReadOnlyCollection<PeerId>? ids)
     {
         statements.AddKeeper.With(_peer).ExecuteNonQuery();
-        update.With(_peer, value).ExecuteNonQuery();
+        update.With(_peer, (object?)ids?.SelectMany(id => id.ToByteArray()).ToArray() ?? DBNull.Value).ExecuteNonQuery();
     }
 }

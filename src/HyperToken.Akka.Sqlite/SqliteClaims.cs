@@ -11,7 +11,7 @@ namespace HyperToken.Sqlite;
 /// </summary>
 internal sealed class SqliteClaims : IClaimDatabase
 {
-    private const string FirstSchema = """
+    private const string SchemaOfFormat1 = """
         CREATE TABLE claims (
             peer BLOB NOT NULL,     -- the id of the peer that keeps the claim
             key BLOB NOT NULL,      -- what the claim is about
@@ -21,7 +21,7 @@ internal sealed class SqliteClaims : IClaimDatabase
         """;
 
     /// <summary>The first index has everything that a start and a comparison need, so they read no claim.</summary>
-    private const string AddedSchema = """
+    private const string AddedInFormat2 = """
         ALTER TABLE claims ADD COLUMN tag BLOB;        -- the hash by which keepers compare it
         ALTER TABLE claims ADD COLUMN length INTEGER;  -- what it counts towards max-bytes
         ALTER TABLE claims ADD COLUMN author INTEGER;  -- the first 8 bytes of its author's id
@@ -32,8 +32,8 @@ internal sealed class SqliteClaims : IClaimDatabase
         CREATE INDEX claims_by_end ON claims (peer, until);
         CREATE TABLE keepers (
             peer BLOB PRIMARY KEY,
-            known INTEGER NOT NULL DEFAULT 0, -- the number of keepers that it knew
-            banned BLOB NOT NULL DEFAULT x''  -- the ids of the authors that it refuses
+            neighbours BLOB, -- the ids of the keepers that it knew
+            banned BLOB      -- the ids of the authors that it refuses
         );
         """;
 
@@ -92,8 +92,8 @@ internal sealed class SqliteClaims : IClaimDatabase
         // The exclusive lock was granted, so restore the requested mode. It takes effect when the transaction ends.
         _connection.Run($"PRAGMA locking_mode = {lockingMode}");
         if (isNew)
-            _connection.Run(FileKind.Claims.MarkerSql + FirstSchema);
-        if (_connection.QueryInt64("SELECT count(*) FROM sqlite_schema WHERE name = 'keepers'") == 0)
+            _connection.Run(SchemaOfFormat1);
+        if (_connection.QueryInt64("PRAGMA user_version") < FileKind.Claims.Format)
             Upgrade();
 
         _connection.Run($"{Peers} DELETE FROM claims WHERE peer IN peers AND until <= {DateTimeOffset.UtcNow.ToUnixTimeSeconds()}");
@@ -103,7 +103,7 @@ internal sealed class SqliteClaims : IClaimDatabase
     /// <summary>Fills the added columns. The claims have had no checksum so far, so their signatures are verified, this one time.</summary>
     private void Upgrade()
     {
-        _connection.Run(AddedSchema);
+        _connection.Run(FileKind.Claims.MarkerSql + AddedInFormat2);
         using var select = _connection.Command(
             "SELECT rowid, claim FROM claims WHERE rowid > $last ORDER BY rowid LIMIT 10000", ("$last", 0L));
         using var update = _connection.Command(

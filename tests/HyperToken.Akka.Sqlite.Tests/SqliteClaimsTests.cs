@@ -23,14 +23,14 @@ public sealed class SqliteClaimsTests : IDisposable
             Write(file, first, second);
             Write(file, Claimed("coin 2", 1));
             Use(file, table => table.Replace(Claim.KeyOf("coin 2"), []));
-            Use(file, table => (table.KnownKeepers, table.BannedAuthors) = (3, [other, Peer]));
+            Use(file, table => (table.Neighbours, table.BannedAuthors) = ([], [other, Peer]));
         }
 
         using var again = new SqliteClaims(Path("claims"));
         Assert.Equal([first.ToByteArray(), second.ToByteArray()], Read(again));
         Assert.Equal([second.ToByteArray()], Read(again, other));
-        Use(again, table => Assert.Equal([3, other, Peer], (object[])[table.KnownKeepers, .. table.BannedAuthors]));
-        Use(again, table => Assert.Equal((0, 0), (table.KnownKeepers, table.BannedAuthors.Count)), other);
+        Use(again, table => Assert.Equal([other, Peer], [.. table.Neighbours!, .. table.BannedAuthors]));
+        Use(again, table => Assert.Equal((null, 0), (table.Neighbours, table.BannedAuthors.Count)), other);
     }
 
     [Fact]
@@ -81,7 +81,7 @@ public sealed class SqliteClaimsTests : IDisposable
         Claim[] claims = [Claimed("coin 1", 1), Claimed("coin 1", 2)];
         var rows = claims.Select(claim => Convert.ToHexString(claim.ToByteArray())).Append("0a0b")
             .Select(hex => $"(x'{Peer}', x'{claims[0].Key}', {claims[0].Until.ToUnixTimeSeconds()}, x'{hex}')");
-        Run("claims", $"{FileKind.Claims.MarkerSql} CREATE TABLE claims (peer, key, until, claim)");
+        Run("claims", "PRAGMA application_id = 1213490028; PRAGMA user_version = 1; CREATE TABLE claims (peer, key, until, claim)");
         Run("claims", $"INSERT INTO claims VALUES {string.Join(',', rows)}");
 
         using var file = new SqliteClaims(Path("claims"));
@@ -103,7 +103,7 @@ public sealed class SqliteClaimsTests : IDisposable
         using var command = database.CreateCommand();
         command.CommandText = "SELECT (SELECT application_id FROM pragma_application_id) || ' ' || (SELECT user_version FROM "
             + "pragma_user_version) || ' ' || (SELECT group_concat(name) FROM pragma_table_info('claims'))";
-        Assert.Equal("1213490028 1 peer,key,until,claim,tag,length,author,source,checksum", command.ExecuteScalar());
+        Assert.Equal("1213490028 2 peer,key,until,claim,tag,length,author,source,checksum", command.ExecuteScalar());
     }
 
     [Fact]
@@ -119,8 +119,8 @@ public sealed class SqliteClaimsTests : IDisposable
         Assert.Equal(shop, File.ReadAllBytes(Path("shop")));
 
         new SqliteClaims(Path("later")).Dispose();
-        Run("later", "PRAGMA user_version = 2");
-        Refused("later", "in format 2; this one knows formats up to 1");
+        Run("later", "PRAGMA user_version = 3");
+        Refused("later", "in format 3; this one knows formats up to 2");
 
         Refused("missing/claims", "its folder does not exist");
         Refused("", "it is a folder");

@@ -1,7 +1,6 @@
 using HyperToken.Overlay.Broadcast.Offline;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Peer;
-using HyperToken.Overlay.Strategy;
 
 namespace HyperToken.Overlay.Claims;
 
@@ -17,15 +16,23 @@ internal sealed class AbsentKeepers(PeerId self)
     /// <summary>Only the closest ones share keys with this peer.</summary>
     private const int MaxCount = 64;
 
-    private List<(Contact Keeper, Instant Until)>? _absent;
+    private List<(PeerId Id, string? Address, Instant Until)>? _absent;
 
-    /// <summary>Whether the peer has bootstrap peers, but has met nobody yet.</summary>
+    /// <summary>Whether the peer has bootstrap peers, so that it is not the only keeper even before it has met one.</summary>
     public bool ExpectsOthers { get; set; }
 
     public IEnumerable<PeerId> At(Instant now)
     {
         _absent?.RemoveAll(each => each.Until <= now);
-        return _absent?.Select(each => each.Keeper.Id) ?? [];
+        return _absent?.Select(each => each.Id) ?? [];
+    }
+
+    public void Add(PeerId keeper, string? address, Instant now)
+    {
+        (_absent ??= []).RemoveAll(each => each.Id == keeper);
+        _absent.Add((keeper, address, now + Retention));
+        if (At(now).Count() > MaxCount)
+            _absent.Remove(_absent.MaxBy(each => self.DistanceTo(each.Id)));
     }
 
     public void OnSignal(PeerSignal signal, Instant now)
@@ -35,22 +42,18 @@ internal sealed class AbsentKeepers(PeerId self)
             case NetworkExpected expected:
                 ExpectsOthers = expected.IsExpected;
                 break;
+            // A peer without a key file has a new id after each start.
             case ContactAdded { Contact: var met }:
-                ExpectsOthers = false;
-                _absent?.RemoveAll(each => each.Keeper.Id == met.Id || HasReplaced(met, each.Keeper));
+                _absent?.RemoveAll(each => each.Id == met.Id || (each.Address == met.Address && met.Address != Contact.InProcessAddress));
                 break;
-            case ContactEvicted { HasLeft: true }:
+            case ContactEvicted { Contact: var keeper } evicted:
                 ExpectsOthers = false;
-                break;
-            case ContactEvicted { Contact: var keeper } when keeper.Plans.HasFlag(PlanSet.Claims):
-                (_absent ??= []).Add((keeper, now + Retention));
-                if (At(now).Count() > MaxCount)
-                    _absent.Remove(_absent.MaxBy(each => self.DistanceTo(each.Keeper.Id)));
+                if (evicted.HasLeft)
+                    _absent?.RemoveAll(each => each.Id == keeper.Id);
+                else if (KeeperView.KeepsClaims(keeper))
+                    Add(keeper.Id, keeper.Address, now);
+
                 break;
         }
     }
-
-    /// <summary>A peer without a key file has a new id after each start.</summary>
-    private static bool HasReplaced(Contact met, Contact absent) =>
-        met.Address == absent.Address && met.Address != Contact.InProcessAddress;
 }

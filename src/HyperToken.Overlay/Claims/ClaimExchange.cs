@@ -108,7 +108,7 @@ internal sealed class ClaimExchange : IPeerFeature
         {
             IsDraining = _handOver is not null,
             IsCounting = _handOver is null ? _upkeep.IsAwaited : _handOver.IsWaitingForStore,
-            Missing = _handOver?.Missing ?? _fetcher.Lacking,
+            Missing = _handOver?.Missing ?? (_upkeep.IsAwaited ? _fetcher.Lacking : 0),
             LastCopies = _handOver?.LastCopies ?? (hasSuccessors ? 0 : Store.Keys),
             Progress = _handOver is null ? Store.Keys : _responder.Served,
             Successors = hasSuccessors ? Successors.Some : Successors.None,
@@ -127,7 +127,7 @@ internal sealed class ClaimExchange : IPeerFeature
                 OnNeighboursChanged(turn);
                 break;
             case ContactEvicted evicted:
-                _standing.OnEvicted(evicted, turn);
+                _standing.OnEvicted(evicted.Contact, turn);
                 if (evicted.HasLeft)
                     _upkeep.CatchUp.RetrySoon(turn.Now);
 
@@ -219,10 +219,9 @@ internal sealed class ClaimExchange : IPeerFeature
 
     private void OnFind(Contact from, FindClaimsFrame find, Turn turn)
     {
-        var takesClaims = _keeper.TakesClaims(turn);
         if (find.Request == RequestNumbers.Offer)
         {
-            if (takesClaims)
+            if (_keeper.TakesClaims(turn))
                 _fetcher.Start(from, CompareStep.Shared, turn);
         }
         else if (find.Request == RequestNumbers.Greeting)
@@ -231,8 +230,9 @@ internal sealed class ClaimExchange : IPeerFeature
         }
         else if (RequestNumbers.IsHandOver(find.Request))
         {
-            var outcome = takesClaims ? _takeOvers.Ask(from, find.Request, turn) : ClaimOutcome.Full;
-            turn.Send(from, _responder.Describe(find.Request, outcome, turn));
+            _responder.RespondAfterEarlierWork(
+                from, find.Request,
+                later => _keeper.TakesClaims(later) ? _takeOvers.Ask(from, find.Request, later) : ClaimOutcome.Full, turn);
         }
         else
         {
@@ -279,12 +279,13 @@ internal sealed class ClaimExchange : IPeerFeature
     {
         _takeOvers.OnPullEnded(pull);
         _upkeep.CatchUp.OnPullEnded(pull, turn);
-        _upkeep.FollowStore(turn);
+        _upkeep.CheckForDamage(turn);
     }
 
     private void OnNeighboursChanged(Turn turn)
     {
         _searches.OnNeighboursChanged();
+        _upkeep.OnNeighboursChanged(turn.Now);
         _rounds.OnNeighboursChanged(turn.Now);
         _strays.OnNeighboursChanged(turn.Now);
         _handOver?.OnNeighboursChanged();

@@ -49,33 +49,31 @@ internal sealed class ClaimResponder(
     }
 
     /// <summary>Answers a keeper that pulls. <paramref name="ranges"/> replaces those of the request.</summary>
-    public void Compare(Contact from, CompareClaimsFrame request, IdRange[] ranges, Turn turn)
-    {
-        Served++;
-        var failure = new ClaimRangesFrame(request.Request, [], []) { HasFailed = true };
-        if (!TryAdmit(from.Id))
+    public void Compare(Contact from, CompareClaimsFrame request, IdRange[] ranges, Turn turn) => RunFor(
+        from,
+        each => request.Step == CompareStep.Details
+            ? ClaimComparer.Detail(request.Request, ranges, each.Index)
+            : ClaimComparer.Summarize(request.Request, ranges, each.Index),
+        (response, later) =>
         {
-            turn.Send(from, failure);
-            return;
-        }
+            Served++;
+            counters.ClaimDigestsSent++;
+            later.Send(from, response ?? new ClaimRangesFrame(request.Request, [], []) { HasFailed = true });
+        },
+        turn);
 
-        store.Run(
-            each => request.Step == CompareStep.Details
-                ? ClaimComparer.Detail(request.Request, ranges, each.Index)
-                : ClaimComparer.Summarize(request.Request, ranges, each.Index),
-            (response, later) =>
-            {
-                Release(from.Id);
-                counters.ClaimDigestsSent++;
-                later.Send(from, response ?? failure);
-            },
+    /// <summary>Responds once the store has dealt with the sender's earlier frames, on which the outcome may depend.</summary>
+    public void RespondAfterEarlierWork(Contact from, ulong request, Func<Turn, ClaimOutcome> decide, Turn turn) =>
+        RunFor(
+            from,
+            each => each,
+            (done, later) => later.Send(from, Describe(request, done is null ? ClaimOutcome.Busy : decide(later), later)),
             turn);
-    }
 
     /// <summary>Returns a response without claims, and so without a vote.</summary>
     public KeptClaimsFrame Describe(ulong request, ClaimOutcome outcome, Turn turn)
     {
-        upkeep.FollowStore(turn);
+        upkeep.CheckForDamage(turn);
         var state = KeeperState.Compares
             | (standing.IsEstablished ? KeeperState.Established : 0)
             | (upkeep.MayVoteSoon ? KeeperState.CatchingUp : 0)
@@ -87,6 +85,26 @@ internal sealed class ClaimResponder(
         // A newcomer would wait for ever for keepers that only a setting promises.
         var known = Math.Max(standing.CountKeepers(turn), RequestNumbers.IsSearch(request) ? settings.NetworkSize : 0);
         return new KeptClaimsFrame(request, outcome, []) { State = state, KnownKeepers = Math.Min(known, ClaimResult.MaxKeepers) };
+    }
+
+    /// <summary>The result is null if the keeper is busy, or its disk has failed.</summary>
+    private void RunFor<TResult>(Contact from, Func<ClaimStore, TResult> work, Action<TResult?, Turn> then, Turn turn)
+        where TResult : class
+    {
+        if (!TryAdmit(from.Id))
+        {
+            then(null, turn);
+            return;
+        }
+
+        store.Run(
+            work,
+            (result, later) =>
+            {
+                Release(from.Id);
+                then(result, later);
+            },
+            turn);
     }
 
     private bool TryAdmit(in PeerId requester)

@@ -15,7 +15,6 @@ internal sealed class KeeperStanding(PeerId self, ClaimSettings settings, Absent
 
     /// <summary>The neighbours that were evicted since this keeper last caught up, and when.</summary>
     private readonly Dictionary<PeerId, Instant> _lost = [];
-    private (int Keepers, Instant Until) _beforeRestart;
     private KeeperView? _view;
 
     /// <summary>Whether this keeper has pulled the claims of most of its neighbours since it began to take claims.</summary>
@@ -40,8 +39,7 @@ internal sealed class KeeperStanding(PeerId self, ClaimSettings settings, Absent
         if (known < ClaimResult.MaxKeepers)
             known += absent.At(turn.Now).Count(id => !table.Contains(id));
 
-        var expected = Math.Max(absent.ExpectsOthers ? 2 : 0, turn.Now < _beforeRestart.Until ? _beforeRestart.Keepers : 0);
-        return Math.Min(ClaimResult.MaxKeepers, Math.Max(known, expected));
+        return Math.Clamp(known, absent.ExpectsOthers ? 2 : 0, ClaimResult.MaxKeepers);
     }
 
     /// <summary>The neighbours that have vanished, and whose claims this keeper may lack.</summary>
@@ -59,13 +57,19 @@ internal sealed class KeeperStanding(PeerId self, ClaimSettings settings, Absent
         return IsEstablished && closer < ClaimResult.MaxKeepers;
     }
 
-    /// <summary>
-    /// Takes the count from a file. The neighbours of that time may have taken claims meanwhile, so they are expected back.
-    /// </summary>
-    public void Restore(int knownKeepers, Instant now)
+    /// <summary>Lists the keepers that may take claims while this one is down.</summary>
+    public HashSet<PeerId> ListNeighbours(Turn turn)
     {
-        HasKeptItsWord = knownKeepers > 0;
-        _beforeRestart = (knownKeepers, now + AbsentKeepers.Retention);
+        var view = ViewOf(turn.Neighbours);
+        return [.. view.Nearby.Concat(view.Suspects).Select(each => each.Id), .. absent.At(turn.Now).Where(id => view.IsNear(id))];
+    }
+
+    /// <summary>Expects the neighbours from a file back.</summary>
+    public void Restore(IReadOnlyCollection<PeerId>? neighbours, Turn turn)
+    {
+        HasKeptItsWord = neighbours is not null;
+        foreach (var id in neighbours?.Where(id => !turn.Neighbours.Table.Contains(id)) ?? [])
+            absent.Add(id, address: null, turn.Now);
     }
 
     /// <summary>This keeper has missed claims while it took none, or has lost some.</summary>
@@ -84,15 +88,12 @@ internal sealed class KeeperStanding(PeerId self, ClaimSettings settings, Absent
 
     public void OnAdded(in PeerId neighbour) => _lost.Remove(neighbour);
 
-    public void OnEvicted(ContactEvicted evicted, Turn turn)
+    public void OnEvicted(Contact neighbour, Turn turn)
     {
-        if (evicted.HasLeft)
-            _beforeRestart.Keepers--;
-
         // In a small network every keeper votes on every key anyway.
         var view = ViewOf(turn.Neighbours);
         var isLarge = view.All.Length + _lost.Count >= ClaimResult.MaxKeepers;
-        if (isLarge && KeeperView.KeepsClaims(evicted.Contact) && view.IsNear(evicted.Contact.Id) && _lost.Count < KeeperRange.MaxPeers)
-            _lost[evicted.Contact.Id] = turn.Now;
+        if (isLarge && KeeperView.KeepsClaims(neighbour) && view.IsNear(neighbour.Id) && _lost.Count < KeeperRange.MaxPeers)
+            _lost[neighbour.Id] = turn.Now;
     }
 }

@@ -1,3 +1,4 @@
+using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Peer;
 
 namespace HyperToken.Overlay.Claims;
@@ -12,12 +13,16 @@ internal sealed class KeeperUpkeep(
     /// <summary>Spreads the sweep of many claims, so that it holds up no request for long.</summary>
     private static readonly TimeSpan SweepPause = TimeSpan.FromMilliseconds(10);
 
+    /// <summary>The delay before changed neighbours are saved, because they change in bursts.</summary>
+    private static readonly TimeSpan SaveDelay = TimeSpan.FromMilliseconds(500);
+
     private bool _isLoaded;
     private bool _isWanted;
     private bool _hasJob;
     private Instant _pausedUntil;
     private long _damaged;
-    private int _savedKeepers;
+    private HashSet<PeerId>? _savedNeighbours;
+    private Instant _saveAt = Instant.Never;
 
     public ClaimCatchUp CatchUp { get; } = new(fetcher, standing);
 
@@ -30,6 +35,7 @@ internal sealed class KeeperUpkeep(
     /// <summary>The time at which <see cref="Advance"/> has to be called next.</summary>
     public Instant NextDeadline => Instant.EarliestOf(
         _hasJob ? Instant.Never : Instant.Max(_pausedUntil, _isLoaded ? SweepDueAt : Instant.Zero),
+        _isLoaded ? _saveAt : Instant.Never,
         CatchUp.NextDeadline,
         store.Keys > 0 && NeedsRenewal ? standing.RenewalDueAt : Instant.Never);
 
@@ -62,9 +68,12 @@ internal sealed class KeeperUpkeep(
             Advance(turn);
     }
 
-    /// <summary>Most peers of a process or a simulation never keep a claim, so they catch up only when they are first asked.</summary>
+    /// <summary>Prepares a vote. Most peers of a process or a simulation never keep a claim, so they catch up only now.</summary>
     public void OnAsked(Turn turn)
     {
+        // The file must know the other voters before this keeper confirms anything with them.
+        if (_isLoaded && _saveAt <= turn.Now + SaveDelay)
+            SaveNeighbours(turn);
         if (!keeper.TakesClaims(turn) || CatchUp.HasBegun)
             return;
 
@@ -74,32 +83,35 @@ internal sealed class KeeperUpkeep(
             CatchUp.Begin(delaysReadiness: false, turn);
     }
 
-    /// <summary>Acts on damage that the store has found, and saves the number of keepers for the next start.</summary>
-    public void FollowStore(Turn turn)
+    public void OnNeighboursChanged(Instant now)
     {
-        if (store.Figures?.Damaged > _damaged)
-        {
-            counters.ClaimsDamaged += store.Figures.Damaged - _damaged;
-            _damaged = store.Figures.Damaged;
-            _savedKeepers = 0;
-            fetcher.ForgetEarlierPulls();
-            standing.Revoke(hasLostClaims: true);
-            Begin(turn);
-        }
+        if (store.IsOnDisk)
+            _saveAt = Instant.Min(_saveAt, now + SaveDelay);
+    }
 
-        if (!standing.IsEstablished || standing.CountKeepers(turn) is var known && known == _savedKeepers)
+    /// <summary>Catches up anew if the store has found damage.</summary>
+    public void CheckForDamage(Turn turn)
+    {
+        if (store.Figures is not { } figures || figures.Damaged == _damaged)
             return;
 
-        _savedKeepers = known;
-        store.Run(each => (object)(each.Table.KnownKeepers = known), (saved, _) => _savedKeepers = saved is null ? 0 : _savedKeepers, turn);
+        counters.ClaimsDamaged += figures.Damaged - _damaged;
+        _damaged = figures.Damaged;
+        _savedNeighbours = null;
+        standing.Revoke(hasLostClaims: true);
+        Begin(turn);
     }
 
     public void Advance(Turn turn)
     {
-        if (!_hasJob && _pausedUntil <= turn.Now && (!_isLoaded || SweepDueAt <= turn.Now))
+        if (!_hasJob && _pausedUntil <= turn.Now && !_isLoaded)
+            Load(turn);
+        if (!_hasJob && _pausedUntil <= turn.Now && SweepDueAt <= turn.Now)
             Sweep(turn);
         if (store.Keys > 0 && NeedsRenewal && standing.RenewalDueAt <= turn.Now)
             Renew(turn);
+        if (_isLoaded && _saveAt <= turn.Now)
+            SaveNeighbours(turn);
 
         CatchUp.Advance(turn);
     }
@@ -112,27 +124,52 @@ internal sealed class KeeperUpkeep(
             CatchUp.Begin(delaysReadiness: false, turn);
     }
 
-    /// <summary>The first sweep also has the store read its table.</summary>
+    /// <summary>It looks again each minute, because absent keepers are forgotten without a signal.</summary>
+    private void SaveNeighbours(Turn turn)
+    {
+        _saveAt = turn.Now + KeeperRounds.Interval;
+        var neighbours = standing.ListNeighbours(turn);
+        if (_savedNeighbours?.SetEquals(neighbours) != true)
+            store.Run(each => each.Table.Neighbours = neighbours, (saved, _) => _savedNeighbours = saved is null ? null : neighbours, turn);
+    }
+
+    private void Load(Turn turn)
+    {
+        _hasJob = true;
+        store.Run(each => Tuple.Create(each.Table.Neighbours), OnLoaded, turn);
+    }
+
+    private void OnLoaded(Tuple<IReadOnlyCollection<PeerId>?>? neighbours, Turn turn)
+    {
+        EndJob(hasFailed: neighbours is null, turn.Now);
+        if (neighbours is null)
+            return;
+
+        _isLoaded = true;
+        standing.Restore(neighbours.Item1, turn);
+        OnNeighboursChanged(turn.Now);
+        if (_isWanted)
+            CatchUp.Begin(delaysReadiness: true, turn);
+    }
+
     private void Sweep(Turn turn)
     {
         var date = dateOf(turn.Now);
         var fullMinute = date.AddTicks(-(date.UtcTicks % KeeperRounds.Interval.Ticks));
         _hasJob = true;
-        store.Run(each => (object)each.Sweep(fullMinute, KeysPerSweep), OnSwept, turn);
+        store.Run(
+            each => Tuple.Create(each.Sweep(fullMinute, KeysPerSweep)),
+            (removed, later) =>
+            {
+                EndJob(hasFailed: removed is null, later.Now);
+                counters.ClaimsEnded += removed?.Item1 ?? 0;
+            },
+            turn);
     }
 
-    private void OnSwept(object? removed, Turn turn)
+    private void EndJob(bool hasFailed, Instant now)
     {
         _hasJob = false;
-        _pausedUntil = turn.Now + (removed is null ? ClaimStore.PauseAfterFailure : SweepPause);
-        counters.ClaimsEnded += removed as int? ?? 0;
-        if (_isLoaded || store.Figures is not { } figures)
-            return;
-
-        _isLoaded = true;
-        _savedKeepers = figures.KnownKeepers;
-        standing.Restore(figures.KnownKeepers, turn.Now);
-        if (_isWanted)
-            CatchUp.Begin(delaysReadiness: true, turn);
+        _pausedUntil = now + (hasFailed ? ClaimStore.PauseAfterFailure : SweepPause);
     }
 }

@@ -330,7 +330,7 @@ public sealed class PeerComponent
         _features.Claims.Calls.Start(key, claim, caller, _features.BeginTurn(now, output));
 
     /// <summary>Call this before the peer gets any input.</summary>
-    internal void HostClaims(ClaimHosting hosting) => _features.ClaimHosting = hosting;
+    internal void HostClaims(ClaimHosting hosting) => _features.HostClaims(hosting);
 
     /// <inheritdoc cref="StoreQueue.Run"/>
     internal void UseClaimStore<TResult>(Func<ClaimStore, TResult> work, Action<TResult?> then, Instant now, IPeerOutput output)

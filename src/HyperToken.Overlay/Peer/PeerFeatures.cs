@@ -30,6 +30,7 @@ internal sealed class PeerFeatures
     private Witness? _witness;
 
     private IPeerFeature[] _features;
+    private ClaimHosting _claimHosting = ClaimHosting.None;
 
     // The cached deadline, or null if it may have changed. Pings and lookups, the bulk of a quiet network's frames, leave it valid.
     private Instant? _deadline;
@@ -131,10 +132,8 @@ internal sealed class PeerFeatures
     /// <summary>It must not start on first use, because keepers may have vanished before the first claim.</summary>
     public AbsentKeepers AbsentKeepers { get; }
 
-    public ClaimHosting ClaimHosting { get; set; } = ClaimHosting.None;
-
     public ClaimExchange Claims => _claims ??= Start(
-        new ClaimExchange(_self, _settings.Claims, ClaimHosting, AbsentKeepers, _lookups, BroadcastClaimConflict)
+        new ClaimExchange(_self, _settings.Claims, _claimHosting, AbsentKeepers, _lookups, BroadcastClaimConflict)
         {
             TimeOrigin = TimeOrigin,
         });
@@ -220,6 +219,14 @@ internal sealed class PeerFeatures
             feature.Advance(turn);
 
         Broadcasts.ReportDistrusted(turn);
+    }
+
+    /// <summary>A keeper with a file starts at once, because a large file takes seconds to read.</summary>
+    public void HostClaims(ClaimHosting hosting)
+    {
+        _claimHosting = hosting;
+        if (hosting.Store is { Table.IsOnDisk: true })
+            _ = Claims;
     }
 
     /// <inheritdoc cref="PeerComponent.UseValidator"/>

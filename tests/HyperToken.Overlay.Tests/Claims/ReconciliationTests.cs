@@ -1,5 +1,7 @@
+using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Claims;
 using HyperToken.Overlay.Identity;
+using HyperToken.Overlay.LifeCycle;
 using HyperToken.Overlay.Wire;
 using static HyperToken.Overlay.Tests.Claims.ClaimWorld;
 
@@ -86,6 +88,74 @@ public sealed class ReconciliationTests
 
         Assert.All(keepers, keeper => Assert.InRange(keeper.Keys, 100, 128));
         Assert.Equal(ClaimVerdict.Claimed, _world.Spend(_world.Start(1, through: keepers[0])[0], Coin(-2)).Verdict);
+    }
+
+    [Fact]
+    public void A_small_open_network_that_is_over_half_full_should_still_catch_up_repair_and_hand_over()
+    {
+        _world.Settings = new ClaimSettings { MaxKeys = 100 };
+        Claim[] claims = [.. Enumerable.Range(0, 70).Select(each => _world.Sign(Coin(each)))];
+        var keepers = StartWith(claims, claims, []);
+        keepers[0].Preload([_world.Sign(Coin(-1))]);
+
+        keepers[0].SetDraining(true);
+        _world.Network.RunFor(TimeSpan.FromSeconds(5));
+
+        Assert.True(keepers[0].Holding.IsSettled);
+        _world.Network.RunFor(TimeSpan.FromMinutes(2));
+        Assert.Equal(ClaimVerdict.Claimed, _world.Find(keepers[2], Coin(-1)).Verdict);
+    }
+
+    [Fact]
+    public void A_hand_over_whose_pulls_keep_failing_should_end()
+    {
+        var keepers = _world.Start(2);
+        keepers[0].Preload([_world.Sign(Coin(1))]);
+        _world.Validator = _ => MessageVerdict.Ignore;
+        keepers[1].Leave();
+        _world.Start(1, through: keepers[0]);
+
+        keepers[0].SetDraining(true);
+        _world.Network.RunFor(TimeSpan.FromSeconds(5));
+
+        Assert.Equal((Successors.None, 1), (keepers[0].Holding.Successors, keepers[0].Holding.LastCopies));
+    }
+
+    [Fact]
+    public void A_draining_keeper_that_repeats_its_list_with_each_question_should_get_its_confirmation()
+    {
+        var claim = _world.Sign(Coin(1));
+        var keepers = StartWith([claim], [claim]);
+        var outcomes = new List<ClaimOutcome>();
+        _world.Network.Sent = (_, frame) =>
+            outcomes.AddRange(frame is KeptClaimsFrame { Request: ulong.MaxValue - 1 } response ? [response.Outcome] : []);
+
+        Frame[] frames = [new ClaimDigestFrame([new(claim.Key, claim.Tag)]), new FindClaimsFrame(ulong.MaxValue - 1, claim.Key)];
+        for (var attempt = 0; attempt < 2; attempt++)
+        {
+            foreach (var frame in frames)
+                keepers[1].Node.Do(peer => peer.Receive(keepers[0].Node.Contact, frame, _world.Network.Now));
+
+            _world.Network.RunFor(TimeSpan.FromSeconds(1));
+        }
+
+        Assert.Equal([ClaimOutcome.Busy, ClaimOutcome.Kept], outcomes);
+    }
+
+    [Fact]
+    public void An_author_that_is_allowed_again_should_get_its_claims_back()
+    {
+        var keepers = _world.Start(2);
+        SetBanned(true);
+        _world.Spend(keepers[0], Coin(1));
+        _world.Network.RunFor(TimeSpan.FromMinutes(3));
+        Assert.Equal(0, keepers[1].Keys);
+
+        SetBanned(false);
+        _world.Network.RunFor(TimeSpan.FromMinutes(2));
+        Assert.Equal(1, keepers[1].Keys);
+
+        void SetBanned(bool isBanned) => keepers[1].Store.Transact(() => keepers[1].Store.SetBanned(Make.Alice.Id, isBanned), default);
     }
 
     [Fact]

@@ -130,6 +130,12 @@ public sealed class SpentCoinTests
         _world.Network.RunFor(TimeSpan.FromSeconds(30));
         Assert.Equal(Undecided, _world.Find(keepers[0], Coin(1)).Verdict);
 
+        var visitors = _world.Start(5, through: keepers[0]);
+        Assert.Equal(Undecided, _world.Find(visitors[0], Coin(1)).Verdict);
+        Array.ForEach(visitors, visitor => visitor.Leave());
+        _world.Network.RunFor(TimeSpan.FromSeconds(10));
+        Assert.Equal(Undecided, _world.Find(keepers[0], Coin(1)).Verdict);
+
         foreach (var keeper in keepers[1..])
         {
             keeper.Restart(keepsDisk: true);

@@ -20,7 +20,7 @@ internal sealed class VirtualDisk : IClaimTable
 
     public long? EarliestExpiry => _table.EarliestExpiry;
 
-    public int KnownKeepers { get; set; }
+    public IReadOnlyCollection<PeerId>? Neighbours { get; set; }
 
     public IReadOnlyCollection<PeerId> BannedAuthors { get; set; } = [];
 

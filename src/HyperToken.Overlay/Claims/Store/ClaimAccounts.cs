@@ -60,8 +60,8 @@ internal sealed class ClaimAccounts(ClaimSettings settings)
             return null;
 
         var used = _bySource.GetValueOrDefault(sender.Source);
-        var isOverShare = PartOf(used.Claims, used.Bytes) >= 1.0 / (sender.SharesOfNewcomer ?? Shares)
-            || (sender is { IsKeeper: true, SharesOfNewcomer: null } && Fill >= NearlyFull);
+        var isOverShare = PartOf(used.Claims, used.Bytes) >= 1.0 / sender.Shares
+            || (sender is { IsKeeper: true, FillsNewcomer: false } && Fill >= NearlyFull);
         return isOverShare ? ClaimOutcome.OverShare : null;
     }
 
@@ -87,5 +87,9 @@ internal sealed class ClaimAccounts(ClaimSettings settings)
 /// <summary>Who brings a claim to a keeper.</summary>
 /// <param name="Source">Its address.</param>
 /// <param name="IsKeeper">Whether it passes on a claim that the network has already accepted.</param>
-/// <param name="SharesOfNewcomer">If a newcomer pulls: the address may fill one in this many parts of it.</param>
-internal readonly record struct Sender(SourceId Source, bool IsKeeper = false, int? SharesOfNewcomer = null);
+/// <param name="Shares">The address may fill one in this many parts of the keeper.</param>
+internal readonly record struct Sender(SourceId Source, bool IsKeeper = false, int Shares = ClaimAccounts.Shares)
+{
+    /// <summary>Whether the keeper has yet to catch up, for which it needs every claim.</summary>
+    public bool FillsNewcomer { get; init; }
+}

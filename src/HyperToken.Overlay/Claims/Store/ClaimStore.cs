@@ -24,6 +24,7 @@ internal sealed class ClaimStore(IClaimTable table, ClaimSettings settings)
     private DateTimeOffset _date;
     private DateTimeOffset _pausedUntil;
     private long _damaged;
+    private long _unbanned;
 
     public IClaimTable Table => table;
 
@@ -51,8 +52,8 @@ internal sealed class ClaimStore(IClaimTable table, ClaimSettings settings)
                 figures = new StoreFigures(accounts.Keys, accounts.Bytes, accounts.Capacity, accounts.Fill, accounts.Room)
                 {
                     EarliestExpiry = table.EarliestExpiry,
-                    KnownKeepers = table.KnownKeepers,
                     Damaged = _damaged,
+                    Unbanned = _unbanned,
                 };
             });
         }
@@ -121,6 +122,7 @@ internal sealed class ClaimStore(IClaimTable table, ClaimSettings settings)
             return false;
 
         table.BannedAuthors = [.. Banned];
+        _unbanned += isBanned ? 0 : 1;
         return true;
     }
 
@@ -141,7 +143,7 @@ internal sealed class ClaimStore(IClaimTable table, ClaimSettings settings)
             return stored;
 
         _damaged++;
-        table.KnownKeepers = 0;
+        table.Neighbours = null;
         Index.Replace(key, stored);
         return stored;
     }
@@ -173,8 +175,8 @@ internal sealed record StoreFigures(long Keys, long Bytes, long Capacity, double
     /// <inheritdoc cref="IClaimTable.EarliestExpiry"/>
     public long? EarliestExpiry { get; init; }
 
-    /// <inheritdoc cref="IClaimTable.KnownKeepers"/>
-    public int KnownKeepers { get; init; }
+    /// <summary>The number of bans that were lifted since the start.</summary>
+    public long Unbanned { get; init; }
 
     /// <summary>The number of keys whose claims were found damaged since the start.</summary>
     public long Damaged { get; init; }

@@ -13,8 +13,8 @@ internal interface IClaimTable
     /// <summary>The earliest expiry of a claim in Unix seconds, or null if there is no claim.</summary>
     long? EarliestExpiry { get; }
 
-    /// <summary>The number of keepers that the peer last knew, or 0 if it had not caught up with them.</summary>
-    int KnownKeepers { get; set; }
+    /// <summary>The keepers that the peer last knew, or null if it has saved none, or has lost claims since.</summary>
+    IReadOnlyCollection<PeerId>? Neighbours { get; set; }
 
     /// <summary>The authors whose claims an operator has deleted.</summary>
     IReadOnlyCollection<PeerId> BannedAuthors { get; set; }

@@ -18,7 +18,7 @@ internal sealed class MemoryClaimTable : IClaimTable
 
     public long? EarliestExpiry => _byExpiry.Min?.Expiry;
 
-    public int KnownKeepers { get; set; }
+    public IReadOnlyCollection<PeerId>? Neighbours { get; set; }
 
     public IReadOnlyCollection<PeerId> BannedAuthors { get; set; } = [];
 

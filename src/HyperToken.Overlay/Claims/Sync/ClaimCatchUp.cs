@@ -67,7 +67,7 @@ internal sealed class ClaimCatchUp(ClaimFetcher fetcher, KeeperStanding standing
     public void OnPullEnded(ClaimPull pull, Turn turn)
     {
         var neighbour = pull.Keeper;
-        if (pull.FirstStep != CompareStep.All || !_pulling.Remove(neighbour.Id) || !HasBegun)
+        if (pull.FirstStep != CompareStep.All || !_pulling.Remove(neighbour.Id))
             return;
 
         var mayStall = pull.Result == PullResult.Silent
@@ -148,19 +148,22 @@ internal sealed class ClaimCatchUp(ClaimFetcher fetcher, KeeperStanding standing
         var lacking = view.Nearby.Concat(view.Suspects).Select(each => each.Id).Concat(standing.Vanished(turn)).Concat(_pulling)
             .Except(_complete.Keys).Count();
 
-        // Others may know of keepers that had vanished before this one came. The lowest count holds, because a neighbour may lie.
-        var known = Math.Max(standing.CountKeepers(turn), established.Select(each => each.KnownKeepers).DefaultIfEmpty().Min());
-        lacking = Math.Max(lacking, known - 1 - _complete.Count);
+        // Others may know of keepers that had vanished before this one came. Of the established, the lowest count holds, as one may lie.
+        var reported = established is []
+            ? _complete.Values.Select(each => each.KnownKeepers).DefaultIfEmpty().Max()
+            : established.Min(each => each.KnownKeepers);
+        lacking = Math.Max(lacking, Math.Max(standing.CountKeepers(turn), reported) - 1 - _complete.Count);
 
         // Any majority of a key's other keepers must include one of the established. Half will do, unless this keeper was in the majority.
         var others = Math.Min(ClaimResult.MaxKeepers - 1, established.Length + lacking);
         return lacking == 0 || 2 * lacking < others || (2 * lacking == others && standing.HasKeptItsWord);
     }
 
-    /// <summary>Pulls that are still running go on, and the node waits for them.</summary>
+    /// <summary>Pulls that are still running go on, but the node need not wait for them.</summary>
     private void End()
     {
         _begunAt = null;
+        _pulling.Clear();
         NextDeadline = Instant.Never;
         _complete.Clear();
         _failed.Clear();

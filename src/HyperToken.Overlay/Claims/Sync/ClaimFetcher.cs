@@ -31,8 +31,10 @@ internal sealed class ClaimFetcher(
     /// <summary>
     /// What each keeper had at the end of its last pull. Stores that differ for good, as full ones do, are compared once.
     /// </summary>
-    private readonly Dictionary<PeerId, (Fingerprint Offered, PullResult Result, long Room)> _pulled = [];
+    private readonly Dictionary<PeerId, EndedPull> _pulled = [];
     private (ClaimPull Pull, Instant Until)? _active;
+    private bool _isStepping;
+    private bool _needsStep;
     private ulong _lastNumber = RequestNumbers.FirstFetch;
 
     public event Action<ClaimPull, Turn>? Ended;
@@ -55,9 +57,6 @@ internal sealed class ClaimFetcher(
 
         Ask(Add(from, firstStep, turn), new FindClaimsFrame(RequestNumbers.Greeting, self), turn);
     }
-
-    /// <summary>This peer has lost claims, so stores that have not changed are worth comparing again.</summary>
-    public void ForgetEarlierPulls() => _pulled.Clear();
 
     public void OnGreeted(Contact from, KeptClaimsFrame greeting, Turn turn)
     {
@@ -173,7 +172,10 @@ internal sealed class ClaimFetcher(
 
     private ClaimPull Add(Contact from, CompareStep firstStep, Turn turn)
     {
-        var sender = new Sender(SourceId.Of(from, turn.Neighbours), IsKeeper: true, CountShares(from, turn.Neighbours));
+        var sender = new Sender(SourceId.Of(from, turn.Neighbours), IsKeeper: true, CountShares(from, turn.Neighbours))
+        {
+            FillsNewcomer = !standing.IsEstablished,
+        };
         var pull = new ClaimPull(from, ++_lastNumber, sender, firstStep);
         _pulls.Remove(from.Id);
         if (_pulls.Count >= MaxPulls)
@@ -184,11 +186,11 @@ internal sealed class ClaimFetcher(
     }
 
     /// <summary>
-    /// A newcomer has to take all claims from its neighbours, so each of few addresses may bring more than the usual share.
+    /// All claims of a keeper may come from its neighbours, so each of few addresses may bring more than the usual share.
     /// </summary>
-    private int? CountShares(Contact from, PeerNeighbours neighbours) => standing.IsEstablished || !neighbours.Table.Trusts(from.Id)
-        ? null
-        : standing.ViewOf(neighbours).Nearby.Take(ClaimAccounts.Shares).Select(each => SourceId.Of(each, neighbours)).Distinct().Count();
+    private int CountShares(Contact from, PeerNeighbours neighbours) => neighbours.Table.Trusts(from.Id)
+        ? standing.ViewOf(neighbours).Nearby.Take(ClaimAccounts.Shares).Select(each => SourceId.Of(each, neighbours)).Distinct().Count()
+        : ClaimAccounts.Shares;
 
     private bool IsRunning(ClaimPull pull) => _pulls.GetValueOrDefault(pull.Keeper.Id) == pull;
 
@@ -204,8 +206,7 @@ internal sealed class ClaimFetcher(
     private void OnFirstSummaries(ClaimPull pull, IReadOnlyList<RangeSummary> summaries, Turn turn)
     {
         pull.Offered = summaries.Aggregate(default(Fingerprint), (sum, each) => sum + each.Fingerprint);
-        if (_pulled.TryGetValue(pull.Keeper.Id, out var last) && last.Offered == pull.Offered
-            && (last.Result == PullResult.Complete || store.Figures?.Room <= last.Room))
+        if (_pulled.GetValueOrDefault(pull.Keeper.Id) is { } last && last.Offered == pull.Offered && last.StillHolds(store.Figures))
             End(pull, last.Result, turn);
         else
             FindDiffering(pull, summaries, (differing, _) => differing.ForEach(pull.Ranges.Push), turn);
@@ -228,9 +229,27 @@ internal sealed class ClaimFetcher(
             StepActive(turn);
     }
 
+    /// <summary>A store in memory finishes a step at once, which asks for the next. A loop keeps that from filling the stack.</summary>
     private void StepActive(Turn turn)
     {
-        if (_active is var (former, until) && (!IsRunning(former) || (!former.IsBusy && until <= turn.Now)))
+        _needsStep = true;
+        if (_isStepping)
+            return;
+
+        _isStepping = true;
+        while (_needsStep)
+        {
+            _needsStep = false;
+            if (ChooseActive(turn.Now) is { } pull)
+                Step(pull, turn);
+        }
+
+        _isStepping = false;
+    }
+
+    private ClaimPull? ChooseActive(Instant now)
+    {
+        if (_active is var (former, until) && (!IsRunning(former) || until <= now))
         {
             _active = null;
             if (IsRunning(former) && _pulls.Remove(former.Keeper.Id))
@@ -238,9 +257,9 @@ internal sealed class ClaimFetcher(
         }
 
         if (_active is null && _pulls.Values.FirstOrDefault(each => each.HasWork) is { } next)
-            _active = (next, turn.Now + TimeSlice);
-        if (_active is var (pull, _))
-            Step(pull, turn);
+            _active = (next, now + TimeSlice);
+
+        return _active?.Pull;
     }
 
     /// <summary>Everything is compared again just before it is requested, because another keeper may have brought it meanwhile.</summary>
@@ -340,6 +359,14 @@ internal sealed class ClaimFetcher(
         if (_pulled.Count >= MaxPulls)
             _pulled.Clear();
 
-        _pulled[pull.Keeper.Id] = (offered, pull.Result, store.Figures?.Room ?? 0);
+        _pulled[pull.Keeper.Id] = new EndedPull(offered, pull.Result, store.Figures);
+    }
+
+    /// <summary>What a keeper had at the end of a pull, how that has ended, and this peer's own store then.</summary>
+    private sealed record EndedPull(Fingerprint Offered, PullResult Result, StoreFigures? Own)
+    {
+        /// <summary>Whether another pull of the same claims would end the same.</summary>
+        public bool StillHolds(StoreFigures? now) => Own is not null && (now?.Damaged, now?.Unbanned) == (Own.Damaged, Own.Unbanned)
+            && (Result == PullResult.Complete || (now!.Bytes == Own.Bytes && now.Room <= Own.Room));
     }
 }

@@ -9,33 +9,45 @@ internal sealed class ClaimTakeOvers(ClaimFetcher fetcher)
 {
     private const int MaxKeepers = KeeperRange.MaxPeers;
 
-    private readonly Dictionary<PeerId, (ulong Request, ulong Sequence, PullResult? Result)> _latest = [];
+    /// <summary>After this many failed pulls, the draining keeper had better turn to another one.</summary>
+    private const int MaxPulls = 3;
+
+    private readonly Dictionary<PeerId, TakeOver> _latest = [];
 
     public ClaimOutcome Ask(Contact from, ulong request, Turn turn)
     {
-        if (!_latest.TryGetValue(from.Id, out var latest) || (latest.Request, latest.Sequence) != (request, from.Sequence))
+        if (_latest.GetValueOrDefault(from.Id) is not { } takeOver || (takeOver.Request, takeOver.Sequence) != (request, from.Sequence))
         {
             if (_latest.Count >= MaxKeepers)
                 _latest.Clear();
+
+            _latest[from.Id] = takeOver = new TakeOver(request, from.Sequence);
         }
         else if (fetcher.IsPullingFrom(from.Id))
         {
             return ClaimOutcome.Busy;
         }
-        else if (latest.Result is PullResult.Complete or PullResult.LacksRoom)
-        {
-            return latest.Result == PullResult.Complete ? ClaimOutcome.Kept : ClaimOutcome.Full;
-        }
 
-        _latest[from.Id] = (request, from.Sequence, null);
+        if (takeOver.Result == PullResult.Complete)
+            return ClaimOutcome.Kept;
+        if (takeOver.Result == PullResult.LacksRoom || takeOver.Pulls++ >= MaxPulls)
+            return ClaimOutcome.Full;
+
         fetcher.Start(from, CompareStep.All, turn);
         return ClaimOutcome.Busy;
     }
 
     public void OnPullEnded(ClaimPull pull)
     {
-        if (_latest.TryGetValue(pull.Keeper.Id, out var latest)
-            && (pull.FirstStep == CompareStep.All || pull.Result != PullResult.Complete))
-            _latest[pull.Keeper.Id] = latest with { Result = pull.Result };
+        if (pull.FirstStep == CompareStep.All || pull.Result != PullResult.Complete)
+            _latest.GetValueOrDefault(pull.Keeper.Id)?.Result = pull.Result;
+    }
+
+    /// <summary>One round of a hand-over, by a keeper whose contact has this sequence number.</summary>
+    private sealed record TakeOver(ulong Request, ulong Sequence)
+    {
+        public PullResult? Result { get; set; }
+
+        public int Pulls { get; set; }
     }
 }
