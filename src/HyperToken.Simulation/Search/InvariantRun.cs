@@ -61,7 +61,8 @@ internal sealed class InvariantRun
         RunUntil(() => world.Loop.Now >= recovered);
         _run.Maintain();
         _run.Maintain();
-        _run.LookUp(_scenario.Bandwidth is null ? Lookups : Math.Min(Lookups, LookupsThatFitLines), TableInvariants.JoinedPeers(world, Ledger));
+        var lookups = _scenario.Bandwidth is null ? Lookups : Math.Min(Lookups, LookupsThatFitLines);
+        _run.LookUp(lookups, TableInvariants.JoinedPeers(world, Ledger));
         _run.FindClaims();
         WaitUntilIdle(findings);
         RunUntil(() => _scenario.Partition is null || world.Loop.Now >= HealedAt() + RepairInvariants.TimeToReconcile);
