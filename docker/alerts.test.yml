@@ -246,6 +246,8 @@ tests:
       - { series: 'hypertoken_certificate_remaining_days{instance="b"}', values: "60x4" }
       - { series: 'hypertoken_disk_free_bytes{instance="a", hypertoken_file="claims"}', values: "0x4" }
       - { series: 'hypertoken_claim_file_failures_total{instance="a"}', values: "0+3x4" }
+      - { series: 'hypertoken_claim_store_fill_ratio{instance="a"}', values: "0.8x4" }
+      - { series: 'hypertoken_claim_store_fill_ratio{instance="b"}', values: "0.79x4" }
       - { series: 'hypertoken_disk_failing{instance="a",hypertoken_file="rooms",hypertoken_path="/data/rooms"}', values: "1x4" }
       - { series: 'hypertoken_disk_failing{instance="a",hypertoken_file="log",hypertoken_path="/data/log.db"}', values: "0x4" }
       - { series: 'hypertoken_files_open{instance="a"}', values: "800x4" }
@@ -279,7 +281,15 @@ tests:
           - exp_labels: { instance: a }
             exp_annotations:
               summary: "a cannot write its claims file"
-              description: "Free up disk space. Do not restart the peer until then: new claims are in memory only."
+              description: "Free up disk space. The peer refuses new claims until then."
+      - eval_time: 30s
+        alertname: HyperTokenClaimsFull
+        exp_alerts:
+          - exp_labels: { instance: a }
+            exp_annotations:
+              summary: "The store of claims of a is 80% full"
+              description: >-
+                A full keeper refuses new claims. 'hypertoken status' names the limit, and 'hypertoken claims' the largest authors.
       - eval_time: 30s
         alertname: HyperTokenFewFiles
         exp_alerts:

@@ -206,7 +206,13 @@ groups:
         expr: increase(hypertoken_claim_file_failures_total[1m]) > 0
         annotations:
           summary: "{{ $labels.instance }} cannot write its claims file"
-          description: "Free up disk space. Do not restart the peer until then: new claims are in memory only."
+          description: "Free up disk space. The peer refuses new claims until then."
+
+      - alert: HyperTokenClaimsFull
+        expr: hypertoken_claim_store_fill_ratio >= 0.8
+        annotations:
+          summary: "The store of claims of {{ $labels.instance }} is {{ $value | humanizePercentage }} full"
+          description: "A full keeper refuses new claims. 'hypertoken status' names the limit, and 'hypertoken claims' the largest authors."
 
       - alert: HyperTokenDiskFails
         expr: hypertoken_disk_failing > 0

@@ -23,7 +23,7 @@ services:
       dockerfile: docker/Dockerfile
     command: >-
       relay --name relay1 --join ws://relay2:3000 --secret-file /run/secrets/network-secret
-      --admin 0.0.0.0:9100 --room-folder /data/rooms
+      --admin 0.0.0.0:9100 --room-folder /data/rooms --key /data/relay.key --claims /data/claims.db
     ports: ["127.0.0.1:3000:3000", "127.0.0.1:9100:9100"]
     volumes: ["relay1:/data"]
     environment:
@@ -36,7 +36,7 @@ services:
     depends_on: [relay1]
     command: >-
       relay --name relay2 --join ws://relay1:3000 --secret-file /run/secrets/network-secret
-      --admin 0.0.0.0:9100 --room-folder /data/rooms
+      --admin 0.0.0.0:9100 --room-folder /data/rooms --key /data/relay.key --claims /data/claims.db
     ports: ["127.0.0.1:3001:3000"]
     volumes: ["relay2:/data"]
     environment:

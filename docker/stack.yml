@@ -33,7 +33,7 @@ services:
     <<: *node
     command: >-
       relay --join dns://tasks.relay:3000 --config /etc/hypertoken.conf --secret-file /run/secrets/network-secret
-      --admin 0.0.0.0:9100 --room-folder /data/rooms
+      --admin 0.0.0.0:9100 --room-folder /data/rooms --key /data/relay.key --claims /data/claims.db
     environment:
       <<: *environment
       # Clients fail over to this address when their relay is down. Behind a load balancer, use the load balancer's address.
@@ -72,7 +72,7 @@ networks:
     attachable: true
 
 volumes:
-  # Keep the local driver: two relays must never share a room folder.
+  # Keep the local driver: two relays must never share a key or a room folder.
   relay:
 
 configs:

@@ -32,7 +32,7 @@ spec:
       containers:
         - name: relay
           image: hypertoken
-          args: [relay, --key, /data/relay.key, --room-folder, /data/rooms]
+          args: [relay, --key, /data/relay.key, --claims, /data/claims.db, --room-folder, /data/rooms]
           envFrom:
             - configMapRef: { name: hypertoken-options }
           env:

@@ -61,6 +61,7 @@ internal static class HyperTokenPalette
         new("undo-drain", "Makes a drained node keep its share again.", [Peer], UndoDrainAsync) { IsRestricted = true },
         Query("bans", BansQuery.QueryName, "Shows the peers that this peer has banned, and for how much longer."),
         .. BanCommands.All(Peer),
+        .. ClaimCommands.All(Peer),
         new("leave", "Makes the peer leave its network, and stops it.", [Peer], LeaveAsync) { IsRestricted = true },
     ];
 

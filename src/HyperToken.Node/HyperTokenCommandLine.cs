@@ -105,8 +105,8 @@ internal static class HyperTokenCommandLine
                 StatusCommand.Create(), TraceVerb.Create(), InspectCommand.Create(), LogCommand.Create(), HealthCommand.Create()),
             new(
                 "Operate a network",
-                SubscriptionsCommand.Create(), DrainVerb.Create(), BanVerb.Create(), EraseRoomVerb.Create(), NewSecretVerb.Create(),
-                AdminTokenVerb.Create(), ReloadCommand.Create()),
+                SubscriptionsCommand.Create(), DrainVerb.Create(), BanVerb.Create(), ClaimStoreVerb.Create(), EraseRoomVerb.Create(),
+                NewSecretVerb.Create(), AdminTokenVerb.Create(), ReloadCommand.Create()),
             new("Measure and test", SimulateCommand.Create(simulator, searcher), SoakCommand.Create()),
             new("Get help", HelpVerb.Create(root), CompletionVerb.Create()),
         ];

@@ -16,6 +16,8 @@ public sealed class ChangeTests
     [InlineData("undo-drain")]
     [InlineData("ban -i 01aaaaaa")]
     [InlineData("undo-ban -i 01aaaaaa")]
+    [InlineData("delete-claims -i 01aaaaaa")]
+    [InlineData("allow-claims -i 01aaaaaa")]
     [InlineData("leave")]
     [InlineData("failed -n billing")]
     [InlineData("show -n billing -i 0")]
@@ -94,6 +96,20 @@ public sealed class ChangeTests
 
         Assert.StartsWith($"peer 01aaaaaa has ended its ban of {Terminal.IdOf(2)}\n", undone);
         Assert.EndsWith("bans: 0", await pbm.TypeAsync("hypertoken bans -p 01"));
+    }
+
+    [Fact]
+    public async Task The_claims_of_an_author_should_be_shown_deleted_and_allowed_again()
+    {
+        await using var pbm = new Terminal(Allowed);
+        var peer = Assert.Single(await pbm.StartPeersAsync(1));
+        using var author = Overlay.Identity.KeyPair.Generate();
+        await peer.ClaimAsync("junk", "x"u8.ToArray(), DateTimeOffset.UtcNow.AddHours(1), author);
+
+        Assert.Matches($"largest authors.*\n  {author.Id} +1$", await pbm.TypeAsync("hypertoken claims"));
+        Assert.Contains($"has deleted 1 claim of {author.Id}", await pbm.TypeAsync($"hypertoken delete-claims -i {author.Id}"));
+        Assert.EndsWith($"refused authors:\n  {author.Id}", await pbm.TypeAsync("hypertoken claims"));
+        Assert.EndsWith($"takes claims of {author.Id} again", await pbm.TypeAsync($"hypertoken allow-claims -i {author.Id}"));
     }
 
     [Fact]

@@ -7,13 +7,20 @@ namespace HyperToken.Benchmarks;
 /// Runs this program in a child process. The parent writes one command per line to the child's standard input, and the child responds to
 /// each with one line of JSON. The child exits when its input closes, so it does not outlive a parent that is killed.
 /// </summary>
-/// <param name="args">The child's command line. Its verb has to call <see cref="ServeAsync"/>.</param>
+/// <param name="program">The executable, if another program follows the same rules.</param>
+/// <param name="args">Its command line.</param>
 /// <param name="environment">Environment variables for the child. Variables that this process already has take precedence.</param>
-internal sealed class ChildProcess(string[] args, IReadOnlyDictionary<string, string> environment) : IDisposable
+internal sealed class ChildProcess(string program, string[] args, IReadOnlyDictionary<string, string> environment) : IDisposable
 {
     private static readonly TimeSpan ResponseTimeout = TimeSpan.FromMinutes(3);
 
-    private readonly Process _process = Start(args, environment);
+    private readonly Process _process = Start(program, args, environment);
+
+    /// <summary>Runs a verb of this program, which has to call <see cref="ServeAsync"/>.</summary>
+    public ChildProcess(string[] args, IReadOnlyDictionary<string, string> environment)
+        : this("dotnet", [typeof(ChildProcess).Assembly.Location, .. args], environment)
+    {
+    }
 
     public ChildProcess(params string[] args)
         : this(args, new Dictionary<string, string>())
@@ -71,9 +78,9 @@ internal sealed class ChildProcess(string[] args, IReadOnlyDictionary<string, st
         _process.Dispose();
     }
 
-    private static Process Start(string[] args, IReadOnlyDictionary<string, string> environment)
+    private static Process Start(string program, string[] args, IReadOnlyDictionary<string, string> environment)
     {
-        var start = new ProcessStartInfo("dotnet", [typeof(ChildProcess).Assembly.Location, .. args])
+        var start = new ProcessStartInfo(program, args)
         {
             RedirectStandardInput = true,
             RedirectStandardOutput = true,

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using HyperToken.Benchmarks.Claims;
 using HyperToken.Benchmarks.Cluster;
 using HyperToken.Benchmarks.Orders;
 using HyperToken.Benchmarks.Overload;
@@ -51,8 +52,11 @@ internal static class MainRatios
         foreach (var ratio in orders.SelectMany(each => each.Ratios))
             isFine &= Judge(ratio, results.Find("figure", ratio.Name, "ratio"));
 
-        await foreach (var ratio in InOneProcessAsync(options.Rounds))
+        await foreach (var ratio in InOneProcessAsync(options.Rounds).Concat(ClaimsRun.MeasureAsync(options.Rounds)))
             isFine &= Judge(ratio, results.Find("figure", ratio.Name, "ratio"));
+
+        var start = await KeeperRun.MeasureStartAsync();
+        isFine &= Judge(start, results.Find("figure", start.Name, "ratio"));
 
         foreach (var costs in UpkeepReport.Measure(UpkeepReport.DefaultPeers))
             isFine &= JudgeUpkeep(UpkeepReport.RowOf(costs), costs.Total.Bytes, results);

@@ -2,6 +2,7 @@ using BenchmarkDotNet.Reports;
 using BenchmarkDotNet.Running;
 using HyperToken.Benchmarks;
 using HyperToken.Benchmarks.Backplanes;
+using HyperToken.Benchmarks.Claims;
 using HyperToken.Benchmarks.Cluster;
 using HyperToken.Benchmarks.Crowded;
 using HyperToken.Benchmarks.CutOff;
@@ -64,6 +65,12 @@ switch (args)
         return await BacklogRun.RunAsync(args[1..]);
     case [BacklogNode.Verb, var folder, .. var seeds]:
         return await BacklogNode.RunAsync(folder, seeds.FirstOrDefault());
+    case ["claims", ..]:
+        return await ClaimsRun.RunAsync(args[1..]);
+    case ["keeper", ..]:
+        return await KeeperRun.RunAsync(args[1..]);
+    case [ClaimAuthor.Verb, var count] when int.TryParse(count, out var stored):
+        return await ClaimAuthor.RunAsync(stored);
     case ["crowded", ..]:
         return await CrowdedRun.RunAsync(args[1..]);
     case ["large", ..]:

@@ -1,5 +1,3 @@
-using System.Diagnostics;
-using System.Text.Json.Nodes;
 using HyperToken.Benchmarks.Publishing;
 
 namespace HyperToken.Benchmarks;
@@ -12,7 +10,7 @@ internal static class StartRun
     public static async Task<int> RunAsync(string program, string other)
     {
         using var seed = new PeerProcess(program);
-        var address = (string)(await seed.WaitForAsync("ready"))["address"]!;
+        var address = await seed.ReadAddressAsync();
         var rounds = new List<(double, double)>();
         while (rounds.Count < Rounds)
             rounds.Add((await JoinAsync(other, address), await JoinAsync(program, address)));
@@ -29,34 +27,5 @@ internal static class StartRun
         using var peer = new PeerProcess(program, "--join", seed);
         await peer.WaitForAsync("joined");
         return peer.CpuTime.TotalSeconds;
-    }
-
-    private sealed class PeerProcess(string program, params string[] args) : IDisposable
-    {
-        private readonly Process _process = Process.Start(
-            new ProcessStartInfo(program, ["peer", "--listen", "127.0.0.1:0", "--json", .. args])
-            {
-                RedirectStandardInput = true,
-                RedirectStandardOutput = true,
-            })!;
-
-        public TimeSpan CpuTime => _process.TotalProcessorTime;
-
-        public async Task<JsonNode> WaitForAsync(string name)
-        {
-            while (await _process.StandardOutput.ReadLineAsync().WaitAsync(TimeSpan.FromMinutes(1)) is { } line)
-            {
-                if (JsonNode.Parse(line) is { } printed && (string?)printed["event"] == name)
-                    return printed;
-            }
-
-            throw new InvalidOperationException($"{program} has ended before the event '{name}'.");
-        }
-
-        public void Dispose()
-        {
-            _process.Kill();
-            _process.Dispose();
-        }
     }
 }

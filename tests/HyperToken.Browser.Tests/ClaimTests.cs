@@ -8,11 +8,11 @@ public sealed class ClaimTests(Browser browser) : PageTests(browser)
     [BrowserFact]
     public async Task Two_pages_at_two_relays_that_spend_the_same_coin_should_both_be_told()
     {
-        await Relays.StartAsync(2);
+        await Relays.StartAsync(2, "--claims-in-memory");
         var (first, second) = await Relays.MeetAsync("relay", $"direct: false, {Signed}");
 
-        Assert.Equal(["to Bob"], await first.AskAsync<string[]>("claim('coin 17', 'to Bob')"));
-        Assert.Equal(["to Bob", "to Carol"], await second.AskAsync<string[]>("claim('coin 17', 'to Carol')"));
+        Assert.Equal(["claimed", "to Bob"], await first.AskAsync<string[]>("claim('coin 17', 'to Bob')"));
+        Assert.Equal(["contradicted", "to Bob", "to Carol"], await second.AskAsync<string[]>("claim('coin 17', 'to Carol')"));
 
         await first.UntilReturnsAsync("contradiction()", "to Bob", "to Carol");
         await second.UntilReturnsAsync("contradiction()", "to Bob", "to Carol");

@@ -210,10 +210,10 @@ export async function author() {
     return authorOf(await loadKey());
 }
 
-/** Claims that a key has a value until tomorrow, and returns all values that it has. */
+/** Claims that a key has a value until tomorrow, and returns the verdict and all values that it has. */
 export async function claim(key, value) {
-    const { claims } = await client.claim(key, value, Date.now() + 86_400_000);
-    return claims.map(claim => claim.value).sort();
+    const { verdict, claims } = await client.claim(key, value, Date.now() + 86_400_000);
+    return [verdict, ...claims.map(claim => claim.value).sort()];
 }
 
 /** The values of the first two claims that contradict each other. */

@@ -19,10 +19,11 @@ public sealed class NullifierTests
             Assert.True(sample.ExitCode == 0, told);
 
             var chapters = told.Split("The cable ");
-            Assert.Contains("north 1 takes the coin.", chapters[0]);
-            Assert.Contains("south 1 refuses the coin.", chapters[0]);
-            Assert.Contains("north 1 refuses the coin.", chapters[1]);
-            Assert.Contains("south 1 refuses the coin.", chapters[1]);
+            Assert.Contains("north 2 refuses the coin: The validator has rejected the claim", chapters[0]);
+            Assert.Contains("north 1 takes the coin: Claimed", chapters[0]);
+            Assert.Contains("south 1 refuses the coin: Contradicted", chapters[0]);
+            Assert.Contains("north 1 refuses the coin: Undecided", chapters[1]);
+            Assert.Contains("south 1 refuses the coin: Undecided", chapters[1]);
             Assert.All(["north 1", "north 2", "south 1", "south 2"], shop => Assert.Contains($"{shop} is told: ", chapters[2]));
         }
         finally

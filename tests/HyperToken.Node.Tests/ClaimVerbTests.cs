@@ -12,12 +12,14 @@ namespace HyperToken.Node.Tests;
 [Collection("networks")]
 public sealed class ClaimVerbTests
 {
+    private const string InMemory = "hypertoken.claims.in-memory = on\n";
+
     private static readonly DateTimeOffset Now = new(2026, 12, 22, 15, 0, 0, TimeSpan.Zero);
 
     [Fact]
     public async Task A_claim_should_outlive_its_command_and_a_second_one_be_a_contradiction()
     {
-        using var system = ActorSystem.Create("network", LongTimeouts.Sockets);
+        using var system = ActorSystem.Create("network", InMemory + LongTimeouts.Sockets);
         await using var first = await OverlayListener.StartAsync(new IPEndPoint(IPAddress.Loopback, 0));
         await using var second = await OverlayListener.StartAsync(new IPEndPoint(IPAddress.Loopback, 0));
         var firstPeer = await StartPeerAsync(system, first);
@@ -27,21 +29,23 @@ public sealed class ClaimVerbTests
         using var folder = new TemporaryFolder();
         var alice = Path.Combine(folder.Path, "alice.key");
 
-        Assert.Equal((4, ""), await AskAsync("find", "coin17", "--join", $"{first.Endpoint}"));
-        Assert.Equal((0, "to Bob"), await AskAsync("claim", "coin17", "to Bob", "--join", $"{first.Endpoint}", "--key-file", alice));
-        Assert.Equal((0, "to Bob"), await AskAsync("find", "coin17", "--join", $"{second.Endpoint}"));
+        Assert.Equal((4, "unclaimed", ""), await AskAsync("find", "coin17", "--join", $"{first.Endpoint}"));
         Assert.Equal(
-            (0, "to Bob"),
+            (0, "claimed", "to Bob"), await AskAsync("claim", "coin17", "to Bob", "--join", $"{first.Endpoint}", "--key-file", alice));
+        Assert.Equal((0, "claimed", "to Bob"), await AskAsync("find", "coin17", "--join", $"{second.Endpoint}"));
+        Assert.Equal(
+            (0, "claimed", "to Bob"),
             await AskAsync("claim", "coin17", "to Bob", "--join", $"{second.Endpoint}", "--key-file", alice, "--until", "90d"));
         Assert.Equal(
-            (3, "to Carol, to Bob"), await AskAsync("claim", "coin17", "to Carol", "--join", $"{second.Endpoint}", "--key-file", alice));
+            (3, "contradicted", "to Carol, to Bob"),
+            await AskAsync("claim", "coin17", "to Carol", "--join", $"{second.Endpoint}", "--key-file", alice));
         Assert.Equal(3, (await AskAsync("find", "coin17", "--join", $"{first.Endpoint}")).ExitCode);
     }
 
     [Fact]
     public async Task A_key_should_be_claimed_and_searched_as_typed_and_in_its_usual_spelling()
     {
-        using var system = ActorSystem.Create("network", LongTimeouts.Sockets);
+        using var system = ActorSystem.Create("network", InMemory + LongTimeouts.Sockets);
         await using var listener = await OverlayListener.StartAsync(new IPEndPoint(IPAddress.Loopback, 0));
         var peer = await StartPeerAsync(system, listener);
         await peer.JoinAsync();
@@ -115,18 +119,23 @@ public sealed class ClaimVerbTests
     [Fact]
     public void The_same_value_by_two_authors_should_be_shown_as_a_contradiction()
     {
-        var claims = new ClaimsEvent("find", "coin17", ["to Bob", "to Bob"], 3, 3);
+        var claims = new ClaimsEvent("find", "coin17", ["to Bob", "to Bob"], 3, 3) { Verdict = ClaimVerdict.Contradicted };
 
-        Assert.Equal("find coin17: CONTRADICTION: \"to Bob\" by two authors, kept by 3 of 3 peers", Assert.Single(claims.ToLines()));
+        Assert.Equal("find coin17: CONTRADICTED: \"to Bob\" by two authors, kept by 3 of 3 peers", Assert.Single(claims.ToLines()));
     }
 
     [Theory]
-    [InlineData(1, 0, "nothing was claimed, 1 peer answered")]
-    [InlineData(1, 2, "unknown whether it was claimed, 1 peer answered; 2 others did not answer")]
-    [InlineData(19, 1, "nothing was claimed, 19 peers answered; 1 other did not answer")]
-    public void A_search_without_a_claim_should_say_whether_keepers_were_silent(int answers, int silent, string text)
+    [InlineData(ClaimVerdict.Unclaimed, null, 1, 0, "unclaimed: 1 peer answered")]
+    [InlineData(ClaimVerdict.Undecided, "Too few.", 1, 2, "UNDECIDED: 1 peer answered; 2 others did not answer. Too few.")]
+    [InlineData(ClaimVerdict.Unclaimed, null, 19, 1, "unclaimed: 19 peers answered; 1 other did not answer")]
+    public void A_search_without_a_claim_should_give_its_verdict(ClaimVerdict verdict, string? reason, int answers, int silent, string text)
     {
-        var result = new ClaimResult(Claim.KeyOf("coin17"), [], Keepers: 0, answers) { SilentKeepers = silent };
+        var result = new ClaimResult(Claim.KeyOf("coin17"), [], Keepers: 0, answers)
+        {
+            Verdict = verdict,
+            Reason = reason,
+            SilentKeepers = silent,
+        };
 
         Assert.Equal($"find coin17: {text}", Assert.Single(ClaimsEvent.Of("find", "coin17", result).ToLines()));
     }
@@ -134,9 +143,23 @@ public sealed class ClaimVerbTests
     [Fact]
     public void A_claim_should_say_how_many_keepers_were_silent()
     {
-        var claims = new ClaimsEvent("claim", "coin17", ["to Eve"], 1, 1) { SilentKeepers = 2 };
+        var claims = new ClaimsEvent("claim", "coin17", ["to Eve"], 1, 1) { SilentKeepers = 2, Reason = "Too few." };
 
-        Assert.Equal("claim coin17: \"to Eve\", kept by 1 of 1 peer; 2 others did not answer", Assert.Single(claims.ToLines()));
+        Assert.Equal(
+            "claim coin17: UNDECIDED: \"to Eve\", kept by 1 of 1 peer; 2 others did not answer. Too few.", Assert.Single(claims.ToLines()));
+    }
+
+    [Fact]
+    public async Task Fewer_keepers_than_the_stated_size_of_the_network_needs_should_be_undecided()
+    {
+        using var keeper = await RunningNode.StartAsync("peer", "--claims-in-memory");
+        using var config = new TemporaryFile($"hypertoken.claims.network-size = 3\n{LongTimeouts.Sockets}");
+
+        var (exitCode, output, _) = await Verb.RunAsync("find", "coin17", "--join", keeper.Address, "--config", config.Path, "--json");
+
+        using var answer = JsonDocument.Parse(output);
+        Assert.Equal((5, "undecided"), (exitCode, answer.RootElement.GetProperty("verdict").GetString()));
+        Assert.StartsWith("It takes 2 of 3 keepers", answer.RootElement.GetProperty("reason").GetString());
     }
 
     [Fact]
@@ -156,8 +179,8 @@ public sealed class ClaimVerbTests
         return peer;
     }
 
-    /// <summary>Runs a verb that prints one JSON object, and returns the values it found.</summary>
-    private static async Task<(int ExitCode, string Values)> AskAsync(params string[] arguments)
+    /// <summary>Runs a verb that prints one JSON object, and returns its verdict and the values it found.</summary>
+    private static async Task<(int ExitCode, string Verdict, string Values)> AskAsync(params string[] arguments)
     {
         using var output = new CapturedText();
         using var error = new CapturedText();
@@ -166,7 +189,8 @@ public sealed class ClaimVerbTests
         Assert.Empty(error.ToString());
         using var answer = JsonDocument.Parse(output.ToString());
         Assert.Equal(arguments[0], answer.RootElement.GetProperty("event").GetString());
-        return (exitCode, string.Join(", ", answer.RootElement.GetProperty("values").EnumerateArray().Select(value => value.GetString())));
+        var values = answer.RootElement.GetProperty("values").EnumerateArray().Select(value => value.GetString());
+        return (exitCode, answer.RootElement.GetProperty("verdict").GetString()!, string.Join(", ", values));
     }
 
     private static Task<string> RefusalOfAsync(string key, string value) =>

@@ -31,6 +31,15 @@ public sealed partial class DeploymentFileTests
     public void Each_relay_should_keep_its_rooms_on_its_volume(string path, string option, int commands) =>
         Assert.Equal(commands, LinesOf(path).Count(line => line.Contains(option, StringComparison.Ordinal)));
 
+    /// <summary>Without a file at some keeper, claiming is refused.</summary>
+    [Theory]
+    [InlineData("docker/compose.yml", "--key /data/relay.key --claims /data/claims.db", 2)]
+    [InlineData("docker/stack.yml", "--key /data/relay.key --claims /data/claims.db", 1)]
+    [InlineData("docker/kubernetes/relays.yaml", "--claims, /data/claims.db", 1)]
+    [InlineData("docker/kubernetes/peers.yaml", "--claims, /data/claims.db", 1)]
+    public void Each_node_with_a_volume_should_keep_its_claims_there(string path, string option, int commands) =>
+        Assert.Equal(commands, LinesOf(path).Count(line => line.Contains(option, StringComparison.Ordinal)));
+
     [Fact]
     public void The_advice_for_ipv6_should_move_every_listener()
     {

@@ -28,8 +28,8 @@ public sealed class EventShapeTests
         { "role", "index id role score estimatedPeers supernodes:[] primaryLeaves:[] standbyLeaves:[]" },
         { "lookup", "lookups found foundRate queries rounds failures latencyMs:{p50 p99 max} seconds" },
         { "send", "origin target bytes outcome ms" },
-        { "claim", "key values:[] keepers answers silentKeepers" },
-        { "find", "key values:[] keepers answers silentKeepers" },
+        { "claim", "key values:[] keepers answers verdict reason silentKeepers" },
+        { "find", "key values:[] keepers answers verdict silentKeepers" },
         { "kill", "killed live" },
         { "spawn", "spawned joined live seconds" },
         { "maintain", "peers pinged failed lookups queries seconds" },
@@ -44,8 +44,8 @@ public sealed class EventShapeTests
             + "regionsSkipped regionsGivenUp regionsNotServed lateAnswers announcementsDropped "
             + "handInsGivenUp routesRelayed routesRefused routesHandedOver strategyChanges lookups locates locatesRefused recordsStored "
             + "recordsRefused recordsExpired "
-            + "recordsDisplaced recordsPublished recordsRejected storesFailed claimsKept claimsRefused claimsEnded claimsDisplaced "
-            + "claimsRejected "
+            + "recordsDisplaced recordsPublished recordsRejected storesFailed claimsKept claimsRefused claimsEnded claimsDamaged "
+            + "claimsNotAccepted claimsRejected "
             + "claimQueriesRefused claimDigestsSent claimDigestsDropped claimConflicts claimConflictsUntold dialBacksDeclined "
             + "privateDialsSkipped} "
             + "links:{framesIn framesOut bytesIn bytesOut dropped queued waitingBroadcasts} frameErrors memoryMiB gcPauseSeconds"
@@ -76,7 +76,7 @@ public sealed class EventShapeTests
         new RoleEvent(0, new string('a', 64), "supernode", 0.9, 60, [], [new string('b', 64)], [new string('c', 64)]),
         new LookupEvent(1, 1, 1, 20, 2, 0, new Latency(1, 2, 3), 0.1),
         new SendEvent(new string('a', 64), new string('b', 64), 5, SendOutcome.NoRoute, 1.5),
-        new ClaimsEvent("claim", "coin17", ["to Bob"], 20, 20),
+        new ClaimsEvent("claim", "coin17", ["to Bob"], 1, 20) { Reason = "Too few." },
         new ClaimsEvent("find", "coin17", ["to Bob"], 20, 20),
         new KillEvent(3, 7),
         new SpawnEvent(3, 3, 10, 0.5),

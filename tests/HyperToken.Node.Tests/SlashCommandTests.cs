@@ -126,15 +126,19 @@ public sealed class SlashCommandTests
         Assert.Equal("good  morning".Length, answer.Bytes);
     }
 
-    [Fact]
-    public async Task A_claim_should_be_found_and_a_conflicting_claim_detected()
+    [Theory]
+    [InlineData("direct")]
+    [InlineData("pipe")]
+    public async Task A_claim_should_be_found_and_a_conflicting_claim_detected(string links)
     {
-        var (exitCode, events) = await Run.OfAsync(10, "/claim coin17 to Bob", "/find coin17", "/claim coin17 to Carol", "/find coin18");
+        var (exitCode, events) = await Run.WithAsync(
+            LongTimeouts.Lossless, links, 10, "/claim coin17 to Bob", "/find coin17", "/claim coin17 to Carol", "/find coin18");
 
         Assert.Equal(0, exitCode);
         var claims = events.OfType<ClaimsEvent>().ToArray();
         Assert.Equal(["to Bob", "to Bob", "to Carol, to Bob", ""], claims.Select(claim => string.Join(", ", claim.Values)));
         Assert.Equal([10, 10, 10, 0], claims.Select(claim => claim.Keepers));
+        Assert.Equal(["Claimed", "Claimed", "Contradicted", "Unclaimed"], claims.Select(claim => $"{claim.Verdict}"));
     }
 
     [Fact]

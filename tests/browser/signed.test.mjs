@@ -13,8 +13,8 @@ const relays = [];
 let key, author;
 
 before(async () => {
-    relays.push(await startRelay('--public-lobby'));
-    relays.push(await startRelay('--public-lobby', '--join', relays[0].ready.address));
+    relays.push(await startRelay('--claims-in-memory', '--public-lobby'));
+    relays.push(await startRelay('--claims-in-memory', '--public-lobby', '--join', relays[0].ready.address));
     key = await createKey();
     author = await authorOf(key);
 });
@@ -177,14 +177,15 @@ describe('claims', () => {
     after(() => [one, other].forEach(({ client }) => client.close()));
 
     test('two pages at two relays that spend the same coin are both told', async () => {
-        assert.deepEqual((await one.client.findClaim('coin 1')).claims, []);
+        assert.partialDeepStrictEqual(await one.client.findClaim('coin 1'), { verdict: 'unclaimed', reason: null, keepers: 0 });
         const until = new Date(Math.floor(tomorrow() / 1000) * 1000);
         const spent = await one.client.claim('coin 1', 'to Bob', until);
         const claim = { key: await keyOf('coin 1'), author, value: 'to Bob', bytes: new TextEncoder().encode('to Bob'), until };
-        assert.deepEqual(spent, { claims: [claim], keepers: 2, answers: 2, silentKeepers: 0, refusal: null, isConflict: false });
+        const counts = { keepers: 2, answers: 2, silentKeepers: 0 };
+        assert.deepEqual(spent, { verdict: 'claimed', reason: null, claims: [claim], ...counts, refusal: null, isConflict: false });
         assert.deepEqual((await other.client.findClaim('coin 1')).claims, [claim]);
 
-        assert.ok((await other.client.claim('coin 1', 'to Carol', until)).isConflict);
+        assert.partialDeepStrictEqual(await other.client.claim('coin 1', 'to Carol', until), { verdict: 'contradicted', isConflict: true });
         for (const page of [one, other]) {
             await page.until(() => page.details('contradiction').length === 1);
             const [contradiction] = page.details('contradiction');
@@ -197,7 +198,56 @@ describe('claims', () => {
 
     test('a page may ask for more at once than a relay takes', async () => {
         const found = await Promise.all(Array.from({ length: 60 }, (_, i) => one.client.findClaim(`ticket ${i}`)));
-        assert.ok(found.every(({ claims, answers }) => claims.length === 0 && answers === 2));
+        assert.ok(found.every(({ verdict, claims, answers }) => verdict === 'unclaimed' && claims.length === 0 && answers === 2));
+    });
+
+    test('bursts of claims of several pages wait their turn', async () => {
+        const pages = Array.from({ length: 6 }, () => new HyperToken(relays[0].ready.clients, { key }));
+        const results = await Promise.all(pages.flatMap((client, page) =>
+            Array.from({ length: 60 }, (_, i) => client.claim(`seat ${page} ${i}`, 'taken', tomorrow()))));
+        pages.forEach(client => client.close());
+        assert.deepEqual(new Set(results.map(({ verdict }) => verdict)), new Set(['claimed']));
+    });
+
+    test('a claim fails with the remedy while no keeper has a file', async () => {
+        const relay = await startRelay('--public-lobby');
+        const client = new HyperToken(relay.ready.clients, { key });
+        await assert.rejects(client.claim('coin 1', 'to Bob', tomorrow()), /--claims FILE.*--claims-in-memory/);
+        const { verdict, reason } = await client.findClaim('coin 1');
+        assert.equal(verdict, 'undecided');
+        assert.match(reason, /--claims FILE/);
+        client.close();
+        await relay.stop();
+    });
+
+    test('a verdict that is missing, or does not fit the claims, is undecided', async () => {
+        await one.client.claim('coin 7', 'to Bob', tomorrow());
+        const raw = await connect('?hypertoken-claims=1');
+        raw.send({ type: 'relay:find', request: 1, key: await keyOf('coin 7') });
+        const { claims } = await raw.next('relay:find');
+        raw.close();
+
+        const find = client => client.findClaim('coin 7');
+        const claim = client => client.claim('coin 7', 'to Eve', tomorrow());
+        const cases = [
+            [find, { claims: [] }, /earlier release/],
+            [find, { claims }, /earlier release/],
+            [find, { verdict: 'undecided', reason: 'Too few.', claims }, /^Too few\.$/],
+            [find, { verdict: 'unclaimed', claims }, /does not fit/],
+            [find, { verdict: 'claimed', claims: [] }, /does not fit/],
+            [find, { verdict: 'contradicted', claims }, /does not fit/],
+            [claim, { verdict: 'claimed', claims }, /does not fit/],
+            [claim, { verdict: 'unclaimed', claims: [] }, /does not fit/],
+        ];
+        for (const [ask, response, reason] of cases) {
+            const fakeRelay = await startFakeRelay({ keepers: 20, answers: 20, ...response });
+            const client = new HyperToken(fakeRelay.address, { key });
+            const result = await ask(client);
+            client.close();
+            await fakeRelay.stop();
+            assert.equal(result.verdict, 'undecided');
+            assert.match(result.reason, reason);
+        }
     });
 
     test('wrong claims are an error', async () => {
@@ -237,7 +287,8 @@ describe('claims', () => {
         await one.client.claim('coin 5', 'to Bob', tomorrow());
         const dayAfter = tomorrow() + 86_400_000;
         t.mock.method(Date, 'now', () => dayAfter);
-        assert.deepEqual((await one.client.findClaim('coin 5')).claims, []);
+        const { verdict, claims } = await one.client.findClaim('coin 5');
+        assert.deepEqual([verdict, claims], ['undecided', []]);
     });
 
     test('a page notices that its relay lies', async () => {
@@ -263,7 +314,7 @@ describe('claims', () => {
 });
 
 test('a page claims what it wanted to although its relay dies, and hears of contradictions at the next one', async () => {
-    const relay = await startRelay('--public-lobby', '--join', relays[0].ready.address);
+    const relay = await startRelay('--claims-in-memory', '--public-lobby', '--join', relays[0].ready.address);
     const page = new Page(relay.ready.clients, { key, relays: [relays[1].ready.clients] }, HyperToken);
     await page.client.ready;
     await relay.stop();

@@ -19,11 +19,12 @@ internal static class ClaimVerb
         {JoinOptions.Help}
 
         Exit code:
-          0  the claim is stored, and it is the only one for the key
+          0  claimed: a majority of the keepers stores the claim, and none knows another
           1  the network is unreachable, or did not respond (the claim may then still be stored); one line on standard error says why
           2  wrong usage; one line on standard error says what is wrong and how to fix it
-          3  contradiction: there is another claim for the key
-          4  no peer stores the claim; one line on standard error says why
+          3  contradicted: there is another claim for the key
+          4  the claim was not made, because no keeper has a file; one line on standard error says what to add
+          5  undecided: too few keepers confirm the claim, and the output says why. Some may store it, so repeat it with the same --key-file
 
         Examples:
           hypertoken claim coin17 "to Bob" --join 127.0.0.1:4100

@@ -1,5 +1,5 @@
-using System.Globalization;
 using System.Text;
+using System.Text.Json;
 using System.Text.Json.Serialization;
 using HyperToken.Node.Reporting;
 using HyperToken.Overlay.Claims;
@@ -17,6 +17,14 @@ namespace HyperToken.Node.Claims;
 internal sealed record ClaimsEvent(
     [property: JsonIgnore] string Name, string Key, IReadOnlyList<string> Values, int Keepers, int Answers) : ProgramEvent(Name)
 {
+    /// <summary>What the responses prove.</summary>
+    [JsonConverter(typeof(VerdictConverter))]
+    public ClaimVerdict Verdict { get; init; }
+
+    /// <summary>Why the verdict is undecided, or null for any other.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Reason { get; init; }
+
     /// <summary>How many keepers did not respond.</summary>
     public int SilentKeepers { get; init; }
 
@@ -27,31 +35,31 @@ internal sealed record ClaimsEvent(
     public static ClaimsEvent Of(string name, string key, ClaimResult result) =>
         new(name, key, [.. result.Claims.Select(claim => Encoding.UTF8.GetString(claim.Value.Span))], result.Keepers, result.Answers)
         {
+            Verdict = result.Verdict,
+            Reason = result.Reason,
             SilentKeepers = result.SilentKeepers,
             Refusal = result is { Keepers: 0, Refusal: { } refusal } ? ReasonOf(refusal) : null,
         };
 
     public override IEnumerable<string> ToLines()
     {
-        var silence = SilentKeepers == 0 ? "" : $"; {NumberFormatter.Count(SilentKeepers, "other")} did not answer";
-        if (Values.Count == 0)
+        var answers = NumberFormatter.Count(Answers, "peer");
+        var claims = Values switch
         {
-            // Half of a full set of keepers would know of a claim, so a straggler in a large network is no cause for doubt.
-            var isKnown = SilentKeepers == 0 || Answers >= ClaimResult.MaxKeepers / 2;
-            var verdict = isKnown ? "nothing was claimed" : "unknown whether it was claimed";
-            return [$"{Name} {Key}: {verdict}, {NumberFormatter.Count(Answers, "peer")} answered{silence}"];
-        }
-
-        var values = Values switch
-        {
-            [var only] => $"\"{only}\"",
-            [var one, var same] when one == same => $"CONTRADICTION: \"{one}\" by two authors",
-            _ => $"CONTRADICTION: {string.Join(" and ", Values.Select(value => $"\"{value}\""))}",
+            [] => $"{answers} answered",
+            [var one, var same] when one == same => $"\"{one}\" by two authors, kept by {Keepers} of {answers}",
+            _ => $"{string.Join(" and ", Values.Select(value => $"\"{value}\""))}, kept by {Keepers} of {answers}",
         };
-        var reason = Refusal is null ? "" : $": {Refusal}";
-        return [string.Create(
-            CultureInfo.InvariantCulture,
-            $"{Name} {Key}: {values}, kept by {Keepers} of {NumberFormatter.Count(Answers, "peer")}{reason}{silence}")];
+        var silence = SilentKeepers == 0 ? "" : $"; {NumberFormatter.Count(SilentKeepers, "other")} did not answer";
+        var reason = Reason is null ? "" : $". {Reason}";
+        var verdict = Verdict switch
+        {
+            ClaimVerdict.Claimed => "claimed",
+            ClaimVerdict.Unclaimed => "unclaimed",
+            ClaimVerdict.Contradicted => "CONTRADICTED",
+            _ => "UNDECIDED",
+        };
+        return [$"{Name} {Key}: {verdict}: {claims}{silence}{reason}"];
     }
 
     private static string ReasonOf(ClaimOutcome refusal) => refusal switch
@@ -60,7 +68,12 @@ internal sealed record ClaimsEvent(
         ClaimOutcome.Ended => "by their clocks, it has ended or is about to",
         ClaimOutcome.TooLongLived => "by their clocks, it ends too late",
         ClaimOutcome.Full => "they have no room for it",
-        ClaimOutcome.Busy => "its author has too many claims, or too many came at once. Try again later",
+        ClaimOutcome.Busy => "too many came at once. Try again later",
+        ClaimOutcome.Rejected => "they reject it or its author",
+        ClaimOutcome.OverShare => "this address or author has used up its share",
+        ClaimOutcome.NoFile => "none of those that answered has a file",
         _ => $"they refuse it ({refusal})",
     };
+
+    private sealed class VerdictConverter() : JsonStringEnumConverter<ClaimVerdict>(JsonNamingPolicy.CamelCase);
 }

@@ -16,23 +16,28 @@ internal sealed class ClaimsRun(TransientPeer transientPeer, EventWriter output,
     /// <param name="stop">Ends the run early.</param>
     /// <returns>An <see cref="ExitCode"/>.</returns>
     public Task<int> RunAsync(string verb, string key, Func<HyperTokenPeer, Task<ClaimResult>> request, CancellationToken stop) =>
-        transientPeer.RunAsync(async peer => Report(verb, key, await request(peer).WaitAsync(stop)), error, stop);
+        transientPeer.RunAsync(peer => ReportAsync(verb, key, request(peer).WaitAsync(stop)), error, stop);
 
-    private int Report(string verb, string key, ClaimResult result)
+    private static int ExitCodeOf(ClaimVerdict verdict) => verdict switch
     {
-        if (result.Answers == 0)
-            throw new NetworkUnavailableException("the network was joined, but no peer that keeps claims has answered.");
+        ClaimVerdict.Claimed => ExitCode.Success,
+        ClaimVerdict.Contradicted => ExitCode.Contradiction,
+        ClaimVerdict.Unclaimed => ExitCode.NoClaim,
+        _ => ExitCode.Undecided,
+    };
 
-        var claims = ClaimsEvent.Of(verb, key, result);
-        output.Report(claims);
-        if (claims.Refusal is { } reason)
-            error.WriteLine($"hypertoken: no peer keeps the claim: {reason}.");
-
-        return result switch
+    private async Task<int> ReportAsync(string verb, string key, Task<ClaimResult> request)
+    {
+        try
         {
-            { IsConflict: true } => ExitCode.Contradiction,
-            { Keepers: 0 } => ExitCode.NoClaim,
-            _ => ExitCode.Success,
-        };
+            var result = await request;
+            output.Report(ClaimsEvent.Of(verb, key, result));
+            return ExitCodeOf(result.Verdict);
+        }
+        catch (ClaimRefusedException refused)
+        {
+            await error.WriteLineAsync($"hypertoken: the claim was not made. {refused.Message}");
+            return ExitCode.NoClaim;
+        }
     }
 }

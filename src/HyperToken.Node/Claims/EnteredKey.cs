@@ -24,8 +24,8 @@ internal sealed class EnteredKey(string entered, TextWriter error)
         Combine([.. (await ForEachSpellingAsync(claim)).OrderBy(result => result.Keepers)]);
 
     /// <summary>Looks up claims under each spelling. A claim under either spelling counts.</summary>
-    public async Task<ClaimResult> FindAsync(HyperTokenPeer peer) =>
-        Combine([.. (await ForEachSpellingAsync(spelling => peer.FindClaimAsync(spelling))).OrderByDescending(result => result.Keepers)]);
+    public async Task<ClaimResult> FindAsync(Func<string, Task<ClaimResult>> find) =>
+        Combine([.. (await ForEachSpellingAsync(find)).OrderByDescending(result => result.Keepers)]);
 
     private Task<ClaimResult[]> ForEachSpellingAsync(Func<string, Task<ClaimResult>> request)
     {
@@ -41,16 +41,23 @@ internal sealed class EnteredKey(string entered, TextWriter error)
     }
 
     /// <summary>
-    /// Combines the counts of the first result with up to two distinct claims from all results. A spelling that got no response may hide a
-    /// claim, so its counts take precedence.
+    /// Two claims contradict each other even if each is the only one for its spelling. Short of that, a spelling that is undecided may
+    /// hide a claim, so it leaves the key undecided. The counts are those of the first result that has the verdict.
     /// </summary>
-    private static ClaimResult Combine(ClaimResult[] results) => results.FirstOrDefault(result => result.Answers == 0, results[0]) with
+    private static ClaimResult Combine(ClaimResult[] results)
     {
-        Claims = [.. results.SelectMany(result => result.Claims)
+        Claim[] claims = [.. results.SelectMany(result => result.Claims)
             .DistinctBy(claim => (claim.Author, Convert.ToHexString(claim.Value.Span)))
-            .Take(2)],
-        SilentKeepers = results.Max(result => result.SilentKeepers),
-    };
+            .Take(2)];
+        var deciding = FirstWith(ClaimVerdict.Contradicted)
+            ?? FirstWith(ClaimVerdict.Undecided)
+            ?? FirstWith(ClaimVerdict.Claimed)
+            ?? results[0];
+        var combined = deciding with { Claims = claims, SilentKeepers = results.Max(result => result.SilentKeepers) };
+        return combined.IsConflict ? combined with { Verdict = ClaimVerdict.Contradicted, Reason = null } : combined;
+
+        ClaimResult? FirstWith(ClaimVerdict verdict) => Array.Find(results, result => result.Verdict == verdict);
+    }
 
     /// <summary>Quotes a key with JSON escapes, which make the difference between two spellings visible.</summary>
     private static string Quote(string key) => $"\"{JsonEncodedText.Encode(key)}\"";

@@ -12,11 +12,12 @@ internal static class FindVerb
         {JoinOptions.Help}
 
         Exit code:
-          0  there is one claim for the key
+          0  claimed: a majority of the keepers stores one claim for the key, and none knows another
           1  the network is unreachable, or did not respond; one line on standard error says why
           2  wrong usage; one line on standard error says what is wrong and how to fix it
-          3  contradiction: there are two claims for the key
-          4  there is no claim for the key
+          3  contradicted: there are two claims for the key
+          4  unclaimed: a majority of the keepers knows that the key has no claim
+          5  undecided: too few keepers can tell, and the output says why. The key may have any claim
 
         Examples:
           hypertoken find coin17 --join 127.0.0.1:4100
@@ -36,7 +37,8 @@ internal static class FindVerb
             var claimKey = parsed.GetValue(key)!;
             var run = new ClaimsRun(options.ReadPeer(parsed), options.OpenOutput(parsed), error);
             using var signals = new StopSignals(cancellation);
-            return await run.RunAsync(command.Name, claimKey, new EnteredKey(claimKey, error).FindAsync, signals.Token);
+            return await run.RunAsync(
+                command.Name, claimKey, peer => new EnteredKey(claimKey, error).FindAsync(peer.FindClaimAsync), signals.Token);
         });
         command.Options.Add(new HelpOption { Action = new VerbHelp(Help) });
         return command;

@@ -12,8 +12,8 @@ internal sealed record AdminRequestSettings
 
     private static readonly string[] Queries =
     [
-        "peer", "table", "links", "roles", "stats", "log", "topics", "subscriptions", "bans", "network", "cluster", "relay", "trace",
-        "lookup",
+        "peer", "table", "links", "roles", "stats", "log", "topics", "subscriptions", "bans", "claims", "network", "cluster", "relay",
+        "trace", "lookup",
     ];
 
     /// <summary>The admin endpoint: the URL before <c>admin</c>, with a slash at the end.</summary>

@@ -13,6 +13,7 @@ internal static class InspectHelp
           log        how far each named subscription is behind, its failed messages, and the state of the log file
           topics     the subscribers on all nodes; add a topic to see only its subscribers
           bans       the peers that it has banned, and for how much longer
+          claims     how full its store of claims is; 'hypertoken claims' shows it as text
           network    all peers of the network; 'hypertoken status' shows it as a table
           trace      the way of one broadcast; 'hypertoken trace' shows it as a tree
           cluster    the members of its Akka cluster: status, roles, the leader, who is unreachable, and who has a peer

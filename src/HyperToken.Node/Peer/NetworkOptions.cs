@@ -46,6 +46,12 @@ internal sealed class NetworkOptions
     };
 
     private readonly StoreOption _claims = StoreOption.Claims("Requires --key");
+    private readonly Option<bool> _claimsInMemory = new("--claims-in-memory")
+    {
+        Description = "Take claims although no keeper has a file, so that they are lost when all their keepers stop. "
+            + "Without this or --claims on some keeper, claiming is refused",
+    };
+
     private readonly StoreOption _messageLog = StoreOption.MessageLog();
     private readonly Option<string?> _name = new("--name")
     {
@@ -86,7 +92,8 @@ internal sealed class NetworkOptions
     {
         command.Options.Add(_listen);
         _join.AddTo(command);
-        Option[] options = [_advertise, _key, _claims, _messageLog, _name, _secret, _open, .. verbOptions, _config, _json, _logJson];
+        Option[] options =
+            [_advertise, _key, _claims, _claimsInMemory, _messageLog, _name, _secret, _open, .. verbOptions, _config, _json, _logJson];
         foreach (var option in options)
             command.Options.Add(option);
 
@@ -118,6 +125,8 @@ internal sealed class NetworkOptions
             result.AddError("--leaf makes no sense with --cluster: the other nodes connect to this one");
         else if (result.GetValue(_claims) is not null)
             result.AddError("--leaf makes no sense with --claims: leaves keep none");
+        else if (result.GetValue(_claimsInMemory))
+            result.AddError("--leaf makes no sense with --claims-in-memory: leaves keep none");
         else if (!_join.IsGiven(result))
             result.AddError("--leaf needs --join ADDRESS: a leaf relies on the peers it joins through");
     }
@@ -140,6 +149,7 @@ internal sealed class NetworkOptions
         ConfigurationFactory.ParseString(
             _cluster.ToHocon(parsed, config) + _claims.ToHocon(parsed) + _messageLog.ToHocon(parsed)
             + SecretFile.ToNetworkSecretHocon(parsed.GetValue(_secret))
+            + (parsed.GetValue(_claimsInMemory) ? "hypertoken.claims.in-memory = on\n" : "")
             + (parsed.GetValue(_open) ? "hypertoken.open = on\n" : ""))
             .WithFallback(config);
 

@@ -60,6 +60,13 @@ internal sealed class ClaimRequests(ClientList clients, Func<ulong> secrets, Rel
             request.Respond(ClaimMessage.Failure(request.Type, request.Number, reason));
     }
 
+    /// <summary>Tells a client to repeat its request, because the peer has too many other calls.</summary>
+    public void OnBusy(ulong number)
+    {
+        if (Finish(number) is { } request)
+            Defer(request);
+    }
+
     /// <summary>Notifies the subscribed clients of two claims that contradict each other.</summary>
     public void ReportConflict(Claim first, Claim second)
     {
@@ -92,8 +99,7 @@ internal sealed class ClaimRequests(ClientList clients, Func<ulong> secrets, Rel
         counters.ClaimRequests++;
         if (_running.Count >= MaxRunning || !state.Admit(turn.Now))
         {
-            counters.ClaimRequestsRefused++;
-            request.Respond(ClaimMessage.Failure(request.Type, request.Number, "There are too many requests.", RetryAfter));
+            Defer(request);
             return;
         }
 
@@ -113,6 +119,12 @@ internal sealed class ClaimRequests(ClientList clients, Func<ulong> secrets, Rel
         request.Client.ClaimState!.Running++;
         if (!output.TryAskKeepers(_lastNumber, key, claim))
             OnFailure(_lastNumber, "This relay knows no claims.");
+    }
+
+    private void Defer(Request request)
+    {
+        counters.ClaimRequestsRefused++;
+        request.Respond(ClaimMessage.Failure(request.Type, request.Number, "There are too many requests.", RetryAfter));
     }
 
     private void RejectInvalid(Request request, string reason)

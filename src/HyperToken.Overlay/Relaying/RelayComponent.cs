@@ -363,6 +363,9 @@ public sealed class RelayComponent
         _claims.OnFailure(number, reason);
     }
 
+    /// <summary>Makes a client repeat a claim request for which the peer was too busy.</summary>
+    internal void ClaimsDeferred(ulong number) => _claims.OnBusy(number);
+
     /// <summary>Notifies the subscribed clients that two claims contradict each other.</summary>
     public void HearContradiction(Claim first, Claim second)
     {

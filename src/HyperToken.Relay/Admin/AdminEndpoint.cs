@@ -48,7 +48,7 @@ public sealed class AdminEndpoint : IDisposable
 
         // Earlier releases lacked these queries, so an application's query of such a name takes precedence.
         var byIsReplaceable = queries.ToLookup(
-            query => query is LogQuery or TopicsQuery or SubscriptionsQuery or LifeCycleQuery or BansQuery);
+            query => query is LogQuery or TopicsQuery or SubscriptionsQuery or LifeCycleQuery or BansQuery or ClaimsQuery);
         _queries = byIsReplaceable[false].ToDictionary(query => query.Name);
         foreach (var replaceable in byIsReplaceable[true])
             _queries.TryAdd(replaceable.Name, replaceable);
@@ -59,6 +59,12 @@ public sealed class AdminEndpoint : IDisposable
             _queries.TryAdd(DrainCommand.CommandName, new DrainCommand(lifeCycle));
         if (allowsChanges && byIsReplaceable[true].OfType<BansQuery>().FirstOrDefault() is { } bans)
             _queries.TryAdd(BanCommand.CommandName, new BanCommand(new BanEditor(bans.Peer)));
+        if (allowsChanges && byIsReplaceable[true].OfType<ClaimsQuery>().FirstOrDefault() is { } claims)
+        {
+            _queries.TryAdd(AuthorCommand.DeleteName, new AuthorCommand(claims.Peer, deletes: true));
+            _queries.TryAdd(AuthorCommand.AllowName, new AuthorCommand(claims.Peer, deletes: false));
+        }
+
         if (_queries.Values.OfType<NetworkQuery>().FirstOrDefault() is { } network)
             _queries.TryAdd(TraceQuery.QueryName, new TraceQuery(network));
 

@@ -29,6 +29,18 @@ export interface Claim {
 }
 
 export interface ClaimResult {
+    /**
+     * What the key's keepers have proved. Act on this, and not on the counts.
+     * - `unclaimed`: a majority knows that the key has no claim.
+     * - `claimed`: a majority stores the one claim in `claims`, and none knows another.
+     * - `contradicted`: the key has two claims.
+     * - `undecided`: too few could tell. The key may have any claim, and a new claim may be stored. Ask again later.
+     */
+    verdict: "unclaimed" | "claimed" | "contradicted" | "undecided";
+
+    /** A sentence that says why the verdict is `undecided`, or null for any other. */
+    reason: string | null;
+
     /** No claim, one, or two that contradict each other. */
     claims: Claim[];
 
@@ -40,7 +52,8 @@ export interface ClaimResult {
     silentKeepers: number;
 
     /** The most frequent reason for which peers rejected the claim, or null. */
-    refusal: "conflict" | "ended" | "tooLongLived" | "tooLarge" | "badSignature" | "full" | "busy" | null;
+    refusal:
+        "conflict" | "ended" | "tooLongLived" | "tooLarge" | "badSignature" | "full" | "busy" | "rejected" | "overShare" | "noFile" | null;
 
     /** Whether there are two claims. */
     isConflict: boolean;
@@ -60,6 +73,7 @@ export class HyperToken<Messages = AnyMessages, Me = any, State = Record<string,
 
     /**
      * Claims that a key has a value. If somebody claims another value for it before the claim expires, all listeners are notified.
+     * Many calls at once wait their turn. The call fails if no keeper has a file, or the relay's validator rejects the claim.
      * @param key Text or bytes of any length. The network sees only their hash, so every byte counts:
      * pass what people type as `text.trim().normalize()`.
      * @param value At most 4,096 bytes, readable for everybody.

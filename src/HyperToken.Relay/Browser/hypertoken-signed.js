@@ -100,7 +100,7 @@ export class HyperToken extends Client {
       throw new TypeError("A claim needs the key of its author.");
 
     const [hash, publicKey] = await Promise.all([keyOf(key), exportKey(author)]);
-    const claim = { key: hash, value: toBytes(value), until: Math.floor(until / 1000), publicKey };
+    const claim = { key: hash, value: toBytes(value).slice(), until: Math.floor(until / 1000), publicKey };
     if (claim.value.length > MAX_VALUE)
       throw new RangeError(`The value of a claim can have ${MAX_VALUE} bytes.`);
     if (!(claim.until >= 0))
@@ -108,7 +108,8 @@ export class HyperToken extends Client {
 
     const signature = await sign(author, await signedBytes(claim));
     const texts = { value: toBase64(claim.value), publicKey: toBase64(publicKey), signature: toBase64(signature) };
-    return this.#queryKeepers(hash, { type: "relay:claim", claim: { ...claim, ...texts } });
+    const own = { author: await authorOf(author), bytes: claim.value };
+    return this.#queryKeepers(hash, { type: "relay:claim", claim: { ...claim, ...texts } }, own);
   }
 
   async findClaim(key) {
@@ -248,10 +249,11 @@ export class HyperToken extends Client {
       .finally(() => { this.#isSubscribing = false; });
   }
 
-  async #queryKeepers(key, message) {
-    const { keepers, answers, silentKeepers = 0, refusal = null, claims } = await this.#requests.ask(message);
-    const verified = await verifyClaims(claims, key);
-    return { claims: verified, keepers, answers, silentKeepers, refusal, isConflict: verified.length > 1 };
+  async #queryKeepers(key, message, own) {
+    const response = await this.#requests.ask(message);
+    const { keepers, answers, silentKeepers = 0, refusal = null } = response;
+    const claims = await verifyClaims(response.claims, key);
+    return { ...checkVerdict(response, claims, own), claims, keepers, answers, silentKeepers, refusal, isConflict: claims.length > 1 };
   }
 
   async #receiveContradiction({ claims }) {
@@ -358,11 +360,30 @@ class Requests {
   }
 }
 
+/** Takes the relay's verdict only if it fits the verified claims. `own` is the claim that the page has made, if it has made one. */
+function checkVerdict({ verdict, reason, claims: sent }, claims, own) {
+  if (claims.length === 2)
+    return { verdict: "contradicted", reason: null };
+
+  const isClaimed = verdict === "claimed" && claims.length === 1 && (!own || statementOf(claims[0]) === statementOf(own));
+  const isUnclaimed = verdict === "unclaimed" && sent.length === 0 && !own;
+  if (isClaimed || isUnclaimed)
+    return { verdict, reason: null };
+  if (verdict === undefined)
+    return { verdict: "undecided", reason: "The relay is of an earlier release, and gives no verdict." };
+  if (verdict === "undecided")
+    return { verdict, reason: typeof reason === "string" ? reason : "The relay gives no reason." };
+
+  return { verdict: "undecided", reason: "The relay's verdict does not fit its claims, or they have ended by this device's clock." };
+}
+
+const statementOf = ({ author, bytes }) => `${author} ${bytes}`;
+
 /** Relays are untrusted, so the page verifies the claims itself. Two prove a conflict, so more are invalid. Omits expired claims. */
 async function verifyClaims(claims, key) {
   try {
     const verified = await Promise.all(claims.map(claim => verifyClaim(claim, key)));
-    const statements = new Set(verified.map(({ author, bytes }) => `${author} ${bytes}`));
+    const statements = new Set(verified.map(statementOf));
     if (verified.length <= 2 && statements.size === verified.length)
       return verified.filter(({ until }) => until > Date.now() - CLOCK_TOLERANCE);
   } catch {

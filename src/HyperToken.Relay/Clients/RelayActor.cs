@@ -194,6 +194,9 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
             case RelayOutput.ClaimRequestFailed failed:
                 _relay.ClaimsFailed(failed.Number, failed.Reason);
                 break;
+            case RelayOutput.ClaimRequestDeferred deferred:
+                _relay.ClaimsDeferred(deferred.Number);
+                break;
             case ClaimsContradicted contradicted:
                 _relay.HearContradiction(contradicted.First, contradicted.Second);
                 break;

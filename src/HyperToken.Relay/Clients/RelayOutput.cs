@@ -102,7 +102,11 @@ internal sealed class RelayOutput : IRelayOutput
             var result = await call.ConfigureAwait(false);
             _relay.Tell(new KeepersAnswered(number, result), ActorRefs.NoSender);
         }
-        catch (Exception refusal) when (refusal is ArgumentException or ClaimRefusedException or PeerBusyException)
+        catch (PeerBusyException)
+        {
+            _relay.Tell(new ClaimRequestDeferred(number), ActorRefs.NoSender);
+        }
+        catch (Exception refusal) when (refusal is ArgumentException or ClaimRefusedException)
         {
             _relay.Tell(new ClaimRequestFailed(number, refusal.Message), ActorRefs.NoSender);
         }
@@ -152,6 +156,9 @@ internal sealed class RelayOutput : IRelayOutput
 
     /// <summary>The keepers of a key were not asked, or the peer crashed before they had answered.</summary>
     internal sealed record ClaimRequestFailed(ulong Number, string Reason) : IInternalMessage;
+
+    /// <summary>The peer was too busy to ask the keepers of a key.</summary>
+    internal sealed record ClaimRequestDeferred(ulong Number) : IInternalMessage;
 
     internal sealed record LookupCompleted(PeerId Target, IReadOnlyList<Contact> Closest) : IInternalMessage;
 }

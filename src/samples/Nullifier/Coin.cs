@@ -1,27 +1,31 @@
-using System.Security.Cryptography;
 using System.Text;
 using HyperToken;
+using HyperToken.Overlay.Broadcast;
+using HyperToken.Overlay.Claims;
 using HyperToken.Overlay.Identity;
 
 namespace Nullifier;
 
-/// <summary>A coin that can be spent once. To spend it, the owner claims a key called its nullifier.</summary>
-internal sealed class Coin
+/// <summary>A coin that can be spent once. To spend it, its owner claims its serial number, with the mint's seal and the payee.</summary>
+internal sealed record Coin(string Serial, DateTimeOffset Until, byte[] Seal)
 {
-    /// <summary>How long a claim must last. Claims expire after at most 366 days, so shops must not accept older coins.</summary>
-    public static readonly TimeSpan Lifetime = TimeSpan.FromDays(365);
+    private const int SealLength = 64;
 
-    /// <summary>The hash of a secret, so nobody else can claim it before the coin is spent.</summary>
-    private readonly byte[] _nullifier = SHA256.HashData(RandomNumberGenerator.GetBytes(32));
+    public static Coin Mint(KeyPair mint, string serial, PeerId owner, DateTimeOffset until) =>
+        new(serial, until, mint.Sign(Sealed(Claim.KeyOf(serial), owner, until)));
 
-    /// <summary>Spends the coin, or tries to do so again.</summary>
-    /// <param name="owner">Signs the claim, so two claims for a coin prove who has cheated.</param>
-    /// <param name="payee">The name of the shop that gets the coin.</param>
-    /// <param name="peer">Any peer of the network.</param>
-    /// <returns>The nullifier, for the shop.</returns>
-    public async Task<byte[]> SpendAsync(KeyPair owner, string payee, HyperTokenPeer peer)
-    {
-        await peer.ClaimAsync(_nullifier, Encoding.UTF8.GetBytes(payee), DateTimeOffset.UtcNow + Lifetime, owner);
-        return _nullifier;
-    }
+    /// <summary>Peers store a claim only if the mint has sealed this coin for its author. So nobody else can spend or spoil it.</summary>
+    public static MessageVerdict Validate(Claim claim, ReadOnlySpan<byte> mintKey) => claim.Value.Length > SealLength
+        && KeyPair.Verify(mintKey, Sealed(claim.Key, claim.Author, claim.Until), claim.Value.Span[..SealLength])
+            ? MessageVerdict.Accept
+            : MessageVerdict.Reject("not minted for this owner");
+
+    public static string PayeeOf(Claim claim) => Encoding.UTF8.GetString(claim.Value.Span[SealLength..]);
+
+    public Task<ClaimResult> SpendAsync(KeyPair owner, string payee, HyperTokenPeer peer) =>
+        peer.ClaimAsync(Serial, (byte[])[.. Seal, .. Encoding.UTF8.GetBytes(payee)], Until, owner);
+
+    /// <summary>The seal covers the expiry, or the owner could claim for a minute, and then spend the coin again.</summary>
+    private static byte[] Sealed(PeerId key, PeerId owner, DateTimeOffset until) =>
+        Encoding.UTF8.GetBytes($"coin {key} {owner} {until.ToUnixTimeSeconds()}");
 }

@@ -16,7 +16,7 @@ internal sealed class Islands : IAsyncDisposable
     private const string Config = """
         akka { loglevel = OFF, stdout-loglevel = OFF, actor.provider = cluster }
         akka.remote.dot-netty.tcp { hostname = 127.0.0.1, port = 0, applied-adapters = [trttl] }
-        hypertoken { link.keep-alive = 2 s, kademlia.probe-interval = 1 s }
+        hypertoken { link.keep-alive = 2 s, kademlia.probe-interval = 1 s, claims { in-memory = on, network-size = 4 } }
         """;
 
     private readonly ActorSystem[] _nodes = [.. Enumerable.Range(0, 4).Select(_ => ActorSystem.Create("islands", Config))];
@@ -24,12 +24,12 @@ internal sealed class Islands : IAsyncDisposable
     /// <summary>The peers: two in the north, then two in the south.</summary>
     public HyperTokenPeer[] Peers { get; private set; } = [];
 
-    public async Task ConnectAsync()
+    public async Task ConnectAsync(ClusterPeerOptions options)
     {
         foreach (var node in _nodes)
         {
             await Cluster.Get(node).JoinAsync(Cluster.Get(_nodes[0]).SelfAddress);
-            Peers = [.. Peers, (await ClusterPeer.StartAsync(node)).Peer];
+            Peers = [.. Peers, (await ClusterPeer.StartAsync(node, options)).Peer];
         }
 
         await WaitForLinksAsync(links => links >= 3);

@@ -2,6 +2,7 @@ using System.Text;
 using Akka.Actor;
 using HyperToken.Bootstrap;
 using HyperToken.Node.CommandLine;
+using HyperToken.Overlay.Claims;
 
 namespace HyperToken.Node.Tests.ReleasedData;
 
@@ -64,8 +65,8 @@ public sealed class ReleasedPeerFileTests
             var peer = await system.HyperToken().StartPeerAsync(new PeerOptions { Keys = keys, Address = "ws://127.0.0.1:4100/overlay" });
             await peer.JoinAsync([]);
 
-            Assert.Equal(["to Bob"], await ValuesOfAsync(peer, "coin 1"));
-            Assert.Equal(["to Bob", "to Carol"], await ValuesOfAsync(peer, "coin 2"));
+            Assert.Equal(["to Bob"], await ValuesOfAsync(peer, "coin 1", ClaimVerdict.Claimed));
+            Assert.Equal(["to Bob", "to Carol"], await ValuesOfAsync(peer, "coin 2", ClaimVerdict.Contradicted));
         }
         finally
         {
@@ -73,9 +74,10 @@ public sealed class ReleasedPeerFileTests
         }
     }
 
-    private static async Task<IEnumerable<string>> ValuesOfAsync(HyperTokenPeer peer, string key)
+    private static async Task<IEnumerable<string>> ValuesOfAsync(HyperTokenPeer peer, string key, ClaimVerdict verdict)
     {
         var found = await peer.FindClaimAsync(key);
+        Assert.Equal((verdict, null), (found.Verdict, found.Reason));
         Assert.All(found.Claims, claim => Assert.True(claim.Verify()));
         Assert.All(found.Claims, claim => Assert.Equal(new DateTime(2127, 10, 11), claim.Until.Date));
         return found.Claims.Select(claim => Encoding.UTF8.GetString(claim.Value.Span)).Order();

@@ -30,12 +30,15 @@ public sealed class ClaimRequestTests : IDisposable
         client.SendToRelay($$"""{"type":"relay:claim","request":7,"claim":{{Json(claim)}}}""");
         var (number, key, asked) = Assert.Single(_relay.AskedKeepers);
         _relay.Component.ClaimsAnswered(
-            number, new ClaimResult(Coin, [claim], Keepers: 19, Answers: 20) { Refusal = ClaimOutcome.TooLongLived });
+            number, new ClaimResult(Coin, [claim], Keepers: 9, Answers: 20) { Reason = "Too few.", Refusal = ClaimOutcome.TooLongLived });
 
         Assert.Equal((Coin, Json(claim)), (key, Json(asked!)));
         Assert.Equal(
-            [$$"""{"type":"relay:claim","request":7,"keepers":19,"answers":20,"refusal":"tooLongLived","claims":[{{Json(claim)}}]}"""],
-            client.Take());
+            """{"type":"relay:claim","request":7,"verdict":"undecided","reason":"Too few.","keepers":9,"answers":20,"""
+            + $$"""
+                "refusal":"tooLongLived","claims":[{{Json(claim)}}]}
+                """,
+            Assert.Single(client.Take()));
     }
 
     [Fact]
@@ -46,13 +49,26 @@ public sealed class ClaimRequestTests : IDisposable
 
         client.SendToRelay($$"""{"type":"relay:find","request":1.5,"key":"{{Coin}}"}""");
         var (number, key, asked) = Assert.Single(_relay.AskedKeepers);
-        _relay.Component.ClaimsAnswered(number, new ClaimResult(Coin, claims, 20, 20));
-        _relay.Component.ClaimsAnswered(number, new ClaimResult(Coin, claims, 20, 20));
+        var result = new ClaimResult(Coin, claims, 20, 20) { Verdict = ClaimVerdict.Contradicted };
+        _relay.Component.ClaimsAnswered(number, result);
+        _relay.Component.ClaimsAnswered(number, result);
 
         Assert.Equal((Coin, null), (key, asked));
         Assert.Equal(
-            [$$"""{"type":"relay:find","request":1.5,"keepers":20,"answers":20,"claims":[{{Json(claims[0])}},{{Json(claims[1])}}]}"""],
-            client.Take());
+            """{"type":"relay:find","request":1.5,"verdict":"contradicted","keepers":20,"answers":20,"claims":"""
+            + $$"""[{{Json(claims[0])}},{{Json(claims[1])}}]}""",
+            Assert.Single(client.Take()));
+    }
+
+    [Fact]
+    public void A_client_is_told_to_ask_again_if_the_peer_is_busy()
+    {
+        var client = Connect();
+        Find(client);
+
+        _relay.Component.ClaimsDeferred(Assert.Single(_relay.AskedKeepers).Number);
+
+        Assert.Equal(["""{"type":"relay:find","request":1,"error":"There are too many requests.","retryAfter":1000}"""], client.Take());
     }
 
     [Fact]

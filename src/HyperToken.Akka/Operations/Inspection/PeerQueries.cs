@@ -28,6 +28,7 @@ public static class PeerQueries
             new SubscriptionsQuery(peer),
             new LifeCycleQuery(peer),
             new BansQuery(peer),
+            new ClaimsQuery(peer),
         ];
     }
 

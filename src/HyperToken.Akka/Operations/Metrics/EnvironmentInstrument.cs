@@ -45,6 +45,14 @@ internal sealed record EnvironmentInstrument(
             "{failure}",
             "Failed reads and writes of the claim file. Not reported without a claim file.",
             health => health.ClaimFile is { } file ? [file.FailureCount] : []),
+        new(InstrumentKind.Gauge, "hypertoken.claim.store.keys", "{key}", "Keys for which this peer stores claims.",
+            health => health.Report.Claims is { } claims ? [claims.Keys] : []),
+        new(
+            InstrumentKind.Gauge,
+            "hypertoken.claim.store.fill",
+            "1",
+            "The part of its store of claims that is in use, by its limits and its disk. From 1 on, it refuses new claims.",
+            health => health.Report.Claims is { } claims ? [claims.Room == 0 ? Math.Max(1, claims.Fill) : claims.Fill] : []),
         new(
             InstrumentKind.Gauge,
             "hypertoken.certificate.remaining",

@@ -44,6 +44,7 @@ internal sealed class FindCommand : ISlashCommand
         if (argument.Length == 0 || argument.Contains(' '))
             throw new SlashCommandException("name a key, as in /find coin17");
 
-        return ClaimsEvent.Of("find", argument, await new EnteredKey(argument, Console.Error).FindAsync(context.Network.RandomPeer().Peer));
+        var peer = context.Network.RandomPeer().Peer;
+        return ClaimsEvent.Of("find", argument, await new EnteredKey(argument, Console.Error).FindAsync(peer.FindClaimAsync));
     }
 }

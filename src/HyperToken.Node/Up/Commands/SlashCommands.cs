@@ -58,7 +58,8 @@ internal sealed class SlashCommands(SlashContext context)
         {
             return new ErrorEvent($"{name}: {wrong.Message}");
         }
-        catch (Exception failure) when (failure is AskTimeoutException or ArgumentException or PeerUnavailableException)
+        catch (Exception failure)
+            when (failure is AskTimeoutException or ArgumentException or PeerUnavailableException or ClaimRefusedException)
         {
             return new ErrorEvent($"{name} failed: {failure.Message}");
         }

@@ -45,6 +45,14 @@ internal static class ClaimMessage
     public static ServerMessage Response(string type, double requestNumber, ClaimResult result)
     {
         var writer = Begin(type, requestNumber);
+        writer.Raw(",\"verdict\":"u8);
+        writer.String(JsonNamingPolicy.CamelCase.ConvertName(result.Verdict.ToString()));
+        if (result.Reason is { } reason)
+        {
+            writer.Raw(",\"reason\":"u8);
+            writer.String(reason);
+        }
+
         writer.Raw(",\"keepers\":"u8);
         writer.Number(result.Keepers);
         writer.Raw(",\"answers\":"u8);
