@@ -75,7 +75,7 @@ public sealed class ChangeTests
         await pbm.StartPeersAsync(2);
 
         Assert.StartsWith("stage  drained\n", await pbm.TypeAsync("hypertoken drain -p 01"));
-        Assert.StartsWith("stage  ready\n", await pbm.TypeAsync("hypertoken undo-drain -p 01"));
+        Assert.Matches("^stage +ready\n", await pbm.TypeAsync("hypertoken undo-drain -p 01"));
     }
 
     [Theory]

@@ -51,7 +51,7 @@ internal static class Usage
               groups [OPTIONS]           a group of four processes: its rate beside JetStream, and how busy it keeps its members
               catch-up                   a node comes back to a million messages: its time and memory, and the latency of the others
               backlog [ORDERS]           a group works off a durable topic in three files: time and memory (ORDERS: ten million)
-              claims [ROUNDS]            claims and finds a second at three keepers, beside @libp2p/kad-dht (ROUNDS: {ClaimsRun.DefaultRounds})
+              claims [ROUNDS]            claims and finds a second, beside @libp2p/kad-dht (ROUNDS: {ClaimsRun.DefaultRounds})
               keeper [CLAIMS]            a keeper with a large file: its start and its memory (CLAIMS: {KeeperRun.DefaultClaims})
               crowded [CLIENTS]          the memory of a relay while clients join and leave at once (CLIENTS: {CrowdedRun.DefaultClients})
 

@@ -12,7 +12,10 @@ public sealed class ClaimStoreVerbTests
     public async Task An_operator_should_see_a_flood_and_delete_it_until_the_author_is_allowed_again()
     {
         using var folder = new TemporaryFolder();
-        using var config = new TemporaryFile($"hypertoken.claims.max-keys = 3\n{LongTimeouts.Sockets}");
+
+        // Only in a private network may one address fill a whole keeper.
+        using var config = new TemporaryFile(
+            $"hypertoken {{ claims.max-keys = 3, network-secret = the-secret-of-this-test }}\n{LongTimeouts.Sockets}");
         string[] command = ["peer", "--key", PathOf("peer.key"), "--claims", PathOf("claims.db"), "--config", config.Path];
         using var flooder = KeyFile.LoadOrCreate(PathOf("flooder.key"));
         using (var keeper = await RunningNode.StartAsync(command))

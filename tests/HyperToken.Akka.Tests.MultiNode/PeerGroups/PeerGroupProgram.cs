@@ -31,7 +31,8 @@ internal sealed class PeerGroupProgram
     /// <param name="settings">HOCON.</param>
     public static async Task<int> RunAsync(string host, int count, string bootstrap, string settings)
     {
-        using var system = ActorSystem.Create("peers", $"{settings}\nakka.loglevel = WARNING\nhypertoken { open = on, claims.in-memory = on }");
+        using var system = ActorSystem.Create(
+            "peers", $"{settings}\nakka.loglevel = WARNING\nhypertoken {{ open = on, claims.in-memory = on }}");
         var program = new PeerGroupProgram();
         for (var i = 0; i < count; i++)
         {

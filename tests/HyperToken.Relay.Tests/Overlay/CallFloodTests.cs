@@ -99,10 +99,11 @@ public sealed class CallFloodTests : IAsyncLifetime
     {
         var until = DateTimeOffset.UtcNow.AddHours(1);
 
-        await AllAsync(
+        var results = await AllAsync(
             10_000, number => number % 2 == 0 ? Peer.ClaimAsync($"{number}", new byte[4096], until) : Peer.FindClaimAsync($"{number}"));
 
         await AssertNoLinkHasClosedAsync();
+        Assert.Equal(["Claimed", "Unclaimed"], results.Select(result => result.Reason ?? $"{result.Verdict}").Distinct());
     }
 
     [Fact]
@@ -202,7 +203,7 @@ public sealed class CallFloodTests : IAsyncLifetime
     public async Task InitializeAsync()
     {
         _caller = await StartAsync(RecordedLog.Config);
-        _target = await StartAsync();
+        _target = await StartAsync("hypertoken.claims.in-memory = on");
         await _caller.JoinAsync(_target);
     }
 

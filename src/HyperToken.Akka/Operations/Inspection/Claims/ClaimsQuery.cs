@@ -9,7 +9,7 @@ internal sealed class ClaimsQuery(HyperTokenPeer peer) : IInspectionQuery
 
     private const int ShownAuthors = 10;
 
-    /// <summary>Counting the authors reads the whole store, and needs no token. One count at a time leaves the disk to the claims.</summary>
+    /// <summary>Counting the authors reads the whole store, and needs no token. So only one count runs at a time.</summary>
     private readonly SemaphoreSlim _turn = new(1);
 
     public HyperTokenPeer Peer => peer;
