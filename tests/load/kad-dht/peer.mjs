@@ -5,7 +5,6 @@ import { createInterface } from 'node:readline';
 import { setTimeout as delay } from 'node:timers/promises';
 import { identify } from '@libp2p/identify';
 import { kadDHT, passthroughMapper } from '@libp2p/kad-dht';
-import { noise } from '@libp2p/noise';
 import { ping } from '@libp2p/ping';
 import { tcp } from '@libp2p/tcp';
 import { tls } from '@libp2p/tls';
@@ -35,7 +34,9 @@ const node = await createLibp2p({
     datastore,
     addresses: { listen: role === 'author' ? [] : ['/ip4/127.0.0.1/tcp/0'] },
     transports: [tcp()],
-    connectionEncrypters: [process.env.TLS ? tls() : noise()],
+
+    // Its other choice, Noise, takes more CPU time for each call.
+    connectionEncrypters: [tls()],
     streamMuxers: [yamux({ maxEarlyStreams: MAX_STREAMS })],
     services: {
         identify: identify(),
