@@ -153,7 +153,7 @@ public sealed class PeerComponent
     internal ClaimExchange? Claims => _features.ClaimsIfStarted;
 
     /// <summary>The number of messages that wait for the validator.</summary>
-    internal int HeldBackCount => _features.Broadcasts.Receiver.Filter?.Count ?? 0;
+    internal int HeldBackCount => (_features.Broadcasts.Receiver.Filter?.Count ?? 0) + (_features.DirectRouter.Filter?.Count ?? 0);
 
     /// <summary>The peer's own messages that no other peer has acknowledged.</summary>
     internal UnconfirmedMessages Unconfirmed => _features.Broadcasts.Congestion.Unconfirmed;
@@ -206,6 +206,7 @@ public sealed class PeerComponent
         var turn = _features.BeginTurn(now, output);
         _features.Repair.OnStarted(now);
         _features.DialFilter?.BootstrapPeers = seeds;
+        _membership.CompareSeeds(seeds, turn);
 
         // With the automatic strategy, a peer starts as a server (a peer that is in routing tables) and may have become a leaf since.
         var isServer = !_features.Strategy.StartsAsLeaf && !_neighbours.IsLeaf;
@@ -336,8 +337,8 @@ public sealed class PeerComponent
         where TResult : class =>
         _features.Claims.Store.Run(work, (result, _) => then(result), _features.BeginTurn(now, output));
 
-    /// <summary>Holds the application's broadcasts back from now on, until the host has answered <see cref="ValidationWanted"/>.</summary>
-    internal void UseValidator() => _features.Filter.HasValidator = true;
+    /// <summary>Holds the application's messages back from now on, until the host has answered <see cref="ValidationWanted"/>.</summary>
+    internal void UseValidator() => _features.UseValidator();
 
     /// <summary>Drops the broadcasts of these peers from now on, in place of those that were banned before.</summary>
     internal void UseBans(BanList bans) => _features.Filter.Offenders.Bans = bans;

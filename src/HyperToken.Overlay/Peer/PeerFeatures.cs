@@ -22,6 +22,7 @@ internal sealed class PeerFeatures
     private readonly PeerSettings _settings;
     private readonly LookupStarter _lookups;
     private readonly Contact _self;
+    private readonly SeenCache _seen;
 
     // These start on first use, because most simulated peers never need them.
     private ChunkSender? _directSender;
@@ -32,6 +33,7 @@ internal sealed class PeerFeatures
 
     // The cached deadline, or null if it may have changed. Pings and lookups, the bulk of a quiet network's frames, leave it valid.
     private Instant? _deadline;
+    private Instant _latestTurn;
 
     public PeerFeatures(
         Contact self,
@@ -50,6 +52,7 @@ internal sealed class PeerFeatures
         _settings = settings;
         _neighbours = neighbours;
         _lookups = lookups;
+        _seen = seen;
         _signer = authentication.Signer;
         AbsentKeepers = new AbsentKeepers(self.Id);
 
@@ -167,7 +170,11 @@ internal sealed class PeerFeatures
     /// <summary>
     /// Begins a turn without invalidating the cached deadline. The turn's output holds back this peer's messages until they are signed.
     /// </summary>
-    public Turn BeginTurnKeepingDeadline(Instant now, IPeerOutput output) => new(_neighbours, now, _signer?.WrapOutput(output) ?? output);
+    public Turn BeginTurnKeepingDeadline(Instant now, IPeerOutput output)
+    {
+        _latestTurn = now;
+        return new Turn(_neighbours, now, _signer?.WrapOutput(output) ?? output);
+    }
 
     /// <summary>Returns the feature that handles a frame, or null. The first frame about claims starts <see cref="Claims"/>.</summary>
     public IPeerFeature? FeatureOf(Frame frame) => frame switch
@@ -213,6 +220,20 @@ internal sealed class PeerFeatures
             feature.Advance(turn);
 
         Broadcasts.ReportDistrusted(turn);
+    }
+
+    /// <inheritdoc cref="PeerComponent.UseValidator"/>
+    public void UseValidator()
+    {
+        Filter.HasValidator = true;
+        DirectRouter.Filter ??= Start(new DirectFilter(_settings.Broadcast, _seen, _lookups.Counters));
+    }
+
+    /// <inheritdoc cref="LocatePublisher.OnNetworksMerging"/>
+    public void OnNetworksMerging(Instant now)
+    {
+        _deadline = null;
+        Records.OnNetworksMerging(now);
     }
 
     /// <summary>Schedules digests for a broadcast of another peer, even a repaired one: other peers may still lack it too.</summary>
@@ -267,6 +288,7 @@ internal sealed class PeerFeatures
         foreach (var feature in _features)
             earliest = Instant.Min(earliest, feature.NextDeadline);
 
-        return earliest;
+        // A simulation takes the deadline for the time of the next turn, so what is overdue must not turn its clock back.
+        return Instant.Max(earliest, _latestTurn);
     }
 }

@@ -178,6 +178,9 @@ public sealed record LookupRequested(
     /// peer's own neighbourhood, which it mostly knows already.
     /// </summary>
     internal int? RoutineWanted { get; init; }
+
+    /// <summary>Whether the leaves among the seeds are queried too. They then appear in the result.</summary>
+    internal bool BeginsAtLeaves { get; init; }
 }
 
 /// <summary>A lookup has ended.</summary>
@@ -391,4 +394,13 @@ public enum SendOutcome
 
     /// <summary>The target has refused the message, because it exceeds the target's <c>hypertoken.broadcast.max-payload</c>.</summary>
     TooLong = 4,
+
+    /// <summary>The target's validator has rejected the message, so it was not delivered.</summary>
+    Rejected = 5,
+
+    /// <summary>
+    /// The message was not delivered, because the target's validator has ignored it, has failed, or was too slow or too busy. It is safe to
+    /// send it again.
+    /// </summary>
+    Undecided = 6,
 }
