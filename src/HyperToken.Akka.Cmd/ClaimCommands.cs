@@ -18,8 +18,12 @@ internal static class ClaimCommands
         new("allow-claims", "Makes this keeper take an author's claims again.", [Author, peer], AllowAsync) { IsRestricted = true },
     ];
 
-    private static async Task<object> ShowAsync(CommandInvocation invocation) =>
-        (await new ClaimsQuery(invocation.Peer).ReadAsync(CancellationToken.None).ConfigureAwait(false)).ToLines();
+    private static async Task<object> ShowAsync(CommandInvocation invocation)
+    {
+        var query = new ClaimsQuery(invocation.Peer);
+        var store = await query.ReadAsync(Timeout.InfiniteTimeSpan, CancellationToken.None).ConfigureAwait(false);
+        return store.ToLines();
+    }
 
     private static async Task<object> DeleteAsync(CommandInvocation invocation) =>
         (await AuthorChange.DeleteAsync(invocation.Peer, invocation.ValueOf(Author.Switch)).ConfigureAwait(false)).ToLines();

@@ -1,6 +1,7 @@
 using System.Net;
 using Akka.Actor;
 using HyperToken.Inspection;
+using HyperToken.Operations;
 using HyperToken.Overlay.Identity;
 using HyperToken.Relay.Admin;
 
@@ -42,6 +43,18 @@ public sealed class AuthorCommandTests : IAsyncLifetime
         var text = await metrics.Content.ReadAsStringAsync();
         Assert.Matches($"hypertoken_claim_store_keys.*{_peer.Id.ShortId}.* 1\n", text);
         Assert.Matches($"hypertoken_claim_store_fill_ratio.*{_peer.Id.ShortId}.* 0.25\n", text);
+    }
+
+    [Fact]
+    public async Task A_count_of_the_authors_that_outlasts_its_request_should_serve_a_later_one()
+    {
+        var query = new ClaimsQuery(_peer);
+        ClaimStoreView? store = null;
+
+        await Poll.UntilAsync(
+            async () => (store = await query.ReadAsync(TimeSpan.Zero, CancellationToken.None)).LargestAuthors is not null, "it has ended");
+
+        Assert.Equal([new AuthorView($"{_author.Id}", 1)], store!.LargestAuthors);
     }
 
     [Theory]

@@ -22,8 +22,8 @@ internal sealed record ClaimStoreView(string Id, long Keys, long Bytes, long Cap
     /// <summary>Whether it has the claims of its neighbours, so that it counts in verdicts.</summary>
     public bool HasCaughtUp { get; init; }
 
-    /// <summary>The authors with the most claims here, the largest first.</summary>
-    public IReadOnlyList<AuthorView> LargestAuthors { get; init; } = [];
+    /// <summary>The authors with the most claims here, the largest first; null while they are being counted.</summary>
+    public IReadOnlyList<AuthorView>? LargestAuthors { get; init; }
 
     /// <summary>The ids of the authors whose claims an operator has deleted here.</summary>
     public IReadOnlyList<string> RefusedAuthors { get; init; } = [];
@@ -38,9 +38,11 @@ internal sealed record ClaimStoreView(string Id, long Keys, long Bytes, long Cap
             : HasCaughtUp ? "It has caught up with its neighbours, and counts in verdicts."
             : "It has not caught up with its neighbours, and does not count in verdicts.";
 
-        if (LargestAuthors is not [])
+        if (LargestAuthors is null)
+            yield return "It is still counting its authors. Ask again in a minute.";
+        else if (LargestAuthors is not [])
             yield return "largest authors, and their claims:";
-        foreach (var (author, claims) in LargestAuthors)
+        foreach (var (author, claims) in LargestAuthors ?? [])
             yield return Invariant($"  {author} {claims,11:#,0}");
 
         if (RefusedAuthors is not [])

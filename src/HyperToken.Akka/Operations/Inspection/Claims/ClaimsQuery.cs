@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using HyperToken.Inspection;
 
 namespace HyperToken.Operations;
@@ -9,8 +10,15 @@ internal sealed class ClaimsQuery(HyperTokenPeer peer) : IInspectionQuery
 
     private const int ShownAuthors = 10;
 
-    /// <summary>Counting the authors reads the whole store, and needs no token. So only one count runs at a time.</summary>
-    private readonly SemaphoreSlim _turn = new(1);
+    /// <summary>The admin endpoint gives up after 30 s, and counting the authors of a full file can take longer.</summary>
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
+
+    private static readonly TimeSpan MaxAgeOfCount = TimeSpan.FromMinutes(2);
+
+    private readonly Lock _lock = new();
+
+    /// <summary>The count that nobody has been given yet. It reads the whole store and needs no token, so callers share it.</summary>
+    private Task<(AuthorView[] Authors, long EndedAt)>? _count;
 
     public HyperTokenPeer Peer => peer;
 
@@ -19,12 +27,14 @@ internal sealed class ClaimsQuery(HyperTokenPeer peer) : IInspectionQuery
     public string Does => "how full its store of claims is, and who has filled it";
 
     public async Task<object> AnswerAsync(string argument, CancellationToken stop) => argument.Length == 0
-        ? await ReadAsync(stop).ConfigureAwait(false)
+        ? await ReadAsync(Patience, stop).ConfigureAwait(false)
         : throw new InspectionException($"'{Name}' takes no argument, but '{argument}' was given.");
 
-    public async Task<ClaimStoreView> ReadAsync(CancellationToken stop)
+    /// <param name="patience">How long to wait for the count of the authors. If it takes longer, a later call gets its result.</param>
+    /// <param name="stop">Ends the wait.</param>
+    public async Task<ClaimStoreView> ReadAsync(TimeSpan patience, CancellationToken stop)
     {
-        var largest = await CountAuthorsAsync(stop).ConfigureAwait(false);
+        var largest = await WaitForCountAsync(patience, stop).ConfigureAwait(false);
         var refused = await peer.Claims.ListBannedAsync().ConfigureAwait(false);
         var report = await peer.InspectAsync().ConfigureAwait(false);
         var store = report.Claims ?? throw new InspectionException("The peer is still reading its claims. Ask again.");
@@ -39,17 +49,30 @@ internal sealed class ClaimsQuery(HyperTokenPeer peer) : IInspectionQuery
         };
     }
 
-    private async Task<AuthorView[]> CountAuthorsAsync(CancellationToken stop)
+    /// <summary>Returns null if the count is still running.</summary>
+    private async Task<AuthorView[]?> WaitForCountAsync(TimeSpan patience, CancellationToken stop)
     {
-        await _turn.WaitAsync(stop).ConfigureAwait(false);
-        try
+        Task<(AuthorView[] Authors, long EndedAt)> count;
+        lock (_lock)
         {
-            var largest = await peer.Claims.FindLargestAuthorsAsync(ShownAuthors).ConfigureAwait(false);
-            return [.. largest.Select(each => new AuthorView(each.Author.ToString(), each.Claims))];
+            var isUsable = _count is { IsCompleted: false }
+                || (_count is { IsCompletedSuccessfully: true } && Stopwatch.GetElapsedTime(_count.Result.EndedAt) < MaxAgeOfCount);
+            count = _count = isUsable ? _count! : CountAsync();
         }
-        finally
-        {
-            _turn.Release();
-        }
+
+        await ((Task)count).WaitAsync(patience, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (!count.IsCompleted)
+            return null;
+
+        lock (_lock)
+            _count = _count == count ? null : _count;
+
+        return (await count.ConfigureAwait(false)).Authors;
+    }
+
+    private async Task<(AuthorView[] Authors, long EndedAt)> CountAsync()
+    {
+        var largest = await peer.Claims.FindLargestAuthorsAsync(ShownAuthors).ConfigureAwait(false);
+        return ([.. largest.Select(each => new AuthorView(each.Author.ToString(), each.Claims))], Stopwatch.GetTimestamp());
     }
 }
