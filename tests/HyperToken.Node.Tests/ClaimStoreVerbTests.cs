@@ -1,5 +1,4 @@
 using System.Text.Json;
-using HyperToken.Bootstrap;
 using HyperToken.Node.Tests.Simulate;
 
 namespace HyperToken.Node.Tests;

@@ -1,5 +1,4 @@
 using Akka.Actor;
-using HyperToken.Bootstrap;
 using HyperToken.Overlay.Claims;
 using HyperToken.Overlay.Identity;
 
