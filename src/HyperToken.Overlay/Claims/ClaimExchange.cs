@@ -81,6 +81,14 @@ internal sealed class ClaimExchange : IPeerFeature
     /// <inheritdoc cref="KeeperUpkeep.Begin"/>
     public void CatchUp(Turn turn) => _upkeep.Begin(turn);
 
+    /// <summary>Runs an operator's work on the store. The keeper also prepares to vote, so that the operator sees whether it can.</summary>
+    public void UseStore<TResult>(Func<ClaimStore, TResult> work, Action<TResult?> then, Turn turn)
+        where TResult : class
+    {
+        _upkeep.OnAsked(turn);
+        Store.Run(work, (result, _) => then(result), turn);
+    }
+
     /// <summary>A draining peer takes no further claims, and hands over those that it has.</summary>
     public void SetDraining(bool isDraining, Turn turn)
     {

@@ -332,10 +332,10 @@ public sealed class PeerComponent
     /// <summary>Call this before the peer gets any input.</summary>
     internal void HostClaims(ClaimHosting hosting) => _features.HostClaims(hosting);
 
-    /// <inheritdoc cref="StoreQueue.Run"/>
+    /// <inheritdoc cref="ClaimExchange.UseStore"/>
     internal void UseClaimStore<TResult>(Func<ClaimStore, TResult> work, Action<TResult?> then, Instant now, IPeerOutput output)
         where TResult : class =>
-        _features.Claims.Store.Run(work, (result, _) => then(result), _features.BeginTurn(now, output));
+        _features.Claims.UseStore(work, then, _features.BeginTurn(now, output));
 
     /// <summary>Holds the application's messages back from now on, until the host has answered <see cref="ValidationWanted"/>.</summary>
     internal void UseValidator() => _features.UseValidator();

@@ -11,7 +11,10 @@ public sealed class PeerQueriesTests : LiveTestKit
         var queries = PeerQueries.Of(await StartPeerAsync(0));
 
         Assert.Equal(
-            ["peer", "table", "links", "roles", "stats", "lookup ID", "log", "topics [TOPIC]", "subscriptions", "lifecycle", "bans"],
+            [
+                "peer", "table", "links", "roles", "stats", "lookup ID", "log", "topics [TOPIC]", "subscriptions", "lifecycle", "bans",
+                "claims",
+            ],
             queries.Select(query => $"{query.Name} {query.Argument}".TrimEnd()));
         Assert.Equal(["lookup", "topics", "subscriptions"], queries.Where(query => query.AsksOthers).Select(query => query.Name));
         Assert.All(queries, query => Assert.NotEmpty(query.Does));

@@ -33,7 +33,7 @@ internal sealed class KeeperFile : IDisposable
         var spacing = Math.Max(1, claims / MaxGenuine);
 
         // As after a life alone, so that it need not wait for neighbours.
-        table.Transact(() => table.KnownKeepers = 1);
+        table.Transact(() => table.Neighbours = []);
         foreach (var batch in Enumerable.Range(0, claims).Chunk(BatchLength))
         {
             table.Transact(() =>
