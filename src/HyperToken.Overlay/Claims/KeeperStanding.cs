@@ -50,9 +50,16 @@ internal sealed class KeeperStanding(PeerId self, ClaimSettings settings, Absent
     {
         var closer = 0;
         foreach (var other in ViewOf(neighbours).All)
-            closer += key.CompareDistance(other, self) < 0 ? 1 : 0;
+        {
+            if (key.CompareDistance(other, self) < 0)
+                closer++;
+        }
+
         foreach (var other in _lost.Keys)
-            closer += key.CompareDistance(other, self) < 0 ? 1 : 0;
+        {
+            if (key.CompareDistance(other, self) < 0)
+                closer++;
+        }
 
         return IsEstablished && closer < ClaimResult.MaxKeepers;
     }

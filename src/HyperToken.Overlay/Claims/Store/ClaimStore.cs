@@ -122,7 +122,9 @@ internal sealed class ClaimStore(IClaimTable table, ClaimSettings settings)
             return false;
 
         table.BannedAuthors = [.. Banned];
-        _unbanned += isBanned ? 0 : 1;
+        if (!isBanned)
+            _unbanned++;
+
         return true;
     }
 
