@@ -57,6 +57,15 @@ public sealed class CorpusTests
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
+    public void Stored_JSON_of_the_latest_release_should_arrive_with_the_same_values()
+    {
+        using var codec = new TopicCodec(Format.Json);
+
+        Assert.All(ReleasedBytes.Of9c241c00, each => State.AssertHolds(each.Arrived ?? State.Of(each.Message), codec.Read(each.Stored)));
+    }
+
+    [Fact]
     public void Released_nodes_should_read_every_JSON_value_that_they_read_before()
     {
         using var codec = new TopicCodec(Format.Json);
@@ -88,18 +97,18 @@ public sealed class CorpusTests
         Assert.All(Recorded(Format.Hyperion), released =>
         {
             State.AssertEqual(released.Message, codec.Read(Stored(released)));
-            Assert.Equal(released.Content, codec.Write(released.Message).Content.ToArray());
+            Assert.Equal(released.Stored.Content.ToArray(), codec.Write(released.Message).Content.ToArray());
         });
     }
 
     private static HashSet<string> TypeNamesIn(TopicMessage message) =>
         [.. Regex.Matches(Encoding.UTF8.GetString(message.Content.Span), @"""\$type"":""(.+?)""").Select(match => match.Groups[1].Value)];
 
-    private static TopicMessage Stored(ReleasedBytes released) => new("topic", released.SerializerId, "", released.Content, "");
+    private static TopicMessage Stored(ReleasedBytes released) => released.Stored;
 
     private static List<ReleasedBytes> Recorded(Format format)
     {
-        var found = ReleasedBytes.All.Where(each => each.SerializerId is HyperionSystem.SerializerId == format is Format.Hyperion).ToList();
+        var found = ReleasedBytes.Of2f6d450c.Where(each => each.SerializerId is HyperionSystem.SerializerId == format is Format.Hyperion).ToList();
         Assert.NotEmpty(found);
         return found;
     }

@@ -4,6 +4,9 @@ using System.Net;
 using System.Reflection;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using System.Text.RegularExpressions;
+using Akka.Actor;
+using Newtonsoft.Json.Linq;
 
 namespace HyperToken.Clustering.Tests.Serializers.Corpus;
 
@@ -28,6 +31,9 @@ internal static class State
         Memory<byte> memory => Of(memory.ToArray(), path),
         ReadOnlyMemory<int> memory => Of(memory.ToArray(), path),
         DateTime or DateTimeOffset or TimeOnly => [$"{path} = {value.GetType()} {value:O}"],
+        Exception failure => [$"{path} = {failure.GetType()} {failure.Message}", .. Of(failure.InnerException, $"{path}.Inner")],
+        JToken token => [$"{path} = token {token.ToString(Newtonsoft.Json.Formatting.None)}"],
+        Type or CultureInfo or Regex or Address or ActorPath => [$"{path} = {value}"],
         Uri uri => [$"{path} = Uri {uri.OriginalString}"],
         IFormattable or IConvertible or EndPoint => [string.Create(CultureInfo.InvariantCulture, $"{path} = {value.GetType()} {value}")],
         IEnumerable items and not ValueType =>
