@@ -28,9 +28,7 @@ public sealed class HyperTokenOptions
     /// </summary>
     public IReadOnlyList<DurableTopicOptions>? DurableTopics { get; set; }
 
-    /// <summary>
-    /// Whether all topics write plain records and classes with System.Text.Json, as durable ones do (<c>hypertoken.topics.fast-json</c>).
-    /// </summary>
+    /// <summary>Has no effect, because all topics use System.Text.Json.</summary>
     public bool? FastJson { get; set; }
 
     /// <summary>The log file, which needs the package HyperToken.Akka.Sqlite (<c>hypertoken.log.path</c>).</summary>

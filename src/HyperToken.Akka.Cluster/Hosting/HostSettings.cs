@@ -33,7 +33,6 @@ internal sealed class HostSettings
         SetOption("link.cluster-port", nameof(options.ClusterPort), options.ClusterPort);
         SetOption("topics.selective", nameof(options.SelectiveTopics), options.SelectiveTopics);
         SetOption("topics.durable", nameof(options.DurableTopics), options.DurableTopics?.Select(DurableEntryOf).ToArray());
-        SetOption("topics.fast-json", nameof(options.FastJson), options.FastJson);
         SetOption("log.path", nameof(options.LogPath), options.LogPath);
         SetOption("log.keep-for", nameof(options.KeepFor), HoconOf(options.KeepFor));
         SetOption("log.max-unconfirmed", nameof(options.MaxUnconfirmed), options.MaxUnconfirmed);

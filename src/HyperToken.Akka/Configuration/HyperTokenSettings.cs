@@ -103,9 +103,6 @@ public sealed record HyperTokenSettings
     /// <summary>The patterns of the topics that travel only to their subscribers (<c>hypertoken.topics.selective</c>).</summary>
     internal IReadOnlyList<string> SelectiveTopics { get; init; } = [];
 
-    /// <summary>Whether all topics use System.Text.Json, as durable ones do (<c>hypertoken.topics.fast-json</c>).</summary>
-    internal bool UsesFastJson { get; init; }
-
     /// <summary>The step of the migration from DistributedPubSub (<c>hypertoken.topics.distributed-pub-sub</c>).</summary>
     internal PubSubMigrationStep DistributedPubSub { get; init; }
 
@@ -157,7 +154,6 @@ public sealed record HyperTokenSettings
             ClaimsFile = reader.Section("claims").Text("file") is { Length: > 0 } file ? file : null,
             Log = LogSection.Read(reader.Section("log")) with { DurableTopics = DurableTopicsSetting.Read(config) },
             SelectiveTopics = ReadSelective(reader.Section("topics")),
-            UsesFastJson = reader.Section("topics").Flag("fast-json"),
             DistributedPubSub = reader.Section("topics").Choice("distributed-pub-sub", Enum.GetValues<PubSubMigrationStep>()),
             SupernodePreset = preset,
             RegionName = peer.Region.IsSet ? reader.Text("region")?.Trim() : null,

@@ -11,25 +11,30 @@ namespace HyperToken.Serialization;
 internal sealed class SerializerSelector(ExtendedActorSystem system)
 {
     /// <summary>Caches, for each message type, the type whose serialization binding applies. The program's types limit its size.</summary>
-    private readonly ConcurrentDictionary<Type, Type> _bound = new();
+    private readonly ConcurrentDictionary<Type, Type?> _bound = new();
 
-    public Serializer For(object message)
+    private readonly Serializer _fallback = system.Serialization.FindSerializerForType(typeof(object));
+
+    /// <summary>Returns null if the object has no binding, and would fall back to Akka.NET's JSON.</summary>
+    public Serializer? For(object message)
     {
-        var serialization = system.Serialization;
-        var found = serialization.FindSerializerFor(message);
-        return found is NewtonSoftJsonSerializer
-            ? serialization.FindSerializerForType(_bound.GetOrAdd(message.GetType(), BoundTypeOf, system))
-            : found;
+        var found = system.Serialization.FindSerializerFor(message);
+        if (found is not NewtonSoftJsonSerializer)
+            return found;
+        if (_bound.GetOrAdd(message.GetType(), BoundTypeOf, system) is { } bound)
+            return system.Serialization.FindSerializerForType(bound);
+
+        return found == _fallback && found.GetType() == typeof(NewtonSoftJsonSerializer) ? null : found;
     }
 
-    /// <summary>Returns the most specific of the bound types that a type belongs to, or the type itself.</summary>
-    private static Type BoundTypeOf(Type type, ExtendedActorSystem system)
+    /// <summary>Returns the most specific of the bound types that a type belongs to, or null.</summary>
+    private static Type? BoundTypeOf(Type type, ExtendedActorSystem system)
     {
         var bound = system.Settings.Config.GetConfig("akka.actor.serialization-bindings").AsEnumerable()
             .Select(binding => Type.GetType(binding.Key))
             .OfType<Type>()
             .Where(each => each != typeof(object) && each.IsAssignableFrom(type))
             .ToList();
-        return bound.Find(each => !bound.Exists(other => other != each && each.IsAssignableFrom(other))) ?? type;
+        return bound.Find(each => !bound.Exists(other => other != each && each.IsAssignableFrom(other)));
     }
 }

@@ -53,9 +53,6 @@ internal sealed class StableNames
         IsEmpty &= _problems.Count == 0;
     }
 
-    /// <summary>Translates only the types that .NET has moved.</summary>
-    public static StableNames OfMovedTypes { get; } = new(FormerNames.Keys);
-
     /// <summary>Whether there is nothing to translate or to refuse.</summary>
     public bool IsEmpty { get; } = true;
 

@@ -1,5 +1,6 @@
 using HyperToken.Messaging.Handlers;
 using HyperToken.Messaging.Log;
+using HyperToken.Messaging.Payloads;
 using HyperToken.Messaging.Topics;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Topics;
@@ -55,7 +56,7 @@ internal sealed class GroupMember(MessagingNode node, SubscriptionKey key, Subsc
             return KeyQueue.UnknownKey;
 
         // Another member may handle this type, with keys that are unknown here.
-        return Host.Handles(content) ? Settings.OrderingKeyOf(content) : content.GetType();
+        return Host.Handles(content) ? Settings.OrderingKeyOf(content) : UntakenObject.TypeOf(content);
     }
 
     public override void OnCapacityChanged(int capacity)

@@ -29,6 +29,8 @@ internal abstract class Subscriber : IWorkerOutput
 
     public SubscriptionKey Key { get; }
 
+    public SubscriberSettings Settings { get; }
+
     public bool IsStopping => Worker.IsStopping;
 
     public bool IsClosed { get; private set; }
@@ -40,8 +42,6 @@ internal abstract class Subscriber : IWorkerOutput
     public bool HasWork => Worker.HasWork;
 
     protected MessagingNode Node { get; }
-
-    protected SubscriberSettings Settings { get; }
 
     protected ISubscriberHost Host { get; }
 

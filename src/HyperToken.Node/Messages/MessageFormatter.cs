@@ -1,10 +1,10 @@
 using System.Text;
 using System.Text.Json;
-using System.Text.Json.Nodes;
 using Akka.Actor;
 using HyperToken.Components;
 using HyperToken.Node.Peer;
 using HyperToken.Overlay.Topics;
+using HyperToken.Serialization;
 
 namespace HyperToken.Node.Messages;
 
@@ -13,8 +13,6 @@ namespace HyperToken.Node.Messages;
 /// <param name="ObjectType">The type of the objects, or null for strings.</param>
 internal sealed record MessageFormatter(string? Topic, string? ObjectType)
 {
-    private const string TypeProperty = "$type";
-
     public string BroadcastType => Topic is null ? LineSender.MessageType : TopicMessage.MessageType;
 
     /// <summary>Returns why a text cannot be published, or null.</summary>
@@ -23,7 +21,7 @@ internal sealed record MessageFormatter(string? Topic, string? ObjectType)
         try
         {
             if (ObjectType is not null)
-                ToTypedJson(text);
+                ToJson(text);
 
             return null;
         }
@@ -45,18 +43,12 @@ internal sealed record MessageFormatter(string? Topic, string? ObjectType)
         if (ObjectType is null)
             return text => writer.Write(Topic, text, sender: null, isSelective: false, isDurable: true);
 
-        var jsonId = system.Serialization.FindSerializerForType(typeof(object)).Identifier;
         return text =>
-            new TopicMessage(Topic, jsonId, Manifest: "", ToTypedJson(text), Sender: "") { Stamp = writer.NextStamp() }.ToPayload();
+            new TopicMessage(Topic, TopicJson.SerializerId, ObjectType, ToJson(text), Sender: "") { Stamp = writer.NextStamp() }.ToPayload();
     }
 
-    /// <summary>Json.NET looks for the type only at the beginning of an object.</summary>
-    private byte[] ToTypedJson(string text)
-    {
-        var content = JsonNode.Parse(text, documentOptions: new() { AllowDuplicateProperties = false }) as JsonObject
-            ?? throw new JsonException("the text is another kind of JSON value");
-        content.Remove(TypeProperty);
-        content.Insert(0, TypeProperty, ObjectType);
-        return JsonSerializer.SerializeToUtf8Bytes(content);
-    }
+    private static byte[] ToJson(string text) =>
+        JsonElement.Parse(text, new JsonDocumentOptions { AllowDuplicateProperties = false }).ValueKind == JsonValueKind.Object
+            ? Encoding.UTF8.GetBytes(text)
+            : throw new JsonException("the text is another kind of JSON value");
 }

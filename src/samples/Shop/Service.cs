@@ -50,7 +50,7 @@ internal static class Service
                 registry.Register<OrderBook>(system.ActorOf(Props.Create(() => new OrderBook(name)), "orders"));
                 Cluster.Get(system).RegisterOnMemberUp(() => Console.WriteLine($"{name} has joined the cluster"));
             }));
-        builder.Services.AddHyperToken(options => options.FastJson = true);
+        builder.Services.AddHyperToken();
         if (settings["admin"] is { } admin)
             builder.Services.AddHyperTokenAdmin(AdminSettings.Parse(admin, settings.Words("admin-token")[0]));
         if (settings["database"] is { } connection)

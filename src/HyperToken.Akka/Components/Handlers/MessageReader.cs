@@ -1,5 +1,6 @@
 using Akka.Event;
 using HyperToken.Messaging.Handlers;
+using HyperToken.Messaging.Payloads;
 using HyperToken.Messaging.Subscribers;
 using Newtonsoft.Json.Linq;
 
@@ -48,10 +49,10 @@ internal sealed class MessageReader<T>(SubscriberHost subscriber, Action<Subscri
     private void SettleOtherType(Attempt attempt)
     {
         var types = subscriber.Setup.Types;
-        var type = attempt.Job.Object.Content.GetType();
+        var type = UntakenObject.TypeOf(attempt.Job.Object.Content);
         var topic = attempt.Job.Topic;
         var isNamedOrGroup = subscriber.Key is { Name.Length: > 0, IsTransient: false };
-        if (isNamedOrGroup && types.NamesakeOf(attempt.Job.Object.Content) is { } own)
+        if (isNamedOrGroup && types.NamesakeOf(type) is { } own)
         {
             // The remedy comes first, because a cause is truncated.
             subscriber.Core.Park(

@@ -1,5 +1,6 @@
 using HyperToken.Messaging.Handlers;
 using HyperToken.Overlay.Keepers;
+using HyperToken.Serialization;
 
 namespace HyperToken.Components;
 
@@ -26,12 +27,26 @@ internal sealed class MessageTypes(params Type[] types)
 
     public bool Includes(object content) => IndexOf(content) >= 0;
 
+    public bool Includes(Type type) => Array.Exists(types, type.IsAssignableTo);
+
+    /// <summary>Whether a message may have the node create an object of a type for this subscriber.</summary>
+    public bool MayCreate(Type type)
+    {
+        foreach (var declared in types)
+        {
+            if (CreatableTypes.Allows(declared, type))
+                return true;
+        }
+
+        return false;
+    }
+
     public bool IsOnly(Type type) => types is [var only] && only == type;
 
-    /// <summary>Returns the type that is named like an object's class or one of its base classes, or null.</summary>
-    public Type? NamesakeOf(object content)
+    /// <summary>Returns the type that is named like a class or one of its base classes, or null.</summary>
+    public Type? NamesakeOf(Type other)
     {
-        for (var type = content.GetType(); type is not null; type = type.BaseType)
+        for (var type = other; type is not null; type = type.BaseType)
         {
             foreach (var own in types)
             {

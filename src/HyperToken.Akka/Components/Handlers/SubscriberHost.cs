@@ -143,7 +143,7 @@ internal sealed class SubscriberHost : ISubscriberHost
     }
 
     ReadObject? ISubscriberHost.Read(TopicMessage message) =>
-        _topics?.Reader.Read(message) is var (content, sender) ? new ReadObject(content, sender) : null;
+        _topics?.Reader.Read(message, Setup.Types) is var (content, sender) ? new ReadObject(content, sender) : null;
 
     bool ISubscriberHost.Handles(object content) => Setup.Types.Includes(content);
 

@@ -49,7 +49,7 @@ internal sealed class ResponseInbox(ExtendedActorSystem system, TopicReader read
             if (whole is null)
                 return;
 
-            var response = TopicMessage.TryRead(whole) is { } read ? reader.ContentOf(read) : null;
+            var response = TopicMessage.TryRead(whole) is { } read ? reader.ContentOf(read, MessageTypes.All) : null;
             requester.Tell(response ?? throw new InvalidDataException("It holds no object."), sender);
         }
         catch (Exception lost)

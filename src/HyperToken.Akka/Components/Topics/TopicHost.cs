@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using Akka.Actor;
 using Akka.Dispatch;
 using Akka.Event;
@@ -7,6 +8,7 @@ using HyperToken.FanOut;
 using HyperToken.Messaging;
 using HyperToken.Messaging.Hosting;
 using HyperToken.Messaging.Payloads;
+using HyperToken.Messaging.Subscribers;
 using HyperToken.Messaging.Topics;
 using HyperToken.Overlay;
 using HyperToken.Overlay.Identity;
@@ -31,6 +33,9 @@ internal sealed class TopicHost : ComponentHost, ITopicHost
     private readonly PublishQueue _queue;
     private readonly PublishQueue _broadcasts;
     private readonly AdmittedObjects _admitted;
+
+    /// <summary>The types that the receivers of the current message take.</summary>
+    private readonly List<MessageTypes> _takers = [];
     private bool _hasMoreToRoute;
 
     /// <summary>
@@ -45,7 +50,7 @@ internal sealed class TopicHost : ComponentHost, ITopicHost
         _node = node;
         _broadcasts = broadcasts;
         _slowSubscribers = new SlowSubscribers(runtime);
-        _reader = new TopicReader((ExtendedActorSystem)runtime.System, settings.UsesFastJson);
+        _reader = new TopicReader((ExtendedActorSystem)runtime.System);
         _topics = node.CreateTopics(this, PeerMemory.ClockSequenceNumber, Clock.Now, _published);
         _queue = new PublishQueue(settings.Publish);
 
@@ -65,7 +70,7 @@ internal sealed class TopicHost : ComponentHost, ITopicHost
         var host = new TopicHost(runtime, node, settings, broadcasts);
         var name = $"topics-{node.Setup.Self.Id.ShortId}";
         var actor = ComponentActor.Start(host, peer, runtime.System, name, Dispatchers.DefaultDispatcherId);
-        var writer = new TopicWriter((ExtendedActorSystem)runtime.System) { UsesFastJson = settings.UsesFastJson };
+        var writer = new TopicWriter((ExtendedActorSystem)runtime.System);
         var handle = new TopicsHandle(node, actor, host._queue, host._reader, writer)
         {
             Feeders = host._feeders,
@@ -149,7 +154,11 @@ internal sealed class TopicHost : ComponentHost, ITopicHost
 
     public void Deliver(TopicMessage message, ReadOnlySpan<IReceiver> receivers)
     {
-        if (_reader.Read(message) is not var (content, sender))
+        _takers.Clear();
+        foreach (var receiver in receivers)
+            _takers.Add(receiver is Subscriber { Settings: SubscriberSetup setup } ? setup.Types : MessageTypes.All);
+
+        if (_reader.Read(message, CollectionsMarshal.AsSpan(_takers)) is not var (content, sender))
             return;
 
         using var span = MessageTraces.StartReceive(message, _node.Setup.Self.Id);

@@ -4,16 +4,16 @@ using System.Runtime.Serialization;
 using Akka.Actor;
 using Akka.Dispatch.SysMsg;
 using Akka.Event;
-using Akka.Serialization;
+using Akka.Util;
+using HyperToken.Messaging.Payloads;
 using HyperToken.Overlay.Topics;
 using HyperToken.Runtime;
 using HyperToken.Serialization;
-using AkkaSerialization = Akka.Serialization.Serialization;
 
 namespace HyperToken.Components;
 
 /// <summary>Deserializes topic messages. Any thread may call it.</summary>
-internal sealed class TopicReader(ExtendedActorSystem system, bool repliesWithFastJson = false)
+internal sealed class TopicReader(ExtendedActorSystem system)
 {
     /// <summary>The maximum length of remote text in a log line.</summary>
     private const int MaxLogged = 200;
@@ -25,10 +25,10 @@ internal sealed class TopicReader(ExtendedActorSystem system, bool repliesWithFa
 
     private readonly ILoggingAdapter _log = Logging.GetLogger(system, typeof(TopicReader));
     private readonly ConcurrentDictionary<string, long> _unreadable = new();
-    private readonly Lazy<TopicWriter> _responseWriter = new(() => new TopicWriter(system) { UsesFastJson = repliesWithFastJson });
+    private readonly Lazy<TopicWriter> _responseWriter = new(() => new TopicWriter(system));
     private readonly string _localRoot = $"akka://{system.Name}/";
-    private readonly int _jsonId = SerializerIdentifierHelper.GetSerializerIdentifierFromConfig(typeof(NewtonSoftJsonSerializer), system);
-    private ExactJson? _json;
+    private readonly int _akkaJsonId = StoredJson.IdIn(system);
+    private readonly Lazy<StoredJson?> _storedJson = new(() => StoredJson.Create(system));
 
     /// <summary>The numbers of objects that no serializer of this node could read.</summary>
     public IReadOnlyList<KeyValuePair<string, long>> UnreadableByType => _unreadable.ToArray();
@@ -36,15 +36,18 @@ internal sealed class TopicReader(ExtendedActorSystem system, bool repliesWithFa
     /// <summary>Whether subscribers get each <see cref="TopicMessage"/> in place of its object. Set it before any subscribes.</summary>
     public bool KeepsObjectsSerialized { get; set; }
 
+    private TopicJson Json => field ??= TopicJson.For(system);
+
     /// <summary>Deserializes an object. On failure it logs and counts the object, and returns null.</summary>
-    public (object Content, IActorRef? Sender)? Read(TopicMessage message)
+    /// <inheritdoc cref="ContentOf" path="/param"/>
+    public (object Content, IActorRef? Sender)? Read(TopicMessage message, params ReadOnlySpan<MessageTypes> takers)
     {
         if (KeepsObjectsSerialized)
             return (message, null);
 
         try
         {
-            return ContentOf(message) is { } content ? (content, SenderOf(message)) : null;
+            return ContentOf(message, takers) is { } content ? (content, SenderOf(message)) : null;
         }
         catch (Exception unreadable)
         {
@@ -54,20 +57,38 @@ internal sealed class TopicReader(ExtendedActorSystem system, bool repliesWithFa
     }
 
     /// <summary>Reads an object, and throws whatever its serializer throws.</summary>
-    public object? ContentOf(TopicMessage message)
+    /// <param name="message">The serialized object.</param>
+    /// <param name="takers">The types that its subscribers take. JSON of another type yields an <see cref="UntakenObject"/>.</param>
+    public object? ContentOf(TopicMessage message, params ReadOnlySpan<MessageTypes> takers)
     {
-        // Warn of this process's malformed stable type names here too, because it may never publish.
-        if (message.SerializerId == _jsonId && StableNameSearch.Names.Problem is { } problem)
-            PeerRuntime.For(system).LimitLog.WarnOf(nameof(StableNames), problem);
-
-        var content = JsonFor(message) is { } json
-            ? json.Fast.TryRead(message.Content.Span)
-                ?? AkkaSerialization.WithTransport(
-                    system, (json, bytes: BytesOf(message)), static state => state.json.Read(state.bytes))
-            : system.Serialization.Deserialize(BytesOf(message), message.SerializerId, message.Manifest);
+        var stored = message.SerializerId == _akkaJsonId ? _storedJson.Value : null;
+        var content = stored is not null || message.SerializerId == TopicJson.SerializerId
+            ? ReadJson(message, stored, takers)
+            : system.Serialization.Deserialize(ArrayOf(message.Content), message.SerializerId, message.Manifest);
         return content is IPossiblyHarmful or ISystemMessage
             ? throw new SerializationException($"{content.GetType()} is for Akka.NET itself.")
             : content;
+    }
+
+    /// <exception cref="SerializationException">A subscriber takes any type, but none may create this one.</exception>
+    private static bool IsTaken(Type type, ReadOnlySpan<MessageTypes> takers)
+    {
+        var isIncluded = false;
+        foreach (var taker in takers)
+        {
+            if (taker.MayCreate(type))
+                return true;
+
+            isIncluded |= taker.Includes(type);
+        }
+
+        // The type that a surrogate stands for is known only once it has been read.
+        if (!isIncluded && !type.IsAssignableTo(typeof(ISurrogate)))
+            return false;
+
+        return MessageTypes.All.MayCreate(type)
+            ? true
+            : throw new SerializationException($"Only a handler of exactly this type gets a {type}, because it is no plain data.");
     }
 
     /// <summary>Avoids a copy if the content fills its array, as content from the network does.</summary>
@@ -97,13 +118,19 @@ internal sealed class TopicReader(ExtendedActorSystem system, bool repliesWithFa
             : sender;
     }
 
-    /// <summary>Asks for the serializer by name, because an application may have bound <c>object</c> to another one.</summary>
-    private ExactJson? JsonFor(TopicMessage message) => message.SerializerId == _jsonId
-        ? _json ?? ExactJson.For(system.Serialization.FindSerializerForType(typeof(ExactJson), "json"), system, ref _json)
-        : null;
+    private object? ReadJson(TopicMessage message, StoredJson? stored, ReadOnlySpan<MessageTypes> takers)
+    {
+        // Warn of this process's malformed stable type names here too, because it may never publish.
+        if (StableNameSearch.Names.Problem is { } problem)
+            PeerRuntime.For(system).LimitLog.WarnOf(nameof(StableNames), problem);
 
-    private byte[] BytesOf(TopicMessage message) =>
-        message.SerializerId == _jsonId ? JsonTypeNames.ToClrNames(ArrayOf(message.Content)) : ArrayOf(message.Content);
+        var json = message.Content.Span;
+        var type = stored is null ? TypeNames.Resolve(message.Manifest) : stored.TypeOf(json);
+        if (type is not null && !IsTaken(type, takers))
+            return new UntakenObject(type);
+
+        return stored is null ? Json.Read(json, type!) : stored.Read(json, type);
+    }
 
     private void Report(TopicMessage message, Exception cause)
     {

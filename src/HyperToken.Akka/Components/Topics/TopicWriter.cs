@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Text;
 using Akka.Actor;
 using Akka.Serialization;
 using HyperToken.Common;
@@ -15,11 +16,11 @@ internal sealed class TopicWriter(ExtendedActorSystem system)
 {
     private readonly PeerClock _clock = PeerRuntime.For(system).Clock;
     private readonly SerializerSelector _selector = new(system);
+    private readonly int _akkaJsonId = StoredJson.IdIn(system);
     private ulong _lastId = (ulong)Random.Shared.NextInt64();
-    private ExactJson? _json;
 
-    /// <summary>Whether <see cref="FastJson"/> also serves the topics that are not durable.</summary>
-    public bool UsesFastJson { get; init; }
+    /// <summary>Starts with the first object, because many peers publish none.</summary>
+    private TopicJson Json => field ??= TopicJson.For(system);
 
     public ObjectStamp NextStamp() =>
         new(Interlocked.Increment(ref _lastId), Overlay.Instant.Zero + (_clock.WallClock.GetUtcNow() - DateTimeOffset.UnixEpoch));
@@ -34,16 +35,12 @@ internal sealed class TopicWriter(ExtendedActorSystem system)
         var stamp = NextStamp();
         var metadata = ObjectMetadata.Write(options, span);
         var serializer = _selector.For(message);
-        var json = ExactJson.For(serializer, system, ref _json);
-        using var output = json is not null && (isDurable || UsesFastJson) ? JsonOutput.Rent() : null;
-        var isFast = output is not null && json!.Fast.TryWrite(message, output);
-
-        // Json.NET still sees the first message that holds a type, to warn of code that changes or refuses its values.
-        var (manifest, content) = isFast && !output!.HasNewType ? ("", []) : Serialize(message, serializer, json);
-        ReadOnlyMemory<byte> written = isFast ? output!.Content : content;
-        return new TopicMessage(topic, serializer.Identifier, manifest, written, PathOf(sender))
+        using var output = serializer is null ? JsonOutput.Rent() : null;
+        var (id, manifest, content) = serializer is null ? WriteJson(message, output!) : Write(message, serializer);
+        var namesType = id == TopicJson.SerializerId || (isDurable && ObjectTypeName.InJson(content.Span) is not null);
+        return new TopicMessage(topic, id, manifest, content, sender is null ? "" : AkkaConverters.PathOf(sender, system))
         {
-            TypeName = isDurable && ObjectTypeName.InJson(written.Span) is null ? $"{message.GetType()}" : "",
+            TypeName = isDurable && !namesType ? $"{message.GetType()}" : "",
             IsSelective = isSelective,
             Stamp = stamp,
             TraceParent = span?.Id ?? "",
@@ -51,20 +48,27 @@ internal sealed class TopicWriter(ExtendedActorSystem system)
         }.ToPayload();
     }
 
-    private (string Manifest, byte[] Content) Serialize(object message, Serializer serializer, ExactJson? json)
+    /// <summary>A string is the same in the stored form of JSON, and every release reads it under that label.</summary>
+    private Serialized WriteJson(object message, JsonOutput output)
     {
-        if (serializer.GetType() == typeof(ByteArraySerializer))
-            return ("", serializer.ToBinary(message));
-
-        // Actor references get the address at which other nodes reach this one.
-        return AkkaSerialization.WithTransport(system, (message, serializer, json), static state =>
-        {
-            var (message, serializer, json) = state;
-            var content = json is null ? serializer.ToBinary(message) : JsonTypeNames.ToStableNames(json.Write(message));
-            return (AkkaSerialization.ManifestFor(serializer, message), content);
-        });
+        var manifest = Json.Write(message, output);
+        return message is string && Json.IsExact(typeof(string))
+            ? new(_akkaJsonId, "", (byte[])[.. output.Content.Span, StoredJson.Mark])
+            : new(TopicJson.SerializerId, manifest, output.Content);
     }
 
-    private string PathOf(IActorRef? sender) =>
-        sender is null || sender.IsNobody() ? "" : AkkaSerialization.WithTransport(system, sender, AkkaSerialization.SerializedActorPath);
+    private Serialized Write(object message, Serializer serializer)
+    {
+        if (serializer.GetType() == typeof(ByteArraySerializer))
+            return new(serializer.Identifier, "", serializer.ToBinary(message));
+
+        // Actor references get the address at which other nodes reach this one.
+        var content = AkkaSerialization.WithTransport(system, (message, serializer), static call => call.serializer.ToBinary(call.message));
+        if (serializer.Identifier == _akkaJsonId)
+            content = Encoding.UTF8.GetBytes(StoredTypeNames.ToStableNames(Encoding.UTF8.GetString(content)));
+
+        return new(serializer.Identifier, AkkaSerialization.ManifestFor(serializer, message), content);
+    }
+
+    private readonly record struct Serialized(int SerializerId, string Manifest, ReadOnlyMemory<byte> Content);
 }

@@ -1,162 +1,115 @@
 using System.Collections.Concurrent;
-using System.ComponentModel;
-using System.Dynamic;
-using System.Reflection;
-using System.Runtime.CompilerServices;
-using Newtonsoft.Json;
-using Newtonsoft.Json.Serialization;
-using JsonIncludeAttribute = System.Text.Json.Serialization.JsonIncludeAttribute;
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using System.Text.Json.Serialization;
+using System.Text.Json.Serialization.Metadata;
+using Akka.Actor;
 
 namespace HyperToken.Serialization;
 
+/// <summary>How the values of exactly one type are written and read.</summary>
+/// <param name="Info">The contract of System.Text.Json.</param>
+/// <param name="Named">The same with the type's name as its first property, or null if it has no room for that.</param>
+/// <param name="IsExact">Whether every value is known to arrive unchanged.</param>
+internal sealed record JsonContract(JsonTypeInfo Info, JsonTypeInfo? Named, bool IsExact);
+
 /// <summary>
-/// Decides once for each type how it is written or read. Writing has its own contracts, because Json.NET writes references to the values of
-/// writable members, and earlier releases skip the members that only this reader can assign.
+/// Supplies the application's contracts to System.Text.Json. Where that would lose the type of a value, it puts a converter in between.
 /// </summary>
-internal sealed class JsonContracts(ExactJson json, bool isReading) : DefaultContractResolver
+internal sealed class JsonContracts : IJsonTypeInfoResolver
 {
-    private readonly JsonSerializer _settings = JsonSerializer.CreateDefault(json.Settings);
+    private readonly JsonSerializerOptions _options;
+    private readonly IJsonTypeInfoResolver _resolver;
+    private readonly ExactTypes _exactTypes;
 
-    /// <summary>The program's types limit its size.</summary>
-    private readonly ConcurrentDictionary<Type, bool> _isHandle = new();
+    /// <summary>The types that the process has loaded limit its size.</summary>
+    private readonly ConcurrentDictionary<Type, JsonContract> _contracts = new();
 
-    /// <summary>False if the application has its own binder. That is usually an allow-list, which lacks types such as Guid.</summary>
-    public bool MayNameAnyType =>
-        _settings.TypeNameHandling != TypeNameHandling.None
-        && _settings.SerializationBinder.GetType() == typeof(DefaultSerializationBinder);
-
-    public bool HasOwnReferenceResolver => json.Settings.ReferenceResolverProvider is not null;
-
-    protected override JsonContract CreateContract(Type objectType)
+    public JsonContracts(JsonSerializerOptions application, JsonConverter[] converters)
     {
-        var contract = CreateStandardContract(objectType);
-        var type = Nullable.GetUnderlyingType(objectType) ?? objectType;
-        var hasConverter = contract.Converter is not null || _settings.Converters.Any(each => each.CanConvert(objectType));
-        if (!hasConverter && ReplacementFor(contract, type) is { } replacement)
-            return isReading ? replacement : Watch(replacement, type, shape: null);
-
-        WebCallbacks.AddMissingTo(contract);
-        var shape = contract is JsonObjectContract members ? Adjust(members, type, hasConverter) : null;
-        if (contract is JsonDictionaryContract dictionary)
-            JsonDictionaries.Adjust(dictionary, isReading, hasConverter);
-        if (isReading)
-            return contract;
-        if (!hasConverter)
-            JsonValues.Adjust(contract, type);
-
-        JsonCollections.Adjust(contract);
-        return Watch(contract, type, shape);
-    }
-
-    protected override List<MemberInfo> GetSerializableMembers(Type objectType)
-    {
-        var standard = base.GetSerializableMembers(objectType);
-        var included = TypeMembers.FieldsOf(objectType).Concat<MemberInfo>(TypeMembers.PropertiesOf(objectType))
-            .Where(member => member.IsDefined(typeof(JsonIncludeAttribute)));
-        return [.. standard, .. included.ExceptBy(standard.Select(member => member.Name), member => member.Name)];
-    }
-
-    protected override JsonProperty CreateProperty(MemberInfo member, MemberSerialization memberSerialization)
-    {
-        var property = base.CreateProperty(member, memberSerialization);
-        property.ValueProvider = new JsonMember(member, property, json.HaveSameJson);
-        if (!isReading && JsonValues.IsUntyped(property.PropertyType))
-            property.Converter ??= JsonValues.Untyped;
-
-        return property;
-    }
-
-    protected override JsonProperty CreatePropertyFromConstructorParameter(JsonProperty? member, ParameterInfo parameterInfo)
-    {
-        // Akka.NET's converter of numbers does not recognize the type of an "in" parameter.
-        var parameter = base.CreatePropertyFromConstructorParameter(member, parameterInfo);
-        if (parameterInfo.ParameterType.IsByRef)
-            parameter.PropertyType = parameterInfo.ParameterType.GetElementType();
-
-        return parameter;
-    }
-
-    /// <summary>Whether a type's <see cref="TypeConverter"/> only parses, as for a route, and nothing writes the text it expects.</summary>
-    private static bool HasNoText(Type type) =>
-        !TypeMembers.IsBuiltIn(type) && !type.IsAssignableTo(typeof(IFormattable))
-        && TypeDescriptor.GetConverter(type).GetType().GetMember(nameof(TypeConverter.ConvertTo))
-            .All(method => method.DeclaringType == typeof(TypeConverter))
-        && type.GetMethod(nameof(ToString), []) is { } toString
-        && (TypeMembers.IsBuiltIn(toString.DeclaringType!) || toString.IsDefined(typeof(CompilerGeneratedAttribute)));
-
-    /// <summary>Whether a type is a handle that Json.NET would take apart, rather than write as items or through a converter.</summary>
-    private bool IsHandle(Type type) => _isHandle.GetOrAdd(type, static (type, contracts) =>
-        NonPublicValues.IsHandle(type)
-        && !contracts._settings.Converters.Any(each => each.CanConvert(type))
-        && contracts.CreateStandardContract(type) is (JsonObjectContract or JsonISerializableContract)
-            and { Converter: null, InternalConverter: null },
-        this);
-
-    private JsonContract Watch(JsonContract contract, Type type, ObjectShape? shape)
-    {
-        var isHandle = IsHandle(type);
-        contract.OnSerializingCallbacks.Add((_, _) => MessageWriter.Current.NonPublic.Visit(type, isHandle));
-        return JsonLosses.Watch(contract, type, shape);
-    }
-
-    private JsonContract CreateStandardContract(Type type) => base.CreateContract(type) switch
-    {
-        JsonStringContract when HasNoText(Nullable.GetUnderlyingType(type) ?? type) => CreateObjectContract(type),
-
-        // Json.NET's converter would add $id and $type to the entries.
-        { Converter: null } when type == typeof(ExpandoObject) =>
-            new JsonDictionaryContract(type) { DefaultCreator = () => new ExpandoObject() },
-        var contract => contract,
-    };
-
-    private JsonObjectContract? ReplacementFor(JsonContract standard, Type type)
-    {
-        if (TextForm.Of(type) is { } form)
-            return AddedProperty.ContractOf(standard.UnderlyingType, form.Format, form.Parse);
-        if (standard is JsonDictionaryContract { DictionaryKeyType: { } key } dictionary)
-            return JsonDictionaries.IsWrittenAsName(CreateStandardContract(key)) ? null : JsonDictionaries.AsEntries(dictionary);
-        if (JsonCollections.Is(type, typeof(KeyValuePair<,>)) && (isReading || MayNameAnyType))
-            return JsonDictionaries.WithoutConverter((JsonObjectContract)standard);
-
-        return JsonCollections.MemoryContractOf(standard.UnderlyingType, type);
-    }
-
-    private ObjectShape Adjust(JsonObjectContract contract, Type type, bool hasConverter)
-    {
-        var shape = ShapeOf(contract, type);
-        if (isReading)
-            shape.PrepareReading();
-        else
-            shape.PrepareWriting(IsHandle);
-
-        var skipsUnknownProperties = !hasConverter && contract.ExtensionDataSetter is null && contract.ItemConverter is null
-            && (contract.MissingMemberHandling ?? _settings.MissingMemberHandling) == MissingMemberHandling.Ignore
-            && _settings.TypeNameHandling != TypeNameHandling.None;
-        if (skipsUnknownProperties)
+        // A source-generated context need not list every subtype, or the strings and numbers that are whole messages.
+        _resolver = JsonTypeInfoResolver.Combine(application.TypeInfoResolver, new DefaultJsonTypeInfoResolver());
+        _options = new JsonSerializerOptions(application)
         {
-            WebConverters.Apply(shape, isReading, LosesState);
-            JsonUnions.PreserveTextCases(shape, isReading, CreateStandardContract);
-        }
-
-        if (!isReading)
-            RequiredMembers.WriteAlways(shape);
-
-        JsonDefaults.Preserve(shape, _settings, skipsUnknownProperties);
-        return shape;
+            TypeInfoResolver = this,
+            IncludeFields = true,
+            NumberHandling = application.NumberHandling
+                | JsonNumberHandling.AllowReadingFromString | JsonNumberHandling.AllowNamedFloatingPointLiterals,
+            Encoder = JsonOutput.Encoder,
+            MaxDepth = JsonOutput.MaxDepth,
+        };
+        Array.ForEach(converters, _options.Converters.Add);
+        _options.MakeReadOnly();
+        _exactTypes = new ExactTypes(application, _options.GetTypeInfo);
     }
 
-    private bool LosesState(Type type) =>
-        TextForm.Of(type) is null && !_settings.Converters.Any(each => each.CanConvert(type))
-        && CreateStandardContract(type) is JsonObjectContract { Converter: null } contract
-        && ShapeOf(contract, type).NeedsConverter;
+    public JsonContract Of(Type type) => _contracts.GetOrAdd(type, static (type, self) => self.CreateContract(type), this);
 
-    private ObjectShape ShapeOf(JsonObjectContract contract, Type type)
+    /// <summary>The classes behind these two types differ from node to node.</summary>
+    public JsonContract OfValue(object value) => Of(value switch
     {
-        // With this setting, Json.NET prefers a public constructor to a private one without parameters.
-        if (_settings.ConstructorHandling == ConstructorHandling.Default
-            && contract is { DefaultCreatorNonPublic: true, CreatorParameters: not [] })
-            contract.DefaultCreator = null;
+        IActorRef => typeof(IActorRef),
+        JsonValue => typeof(JsonValue),
+        _ => value.GetType(),
+    });
 
-        return new(contract, type, constructor => CreateConstructorParameters(constructor, contract.Properties));
+    public bool HasConverter(Type type) => !ExactTypes.IsStandard(_options.GetTypeInfo(type).Converter);
+
+    /// <summary>Returns the contract for the members and items that are declared with a type.</summary>
+    JsonTypeInfo IJsonTypeInfoResolver.GetTypeInfo(Type type, JsonSerializerOptions options)
+    {
+        var info = CreateInfo(type);
+        return info.Kind == JsonTypeInfoKind.Union ? TypeMembers.Call<JsonTypeInfo>(OfUnion<object>, [type], this, info)
+            : LosesSubtypes(info) ? TypeMembers.Call<JsonTypeInfo>(OfBaseType<object>, [type], this)
+            : info;
     }
+
+    private static JsonTypeInfo<T> OfUnion<T>(JsonContracts self, JsonTypeInfo union) =>
+        JsonMetadataServices.CreateValueInfo<T>(self._options, new UnionConverter<T>(self, union));
+
+    private static JsonTypeInfo<T> OfBaseType<T>(JsonContracts self) =>
+        JsonMetadataServices.CreateValueInfo<T>(self._options, new SubtypeConverter<T>(self));
+
+    private static bool HasRoomForName(JsonTypeInfo info) =>
+        info is { Kind: JsonTypeInfoKind.Object, PolymorphismOptions: null }
+        && !info.Properties.Any(property => property.IsExtensionData || property.Name.StartsWith('$'));
+
+    private JsonContract CreateContract(Type type)
+    {
+        var declared = _options.GetTypeInfo(type);
+        var info = declared.Converter is ISubtypeConverter ? CreateInfo(type) : declared;
+        return new JsonContract(info, HasRoomForName(info) ? WithName(CreateInfo(type)) : null, _exactTypes.IsExact(info));
+    }
+
+    private static JsonTypeInfo WithName(JsonTypeInfo info)
+    {
+        var name = info.CreateJsonPropertyInfo(typeof(string), NamedValues.TypeProperty);
+        name.Get = _ => TypeNames.Of(info.Type);
+        name.Order = int.MinValue;
+        info.Properties.Insert(0, name);
+        return info;
+    }
+
+    private JsonTypeInfo CreateInfo(Type type)
+    {
+        var info = _resolver.GetTypeInfo(type, _options)!;
+        if (info.Kind == JsonTypeInfoKind.Object)
+            ObjectRules.Apply(info);
+        else if (info.Kind is JsonTypeInfoKind.Enumerable or JsonTypeInfoKind.Dictionary && !type.IsArray)
+            info.OnSerializing += CollectionState.WatcherOf(type);
+
+        return info;
+    }
+
+    /// <summary>A hierarchy with <c>[JsonDerivedType]</c> keeps its own discriminators, which no converter may interrupt.</summary>
+    private bool LosesSubtypes(JsonTypeInfo info) => info.Type == typeof(object)
+        ? ExactTypes.IsStandard(info.Converter)
+        : info is { Kind: JsonTypeInfoKind.Object, Type.IsSealed: false, PolymorphismOptions: null }
+            && !AncestorsOf(info.Type).Any(ancestor => ListsAsDerived(ancestor, info.Type));
+
+    private static IEnumerable<Type> AncestorsOf(Type type) =>
+        type.BaseType is { } parent ? [parent, .. AncestorsOf(parent), .. type.GetInterfaces()] : type.GetInterfaces();
+
+    private bool ListsAsDerived(Type ancestor, Type type) => !CreatableTypes.IsFramework(ancestor)
+        && _resolver.GetTypeInfo(ancestor, _options)!.PolymorphismOptions?.DerivedTypes.Any(each => each.DerivedType == type) is true;
 }

@@ -57,7 +57,7 @@ public sealed record FailedDelivery
             Topic = isObject ? message!.Topic : null,
             PublishedAt = message is null ? null : new ObjectStamp(failed.Id, new Instant(failed.PublishedAt)).Time,
             MessageType = isObject ? ObjectTypes.FindName(message!) : null,
-            Message = isObject && message!.Content.Length == failed.ContentBytes ? reader?.Read(message)?.Content : null,
+            Message = isObject && message!.Content.Length == failed.ContentBytes ? reader?.Read(message, MessageTypes.All)?.Content : null,
             Content = message?.Content ?? default,
             ContentLength = failed.ContentBytes,
         };

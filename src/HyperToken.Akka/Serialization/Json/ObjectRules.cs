@@ -1,0 +1,49 @@
+using System.Reflection;
+using System.Runtime.Serialization;
+using System.Text.Json.Serialization.Metadata;
+
+namespace HyperToken.Serialization;
+
+/// <summary>Adjusts the contract of an object, and makes it refuse its values if the type is unfit for System.Text.Json.</summary>
+internal static class ObjectRules
+{
+    public static void Apply(JsonTypeInfo contract)
+    {
+        var type = contract.Type;
+        foreach (var property in contract.Properties.Where(each => each.AttributeProvider is MemberInfo member && IsExcluded(member)))
+        {
+            property.Get = null;
+            property.Set = null;
+            property.IsRequired = false;
+        }
+
+        // Akka.NET's idiom for a message without data has a private constructor, as Done has.
+        if (contract is { CreateObject: null, ConstructorAttributeProvider: null, Type.IsAbstract: false }
+            && type.GetConstructor(TypeMembers.Declared, []) is { } hidden)
+            contract.CreateObject = () => hidden.Invoke(parameters: null);
+
+        // A type that is merely declared, or is the base of others, does no harm. So only its values are refused.
+        if ((JsonNetAttributes.FindReliance(contract) ?? FindUnboundParameter(contract)) is { } reason)
+            contract.OnSerializing = contract.OnDeserialized = _ => throw new NotSupportedException(reason);
+    }
+
+    /// <summary>Whether a member has one of the two attributes with which other serializers of .NET leave it out.</summary>
+    public static bool IsExcluded(MemberInfo member) =>
+        member.IsDefined(typeof(IgnoreDataMemberAttribute)) || member.IsDefined(typeof(NonSerializedAttribute));
+
+    private static string? FindUnboundParameter(JsonTypeInfo contract)
+    {
+        if (contract is not { CreateObject: null, ConstructorAttributeProvider: ConstructorInfo constructor })
+            return null;
+
+        var bound = contract.Properties.Select(property => property.AssociatedParameter?.Position);
+        if (constructor.GetParameters().ExceptBy(bound, parameter => parameter.Position).FirstOrDefault() is not { } unbound)
+            return null;
+
+        var hidden = TypeMembers.FieldsOf(contract.Type).Where(field => !field.IsPublic).Select(TypeMembers.NameOf)
+            .Except(contract.Properties.Select(property => (property.AttributeProvider as MemberInfo)?.Name));
+        return $"The parameter '{unbound.Name}' of {contract.Type} matches no member of the same name and type"
+            + string.Concat(hidden.Take(3).Select(name => $", and '{name}' is not sent"))
+            + ". Add a public property or [JsonInclude], or put [JsonConstructor] on another constructor.";
+    }
+}

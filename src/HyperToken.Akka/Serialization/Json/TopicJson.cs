@@ -1,0 +1,63 @@
+using System.Runtime.Serialization;
+using System.Text.Json;
+using System.Text.Json.Serialization.Metadata;
+using Akka.Actor;
+using HyperToken.Topics;
+
+namespace HyperToken.Serialization;
+
+/// <summary>
+/// Writes and reads the objects of topics with System.Text.Json. The manifest names an object's type. A message that would arrive changed
+/// is refused. Any thread may call it.
+/// </summary>
+internal sealed class TopicJson : IExtension
+{
+    /// <summary>Differs from that of Akka.NET's JSON, so that a node which lacks this engine cannot misread a message.</summary>
+    public const int SerializerId = 7414;
+
+    private const string Alternatives =
+        "Or give it another serializer: WithHyperion, or Akka.NET's 'json' in akka.actor.serialization-bindings.";
+
+    private readonly JsonContracts _contracts;
+    private readonly StateComparer _comparer;
+
+    private TopicJson(ExtendedActorSystem system)
+    {
+        var options = system.Settings.Setup.Get<TopicJsonSetup>().Select(setup => setup.Options).GetOrElse(JsonSerializerOptions.Web);
+        _contracts = new JsonContracts(options, AkkaConverters.For(system));
+        _comparer = new StateComparer(_contracts.HasConverter);
+    }
+
+    public static TopicJson For(ActorSystem system) => system.WithExtension<TopicJson, Provider>();
+
+    /// <summary>Returns the manifest.</summary>
+    /// <exception cref="SerializationException">The message cannot be written, or would arrive changed.</exception>
+    public string Write(object message, JsonOutput output)
+    {
+        try
+        {
+            var contract = _contracts.OfValue(message);
+            JsonSerializer.Serialize(output.Writer, message, contract.Info);
+            if ((!contract.IsExact || output.IsInDoubt) && FindChange(message, output, contract.Info) is { } change)
+                throw new NotSupportedException(change.Explain());
+
+            return TypeNames.Of(contract.Info.Type);
+        }
+        catch (Exception cause) when (cause is not OutOfMemoryException)
+        {
+            throw new SerializationException($"A {message.GetType()} cannot be sent as JSON. {cause.Message} {Alternatives}", cause);
+        }
+    }
+
+    public bool IsExact(Type type) => _contracts.Of(type).IsExact;
+
+    public object? Read(ReadOnlySpan<byte> json, Type type) => JsonSerializer.Deserialize(json, _contracts.Of(type).Info);
+
+    private Change? FindChange(object message, JsonOutput output, JsonTypeInfo contract) =>
+        _comparer.FindChange(message, JsonSerializer.Deserialize(output.Content.Span, contract));
+
+    private sealed class Provider : ExtensionIdProvider<TopicJson>
+    {
+        public override TopicJson CreateExtension(ExtendedActorSystem system) => new(system);
+    }
+}
