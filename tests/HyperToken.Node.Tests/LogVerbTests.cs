@@ -132,8 +132,10 @@ public sealed class LogVerbTests : IDisposable
         var peer = await system.HyperToken().StartPeerAsync(new PeerOptions { Address = $"ws://{listener.Endpoint}" });
         listener.Serve(peer);
         await peer.JoinAsync();
+
+        // The only keeper has no file for claims.
         Assert.Equal(
-            ExitCode.NoClaim, (await Verb.RunAsync("find", "coin17", $"--join={listener.Endpoint}", "--config", config.Path)).ExitCode);
+            ExitCode.Undecided, (await Verb.RunAsync("find", "coin17", $"--join={listener.Endpoint}", "--config", config.Path)).ExitCode);
         Assert.Empty(_folder.Files);
     }
 

@@ -1,3 +1,5 @@
+using System.ComponentModel;
+
 namespace HyperToken.Overlay.Supernode;
 
 /// <summary>A named set of supernode settings.</summary>
@@ -61,6 +63,7 @@ public sealed record SupernodeMinima
 }
 
 /// <summary>The requested preset does not exist. The message lists the valid names.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class UnknownPresetException : Exception
 {
     /// <summary>Creates the exception for an unknown name.</summary>
