@@ -53,8 +53,8 @@ internal sealed class ClaimExchange : IPeerFeature
         {
             HasLastingKeeper = settings.IsInMemory || self.Address == Contact.InProcessAddress,
         };
-        _searches.OnEnded = Calls.OnSearchEnded;
-        _fetcher.OnEnded = OnPullEnded;
+        _searches.Ended = Calls.OnSearchEnded;
+        _fetcher.Ended = OnPullEnded;
     }
 
     /// <summary>The date at which the peer's time was zero.</summary>

@@ -20,7 +20,7 @@ internal sealed class ClaimSearches(
     private readonly PeerCounters _counters = lookups.Counters;
     private (Contact[] Keepers, int Known, Instant Until)? _wholeNetwork;
 
-    public Action<ClaimSearch, ClaimTally, Turn>? OnEnded { get; set; }
+    public Action<ClaimSearch, ClaimTally, Turn>? Ended { get; set; }
 
     /// <summary>Whether a peer with an address runs in this process.</summary>
     public Func<PeerId, bool>? IsInThisProcess { private get; init; }
@@ -119,7 +119,7 @@ internal sealed class ClaimSearches(
     {
         var tally = search.Tally();
         RememberNetwork(search, tally, turn);
-        OnEnded?.Invoke(search, tally, turn);
+        Ended?.Invoke(search, tally, turn);
     }
 
     /// <summary>A keeper that has met a newcomer counts one more. One that was missing and returns is found by the next lookup.</summary>

@@ -37,7 +37,7 @@ internal sealed class ClaimFetcher(
     private bool _needsStep;
     private ulong _lastNumber = RequestNumbers.FirstFetch;
 
-    public Action<ClaimPull, Turn>? OnEnded { get; set; }
+    public Action<ClaimPull, Turn>? Ended { get; set; }
 
     /// <summary>The time at which <see cref="Advance"/> has to be called next.</summary>
     public Instant NextDeadline => Instant.EarliestOf(_pulls.Values, pull => pull.Awaited > 0 ? pull.Deadline : Instant.Never);
@@ -350,7 +350,7 @@ internal sealed class ClaimFetcher(
         else if (pull.Offered is { } offered)
             Remember(pull, offered);
 
-        OnEnded?.Invoke(pull, turn);
+        Ended?.Invoke(pull, turn);
         StepActive(turn);
     }
 
