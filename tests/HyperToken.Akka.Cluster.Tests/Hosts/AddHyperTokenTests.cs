@@ -129,7 +129,6 @@ public sealed class AddHyperTokenTests
         var settings = HyperTokenSettings.Create(host.ToHocon(fallback: Akka.Configuration.Config.Empty));
         Assert.Equal(("web", "wss://shop.example", 4054), (host.Role, host.Address, settings.Link.ClusterPort));
         Assert.NotNull(settings.NetworkSecret);
-        Assert.True(settings.UsesFastJson);
         Assert.Equal(["users.>"], settings.SelectiveTopics);
         Assert.Equal("orders", Assert.Single(settings.Log.DurableTopics).Name);
         var expected = HyperTokenSettings.Create("hypertoken.log { keep-for = 3 h, max-unconfirmed = 7, confirm-timeout = 2 m }");

@@ -12,8 +12,12 @@ namespace HyperToken.Clustering.Tests.Hosts;
 public sealed class ListSettingTests
 {
     [Fact]
-    public void A_variable_that_is_named_like_the_section_should_be_ignored() =>
-        Assert.True(HyperTokenSettings.Create(Read(("HYPERTOKEN", "/some/path"), ("HYPERTOKEN:TOPICS:FASTJSON", "true"))).UsesFastJson);
+    public void A_variable_that_is_named_like_the_section_should_be_ignored() => Assert.Equal(
+        ["a"], HyperTokenSettings.Create(Read(("HYPERTOKEN", "/some/path"), ("HYPERTOKEN:TOPICS:SELECTIVE", "a"))).SelectiveTopics);
+
+    [Fact]
+    public void Fast_JSON_should_still_be_accepted() =>
+        Assert.True(Read(("HYPERTOKEN:TOPICS:FASTJSON", "true")).GetBoolean("hypertoken.topics.fast-json"));
 
     [Theory]
     [InlineData("orders.>,invoices")]

@@ -10,29 +10,28 @@ namespace HyperToken.Clustering.Tests.Serializers;
 [Trait("Run", "Nightly")]
 public sealed class CorpusDeliveryTests : IDisposable
 {
-    private static readonly ISample[] Messages = [.. MessageCorpus.All.Select((sample, index) => sample.Create(seed: index))];
-
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory();
 
     [Theory]
     [InlineData(Format.Json)]
-    [InlineData(Format.FastJson)]
     [InlineData(Format.Hyperion)]
     public async Task Every_sample_should_arrive_through_topics_replies_the_mediator_and_the_log(Format format)
     {
         var config = TopicCodec.ConfigOf(format);
+        using var codec = new TopicCodec(config);
+        ISample[] messages = [.. MessageCorpus.All.Select((sample, seed) => sample.Create(seed)).Where(codec.AssertArrivesOrIsRefused)];
         var withLog = $"{config}\nhypertoken.log.path = \"{_folder.FullName.Replace('\\', '/')}/log.db\"";
         await using (var receiver = await ClusterNode.StartAsync(config: withLog))
         await using (var publisher = await ClusterNode.StartAsync(receiver, config: config))
         {
             await ClusterNode.UntilLinkedAsync([receiver, publisher]);
-            foreach (var message in Messages)
+            foreach (var message in messages)
                 await publisher.PublishAsync(message);
 
-            await AssertReceivedAsync(receiver);
+            await AssertReceivedAsync(receiver, messages);
 
-            await publisher.Peer.Topics.SubscribeAsync("samples", publisher.System.ActorOf(Props.Create<Answering>()));
-            foreach (var (index, message) in Messages.Index())
+            await publisher.Peer.Topics.SubscribeAsync("samples", publisher.System.ActorOf(Props.Create(() => new Answering(messages))));
+            foreach (var (index, message) in messages.Index())
                 State.AssertEqual(message, await receiver.Peer.Topics.AskAsync<ISample>("samples", index, Poll.Timeout));
 
             var mediator = HyperTokenPubSub.Get(publisher.System).Mediator;
@@ -40,8 +39,8 @@ public sealed class CorpusDeliveryTests : IDisposable
             await Poll.UntilAsync(
                 async () => (await mediator.Ask<CurrentTopics>(GetTopics.Instance, Poll.Timeout)).Topics.Contains("news"),
                 "the subscription has spread");
-            Array.ForEach(Messages, message => mediator.Tell(new Publish("news", message)));
-            await AssertReceivedAsync(receiver);
+            Array.ForEach(messages, message => mediator.Tell(new Publish("news", message)));
+            await AssertReceivedAsync(receiver, messages);
         }
 
         await using var restarted = await ClusterNode.StartAsync(config: withLog);
@@ -51,7 +50,7 @@ public sealed class CorpusDeliveryTests : IDisposable
                 restarted.Received.Enqueue(stored.Message);
                 return Task.CompletedTask;
             });
-        await AssertReceivedAsync(restarted);
+        await AssertReceivedAsync(restarted, messages);
     }
 
     [Fact]
@@ -76,15 +75,15 @@ public sealed class CorpusDeliveryTests : IDisposable
 
     public void Dispose() => _folder.Delete(recursive: true);
 
-    private static async Task AssertReceivedAsync(ClusterNode node)
+    private static async Task AssertReceivedAsync(ClusterNode node, ISample[] messages)
     {
-        await Poll.UntilAsync(() => node.Received.Count >= Messages.Length, "all samples have arrived");
-        Assert.All(Messages.Zip(node.Received), pair => State.AssertEqual(pair.First, pair.Second));
+        await Poll.UntilAsync(() => node.Received.Count >= messages.Length, "all samples have arrived");
+        Assert.All(messages.Zip(node.Received), pair => State.AssertEqual(pair.First, pair.Second));
         node.Received.Clear();
     }
 
-    private sealed class Answering : UntypedActor
+    private sealed class Answering(ISample[] messages) : UntypedActor
     {
-        protected override void OnReceive(object message) => Sender.Tell(Messages[(int)message]);
+        protected override void OnReceive(object message) => Sender.Tell(messages[(int)message]);
     }
 }

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Runtime.Serialization;
 using System.Text;
+using System.Text.Json.Nodes;
 using Akka.Actor;
 using Akka.Actor.Setup;
 using Akka.Serialization;
@@ -39,27 +40,48 @@ public sealed class RenamedTypeTests
         ((1, Item), (1, Position)),
     ];
 
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public void Releases_before_and_after_a_renaming_should_write_the_same_bytes_and_read_each_other(bool isHyperion)
+    [Fact]
+    public void With_Hyperion_releases_before_and_after_a_renaming_should_write_the_same_bytes_and_read_each_other()
     {
-        using var older = Start(isHyperion ? typeof(Before.IEvent) : null);
-        using var newer = Start(isHyperion ? typeof(After.IFact) : null);
+        using var older = Start(typeof(Before.IEvent));
+        using var newer = Start(typeof(After.IFact));
         Assert.All(Values, value =>
         {
-            var (order, purchase) = (new Before.Order(Gift, value.Old), new After.Purchase(Present, value.New));
-            var (old, renamed) = (WriteAsBefore(older, order), Write(newer, purchase));
-            Assert.Equal(isHyperion, renamed.SerializerId == HyperionSystem.SerializerId);
+            var (old, renamed) = (Write(older, new Before.Order(Gift, value.Old)), Write(newer, new After.Purchase(Present, value.New)));
+            Assert.Equal(HyperionSystem.SerializerId, renamed.SerializerId);
             Assert.Equal(TextOf(old), TextOf(renamed));
-
-            var read = Assert.IsType<After.Purchase>(Read(newer, old));
-            Assert.Equal((Present, value.New?.GetType()), (read.First, read.Any?.GetType()));
-            Assert.Equal(value.New, read.Any);
-
-            var back = Assert.IsType<Before.Order>(older.Serialization.Deserialize(renamed.Content.ToArray(), renamed.SerializerId, ""));
-            Assert.Equal(value.Old, back.Any);
+            AssertRenamed(value.New, Read(newer, old));
+            Assert.Equal(value.Old, Assert.IsType<Before.Order>(Read(older, renamed)).Any);
         });
+    }
+
+    /// <summary>This process has both classes, so it cannot write the old one.</summary>
+    [Fact]
+    public void JSON_should_hold_only_the_names_from_before_a_renaming_and_arrive_as_the_renamed_types()
+    {
+        using var system = Start(marker: null);
+        Assert.All(Values.Where(value => value.New is not Array { Rank: 2 }), value =>
+        {
+            var renamed = Write(system, new After.Purchase(Present, value.New));
+            Assert.Equal(typeof(Before.Order), Type.GetType(renamed.Manifest));
+            var name = (string?)JsonNode.Parse(renamed.Content.Span)!["any"]?["$type"];
+            Assert.Equal(value.Old?.GetType(), name is null ? null : Type.GetType(name));
+            Assert.DoesNotContain(nameof(RenamedMessages), TextOf(renamed), StringComparison.Ordinal);
+            AssertRenamed(value.New, Read(system, renamed));
+        });
+    }
+
+    [Fact]
+    public void A_type_that_is_bound_to_Akka_s_JSON_should_keep_its_stable_name()
+    {
+        using var system = ActorSystem.Create("shop", $$"""
+            {{HyperionSystem.Quiet}}
+            akka.actor.serialization-bindings { "{{typeof(After.Purchase).AssemblyQualifiedName}}" = json }
+            """);
+        var renamed = Write(system, new After.Purchase(Present, Position));
+
+        Assert.Equal(new Before.Order(Gift, Item), system.Serialization.Deserialize(renamed.Content.ToArray(), renamed.SerializerId, ""));
+        AssertRenamed(Position, Read(system, renamed));
     }
 
     [Theory]
@@ -74,15 +96,15 @@ public sealed class RenamedTypeTests
 
         // The spaces keep the length, which Hyperion has written down.
         var earlier = TextOf(message).Replace("Shop.Invoice, Shop", "Till.Bill,    Till", StringComparison.Ordinal);
-        Assert.Equal(new Receipt(7), Read(system, message with { Content = Encoding.Latin1.GetBytes(earlier) }));
+        var manifest = isHyperion ? "" : "Till.Bill, Till";
+        Assert.Equal(new Receipt(7), Read(system, message with { Content = Encoding.Latin1.GetBytes(earlier), Manifest = manifest }));
     }
 
     [Fact]
     public void Text_that_mentions_a_name_should_stay_as_it_is()
     {
         using var system = Start(marker: null);
-        var parcel = new After.Parcel<string>(TextOf(Write(system, new Receipt(7))));
-        Assert.Contains("Shop.Invoice", parcel.Content, StringComparison.Ordinal);
+        var parcel = new After.Parcel<string>("""{"$type":"Shop.Invoice, Shop"}""");
         Assert.Equal(parcel, Read(system, Write(system, parcel)));
     }
 
@@ -100,14 +122,17 @@ public sealed class RenamedTypeTests
     }
 
     [Fact]
-    public void The_binder_of_an_application_should_decide_about_the_current_name()
+    public void The_binder_of_an_application_should_decide_about_the_current_name_of_a_stored_type()
     {
         var json = NewtonSoftJsonSerializerSetup.Create(settings => settings.SerializationBinder = new OnlyReceipts());
         var quiet = BootstrapSetup.Create().WithConfig(HyperionSystem.Quiet);
         using var system = ActorSystem.Create("shop", ActorSystemSetup.Create(json, quiet));
 
-        Assert.Equal(new Receipt(7), Read(system, Write(system, new Receipt(7))));
-        Assert.Null(Read(system, Write(system, Position)));
+        Assert.Equal(new Receipt(7), Read(system, Stored("Shop.Invoice, Shop")));
+        Assert.Null(Read(system, Stored(typeof(Before.Refunds.Paid).AssemblyQualifiedName!)));
+
+        static TopicMessage Stored(string type) =>
+            new("topic", 1, "", Encoding.UTF8.GetBytes($$$"""{"$type":"{{{type}}}","Amount":{"$":"I7"}} """), "");
     }
 
     [Fact]
@@ -128,19 +153,16 @@ public sealed class RenamedTypeTests
     private static string TextOf(TopicMessage message) => Encoding.Latin1.GetString(message.Content.Span);
 
     private static object? Read(ActorSystem system, TopicMessage message) =>
-        new TopicReader((ExtendedActorSystem)system).Read(message)?.Content;
+        new TopicReader((ExtendedActorSystem)system).Read(message, MessageTypes.All)?.Content;
 
     private static TopicMessage Write(ActorSystem system, object message) =>
         TopicMessage.TryRead(new TopicWriter((ExtendedActorSystem)system).Write("topic", message, sender: null, isSelective: false))!;
 
-    /// <summary>Writes as a process does that lacks the renamed classes.</summary>
-    private static TopicMessage WriteAsBefore(ActorSystem system, object message)
+    private static void AssertRenamed(object? any, object? read)
     {
-        var serializer = system.Serialization.FindSerializerFor(message);
-        var content = serializer is NewtonSoftJsonSerializer json
-            ? ExactJson.For(json, system).Write(message)
-            : serializer.ToBinary(message);
-        return new TopicMessage("topic", serializer.Identifier, "", content, "");
+        var purchase = Assert.IsType<After.Purchase>(read);
+        Assert.Equal((Present, any?.GetType()), (purchase.First, purchase.Any?.GetType()));
+        Assert.Equal(any, purchase.Any);
     }
 
     /// <summary>It comes from assemblies that do not exist any more.</summary>

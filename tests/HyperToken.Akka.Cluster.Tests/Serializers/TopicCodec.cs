@@ -1,11 +1,10 @@
+using System.Runtime.Serialization;
+using System.Text;
 using Akka.Actor;
 using Akka.Actor.Setup;
-using Akka.Serialization;
 using HyperToken.Clustering.Tests.Serializers.Corpus;
 using HyperToken.Components;
 using HyperToken.Overlay.Topics;
-using HyperToken.Serialization;
-using Newtonsoft.Json;
 
 namespace HyperToken.Clustering.Tests.Serializers;
 
@@ -13,53 +12,58 @@ public enum Format
 {
     Json,
     Hyperion,
-    FastJson,
 }
 
 /// <summary>Writes and reads messages as topics do, without a network.</summary>
 internal sealed class TopicCodec : IDisposable
 {
-    private readonly ExtendedActorSystem _system;
     private readonly RecordedLog _log;
     private readonly TopicWriter _writer;
     private readonly TopicReader _reader;
 
-    public TopicCodec(Format format, Action<JsonSerializerSettings>? configure = null)
+    public TopicCodec(string config = "", params Setup[] setups)
     {
-        _system = (ExtendedActorSystem)ActorSystem.Create("shop", ActorSystemSetup.Create(
-            BootstrapSetup.Create().WithConfig($"{RecordedLog.Config}\n{ConfigOf(format)}"),
-            NewtonSoftJsonSerializerSetup.Create(settings => configure?.Invoke(settings))));
-        (_log, _writer, _reader) = (RecordedLog.Start(_system), new(_system) { UsesFastJson = format == Format.FastJson }, new(_system));
+        var bootstrap = BootstrapSetup.Create().WithConfig($"{RecordedLog.Config}\n{config}");
+        System = (ExtendedActorSystem)ActorSystem.Create("shop", ActorSystemSetup.Create([bootstrap, .. setups]));
+        (_log, _writer, _reader) = (RecordedLog.Start(System), new(System), new(System));
     }
+
+    public ExtendedActorSystem System { get; }
 
     public IEnumerable<string> Warnings => _log.Warnings;
 
-    public ExactJson Json => ExactJson.For((NewtonSoftJsonSerializer)_system.Serialization.FindSerializerForType(typeof(object)), _system);
-
-    public static string ConfigOf(Format format) => format switch
-    {
-        Format.Hyperion => HyperionSystem.Naming(typeof(ISample)),
-        Format.FastJson => "hypertoken.topics.fast-json = on",
-        _ => "",
-    };
-
-    public static bool IsFast(TopicMessage message) => message.Content.Span.EndsWith(FastJson.Mark);
+    public static string ConfigOf(Format format) => format == Format.Hyperion ? HyperionSystem.Naming(typeof(ISample)) : "";
 
     public TopicMessage Write(object message) => TopicMessage.TryRead(_writer.Write("topic", message, sender: null, isSelective: false))!;
 
-    public object? Read(TopicMessage message) => _reader.ContentOf(message);
+    public string TextOf(object message) => Encoding.UTF8.GetString(Write(message).Content.Span);
 
-    /// <summary>Released nodes read JSON with Akka.NET's own serializer.</summary>
-    public object ReadWithAkka(TopicMessage message) =>
-        _system.Serialization.Deserialize(message.Content.ToArray(), message.SerializerId, message.Manifest);
-
-    /// <summary>Reads as the releases do that have durable topics but no <see cref="FastJson"/>.</summary>
-    public object? ReadWithJsonNet(TopicMessage message) => Json.Read(JsonTypeNames.ToClrNames(message.Content.ToArray()));
-
-    public object? ReadFast(TopicMessage message) => Json.Fast.TryRead(message.Content.Span);
+    /// <summary>Reads for an actor, or for a handler of one type.</summary>
+    public object? Read(TopicMessage message, Type? handled = null) => _reader.ContentOf(message, new MessageTypes(handled ?? typeof(object)));
 
     public T Copy<T>(T message)
         where T : notnull => (T)Read(Write(message))!;
 
-    public void Dispose() => _system.Dispose();
+    public void AssertArrives(object message) => State.AssertEqual(message, Copy(message));
+
+    public string RefusalOf(object message) => Assert.Throws<SerializationException>(() => Write(message)).Message;
+
+    /// <summary>Returns false if the publisher refuses the message.</summary>
+    public bool AssertArrivesOrIsRefused(object message)
+    {
+        TopicMessage written;
+        try
+        {
+            written = Write(message);
+        }
+        catch (SerializationException)
+        {
+            return false;
+        }
+
+        State.AssertEqual(message, Read(written, message.GetType()));
+        return true;
+    }
+
+    public void Dispose() => System.Dispose();
 }

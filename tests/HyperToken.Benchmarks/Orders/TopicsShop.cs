@@ -31,7 +31,6 @@ internal static class TopicsShop
               remote.dot-netty.tcp { hostname = 127.0.0.1, port = {{setup.FirstPort + setup.Node}} }
               cluster.seed-nodes = ["akka.tcp://shop@127.0.0.1:{{setup.FirstPort}}"]
             }
-            {{ReadmeSettings.Hocon}}
             {{(system.IsDurable ? ReadmeSettings.DurableWith(idleTopics, isInMemory: !system.HasFiles) : "")}}
             {{(system.HasFiles ? $"hypertoken.log {{ path = \"\"\"{file}\"\"\", sync = {system.Sync} }}" : "")}}
             {{(system.HasHyperion ? HyperionHocon : "")}}

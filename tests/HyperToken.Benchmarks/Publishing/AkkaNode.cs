@@ -22,7 +22,6 @@ internal sealed class AkkaNode(Contender contender, string hocon)
         }
         {{(contender == Contender.Direct ? "hypertoken.link.cluster-port = 0" : "")}}
         {{(contender == Contender.Selective ? "hypertoken.topics.selective = [\"from.*\"]" : "")}}
-        {{ReadmeSettings.Hocon}}
         {{hocon}}
         """).WithFallback(DistributedPubSub.DefaultConfig()));
 

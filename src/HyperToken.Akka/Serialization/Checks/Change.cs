@@ -8,11 +8,23 @@ internal sealed record Change
 {
     public static Change OfValue { get; } = new();
 
-    public static Change OfComparer { get; } = new() { LosesComparer = true };
+    public static Change OfText { get; } = new() { Remedy = "It holds half of a surrogate pair, which UTF-8 cannot." };
+
+    public static Change OfCollection { get; } = new()
+    {
+        Remedy = "JSON carries only the items of a collection, and reverses a stack. Use a list, and keep other state beside it.",
+    };
+
+    public static Change OfComparer { get; } = new()
+    {
+        Remedy = "It would lose its comparer. Use the default one, or create the collection in a get-only property with "
+            + "[JsonObjectCreationHandling(JsonObjectCreationHandling.Populate)].",
+    };
 
     private string Path { get; init; } = "";
 
-    private bool LosesComparer { get; init; }
+    /// <summary>Null if it depends on the field.</summary>
+    private string? Remedy { get; init; }
 
     /// <summary>The innermost field of the application on the path.</summary>
     private FieldInfo? Field { get; init; }
@@ -24,14 +36,11 @@ internal sealed record Change
         ? this with { Path = "" }
         : this with { Path = $".{TypeMembers.NameOf(field)}{Path}", Field = Field ?? field };
 
-    public string Explain()
-    {
-        var subject = Path.Length == 0 ? "It" : $"'{Path.TrimStart('.')}'";
-        return LosesComparer
-            ? $"{subject} would lose its comparer. Use the default one, or create the collection in a get-only property with "
-                + "[JsonObjectCreationHandling(JsonObjectCreationHandling.Populate)]."
-            : $"{subject} would arrive changed. {RemedyFor(Field)} If receivers do not need it, add [JsonIgnore].";
-    }
+    /// <summary>Keeps the place of a change, and takes the remedy of another.</summary>
+    public Change As(Change kind) => this with { Remedy = kind.Remedy };
+
+    public string Explain() => $"{(Path.Length == 0 ? "It" : $"'{Path.TrimStart('.')}'")} would arrive changed. "
+        + (Remedy ?? $"{RemedyFor(Field)} If receivers do not need it, add [JsonIgnore].");
 
     private static string RemedyFor(FieldInfo? field)
     {

@@ -47,7 +47,7 @@ internal sealed class ExactTypes(JsonSerializerOptions application, Func<Type, J
     private static bool IsExactCollection(Type type) =>
         type.IsSZArray || (type.IsGenericType && ExactCollections.Contains(type.GetGenericTypeDefinition()));
 
-    /// <summary>A document or a node may be a second kind of null, and the converters for F# may hold any type.</summary>
+    /// <summary>A document or a node may be a second kind of null.</summary>
     private static bool IsExactValue(Type type) =>
         type.IsEnum || type == typeof(byte[]) || IsExactCollection(type)
         || (CreatableTypes.IsFramework(type) && !type.IsGenericType && !type.IsAssignableTo(typeof(JsonNode))
@@ -60,7 +60,7 @@ internal sealed class ExactTypes(JsonSerializerOptions application, Func<Type, J
         // This library's converters raise their own doubts, because only they know the type of each value.
         if (contract.Converter.GetType().Assembly == typeof(ExactTypes).Assembly || !seen.Add(type))
             return true;
-        if (!IsStandard(contract.Converter) || contract.NumberHandling is not null)
+        if (!IsStandard(contract.Converter) || contract.NumberHandling is not null || FSharpUnions.Includes(type))
             return false;
         if (Nullable.GetUnderlyingType(type) is { } plain)
             return plain != typeof(JsonElement) && TypeMembers.CasesOf(plain).ToArray() is [] && IsExactMember(plain, seen);

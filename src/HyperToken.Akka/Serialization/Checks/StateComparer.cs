@@ -35,14 +35,25 @@ internal sealed class StateComparer(Func<Type, bool> hasConverter)
     private static bool? AreEqualAsWholes(object sent, object copy) => (sent, copy) switch
     {
         (string or Enum, _) => sent.Equals(copy),
+        (ValueType, _) when RuntimeHelpers.Equals(sent, copy) => true,
+        _ when IsUnset(sent) || IsUnset(copy) => false,
         (DateTime one, DateTime other) => one == other && one.Kind == other.Kind,
         (DateTimeOffset one, DateTimeOffset other) => one.EqualsExact(other),
         (JsonElement one, JsonElement other) => JsonElement.DeepEquals(one, other),
         (JsonDocument one, JsonDocument other) => JsonElement.DeepEquals(one.RootElement, other.RootElement),
         (JsonNode one, JsonNode other) => JsonNode.DeepEquals(one, other),
         (IActorRef one, IActorRef other) => one.Path.ToStringWithoutAddress() == other.Path.ToStringWithoutAddress(),
-        _ => sent.GetType().IsPrimitive ? sent.Equals(copy) : null,
+
+        // Numbers that are equal may differ in their scale or sign, as 0.00 and -0 do from 0.
+        (IUtf8SpanFormattable and ValueType, _) when CreatableTypes.IsFramework(sent.GetType()) =>
+            sent.Equals(copy) && $"{sent}" == $"{copy}",
+        _ => sent.GetType().IsPrimitive ? false : null,
     };
+
+    /// <summary>The defaults of these two structs throw when they are read.</summary>
+    private static bool IsUnset(object value) =>
+        value is JsonElement { ValueKind: JsonValueKind.Undefined }
+        || (value is ValueType and IList && RuntimeHelpers.Equals(value, RuntimeHelpers.GetUninitializedObject(value.GetType())));
 
     /// <summary>A slice's fields say where its items are, which differs in a copy.</summary>
     private static IEnumerable? ItemsOf(object value) => value as IEnumerable
@@ -58,7 +69,7 @@ internal sealed class StateComparer(Func<Type, bool> hasConverter)
         if (sent is null || copy is null || ReferenceEquals(sent, copy))
             return ReferenceEquals(sent, copy) ? null : Change.OfValue;
         if (AreEqualAsWholes(sent, copy) is { } areEqual)
-            return areEqual ? null : Change.OfValue;
+            return areEqual ? null : copy is string text && text.Contains('\uFFFD') ? Change.OfText : Change.OfValue;
         if (!enclosing.Add(sent))
             return null;
 
@@ -74,15 +85,22 @@ internal sealed class StateComparer(Func<Type, bool> hasConverter)
         var items = ItemsOf(sent);
         var isInterchangeable = items is not null && CollectionState.IsInterchangeable(type);
         if (isInterchangeable ? !CollectionState.IsInterchangeable(copy.GetType()) : type != copy.GetType())
-            return Change.OfValue;
+            return items is null ? Change.OfValue : Change.OfCollection;
         if (items is null && CreatableTypes.IsFramework(type) && !type.IsGenericType && sent.Equals(copy))
             return null;
         if (items is not null && !Equals(CollectionState.ComparerOf(sent), CollectionState.ComparerOf(copy)))
             return Change.OfComparer;
 
-        var change = (items is null ? null : FindChangedItem(items, ItemsOf(copy)!, enclosing))
-            ?? (isInterchangeable ? null : FindChangedField(sent, copy, enclosing));
+        var change = items is null ? FindChangedField(sent, copy, enclosing) : FindChangeInCollection(items, ItemsOf(copy)!, enclosing);
         return change is not null && sent.Equals(copy) && hasConverter(type) ? null : change;
+    }
+
+    private Change? FindChangeInCollection(IEnumerable sent, IEnumerable copy, HashSet<object> enclosing)
+    {
+        if (FindChangedItem(sent, copy, enclosing) is { } change)
+            return copy.GetType().Name.Contains("Stack", StringComparison.Ordinal) ? Change.OfCollection : change;
+
+        return CollectionState.IsInterchangeable(sent.GetType()) ? null : FindChangedField(sent, copy, enclosing)?.As(Change.OfCollection);
     }
 
     private Change? FindChangedField(object sent, object copy, HashSet<object> enclosing)

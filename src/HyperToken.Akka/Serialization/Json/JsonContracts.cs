@@ -45,13 +45,13 @@ internal sealed class JsonContracts : IJsonTypeInfoResolver
 
     public JsonContract Of(Type type) => _contracts.GetOrAdd(type, static (type, self) => self.CreateContract(type), this);
 
-    /// <summary>The classes behind these two types differ from node to node.</summary>
-    public JsonContract OfValue(object value) => Of(value switch
+    /// <summary>Returns the type under whose name a value travels. The subclasses of three kinds are details of their implementation.</summary>
+    public static Type TypeOf(object value) => value switch
     {
         IActorRef => typeof(IActorRef),
         JsonValue => typeof(JsonValue),
-        _ => value.GetType(),
-    });
+        _ => value.GetType() is var type && type.BaseType is { } parent && FSharpUnions.Includes(parent) ? parent : type,
+    };
 
     public bool HasConverter(Type type) => !ExactTypes.IsStandard(_options.GetTypeInfo(type).Converter);
 
@@ -70,8 +70,10 @@ internal sealed class JsonContracts : IJsonTypeInfoResolver
     private static JsonTypeInfo<T> OfBaseType<T>(JsonContracts self) =>
         JsonMetadataServices.CreateValueInfo<T>(self._options, new SubtypeConverter<T>(self));
 
+    private static bool HasMembers(JsonTypeInfo info) => info.Kind == JsonTypeInfoKind.Object && !FSharpUnions.Includes(info.Type);
+
     private static bool HasRoomForName(JsonTypeInfo info) =>
-        info is { Kind: JsonTypeInfoKind.Object, PolymorphismOptions: null }
+        HasMembers(info) && info.PolymorphismOptions is null
         && !info.Properties.Any(property => property.IsExtensionData || property.Name.StartsWith('$'));
 
     private JsonContract CreateContract(Type type)
@@ -92,8 +94,10 @@ internal sealed class JsonContracts : IJsonTypeInfoResolver
 
     private JsonTypeInfo CreateInfo(Type type)
     {
+        // A generic type can declare ever larger ones, whose contracts would overflow the stack. Their names reach a limit first.
+        TypeNames.ClrNameOf(type);
         var info = _resolver.GetTypeInfo(type, _options)!;
-        if (info.Kind == JsonTypeInfoKind.Object)
+        if (HasMembers(info))
             ObjectRules.Apply(info);
         else if (info.Kind is JsonTypeInfoKind.Enumerable or JsonTypeInfoKind.Dictionary && !type.IsArray)
             info.OnSerializing += CollectionState.WatcherOf(type);
@@ -104,7 +108,7 @@ internal sealed class JsonContracts : IJsonTypeInfoResolver
     /// <summary>A hierarchy with <c>[JsonDerivedType]</c> keeps its own discriminators, which no converter may interrupt.</summary>
     private bool LosesSubtypes(JsonTypeInfo info) => info.Type == typeof(object)
         ? ExactTypes.IsStandard(info.Converter)
-        : info is { Kind: JsonTypeInfoKind.Object, Type.IsSealed: false, PolymorphismOptions: null }
+        : HasMembers(info) && info is { Type.IsSealed: false, PolymorphismOptions: null }
             && !AncestorsOf(info.Type).Any(ancestor => ListsAsDerived(ancestor, info.Type));
 
     private static IEnumerable<Type> AncestorsOf(Type type) =>

@@ -17,8 +17,9 @@ internal static class NamedValues
     /// <param name="contracts">The contracts of all types.</param>
     public static void Write(Utf8JsonWriter writer, object value, Type[] declared, JsonContracts contracts)
     {
-        var contract = contracts.OfValue(value);
-        Check(contract.Info.Type, declared);
+        var type = JsonContracts.TypeOf(value);
+        Check(type, declared);
+        var contract = contracts.Of(type);
         if (!contract.IsExact)
             JsonOutput.Doubt();
 
@@ -33,7 +34,7 @@ internal static class NamedValues
         else
         {
             writer.WriteStartObject();
-            writer.WriteString(TypeProperty, TypeNames.Of(contract.Info.Type));
+            writer.WriteString(TypeProperty, TypeNames.Of(type));
             writer.WritePropertyName(ValueProperty);
             JsonSerializer.Serialize(writer, value, contract.Info);
             writer.WriteEndObject();

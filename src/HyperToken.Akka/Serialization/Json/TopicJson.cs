@@ -36,7 +36,7 @@ internal sealed class TopicJson : IExtension
     {
         try
         {
-            var contract = _contracts.OfValue(message);
+            var contract = _contracts.Of(JsonContracts.TypeOf(message));
             JsonSerializer.Serialize(output.Writer, message, contract.Info);
             if ((!contract.IsExact || output.IsInDoubt) && FindChange(message, output, contract.Info) is { } change)
                 throw new NotSupportedException(change.Explain());

@@ -16,11 +16,12 @@ internal static partial class TypeNames
     private static readonly ConcurrentDictionary<string, Type> Types = new();
 
     /// <inheritdoc cref="StableNames.ToStableName" path="/exception"/>
-    public static string Of(Type type)
-    {
-        var name = ClrNames.GetOrAdd(type, static type => Parse(AssemblyDetails().Replace(type.AssemblyQualifiedName!, "")));
-        return StableNameSearch.Names is { IsEmpty: false } names ? names.ToStableName(name) : name;
-    }
+    public static string Of(Type type) =>
+        StableNameSearch.Names is { IsEmpty: false } names ? names.ToStableName(ClrNameOf(type)) : ClrNameOf(type);
+
+    /// <exception cref="InvalidOperationException">The name has too many parts for a receiver.</exception>
+    public static string ClrNameOf(Type type) =>
+        ClrNames.GetOrAdd(type, static type => Parse(AssemblyDetails().Replace(type.AssemblyQualifiedName!, "")));
 
     /// <summary>Finds a type without running any of its code, and throws if this process lacks it.</summary>
     public static Type Resolve(string name)

@@ -121,8 +121,8 @@ internal sealed class StoredMember : IValueProvider
             || HaveSameContent(current, value));
 
     /// <summary>A stored collection has no comparer, so only its items can be compared.</summary>
-    private static bool HaveSameContent(object current, object value) => (current, value) is (IEnumerable one, IEnumerable other)
-        ? Comparer.FindChange(one.Cast<object>().ToList(), other.Cast<object>().ToList()) is null
+    private static bool HaveSameContent(object current, object value) => current is IEnumerable one and not ValueType
+        ? Comparer.FindChange(one.Cast<object>().ToList(), (value as IEnumerable)?.Cast<object>().ToList()) is null
         : Comparer.FindChange(current, value) is null;
 
     /// <summary>Filling a static empty collection would put the items of one message into all others.</summary>

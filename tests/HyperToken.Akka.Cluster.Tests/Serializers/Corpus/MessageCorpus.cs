@@ -1,7 +1,7 @@
 namespace HyperToken.Clustering.Tests.Serializers.Corpus;
 
 /// <summary>
-/// Messages that must arrive equal, with any serializer. <see cref="ReleasedBytes"/> holds many of them, so add samples and types rather
+/// Messages that arrive equal, unless their serializer refuses them. <see cref="ReleasedBytes"/> holds many of them, so add samples and types rather
 /// than changing or renaming one.
 /// </summary>
 internal static class MessageCorpus

@@ -40,6 +40,7 @@ internal static class State
         [
             $"{path} = {value.GetType()} of {items.Cast<object>().Count()}",
             .. items.Cast<object>().SelectMany((item, index) => Of(item, $"{path}[{index}]")),
+            .. ExtrasOf(value, path),
         ],
         _ =>
         [
@@ -47,6 +48,16 @@ internal static class State
             .. FieldsOf(value.GetType()).SelectMany(field => Of(field.GetValue(value), $"{path}.{field.Name}")),
         ],
     };
+
+    /// <summary>What a collection has besides its items.</summary>
+    private static IEnumerable<string> ExtrasOf(object collection, string path) =>
+    [
+        .. collection.GetType().GetProperty("Comparer")?.GetValue(collection) == StringComparer.OrdinalIgnoreCase
+            ? [$"{path} ignores case"]
+            : (string[])[],
+        .. FieldsOf(collection.GetType()).Where(field => field.DeclaringType!.Assembly == typeof(State).Assembly)
+            .SelectMany(field => Of(field.GetValue(collection), $"{path}.{field.Name}")),
+    ];
 
     private static IEnumerable<FieldInfo> FieldsOf(Type? type) =>
         type is null ? [] : [.. type.GetTypeInfo().DeclaredFields.Where(field => !field.IsStatic), .. FieldsOf(type.BaseType)];
