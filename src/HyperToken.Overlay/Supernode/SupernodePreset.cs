@@ -1,5 +1,3 @@
-using System.ComponentModel;
-
 namespace HyperToken.Overlay.Supernode;
 
 /// <summary>A named set of supernode settings.</summary>
