@@ -57,6 +57,7 @@ internal static class Program
     private static Task<int> RunServiceAsync(string node, int life, Config settings) =>
         settings.GetBoolean(PlainProgram.IsChosen) ? PlainProgram.RunAsync(node, life, settings)
         : settings.HasPath(ParkingProgram.Group) ? ParkingProgram.RunAsync(node, life, settings)
+        : settings.GetBoolean(RecordProgram.IsChosen) ? RecordProgram.RunAsync(node, life, settings)
         : settings.GetBoolean(ShardedProgram.IsChosen) ? ShardedProgram.RunAsync(node, life, settings)
         : settings.GetBoolean(OrdersProgram.IsChosen) ? OrdersProgram.RunAsync(node, life, settings)
         : settings.HasPath(HostedProgram.Url) ? HostedProgram.RunAsync(node, life, settings)

@@ -28,7 +28,7 @@ public sealed class ReleasedDurableTests : IAsyncLifetime
         await _service.UntilAsync("both groups have parked", () => Unhandled(worker).Concat(Unhandled(nodes)).All(ParkingProgram.Parks));
         await _service.StopAsync(worker);
 
-        await RestartEachAsync(nodes);
+        await RestartEachAsync(nodes, Shipping);
         await _service.UntilAsync("the topic is durable", () => nodes.All(node => CountDurableEntries(node) > 0));
         await _service.StartAsync(worker, Libraries.Today, seed: nodes[0], Billing);
 
@@ -41,6 +41,31 @@ public sealed class ReleasedDurableTests : IAsyncLifetime
         _service.OnTick = () => Array.ForEach(all, node => node.RetryParked());
         await _service.UntilAsync("both groups have handled everything", () => !Unhandled(worker).Concat(Unhandled(nodes)).Any());
         Assert.Empty(RepeatedUnmarked(worker).Concat(RepeatedUnmarked(nodes)));
+    }
+
+    /// <summary>
+    /// A released node cannot read today's JSON. It must keep such messages until it is updated, also more than it can park. The node that
+    /// is updated last is the only member of a group, and the others have named subscriptions.
+    /// </summary>
+    [ReleasedTheory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Records_should_arrive_unchanged_through_a_rolling_update(bool hasFiles)
+    {
+        ServiceNode[] nodes = [.. "abc".Select(name => _service.Add($"{name}", hasFiles, isMember: name == 'c'))];
+        var records = $"{RecordProgram.IsChosen} = on\nhypertoken.log.gap-timeout = 1 s";
+        var declaration = hasFiles ? Declaration : $"hypertoken.topics.durable = [{{topic = {ServiceProgram.Topic}, in-memory = on}}]";
+        foreach (var node in nodes)
+            await _service.StartAsync(node, Libraries.LatestRelease, seed: nodes[0], $"{records}\n{Declaration}");
+
+        await _service.PublishAsync(nodes[0]);
+        await RestartEachAsync(nodes, $"{records}\n{declaration}", burstOfFirst: 1200);
+        _service.OnTick = null;
+
+        await _service.UntilAsync("every call is accepted", () => nodes.All(node => node.Accepted.Count == node.Ordered));
+        await _service.UntilAsync(
+            () => $"all is handled, but the nodes lack {string.Join(", ", nodes.Select(node => Unhandled(node).Count()))}",
+            () => Task.FromResult(!nodes.Any(node => Unhandled(node).Any())));
     }
 
     public Task InitializeAsync() => Task.CompletedTask;
@@ -61,14 +86,17 @@ public sealed class ReleasedDurableTests : IAsyncLifetime
         _service.Accepted.Except(group.SelectMany(node => node.AsMember).Select(each => each.Number));
 
     /// <summary>Restarts one node after the other with today's libraries, while the others publish.</summary>
-    private async Task RestartEachAsync(ServiceNode[] nodes)
+    private async Task RestartEachAsync(ServiceNode[] nodes, string settings, int burstOfFirst = 0)
     {
         foreach (var node in nodes)
         {
             var others = Array.FindAll(nodes, other => other != node);
             _service.OnTick = () => Array.ForEach(others, PublishUnlessBehind);
             await _service.StopAsync(node);
-            await _service.StartAsync(node, Libraries.Today, seed: others[0], Shipping);
+            await _service.StartAsync(node, Libraries.Today, seed: others[0], settings);
+            if (node == nodes[0])
+                node.Publish(burstOfFirst);
+
             await _service.PublishAsync(node);
         }
     }

@@ -15,6 +15,10 @@ internal static partial class TypeNames
     private static readonly ConcurrentDictionary<Type, string> ClrNames = new();
     private static readonly ConcurrentDictionary<string, Type> Types = new();
 
+    /// <summary>The next message usually has the same name, which then need not be hashed.</summary>
+    [ThreadStatic]
+    private static (string? Name, StableNames? Source, Type Type) _last;
+
     /// <inheritdoc cref="StableNames.ToStableName" path="/exception"/>
     public static string Of(Type type) =>
         StableNameSearch.Names is { IsEmpty: false } names ? names.ToStableName(ClrNameOf(type)) : ClrNameOf(type);
@@ -26,7 +30,16 @@ internal static partial class TypeNames
     /// <summary>Finds a type without running any of its code, and throws if this process lacks it.</summary>
     public static Type Resolve(string name)
     {
-        var clrName = StableNameSearch.Names is { IsEmpty: false } names ? names.ToClrName(name) : name;
+        var names = StableNameSearch.Names;
+        ref var last = ref _last;
+        if (last.Name != name || last.Source != names)
+            last = (name, names, Find(names.IsEmpty ? name : names.ToClrName(name)));
+
+        return last.Type;
+    }
+
+    private static Type Find(string clrName)
+    {
         if (Types.TryGetValue(clrName, out var known))
             return known;
 
