@@ -19,7 +19,9 @@ namespace HyperToken.Serialization;
 /// </summary>
 internal static class CreatableTypes
 {
-    /// <summary>An application's assembly may have any name, such as <c>Akka.Samples</c>. So the makers of assemblies are compared.</summary>
+    /// <summary>
+    /// An application's assembly may have any name, such as <c>Akka.Samples</c>. So the makers of assemblies are compared.
+    /// </summary>
     private static readonly HashSet<string?> FrameworkMakers =
         [.. ((Type[])[typeof(ActorSystem), typeof(JToken), typeof(IMessage), typeof(CreatableTypes)]).Select(MakerOf)];
 
@@ -48,7 +50,8 @@ internal static class CreatableTypes
 
     /// <summary>Whether a type belongs to .NET, Akka.NET, this library or one that they bring along.</summary>
     public static bool IsFramework(Type type) => FromFramework.GetOrAdd(type, static type =>
-        MakerOf(type) is var maker && (FrameworkMakers.Contains(maker) || maker?.StartsWith("Microsoft", StringComparison.Ordinal) is true));
+        MakerOf(type) is var maker
+        && (FrameworkMakers.Contains(maker) || maker?.StartsWith("Microsoft", StringComparison.Ordinal) is true));
 
     /// <summary>An interface or <c>object</c> is never created itself. Each of its values names a type, which is checked in turn.</summary>
     private static bool IsPlain(Type type) =>

@@ -43,8 +43,10 @@ internal sealed record MessageFormatter(string? Topic, string? ObjectType)
         if (ObjectType is null)
             return text => writer.Write(Topic, text, sender: null, isSelective: false, isDurable: true);
 
-        return text =>
-            new TopicMessage(Topic, TopicJson.SerializerId, ObjectType, ToJson(text), Sender: "") { Stamp = writer.NextStamp() }.ToPayload();
+        return text => new TopicMessage(Topic, TopicJson.SerializerId, ObjectType, ToJson(text), Sender: "")
+        {
+            Stamp = writer.NextStamp(),
+        }.ToPayload();
     }
 
     private static byte[] ToJson(string text) =>

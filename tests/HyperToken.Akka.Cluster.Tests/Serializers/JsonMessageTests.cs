@@ -51,6 +51,7 @@ public sealed class JsonMessageTests : IDisposable
         var older = _json.Write(new Initialized()) with { Content = """{"Count":0,"color":"red"}"""u8.ToArray() };
 
         State.AssertEqual(new Initialized { Count = 0 }, _json.Read(older));
+        Assert.Equal(new Optional(Count: 0), _json.Read(older with { Manifest = _json.Write(new Optional()).Manifest }));
     }
 
     [Fact]

@@ -22,7 +22,8 @@ public sealed class StoredJsonTests : IDisposable
     {
         var actor = _json.System.ActorOf(Props.Empty, "billing");
         var members = $$$"""
-            "Next":{"$ref":"1"},"Actor":{"$type":"Akka.Actor.ActorRefBase+Surrogate, Akka","Path":"{{{actor.Path.ToSerializationFormat()}}}"}
+            "Next":{"$ref":"1"},
+            "Actor":{"$type":"Akka.Actor.ActorRefBase+Surrogate, Akka","Path":"{{{actor.Path.ToSerializationFormat()}}}"}
             """;
 
         var link = Assert.IsType<Link>(_json.Read(Stored(typeof(Link), members)));

@@ -39,7 +39,8 @@ internal sealed class TopicCodec : IDisposable
     public string TextOf(object message) => Encoding.UTF8.GetString(Write(message).Content.Span);
 
     /// <summary>Reads for an actor, or for a handler of one type.</summary>
-    public object? Read(TopicMessage message, Type? handled = null) => _reader.ContentOf(message, new MessageTypes(handled ?? typeof(object)));
+    public object? Read(TopicMessage message, Type? handled = null) =>
+        _reader.ContentOf(message, new MessageTypes(handled ?? typeof(object)));
 
     public T Copy<T>(T message)
         where T : notnull => (T)Read(Write(message))!;

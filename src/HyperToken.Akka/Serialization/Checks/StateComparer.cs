@@ -22,12 +22,13 @@ internal sealed class StateComparer(Func<Type, bool> hasConverter)
             && !(type.IsAssignableTo(typeof(IEnumerable)) && CreatableTypes.IsFramework(field.DeclaringType!))),
     ]);
 
-    public Change? FindChange(object? sent, object? copy) => FindChange(sent, copy, new HashSet<object>(ReferenceEqualityComparer.Instance));
+    public Change? FindChange(object? sent, object? copy) =>
+        FindChange(sent, copy, new HashSet<object>(ReferenceEqualityComparer.Instance));
 
     private static bool IsWithheld(FieldInfo field, Type type) =>
         IsIgnored(field) || field.DeclaringType!.GetEvent(field.Name, TypeMembers.Declared) is not null
-        || TypeMembers.PropertiesOf(type).Any(property =>
-            IsIgnored(property) && (FieldAccess.FieldBehind(property) is { } behind ? behind == field : TypeMembers.BelongsTo(field, property)));
+        || TypeMembers.PropertiesOf(type).Where(IsIgnored).Any(property =>
+            FieldAccess.FieldBehind(property) is { } behind ? behind == field : TypeMembers.BelongsTo(field, property));
 
     private static bool IsIgnored(MemberInfo member) => TypeMembers.HasJsonIgnore(member) || ObjectRules.IsExcluded(member);
 

@@ -21,12 +21,18 @@ internal sealed class JsonContracts : IJsonTypeInfoResolver
     private readonly JsonSerializerOptions _options;
     private readonly IJsonTypeInfoResolver _resolver;
     private readonly ExactTypes _exactTypes;
+    private readonly bool _expectsSubclasses;
 
     /// <summary>The types that the process has loaded limit its size.</summary>
     private readonly ConcurrentDictionary<Type, JsonContract> _contracts = new();
 
-    public JsonContracts(JsonSerializerOptions application, JsonConverter[] converters)
+    /// <param name="application">The application's options.</param>
+    /// <param name="converters">Further converters, over which those of the application take precedence.</param>
+    /// <param name="expectsSubclasses">False if the contracts only read JSON that names no type, which saves a second pass.</param>
+    public JsonContracts(JsonSerializerOptions application, JsonConverter[] converters, bool expectsSubclasses)
     {
+        _expectsSubclasses = expectsSubclasses;
+
         // A source-generated context need not list every subtype, or the strings and numbers that are whole messages.
         _resolver = JsonTypeInfoResolver.Combine(application.TypeInfoResolver, new DefaultJsonTypeInfoResolver());
         _options = new JsonSerializerOptions(application)
@@ -45,7 +51,9 @@ internal sealed class JsonContracts : IJsonTypeInfoResolver
 
     public JsonContract Of(Type type) => _contracts.GetOrAdd(type, static (type, self) => self.CreateContract(type), this);
 
-    /// <summary>Returns the type under whose name a value travels. The subclasses of three kinds are details of their implementation.</summary>
+    /// <summary>
+    /// Returns the type under whose name a value travels. The subclasses of three kinds are details of their implementation.
+    /// </summary>
     public static Type TypeOf(object value) => value switch
     {
         IActorRef => typeof(IActorRef),
@@ -108,7 +116,7 @@ internal sealed class JsonContracts : IJsonTypeInfoResolver
     /// <summary>A hierarchy with <c>[JsonDerivedType]</c> keeps its own discriminators, which no converter may interrupt.</summary>
     private bool LosesSubtypes(JsonTypeInfo info) => info.Type == typeof(object)
         ? ExactTypes.IsStandard(info.Converter)
-        : HasMembers(info) && info is { Type.IsSealed: false, PolymorphismOptions: null }
+        : HasMembers(info) && info is { Type.IsSealed: false, PolymorphismOptions: null } && (_expectsSubclasses || info.Type.IsAbstract)
             && !AncestorsOf(info.Type).Any(ancestor => ListsAsDerived(ancestor, info.Type));
 
     private static IEnumerable<Type> AncestorsOf(Type type) =>

@@ -1,3 +1,4 @@
+using System.Linq.Expressions;
 using System.Reflection;
 using System.Runtime.Serialization;
 using System.Text.Json.Serialization.Metadata;
@@ -25,11 +26,36 @@ internal static class ObjectRules
         // A type that is merely declared, or is the base of others, does no harm. So only its values are refused.
         if ((JsonNetAttributes.FindReliance(contract) ?? FindUnboundParameter(contract)) is { } reason)
             contract.OnSerializing = contract.OnDeserialized = _ => throw new NotSupportedException(reason);
+        else
+            PreferSetters(contract);
     }
 
     /// <summary>Whether a member has one of the two attributes with which other serializers of .NET leave it out.</summary>
     public static bool IsExcluded(MemberInfo member) =>
         member.IsDefined(typeof(IgnoreDataMemberAttribute)) || member.IsDefined(typeof(NonSerializedAttribute));
+
+    /// <summary>
+    /// A record is read a fifth faster through its setters. That gives the same object if they do what its constructor does.
+    /// </summary>
+    private static void PreferSetters(JsonTypeInfo contract)
+    {
+        if (contract is not { CreateObject: null, Type.IsClass: true, OriginatingResolver: DefaultJsonTypeInfoResolver }
+            || contract.ConstructorAttributeProvider is not ConstructorInfo constructor
+            || FieldAccess.CopiesOf(constructor) is not { } copies)
+            return;
+
+        var bound = contract.Properties.Where(each => each.AssociatedParameter is not null)
+            .OrderBy(each => each.AssociatedParameter!.Position);
+        var setFields = bound.Select(each =>
+            each is { Set: not null, AttributeProvider: PropertyInfo { SetMethod: { } setter } } ? FieldAccess.FieldSetBy(setter) : null);
+        if (!setFields.SequenceEqual(copies.OrderBy(copy => copy.Value).Select(copy => copy.Key)))
+            return;
+
+        var defaults = bound.Select(each => each.AssociatedParameter!.DefaultValue is { } value
+            ? Expression.Convert(Expression.Constant(value), each.PropertyType)
+            : (Expression)Expression.Default(each.PropertyType));
+        contract.CreateObject = Expression.Lambda<Func<object>>(Expression.New(constructor, defaults)).Compile();
+    }
 
     private static string? FindUnboundParameter(JsonTypeInfo contract)
     {

@@ -1,6 +1,5 @@
 using System.Runtime.Serialization;
 using System.Text.Json;
-using System.Text.Json.Serialization.Metadata;
 using Akka.Actor;
 using HyperToken.Topics;
 
@@ -19,12 +18,14 @@ internal sealed class TopicJson : IExtension
         "Or give it another serializer: WithHyperion, or Akka.NET's 'json' in akka.actor.serialization-bindings.";
 
     private readonly JsonContracts _contracts;
+    private readonly JsonContracts _withoutSubclasses;
     private readonly StateComparer _comparer;
 
     private TopicJson(ExtendedActorSystem system)
     {
         var options = system.Settings.Setup.Get<TopicJsonSetup>().Select(setup => setup.Options).GetOrElse(JsonSerializerOptions.Web);
-        _contracts = new JsonContracts(options, AkkaConverters.For(system));
+        _contracts = new JsonContracts(options, AkkaConverters.For(system), expectsSubclasses: true);
+        _withoutSubclasses = new JsonContracts(options, AkkaConverters.For(system), expectsSubclasses: false);
         _comparer = new StateComparer(_contracts.HasConverter);
     }
 
@@ -36,12 +37,13 @@ internal sealed class TopicJson : IExtension
     {
         try
         {
-            var contract = _contracts.Of(JsonContracts.TypeOf(message));
+            var type = JsonContracts.TypeOf(message);
+            var contract = _contracts.Of(type);
             JsonSerializer.Serialize(output.Writer, message, contract.Info);
-            if ((!contract.IsExact || output.IsInDoubt) && FindChange(message, output, contract.Info) is { } change)
+            if ((!contract.IsExact || output.IsInDoubt) && _comparer.FindChange(message, Read(output.Content.Span, type)) is { } change)
                 throw new NotSupportedException(change.Explain());
 
-            return TypeNames.Of(contract.Info.Type);
+            return TypeNames.Of(type);
         }
         catch (Exception cause) when (cause is not OutOfMemoryException)
         {
@@ -51,10 +53,8 @@ internal sealed class TopicJson : IExtension
 
     public bool IsExact(Type type) => _contracts.Of(type).IsExact;
 
-    public object? Read(ReadOnlySpan<byte> json, Type type) => JsonSerializer.Deserialize(json, _contracts.Of(type).Info);
-
-    private Change? FindChange(object message, JsonOutput output, JsonTypeInfo contract) =>
-        _comparer.FindChange(message, JsonSerializer.Deserialize(output.Content.Span, contract));
+    public object? Read(ReadOnlySpan<byte> json, Type type) =>
+        JsonSerializer.Deserialize(json, (json.IndexOf("$type"u8) < 0 ? _withoutSubclasses : _contracts).Of(type).Info);
 
     private sealed class Provider : ExtensionIdProvider<TopicJson>
     {

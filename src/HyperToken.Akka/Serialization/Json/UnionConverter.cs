@@ -4,7 +4,9 @@ using System.Text.Json.Serialization.Metadata;
 
 namespace HyperToken.Serialization;
 
-/// <summary>Names the case of a C# union. System.Text.Json writes only the value, and cannot tell two records apart when it reads.</summary>
+/// <summary>
+/// Names the case of a C# union. System.Text.Json writes only the value, and cannot tell two records apart when it reads.
+/// </summary>
 internal sealed class UnionConverter<T>(JsonContracts contracts, JsonTypeInfo union) : JsonConverter<T>
 {
     /// <summary>A union that the compiler has written holds nothing but its value.</summary>

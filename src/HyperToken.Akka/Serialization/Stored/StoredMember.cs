@@ -26,7 +26,8 @@ internal sealed class StoredMember : IValueProvider
         _field = FieldAccess.FieldBehind(info) ?? FieldNamedAfter((PropertyInfo)info);
         var isIgnored = TypeMembers.HasJsonIgnore(info);
         HasSetter = property.Writable || info is PropertyInfo { CanWrite: true } or FieldInfo { IsInitOnly: false, IsLiteral: false };
-        CanAssign = HasSetter || (_field is { IsStatic: false } && !TypeMembers.IsBuiltIn(info.DeclaringType!) && IsData(Type) && !isIgnored);
+        CanAssign = HasSetter
+            || (_field is { IsStatic: false } && !TypeMembers.IsBuiltIn(info.DeclaringType!) && IsData(Type) && !isIgnored);
         property.Readable |= info is not PropertyInfo { CanRead: false } && !isIgnored
             && (info.IsDefined(typeof(JsonIncludeAttribute)) || _field is not null);
     }
@@ -76,7 +77,9 @@ internal sealed class StoredMember : IValueProvider
             _field.SetValue(target, sent);
     }
 
-    /// <summary>Any other getter may compute its value. The name is trusted only for an auto-property, and a view of a collection.</summary>
+    /// <summary>
+    /// Any other getter may compute its value. The name is trusted only for an auto-property, and a view of a collection.
+    /// </summary>
     private static FieldInfo? FieldNamedAfter(PropertyInfo property)
     {
         var named = Array.Find(property.DeclaringType!.GetFields(TypeMembers.Declared), field => TypeMembers.BelongsTo(field, property));

@@ -11,7 +11,8 @@ internal static class Holders
     {
         public static Positional<T> Record<T>(Func<T> next, Random random) => new(next());
 
-        public static Settable<T> Class<T>(Func<T> next, Random random) => new() { Property = next(), Field = random.Pick(next(), default!) };
+        public static Settable<T> Class<T>(Func<T> next, Random random) =>
+            new() { Property = next(), Field = random.Pick(next(), default!) };
 
         public static (T, int)? Struct<T>(Func<T> next, Random random) => random.Pick<(T, int)?>((next(), random.Next(2)), null);
 
@@ -43,7 +44,8 @@ internal static class Holders
 
         public static Sparse<T> Condition<T>(Func<T> next, Random random) => new() { Value = next(), Count = random.Next(2) };
 
-        public static Clamped<T> Constructor<T>(Func<T> next, Random random) => new Clamped<T>(next(), 1) with { Count = random.Next(-1, 2) };
+        public static Clamped<T> Constructor<T>(Func<T> next, Random random) =>
+            new Clamped<T>(next(), 1) with { Count = random.Next(-1, 2) };
 
         public static Swapped<T> Parameters<T>(Func<T> next, Random random) => new(next(), next());
 
@@ -54,7 +56,8 @@ internal static class Holders
 
         public static List<T> ListWithState<T>(Func<T> next, Random random) => random.Pick([next()], new Page<T> { Number = 1 });
 
-        public static Listed Unlisted<T>(Func<T> next, Random random) => random.Pick<Listed>(new(), new Listed.Known(), new Stranger<T>(next()));
+        public static Listed Unlisted<T>(Func<T> next, Random random) =>
+            random.Pick<Listed>(new(), new Listed.Known(), new Stranger<T>(next()));
     }
 
     public union Either<T>(Positional<T>, string);

@@ -169,7 +169,8 @@ internal sealed class Job
     public Action? OnDone { private get; set; }
 }
 
-internal sealed record Required([property: JsonRequired] int Count, [JsonProperty(Required = Newtonsoft.Json.Required.AllowNull)] string? Note);
+internal sealed record Required(
+    [property: JsonRequired] int Count, [JsonProperty(Required = Newtonsoft.Json.Required.AllowNull)] string? Note);
 
 internal sealed class Counted : Web.IJsonOnDeserialized
 {

@@ -1,8 +1,8 @@
 namespace HyperToken.Clustering.Tests.Serializers.Corpus;
 
 /// <summary>
-/// Messages that arrive equal, unless their serializer refuses them. <see cref="ReleasedBytes"/> holds many of them, so add samples and types rather
-/// than changing or renaming one.
+/// Messages that arrive equal, unless their serializer refuses them. <see cref="ReleasedBytes"/> holds many of them, so add samples and
+/// types rather than changing or renaming one.
 /// </summary>
 internal static class MessageCorpus
 {
