@@ -13,7 +13,7 @@ internal sealed class SerializerSelector(ExtendedActorSystem system)
     /// <summary>Caches, for each message type, the type whose serialization binding applies. The program's types limit its size.</summary>
     private readonly ConcurrentDictionary<Type, Type?> _bound = new();
 
-    private readonly Serializer _fallback = system.Serialization.FindSerializerForType(typeof(object));
+    private readonly Serializer _akkaJson = StoredJson.SerializerOf(system);
 
     /// <summary>Returns null if the object has no binding, and would fall back to Akka.NET's JSON.</summary>
     public Serializer? For(object message)
@@ -24,7 +24,7 @@ internal sealed class SerializerSelector(ExtendedActorSystem system)
         if (_bound.GetOrAdd(message.GetType(), BoundTypeOf, system) is { } bound)
             return system.Serialization.FindSerializerForType(bound);
 
-        return found == _fallback && found.GetType() == typeof(NewtonSoftJsonSerializer) ? null : found;
+        return found == _akkaJson && found.GetType() == typeof(NewtonSoftJsonSerializer) ? null : found;
     }
 
     /// <summary>Returns the most specific of the bound types that a type belongs to, or null.</summary>

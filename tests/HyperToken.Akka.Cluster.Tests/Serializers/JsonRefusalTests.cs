@@ -44,6 +44,7 @@ public sealed class JsonRefusalTests : IDisposable
         ["an exception"] = (new Positional<Exception>(new TimeoutException("late")), "'Value'"),
         ["a class of the framework as an object"] = (new Positional<object>(new ProcessStartInfo()), "No receiver creates"),
         ["Json.NET's JsonIgnore"] = (new Withheld("a"), @"'Card'.*Json.NET's \[JsonIgnore\].*add \[JsonIgnore\]"),
+        ["Json.NET's JsonIgnore in an interface"] = (new Paying("a"), @"'Card'.*add \[JsonIgnore\]"),
         ["Json.NET's name"] = (new Positional<Renamed>(new(1)), @"'Quantity'.*\[JsonPropertyName\]"),
         ["Json.NET's converter"] = (new Attributed(), @"'Day'.*\[JsonConverter\]"),
         ["Json.NET's opt-in"] = (new OptIn(1), @"'Other'.*\[JsonIgnore\]"),
@@ -53,6 +54,12 @@ public sealed class JsonRefusalTests : IDisposable
     };
 
     private readonly TopicCodec _json = new();
+
+    private interface IHasCard
+    {
+        [JsonNet.JsonIgnore]
+        string Card { get; }
+    }
 
     public static TheoryData<string> Names => [.. Cases.Keys];
 
@@ -85,6 +92,18 @@ public sealed class JsonRefusalTests : IDisposable
 
         Assert.Equal(codec.System.Serialization.Serialize(message), codec.Write(message).Content.ToArray());
         Assert.Equal(new OptIn(7), codec.Copy(message));
+    }
+
+    [Fact]
+    public void A_system_that_allows_no_unregistered_types_should_write_the_bound_ones_only()
+    {
+        using var codec = new TopicCodec($$"""
+            akka.actor.serialization-settings.allow-unregistered-types = off
+            akka.actor.serialization-bindings { "{{typeof(OptIn).AssemblyQualifiedName}}" = json }
+            """);
+
+        Assert.Equal(new OptIn(7), codec.Copy(new OptIn(7)));
+        Assert.Throws<SerializationException>(() => codec.Write(new Circle(1)));
     }
 
     public void Dispose() => _json.Dispose();
@@ -124,6 +143,8 @@ public sealed class JsonRefusalTests : IDisposable
     private sealed record Growing<T>(Growing<T[]>? Next);
 
     private sealed record Withheld([property: JsonNet.JsonIgnore] string Card);
+
+    private sealed record Paying(string Card) : IHasCard;
 
     private sealed record Renamed([property: JsonNet.JsonProperty("Count")] int Quantity);
 

@@ -38,7 +38,8 @@ internal sealed class TopicWriter(ExtendedActorSystem system)
         using var output = serializer is null ? JsonOutput.Rent() : null;
         var (id, manifest, content) = serializer is null ? WriteJson(message, output!) : Write(message, serializer);
         var namesType = id == TopicJson.SerializerId || (isDurable && ObjectTypeName.InJson(content.Span) is not null);
-        return new TopicMessage(topic, id, manifest, content, sender is null ? "" : AkkaConverters.PathOf(sender, system))
+        var senderPath = sender is null || sender.IsNobody() ? "" : AkkaConverters.PathOf(sender, system);
+        return new TopicMessage(topic, id, manifest, content, senderPath)
         {
             TypeName = isDurable && !namesType ? $"{message.GetType()}" : "",
             IsSelective = isSelective,

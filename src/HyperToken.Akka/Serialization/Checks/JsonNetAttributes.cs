@@ -63,9 +63,14 @@ internal static class JsonNetAttributes
             return null;
 
         var isWithheld = (listing is null && dataMember is null && IsOptIn(type))
-            || type.GetMethod($"ShouldSerialize{member.Name}", []) is not null;
+            || IsIgnoredAbove(member, type) || type.GetMethod($"ShouldSerialize{member.Name}", []) is not null;
         return isWithheld ? Explain(subject, "rules for leaving it out", "[JsonIgnore] or [JsonInclude]") : null;
     }
+
+    /// <summary>Json.NET also obeys the declarations of a property in interfaces and base classes.</summary>
+    private static bool IsIgnoredAbove(MemberInfo member, Type type) =>
+        type.GetInterfaces().SelectMany(each => each.GetProperties()).Concat(TypeMembers.PropertiesOf(member.DeclaringType!.BaseType))
+            .Any(each => each.Name == member.Name && (each.IsDefined(typeof(JsonNet.JsonIgnoreAttribute)) || ObjectRules.IsExcluded(each)));
 
     private static bool IsOptIn(Type? type) => type is not null && (type.GetCustomAttribute<JsonNet.JsonObjectAttribute>() is { } declared
         ? declared.MemberSerialization == JsonNet.MemberSerialization.OptIn

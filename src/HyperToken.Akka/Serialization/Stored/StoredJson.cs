@@ -32,8 +32,11 @@ internal sealed class StoredJson(NewtonSoftJsonSerializer akka, ExtendedActorSys
         SerializerIdentifierHelper.GetSerializerIdentifierFromConfig(typeof(NewtonSoftJsonSerializer), system);
 
     /// <summary>Asks for the serializer by name, because an application may have bound <c>object</c> to another one.</summary>
+    public static Serializer SerializerOf(ExtendedActorSystem system) =>
+        system.Serialization.FindSerializerForType(typeof(StoredJson), "json");
+
     public static StoredJson? Create(ExtendedActorSystem system) =>
-        system.Serialization.FindSerializerForType(typeof(StoredJson), "json") is NewtonSoftJsonSerializer akka ? new(akka, system) : null;
+        SerializerOf(system) is NewtonSoftJsonSerializer akka ? new(akka, system) : null;
 
     /// <summary>Returns the type that a message names for itself, or null. It creates no object.</summary>
     public Type? TypeOf(ReadOnlySpan<byte> json)
