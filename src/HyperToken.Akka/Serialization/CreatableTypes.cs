@@ -7,6 +7,7 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using Akka;
 using Akka.Actor;
+using Akka.Routing;
 using Akka.Util;
 using Google.Protobuf;
 using Newtonsoft.Json.Linq;
@@ -30,7 +31,7 @@ internal static class CreatableTypes
     [
         typeof(string), typeof(Uri), typeof(Version), typeof(IPAddress), typeof(IPEndPoint), typeof(Exception), typeof(ExpandoObject),
         typeof(ITuple), typeof(JsonNode), typeof(JsonDocument), typeof(JToken),
-        typeof(IActorRef), typeof(ActorPath), typeof(Address), typeof(Status), typeof(Done), typeof(NotUsed),
+        typeof(IActorRef), typeof(ActorPath), typeof(Address), typeof(Status), typeof(Done), typeof(NotUsed), typeof(RouterEnvelope),
     ];
 
     private static readonly string[] PlainNamespaces = ["System.Collections", "Microsoft.FSharp.Collections", "Microsoft.FSharp.Core"];
@@ -62,8 +63,13 @@ internal static class CreatableTypes
     /// <summary>A third party's library cannot be told from a package of messages, but its connections and files are disposable.</summary>
     private static bool IsResource(Type type) => type.GetElementType() is { } element
         ? IsResource(element)
-        : (!IsFramework(type) && (type.IsAssignableTo(typeof(IDisposable)) || type.IsAssignableTo(typeof(IAsyncDisposable))))
-            || Array.Exists(type.GenericTypeArguments, IsResource);
+        : (!IsFramework(type) && IsDisposable(type) && HasPrivateFields(type)) || Array.Exists(type.GenericTypeArguments, IsResource);
+
+    private static bool IsDisposable(Type type) =>
+        type.IsAssignableTo(typeof(IDisposable)) || type.IsAssignableTo(typeof(IAsyncDisposable));
+
+    private static bool HasPrivateFields(Type type) =>
+        TypeMembers.FieldsOf(type).Any(field => !field.IsPublic && !field.Name.EndsWith(">k__BackingField", StringComparison.Ordinal));
 
     private static string? MakerOf(Type type) => type.Assembly.GetCustomAttribute<AssemblyCompanyAttribute>()?.Company;
 }

@@ -6,6 +6,7 @@ using System.Text.Json;
 using System.Text.Json.Serialization;
 using Akka;
 using Akka.Actor;
+using Akka.Routing;
 using HyperToken.Clustering.Tests.Serializers.Corpus;
 using HyperToken.Serialization;
 
@@ -125,6 +126,27 @@ public sealed class JsonMessageTests : IDisposable
     }
 
     [Fact]
+    public void A_query_or_a_collection_expression_should_arrive_as_an_array_where_its_type_is_named() => Assert.All<IEnumerable<int>>(
+        [[1, 2], Enumerable.Range(0, 3).Where(number => number > 0)],
+        items =>
+        {
+            Assert.Equal([1, 2], Assert.IsType<int[]>(_json.Copy<object>(items)));
+            Assert.Equal([1, 2], Assert.IsType<int[]>(_json.Copy(new Positional<object>(items)).Value));
+        });
+
+    [Fact]
+    public void An_actor_should_get_a_disposable_record_and_the_envelope_of_a_router() =>
+        Assert.All<object>([new Leased(1), new Broadcast(new Circle(1))], _json.AssertArrives);
+
+    [Fact]
+    public void A_failure_should_arrive_as_an_answer_over_Akka_Remote()
+    {
+        using var codec = new TopicCodec("akka.actor.provider = remote\nakka.remote.dot-netty.tcp { hostname = 127.0.0.1, port = 0 }");
+
+        Assert.Equal("late", codec.Copy(new Status.Failure(new TimeoutException("late"))).Cause.Message);
+    }
+
+    [Fact]
     public void Members_that_are_excluded_should_be_neither_sent_nor_assigned()
     {
         var forged = _json.Write(new Login("", null)) with { Content = """{"password":"a"}"""u8.ToArray() };
@@ -191,6 +213,13 @@ public sealed class JsonMessageTests : IDisposable
 
     private readonly record struct Cash : IPayment;
 
+    private sealed record Leased(int Id) : IDisposable
+    {
+        public void Dispose()
+        {
+        }
+    }
+
     private sealed record Harmful : IPossiblyHarmful;
 
     /// <summary>Its constructor makes the publisher read each message back.</summary>
@@ -230,6 +259,9 @@ public sealed class JsonMessageTests : IDisposable
             get => _card?.Trim();
             init => _card = value;
         }
+
+        [field: NonSerialized]
+        public string Code { get; init; } = "c";
 
         [IgnoreDataMember]
         public required string Token { get; init; }

@@ -58,6 +58,14 @@ public sealed class JsonOptionsTests
         }
     }
 
+    [Fact]
+    public void A_message_should_be_refused_if_the_options_require_a_member_that_it_withholds()
+    {
+        using var codec = With(JsonSerializerOptions.Strict);
+
+        Assert.Contains("required", codec.RefusalOf(new Login("secret", null)), StringComparison.Ordinal);
+    }
+
     private static TopicCodec With(JsonSerializerOptions options) => new(config: "", new TopicJsonSetup(options));
 
     private sealed record Visit(IPAddress ClientAddress);

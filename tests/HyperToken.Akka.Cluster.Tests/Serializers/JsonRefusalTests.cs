@@ -1,6 +1,7 @@
 using System.Collections.Frozen;
 using System.Diagnostics;
 using System.Numerics;
+using System.Runtime.CompilerServices;
 using System.Runtime.Serialization;
 using System.Text.Json.Serialization;
 using HyperToken.Clustering.Tests.Serializers.Corpus;
@@ -33,18 +34,23 @@ public sealed class JsonRefusalTests : IDisposable
         ["a property of a collection"] = (new Paged { Total = 1 }, "'Total'.*only the items"),
         ["a subclass of a collection"] = (new Positional<IList<int>>(new Shelves()), "'Value'.*only the items"),
         ["a stack"] = (new Positional<Stack<int>>(new([1, 2])), "'Value'.*reverses a stack"),
-        ["a query as the message"] = (Enumerable.Range(0, 2).Where(number => number > 0), "Iterator"),
+        ["a group as the message"] = (Enumerable.Range(0, 2).GroupBy(number => number).First(), "Grouping"),
+        ["a field with an ignored alias"] = (new Aliasing().Add(7), "'_lines'"),
+        ["items that differ in an ignored member"] = (new Positional<HashSet<Login>>([new("a", null), new("b", null)]), "'Value'"),
+        ["an inline array"] = (new Positional<Pair>(default), "lose its items"),
+        ["a reserved name"] = (new Positional<Described>(new Schema("a")), @"\$schema"),
+        ["JsonIgnore in a base class"] = (new Positional<Secretive>(new Open("a")), @"'Card'.*a base class.*\[JsonIgnore\]"),
         ["a number as an untyped key"] = (new Dictionary<object, int> { [1] = 1 }, "Int32 would lose its type"),
         ["a struct that hides its state"] = (new Positional<BigInteger>(7), @"'Value'.*\[JsonConverter\]"),
         ["half of a surrogate pair"] = (new Positional<string>("🍵"[..1]), "'Value'.*surrogate"),
         ["half of a surrogate pair in a key"] = (new Positional<Dictionary<string, int>>(new() { ["🍵"[1..]] = 1 }), @"'Value\[0\]"),
         ["a cycle"] = (Cycle(), "cycle"),
-        ["a getter that throws"] = (new Share(3, people: 0), "divide by zero"),
+        ["a getter that throws"] = (new Share(3, people: 0), @"divide by zero.*\[JsonIgnore\]"),
         ["a type without an end"] = (new Growing<int>(null), "count of 100"),
-        ["an exception"] = (new Positional<Exception>(new TimeoutException("late")), "'Value'"),
+        ["an exception"] = (new Positional<Exception>(new TimeoutException("late")), "Send its message"),
         ["a class of the framework as an object"] = (new Positional<object>(new ProcessStartInfo()), "No receiver creates"),
         ["Json.NET's JsonIgnore"] = (new Withheld("a"), @"'Card'.*Json.NET's \[JsonIgnore\].*add \[JsonIgnore\]"),
-        ["Json.NET's JsonIgnore in an interface"] = (new Paying("a"), @"'Card'.*add \[JsonIgnore\]"),
+        ["Json.NET's JsonIgnore in an interface"] = (new Paying("a"), @"'Card'.*an interface.*\[JsonIgnore\]"),
         ["Json.NET's name"] = (new Positional<Renamed>(new(1)), @"'Quantity'.*\[JsonPropertyName\]"),
         ["Json.NET's converter"] = (new Attributed(), @"'Day'.*\[JsonConverter\]"),
         ["Json.NET's opt-in"] = (new OptIn(1), @"'Other'.*\[JsonIgnore\]"),
@@ -121,6 +127,41 @@ public sealed class JsonRefusalTests : IDisposable
 
         public int Twice() => 2 * _cents;
     }
+
+    private sealed class Aliasing
+    {
+        private readonly List<int> _lines = [];
+
+        public IReadOnlyList<int> Lines => _lines;
+
+        [JsonIgnore]
+        public List<int> Mutable => _lines;
+
+        public Aliasing Add(int line)
+        {
+            Mutable.Add(line);
+            return this;
+        }
+    }
+
+    [InlineArray(2)]
+    public struct Pair
+    {
+        public int Item;
+    }
+
+    [JsonDerivedType(typeof(Schema), "schema")]
+    private abstract record Described;
+
+    private sealed record Schema([property: JsonPropertyName("$schema")] string Url) : Described;
+
+    private abstract record Secretive
+    {
+        [JsonIgnore]
+        public abstract string Card { get; init; }
+    }
+
+    private sealed record Open(string Card) : Secretive;
 
     private sealed class Stamped
     {

@@ -65,6 +65,18 @@ public sealed class StoredJsonTests : IDisposable
         Assert.ThrowsAny<Exception>(() => _json.Read(Stored(typeof(Positional<object>), value)));
     }
 
+    [Fact]
+    public void A_declared_class_of_the_framework_should_arrive_with_those_that_it_holds()
+    {
+        const string Zone = """
+            "Value":{"$type":"System.TimeZoneInfo, System.Private.CoreLib","Id":"a","DisplayName":"a","StandardName":"a",
+            "DaylightName":"a","BaseUtcOffset":"01:00:00","SupportsDaylightSavingTime":false,
+            "AdjustmentRules":{"$type":"System.TimeZoneInfo+AdjustmentRule[], System.Private.CoreLib","$values":[]}}
+            """;
+
+        Assert.Equal("a", Assert.IsType<Zoned>(_json.Read(Stored(typeof(Zoned), Zone))).Value.Id);
+    }
+
     [Theory]
     [InlineData("{ '$type': '#' }")]
     [InlineData("{ $type: '#' } ")]
@@ -115,6 +127,8 @@ public sealed class StoredJsonTests : IDisposable
         Stored($$"""{"$id":"1","$type":"{{type.AssemblyQualifiedName}}",{{members}}} """);
 
     private sealed record Launch(ProcessStartInfo Value);
+
+    private sealed record Zoned(TimeZoneInfo Value);
 
     private sealed class Link
     {

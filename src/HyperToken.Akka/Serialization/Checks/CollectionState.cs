@@ -16,6 +16,12 @@ internal static class CollectionState
     /// <summary>Whether a collection is one of .NET's that only hold items, so that another with the same items can stand in.</summary>
     public static bool IsInterchangeable(Type type) => TraitsOf(type).IsInterchangeable;
 
+    /// <summary>Returns an array in place of a query or a collection expression, whose class no receiver can create.</summary>
+    public static object Materialize(object value) =>
+        value is IEnumerable and not string && TraitsOf(value.GetType()).ViewedItem is { } item
+            ? TypeMembers.Call<object>(Enumerable.ToArray<object>, [item], value)
+            : value;
+
     /// <summary>Returns null for the default comparer, and for a collection without one.</summary>
     public static object? ComparerOf(object collection) => ComparerOf(collection, TraitsOf(collection.GetType()));
 
@@ -41,8 +47,17 @@ internal static class CollectionState
     {
         var comparer = TypeMembers.PropertiesOf(type)
             .FirstOrDefault(property => ComparerNames.Contains(property.Name) && IsOfNet(property.DeclaringType!));
-        return new Traits(type.IsArray || IsOfNet(type) || IsView(type), comparer, DefaultsOf(comparer?.PropertyType));
+        return new Traits(type.IsArray || IsOfNet(type) || IsView(type), comparer, DefaultsOf(comparer?.PropertyType), ViewedItemOf(type));
     });
+
+    /// <summary>Returns null unless the type is a hidden view, all of whose interfaces with state an array has too.</summary>
+    private static Type? ViewedItemOf(Type type)
+    {
+        var interfaces = type.GetInterfaces().Where(each => each.IsGenericType).ToLookup(each => each.GetGenericTypeDefinition());
+        return !type.IsVisible && IsView(type) && !interfaces.Contains(typeof(IGrouping<,>)) && !interfaces.Contains(typeof(ILookup<,>))
+            ? interfaces[typeof(IEnumerable<>)].FirstOrDefault()?.GenericTypeArguments[0]
+            : null;
+    }
 
     /// <summary>Whether a type implements a query, an iterator, a collection expression or a slice.</summary>
     private static bool IsView(Type type) => type.Name.StartsWith('<')
@@ -56,5 +71,5 @@ internal static class CollectionState
     private static object?[] DefaultsOf<T>(Type comparer) =>
         comparer == typeof(IComparer<T>) ? [Comparer<T>.Default] : [EqualityComparer<T>.Default, StringComparer.Ordinal];
 
-    private sealed record Traits(bool IsInterchangeable, PropertyInfo? Comparer, object?[] DefaultComparers);
+    private sealed record Traits(bool IsInterchangeable, PropertyInfo? Comparer, object?[] DefaultComparers, Type? ViewedItem);
 }

@@ -47,11 +47,11 @@ internal sealed class ExactTypes(JsonSerializerOptions application, Func<Type, J
     private static bool IsExactCollection(Type type) =>
         type.IsSZArray || (type.IsGenericType && ExactCollections.Contains(type.GetGenericTypeDefinition()));
 
-    /// <summary>A document or a node may be a second kind of null.</summary>
+    /// <summary>A document or a node may be a second kind of null, and the URI of a file may arrive as a relative one.</summary>
     private static bool IsExactValue(Type type) =>
         type.IsEnum || type == typeof(byte[]) || IsExactCollection(type)
         || (CreatableTypes.IsFramework(type) && !type.IsGenericType && !type.IsAssignableTo(typeof(JsonNode))
-            && type != typeof(JsonDocument));
+            && type != typeof(JsonDocument) && type != typeof(Uri));
 
     private bool IsExact(JsonTypeInfo contract, HashSet<Type> seen)
     {
@@ -69,10 +69,15 @@ internal sealed class ExactTypes(JsonSerializerOptions application, Func<Type, J
         {
             JsonTypeInfoKind.None => IsExactValue(type),
             JsonTypeInfoKind.Object => HasExactSubtypes(contract, seen) && (type.IsAbstract || IsExactObject(contract, seen)),
-            _ => IsExactCollection(type) && IsExactMember(contract.ElementType!, seen)
+            _ => IsExactCollection(type) && !MayMergeItems(contract) && IsExactMember(contract.ElementType!, seen)
                 && (contract.KeyType is not { } key || IsExactMember(key, seen)),
         };
     }
+
+    /// <summary>A set keeps only one of the objects that differ in nothing but an ignored member.</summary>
+    private bool MayMergeItems(JsonTypeInfo collection) =>
+        collection.Type.Name.Contains("Set`", StringComparison.Ordinal) && collection.ElementType is { IsEnum: false } item
+        && !(CreatableTypes.IsFramework(item) && contractOf(item).Kind == JsonTypeInfoKind.None && item.IsSealed);
 
     /// <summary>A member of a class without discriminators would get only the base part of a subclass.</summary>
     private bool IsExactMember(Type type, HashSet<Type> seen) =>
@@ -90,7 +95,8 @@ internal sealed class ExactTypes(JsonSerializerOptions application, Func<Type, J
         var constructor = contract.ConstructorAttributeProvider as ConstructorInfo;
         var arguments = contract.CreateObject is not null ? [] : constructor is null ? null : FieldAccess.CopiesOf(constructor);
         if (arguments is null || contract.PreferredPropertyObjectCreationHandling is not null
-            || Array.Exists(Callbacks, contract.Type.IsAssignableTo))
+            || Array.Exists(Callbacks, contract.Type.IsAssignableTo)
+            || contract.Properties.Any(property => property is { IsRequired: true, Get: null } or { Name: ['$', ..] }))
             return false;
 
         var fields = StateComparer.StateOf(contract.Type).ToHashSet();

@@ -48,7 +48,7 @@ internal static class JsonNetAttributes
         var subject = $"'{member.Name}' of {type}";
         foreach (var (own, counterpart) in Counterparts)
         {
-            if (member.IsDefined(own) && !member.IsDefined(counterpart))
+            if (member.IsDefined(own) && !member.IsDefined(counterpart, inherit: false))
                 return Explain(subject, NameOf(own), NameOf(counterpart));
         }
 
@@ -59,18 +59,21 @@ internal static class JsonNetAttributes
             return Explain(subject, "name for it", "[JsonPropertyName]");
 
         // The attribute shows that the author has decided whether System.Text.Json sends the member.
-        if (member.IsDefined(typeof(JsonIgnoreAttribute)) || member.IsDefined(typeof(JsonIncludeAttribute)))
+        if (member.IsDefined(typeof(JsonIgnoreAttribute), inherit: false) || member.IsDefined(typeof(JsonIncludeAttribute), inherit: false))
             return null;
+        if (IsIgnoredAbove(member, type))
+            return $"{subject} is ignored in an interface or a base class. Add [JsonIgnore] or [JsonInclude] to it.";
 
         var isWithheld = (listing is null && dataMember is null && IsOptIn(type))
-            || IsIgnoredAbove(member, type) || type.GetMethod($"ShouldSerialize{member.Name}", []) is not null;
+            || type.GetMethod($"ShouldSerialize{member.Name}", []) is not null;
         return isWithheld ? Explain(subject, "rules for leaving it out", "[JsonIgnore] or [JsonInclude]") : null;
     }
 
-    /// <summary>Json.NET also obeys the declarations of a property in interfaces and base classes.</summary>
+    /// <summary>Json.NET obeys interfaces and base classes, and so does System.Text.Json for a member that is declared as one.</summary>
     private static bool IsIgnoredAbove(MemberInfo member, Type type) =>
         type.GetInterfaces().SelectMany(each => each.GetProperties()).Concat(TypeMembers.PropertiesOf(member.DeclaringType!.BaseType))
-            .Any(each => each.Name == member.Name && (each.IsDefined(typeof(JsonNet.JsonIgnoreAttribute)) || ObjectRules.IsExcluded(each)));
+            .Where(each => each.Name == member.Name)
+            .Any(each => each.IsDefined(typeof(JsonNet.JsonIgnoreAttribute)) || StateComparer.IsIgnored(each));
 
     private static bool IsOptIn(Type? type) => type is not null && (type.GetCustomAttribute<JsonNet.JsonObjectAttribute>() is { } declared
         ? declared.MemberSerialization == JsonNet.MemberSerialization.OptIn

@@ -25,12 +25,18 @@ internal sealed class StateComparer(Func<Type, bool> hasConverter)
     public Change? FindChange(object? sent, object? copy) =>
         FindChange(sent, copy, new HashSet<object>(ReferenceEqualityComparer.Instance));
 
-    private static bool IsWithheld(FieldInfo field, Type type) =>
-        IsIgnored(field) || field.DeclaringType!.GetEvent(field.Name, TypeMembers.Declared) is not null
-        || TypeMembers.PropertiesOf(type).Where(IsIgnored).Any(property =>
-            FieldAccess.FieldBehind(property) is { } behind ? behind == field : TypeMembers.BelongsTo(field, property));
+    public static bool IsIgnored(MemberInfo member) => TypeMembers.HasJsonIgnore(member) || ObjectRules.IsExcluded(member);
 
-    private static bool IsIgnored(MemberInfo member) => TypeMembers.HasJsonIgnore(member) || ObjectRules.IsExcluded(member);
+    /// <summary>An ignored property withholds its field, unless a public one shows it as well.</summary>
+    private static bool IsWithheld(FieldInfo field, Type type)
+    {
+        var properties = TypeMembers.PropertiesOf(type)
+            .Where(each => FieldAccess.FieldBehind(each) is { } behind ? behind == field : TypeMembers.BelongsTo(field, each))
+            .Where(each => IsIgnored(each) || each.GetMethod is { IsPublic: true, IsAbstract: false })
+            .ToList();
+        return IsIgnored(field) || field.DeclaringType!.GetEvent(field.Name, TypeMembers.Declared) is not null
+            || (properties is not [] && properties.TrueForAll(IsIgnored));
+    }
 
     /// <summary>Returns null unless the values are of a kind that is compared as a whole.</summary>
     private static bool? AreEqualAsWholes(object sent, object copy) => (sent, copy) switch

@@ -17,6 +17,7 @@ internal static class NamedValues
     /// <param name="contracts">The contracts of all types.</param>
     public static void Write(Utf8JsonWriter writer, object value, Type[] declared, JsonContracts contracts)
     {
+        value = CollectionState.Materialize(value);
         var type = JsonContracts.TypeOf(value);
         Check(type, declared);
         var contract = contracts.Of(type);

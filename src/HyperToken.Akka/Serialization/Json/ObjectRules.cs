@@ -1,5 +1,6 @@
 using System.Linq.Expressions;
 using System.Reflection;
+using System.Runtime.CompilerServices;
 using System.Runtime.Serialization;
 using System.Text.Json.Serialization.Metadata;
 
@@ -11,7 +12,7 @@ internal static class ObjectRules
     public static void Apply(JsonTypeInfo contract)
     {
         var type = contract.Type;
-        foreach (var property in contract.Properties.Where(each => each.AttributeProvider is MemberInfo member && IsExcluded(member)))
+        foreach (var property in contract.Properties.Where(HasExcludedMember))
         {
             property.Get = null;
             property.Set = null;
@@ -24,7 +25,7 @@ internal static class ObjectRules
             contract.CreateObject = () => hidden.Invoke(parameters: null);
 
         // A type that is merely declared, or is the base of others, does no harm. So only its values are refused.
-        if ((JsonNetAttributes.FindReliance(contract) ?? FindUnboundParameter(contract)) is { } reason)
+        if ((FindHiddenState(type) ?? JsonNetAttributes.FindReliance(contract) ?? FindUnboundParameter(contract)) is { } reason)
             contract.OnSerializing = contract.OnDeserialized = _ => throw new NotSupportedException(reason);
         else
             PreferSetters(contract);
@@ -56,6 +57,16 @@ internal static class ObjectRules
             : (Expression)Expression.Default(each.PropertyType));
         contract.CreateObject = Expression.Lambda<Func<object>>(Expression.New(constructor, defaults)).Compile();
     }
+
+    private static bool HasExcludedMember(JsonPropertyInfo property) => property.AttributeProvider is MemberInfo member
+        && (IsExcluded(member) || (FieldAccess.FieldBehind(member) is { } field && IsExcluded(field)));
+
+    /// <summary>Reflection shows only the first item of an inline array, so no comparison would miss the others.</summary>
+    private static string? FindHiddenState(Type type) =>
+        type.IsAssignableTo(typeof(Exception)) ? $"System.Text.Json cannot read a {type}. Send its message, or add a [JsonConverter]."
+        : type.IsDefined(typeof(InlineArrayAttribute)) || type.IsDefined(typeof(UnsafeValueTypeAttribute))
+            ? $"{type} would lose its items. Add a [JsonConverter]."
+        : null;
 
     private static string? FindUnboundParameter(JsonTypeInfo contract)
     {

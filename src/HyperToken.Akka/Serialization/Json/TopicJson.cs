@@ -14,6 +14,8 @@ internal sealed class TopicJson : IExtension
     /// <summary>Differs from that of Akka.NET's JSON, so that a node which lacks this engine cannot misread a message.</summary>
     public const int SerializerId = 7414;
 
+    private const string ForGetters = "If a getter throws, add [JsonIgnore] to it, or a [JsonConverter] for its type. ";
+
     private const string Alternatives =
         "Or give it another serializer: WithHyperion, or Akka.NET's 'json' in akka.actor.serialization-bindings.";
 
@@ -37,6 +39,7 @@ internal sealed class TopicJson : IExtension
     {
         try
         {
+            message = CollectionState.Materialize(message);
             var type = JsonContracts.TypeOf(message);
             var contract = _contracts.Of(type);
             JsonSerializer.Serialize(output.Writer, message, contract.Info);
@@ -47,7 +50,8 @@ internal sealed class TopicJson : IExtension
         }
         catch (Exception cause) when (cause is not OutOfMemoryException)
         {
-            throw new SerializationException($"A {message.GetType()} cannot be sent as JSON. {cause.Message} {Alternatives}", cause);
+            var hint = cause is NotSupportedException or JsonException or InvalidOperationException ? "" : ForGetters;
+            throw new SerializationException($"A {message.GetType()} cannot be sent as JSON. {cause.Message} {hint}{Alternatives}", cause);
         }
     }
 

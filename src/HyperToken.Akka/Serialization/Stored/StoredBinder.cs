@@ -41,7 +41,7 @@ internal sealed class StoredBinder(ISerializationBinder configured, Type? root) 
     /// <summary>Whether fields are declared with a type, or with the parts of it that are no data, as for the items of a list.</summary>
     private bool IsDeclared(Type type)
     {
-        var declared = _named.Where(named => named == root || !CreatableTypes.IsFramework(named))
+        var declared = _named.Where(named => named == root || !CreatableTypes.IsFramework(named) || !CreatableTypes.IsData(named))
             .SelectMany(TypeMembers.FieldsOf).SelectMany(field => PartsOf(field.FieldType)).ToList();
         return PartsOf(type.IsAssignableTo(typeof(ISurrogate)) ? type.DeclaringType ?? type : type).All(part =>
             declared.Exists(each => CreatableTypes.Allows(each, part))
