@@ -86,7 +86,7 @@ public sealed class PublishAndSubscribeTests : IAsyncLifetime
         await topics.PublishAsync("prices.tea", new Order("tea", Count: 3));
 
         Assert.Equal(0, await subscribe.ExitAsync());
-        Assert.Matches("""^prices\.tea: \{.*Order.*"Item":"tea".*\}$""", subscribe.Output.Trim());
+        Assert.Equal($$"""prices.tea: {{typeof(Order)}} {"item":"tea","count":3}""", subscribe.Output.Trim());
     }
 
     [Fact]

@@ -35,6 +35,8 @@ internal sealed record StoredMessageEvent(
     [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] string? Text,
     [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] byte[]? Base64) : ProgramEvent("message")
 {
+    private string Label { get; init; } = "";
+
     /// <summary>Creates the event. An object stays serialized, because this program does not have the application's types.</summary>
     public static StoredMessageEvent Of(EnvelopeBody message, TopicMessage? published, DateTime at)
     {
@@ -45,11 +47,14 @@ internal sealed record StoredMessageEvent(
         var id = ObjectStamp.FormatId(ObjectStamp.Of(message, arrivedAt: default).Id);
         return new StoredMessageEvent(
             Timestamp.Of(at), message.Origin.ToString(), message.Sequence, id, message.Type, published?.Topic, published?.Manifest,
-            published is null ? null : ObjectTypes.FindName(published), message.ClientId, text, text is null ? content.ToArray() : null);
+            published is null ? null : ObjectTypes.FindName(published), message.ClientId, text, text is null ? content.ToArray() : null)
+        {
+            Label = TopicMessageEvent.LabelOf(published),
+        };
     }
 
     public override IEnumerable<string> ToLines() =>
-        [$"{At} {Client ?? From[..8]} #{Number}{(Topic is null ? "" : $"/{Id}")} {Topic ?? Type}: {Text ?? Describe()}"];
+        [$"{At} {Client ?? From[..8]} #{Number}{(Topic is null ? "" : $"/{Id}")} {Topic ?? Type}: {Label}{Text ?? Describe()}"];
 
     private string Describe() => TopicMessageEvent.DescribeBinary(ObjectType, Base64!.Length);
 }

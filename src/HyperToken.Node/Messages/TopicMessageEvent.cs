@@ -18,15 +18,25 @@ internal sealed record TopicMessageEvent(
     [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] string? Text,
     [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] byte[]? Base64) : ProgramEvent("message")
 {
+    private string Label { get; init; } = "";
+
     public static TopicMessageEvent Of(TopicMessage message)
     {
         var content = message.Content.Span;
         var text = Utf8.IsValid(content) ? Encoding.UTF8.GetString(content) : null;
-        return new TopicMessageEvent(message.Topic, ObjectTypes.FindName(message), text, text is null ? content.ToArray() : null);
+        return new TopicMessageEvent(message.Topic, ObjectTypes.FindName(message), text, text is null ? content.ToArray() : null)
+        {
+            Label = LabelOf(message),
+        };
     }
+
+    /// <summary>Returns what a line shows before the content: the type, for JSON that does not name it.</summary>
+    public static string LabelOf(TopicMessage? message) =>
+        message?.SerializerId == TopicJson.SerializerId ? $"{ObjectTypes.NameOf(message)} " : "";
 
     public static string DescribeBinary(string? objectType, int length) =>
         $"({(objectType is null ? "" : $"{objectType}, ")}{NumberFormatter.Count(length, "byte")}, not text)";
 
-    public override IEnumerable<string> ToLines() => [$"{Topic}: {Text?.TrimEnd() ?? DescribeBinary(ObjectType, Base64!.Length)}"];
+    public override IEnumerable<string> ToLines() =>
+        [$"{Topic}: {Label}{Text?.TrimEnd() ?? DescribeBinary(ObjectType, Base64!.Length)}"];
 }
