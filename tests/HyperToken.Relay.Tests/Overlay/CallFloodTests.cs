@@ -109,7 +109,9 @@ public sealed class CallFloodTests : IAsyncLifetime
     [Fact]
     public async Task Counted_broadcasts_should_be_counted_or_refused()
     {
-        await (await StartAsync()).JoinAsync(_target);
+        var third = await StartAsync();
+        await third.JoinAsync(_target);
+        await Poll.UntilAsync(async () => (await Peer.FindNodeAsync(third.Peer.Id)).Found, "the caller knows the third peer");
         var limit = TimeSpan.FromSeconds(50);
 
         var answers = await AllAsync(
