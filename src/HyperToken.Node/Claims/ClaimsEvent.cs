@@ -17,7 +17,7 @@ namespace HyperToken.Node.Claims;
 internal sealed record ClaimsEvent(
     [property: JsonIgnore] string Name, string Key, IReadOnlyList<string> Values, int Keepers, int Answers) : ProgramEvent(Name)
 {
-    /// <summary>What the responses prove.</summary>
+    /// <summary>The conclusion from all responses.</summary>
     [JsonConverter(typeof(VerdictConverter))]
     public ClaimVerdict Verdict { get; init; }
 

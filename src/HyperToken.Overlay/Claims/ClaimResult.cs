@@ -15,7 +15,7 @@ public sealed record ClaimResult(PeerId Key, IReadOnlyList<Claim> Claims, int Ke
     /// <summary>The target number of keepers for a key. Every network with at least this many peers reaches it.</summary>
     public const int MaxKeepers = 20;
 
-    /// <summary>What the responses prove. Act on this, and not on the counts.</summary>
+    /// <summary>The conclusion from all responses. Act on this, and not on the counts.</summary>
     public ClaimVerdict Verdict { get; init; }
 
     /// <summary>A sentence that says why the verdict is <see cref="ClaimVerdict.Undecided"/>, or null for any other.</summary>

@@ -49,7 +49,7 @@ internal static class State
         ],
     };
 
-    /// <summary>What a collection has besides its items.</summary>
+    /// <summary>Returns lines for the comparer and the own fields of a collection.</summary>
     private static IEnumerable<string> ExtrasOf(object collection, string path) =>
     [
         .. collection.GetType().GetProperty("Comparer")?.GetValue(collection) == StringComparer.OrdinalIgnoreCase
