@@ -48,8 +48,6 @@ public sealed class HyperTokenExtension : IExtension
         _runtime = PeerRuntime.For(system);
         var log = Logging.GetLogger(system, typeof(HyperTokenExtension));
         AkkaVersions.WarnIfMixed(log);
-        if (Settings.HasObsoleteSettings)
-            log.Warning("The setting hypertoken.broadcast.tree.offer-first-silence has no effect any more, and can be removed");
         MemoryBudgets.LogIfLowered(Settings, system.Settings.Config, log);
 
         // Akka.NET starts its scheduler on the thread pool when the first timer is set, and blocks the caller until the scheduler runs.

@@ -27,18 +27,13 @@ public sealed partial class DependencyTests
         Handle, "Bootstrap", "Topics", "Operations", "Facade",
     ];
 
-    private static readonly (TypeUse Use, string Reason)[] Exceptions =
-    [
-        (new(typeof(PeerRuntime), typeof(HyperTokenExtension)), "names the source of warnings, which applications' log filters know"),
-    ];
-
     private static readonly Dictionary<string, SourceFile> FilesByType = ReadFiles();
 
     private static readonly TypeUse[] Uses = [.. TypeUse.In(typeof(HyperTokenPeer).Assembly).Where(IsInSource)];
 
     [Fact]
     public void A_namespace_should_use_only_its_own_layer_and_those_below() =>
-        Assert.Equal(Exceptions.Select(exception => exception.Use), Uses.Where(use => LayerOf(use.User) < LayerOf(use.Used)));
+        Assert.Equal([], Uses.Where(use => LayerOf(use.User) < LayerOf(use.Used)));
 
     [Fact]
     public void A_namespace_should_follow_its_folder_unless_a_public_type_was_released_in_it()

@@ -72,7 +72,7 @@ public sealed class BanVerbTests
 
         Assert.Equal((ExitCode.Failure, ""), (exitCode, output));
         Assert.Equal(
-            $"hypertoken: {server.Address} cannot ban peers: it is an older version, or does not offer that. "
+            $"hypertoken: {server.Address} cannot ban peers: it does not offer that, or needs an update. "
             + "No other node can ban in its place.\n",
             error);
     }

@@ -20,14 +20,6 @@ public sealed class StatusTextTests
     public void The_first_line_should_say_whether_the_count_has_finished(string fields, string expected) =>
         Assert.Equal(expected, FirstLineWithTwoAnswers(fields));
 
-    [Theory]
-    [InlineData("""{"peers":2,"isWhole":true""", "2 peers, in one piece")]
-    [InlineData("""{"peers":1""", "at least 2 peers; the count did not finish")]
-    [InlineData("""{"peers":2,"missing":[{"id":"12345678","name":"c"}]""", "2 peers, 1 missing")]
-    [InlineData("""{"peers":1,"missing":[{"id":"12345678","name":"c"}]""", "at least 2 peers, 1 missing; the count did not finish")]
-    public void The_count_of_an_earlier_release_should_be_corrected(string fields, string expected) =>
-        Assert.Equal(expected, FirstLineWithTwoAnswers(fields));
-
     [Fact]
     public void Requests_for_the_status_should_count_as_delivered_only_for_scripts()
     {
@@ -77,7 +69,7 @@ public sealed class StatusTextTests
     }
 
     [Fact]
-    public void The_answer_of_an_earlier_release_should_end_with_its_nodes()
+    public void An_answer_without_advice_should_end_with_its_nodes()
     {
         var lines = StatusText.Of(JsonElement.Parse("""{"missing":[],"nodes":[{"id":"aa","name":"old","role":"server","version":"1"}]}"""));
 

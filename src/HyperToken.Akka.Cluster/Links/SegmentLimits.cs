@@ -12,8 +12,8 @@ namespace HyperToken.Clustering.Links;
 internal sealed record SegmentLimits(int SegmentBytes, int WindowBytes, int AckAfterBytes)
 {
     /// <summary>
-    /// The limits that every release accepts. They apply unless both sides accept <see cref="Wide"/>. A segment and its headers fit into
-    /// Akka.Remote's smallest frame of 32,000 bytes. The acknowledgements also suit earlier releases, whose segments have 32 KiB.
+    /// The limits that every node accepts. They apply unless both sides accept <see cref="Wide"/>. A segment and its headers fit into
+    /// Akka.Remote's smallest frame of 32,000 bytes.
     /// </summary>
     public static readonly SegmentLimits Narrow = new(SegmentBytes: 28 << 10, WindowBytes: 256 << 10, AckAfterBytes: 96 << 10);
 

@@ -30,11 +30,8 @@ public sealed record HyperTokenSettings
     /// <summary>The bytes of a frame that are reserved for ids and the message's type.</summary>
     private const int FrameOverhead = 1 << 10;
 
-    /// <summary>
-    /// The bytes of a frame that are not payload, for peers of version 0.1. By default, they accept frames of 1 MiB plus this overhead,
-    /// and close a link that delivers a larger frame.
-    /// </summary>
-    private const int OldFrameOverhead = 4 << 10;
+    /// <summary>The bytes of a frame that a page of the log leaves free, so that the default limit holds 1 MiB of payload.</summary>
+    private const int PageOverhead = 4 << 10;
 
     // Other components validate these sections: Akka (dispatcher), HyperToken.Relay (relay, listener), HyperToken.Akka.Cmd and
     // HyperToken.Akka.Hyperion.
@@ -109,9 +106,6 @@ public sealed record HyperTokenSettings
     /// <summary>A copy for any further peers in the process: only the application's own has the log file and durable topics.</summary>
     internal HyperTokenSettings WithoutLogFile => this with { Log = Log with { Path = null, DurableTopics = [] } };
 
-    /// <summary>Whether the configuration changes an obsolete setting.</summary>
-    internal bool HasObsoleteSettings => Peer.Broadcast.Tree.OfferFirstSilence != new TreeSettings().OfferFirstSilence;
-
     internal SettingWarnings Warnings { get; init; } = SettingWarnings.None;
 
     /// <summary>The defaults from <c>reference.conf</c>.</summary>
@@ -136,7 +130,7 @@ public sealed record HyperTokenSettings
         var maxFrameBytes = reader.Size(
             "max-frame", Math.Max(64 << 10, Math.Min(broadcast.MaxPayloadBytes, broadcast.MaxWholeBytes) + FrameOverhead), 64 << 20);
         var (preset, supernode) = SupernodeSection.Read(reader.Section("supernode"));
-        var peer = ReadPeer(reader, broadcast with { MaxFramePayloadBytes = maxFrameBytes - OldFrameOverhead });
+        var peer = ReadPeer(reader, broadcast with { MaxFramePayloadBytes = maxFrameBytes - PageOverhead });
         var budgets = new MemoryBudgets(config, DefaultConfig, memory);
         return new HyperTokenSettings
         {
@@ -338,7 +332,6 @@ public sealed record HyperTokenSettings
             DialRoundTrips = reader.Number("dial-round-trips", 0, 10),
             OfferFirstBytes = reader.Size("offer-first-bytes", 0, int.MaxValue),
             PeersPerCheck = reader.Number("peers-per-check", 0, 1_000_000),
-            OfferFirstSilence = reader.Number("offer-first-silence", 0, 1),
         };
     }
 

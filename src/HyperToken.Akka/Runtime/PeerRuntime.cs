@@ -14,7 +14,7 @@ internal sealed class PeerRuntime : IExtension
         system.Settings.InjectTopLevelFallback(HyperTokenSettings.DefaultConfig);
         System = system;
         Settings = HyperTokenSettings.Create(system.Settings.Config);
-        LimitLog = new LimitLog(Logging.GetLogger(system, typeof(HyperTokenExtension)));
+        LimitLog = new LimitLog(Logging.GetLogger(system, typeof(PeerRuntime)));
     }
 
     public ActorSystem System { get; }

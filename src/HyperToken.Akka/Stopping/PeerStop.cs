@@ -34,7 +34,7 @@ internal sealed class PeerStop(PeerBlueprint peer, PeerRequester requester, Peer
     /// <summary>Whether the peer is a disconnected leaf, which may still hold messages for the next supernode that it finds.</summary>
     private bool IsLeafWithoutLinks => peer.Keys is not null && peer.Memory.Self.Mode == ContactMode.Leaf && !connections.HasLinks;
 
-    private ILoggingAdapter Log => Logging.GetLogger(peer.Runtime.System, typeof(PeerShutdown));
+    private ILoggingAdapter Log => Logging.GetLogger(peer.Runtime.System, typeof(PeerStop));
 
     /// <summary>Only begins the drain. A host calls it as soon as it knows that it will stop, while its requests still run.</summary>
     public void BeginDrain()

@@ -29,7 +29,7 @@ internal sealed record StopPhase(string Name)
 
     /// <summary>
     /// Chooses the phase for a cluster member's peer: <see cref="OfMembers"/>, unless its time-out is too short and that of
-    /// <see cref="OfPeers"/> is longer, as in a configuration written for an earlier release.
+    /// <see cref="OfPeers"/> is longer.
     /// </summary>
     public static StopPhase ForMember(PeerBlueprint peer)
     {
@@ -72,7 +72,7 @@ internal sealed record StopPhase(string Name)
     {
         var system = peer.Runtime.System;
         var clock = peer.Clock;
-        var log = Logging.GetLogger(system, typeof(LeavePhase));
+        var log = Logging.GetLogger(system, typeof(StopPhase));
         var phaseTimeout = CoordinatedShutdown.Get(system).Timeout(Name);
         var reserve = Shorter(Reserve, phaseTimeout / 2);
         var wanted = peer.Settings.Publish.LeaveWait;

@@ -32,8 +32,6 @@ internal interface ILink : IPeerConnection
     /// <inheritdoc cref="HelloFrame.DurableTopics"/>
     IReadOnlyList<string> DurableTopics => [];
 
-    bool SupportsSessions => Abilities.HasFlag(LinkAbilities.Sessions);
-
     /// <summary>Whether this side has dialled.</summary>
     bool IsOutbound { get; }
 

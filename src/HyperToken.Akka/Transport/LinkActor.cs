@@ -139,6 +139,13 @@ internal sealed class LinkActor : UntypedActor, IWithTimers
         if (end.IsAborted)
             return;
 
+        if (ReferenceEquals(end, StreamEnd.Outdated))
+        {
+            _limitLog.WarnOf(
+                nameof(StreamEnd.Outdated),
+                $"The peer at {_link.RemoteName} is refused, because it is older than 0.2.0-alpha.0.1566. Update it to that version first.");
+        }
+
         if (end.Error != FrameError.None)
             _peer.Tell(new FrameRefused(_link, end.Error));
         else if (end.Reason == LinkCloseReason.Gone)

@@ -313,7 +313,7 @@ internal sealed class StreamLink : ILink, IThreadPoolWorkItem
         {
             // An acknowledgement that may wait leaves the writer asleep, so that it can share a write with a later frame.
             case (LinkQueue.AddResult.Wake or LinkQueue.AddResult.Queued) and var result
-                when _ackDelay is not null && Abilities.HasFlag(LinkAbilities.LateAcks) && frame.Decoded is AckFrame { MayWait: true }:
+                when _ackDelay is not null && frame.Decoded is AckFrame { MayWait: true }:
                 _ackDelay.OnQueued(isFirst: result == LinkQueue.AddResult.Wake, now);
 
                 // Another thread may have added a frame before the delay began.
@@ -359,11 +359,10 @@ internal sealed class StreamLink : ILink, IThreadPoolWorkItem
             if (batch.FreesCapacity)
                 SignalCapacity();
 
-            var frames = Abilities.HasFlag(LinkAbilities.Packs) ? batch.Frames : [.. batch.Frames.SelectMany(Unpack)];
             var before = _writer.Frames;
-            if (!await _writer.WriteAsync(frames, batch.CloseReason).ConfigureAwait(false))
+            if (!await _writer.WriteAsync(batch.Frames, batch.CloseReason).ConfigureAwait(false))
             {
-                _queue.DropUnwritten(frames, (int)(_writer.Frames - before));
+                _queue.DropUnwritten(batch.Frames, (int)(_writer.Frames - before));
                 return;
             }
         }
@@ -375,14 +374,6 @@ internal sealed class StreamLink : ILink, IThreadPoolWorkItem
     }
 
     private void SignalCapacity() => Interlocked.Exchange(ref _onCapacity, null)?.Invoke();
-
-    /// <summary>Splits a pack for a peer that does not support packs, or whose hello has not arrived yet.</summary>
-    private static IEnumerable<EncodedFrame> Unpack(EncodedFrame bytes) =>
-        bytes.Envelope?.IsPack == true
-        && FrameCodec.TryDecode(bytes, int.MaxValue, out var frame) == FrameError.None
-        && frame is BroadcastFrame pack
-            ? LegacyPacks.Unpack(pack).Select(FrameCodec.Encode)
-            : [bytes];
 
     /// <summary>Responds to a keep-alive probe. Returns whether the frame was a probe or a response to one.</summary>
     private bool HandleKeepAlive(EncodedFrame frame)
@@ -434,6 +425,9 @@ internal sealed class StreamLink : ILink, IThreadPoolWorkItem
             return StreamEnd.Faulty(FrameError.Malformed);
         if (_proven is not null && !hello.Contact.Verify())
             return StreamEnd.Faulty(FrameError.Forged);
+
+        if (!hello.Abilities.HasFlag(LinkAbilities.Required))
+            return StreamEnd.Outdated;
 
         Abilities = hello.Abilities;
         DurableTopics = hello.DurableTopics;

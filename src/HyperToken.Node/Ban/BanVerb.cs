@@ -88,7 +88,7 @@ internal sealed class BanVerb
             Parameters = [(BanCommand.PeerParameter, id.Digits), ReadChange(parsed)],
             IsCommand = true,
             ActionDescription = "ban peers",
-            RemedyForOlderVersion = "No other node can ban in its place.",
+            RemedyIfUnknown = "No other node can ban in its place.",
             FormatResponse = answer => answer.Deserialize<BanChange>(JsonSerializerOptions.Web)!.ToLines().Select(Printable.Of),
         };
         using var signals = StopSignals.IncludingClosedOutput(cancellation);

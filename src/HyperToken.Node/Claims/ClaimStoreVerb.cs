@@ -89,7 +89,7 @@ internal sealed class ClaimStoreVerb
     {
         var common = _requestOptions.Read(parsed, parsed.GetValue(_url)!) with
         {
-            RemedyForOlderVersion = "No other node can do that in its place.",
+            RemedyIfUnknown = "No other node can do that in its place.",
         };
         var settings = parsed.GetValue(_delete) is { } deleted ? ToChange(common, AuthorCommand.DeleteName, deleted)
             : parsed.GetValue(_allow) is { } allowed ? ToChange(common, AuthorCommand.AllowName, allowed)

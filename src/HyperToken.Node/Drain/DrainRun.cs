@@ -23,7 +23,7 @@ internal sealed class DrainRun(AdminRequestSettings settings, TextWriter output,
             Query = DrainCommand.CommandName,
             Parameters = isUndo ? [(DrainCommand.UndoParameter, "true")] : [],
             IsCommand = true,
-            RemedyForOlderVersion = "Replace such nodes one at a time, and wait for /ready each time.",
+            RemedyIfUnknown = "Replace such nodes one at a time, and wait for /ready each time.",
         });
         try
         {

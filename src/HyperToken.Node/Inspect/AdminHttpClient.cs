@@ -108,11 +108,11 @@ internal sealed class AdminHttpClient : IDisposable
         }
 
         if (_settings.ActionDescription is { } action && response.StatusCode is HttpStatusCode.MethodNotAllowed or HttpStatusCode.NotFound)
-            return $"{_settings.Endpoint} cannot {action}: it is an older version, or does not offer that. "
-                + (_settings.RemedyForOlderVersion ?? "Ask another node.");
+            return $"{_settings.Endpoint} cannot {action}: it does not offer that, or needs an update. "
+                + (_settings.RemedyIfUnknown ?? "Ask another node.");
         if (_settings.IsCommand && response.StatusCode == HttpStatusCode.MethodNotAllowed)
-            return $"{_settings.Endpoint} cannot {_settings.Query}: it is an older version, or not a peer or relay of this program. "
-                + (_settings.RemedyForOlderVersion ?? "Restart it instead.");
+            return $"{_settings.Endpoint} cannot {_settings.Query}: it is not a peer or relay of this program, or needs an update. "
+                + (_settings.RemedyIfUnknown ?? "Restart it instead.");
         if (response.StatusCode != HttpStatusCode.Unauthorized)
             return $"{_settings.Endpoint} refuses: {error.TrimEnd('.')}.";
 

@@ -35,7 +35,7 @@ internal sealed record AdminRequestSettings
     public string? ActionDescription { get; init; }
 
     /// <summary>The advice to print if the process does not know the command; null for the usual advice.</summary>
-    public string? RemedyForOlderVersion { get; init; }
+    public string? RemedyIfUnknown { get; init; }
 
     /// <summary>Whether the request changes the state of the process, and is therefore sent as a POST.</summary>
     public bool IsCommand { get; init; }

@@ -146,8 +146,7 @@ internal static class StatusText
     }
 
     /// <summary>
-    /// Lists which nodes have which network secrets, by fingerprint, while the secrets differ or are being rotated. Earlier releases report
-    /// no fingerprints.
+    /// Lists which nodes have which network secrets, by fingerprint, while the secrets differ or are being rotated.
     /// </summary>
     private static IEnumerable<string> Secrets(NetworkView network)
     {
@@ -252,12 +251,8 @@ internal static class StatusText
             { Missing.Count: > 0 } => $", {network.Missing.Count} missing",
             _ => "",
         };
-        return IsCounted(network) ? $"{peers}{state}{silence}" : $"at least {peers}{state}{silence}; the count did not finish";
+        return network.IsCounted ? $"{peers}{state}{silence}" : $"at least {peers}{state}{silence}; the count did not finish";
     }
-
-    /// <summary>An earlier release does not say so, but its figures can show that the count did not finish.</summary>
-    private static bool IsCounted(NetworkView network) =>
-        network.IsCounted ?? (network.IsWhole || (network.Missing.Count > 0 && network.Peers >= network.Nodes.Count));
 
     private static IEnumerable<string> Nodes(IReadOnlyList<NodeView> nodes, string[] columns) => Table(
         [columns, .. nodes.Select(node => Array.ConvertAll(columns, column => Cell(node, column)))],

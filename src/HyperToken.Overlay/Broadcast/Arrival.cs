@@ -42,7 +42,7 @@ internal readonly record struct Arrival(Contact From, BroadcastFrame Frame, Enve
     public Arrival[] Unpack()
     {
         var pack = this;
-        return Array.ConvertAll(LegacyPacks.Unpack(Frame), single => pack with
+        return Array.ConvertAll(PackSplitter.Unpack(Frame), single => pack with
         {
             Frame = single,
             Messages = single.Envelope.OpenAll(),

@@ -75,10 +75,7 @@ internal sealed class EpidemicPlan : IBroadcastPlan
     }
 
     private static bool IsEligible(in TableEntry entry, in PeerId origin, in PeerId from) =>
-        !entry.IsSuspect
-        && (entry.Contact.Plans & PlanSet.Epidemic) != 0
-        && entry.Contact.Id != origin
-        && entry.Contact.Id != from;
+        !entry.IsSuspect && entry.Contact.Id != origin && entry.Contact.Id != from;
 
     /// <summary>Visits every index of a bucket once, in random order.</summary>
     private struct Walk

@@ -155,8 +155,7 @@ internal sealed class BroadcastPublisher(
             var isLastChunk = message.IsSent;
             var reachLimit = isLastChunk ? message.ReachLimit : null;
             var firstHop = reachLimit is null && message.Layout.UsesFirstHops && Forwarder.UsesTree(message.Plan)
-                ? (message.FirstHops ??= new FirstHopSelector(
-                    turn.Neighbours, tree.Timeouts, held.RequiredPlans, message.ChunkCount, random)).Next()
+                ? (message.FirstHops ??= new FirstHopSelector(turn.Neighbours, tree.Timeouts, message.ChunkCount, random)).Next()
                 : null;
             sentTo += Publish(held, chunk.Origin, message.Plan, reachLimit, firstHop, turn);
         }
@@ -182,7 +181,7 @@ internal sealed class BroadcastPublisher(
             }
             else
             {
-                if (new FirstHopSelector(turn.Neighbours, tree.Timeouts, next.RequiredPlans, int.MaxValue, random).Next() is not { } first)
+                if (new FirstHopSelector(turn.Neighbours, tree.Timeouts, int.MaxValue, random).Next() is not { } first)
                     return;
 
                 var held = offline.Take(turn.Now);
@@ -235,7 +234,7 @@ internal sealed class BroadcastPublisher(
 
         var sentTo = forwarder.SendToLeaves(held, origin, from: origin, turn);
         if (firstHop is null && held.Reach is null && Forwarder.UsesTree(plan) && IsOwnLineTheLimit)
-            firstHop = new FirstHopSelector(turn.Neighbours, tree.Timeouts, held.RequiredPlans, int.MaxValue, random).Next();
+            firstHop = new FirstHopSelector(turn.Neighbours, tree.Timeouts, int.MaxValue, random).Next();
 
         if (firstHop is not null)
         {

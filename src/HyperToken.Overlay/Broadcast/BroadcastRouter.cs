@@ -202,11 +202,6 @@ public sealed class BroadcastRouter : IPeerFeature
         Timeouts.RecordRoundTrip(supernode, roundTrip, neighbours.Table, Instant.Zero);
     }
 
-    /// <summary>Has no effect. It remains for compatibility.</summary>
-    public void Probed()
-    {
-    }
-
     /// <summary>Processes a control frame of the tree plan. Always returns true, which means that the frame is valid.</summary>
     bool IPeerFeature.OnFrame(Contact from, Frame frame, Turn turn)
     {
@@ -327,7 +322,7 @@ public sealed class BroadcastRouter : IPeerFeature
     internal BroadcastFilter StartFilter(Action<Turn> onPassed)
     {
         var offenders = new Offenders(_settings.Validation, _signatures, _counters);
-        var declines = new Declines(_tree);
+        var declines = new Declines();
         var declined = new DeclinedMessages(_memory, _forwarder, declines, offenders, _counters);
         Receiver.Filter = new BroadcastFilter(
             _settings.Validation, _settings.Repair.MaxBytes, _memory, offenders, declines, declined, Pass, _counters);

@@ -54,7 +54,6 @@ public sealed record BroadcastSettings
 
     /// <summary>
     /// The maximum length of a payload that fits into one frame, 1 MiB by default. Live peers derive it from <c>hypertoken.max-frame</c>.
-    /// Peers of version 0.1 do not support chunks, so longer messages do not reach them.
     /// </summary>
     public int MaxFramePayloadBytes { get; init; } = 1 << 20;
 

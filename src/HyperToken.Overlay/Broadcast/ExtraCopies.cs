@@ -10,7 +10,7 @@ namespace HyperToken.Overlay.Broadcast;
 
 /// <summary>
 /// Spends idle bandwidth on latency (docs/explanation/low-latency.md): unacknowledged copies of a small message race its tree. They are
-/// epidemic frames without hops left, which every version delivers, and only peers that send extra copies themselves pass on.
+/// epidemic frames without hops left, which every peer delivers, and only peers that send extra copies themselves pass on.
 /// </summary>
 /// <remarks>
 /// Unless the user has set a <c>fanOut</c>, only supernodes send them, to each other. A frame that a supernode misses delays all its
@@ -62,7 +62,7 @@ internal sealed class ExtraCopies(
         foreach (var contact in contacts)
         {
             // A copy that has to wait for a new link would lose the race.
-            if (!turn.Neighbours.HasLink(contact.Id) || !held.MaySendTo(signatures.FormsAcceptedBy(contact)))
+            if (!turn.Neighbours.HasLink(contact.Id) || !held.MaySend(signatures.AcceptsUnsigned(contact)))
                 continue;
 
             turn.Send(contact, frame);

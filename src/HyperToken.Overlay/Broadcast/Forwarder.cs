@@ -90,7 +90,7 @@ internal sealed class Forwarder(
     private void Serve(HeldMessage held, EnvelopeBody body, Contact from, in HopHeader header, Turn turn)
     {
         if (body.Chunk is { } chunk && from.Mode == ContactMode.Leaf && !header.WantsReach
-            && new FirstHopSelector(turn.Neighbours, tree.Timeouts, held.RequiredPlans, chunk.Count, random).Next() is { } first)
+            && new FirstHopSelector(turn.Neighbours, tree.Timeouts, chunk.Count, random).Next() is { } first)
             tree.OnChunkOfLeaf(held, from, header, first, turn);
         else
             tree.OnNewPayload(held, body.Origin, from, header, turn);
@@ -98,7 +98,7 @@ internal sealed class Forwarder(
         if (from.Mode == ContactMode.Leaf)
             tree.Own.TakeOverFromLeaf(held);
 
-        // Earlier releases do not count a peer that had the message before the tree brought it.
+        // A counted message travels only along its tree, whose acknowledgements carry the count.
         if (!header.WantsReach && ExtraCopies?.AreSentFor(header.Plan, turn.Neighbours) == true)
             ExtraCopies.SendToRandomContacts(held, body.Origin, from, turn);
     }

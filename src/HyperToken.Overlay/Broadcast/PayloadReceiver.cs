@@ -187,7 +187,7 @@ internal sealed class PayloadReceiver(
     {
         var outcome = ReceiveOutcome.Duplicate;
         var silent = WithoutAnswers.Of(turn);
-        foreach (var single in LegacyPacks.Unpack(pack))
+        foreach (var single in PackSplitter.Unpack(pack))
         {
             var next = OnPayload(from, single, trust, single.Header.Id == pack.Header.Id ? turn : silent);
             if (outcome != ReceiveOutcome.Malformed && next is not (ReceiveOutcome.Duplicate or ReceiveOutcome.Refused))

@@ -50,7 +50,7 @@ internal sealed class AbsentKeepers(PeerId self)
                 ExpectsOthers = false;
                 if (evicted.HasLeft)
                     _absent?.RemoveAll(each => each.Id == keeper.Id);
-                else if (KeeperView.KeepsClaims(keeper))
+                else
                     Add(keeper.Id, keeper.Address, now);
 
                 break;

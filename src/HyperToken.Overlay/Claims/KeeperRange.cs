@@ -55,12 +55,9 @@ internal readonly record struct KeeperRange(double Density)
         if (known.Length <= SampleSize)
             return None;
 
-        // A peer knows all of its closest neighbours, but not all keepers beyond them. So estimate from all contacts, and scale by the
-        // keepers' share.
-        var share = (double)known.Count(contact => contact.Plans.HasFlag(PlanSet.Claims)) / known.Length;
         var distances = Array.ConvertAll(known, contact => self.DistanceTo(contact.Id));
         return new KeeperRange(
-            distances.Select(distance => distance.BucketIndex).Distinct().Min(bucket => EstimateWithout(bucket, distances)) * share / Bias);
+            distances.Select(distance => distance.BucketIndex).Distinct().Min(bucket => EstimateWithout(bucket, distances)) / Bias);
     }
 
     /// <summary>Returns the expected number of keepers that are closer to a key than a peer.</summary>

@@ -100,7 +100,7 @@ internal sealed class KeeperStanding(PeerId self, ClaimSettings settings, Absent
         // In a small network every keeper votes on every key anyway.
         var view = ViewOf(turn.Neighbours);
         var isLarge = view.All.Length + _lost.Count >= ClaimResult.MaxKeepers;
-        if (isLarge && KeeperView.KeepsClaims(neighbour) && view.IsNear(neighbour.Id) && _lost.Count < KeeperRange.MaxPeers)
+        if (isLarge && view.IsNear(neighbour.Id) && _lost.Count < KeeperRange.MaxPeers)
             _lost[neighbour.Id] = turn.Now;
     }
 }

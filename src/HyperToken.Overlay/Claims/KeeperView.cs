@@ -14,7 +14,7 @@ internal sealed class KeeperView
     {
         Table = table;
         var closest = table.Closest(table.Self, KeeperRange.CandidateCount, skipSuspects: true);
-        Nearby = [.. closest.Where(KeepsClaims).Take(NeighbourCount)];
+        Nearby = [.. closest.Take(NeighbourCount)];
         Range = settings.UsesKeeperRange ? KeeperRange.Of(table.Self, closest) : KeeperRange.None;
     }
 
@@ -25,7 +25,7 @@ internal sealed class KeeperView
 
     /// <summary>The nearby keepers whose last exchange has failed.</summary>
     public Contact[] Suspects =>
-        field ??= [.. Table.Closest(Table.Self, NeighbourCount).Where(contact => KeepsClaims(contact) && !Table.Trusts(contact.Id))];
+        field ??= [.. Table.Closest(Table.Self, NeighbourCount).Where(contact => !Table.Trusts(contact.Id))];
 
     /// <summary>The range around each key in which this peer expects the keepers.</summary>
     public KeeperRange Range { get; }
@@ -33,14 +33,12 @@ internal sealed class KeeperView
     /// <summary>The keys whose claims this peer should keep.</summary>
     public IdRange[] OwnKeys => field ??= KeptRanges.Of(
         Table.Self,
-        Table.Entries.Where(entry => !entry.IsSuspect && KeepsClaims(entry.Contact)).Select(entry => entry.Contact.Id),
+        Table.Entries.Where(entry => !entry.IsSuspect).Select(entry => entry.Contact.Id),
         ClaimResult.MaxKeepers,
         Range.Radius);
 
     /// <summary>The ids of all keepers in the table, including suspects.</summary>
-    public PeerId[] All => field ??= [.. Table.Entries.Where(entry => KeepsClaims(entry.Contact)).Select(entry => entry.Contact.Id)];
-
-    public static bool KeepsClaims(Contact contact) => contact.Plans.HasFlag(PlanSet.Claims);
+    public PeerId[] All => field ??= [.. Table.Entries.Select(entry => entry.Contact.Id)];
 
     public bool ShouldKeep(PeerId key) => Array.Exists(OwnKeys, range => range.Contains(key));
 

@@ -10,7 +10,7 @@ namespace HyperToken.Overlay.Handshake;
 /// </param>
 /// <param name="IsInbound">Whether the other side has dialled.</param>
 /// <param name="SeenAt">
-/// Where the other side says that it sees this one, with the port that it has dialled or 0. Earlier releases do not say.
+/// Where the other side says that it sees this one, with the port that it has dialled or 0. Null if it does not know.
 /// </param>
 internal sealed record LinkEnds(IPAddress? Remote, bool IsInbound, IPEndPoint? SeenAt)
 {

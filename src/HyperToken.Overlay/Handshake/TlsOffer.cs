@@ -10,7 +10,7 @@ internal enum TlsPreference : byte
 
 /// <summary>
 /// Negotiates TLS in the challenges of a <see cref="LinkHandshake"/>. The preference is at the end of the nonce, like the downgrade mark of
-/// TLS 1.3 (RFC 8446, 4.1.3). Older peers see an ordinary nonce. Both proofs sign both nonces, so an attacker cannot strip the preference.
+/// TLS 1.3 (RFC 8446, 4.1.3). Both proofs sign both nonces, so an attacker cannot strip the preference.
 /// </summary>
 internal static class TlsOffer
 {

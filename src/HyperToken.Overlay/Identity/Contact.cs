@@ -96,14 +96,14 @@ public sealed class Contact
     internal ContactProof? Proof { get; }
 
     /// <summary>
-    /// The peer's region. It is not signed, because older peers pass records on without it. So it is only a hint unless the record came
+    /// The peer's region. It is not signed, so it is only a hint unless the record came
     /// over a link to the peer itself, as all records in a routing table did.
     /// </summary>
     internal RegionId Region { get; private init; }
 
     /// <summary>
     /// The site in which the peer's private address is valid. It is a hint, and not signed: a neighbour adds it if the peer's link comes
-    /// from the internet, and older peers pass records on without it.
+    /// from the internet.
     /// </summary>
     internal SiteId Site { get; private init; }
 

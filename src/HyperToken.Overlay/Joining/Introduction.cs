@@ -4,7 +4,7 @@ using HyperToken.Overlay.Wire;
 namespace HyperToken.Overlay.Joining;
 
 /// <summary>
-/// The frame that names a peer of another network. It is a response that no lookup has asked for, which every release accepts. So it needs
+/// The frame that names a peer of another network. It is a response that no lookup has asked for, which every peer accepts. So it needs
 /// no ability, and can go to a contact with which no link is open yet.
 /// </summary>
 internal static class Introduction

@@ -10,7 +10,7 @@ internal interface ILinkedContacts : IReadOnlyCollection<Contact>
     /// <summary>Returns the linked contact with this id, or null.</summary>
     Contact? Find(in PeerId id);
 
-    /// <summary>Returns what the link to a peer accepts. Unless the host knows better, all peers run this version.</summary>
+    /// <summary>Returns what the link to a peer accepts. Unless the host knows better, every link accepts all frames.</summary>
     LinkAbilities AbilitiesOf(in PeerId id) => Find(id) is null ? LinkAbilities.None : LinkAbilities.All;
 
     /// <summary>Returns whether a direct message of this length would leave room in the link's queue for the peer's other frames.</summary>

@@ -368,8 +368,7 @@ public sealed class PeerComponent
 
     /// <summary>
     /// Broadcasts a message through the send buffer, unless the message is too long for it. The payload must not change afterwards. From
-    /// <see cref="PackDueAt"/> on, the host calls <see cref="SendPack"/> when its links have capacity. The host splits packs for peers
-    /// whose hello lacks <see cref="LinkAbilities.Packs"/>.
+    /// <see cref="PackDueAt"/> on, the host calls <see cref="SendPack"/> when its links have capacity.
     /// </summary>
     /// <returns>The message with its number.</returns>
     /// <exception cref="ArgumentException">The type or the payload is too long.</exception>

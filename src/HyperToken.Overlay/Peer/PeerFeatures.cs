@@ -74,7 +74,6 @@ internal sealed class PeerFeatures
         Records = new RecordExchange(self.Id, settings, incarnation, keys, random, lookups, counters, OnLeafLocated)
         {
             Verifier = authentication.Verifier,
-            Plans = self.Plans,
         };
         DirectRouter = new DirectRouter(self.Id, settings, seen, counters)
         {

@@ -27,7 +27,7 @@ internal sealed class DialBackRound
         SiteMates = siteMates;
         _lateness = new Lateness(turn.Now);
         _endsAt = turn.Now + Timeout;
-        Contact[] asked = [.. witnesses.Where(witness => witness.CanAnswer).Select(witness => witness.Contact), .. siteMates];
+        Contact[] asked = [.. witnesses.Select(witness => witness.Contact), .. siteMates];
         _awaited = [.. asked.Select(contact => contact.Id)];
         foreach (var contact in asked)
             turn.Send(contact, request);

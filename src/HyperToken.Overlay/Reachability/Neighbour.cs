@@ -12,8 +12,7 @@ namespace HyperToken.Overlay.Reachability;
 /// <param name="Vantage">Where it is, as seen from this peer.</param>
 /// <param name="Ends">The IP addresses of its link, if it has one and they are known.</param>
 /// <param name="IsLinked">Whether it has a link, without which it is not asked.</param>
-/// <param name="CanAnswer">Whether it has a link, and its release has dial-backs.</param>
-internal sealed record Neighbour(Contact Contact, Vantage Vantage, LinkEnds? Ends, bool IsLinked, bool CanAnswer)
+internal sealed record Neighbour(Contact Contact, Vantage Vantage, LinkEnds? Ends, bool IsLinked)
 {
     /// <summary>Whether it has dialled this peer, and so knows an address that works.</summary>
     public bool HasDialled => Ends is { IsInbound: true };
@@ -30,10 +29,7 @@ internal sealed record Neighbour(Contact Contact, Vantage Vantage, LinkEnds? End
     public static Neighbour? Of(Contact contact, PeerNeighbours neighbours, OwnAddress own)
     {
         var ends = neighbours.EndsOf(contact.Id);
-        var canAnswer = neighbours.AbilitiesOf(contact.Id).HasFlag(LinkAbilities.DialBack);
-        return VantageOf(contact, ends, own) is { } vantage
-            ? new Neighbour(contact, vantage, ends, neighbours.HasLink(contact.Id), canAnswer)
-            : null;
+        return VantageOf(contact, ends, own) is { } vantage ? new Neighbour(contact, vantage, ends, neighbours.HasLink(contact.Id)) : null;
     }
 
     private static Vantage? VantageOf(Contact contact, LinkEnds? ends, OwnAddress own)

@@ -122,17 +122,17 @@ internal sealed class OwnAddress(string advertised, string? local)
         ip.AddressFamily == own.AddressFamily && !IPAddress.IsLoopback(ip) && !AddressNetwork.IsLinkLocal(ip);
 
     /// <summary>
-    /// An earlier release does not say where it sees the peer. In a private network, it probably uses the listener's address.
+    /// A neighbour behind a proxy cannot say where it sees the peer. In a private network, it probably uses the listener's address.
     /// </summary>
     private ILookup<IPAddress?, Neighbour> Votes(IReadOnlyList<Neighbour> neighbours)
     {
         var own = AddressNetwork.IpOf(_local!);
         return neighbours
-            .Select(voter => (Voter: voter, Ip: voter.Ends?.SeenAt?.Address ?? (IsEarlierInsider(voter) ? own : null)))
+            .Select(voter => (Voter: voter, Ip: voter.Ends?.SeenAt?.Address ?? (IsInsider(voter) ? own : null)))
             .Where(vote => vote.Ip is not null && !AddressNetwork.IsWildcard(vote.Ip) && !IPAddress.IsLoopback(vote.Ip))
             .ToLookup(vote => vote.Ip, vote => vote.Voter);
 
-        static bool IsEarlierInsider(Neighbour voter) => voter is { IsLinked: true, Vantage: not Vantage.Internet };
+        static bool IsInsider(Neighbour voter) => voter is { IsLinked: true, Vantage: not Vantage.Internet };
     }
 
     /// <summary>

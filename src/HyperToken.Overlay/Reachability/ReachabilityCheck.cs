@@ -168,12 +168,11 @@ internal sealed class ReachabilityCheck(OwnAddress address, RandomSource random)
         else if (_step != Step.Full)
         {
             _step = Step.Quick;
-            var witnesses = linkedByVantage.SelectMany(group => group.Where(neighbour => neighbour.CanAnswer).Take(1));
+            var witnesses = linkedByVantage.SelectMany(group => group.Take(1));
             Ask(address.Current, address.IsLearned, witnesses, siteMates: [], turn);
         }
         else
         {
-            // Earlier releases cannot answer, but count among those asked. Otherwise a few liars among them would be the majority.
             Neighbour[] witnesses = [.. linkedByVantage.SelectMany(group => group.Take(MaxWitnessesPerVantage))];
             var mates = _siteMates.ExceptBy(witnesses.Select(witness => witness.Contact.Id), mate => mate.Id);
             Ask(address.Current, address.IsLearned, witnesses, mates.Where(mate => mate.Id != turn.Neighbours.Table.Self), turn);
@@ -260,7 +259,7 @@ internal sealed class ReachabilityCheck(OwnAddress address, RandomSource random)
     /// </summary>
     private OwnReachability? VerdictWithoutAnswers(Neighbour[] neighbours) =>
         neighbours is [] ? null
-        : IsLeafByVerdict ? (neighbours.Any(neighbour => neighbour.CanAnswer) ? null : OwnReachability.Dialable)
+        : IsLeafByVerdict ? (neighbours.Any(neighbour => neighbour.IsLinked) ? null : OwnReachability.Dialable)
         : address.IsUnknown ? OwnReachability.UndialableServer
         : null;
 

@@ -56,9 +56,6 @@ internal sealed class LocatePublisher
         _sequence = incarnation << SequenceBits;
     }
 
-    /// <summary>The leaf's plans and capabilities.</summary>
-    public PlanSet Plans { get; init; }
-
     /// <summary>The lifetime of each record.</summary>
     public TimeSpan TimeToLive { get; init; } = SignedRecord.MaxTimeToLive;
 
@@ -181,7 +178,7 @@ internal sealed class LocatePublisher
         }
 
         GiveUpWaiting();
-        var record = LocateRecord.Create(_self, _supernodes, ++_sequence, TimeToLive, _keys, Plans);
+        var record = LocateRecord.Create(_self, _supernodes, ++_sequence, TimeToLive, _keys);
         _counters.RecordsPublished++;
         _sent = keepers.Length;
         _kept = 0;

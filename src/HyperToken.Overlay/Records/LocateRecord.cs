@@ -17,17 +17,10 @@ internal sealed class LocateRecord
 
     private readonly Contact[] _supernodes;
 
-    private LocateRecord(Contact[] supernodes, PlanSet plans)
-    {
-        _supernodes = supernodes;
-        Plans = plans;
-    }
+    private LocateRecord(Contact[] supernodes) => _supernodes = supernodes;
 
     /// <summary>The leaf's supernodes, the primary first: 1 to <see cref="MaxSupernodes"/> different ones.</summary>
     public IReadOnlyList<Contact> Supernodes => _supernodes;
-
-    /// <summary>The leaf's plans and capabilities. They are repeated here because only its supernodes know its contact record.</summary>
-    public PlanSet Plans { get; }
 
     /// <summary>Creates a leaf's record. If the addresses are too long to fit, the last supernodes are left out.</summary>
     /// <param name="leaf">The leaf that the record belongs to.</param>
@@ -37,17 +30,15 @@ internal sealed class LocateRecord
     /// <param name="sequence">A number higher than that of the leaf's last record, restarts included.</param>
     /// <param name="timeToLive">The record's time to live, 1 ms to <see cref="SignedRecord.MaxTimeToLive"/>.</param>
     /// <param name="keys">The leaf's key, or null for a peer without keys.</param>
-    /// <param name="plans">The leaf's plans and capabilities.</param>
     /// <exception cref="ArgumentException">An argument is invalid.</exception>
-    public static SignedRecord Create(
-        in PeerId leaf, IReadOnlyList<Contact> supernodes, ulong sequence, TimeSpan timeToLive, KeyPair? keys, PlanSet plans = PlanSet.None)
+    public static SignedRecord Create(in PeerId leaf, IReadOnlyList<Contact> supernodes, ulong sequence, TimeSpan timeToLive, KeyPair? keys)
     {
         ArgumentNullException.ThrowIfNull(supernodes);
         if (!IsAllowed(supernodes, leaf))
             throw new ArgumentException(
                 $"A locate record must name 1 to {MaxSupernodes} different supernodes, and not the leaf itself.", nameof(supernodes));
 
-        var message = new Locate { Plans = (uint)plans };
+        var message = new Locate { Plans = (uint)PlanSet.All };
         foreach (var supernode in supernodes)
             message.Supernodes.Add(ContactCodec.ToRecord(supernode));
 
@@ -73,7 +64,7 @@ internal sealed class LocateRecord
             || !IsAllowed(supernodes, record.Key))
             return false;
 
-        located = new LocateRecord(supernodes, (PlanSet)(message.Plans & byte.MaxValue));
+        located = new LocateRecord(supernodes);
         return true;
     }
 

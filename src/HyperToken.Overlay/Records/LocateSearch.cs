@@ -18,7 +18,6 @@ internal sealed class LocateSearch(PeerId leaf, Instant now) : KeeperSearch(leaf
     private readonly Instant _endsAt = now + SearchTimeout;
     private readonly Queue<Contact> _toAsk = [];
     private readonly List<Contact> _neighbours = [];
-    private PlanSet _plans;
     private int _queries;
     private int _rounds;
     private Contact? _foundDirectly;
@@ -32,10 +31,7 @@ internal sealed class LocateSearch(PeerId leaf, Instant now) : KeeperSearch(leaf
 
     public IReadOnlyList<Contact> Supernodes { get; private set; } = [];
 
-    public LocateResult Result => new(Key, _foundDirectly is null ? [.. Supernodes, .. Detours] : [_foundDirectly], _queries, _rounds)
-    {
-        Plans = _foundDirectly?.Plans ?? _plans,
-    };
+    public LocateResult Result => new(Key, _foundDirectly is null ? [.. Supernodes, .. Detours] : [_foundDirectly], _queries, _rounds);
 
     /// <summary>A leaf's record names the better way. Routing tables may still list a peer that has just become a leaf.</summary>
     private List<Contact> Detours => Record is null ? _neighbours : [];
@@ -52,7 +48,6 @@ internal sealed class LocateSearch(PeerId leaf, Instant now) : KeeperSearch(leaf
     {
         Record = record;
         Supernodes = located.Supernodes;
-        _plans = located.Plans;
     }
 
     /// <summary>
@@ -61,11 +56,8 @@ internal sealed class LocateSearch(PeerId leaf, Instant now) : KeeperSearch(leaf
     /// </summary>
     public void OnContacts(Contact from, IReadOnlyList<Contact> known)
     {
-        if (known.FirstOrDefault(contact => contact.Id == Key) is not { } sought)
-            return;
-
-        _plans = sought.Plans;
-        _neighbours.Add(from);
+        if (known.Any(contact => contact.Id == Key))
+            _neighbours.Add(from);
     }
 
     /// <summary>Processes the result of the lookup. The contacts it found will be asked, closest first.</summary>
@@ -115,9 +107,6 @@ public sealed record LocateResult(PeerId Leaf, IReadOnlyList<Contact> Supernodes
 {
     /// <summary>Whether a route to the leaf was found.</summary>
     public bool Found => Supernodes.Count > 0;
-
-    /// <summary>The plans and capabilities of the peer that was searched for, as far as they are known.</summary>
-    internal PlanSet Plans { get; init; }
 }
 
 /// <summary>The placement of locate records. Peers that store and peers that search must agree on it.</summary>

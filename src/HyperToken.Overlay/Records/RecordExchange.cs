@@ -55,9 +55,6 @@ internal sealed class RecordExchange : IPeerFeature
     /// <summary>Verifies the contacts in records, or null if peers do not sign anything.</summary>
     public ContactVerifier? Verifier { get; init; }
 
-    /// <summary>The peer's own plans and capabilities, which it publishes while it is a leaf.</summary>
-    public PlanSet Plans { get; init; }
-
     public LeafLocator Locator => _locator ??= new LeafLocator(_settings, _store, _lookups, _counters, _onLocated) { Verifier = Verifier };
 
     /// <summary>The number of running searches for leaves.</summary>
@@ -155,7 +152,6 @@ internal sealed class RecordExchange : IPeerFeature
         {
             _publisher ??= new LocatePublisher(_self, _incarnation, _keys, _random, _lookups, _counters)
             {
-                Plans = Plans,
                 TimeToLive = _settings.Records.MaxTimeToLive,
             };
         }

@@ -45,7 +45,7 @@ public sealed class SignedRecord
         Signature = signature;
     }
 
-    /// <summary>The kind of record. Kinds of later versions can be transmitted, but no peer stores them.</summary>
+    /// <summary>The kind of record. Unknown kinds can be transmitted, but no peer stores them.</summary>
     public RecordKind Kind { get; }
 
     /// <summary>The owner's id. The record is stored at the peers closest to it.</summary>

@@ -17,7 +17,7 @@ internal static class LifeCycleStatus
         Doubts = { report.Doubts.Select(Truncate) },
     };
 
-    /// <summary>Leaves out what a later release may have added. Returns null if the stage is unknown.</summary>
+    /// <summary>Leaves out unknown values. Returns null if the stage is unknown.</summary>
     public static LifeCycleReport? Read(StatusLifeCycle? wire)
     {
         if (wire is null || !Enum.IsDefined((LifeStage)wire.Stage))

@@ -114,10 +114,10 @@ public sealed record NodeStatus(string Name, string Version, string Role)
     /// <inheritdoc cref="Peer.PeerCounters.HousekeepingDelivered"/>
     internal long Housekeeping { get; init; }
 
-    /// <summary>Null if it runs a release without a life cycle.</summary>
+    /// <summary>Null if its answer has none.</summary>
     internal LifeCycleReport? LifeCycle { get; init; }
 
-    /// <summary>Null if it has neither a validator nor a ban, or runs a release without them.</summary>
+    /// <summary>Null if it has neither a validator nor a ban.</summary>
     internal ValidationStatus? Validation { get; init; }
 
     /// <summary>Its problems, each with a remedy.</summary>

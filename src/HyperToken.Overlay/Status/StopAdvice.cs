@@ -34,14 +34,7 @@ internal sealed record StopAdvice(bool IsSafe, string Summary, IReadOnlyList<str
             .Where(partner => partner.IsSilent || (!isSample && !answered.Contains(partner.Prefix)));
     }
 
-    /// <summary>An earlier release has no life cycle, but reports the missing copies of its durable topics.</summary>
-    private static string? HazardOf(NodeStatus node)
-    {
-        var hazard = node.LifeCycle is { } lifeCycle ? lifeCycle.StopHazard
-            : node.DurableTopics.Any(topic => topic.MissingCopies > 0) ? "waits for copies of durable messages"
-            : null;
-        return hazard is null ? null : $"{node.Name} {hazard}";
-    }
+    private static string? HazardOf(NodeStatus node) => node.LifeCycle?.StopHazard is { } hazard ? $"{node.Name} {hazard}" : null;
 
     private static string LimitOf(NodeStatus[] nodes, bool isSample) => isSample ? ", as far as those that were asked know"
         : nodes.Any(node => node.LifeCycle is null) ? ", as far as nodes up to version 0.2.0-alpha.0.1262 can tell"

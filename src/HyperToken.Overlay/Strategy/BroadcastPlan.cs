@@ -22,47 +22,21 @@ public enum BroadcastPlan : byte
     Repair = 5,
 }
 
-/// <summary>
-/// The broadcast plans that a peer can forward (bits 0 to 3, for the plans with values 1 to 4), and its further capabilities
-/// (from bit 4 on). The values are on the wire.
-/// </summary>
+/// <summary>The capabilities in a contact record. The values are on the wire.</summary>
 [Flags]
 [EditorBrowsable(EditorBrowsableState.Never)]
 public enum PlanSet : byte
 {
-    /// <summary>No plan.</summary>
+    /// <summary>No capability.</summary>
     None = 0,
-
-    /// <summary><see cref="BroadcastPlan.Naive"/>.</summary>
-    Naive = 1,
-
-    /// <summary><see cref="BroadcastPlan.Epidemic"/>.</summary>
-    Epidemic = 2,
-
-    /// <summary><see cref="BroadcastPlan.Tree"/>.</summary>
-    Tree = 4,
-
-    /// <summary><see cref="BroadcastPlan.Supernode"/>.</summary>
-    Supernode = 8,
 
     /// <summary>
     /// The peer signs its messages, so unsigned messages cannot impersonate it. It also verifies the messages that it forwards.
     /// </summary>
     Signatures = 16,
 
-    /// <summary>The peer accepts large messages in chunks. Peers without this flag get them whole.</summary>
-    Chunks = 32,
-
-    /// <summary>The peer accepts parity chunks, from which it recovers lost chunks.</summary>
-    Parity = 64,
-
-    /// <summary>
-    /// The peer keeps claims and responds to requests for them. A peer without this flag would close the link on such a request.
-    /// </summary>
-    Claims = 128,
-
-    /// <summary>All plans and capabilities of this version.</summary>
-    All = Naive | Epidemic | Tree | Supernode | Signatures | Chunks | Parity | Claims,
+    /// <summary>Every peer sets all other bits.</summary>
+    All = byte.MaxValue,
 }
 
 /// <summary>Connects routing strategies and broadcast plans.</summary>

@@ -4,10 +4,10 @@ using HyperToken.Overlay.Wire.Messages;
 
 namespace HyperToken.Overlay.Wire;
 
-/// <summary>Asks the receiver whether it can dial the sender. It requires <see cref="LinkAbilities.DialBack"/>.</summary>
+/// <summary>Asks the receiver whether it can dial the sender.</summary>
 /// <param name="Request">The request number, which the response repeats.</param>
 /// <param name="Address">The address to dial. The sender's contact record may have another one, or none.</param>
-/// <param name="Nonce">If it is not 0, the receiver sends this frame back over the new connection. Earlier releases ignore it.</param>
+/// <param name="Nonce">If it is not 0, the receiver sends this frame back over the new connection.</param>
 internal sealed record DialBackFrame(ulong Request, string Address, ulong Nonce = 0) : Frame
 {
     public override FrameKind Kind => FrameKind.DialBack;
@@ -30,7 +30,7 @@ internal sealed record DialBackResultFrame(ulong Request, DialBackOutcome Outcom
     /// <summary>The sender's other neighbours behind the receiver's NAT, with the addresses at which they listen.</summary>
     public IReadOnlyList<Contact> SiteMates { get; init; } = [];
 
-    /// <summary>Returns null if the message is invalid. An outcome of a later release counts as declined.</summary>
+    /// <summary>Returns null if the message is invalid. An unknown outcome counts as declined.</summary>
     public static Frame? FromMessage(DialBackResult message)
     {
         if (message.SiteMates.Count > MaxSiteMates

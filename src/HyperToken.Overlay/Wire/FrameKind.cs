@@ -89,7 +89,7 @@ public enum FrameKind : byte
     FindRecordReply = 29,
 
     /// <summary>
-    /// Asks the receiver to keep a claim. Protobuf. All frames about claims require <see cref="Strategy.PlanSet.Claims"/>.
+    /// Asks the receiver to keep a claim. Protobuf.
     /// </summary>
     KeepClaim = 32,
 

@@ -35,55 +35,14 @@ public sealed record HelloFrame(Contact Contact) : Frame
     internal IPEndPoint? SeenAt { get; init; }
 }
 
-/// <summary>
-/// The extensions to protocol version 1 that a peer accepts over a link. They cannot be in the contact record, because older peers drop
-/// unknown fields when they forward a record. The values are on the wire.
-/// </summary>
+/// <summary>The extensions to protocol version 1 that a peer accepts over a link. The values are on the wire.</summary>
 [Flags]
 internal enum LinkAbilities : ulong
 {
     None = 0,
 
-    /// <summary>Several messages in one envelope. Peers without this flag get them one by one.</summary>
-    Packs = 1,
-
-    /// <summary><see cref="LogFrame"/>. Peers without this flag get no log requests.</summary>
-    Log = 2,
-
-    /// <summary><see cref="SessionFrame"/>. Peers without this flag get all topics by broadcast.</summary>
-    Sessions = 4,
-
-    /// <summary>The hand-over of a departing node's log. Peers without this flag are offered none.</summary>
-    HandOver = 8,
-
-    /// <summary>Operators' requests about subscriptions. Peers without this flag get none.</summary>
-    Steering = 16,
-
-    /// <summary>
-    /// Delayed acknowledgements. Peers without this flag are acknowledged at once, because they hold back their next pack until then.
-    /// </summary>
-    LateAcks = 32,
-
-    /// <summary><see cref="DigestSummary"/>. Peers without this flag get every digest as a list.</summary>
-    Summaries = 128,
-
-    /// <summary>The log's requests for durable topics.</summary>
-    DurableTopics = 256,
-
-    /// <summary><see cref="DialBackFrame"/>. Peers without this flag are no witnesses.</summary>
-    DialBack = 512,
-
-    /// <summary>
-    /// <see cref="Broadcast.Counting.RollCall"/> and <see cref="DoneFrame.IsPartial"/>. If a leaf or its supernode lacks this flag, the
-    /// leaf counts as soon as the message is sent to it.
-    /// </summary>
-    RollCall = 1024,
-
-    /// <summary>Chunks in the <see cref="Broadcast.Chunks.ChunkLayout"/> of a cluster. All members must have this flag.</summary>
-    WideChunks = 2048,
-
-    /// <summary><see cref="DeclineFrame"/>. Peers without this flag find out by a time-out.</summary>
-    Declines = 4096,
+    /// <summary>Bits 0 to 5 and 7 to 12. A peer whose hello lacks one of them is refused, so no frame depends on them.</summary>
+    Required = 0b1_1111_1011_1111,
 
     /// <summary>
     /// <see cref="DeclineFrame.IsTooLong"/>, <see cref="RouteOutcome.TooLong"/> and <see cref="RouteOutcome.Busy"/>. Peers without this
@@ -97,8 +56,7 @@ internal enum LinkAbilities : ulong
     /// </summary>
     Verdicts = 65536,
 
-    All = Packs | Log | Sessions | HandOver | Steering | LateAcks | Summaries | DurableTopics | DialBack | RollCall | WideChunks
-        | Declines | RefusalCauses | Verdicts,
+    All = Required | RefusalCauses | Verdicts,
 
     /// <summary>
     /// Broadcasts without a signature, from other members of a <see cref="Broadcast.Signatures.ClosedCluster"/>. It depends on settings, so
@@ -110,7 +68,7 @@ internal enum LinkAbilities : ulong
     DurableProxy = 16384,
 }
 
-/// <summary>A packet between the topic components of two peers. It requires <see cref="LinkAbilities.Sessions"/>.</summary>
+/// <summary>A packet between the topic components of two peers.</summary>
 internal sealed record SessionFrame(Messages.SessionPacket Packet) : Frame
 {
     public override FrameKind Kind => FrameKind.Session;

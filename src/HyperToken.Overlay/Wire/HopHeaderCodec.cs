@@ -60,7 +60,7 @@ internal static class HopHeaderCodec
             WantsReach: (bytes[5] & WantsReachFlag) != 0,
             Age: (byte)(bytes[5] >> 1));
 
-        // Accept plans of later versions here: the router counts the ones it cannot forward.
+        // Accept unknown plans here: the router counts the ones it cannot forward.
         if (header is { Plan: 0 } or { Hops: 0 } or { Height: > PeerId.Bits })
             return FrameError.Malformed;
 

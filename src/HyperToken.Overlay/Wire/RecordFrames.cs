@@ -107,7 +107,7 @@ internal static class RecordFrameCodec
         if (error != FrameError.None)
             return error;
 
-        // Accept kinds of later versions: this peer simply has no record of them.
+        // Accept unknown kinds: this peer simply has no record of them.
         var bytes = encoded.Head.Span;
         if (bytes[RecordKindAt] == 0)
             return FrameError.Malformed;

@@ -55,7 +55,7 @@ public sealed record DigestFrame(IReadOnlyList<StreamRanges> Streams, bool Wants
     /// <summary>The salt of a summary whose list the sender requests, or 0.</summary>
     internal uint DiffersFrom { get; init; }
 
-    /// <summary>Set only between contacts that reconnect, and never by earlier releases.</summary>
+    /// <summary>Set only between contacts that reconnect.</summary>
     internal ExpiredMessage? Expired { get; init; }
 }
 

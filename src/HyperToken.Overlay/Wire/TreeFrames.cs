@@ -86,7 +86,7 @@ public sealed record ServeFrame(MessageId Id, PeerId Point, ushort Length) : Fra
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record DoneFrame(MessageId Id, ushort Height, uint Reached) : Frame
 {
-    /// <summary>The highest bit of <see cref="Reached"/>, which no count needs. It requires <see cref="LinkAbilities.RollCall"/>.</summary>
+    /// <summary>The highest bit of <see cref="Reached"/>, which no count needs.</summary>
     internal const uint PartialFlag = 1u << 31;
 
     /// <inheritdoc />

@@ -46,7 +46,7 @@ public sealed class AdminEndpoint : IDisposable
         settings.Check();
         _settings = settings;
 
-        // Earlier releases lacked these queries, so an application's query of such a name takes precedence.
+        // An application's query takes precedence over one of these that has its name.
         var byIsReplaceable = queries.ToLookup(
             query => query is LogQuery or TopicsQuery or SubscriptionsQuery or LifeCycleQuery or BansQuery or ClaimsQuery);
         _queries = byIsReplaceable[false].ToDictionary(query => query.Name);

@@ -128,10 +128,10 @@ public static class ResultFigures
 public sealed record ResultFigure(string Name, Func<SimulationResult, double?> Of)
 {
     /// <summary>
-    /// Whether the CSV output has the column only if a run has the figure. This keeps the columns of earlier releases unchanged.
+    /// Whether the CSV output has the column only if a run has the figure.
     /// </summary>
     internal bool IsOptional { get; init; }
 
-    /// <summary>Whether the CSV column follows all others, so that those keep the positions that they had in earlier releases.</summary>
+    /// <summary>Whether the CSV column follows all others, so that scripts find those at fixed positions.</summary>
     internal bool IsTrailing { get; init; }
 }

@@ -68,7 +68,7 @@ internal sealed class RandomHandlers(SimulatedService service, Dice dice)
     /// <summary>Whether all handlers can read a message, and would confirm it.</summary>
     public bool IsHealthy(MessageHistory message) => IsReadable(message) && PoisonOf((Publication)message) == default;
 
-    /// <summary>An old release cannot read one topic message in every few. The remainder 3 is arbitrary.</summary>
+    /// <summary>An outdated handler cannot read one topic message in every few. The remainder 3 is arbitrary.</summary>
     public bool IsReadable(MessageHistory message) => message.Topic.Length == 0 || ((Publication)message).Index % _unreadableEvery != 3;
 
     /// <summary>

@@ -50,7 +50,7 @@ public sealed class HyperTokenSettingsTests
         const string hocon = """
             hypertoken.broadcast.tree {
               fan-out = 8, delegate-sample = 2, offers = 5, min-per-half = 6, min-timeout = 10 ms, max-timeout = 3 s
-              unknown-timeout = 400 ms, dial-round-trips = 2.5, offer-first-bytes = 1 KiB, offer-first-silence = 0.25
+              unknown-timeout = 400 ms, dial-round-trips = 2.5, offer-first-bytes = 1 KiB
             }
             """;
         var expected = new TreeSettings
@@ -64,7 +64,6 @@ public sealed class HyperTokenSettingsTests
             UnknownTimeout = TimeSpan.FromMilliseconds(400),
             DialRoundTrips = 2.5,
             OfferFirstBytes = 1024,
-            OfferFirstSilence = 0.25,
         };
         Assert.Equal(expected, Create(hocon).Peer.Broadcast.Tree);
     }
@@ -209,7 +208,6 @@ public sealed class HyperTokenSettingsTests
     [InlineData("hypertoken.broadcast.tree.max-timeout = 99 ms", "hypertoken.broadcast.tree.max-timeout", "'99 ms'", "from 100 ms to 1 m")]
     [InlineData("hypertoken.broadcast.tree.dial-round-trips = NaN", "hypertoken.broadcast.tree.dial-round-trips", "'NaN'", "from 0 to 10")]
     [InlineData("hypertoken.broadcast.tree.fan-out = 0", "hypertoken.broadcast.tree.fan-out", "'0'", "from 1 to 255")]
-    [InlineData("hypertoken.broadcast.tree.offer-first-silence = 2", "hypertoken.broadcast.tree.offer-first-silence", "'2'", "from 0 to 1")]
     [InlineData("hypertoken.broadcast.catch-up = perhaps", "hypertoken.broadcast.catch-up", "'perhaps'", "on, off")]
     [InlineData(
         "hypertoken.broadcast.repair.max-digest-messages = 1025",

@@ -26,7 +26,9 @@ internal sealed class FarEnd
 
     public ValueTask<bool> WriteCloseReasonAsync(LinkCloseReason reason) => _writer.WriteAsync([], reason);
 
-    public ValueTask<bool> HelloAsync() => WriteAsync(new HelloFrame(Self));
+    public static HelloFrame HelloOf(Contact contact) => new(contact) { Abilities = LinkAbilities.Required };
+
+    public ValueTask<bool> HelloAsync() => WriteAsync(HelloOf(Self));
 
     public async Task WriteBytesAsync(params byte[] bytes) => await _channel.Output.WriteAsync(bytes);
 

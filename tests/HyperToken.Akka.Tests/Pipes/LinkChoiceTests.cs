@@ -27,9 +27,9 @@ public sealed class LinkChoiceTests : PipeTestKit
         var (first, second) = isOwnFirst ? (own, inbound) : (inbound, own);
         var (kept, surplus) = isPeerSmaller ? (own, inbound) : (inbound, own);
 
-        await first.WriteAsync(new HelloFrame(other));
+        await first.WriteAsync(FarEnd.HelloOf(other));
         await AwaitAssertAsync(async () => Assert.NotNull(await LinkToAsync(peer, other.Id)), WaitTimeout);
-        await second.WriteAsync(new HelloFrame(other));
+        await second.WriteAsync(FarEnd.HelloOf(other));
 
         Assert.Equal(LinkCloseReason.DuplicateLink, (await surplus.ReadToEndAsync()).Reason);
         await surplus.WriteAsync(new PingFrame(7));

@@ -76,6 +76,21 @@ public sealed class StreamLinkTests : PipeTestKit
     }
 
     [Fact]
+    public async Task A_peer_without_a_required_ability_should_be_refused_with_the_remedy()
+    {
+        var peer = await StartPeerAsync(0);
+        var far = Connect(peer);
+
+        await EventFilter.Warning(contains: "Update it to that version first").ExpectOneAsync(async () =>
+        {
+            await far.WriteAsync(new HelloFrame(FarEnd.Self) { Abilities = LinkAbilities.Required & ~(LinkAbilities)4096 });
+            Assert.Equal(LinkCloseReason.Faulty, (await far.ReadToEndAsync()).Reason);
+        });
+
+        await HasNoLinkAsync(peer);
+    }
+
+    [Fact]
     public async Task A_connection_that_claims_the_id_of_the_local_peer_should_get_no_link()
     {
         var peer = await StartPeerAsync(0);

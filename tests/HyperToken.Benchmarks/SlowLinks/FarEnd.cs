@@ -26,7 +26,8 @@ internal sealed class FarEnd(HyperTokenExtension extension, PeerId remote)
             throw new InvalidOperationException("The publisher is not there.");
 
         await new FrameWriter(channel.Output, 1 << 20)
-            .WriteAsync([FrameCodec.Encode(new HelloFrame(Self)), FrameCodec.Encode(new PongFrame(1))], null);
+            .WriteAsync(
+                [FrameCodec.Encode(new HelloFrame(Self) { Abilities = LinkAbilities.All }), FrameCodec.Encode(new PongFrame(1))], null);
         return channel;
     }
 

@@ -41,7 +41,7 @@ public sealed class EnvelopeCodecTests
     }
 
     [Fact]
-    public void An_envelope_that_peers_of_version_0_1_cannot_read_should_not_open()
+    public void An_envelope_that_a_generated_parser_cannot_read_should_not_open()
     {
         // Version 0.1 peers would close the link to the forwarder. They read only the lower 32 bits of a tag, so the last field
         // is a second body to them.

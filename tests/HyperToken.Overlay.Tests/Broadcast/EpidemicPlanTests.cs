@@ -26,7 +26,7 @@ public sealed class EpidemicPlanTests
 
         var chosen = Choose(snapshot, fanOut, origin, from, random);
         var eligible = Tables.All(snapshot)
-            .Where(entry => !entry.IsSuspect && entry.Contact.Plans.HasFlag(PlanSet.Epidemic))
+            .Where(entry => !entry.IsSuspect)
             .Select(entry => entry.Contact)
             .Where(contact => contact.Id != origin && contact.Id != from?.Id)
             .ToList();
@@ -93,7 +93,7 @@ public sealed class EpidemicPlanTests
         var settings = new KademliaSettings(K: 1 + random.Next(20));
         var contacts = Enumerable.Range(0, random.Next(200))
             .Select(_ => Distance.InBucket(255 - random.Next(12), 0, 0, random).From(Self))
-            .Select(id => new Contact(id, plans: random.Next(4) == 0 ? PlanSet.Naive : PlanSet.All))
+            .Select(id => new Contact(id))
             .ToList();
         var table = Tables.Of(Self, settings, contacts);
         foreach (var contact in contacts.Where(_ => random.Next(4) == 0))

@@ -364,21 +364,6 @@ public sealed class ClaimExchangeTests
     }
 
     [Fact]
-    public void Keepers_should_compare_claims_even_if_the_closest_peers_keep_none()
-    {
-        var self = Ids.Of(0);
-        var others = Ids.Peers(400).Skip(1)
-            .Select(peer => self.DistanceTo(peer.Id).LeadingZeros < 2
-                ? peer
-                : new Contact(peer.Id, Contact.InProcessAddress, plans: PlanSet.All & ~PlanSet.Claims));
-        _peer.Handle(new SnapshotPublished(Tables.Snapshot(self, others)), default, _output);
-        Answer(new KeepClaimFrame(5, Make.Claim(Make.Alice, self, 1)));
-        _peer.Advance(default, _output);
-        _peer.Advance(Make.At(60), _output);
-        Assert.True(Assert.Single(TakeOffers()).Plans.HasFlag(PlanSet.Claims));
-    }
-
-    [Fact]
     public void A_neighbour_that_has_started_again_should_hear_of_its_claims_at_once()
     {
         var neighbour = Ids.Peer(1);

@@ -86,14 +86,6 @@ public sealed class ClaimNetworkTests
         byDistance[0].Drops = _ => true;
         var made = Do(large, byDistance[^1], Make.Claim(Make.Alice, Key, 1, Until));
         Assert.Equal((20, 0), (made.Keepers, made.SilentKeepers));
-
-        var small = Network(2);
-        var old = small.Add(abilities: PlanSet.All & ~PlanSet.Claims);
-        old.Do(peer => peer.Join([small.Nodes[0].Contact], small.Now));
-        small.RunUntil(old.Has<JoinCompleted>);
-        old.Drops = _ => true;
-        var found = Find(small, small.Nodes[0]);
-        Assert.Equal((2, 0), (found.Answers, found.SilentKeepers));
     }
 
     [Fact]
@@ -175,17 +167,6 @@ public sealed class ClaimNetworkTests
         Assert.True(Do(network, leaves[2], Make.Claim(Make.Bob, Key, 1, Until)).IsConflict);
         network.RunUntilSettled(() => network.Nodes.All(node => node.Counters.ClaimConflicts == 1));
         Assert.All(leaves, leaf => Assert.Equal(0, leaf.Peer.Peer.ClaimKeysKept));
-    }
-
-    [Fact]
-    public void Peers_of_earlier_versions_should_get_no_frame_that_they_do_not_know()
-    {
-        var network = new VirtualNetwork();
-        network.JoinAll(100, JoinEvery, index => index % 4 == 0 ? PlanSet.All : PlanSet.All & ~PlanSet.Claims);
-        network.Sent = (to, frame) => Assert.True(frame.Kind < FrameKind.KeepClaim || to.Plans.HasFlag(PlanSet.Claims));
-        Assert.Equal(20, Do(network, network.Nodes[4], Make.Claim(Make.Alice, Key, 1, Until)).Keepers);
-        Assert.Single(Find(network, network.Nodes[8]).Claims);
-        network.RunFor(TimeSpan.FromMinutes(5));
     }
 
     [Fact]

@@ -31,16 +31,6 @@ public sealed class KeeperRangeTests
     }
 
     [Fact]
-    public void Only_peers_that_know_claims_should_count()
-    {
-        var mixed =
-            All.Select((peer, i) =>
-                i % 4 == 0 ? peer : new Contact(peer.Id, Contact.InProcessAddress, plans: PlanSet.All & ~PlanSet.Claims)).ToArray();
-        var densities = Enumerable.Range(0, 100).Select(i => RegionOf(i, mixed).Density).ToList();
-        Assert.InRange(densities.Average(), Peers / 4 * 0.8, Peers / 4 * 1.3);
-    }
-
-    [Fact]
     public void A_rank_should_be_the_number_of_closer_peers_unless_they_are_far_too_many()
     {
         var region = new KeeperRange(1000);

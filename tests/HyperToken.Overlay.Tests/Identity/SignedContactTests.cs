@@ -34,7 +34,7 @@ public sealed class SignedContactTests : IDisposable
             {
                 new Contact(signed.Id, "ws://attacker.example/overlay", sequence: 7),
                 new Contact(signed.Id, Address, ContactMode.Leaf, sequence: 7),
-                new Contact(signed.Id, Address, plans: PlanSet.Naive, sequence: 7),
+                new Contact(signed.Id, Address, plans: (PlanSet)1, sequence: 7),
                 new Contact(signed.Id, Address, sequence: 8),
                 new Contact(PeerId.Derive(1, 1), Address, sequence: 7),
             },
@@ -64,7 +64,7 @@ public sealed class SignedContactTests : IDisposable
     {
         var id = new PeerId(Enumerable.Range(32, 32).Select(i => (byte)i).ToArray());
         var signed = Contact.FromWire(
-            new Contact(id, "ws://b:1", plans: PlanSet.Naive | PlanSet.Epidemic, sequence: 9), new byte[] { 1, 2, 3 }, new byte[] { 4, 5 });
+            new Contact(id, "ws://b:1", plans: (PlanSet)3, sequence: 9), new byte[] { 1, 2, 3 }, new byte[] { 4, 5 });
         Assert.Equal(
             "01010a390a20202122232425262728292a2b2c2d2e2f303132333435363738393a3b3c3d3e3f120877733a2f2f623a31200328093203010203"
             + "3a020405" + "120101",

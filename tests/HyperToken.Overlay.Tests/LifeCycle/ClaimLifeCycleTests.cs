@@ -116,12 +116,11 @@ public sealed class ClaimLifeCycleTests
     }
 
     [Fact]
-    public void A_neighbour_that_keeps_no_claims_or_sends_no_digest_should_not_be_waited_for()
+    public void A_neighbour_that_sends_no_digest_should_not_be_waited_for()
     {
-        _network.JoinAll(2, TimeSpan.FromMilliseconds(5), index => index == 0 ? PlanSet.All : PlanSet.All & ~PlanSet.Claims);
+        _network.JoinAll(1, TimeSpan.FromMilliseconds(5));
         var newcomer = Join();
         _network.Nodes[0].Lie = frame => frame is FindClaimsFrame find ? new KeptClaimsFrame(find.Request, ClaimOutcome.Kept, []) : null;
-        _network.Nodes[1].Drops = _ => true;
 
         Assert.True(Follow(CatchUp(newcomer), newcomer, seconds: 1, IsReady));
         Assert.Empty(_warnings);

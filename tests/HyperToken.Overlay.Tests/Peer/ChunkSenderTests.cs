@@ -19,12 +19,11 @@ public sealed class ChunkSenderTests
     };
 
     private static readonly Contact Target = Ids.Peer(1);
-    private static readonly Contact Old = new(Ids.Of(2), plans: PlanSet.Tree);
     private readonly RecordingOutput _output = new();
     private PeerComponent _peer = new(Ids.Peer(0), Settings, incarnation: 5, new RandomSource(1));
     private Instant _now = new(1_000_000);
 
-    public ChunkSenderTests() => _peer.Handle(new SnapshotPublished(Tables.Snapshot(Ids.Of(0), Target, Old)), _now, _output);
+    public ChunkSenderTests() => _peer.Handle(new SnapshotPublished(Tables.Snapshot(Ids.Of(0), Target)), _now, _output);
 
     [Fact]
     public void Small_messages_should_go_whole()
@@ -126,14 +125,6 @@ public sealed class ChunkSenderTests
 
         Assert.Empty(_output.Take<SendCompleted>());
         Assert.Equal(new SendCompleted(Send(Target, 40_000), SendOutcome.Busy), Assert.Single(_output.Take<SendCompleted>()));
-    }
-
-    [Fact]
-    public void A_peer_without_chunks_should_get_what_version_0_1_takes()
-    {
-        Assert.Equal(Send(Old, 1 << 20), Assert.Single(Sent()).Id);
-        Assert.Equal(new SendCompleted(Send(Old, (1 << 20) + 1), SendOutcome.NoRoute), Assert.Single(_output.Take<SendCompleted>()));
-        Assert.Empty(Sent());
     }
 
     [Fact]

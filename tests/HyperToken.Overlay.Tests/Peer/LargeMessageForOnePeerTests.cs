@@ -11,7 +11,6 @@ namespace HyperToken.Overlay.Tests.Peer;
 /// <summary>Whole networks in which a peer sends a message that does not fit into one frame to a single peer.</summary>
 public sealed class LargeMessageForOnePeerTests
 {
-    private const PlanSet Released = PlanSet.Naive | PlanSet.Epidemic | PlanSet.Tree | PlanSet.Supernode;
     private const int LongestFrame = 64 << 10;
 
     private static readonly PeerSettings Settings = new()
@@ -58,33 +57,6 @@ public sealed class LargeMessageForOnePeerTests
         AssertDelivered(network, leaves[3], network.Nodes.Last(node => !IsLeaf(node)), 1_000_000);
     }
 
-    /// <summary>Half of the peers are old, also among those in between.</summary>
-    [Theory]
-    [Trait("Category", "Slow")]
-    [InlineData(false)]
-    [InlineData(true)]
-    public void A_peer_without_chunks_should_get_it_whole_or_not_at_all(bool isLeaf)
-    {
-        var network = isLeaf ? Hybrid(seed: 1, MixedAbilities) : Joined(120, MixedAbilities);
-        var from = network.Nodes[0];
-        var targets = isLeaf ? network.Nodes.FindAll(IsLeaf) : StrangersTo(from, network);
-        var chunks = 0;
-        network.Sent = (_, frame) =>
-            chunks += frame is RouteFrame route && route.Envelope.TryOpen(out var body) && body.ChunkCount > 1 ? 1 : 0;
-        foreach (var old in targets.Where(node => node.Contact.Plans == Released).Take(3))
-        {
-            AssertDelivered(network, from, old, 1 << 20);
-            Assert.Equal(SendOutcome.NoRoute, Send(network, from, old, new byte[(1 << 20) + 1]).Outcome);
-            Assert.Single(old.Delivered);
-        }
-
-        Assert.Equal(0, chunks);
-        foreach (var able in targets.Where(node => node.Contact.Plans != Released).Take(3))
-            AssertDelivered(network, from, able, (1 << 20) + 1);
-
-        Assert.NotEqual(0, chunks);
-    }
-
     [Fact]
     public void A_target_that_dies_half_way_should_end_it()
     {
@@ -112,19 +84,17 @@ public sealed class LargeMessageForOnePeerTests
         Assert.Equal(1, to.Counters.LargeGivenUp);
     }
 
-    private static PlanSet MixedAbilities(int index) => index % 2 == 0 ? PlanSet.All : Released;
-
-    private static VirtualNetwork Joined(int peers, Func<int, PlanSet>? abilitiesOf = null)
+    private static VirtualNetwork Joined(int peers)
     {
         var network = new VirtualNetwork(Settings);
-        network.JoinAll(peers, TimeSpan.FromMilliseconds(5), abilitiesOf);
+        network.JoinAll(peers, TimeSpan.FromMilliseconds(5));
         return network;
     }
 
-    private static VirtualNetwork Hybrid(ulong seed, Func<int, PlanSet>? abilitiesOf = null)
+    private static VirtualNetwork Hybrid(ulong seed)
     {
         var network = new VirtualNetwork(Settings with { Strategy = RoutingStrategy.Hybrid }, seed);
-        network.JoinAll(40, TimeSpan.FromMilliseconds(100), abilitiesOf);
+        network.JoinAll(40, TimeSpan.FromMilliseconds(100));
         network.RunFor(TimeSpan.FromSeconds(60));
         return network;
     }

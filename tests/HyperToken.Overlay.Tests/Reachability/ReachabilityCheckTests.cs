@@ -81,15 +81,6 @@ public sealed class ReachabilityCheckTests
         Assert.Equal([OwnReachability.Dialable], RunFor(seconds: 36_000).Distinct());
     }
 
-    [Fact]
-    public void A_few_liars_should_decide_nothing_among_peers_of_an_earlier_release()
-    {
-        Link(3, "198.51.100", DialBackOutcome.Unreachable);
-        Link(10, "198.51.101", answer: null, LinkAbilities.Packs);
-
-        Assert.Empty(RunFor(seconds: 36_000));
-    }
-
     [Theory]
     [InlineData("198.51.100")]
     [InlineData("10.0.0")]
@@ -209,7 +200,7 @@ public sealed class ReachabilityCheckTests
         _ends = ip => new LinkEnds(ip, IsInbound: false, SeenAt: new IPEndPoint(IPAddress.Parse(Public), 0));
     }
 
-    private List<Contact> Link(int count, string subnet, DialBackOutcome? answer, LinkAbilities abilities = LinkAbilities.All)
+    private List<Contact> Link(int count, string subnet, DialBackOutcome? answer)
     {
         List<Contact> witnesses = [];
         for (var i = 0; i < count; i++)
@@ -217,7 +208,7 @@ public sealed class ReachabilityCheckTests
             var witness = new Contact(Ids.Of(1 + _answers.Count), AddressOf($"{subnet}.{2 + i}"));
             witnesses.Add(witness);
             _answers[witness.Id] = answer;
-            _links[witness] = (abilities, _ends(IPAddress.Parse($"{subnet}.{2 + i}")));
+            _links[witness] = _ends(IPAddress.Parse($"{subnet}.{2 + i}"));
             _check.OnSignal(new LinkOpened(witness), Turn);
         }
 
@@ -233,7 +224,6 @@ public sealed class ReachabilityCheckTests
             _check.Advance(Turn);
             foreach (var (witness, request) in _output.TakeSent<DialBackFrame>())
             {
-                Assert.True(_links[witness].Abilities.HasFlag(LinkAbilities.DialBack), "An earlier release would close the link.");
                 _requests++;
                 if (_isNonceBrought && request.Nonce != 0 && _answers[witness.Id] == DialBackOutcome.Reached)
                     _check.OnSignal(new DialBackReceived(witness.Id, request.Nonce), Turn);
@@ -246,7 +236,7 @@ public sealed class ReachabilityCheckTests
         return _output.Take<ReachabilityMeasured>().ConvertAll(measured => measured.Reachability);
     }
 
-    private sealed class Links : Dictionary<Contact, (LinkAbilities Abilities, LinkEnds Ends)>, ILinkedContacts
+    private sealed class Links : Dictionary<Contact, LinkEnds>, ILinkedContacts
     {
         public Contact? Find(in PeerId id)
         {
@@ -254,9 +244,7 @@ public sealed class ReachabilityCheckTests
             return Keys.FirstOrDefault(contact => contact.Id == wanted);
         }
 
-        public LinkAbilities AbilitiesOf(in PeerId id) => Find(id) is { } contact ? this[contact].Abilities : LinkAbilities.None;
-
-        public LinkEnds? EndsOf(in PeerId id) => Find(id) is { } contact ? this[contact].Ends : null;
+        public LinkEnds? EndsOf(in PeerId id) => Find(id) is { } contact ? this[contact] : null;
 
         IEnumerator<Contact> IEnumerable<Contact>.GetEnumerator() => Keys.GetEnumerator();
     }

@@ -131,15 +131,6 @@ public sealed class LeafLocatorTests : IDisposable
     }
 
     [Fact]
-    public void The_abilities_of_a_leaf_should_stand_in_its_record()
-    {
-        var lookup = Search(7);
-        LookedUp(lookup, 1);
-        Reply(lookup, 1, LocateRecord.Create(Leaf, Supernodes, 5, SignedRecord.MaxTimeToLive, _keys, PlanSet.Chunks));
-        Assert.Equal(PlanSet.Chunks, Assert.Single(_located).Plans);
-    }
-
-    [Fact]
     public void A_silent_supernode_should_be_found_through_the_peers_that_know_it()
     {
         var lookup = Search(7);
@@ -147,7 +138,6 @@ public sealed class LeafLocatorTests : IDisposable
         _locator.OnFindReply(Ids.Peer(1), new FindRecordReplyFrame(lookup.Number, null, [new Contact(Leaf), Ids.Peer(2)]), Turn);
         var result = Assert.Single(_located);
         Assert.Equal(Ids.Of(1), Assert.Single(result.Supernodes).Id);
-        Assert.Equal(PlanSet.All, result.Plans);
     }
 
     [Fact]

@@ -23,13 +23,13 @@ public sealed class LocateRecordTests
     public void Supernodes_should_be_read_as_they_were_written(int count)
     {
         using var keys = KeyPair.Generate();
-        var record = LocateRecord.Create(keys.Id, Supernodes[..count], 7, Life, keys, PlanSet.All);
+        var record = LocateRecord.Create(keys.Id, Supernodes[..count], 7, Life, keys);
         Assert.Equal((RecordKind.Locate, keys.Id, 7UL, Life), (record.Kind, record.Key, record.Sequence, record.TimeToLive));
         Assert.Equal(RecordVerdict.Valid, record.Verify());
 
         var located = Read(record);
         Assert.Equal(Supernodes[..count].Select(contact => contact.Id), located?.Supernodes.Select(contact => contact.Id));
-        Assert.Equal((Supernodes[0].Id, PlanSet.All), (located?.Supernodes[0].Id, located?.Plans));
+        Assert.Equal(Supernodes[0].Id, located?.Supernodes[0].Id);
     }
 
     [Fact]

@@ -33,7 +33,7 @@ public sealed class ValidationStatusTests
     }
 
     [Fact]
-    public void A_peer_with_neither_a_validator_nor_a_ban_should_answer_as_earlier_releases_do() =>
+    public void A_peer_with_neither_a_validator_nor_a_ban_should_leave_both_out() =>
         Assert.Null(SendAndRead(ValidationStatus.Of(validator: null, bans: [])));
 
     [Fact]

@@ -18,11 +18,4 @@ public sealed class StrategyTests
     [Fact]
     public void Every_strategy_should_have_a_plan() =>
         Assert.All(Enum.GetValues<RoutingStrategy>(), strategy => Assert.True(Enum.IsDefined(StrategyPlans.DefaultPlan(strategy))));
-
-    [Fact]
-    public void A_plan_and_its_bit_should_belong_together()
-    {
-        Assert.Equal(PlanSet.Naive, (PlanSet)(1 << ((int)BroadcastPlan.Naive - 1)));
-        Assert.Equal(PlanSet.Epidemic, (PlanSet)(1 << ((int)BroadcastPlan.Epidemic - 1)));
-    }
 }

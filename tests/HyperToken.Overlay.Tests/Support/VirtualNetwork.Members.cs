@@ -69,22 +69,20 @@ internal sealed partial class VirtualNetwork
     public VirtualNode Find(in PeerId id) => _nodes[id];
 
     /// <param name="settings">The peer's settings, or null for those of the network.</param>
-    /// <param name="abilities">The abilities in its contact record.</param>
     /// <param name="id">The peer's id, or null for a random one.</param>
     /// <param name="address">The address in its contact record. Frames find the peer by its id.</param>
-    public VirtualNode Add(
-        PeerSettings? settings = null, PlanSet abilities = PlanSet.All, PeerId? id = null, string address = Contact.InProcessAddress)
+    public VirtualNode Add(PeerSettings? settings = null, PeerId? id = null, string address = Contact.InProcessAddress)
     {
-        var node = new VirtualNode(this, Nodes.Count, settings ?? Settings, abilities, id, address);
+        var node = new VirtualNode(this, Nodes.Count, settings ?? Settings, id, address);
         Nodes.Add(node);
         _nodes.Add(node.Id, node);
         return node;
     }
 
     /// <summary>Starts peer 0, then the others at a fixed rate. Each of them knows only peer 0. Returns once all have joined.</summary>
-    public void JoinAll(int peers, TimeSpan every, Func<int, PlanSet>? abilitiesOf = null)
+    public void JoinAll(int peers, TimeSpan every)
     {
-        var joining = Enumerable.Range(0, peers).Select(index => Add(abilities: abilitiesOf?.Invoke(index) ?? PlanSet.All)).ToList();
+        var joining = Enumerable.Range(0, peers).Select(_ => Add()).ToList();
         for (var i = 0; i < peers; i++)
         {
             var node = joining[i];

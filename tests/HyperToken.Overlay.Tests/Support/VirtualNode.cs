@@ -27,11 +27,11 @@ internal sealed class VirtualNode : IPeerOutput
     /// <summary>The inputs that wait while the node stalls, otherwise null.</summary>
     private List<Action<LocalPeer>>? _stalledInputs;
 
-    public VirtualNode(VirtualNetwork network, int index, PeerSettings settings, PlanSet abilities, PeerId? id, string address)
+    public VirtualNode(VirtualNetwork network, int index, PeerSettings settings, PeerId? id, string address)
     {
         _network = network;
         _settings = settings;
-        _first = new Contact(id ?? PeerId.Derive(network.Seed, (ulong)index), address, plans: abilities).With(network.RegionOf(index));
+        _first = new Contact(id ?? PeerId.Derive(network.Seed, (ulong)index), address).With(network.RegionOf(index));
         _seed = network.Seed ^ ((ulong)index << 32);
         _memory = new MessageMemory(network.Settings.Broadcast.Repair);
         Peer = Start();

@@ -158,7 +158,7 @@ internal static class GoldenFrames
 
     public static byte[] Bytes(FrameKind kind) => Convert.FromHexString(All[kind].Hex);
 
-    private static Contact ServerB => new(B, "ws://b:1", ContactMode.Server, PlanSet.Naive | PlanSet.Epidemic, 9);
+    private static Contact ServerB => new(B, "ws://b:1", ContactMode.Server, (PlanSet)3, 9);
 
     private static StreamRanges OneOfB => new(StreamId.Of(B, 1), 0, [new(5, 5)]);
 
@@ -167,5 +167,5 @@ internal static class GoldenFrames
 
     private static Claim ClaimOfA => Claim.FromWire(A, 1_700_000_000, new byte[] { 1, 2 }, new byte[] { 5, 6 }, new byte[] { 7, 8, 9 });
 
-    private static Contact LeafA => new(A, Contact.InProcessAddress, ContactMode.Leaf, PlanSet.Naive);
+    private static Contact LeafA => new(A, Contact.InProcessAddress, ContactMode.Leaf, (PlanSet)1);
 }

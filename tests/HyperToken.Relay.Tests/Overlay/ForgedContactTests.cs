@@ -36,7 +36,7 @@ public sealed class ForgedContactTests : IAsyncLifetime
     public async Task A_false_address_or_mode_of_a_third_peer_should_cost_the_link_and_change_nothing(ContactMode mode)
     {
         await using var attacker = await Attacker.ConnectAsync(_target, _keys);
-        await attacker.SendAsync(new HelloFrame(Contact.Sign(_keys, "ws://127.0.0.1:9/overlay")));
+        await attacker.SendAsync(new HelloFrame(Contact.Sign(_keys, "ws://127.0.0.1:9/overlay")) { Abilities = LinkAbilities.All });
         var real = _third.Peer.Contact;
         await attacker.SendAsync(new FindNodeReplyFrame(1, [Resigned(new Contact(real.Id, Trap, mode, sequence: real.Sequence + 1))]));
 
@@ -59,7 +59,7 @@ public sealed class ForgedContactTests : IAsyncLifetime
     public async Task A_peer_that_sends_an_unsigned_contact_update_should_lose_its_link()
     {
         await using var attacker = await Attacker.ConnectAsync(_target, _keys);
-        await attacker.SendAsync(new HelloFrame(Contact.Sign(_keys, "ws://127.0.0.1:9/overlay")));
+        await attacker.SendAsync(new HelloFrame(Contact.Sign(_keys, "ws://127.0.0.1:9/overlay")) { Abilities = LinkAbilities.All });
         await attacker.SendAsync(new HelloFrame(new Contact(_keys.Id, Trap, sequence: 1)));
         await RefusedAsync();
     }

@@ -21,7 +21,7 @@ internal sealed class Neighbour : IAsyncDisposable
     {
         keys ??= KeyPair.Generate();
         var channel = await DialAsync(peer, address, keys);
-        var hello = new HelloFrame(Contact.Sign(keys, Contact.NoAddress, ContactMode.Leaf));
+        var hello = new HelloFrame(Contact.Sign(keys, Contact.NoAddress, ContactMode.Leaf)) { Abilities = LinkAbilities.Required };
         await new FrameWriter(channel.Output, flushBytes: 1 << 16).WriteAsync([FrameCodec.Encode(hello)], closeReason: null);
         await Poll.UntilAsync(async () => (await peer.InspectAsync()).Links.Any(contact => contact.Id == keys.Id), "the peer has the link");
         return new Neighbour(keys, channel);

@@ -36,7 +36,7 @@ internal sealed class FrameReceiver(PeerBlueprint blueprint, PeerComponent peer,
                 error = contact.Id == link.Remote.Id ? FrameError.Forged : FrameError.Malformed;
         }
 
-        // Peers of earlier releases would deliver it again if this one forwarded it. Repair fetches it if it is still retained.
+        // Others may have forgotten it, and would deliver it again if this peer forwarded it. Repair fetches it if it is still retained.
         if (frame is BroadcastFrame late && links.HasSleptThrough(link))
         {
             peer.Counters.TooOld += late.Envelope.Count;

@@ -101,7 +101,7 @@ public sealed class NetworkStatus : IStatusCompanion
     internal StatusResponses<T> CollectResponses<T>(StatusQuestion question, Func<EnvelopeBody, T?> read)
         where T : class => new(_actor, question, read);
 
-    /// <summary>Asks one peer for the name of its process. Returns null if it does not respond, as earlier releases never do.</summary>
+    /// <summary>Asks one peer for the name of its process. Returns null if it does not respond.</summary>
     internal async Task<string?> AskNameAsync(PeerId other, TimeSpan timeout)
     {
         var question = new StatusQuestion((ulong)Random.Shared.NextInt64(), Share: 1);

@@ -26,9 +26,9 @@ public sealed record NetworkView(
     /// <summary>Why this peer is not in the network that it should join; null if it is, or was given none.</summary>
     public string? WhyAlone { get; init; }
 
-    /// <summary>Whether the count has finished. Otherwise there may be more <see cref="Peers"/>. Null from an earlier release.</summary>
+    /// <summary>Whether the count has finished. Otherwise there may be more <see cref="Peers"/>.</summary>
     [JsonInclude]
-    internal bool? IsCounted { get; init; }
+    internal bool IsCounted { get; init; }
 
     /// <summary>Peers that have shut down gracefully within the last ten minutes, and were not replaced.</summary>
     [JsonInclude]
@@ -48,7 +48,7 @@ public sealed record NetworkView(
     [JsonInclude]
     internal IReadOnlyList<TopicWithoutSubscriber> WithoutSubscriber { get; init; } = [];
 
-    /// <summary>Whether any one node may be stopped now. Null in the answer of an earlier release.</summary>
+    /// <summary>Whether any one node may be stopped now.</summary>
     [JsonInclude]
     internal StopAdvice? Stop { get; init; }
 }
@@ -142,7 +142,7 @@ public sealed record NodeView(
     [JsonInclude]
     internal long Housekeeping { get; init; }
 
-    /// <summary>Null if it runs a release without a life cycle.</summary>
+    /// <summary>Null if its answer has none.</summary>
     [JsonInclude]
     internal LifeCycleView? LifeCycle { get; init; }
 

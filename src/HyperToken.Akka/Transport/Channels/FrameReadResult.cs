@@ -20,5 +20,8 @@ internal sealed record StreamEnd(LinkCloseReason Reason, FrameError Error = Fram
 
     public static readonly StreamEnd Gone = new(LinkCloseReason.Gone);
 
+    /// <summary>The other side's hello lacks a required ability.</summary>
+    public static readonly StreamEnd Outdated = Faulty(FrameError.UnknownVersion);
+
     public static StreamEnd Faulty(FrameError error) => new(LinkCloseReason.Faulty, error);
 }

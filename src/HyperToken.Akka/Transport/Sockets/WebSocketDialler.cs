@@ -10,7 +10,6 @@ internal sealed class WebSocketDialler(TcpDialler tcp, LinkSettings settings)
 {
     /// <summary>
     /// The WebSocket subprotocol by which a server distinguishes peers from clients of a relay, even if a proxy rewrites the path.
-    /// Servers of earlier versions ignore it.
     /// </summary>
     public const string Protocol = "hypertoken-overlay";
 

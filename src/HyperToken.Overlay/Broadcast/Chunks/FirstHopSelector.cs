@@ -23,11 +23,9 @@ internal sealed class FirstHopSelector
 
     /// <param name="neighbours">The contacts to choose from, and the links to them.</param>
     /// <param name="timeouts">Estimates the latency of each contact.</param>
-    /// <param name="requiredPlans">The capabilities that the peers must have.</param>
     /// <param name="chunkCount">The number of chunks.</param>
     /// <param name="random">The source of randomness.</param>
-    public FirstHopSelector(
-        PeerNeighbours neighbours, ResponseTimeouts timeouts, PlanSet requiredPlans, int chunkCount, RandomSource random)
+    public FirstHopSelector(PeerNeighbours neighbours, ResponseTimeouts timeouts, int chunkCount, RandomSource random)
     {
         _random = random;
         var table = neighbours.Table;
@@ -35,7 +33,7 @@ internal sealed class FirstHopSelector
         {
             foreach (ref readonly var entry in table.Bucket(bucket))
             {
-                if (timeouts.TrustIn(entry) == Trust.Trusted && entry.Contact.Plans.HasFlag(requiredPlans))
+                if (timeouts.TrustIn(entry) == Trust.Trusted)
                     _candidates.Add(timeouts.ToCandidate(table.Self, entry));
             }
         }

@@ -7,11 +7,7 @@ using HyperToken.Overlay.Wire;
 
 namespace HyperToken.Overlay.Broadcast.Chunks;
 
-/// <summary>
-/// Splits this peer's large messages into chunks, and reassembles the messages of other peers. Version 0.1 does not support chunks. A peer
-/// with such a contact sends its large messages whole, and keeps a whole copy of each large message that it receives. Both apply only to
-/// messages that fit into one frame.
-/// </summary>
+/// <summary>Splits this peer's large messages into chunks, and reassembles the messages of other peers.</summary>
 internal sealed class LargeMessages
 {
     private readonly BroadcastSettings _settings;
@@ -53,19 +49,17 @@ internal sealed class LargeMessages
     /// <summary>Splits a message of this peer and queues its chunks. Returns false if the message has to be sent whole.</summary>
     public bool TrySplit(EnvelopeBody whole, BroadcastPlan plan, TimeSpan? reachLimit, Turn turn)
     {
-        if (whole.Payload.Length <= SplitThreshold(_settings) || NeedsWholeCopy(whole, turn.Neighbours))
+        if (whole.Payload.Length <= SplitThreshold(_settings))
             return false;
 
-        _memory.TryRecordReassembled(whole, turn.Now, copy: null);
+        _memory.TryRecordReassembled(whole, turn.Now);
         var layout = LayoutOf(whole, turn.Neighbours);
         var chunks = Chunk.Split(whole, _nextChunk, layout.MaxBytes);
         _nextChunk += (ulong)(chunks.Length + ParityChunks.CountFor(chunks.Length));
-        var parity = plan is BroadcastPlan.Tree or BroadcastPlan.Supernode && AllSupport(PlanSet.Parity, turn.Neighbours)
-            ? ParityChunks.Of(chunks)
-            : [];
+        var parity = plan is BroadcastPlan.Tree or BroadcastPlan.Supernode ? ParityChunks.Of(chunks) : [];
 
         // Parity chunks have the highest numbers. Sent first, they would leave a gap that expires while a slow line sends the rest. But the
-        // last chunk counts the peers reached, and some may not support parity.
+        // last chunk counts the peers reached, so it must be one that they need.
         OwnChunks.Add(new OwnLargeMessage(whole.Id, [.. chunks[..^1], .. parity, chunks[^1]], plan, reachLimit) { Layout = layout });
         return true;
     }
@@ -81,7 +75,7 @@ internal sealed class LargeMessages
     /// <returns>The whole message if it is complete now and was not received before, otherwise null.</returns>
     public EnvelopeBody? Add(EnvelopeBody chunk, bool isRepair, bool showsParts, Turn turn)
     {
-        // A neighbour without chunk support may have sent the whole message meanwhile, and parity chunks often arrive last.
+        // Parity chunks often arrive last.
         var isComplete = _memory.HasReceived(
             StreamId.Of(chunk.Origin, Chunk.PairedIncarnation(chunk.Incarnation)), chunk.Chunk!.MessageSequence);
         if (chunk.Chunk.IsParity && isComplete)
@@ -91,7 +85,7 @@ internal sealed class LargeMessages
         if (PartialMessages.Add(chunk, turn.Now, turn.Output, isRepair) is not { } whole)
             return null;
 
-        var verdict = _memory.TryRecordReassembled(whole, turn.Now, NeedsWholeCopy(whole, turn.Neighbours) ? Envelope.Seal(whole) : null);
+        var verdict = _memory.TryRecordReassembled(whole, turn.Now);
         if (verdict == MemoryVerdict.New)
             return whole;
 
@@ -106,26 +100,7 @@ internal sealed class LargeMessages
     public void Advance(Turn turn) => PartialMessages.Advance(turn);
 
     private ChunkLayout LayoutOf(EnvelopeBody whole, PeerNeighbours neighbours) =>
-        _signatures.Cluster?.AreAllPeersMembers(neighbours, LinkAbilities.WideChunks) == true
+        _signatures.Cluster?.AreAllPeersMembers(neighbours) == true
             ? ChunkLayout.AmongMembers(whole.Payload.Length, neighbours.Table.Count, _congestion.Uplink, OwnChunks.WaitingBytes)
             : ChunkLayout.Ordinary;
-
-    /// <summary>Whether a contact lacks chunk support, and the whole message fits into one frame.</summary>
-    private bool NeedsWholeCopy(EnvelopeBody whole, PeerNeighbours neighbours) =>
-        whole.Payload.Length <= _settings.MaxFramePayloadBytes && !AllSupport(PlanSet.Chunks, neighbours);
-
-    private static bool AllSupport(PlanSet capability, PeerNeighbours neighbours)
-    {
-        for (var bucket = neighbours.Table.LowestBucket; bucket < PeerId.Bits; bucket++)
-        {
-            foreach (ref readonly var entry in neighbours.Table.Bucket(bucket))
-            {
-                if (!entry.Contact.Plans.HasFlag(capability))
-                    return false;
-            }
-        }
-
-        return neighbours.Role is not { } role
-            || role.Supernodes.Concat(role.PrimaryLeaves).Concat(role.StandbyLeaves).All(contact => contact.Plans.HasFlag(capability));
-    }
 }

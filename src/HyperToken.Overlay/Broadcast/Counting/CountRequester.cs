@@ -68,9 +68,7 @@ internal sealed class CountRequester(
         if (turn.Now - request.LastPayloadAt < ((1 << request.Payloads) * TreeWait) + congestion.RepairPatience)
             return;
 
-        // A legacy peer would report at once, and never for the subtree that a late branch of the tree may still give it.
-        if (request.Payloads < MaxPayloads && !LegacyCounts.IsLegacy(request.Contact, turn.Neighbours)
-            && signatures.TryPrepareForward(held))
+        if (request.Payloads < MaxPayloads && signatures.TryPrepareForward(held))
             SendPayload(held, request, turn);
         else
             held.Reach!.Record(request, CountState.Partial, reached: 0);

@@ -49,10 +49,10 @@ internal sealed class ReachCounts(MessageMemory memory, RollCall rollCall, Count
     /// <summary>Makes a contact that asks for the count this peer's parent, unless this peer is counted already.</summary>
     public void OnAsked(HeldMessage held, Contact from, ushort height, Turn turn)
     {
-        if (held.Reach is not null || LegacyCounts.IsCountedUnasked(turn.Neighbours))
+        if (held.Reach is not null)
             return;
 
-        var tally = new ReachTally(from, height, turn.Now + memory.Keeps) { IsParentLegacy = LegacyCounts.IsLegacy(from, turn.Neighbours) };
+        var tally = new ReachTally(from, height, turn.Now + memory.Keeps);
         if (from.Mode == ContactMode.Leaf)
             OwedToLeaves++;
 
@@ -74,7 +74,7 @@ internal sealed class ReachCounts(MessageMemory memory, RollCall rollCall, Count
     public static void SendDone(HeldMessage held, Turn turn)
     {
         var tally = held.Reach!;
-        var flag = tally is { IsPartial: true, IsParentLegacy: false } ? DoneFrame.PartialFlag : 0;
+        var flag = tally.IsPartial ? DoneFrame.PartialFlag : 0;
         turn.Send(tally.Parent!, new DoneFrame(held.Id, tally.Height, tally.Total | flag));
     }
 
@@ -113,13 +113,8 @@ internal sealed class ReachCounts(MessageMemory memory, RollCall rollCall, Count
         if (held.Reach is not { IsReported: false } tally || IsForwarding(held) || AwaitsSupernode(tally, turn))
             return;
 
-        if (tally.RollCall == RollCallStage.NotBegun)
-        {
-            if (tally.Parent is null)
-                OwnAwaited++;
-
-            tally.Add(LegacyCounts.CountLegacyLeaves(held, turn.Neighbours));
-        }
+        if (tally is { RollCall: RollCallStage.NotBegun, Parent: null })
+            OwnAwaited++;
 
         if (rollCall.StageFor(tally, turn.Now) is var stage && stage > tally.RollCall)
             HoldRollCall(held, stage, turn);

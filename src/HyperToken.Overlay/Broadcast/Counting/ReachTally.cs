@@ -38,9 +38,6 @@ internal sealed class ReachTally(Contact? parent, ushort height, Instant deadlin
     /// <summary>Whether a subtree was left out, because its contacts have rejected the message.</summary>
     public bool HasSkippedPeers { get; set; }
 
-    /// <summary>Whether the parent runs a release that would misread <see cref="Wire.DoneFrame.PartialFlag"/>.</summary>
-    public bool IsParentLegacy { get; init; }
-
     /// <summary>Whether the parent was told that the count will follow.</summary>
     public bool IsParentWaiting { get; set; }
 

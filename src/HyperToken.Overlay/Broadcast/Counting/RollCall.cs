@@ -34,12 +34,11 @@ internal sealed class RollCall(ResponseTimeouts timeouts, bool isInCluster)
         tally.IsTreeInDoubt || (!isInCluster && now < _hasNewcomersUntil) ? RollCallStage.Wide : RollCallStage.Narrow;
 
     public IEnumerable<Contact> Choose(HeldMessage held, RollCallStage stage, PeerNeighbours neighbours) =>
-        LeavesOf(neighbours).Concat(NeighboursOf(neighbours, stage)).Where(contact => held.MaySendTo(contact.Plans));
+        held.MaySend(acceptsUnsigned: false) ? LeavesOf(neighbours).Concat(NeighboursOf(neighbours, stage)) : [];
 
     /// <summary>Standby leaves are asked too: their primary supernode may have crashed, or they may be moving here.</summary>
-    private static IEnumerable<Contact> LeavesOf(PeerNeighbours neighbours) => neighbours.Role is { } role
-        ? role.PrimaryLeaves.Concat(role.StandbyLeaves).Where(leaf => !LegacyCounts.IsLegacy(leaf, neighbours))
-        : [];
+    private static IEnumerable<Contact> LeavesOf(PeerNeighbours neighbours) =>
+        neighbours.Role is { } role ? role.PrimaryLeaves.Concat(role.StandbyLeaves) : [];
 
     /// <summary>
     /// The order of ids is a ring, in which every peer is the neighbour of several others. By XOR distance, a peer that is alone in its
@@ -54,7 +53,7 @@ internal sealed class RollCall(ResponseTimeouts timeouts, bool isInCluster)
         Contact[] ring =
         [
             .. table.Entries
-                .Where(entry => timeouts.TrustIn(entry) != Trust.Dead && entry.Contact.Plans.HasFlag(PlanSet.Tree))
+                .Where(entry => timeouts.TrustIn(entry) != Trust.Dead)
                 .Select(entry => entry.Contact)
                 .OrderBy(contact => contact.Id.CompareTo(table.Self) < 0)
                 .ThenBy(contact => contact.Id),

@@ -73,7 +73,7 @@ internal sealed class LeafService
         var sent = 0;
         foreach (var leaf in leaves)
         {
-            if (leaf.Id == origin || leaf.Id == from || !held.MaySendTo(leaf.Plans))
+            if (leaf.Id == origin || leaf.Id == from || !held.MaySend(acceptsUnsigned: false))
                 continue;
 
             turn.Send(leaf, frame);

@@ -52,7 +52,7 @@ internal static class PackCodec
     {
         messages = null;
 
-        // An envelope with a body is a single message, whatever else it holds: older peers forward it as one. A pack's signature
+        // An envelope with a body is a single message, whatever else it holds. A pack's signature
         // covers exactly its messages, so its proof must have no Merkle path.
         if (!LooksLikePack(envelope.Span)
             || !ProtobufReader.TryReadField(ref envelope, out _, out _, out var pack)

@@ -28,16 +28,15 @@ internal sealed class DigestBuilder
 
     /// <summary>
     /// Lists the messages at the indexes from <paramref name="first"/> to <paramref name="end"/>, exclusive, without those
-    /// of another age, or in a form that is not <paramref name="accepted"/>.
+    /// of another age, or without a signature, unless the receiver <paramref name="acceptsUnsigned"/>.
     /// </summary>
     public StreamRanges[] Build(
-        MessageRing window, int first, int end, TimeSpan maxAge, Instant now, AcceptedForms? accepted = null, TimeSpan minAge = default)
+        MessageRing window, int first, int end, TimeSpan maxAge, Instant now, bool acceptsUnsigned = false, TimeSpan minAge = default)
     {
-        var forms = accepted ?? PlanSet.All;
         for (var position = first; position < end; position++)
         {
             ref readonly var message = ref window.EntryAt(position);
-            if (message.MaySendTo(forms) && message.AgeAt(now) is var age && age >= minAge && age < maxAge)
+            if (message.MaySend(acceptsUnsigned) && message.AgeAt(now) is var age && age >= minAge && age < maxAge)
                 Include(message.Stream, position);
         }
 

@@ -27,9 +27,9 @@ internal sealed class DigestComparer
     /// <param name="since">The start of the time that the digest covers.</param>
     /// <param name="checksAll">Whether to check all messages since then instead of only the newest.</param>
     /// <param name="now">The current time.</param>
-    /// <param name="accepted">The forms that the digest's sender accepts. Other messages do not count as missing.</param>
+    /// <param name="acceptsUnsigned">Whether messages without a signature count as missing.</param>
     public bool IsMissingAny(
-        DigestFrame digest, MessageRing window, Instant since, bool checksAll, Instant now, AcceptedForms? accepted = null)
+        DigestFrame digest, MessageRing window, Instant since, bool checksAll, Instant now, bool acceptsUnsigned = false)
     {
         var first = window.FirstIndexSince(since);
         return FindMissing(
@@ -38,7 +38,7 @@ internal sealed class DigestComparer
             checksAll ? first : Math.Max(first, window.FirstIndexSince(now - MinAge) - SampleSize),
             maxCount: 1,
             now,
-            accepted ?? PlanSet.All).Count > 0;
+            acceptsUnsigned).Count > 0;
     }
 
     /// <summary>Returns the ascending indexes of the messages that arrived here some seconds ago and that a digest lacks.</summary>
@@ -47,10 +47,10 @@ internal sealed class DigestComparer
     /// <param name="since">The start of the time that the digest covers.</param>
     /// <param name="maxCount">The maximum number of messages to return.</param>
     /// <param name="now">The current time.</param>
-    /// <param name="accepted">The forms that the digest's sender accepts. Other messages do not count as missing.</param>
+    /// <param name="acceptsUnsigned">Whether messages without a signature count as missing.</param>
     public IReadOnlyList<int> FindMissing(
-        DigestFrame digest, MessageRing window, Instant since, int maxCount, Instant now, AcceptedForms? accepted = null) =>
-        FindMissing(digest, window, window.FirstIndexSince(since), maxCount, now, accepted ?? PlanSet.All);
+        DigestFrame digest, MessageRing window, Instant since, int maxCount, Instant now, bool acceptsUnsigned = false) =>
+        FindMissing(digest, window, window.FirstIndexSince(since), maxCount, now, acceptsUnsigned);
 
     /// <summary>
     /// Estimates how much later messages arrive here than at the sender of a digest, from the latest messages that both have. Other
@@ -68,7 +68,7 @@ internal sealed class DigestComparer
     }
 
     private IReadOnlyList<int> FindMissing(
-        DigestFrame digest, MessageRing window, int first, int maxCount, Instant now, AcceptedForms accepted)
+        DigestFrame digest, MessageRing window, int first, int maxCount, Instant now, bool acceptsUnsigned)
     {
         var before = now - MinAge;
         var end = window.FirstIndexSince(before);
@@ -80,7 +80,7 @@ internal sealed class DigestComparer
         for (var index = first; index < end; index++)
         {
             ref readonly var message = ref window.EntryAt(index);
-            if (!message.MaySendTo(accepted) || Holds(digest.Streams, message))
+            if (!message.MaySend(acceptsUnsigned) || Holds(digest.Streams, message))
                 continue;
 
             // Messages may arrive late at the sender, for example on a busy machine. They are not missing, so allow for its delay.

@@ -132,9 +132,7 @@ internal sealed class DigestSender(
         var isShorter = Math.Min(count, memory.Streams) >= MinStreamsToSummarize && count / MaxSummarizedPerStream < memory.Streams;
 
         // On full lines, only a summary makes its receiver offer what this peer lacks.
-        if (!(isShorter || (isFull && congestion.IsCongested))
-            || count > DigestSummary.MaxFingerprints
-            || !turn.Neighbours.AbilitiesOf(to.Id).HasFlag(LinkAbilities.Summaries))
+        if (!(isShorter || (isFull && congestion.IsCongested)) || count > DigestSummary.MaxFingerprints)
             return false;
 
         var salt = 1 + (uint)random.Next(int.MaxValue);
@@ -144,7 +142,7 @@ internal sealed class DigestSender(
 
         // The oldest messages may have just expired at the receiver, which would take that for a difference.
         var maxAge = settings.Window * 31 / 32;
-        var summary = scratch.DigestSummarizer.Build(Window, first, end, maxAge, turn.Now, signatures.FormsAcceptedBy(to), MinAge, salt);
+        var summary = scratch.DigestSummarizer.Build(Window, first, end, maxAge, turn.Now, signatures.AcceptsUnsigned(to), MinAge, salt);
         Send(to, Empty with { Summary = summary, SpanMillis = SpanSince(since, turn.Now) }, turn);
         return true;
     }
@@ -170,7 +168,7 @@ internal sealed class DigestSender(
     }
 
     private StreamRanges[] List(int first, int end, Contact to, Instant now) =>
-        scratch.DigestBuilder.Build(Window, first, end, settings.Window, now, signatures.FormsAcceptedBy(to), MinAge);
+        scratch.DigestBuilder.Build(Window, first, end, settings.Window, now, signatures.AcceptsUnsigned(to), MinAge);
 
     private void Send(Contact to, DigestFrame digest, Turn turn)
     {

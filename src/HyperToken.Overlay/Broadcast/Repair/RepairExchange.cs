@@ -136,7 +136,7 @@ internal sealed class RepairExchange : IPeerFeature
             var message = _memory.Window[index];
             if (message.ForwardingState is TreeMessage { IsOwnUnacknowledged: true }
                 || message.Custody == Custody.Uplink
-                || (message.Hops == 0 && message.Form != MessageForm.Reassembled && message.ReceivedAt >= Absence.LastHeardAt))
+                || (message.Hops == 0 && message.ReceivedAt >= Absence.LastHeardAt))
                 _memory.DiscountSleep(message, slept);
         }
 
@@ -370,7 +370,7 @@ internal sealed class RepairExchange : IPeerFeature
         var since = turn.Now - span;
         var until = turn.Now - (DigestComparer.MinAge + _congestion.RepairPatience);
         var (hasUnknown, omitted) = _scratch.DigestSummarizer.Compare(
-            summary, _memory.Window, since, until, _signatures.FormsAcceptedBy(from));
+            summary, _memory.Window, since, until, _signatures.AcceptsUnsigned(from));
 
         // Only a list shows whether the sender just lags behind. Messages that are much older leave no such doubt.
         var margin = Durations.Shorter(_settings.ActiveFor, _memory.ActualKeepTime / 12);
@@ -401,8 +401,8 @@ internal sealed class RepairExchange : IPeerFeature
             return false;
 
         var isFull = span > _settings.ActiveFor;
-        var accepted = _signatures.FormsAcceptedBy(server);
-        if (!_scratch.DigestComparer.IsMissingAny(digest, _memory.Window, turn.Now - span, isFull, turn.Now, accepted))
+        var acceptsUnsigned = _signatures.AcceptsUnsigned(server);
+        if (!_scratch.DigestComparer.IsMissingAny(digest, _memory.Window, turn.Now - span, isFull, turn.Now, acceptsUnsigned))
             return false;
 
         if (!isFull || !_sender.TrySendExtraFull(server, wantsReply: false, turn))
@@ -418,7 +418,7 @@ internal sealed class RepairExchange : IPeerFeature
     private bool TryOfferToLeaf(Contact leaf, DigestFrame digest, TimeSpan span, Turn turn)
     {
         var lacking = _scratch.DigestComparer.FindMissing(
-            digest, _memory.Window, turn.Now - span, _settings.MaxDigestMessages, turn.Now, leaf.Plans);
+            digest, _memory.Window, turn.Now - span, _settings.MaxDigestMessages, turn.Now);
         if (lacking.Count > 0)
             _sender.SendSelected(leaf, lacking, turn);
 

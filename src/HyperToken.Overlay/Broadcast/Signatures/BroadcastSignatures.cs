@@ -37,5 +37,5 @@ internal sealed class BroadcastSignatures(SignatureChecks? checks)
             held.Sign(Cluster.Signer);
     }
 
-    public AcceptedForms FormsAcceptedBy(Contact contact) => new(contact.Plans, AcceptsUnsigned: Cluster?.Includes(contact.Id) == true);
+    public bool AcceptsUnsigned(Contact contact) => Cluster?.Includes(contact.Id) == true;
 }

@@ -15,7 +15,7 @@ internal sealed class ClosedCluster(MessageSigner signer)
     /// <summary>Beyond this, members without a link are forgotten.</summary>
     private const int MaxMembers = 1024;
 
-    private readonly Dictionary<PeerId, LinkAbilities> _members = [];
+    private readonly HashSet<PeerId> _members = [];
     private bool _hasRequestedSigning;
     private bool _hasLog;
 
@@ -27,15 +27,15 @@ internal sealed class ClosedCluster(MessageSigner signer)
     public bool MustSign { get; private set; }
 
     /// <summary>Whether a neighbour has declared itself a member. Members exchange broadcasts without signatures.</summary>
-    public bool Includes(in PeerId neighbour) => _members.ContainsKey(neighbour);
+    public bool Includes(in PeerId neighbour) => _members.Contains(neighbour);
 
-    public bool MaySkipSignature(PeerNeighbours neighbours) => !MustSign && AreAllPeersMembers(neighbours, LinkAbilities.None);
+    public bool MaySkipSignature(PeerNeighbours neighbours) => !MustSign && AreAllPeersMembers(neighbours);
 
     /// <summary>
-    /// Whether this peer knows all peers, and all of them are members with these abilities. It cannot be sure in a network with
+    /// Whether this peer knows all peers, and all of them are members. It cannot be sure in a network with
     /// supernodes, or with enough contacts to fill a bucket, which could hide further peers.
     /// </summary>
-    public bool AreAllPeersMembers(PeerNeighbours neighbours, LinkAbilities required)
+    public bool AreAllPeersMembers(PeerNeighbours neighbours)
     {
         var table = neighbours.Table;
         if (neighbours.Role is not null || table.Count == 0 || table.Count >= table.K)
@@ -45,7 +45,7 @@ internal sealed class ClosedCluster(MessageSigner signer)
         {
             foreach (ref readonly var entry in table.Bucket(bucket))
             {
-                if (!_members.TryGetValue(entry.Contact.Id, out var abilities) || !abilities.HasFlag(required))
+                if (!_members.Contains(entry.Contact.Id))
                     return false;
             }
         }
@@ -57,14 +57,11 @@ internal sealed class ClosedCluster(MessageSigner signer)
     public void OnLinkUp(Contact self, Contact neighbour, LinkTrust trust, LinkAbilities abilities, Turn turn)
     {
         if (_members.Count >= MaxMembers)
-        {
-            foreach (var member in _members.Keys.Where(each => !turn.Neighbours.HasLink(each)))
-                _members.Remove(member);
-        }
+            _members.RemoveWhere(each => !turn.Neighbours.HasLink(each));
 
         var isMember = trust == LinkTrust.Cluster && abilities.HasFlag(LinkAbilities.ClosedCluster);
         if (isMember)
-            _members[neighbour.Id] = abilities;
+            _members.Add(neighbour.Id);
         else
             _members.Remove(neighbour.Id);
 

@@ -94,7 +94,7 @@ internal sealed class Delegator(
     /// <returns>The number of regions entered, and the header for all peers outside them.</returns>
     private (int Entered, HopHeader Header) EnterOtherRegions(HeldMessage held, in HopHeader header, ServeMode mode, Turn turn)
     {
-        var regions = RegionSplit.Of(turn.Neighbours, timeouts, held.RequiredPlans);
+        var regions = RegionSplit.Of(turn.Neighbours, timeouts);
         if (regions.Length == 0 || !signatures.TryPrepareForward(held))
             return (0, header);
 
@@ -122,7 +122,7 @@ internal sealed class Delegator(
             held.Scope = held.Scope ?? header.Scope;
         }
 
-        var filter = new ReceiverFilter(held.RequiredPlans, header.Scope, held.IsChunk || header.Scope is null ? origin : null);
+        var filter = new ReceiverFilter(header.Scope, held.IsChunk || header.Scope is null ? origin : null);
         split.Divide(turn.Neighbours.Table, timeouts, from, below, settings, FanOutOf(held, header, below, turn), filter);
         if (held.IsChunk || congestion.IsCongested)
             split.PutLargestFirst();

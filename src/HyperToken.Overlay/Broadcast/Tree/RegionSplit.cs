@@ -18,12 +18,11 @@ internal static class RegionSplit
     private const double MaxShareWithoutRegion = 0.25;
 
     /// <summary>Returns the regions, each with the contacts through which a broadcast could enter it.</summary>
-    public static (RegionId Region, Candidate[] Candidates)[] Of(
-        PeerNeighbours neighbours, ResponseTimeouts timeouts, PlanSet requiredPlans)
+    public static (RegionId Region, Candidate[] Candidates)[] Of(PeerNeighbours neighbours, ResponseTimeouts timeouts)
     {
         var table = neighbours.Table;
         var byRegion = table.Entries
-            .Where(entry => (entry.Contact.Plans & requiredPlans) == requiredPlans && timeouts.TrustIn(entry) != Trust.Dead)
+            .Where(entry => timeouts.TrustIn(entry) != Trust.Dead)
             .ToLookup(entry => entry.Contact.Region, entry => timeouts.ToCandidate(table.Self, entry));
         var contactsWithoutRegion = byRegion[default].Count();
         if (contactsWithoutRegion > MaxShareWithoutRegion * table.Count)

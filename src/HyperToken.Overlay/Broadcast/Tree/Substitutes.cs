@@ -65,7 +65,5 @@ internal sealed class Substitutes
     }
 
     private bool IsEligible(SubtreeTask task, in TableEntry entry) =>
-        entry.Contact.Plans.HasFlag(task.Message.Held.RequiredPlans)
-        && _timeouts.TrustIn(entry) != Trust.Dead
-        && task.CanDelegateTo(entry.Contact);
+        _timeouts.TrustIn(entry) != Trust.Dead && task.CanDelegateTo(entry.Contact);
 }

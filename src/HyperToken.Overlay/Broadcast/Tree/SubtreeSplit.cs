@@ -208,15 +208,14 @@ internal sealed class SubtreeSplit
 }
 
 /// <summary>The peers that a tree has to reach.</summary>
-/// <param name="RequiredPlans">The capabilities that they need.</param>
 /// <param name="Scope">Their regions, or null for all.</param>
 /// <param name="Origin">
 /// The origin, which is skipped. It lies in the tree if another peer spreads the message for it. Null if unknown, or needed as a delegate.
 /// </param>
-internal readonly record struct ReceiverFilter(PlanSet RequiredPlans, RegionScope? Scope = null, PeerId? Origin = null)
+internal readonly record struct ReceiverFilter(RegionScope? Scope = null, PeerId? Origin = null)
 {
     /// <summary>Whether a contact may be sent the message, whatever its region.</summary>
-    public bool Accept(Contact contact) => (contact.Plans & RequiredPlans) == RequiredPlans && contact.Id != Origin;
+    public bool Accept(Contact contact) => contact.Id != Origin;
 }
 
 /// <summary>A subtree of the id space: all ids that share a number of leading bits with a point.</summary>

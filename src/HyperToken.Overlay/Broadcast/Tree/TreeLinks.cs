@@ -21,7 +21,7 @@ internal sealed class TreeLinks(
     /// <summary>A delegate is replaced only by a clearly better one, because its link is open already.</summary>
     private const double UnlinkedFactor = 1.25;
 
-    /// <summary>An earlier release answers it like any other ping.</summary>
+    /// <summary>Its number tells the answer apart from that of any other ping.</summary>
     public static readonly PingFrame Ping = new(ulong.MaxValue - 1);
 
     /// <summary>New contacts are worth a choice out of turn when one in this many is new.</summary>

@@ -69,7 +69,4 @@ public sealed record TreeSettings
 
     /// <summary>The minimum time from the acknowledgement to the check. A slower delegate gets more time to finish.</summary>
     internal TimeSpan CheckAfter { get; init; } = TimeSpan.FromMilliseconds(200);
-
-    /// <summary>Has no effect. It remains for compatibility.</summary>
-    public double OfferFirstSilence { get; init; } = 0.3;
 }

@@ -76,7 +76,7 @@ internal sealed class BroadcastFilter(
 
         counters.PayloadsReceived += count;
         counters.Duplicates += count;
-        declines.AnswerPayload(from, frame.Header, dropped?.IsJunk == true, turn);
+        Declines.AnswerPayload(from, frame.Header, dropped?.IsJunk == true, turn);
         return true;
     }
 
@@ -250,7 +250,7 @@ internal sealed class BroadcastFilter(
 
             // The messages that pass go on one by one, each with the origin's signature.
             case null:
-                declines.AnswerSenders(task, turn);
+                Declines.AnswerSenders(task, turn);
                 foreach (var single in task.Unpack())
                     Settle(single, turn);
                 break;

@@ -24,7 +24,7 @@ internal sealed class DeclinedMessages(
             turn.Signal(new BroadcastsDeclined(missing, task.Outcomes[0]!.Value, task.Arrival.Header.Height));
 
         if (!task.IsLarge)
-            declines.AnswerSenders(task, turn);
+            Declines.AnswerSenders(task, turn);
 
         // Nobody can take a supernode's place for its leaves, so they judge for themselves what it has not found to be junk.
         if (!task.IsLarge && !task.LacksOnlyJunk && task.Outcomes[0] != ValidationOutcome.AddressMuted)

@@ -9,7 +9,7 @@ namespace HyperToken.Overlay.Broadcast.Validation;
 /// Tells senders that this peer does not forward a message, so that they choose another, and remembers the envelopes that it has dropped.
 /// It acknowledges none of them to a peer that makes spot checks, which would take that for a lie.
 /// </summary>
-internal sealed class Declines(TreeBroadcasts tree)
+internal sealed class Declines
 {
     /// <summary>The number of remembered envelopes. Copies and offers follow the first copy within seconds.</summary>
     private const int MaxDropped = 4096;
@@ -31,7 +31,7 @@ internal sealed class Declines(TreeBroadcasts tree)
     }
 
     /// <summary>Answers everybody who has sent an envelope that was held back.</summary>
-    public void AnswerSenders(ValidationTask task, Turn turn)
+    public static void AnswerSenders(ValidationTask task, Turn turn)
     {
         var isJunk = task.LacksOnlyJunk;
         AnswerPayload(task.Arrival.From, task.Arrival.Header, isJunk, task.Arrival.Within(turn));
@@ -39,22 +39,15 @@ internal sealed class Declines(TreeBroadcasts tree)
             AnswerPayload(from, header, isJunk, turn);
     }
 
-    /// <summary>Answers a payload. A peer of an earlier release gets no answer, and so fails over after its time-out.</summary>
-    public void AnswerPayload(Contact to, in HopHeader header, bool isJunk, Turn turn)
+    /// <summary>Answers a payload.</summary>
+    public static void AnswerPayload(Contact to, in HopHeader header, bool isJunk, Turn turn)
     {
-        if (!Forwarder.TryAcceptSubtree(to, header, turn))
-            return;
-
-        // A leaf would send its junk again and again.
-        if (Understands(to, turn))
+        if (Forwarder.TryAcceptSubtree(to, header, turn))
             turn.Send(to, new DeclineFrame(header.Id, isJunk));
-        else if (isJunk && to.Mode == ContactMode.Leaf)
-            tree.AcknowledgeOnly(to, header, turn);
     }
 
     /// <summary>
     /// Tells a sender that the payload is here, and that its acknowledgement will be late. Another delegate would probably be as slow.
-    /// Earlier releases ignore this.
     /// </summary>
     public static void AskForPatience(in Arrival arrival, Turn turn)
     {
@@ -63,8 +56,5 @@ internal sealed class Declines(TreeBroadcasts tree)
     }
 
     /// <summary>Answers an offer, or a request to serve a subtree.</summary>
-    public static void AnswerOffer(Contact to, MessageId id, bool isJunk, Turn turn) =>
-        turn.Send(to, Understands(to, turn) ? new DeclineFrame(id, isJunk) : new HaveFrame(id, Served: 0));
-
-    private static bool Understands(Contact contact, Turn turn) => turn.Neighbours.AbilitiesOf(contact.Id).HasFlag(LinkAbilities.Declines);
+    public static void AnswerOffer(Contact to, MessageId id, bool isJunk, Turn turn) => turn.Send(to, new DeclineFrame(id, isJunk));
 }

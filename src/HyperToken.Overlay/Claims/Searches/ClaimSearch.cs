@@ -38,9 +38,6 @@ internal sealed class ClaimSearch(ClaimRequest request, Claim? claim, ulong radi
 
     public required bool AcceptsMemory { get; init; }
 
-    /// <summary>The number of peers that the current lookup looks for.</summary>
-    public int LookupSize { get; set; } = ClaimResult.MaxKeepers;
-
     /// <summary>The number of peers that the largest lookup has queried. The keepers are among them.</summary>
     public int PeersQueried { get; set; }
 
@@ -65,7 +62,7 @@ internal sealed class ClaimSearch(ClaimRequest request, Claim? claim, ulong radi
     /// The peers that get the request along with the lookup's queries, so that the search waits for the slowest keeper only once.
     /// </summary>
     public override LookupRange Range =>
-        new(radius, claim is null ? new FindClaimsFrame(LookupNumber, Key) : new KeepClaimFrame(LookupNumber, claim), PlanSet.Claims)
+        new(radius, claim is null ? new FindClaimsFrame(LookupNumber, Key) : new KeepClaimFrame(LookupNumber, claim))
         {
             // A read need not wait for the last keeper, which rarely adds anything and has probably just left.
             WaitsForAll = claim is not null,

@@ -38,7 +38,7 @@ internal sealed class ClaimSearches(
         };
         if (known is null)
         {
-            LookUp(search, search.LookupSize, turn);
+            LookUp(search, ClaimResult.MaxKeepers, turn);
             return;
         }
 
@@ -98,21 +98,11 @@ internal sealed class ClaimSearches(
     protected override void OnPeersFound(ClaimSearch search, LookupResult lookup, Turn turn)
     {
         search.PeersQueried = Math.Max(search.PeersQueried, lookup.Queries - lookup.RetriedQueries);
-        Contact[] capable = [.. lookup.Closest.Where(KeeperView.KeepsClaims)];
-        if (capable.Length < ClaimResult.MaxKeepers
-            && lookup.Closest.Count >= search.LookupSize
-            && search.LookupSize < KeeperRange.MaxPeers)
-        {
-            // Some of the closest peers cannot keep claims.
-            search.LookupSize = Math.Min(2 * search.LookupSize, KeeperRange.MaxPeers);
-            LookUp(search, search.LookupSize, turn);
-            return;
-        }
-
-        var missed = lookup.Unanswered.Count(KeeperView.KeepsClaims);
+        Contact[] closest = [.. lookup.Closest];
+        var missed = lookup.Unanswered.Count;
         search.MissedByLookup = lookup.Exhausted ? Math.Max(1, missed) : missed;
-        search.WholeNetwork = search.MissedByLookup == 0 && capable.Length < ClaimResult.MaxKeepers - 1 ? capable : null;
-        AskKeepers(search, capable, turn);
+        search.WholeNetwork = search.MissedByLookup == 0 && closest.Length < ClaimResult.MaxKeepers - 1 ? closest : null;
+        AskKeepers(search, closest, turn);
     }
 
     protected override void OnEnded(ClaimSearch search, Turn turn)
@@ -136,20 +126,20 @@ internal sealed class ClaimSearches(
     }
 
     /// <summary>Chooses the keepers among the peers that can keep claims, and asks those that the lookup has not asked.</summary>
-    private void AskKeepers(ClaimSearch search, Contact[] capable, Turn turn)
+    private void AskKeepers(ClaimSearch search, Contact[] closest, Turn turn)
     {
         var range = standing.ViewOf(turn.Neighbours).Range;
         var radius = search.Claim is null ? range.SearchRadius : range.Radius;
-        var closer = capable.Count(contact => search.Key.CompareDistance(contact.Id, self.Id) < 0);
+        var closer = closest.Count(contact => search.Key.CompareDistance(contact.Id, self.Id) < 0);
         var isKeeper = !turn.Neighbours.IsLeaf && self.IsDialable && IsKeeper(self.Id, closer);
 
         // The list lacks this peer. If this peer is a keeper, each farther contact has one more keeper ahead of it.
-        Contact[] keepers = [.. capable.Where((contact, index) => IsKeeper(contact.Id, index + (isKeeper && index >= closer ? 1 : 0)))];
+        Contact[] keepers = [.. closest.Where((contact, index) => IsKeeper(contact.Id, index + (isKeeper && index >= closer ? 1 : 0)))];
         search.ExpectResponsesFrom([.. keepers.Select(contact => contact.Id), .. isKeeper ? [self.Id] : (PeerId[])[]], turn.Now);
         var lookupRange = search.Range;
         foreach (var keeper in keepers)
         {
-            if (search.PendingKeepers.Contains(keeper.Id) && !lookupRange.SendsRequestTo(keeper, search.Key))
+            if (search.PendingKeepers.Contains(keeper.Id) && !lookupRange.Contains(keeper.Id, search.Key))
                 turn.Send(keeper, lookupRange.Request);
         }
 

@@ -107,7 +107,7 @@ internal sealed class ClaimTally(ClaimRequest request, KeeperResponse?[] respons
 
     private string CauseOf(KeeperResponse response) =>
         response.Outcome != ClaimOutcome.Kept ? Describe(response.Outcome)
-        : !response.Has(KeeperState.Compares) ? "of an earlier release"
+        : !response.Has(KeeperState.Compares) ? "that cannot vote"
         : response.Has(KeeperState.Full) && !Has(response) ? "full"
         : response.IsDoubtful ? "with claims that count there but not here"
         : !response.Votes ? "not caught up"

@@ -50,7 +50,7 @@ internal sealed class StrayClaims(PeerId self, StoreQueue store, KeeperStanding 
             return false;
 
         _step = null;
-        Contact[] keepers = [.. lookup.Result.Closest.Where(KeeperView.KeepsClaims)];
+        Contact[] keepers = [.. lookup.Result.Closest];
         foreach (var keeper in keepers.Where(each => _invited.Add(each.Id)))
             KeeperRounds.Invite(keeper, self, turn);
 

@@ -6,9 +6,8 @@ using HyperToken.Overlay.Strategy;
 namespace HyperToken.Overlay.Peer;
 
 /// <summary>
-/// Sends this peer's direct messages, and splits large ones into chunks. Each chunk is a routed message of its own, so intermediate peers
-/// need not support chunks. A peer of version 0.1 would mistake a chunk for a whole message. So a target gets chunks only if its contact
-/// record or, for a leaf, its <see cref="LocateRecord"/> says that it accepts them.
+/// Sends this peer's direct messages, and splits large ones into chunks. Each chunk is a routed message of its own. A large message waits
+/// for a search for an unknown target, so that it fails at once if there is none.
 /// </summary>
 internal sealed class ChunkSender : IPeerFeature
 {
@@ -20,9 +19,6 @@ internal sealed class ChunkSender : IPeerFeature
     /// are half of what a link holds by default.
     /// </summary>
     private const int MaxChunks = 64;
-
-    /// <summary>The maximum length of a payload for a peer that does not accept chunks. Version 0.1 refuses longer ones.</summary>
-    private const int MaxBytesWithoutChunkSupport = 1 << 20;
 
     private readonly BroadcastSettings _settings;
     private readonly DirectRouter _routes;
@@ -56,9 +52,9 @@ internal sealed class ChunkSender : IPeerFeature
         {
             turn.Signal(new SendCompleted(body.Id, SendOutcome.Busy));
         }
-        else if (turn.Neighbours.Find(target) is { } known)
+        else if (turn.Neighbours.Find(target) is not null)
         {
-            Send(body, known.Plans, turn);
+            SendInChunks(body, turn);
         }
         else
         {
@@ -75,7 +71,12 @@ internal sealed class ChunkSender : IPeerFeature
         var found = _searching.FindAll(IsFound);
         _searching.RemoveAll(IsFound);
         foreach (var body in found)
-            Send(body, located.Plans, turn);
+        {
+            if (located.Found)
+                SendInChunks(body, turn);
+            else
+                turn.Signal(new SendCompleted(body.Id, SendOutcome.NoRoute));
+        }
 
         bool IsFound(EnvelopeBody body) => body.Target == located.Leaf;
     }
@@ -109,23 +110,12 @@ internal sealed class ChunkSender : IPeerFeature
         SendNext(turn);
     }
 
-    private void Send(EnvelopeBody body, PlanSet targetCapabilities, Turn turn)
+    private void SendInChunks(EnvelopeBody body, Turn turn)
     {
-        if (targetCapabilities.HasFlag(PlanSet.Chunks))
-        {
-            if (!TryBegin(body))
-                _waiting.Add(body);
+        if (!TryBegin(body))
+            _waiting.Add(body);
 
-            SendNext(turn);
-        }
-        else if (body.Payload.Length <= MaxBytesWithoutChunkSupport)
-        {
-            _routes.Send(body, turn);
-        }
-        else
-        {
-            turn.Signal(new SendCompleted(body.Id, SendOutcome.NoRoute));
-        }
+        SendNext(turn);
     }
 
     /// <summary>Starts to send a message, unless it would exceed the target's reassembly limit for this peer.</summary>

@@ -171,7 +171,7 @@ public sealed class LookupComponent
     private void Query(Contact contact, ulong request, IPeerOutput output)
     {
         output.Send(contact, new FindNodeFrame(request, _request.Target, ContactsWantedFrom(contact)));
-        if (_request.Range is { } range && range.SendsRequestTo(contact, _request.Target))
+        if (_request.Range is { } range && range.Contains(contact.Id, _request.Target))
             output.Send(contact, range.Request);
     }
 

@@ -64,7 +64,7 @@ internal sealed class OwnRole(Contact self)
         output.Signal(new SelfChanged(Self));
     }
 
-    /// <summary>Leaves the address out of a leaf's record, or puts it back. No peer of any release promotes a leaf without one.</summary>
+    /// <summary>Leaves the address out of a leaf's record, or puts it back. No peer promotes a leaf without one.</summary>
     public void SetAddress(bool isWithheld, IPeerOutput output)
     {
         if (isWithheld == (Self.WithheldAddress is not null))

@@ -12,7 +12,6 @@ namespace HyperToken.Overlay.Tests.Broadcast.Chunks;
 /// <summary>Whole networks in which a peer publishes messages that do not fit into one frame.</summary>
 public sealed class LargeMessageTests
 {
-    private const PlanSet Released = PlanSet.Naive | PlanSet.Epidemic | PlanSet.Tree | PlanSet.Supernode;
     private const int LongestFrame = 64 << 10;
     private static readonly byte[] Film = [.. Enumerable.Range(0, 300_000).Select(index => (byte)(index * index / 251))];
 
@@ -32,33 +31,6 @@ public sealed class LargeMessageTests
 
         AssertDelivered(network, TimeSpan.FromSeconds(lossPercent == 0 ? 3 : 30));
         Assert.Equal(0, network.Nodes.Sum(node => node.Counters.LargeGivenUp));
-    }
-
-    [Theory]
-    [InlineData(20)]
-    [InlineData(3)]
-    public void Peers_without_chunks_should_get_it_whole_whether_its_origin_knows_them_or_not(int k)
-    {
-        var network = new VirtualNetwork(new PeerSettings { Kademlia = new KademliaSettings(k) });
-        network.JoinAll(60, TimeSpan.FromMilliseconds(50), index => index is 5 or 40 ? Released : PlanSet.All);
-        network.RunFor(TimeSpan.FromSeconds(10));
-        var old = network.Nodes.Where(node => node.Contact.Plans == Released).Select(node => node.Id).ToHashSet();
-        var chunks = 0;
-        network.Sent = (to, frame) =>
-        {
-            if (frame is not BroadcastFrame broadcast || !broadcast.Envelope.TryOpen(out var body) || body.ChunkCount == 1)
-                return;
-
-            chunks++;
-            Assert.DoesNotContain(to.Id, old);
-        };
-        var origin = Enumerable.Range(0, 60).First(index =>
-            !old.Contains(network.Nodes[index].Id)
-            && old.Any(id => network.Nodes[index].Peer.Peer.Neighbours.Table.Contains(id)) == (k == 20));
-        Publish(network, origin);
-
-        AssertDelivered(network, TimeSpan.FromSeconds(60));
-        Assert.Equal(k == 20, chunks == 0);
     }
 
     [Fact]

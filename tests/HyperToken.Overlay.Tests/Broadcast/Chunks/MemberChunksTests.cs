@@ -54,12 +54,10 @@ public sealed class MemberChunksTests : IDisposable
         Assert.Equal(ChunkLayout.Ordinary, ChunkLayout.AmongMembers(200_000, receivers: 2, line, waitingBytes: 0));
     }
 
-    [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public void One_released_member_or_one_outside_peer_should_bring_back_ordinary_chunks(bool isReleasedMember)
+    [Fact]
+    public void One_outside_peer_should_bring_back_ordinary_chunks()
     {
-        Link(_alice, _carol, isReleasedMember ? OfMember & ~LinkAbilities.WideChunks : LinkAbilities.All);
+        Link(_alice, _carol, LinkAbilities.All);
 
         Assert.Equal(55 + 1, Publish(55 * Chunk.MaxBytes).Count);
     }

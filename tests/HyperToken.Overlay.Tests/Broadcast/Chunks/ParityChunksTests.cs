@@ -63,35 +63,6 @@ public sealed class ParityChunksTests
         Assert.True(_partial.Add(chunks[^1], Instant.Zero, _output)!.Payload.Span.SequenceEqual(whole.Payload.Span));
     }
 
-    [Fact]
-    public void Peers_that_take_no_parity_chunks_should_get_none_and_miss_nothing()
-    {
-        const PlanSet Older = PlanSet.All & ~PlanSet.Parity;
-        var network = new VirtualNetwork(new PeerSettings { Kademlia = new KademliaSettings(3) });
-        network.JoinAll(60, TimeSpan.FromMilliseconds(50), index => index % 10 == 5 ? Older : PlanSet.All);
-        network.RunFor(TimeSpan.FromSeconds(10));
-        network.LossPercent = 2;
-        var older = network.Nodes.Where(node => node.Contact.Plans == Older).Select(node => node.Id).ToHashSet();
-        var parities = 0;
-        network.Sent = (to, frame) =>
-        {
-            if (frame is not BroadcastFrame broadcast || !broadcast.Envelope.TryOpen(out var body) || body.Chunk?.IsParity != true)
-                return;
-
-            parities++;
-            Assert.DoesNotContain(to.Id, older);
-        };
-        var film = Whole(new RandomSource(1), chunks: 60).Payload;
-        var origin = network.Nodes.First(node => !older.Any(id => node.Peer.Peer.Neighbours.Table.Contains(id)));
-        origin.Do(peer => peer.Broadcast("film", film, network.Now));
-        network.RunFor(TimeSpan.FromSeconds(60));
-
-        Assert.InRange(parities, 1, 120);
-        Assert.All(
-            network.Nodes.Where(node => node != origin),
-            node => Assert.True(Assert.Single(node.Delivered).Payload.Span.SequenceEqual(film.Span)));
-    }
-
     private static EnvelopeBody Whole(RandomSource random, int chunks)
     {
         var payload = new byte[((chunks - 1) * Chunk.MaxBytes) + 1 + random.Next(Chunk.MaxBytes)];

@@ -43,29 +43,15 @@ public sealed class RollCallTests
         Assert.Equal((2u, false), ResultOf(rig));
     }
 
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public void A_neighbour_that_never_takes_the_message_should_make_the_count_partial_for_a_parent_that_knows_the_flag(bool isEarlier)
+    [Fact]
+    public void A_neighbour_that_never_takes_the_message_should_make_the_count_partial()
     {
         var rig = new TreeRig([Other]);
-        rig.Neighbours.ReadLinksFrom(new Links(earlierRelease: isEarlier ? Parent : null) { Parent, Other });
+        rig.Neighbours.ReadLinksFrom(new Links { Parent, Other });
 
         WantUntil<DoneFrame>(rig, ReceiveCounted(rig));
 
         Assert.Equal(2, rig.TakePayloads().Count);
-        Assert.Equal((1u, !isEarlier), ResultOf(rig));
-    }
-
-    [Fact]
-    public void A_neighbour_of_an_earlier_release_should_be_left_to_the_tree_and_make_the_count_partial()
-    {
-        var rig = new TreeRig([Other]);
-        rig.Neighbours.ReadLinksFrom(new Links(earlierRelease: Other) { Other });
-
-        WantUntil<DoneFrame>(rig, ReceiveCounted(rig));
-
-        Assert.Empty(rig.TakePayloads());
         Assert.Equal((1u, true), ResultOf(rig));
     }
 
@@ -107,33 +93,6 @@ public sealed class RollCallTests
         Assert.Equal(Other, Assert.Single(rig.Output.TakeSent<HaveFrame>()).To);
     }
 
-    [Fact]
-    public void A_supernode_should_count_a_leaf_of_an_earlier_release_without_asking()
-    {
-        var rig = new TreeRig([]);
-        rig.Neighbours.Role = new RoleSnapshot(PeerRole.Supernode, [], [Other], []);
-        rig.Neighbours.ReadLinksFrom(new Links(earlierRelease: Other) { Other });
-
-        ReceiveCounted(rig);
-
-        Assert.Empty(rig.TakeOffers());
-        Assert.Equal(2u, Assert.Single(rig.Output.TakeSent<AckFrame>()).Frame.Reached);
-    }
-
-    [Fact]
-    public void A_leaf_that_an_earlier_release_has_counted_should_not_count_for_its_standby_too()
-    {
-        var rig = new TreeRig([]);
-        rig.Neighbours.Role = new RoleSnapshot(PeerRole.Leaf, [Parent, Other], [], []);
-        rig.Neighbours.ReadLinksFrom(new Links(earlierRelease: Parent) { Parent, Other });
-        var body = rig.Body(Ids.Of(50));
-        rig.Receive(Parent, body, height: 0);
-
-        rig.Receive(Other, new OfferFrame(body.Id, 0));
-
-        Assert.Equal((Other, new HaveFrame(body.Id, 0)), Assert.Single(rig.Output.Sent));
-    }
-
     private static MessageId ReceiveCounted(TreeRig rig)
     {
         var body = rig.Body(Ids.Of(50));
@@ -158,10 +117,8 @@ public sealed class RollCallTests
         return (done.Count, done.IsPartial);
     }
 
-    private sealed class Links(Contact? earlierRelease) : List<Contact>, ILinkedContacts
+    private sealed class Links : List<Contact>, ILinkedContacts
     {
         public Contact? Find(in PeerId id) => this.ToDictionary(contact => contact.Id).GetValueOrDefault(id);
-
-        public LinkAbilities AbilitiesOf(in PeerId id) => id == earlierRelease?.Id ? LinkAbilities.None : LinkAbilities.All;
     }
 }

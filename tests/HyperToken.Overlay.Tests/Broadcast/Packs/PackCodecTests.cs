@@ -67,7 +67,7 @@ public sealed class PackCodecTests
     }
 
     [Fact]
-    public void An_envelope_with_a_pack_and_a_body_should_be_the_single_message_that_older_peers_see()
+    public void An_envelope_with_a_pack_and_a_body_should_be_a_single_message()
     {
         var messages = Arbitrary(new RandomSource(1));
         var both = Envelope.FromWire((byte[])[.. PackCodec.Encode(messages, proof: null), .. EnvelopeCodec.Encode(messages[0])]);
@@ -99,7 +99,7 @@ public sealed class PackCodecTests
     }
 
     private static IEnumerable<EnvelopeBody> Unpack(Envelope envelope) =>
-        LegacyPacks.Unpack(new BroadcastFrame(new HopHeader(envelope.Id, BroadcastPlan.Tree, 1, 1), envelope)).Select(frame =>
+        PackSplitter.Unpack(new BroadcastFrame(new HopHeader(envelope.Id, BroadcastPlan.Tree, 1, 1), envelope)).Select(frame =>
             Assert.Single(frame.Envelope.OpenAll()));
 
     private static string Describe(EnvelopeBody message) =>

@@ -39,7 +39,7 @@ public sealed class ReceivedPackTests : IDisposable
     public void Each_message_should_be_delivered_once_whichever_came_alone_before_or_after(ulong seed)
     {
         using var strict = new SignedPeer("strict", new PeerSettings { Signatures = SignaturePolicy.Required });
-        var (random, singles) = (new RandomSource(seed), LegacyPacks.Unpack(_pack));
+        var (random, singles) = (new RandomSource(seed), PackSplitter.Unpack(_pack));
         for (var i = random.Next(2 * Messages); i > 0; i--)
             strict.Peer.Receive(_carol.Contact, singles[random.Next(Messages)], Now);
 
@@ -139,7 +139,7 @@ public sealed class ReceivedPackTests : IDisposable
     [InlineData(Messages - 1, typeof(WantFrame))]
     public void An_offer_of_a_pack_should_show_that_a_delegate_has_held_back_some_of_its_messages(int heldBack, Type answer)
     {
-        foreach (var single in LegacyPacks.Unpack(_pack).Skip(heldBack))
+        foreach (var single in PackSplitter.Unpack(_pack).Skip(heldBack))
             _bob.Peer.Receive(_carol.Contact, single, Now);
 
         _bob.Host.Sent.Clear();

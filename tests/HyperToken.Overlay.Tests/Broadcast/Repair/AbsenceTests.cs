@@ -137,7 +137,7 @@ public sealed class AbsenceTests
     [Theory]
     [InlineData(105_000, true)]
     [InlineData(3_000, false)]
-    public void An_earlier_release_should_prove_an_absence_by_having_run_all_the_time(uint spanMillis, bool isTold)
+    public void A_peer_should_prove_an_absence_by_having_run_all_the_time(uint spanMillis, bool isTold)
     {
         var offline = Start(isLeaf: false);
         _network.CanReach = (from, to) => from != offline && to != offline;

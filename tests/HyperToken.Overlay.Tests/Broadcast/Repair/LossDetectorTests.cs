@@ -41,21 +41,18 @@ public sealed class LossDetectorTests : RepairTestKit
     }
 
     [Fact]
-    public void Repaired_losses_parity_chunks_older_peers_and_late_joiners_should_raise_no_alarm()
+    public void Repaired_losses_parity_chunks_and_late_joiners_should_raise_no_alarm()
     {
-        foreach (var abilities in (PlanSet[])[PlanSet.All, PlanSet.All & ~(PlanSet.Chunks | PlanSet.Parity)])
-        {
-            var network = new VirtualNetwork();
-            network.JoinAll(6, TimeSpan.FromMilliseconds(20), index => index == 1 ? abilities : PlanSet.All);
-            network.LossPercent = 10;
-            network.After(TimeSpan.FromSeconds(15), () => network.Add().Do(peer => peer.Join([network.Nodes[0].Contact], network.Now)));
+        var network = new VirtualNetwork();
+        network.JoinAll(6, TimeSpan.FromMilliseconds(20));
+        network.LossPercent = 10;
+        network.After(TimeSpan.FromSeconds(15), () => network.Add().Do(peer => peer.Join([network.Nodes[0].Contact], network.Now)));
 
-            Publish(network, count: 30, number => number % 5 == 0 ? 200_000 : 10);
-            network.RunFor(TimeSpan.FromMinutes(6));
+        Publish(network, count: 30, number => number % 5 == 0 ? 200_000 : 10);
+        network.RunFor(TimeSpan.FromMinutes(6));
 
-            Assert.InRange(network.Nodes[^1].Delivered.Count, 1, 20);
-            Assert.All(network.Nodes, node => Assert.False(node.Has<BroadcastsLost>()));
-        }
+        Assert.InRange(network.Nodes[^1].Delivered.Count, 1, 20);
+        Assert.All(network.Nodes, node => Assert.False(node.Has<BroadcastsLost>()));
     }
 
     [Fact]

@@ -15,7 +15,7 @@ public sealed class SummaryTests : RepairTestKit
 
     public SummaryTests()
     {
-        _neighbours.ReadLinksFrom(new Links(LinkAbilities.All));
+        _neighbours.ReadLinksFrom(new Links());
         for (var origin = 1; origin <= Publishers; origin++)
         {
             Hold(_here, Message(origin, 1));
@@ -59,14 +59,6 @@ public sealed class SummaryTests : RepairTestKit
         Take(side, Other, WholeDigest() with { Summary = new DigestSummary(1, default) }, _output);
 
         Assert.Single(Assert.Single(_output.TakeSent<DigestFrame>()).Frame.Streams);
-    }
-
-    [Fact]
-    public void An_earlier_version_should_get_lists()
-    {
-        _neighbours.ReadLinksFrom(new Links(LinkAbilities.All & ~LinkAbilities.Summaries));
-
-        Assert.Equal([Publishers], Told(_here, seconds: 60).Select(digest => digest.Frame.Streams.Count).Distinct());
     }
 
     [Fact]
@@ -115,10 +107,8 @@ public sealed class SummaryTests : RepairTestKit
         return frames.ConvertAll(sent => sent.Frame);
     }
 
-    private sealed class Links(LinkAbilities abilities) : List<Contact>, ILinkedContacts
+    private sealed class Links : List<Contact>, ILinkedContacts
     {
         public Contact? Find(in PeerId id) => null;
-
-        public LinkAbilities AbilitiesOf(in PeerId id) => abilities;
     }
 }

@@ -104,8 +104,8 @@ public sealed class ClosedClusterTests : IDisposable
         Give(_bob, _alice, frame, LinkTrust.Cluster);
         Link(_alice, _olga, LinkTrust.Cluster, LinkAbilities.All);
         Link(_bob, _olga, LinkTrust.Cluster, LinkAbilities.All);
-        Assert.Equal([true, false], ((SignedPeer[])[_alice, _bob]).Select(each => each.Memory.Window[0].MaySendTo(
-            new AcceptedForms(_olga.Contact.Plans, AcceptsUnsigned: each.Memory.Cluster!.Includes(_olga.Contact.Id)))));
+        Assert.Equal([true, false], ((SignedPeer[])[_alice, _bob]).Select(each => each.Memory.Window[0].MaySend(
+            acceptsUnsigned: each.Memory.Cluster!.Includes(_olga.Contact.Id))));
 
         _alice.Peer.Receive(_olga.Contact, new FetchFrame([new StreamRanges(frame.Envelope.Stream, 0, [frame.Envelope.Range])]), Now);
         Give(_olga, _alice, Assert.Single(_alice.TakePayloads()), LinkTrust.Cluster);

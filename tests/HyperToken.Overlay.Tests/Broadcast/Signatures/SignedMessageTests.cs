@@ -101,7 +101,7 @@ public sealed class SignedMessageTests : IDisposable
             _alice.Peer.Peer.BroadcastPacked("line", default, clientId: null, _now, _alice.Host);
 
         _alice.Peer.Advance(_now);
-        var frames = LegacyPacks.Unpack(Assert.Single(Broadcasts()));
+        var frames = PackSplitter.Unpack(Assert.Single(Broadcasts()));
         Assert.Equal(FrameVerdict.NewPayload, PassOn(frames[^2]));
 
         Assert.True(frames[^1].Envelope.TryOpen(out var body));

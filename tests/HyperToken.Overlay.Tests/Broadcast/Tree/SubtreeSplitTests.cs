@@ -136,16 +136,6 @@ public sealed class SubtreeSplitTests
     }
 
     [Fact]
-    public void Contacts_that_cannot_route_the_plan_should_be_in_no_subtree()
-    {
-        var other = new Contact(TreeTables.InBucket(255, 1, seed: 99)[0].Id, plans: PlanSet.Epidemic);
-        var table = Tables.Snapshot(TreeTables.Self, [other, .. TreeTables.InBucket(255, 3)]);
-        Divide(table, 0, PeerId.Bits, fanOut: 24);
-        Assert.DoesNotContain(other.Id, Parts().SelectMany(part => Contacts(part)));
-        Assert.Equal(3, Parts().Sum(part => part.Count));
-    }
-
-    [Fact]
     public void Neighbours_that_differ_in_the_last_bit_only_should_be_divided()
     {
         var contacts = new[] { 0, 1, 2, 3 }.Select(rest => new Contact(Ids.InBucket(TreeTables.Self, 2, rest))).ToArray();
@@ -177,7 +167,7 @@ public sealed class SubtreeSplitTests
         Tables.Snapshot(TreeTables.Self, buckets.SelectMany(bucket => TreeTables.InBucket(bucket.Bucket, bucket.Count)));
 
     private void Divide(NeighbourSnapshot table, int from, int below, int fanOut) =>
-        _split.Divide(table, new ResponseTimeouts(Settings), from, below, Settings, fanOut, new ReceiverFilter(PlanSet.Tree));
+        _split.Divide(table, new ResponseTimeouts(Settings), from, below, Settings, fanOut, new ReceiverFilter());
 
     private SubtreeSplit.Part[] Parts() => _split.Parts.ToArray();
 

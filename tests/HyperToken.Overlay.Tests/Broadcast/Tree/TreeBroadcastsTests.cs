@@ -271,12 +271,11 @@ public sealed class TreeBroadcastsTests
     [Fact]
     public void A_request_to_serve_a_subtree_without_an_eligible_contact_should_be_given_up_at_once()
     {
-        var withoutTreePlan = new Contact(Far[0].Id, plans: PlanSet.Epidemic);
-        var rig = new TreeRig([withoutTreePlan]);
+        var rig = new TreeRig([]);
         var body = rig.Body(Ids.Of(50));
         rig.Receive(Parent, body, height: 0);
 
-        rig.Receive(Parent, new ServeFrame(body.Id, withoutTreePlan.Id, 1));
+        rig.Receive(Parent, new ServeFrame(body.Id, Far[0].Id, 1));
 
         Assert.Empty(rig.TakeOffers());
         Assert.Equal(1, rig.Counters.RegionsGivenUp);

@@ -135,12 +135,9 @@ public sealed class OffenderTests : IDisposable
         Assert.Equal([InternalMessageTypes.Relay, "of a page", Good], Delivered);
     }
 
-    [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public void Junk_should_never_be_acknowledged_and_an_earlier_release_should_get_only_frames_that_it_knows(bool isEarlierRelease)
+    [Fact]
+    public void Junk_should_be_declined_and_never_acknowledged()
     {
-        _links.Abilities = isEarlierRelease ? LinkAbilities.All & ~LinkAbilities.Declines : LinkAbilities.All;
         var origin = NewWriter();
         var frame = origin.Write(Junk, _now);
         var id = frame.Header.Id;
@@ -148,8 +145,7 @@ public sealed class OffenderTests : IDisposable
         Receive(origin.Contact, frame);
         _peer.Peer.Receive(origin.Contact, new OfferFrame(id, Height: 200), _now);
 
-        Frame[] expected = isEarlierRelease ? [new HaveFrame(id, Served: 0)] : [new DeclineFrame(id, true), new DeclineFrame(id, true)];
-        Assert.Equal(expected, _peer.Host.Sent.Select(sent => sent.Frame));
+        Assert.Equal([new DeclineFrame(id, true), new DeclineFrame(id, true)], _peer.Host.Sent.Select(sent => sent.Frame));
     }
 
     [Fact]
@@ -204,13 +200,11 @@ public sealed class OffenderTests : IDisposable
 
     private sealed class OneAddress : ILinkedContacts
     {
-        public LinkAbilities Abilities { get; set; } = LinkAbilities.All;
-
         public int Count => 0;
 
         public Contact? Find(in PeerId id) => null;
 
-        public LinkAbilities AbilitiesOf(in PeerId id) => Abilities;
+        public LinkAbilities AbilitiesOf(in PeerId id) => LinkAbilities.All;
 
         public LinkEnds EndsOf(in PeerId id) => new(IPAddress.Parse("203.0.113.7"), IsInbound: true, SeenAt: null);
 

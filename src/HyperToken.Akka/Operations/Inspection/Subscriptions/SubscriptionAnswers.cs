@@ -9,7 +9,7 @@ namespace HyperToken.Operations;
 /// <param name="Id">The peer that answers.</param>
 /// <param name="Subscriptions">The subscriptions and groups, by topic and name.</param>
 /// <param name="More">The number of rows that are left out.</param>
-/// <param name="SilentNodes">The nodes that have not answered, and the members of the cluster that run an earlier version.</param>
+/// <param name="SilentNodes">The nodes that have not answered.</param>
 internal sealed record SubscriptionsView(
     string Id, IReadOnlyList<SubscriptionLine> Subscriptions, int More, IReadOnlyList<string> SilentNodes);
 

@@ -35,10 +35,10 @@ public sealed class HeldMessage
     /// <summary>The time at which this peer received or published the message.</summary>
     public Instant ReceivedAt { get; }
 
-    /// <summary>Whether the message is whole, a chunk or a reassembled copy, and the state of its signature.</summary>
+    /// <summary>Whether the message is whole or a chunk, and the state of its signature.</summary>
     /// <remarks>
     /// <see cref="RingEntry"/> caches that all contacts may get a <see cref="MessageForm.Whole"/> message. So that form must never change
-    /// to one that <see cref="MaySendTo"/> restricts.
+    /// to one that <see cref="MaySend"/> restricts.
     /// </remarks>
     internal MessageForm Form { get; private set; }
 
@@ -70,14 +70,6 @@ public sealed class HeldMessage
 
     /// <summary>The id under which the application knows the message. For a chunk, it is the id of the whole message.</summary>
     internal MessageId WholeId => IsChunk && Envelope.TryOpen(out var chunk) ? chunk.WholeId : Id;
-
-    /// <summary>The capabilities that a contact needs to forward the message along a tree.</summary>
-    internal PlanSet RequiredPlans => Form switch
-    {
-        MessageForm.Chunk => PlanSet.Tree | PlanSet.Chunks,
-        MessageForm.Parity => PlanSet.Tree | PlanSet.Chunks | PlanSet.Parity,
-        _ => PlanSet.Tree,
-    };
 
     /// <summary>The number of hops to this peer, or 0 at the origin.</summary>
     internal byte Hops { get; set; }
@@ -131,16 +123,8 @@ public sealed class HeldMessage
             _envelope = isInUse ? RestoreFromArchive() : _envelope.WithBuffer(default, isArchived: false);
     }
 
-    /// <summary>Whether a contact may get the message in this form. A contact gets a large message either in chunks or whole.</summary>
-    internal bool MaySendTo(AcceptedForms accepted) => Form switch
-    {
-        MessageForm.Unsigned => accepted.AcceptsUnsigned,
-        MessageForm.Chunk => (accepted.Plans & PlanSet.Chunks) != 0,
-        MessageForm.Parity => (accepted.Plans & PlanSet.Parity) != 0,
-        MessageForm.Reassembled => (accepted.Plans & PlanSet.Chunks) == 0,
-        MessageForm.Forged => false,
-        _ => true,
-    };
+    /// <summary>Whether a contact may get the message, given whether it accepts messages without a signature.</summary>
+    internal bool MaySend(bool acceptsUnsigned) => Form != MessageForm.Forged && (acceptsUnsigned || Form != MessageForm.Unsigned);
 
     /// <summary>
     /// Returns the header for sending the message by repair. Its <c>TimeToLive</c> field carries the age in seconds, so that no peer
@@ -188,9 +172,6 @@ internal enum MessageForm : byte
     /// <summary>A chunk of a large message.</summary>
     Chunk,
 
-    /// <summary>A reassembled large message, kept for peers without chunk support.</summary>
-    Reassembled,
-
     /// <summary>A parity chunk of a large message.</summary>
     Parity,
 
@@ -209,10 +190,4 @@ internal enum MessageForm : byte
 
     /// <summary>An unsigned message of this peer. It is signed when a peer outside the closed cluster requests it.</summary>
     OwnUnsigned,
-}
-
-/// <summary>The forms of messages that a contact accepts.</summary>
-internal readonly record struct AcceptedForms(PlanSet Plans, bool AcceptsUnsigned)
-{
-    public static implicit operator AcceptedForms(PlanSet plans) => new(plans, AcceptsUnsigned: false);
 }

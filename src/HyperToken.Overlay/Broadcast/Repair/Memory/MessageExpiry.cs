@@ -43,7 +43,7 @@ internal sealed class MessageExpiry
     public void OnExpired(HeldMessage message, Instant now)
     {
         // A peer can be complete without these forms, and has not missed a message that is yet to be sent.
-        if (message.Form is MessageForm.Parity or MessageForm.Reassembled or MessageForm.Forged
+        if (message.Form is MessageForm.Parity or MessageForm.Forged
             || message.Custody is Custody.Uplink or Custody.Offline
             || HeldMessage.FromTenths(message.ArrivalAgeTenths) > MaxArrivalAge)
             return;

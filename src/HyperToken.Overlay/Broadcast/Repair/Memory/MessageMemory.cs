@@ -213,17 +213,8 @@ public sealed class MessageMemory
     }
 
     /// <summary>Marks a large message as received, after this peer has reassembled or published it.</summary>
-    /// <param name="whole">The message.</param>
-    /// <param name="now">The current time.</param>
-    /// <param name="copy">The whole envelope, if it is to be kept for peers without chunk support, or null.</param>
-    internal MemoryVerdict TryRecordReassembled(EnvelopeBody whole, Instant now, Envelope? copy)
-    {
-        var verdict = Admit(StreamId.Of(whole.Origin, whole.Incarnation), whole, now);
-        if (verdict == MemoryVerdict.New && copy is not null)
-            Keep(new HeldMessage(copy, now, TimeSpan.Zero, MessageForm.Reassembled));
-
-        return verdict;
-    }
+    internal MemoryVerdict TryRecordReassembled(EnvelopeBody whole, Instant now) =>
+        Admit(StreamId.Of(whole.Origin, whole.Incarnation), whole, now);
 
     internal LossDetector WatchLosses() => Losses ??= new LossDetector(this);
 
