@@ -112,8 +112,7 @@ public sealed class ServiceRegistration : IAsyncDisposable
         {
             while (true)
             {
-                // An instance moves to an earlier page when it can: lookups then need fewer requests, and older versions know only the
-                // first page.
+                // An instance moves to an earlier page when it can, because lookups then need fewer requests.
                 var pagesToSearch = _slot is null || _mustMove ? ServiceKeys.Pages : _slot.Page;
                 _slot = await FindFreeSlotAsync(pagesToSearch, deadline.Token).ConfigureAwait(false) ?? _slot;
                 if (_slot is null)

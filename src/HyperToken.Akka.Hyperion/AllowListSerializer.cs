@@ -22,7 +22,7 @@ internal sealed class AllowListSerializer : Akka.Serialization.Serializer
         if (names.Problem is { } problem)
             throw new ConfigurationException(problem);
 
-        // References are not preserved, because one could point into a field that an older reader skips.
+        // References are not preserved, because one could point into a field that the reader's class lacks.
         _hyperion = new Serializer(SerializerOptions.Default
             .WithPreserveObjectReferences(false)
             .WithTypeFilter(allowed)

@@ -89,8 +89,8 @@ internal sealed record StandardLayout(string[] Names, Func<object, object?[]> Sp
         ["key", "value"], pair => [pair.Key, pair.Value], fields => new(OrDefault<TKey>(fields[0]), OrDefault<TValue>(fields[1])));
 
     /// <summary>
-    /// Returns the layout of a stack. It reads only <c>_size</c> items, because earlier releases wrote the whole backing array, including
-    /// the slots of popped items.
+    /// Returns the layout of a stack. It reads only <c>_size</c> items, because stored bytes may hold the whole backing array,
+    /// including the slots of popped items.
     /// </summary>
     private static StandardLayout OfStack<T>() => Of<Stack<T>>(
         ["_array", "_size", "_version"],
@@ -117,7 +117,7 @@ internal sealed record StandardLayout(string[] Names, Func<object, object?[]> Sp
 
     /// <summary>
     /// Returns the layout of a collection that is filled item by item. <c>Dictionary</c> and <c>HashSet</c> have a field of this name but
-    /// of another type, so earlier releases report a filled subclass as unreadable instead of delivering it empty.
+    /// of another type, so a reader without this layout reports a filled subclass as unreadable instead of delivering it empty.
     /// </summary>
     private static StandardLayout OfEntries<T>(Type type) => Of<ICollection<T>>(
         ["_entries"],

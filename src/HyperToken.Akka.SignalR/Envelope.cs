@@ -30,7 +30,7 @@ internal enum EnvelopeKind : byte
 
 /// <summary>
 /// One message between the nodes of a hub. <see cref="BinaryWriter"/> writes the fields in order; each list and each serialized message is
-/// prefixed with its 7-bit encoded length. Readers ignore trailing bytes, so later versions can add fields.
+/// prefixed with its 7-bit encoded length. Readers ignore trailing bytes, so fields can be added.
 /// </summary>
 internal sealed record Envelope(EnvelopeKind Kind, string Target)
 {

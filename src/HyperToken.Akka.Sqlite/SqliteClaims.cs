@@ -100,7 +100,7 @@ internal sealed class SqliteClaims : IClaimDatabase
         transaction.Commit();
     }
 
-    /// <summary>Fills the added columns. The claims have had no checksum so far, so their signatures are verified, this one time.</summary>
+    /// <summary>Fills the added columns. Claims of format 1 have no checksum, so their signatures are verified, this one time.</summary>
     private void Upgrade()
     {
         _connection.Run(FileKind.Claims.MarkerSql + AddedInFormat2);

@@ -25,8 +25,6 @@ internal interface IPeerHost
     /// <summary>Describes the link to a peer. Returns null if there is none.</summary>
     Neighbour? Describe(PeerId id);
 
-    bool IsInRoutingTable(PeerId id);
-
     /// <summary>Runs the result of <see cref="MessagingNode.CreateLog"/>.</summary>
     IMailbox<LogComponent> StartLog();
 

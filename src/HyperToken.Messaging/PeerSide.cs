@@ -126,13 +126,6 @@ internal sealed class PeerSide
         Host.OnMembersChanged(_partners.List());
     }
 
-    /// <summary>The routing table has dropped a peer.</summary>
-    public void OnEvicted(PeerId id)
-    {
-        if (_members.Find(id) is null)
-            _toTopics.Add(topics => topics.OnPeerGone(id));
-    }
-
     /// <summary>Sets the other members of the cluster, reachable or not. Call it only while this node is a member itself.</summary>
     public void OnClusterMembers(IReadOnlyList<string> others)
     {
@@ -163,7 +156,7 @@ internal sealed class PeerSide
 
     /// <summary>
     /// Passes a packet to the topics. In a private network the first packet starts them: even a peer that uses no topics must report
-    /// whether it has a log file, and whether any of its neighbours runs an earlier release.
+    /// whether it has a log file.
     /// </summary>
     public void OnPacket(PeerId from, SessionPacket packet)
     {
@@ -217,8 +210,7 @@ internal sealed class PeerSide
     /// <inheritdoc cref="ILogOutput.Send"/>
     public void Send(PeerId to, LogFrame frame)
     {
-        // A peer of an earlier release closes the link when it receives an unknown frame.
-        if (_members.Find(to)?.Abilities.HasFlag(LinkAbilities.Log) == true)
+        if (_members.Find(to) is not null)
             Host.Send(to, frame);
     }
 
@@ -307,8 +299,6 @@ internal sealed class PeerSide
 
         var members = _members = neighbour is null ? _members.Without(id) : _members.With(neighbour);
         TellBoth(part => part.OnLinkChanged(members, id));
-        if (neighbour is null && !Host.IsInRoutingTable(id))
-            OnEvicted(id);
     }
 
     private void TellBoth(Action<INodeComponent> call)

@@ -38,7 +38,7 @@ public sealed class AnswerTests
         await asker.Log.WaitForTextAsync("is lost: It has");
     }
 
-    /// <summary>Nodes of earlier versions answer to the sender's path, and ask with an ordinary temporary actor.</summary>
+    /// <summary>An application may answer to the sender's path, and ask with an ordinary temporary actor.</summary>
     [Fact]
     public async Task Plain_askers_and_plain_answers_should_go_on_working()
     {

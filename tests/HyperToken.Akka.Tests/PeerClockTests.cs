@@ -15,7 +15,7 @@ public sealed class PeerClockTests : LiveTestKit
     [LinuxFact]
     public async Task A_lease_should_end_during_a_sleep()
     {
-        var lease = new MemberLease(new TopicNode(default, session: null), 1, member: default, _clock.Now) { Until = _clock.Now + Hour };
+        var lease = new MemberLease(new TopicNode(default, session: null), 1, member: default) { Until = _clock.Now + Hour };
         var attempt = new Attempt(new Job { Lease = lease }, _clock.Now);
         Assert.False(attempt.MayBeRepeatedAt(_clock.Now));
 

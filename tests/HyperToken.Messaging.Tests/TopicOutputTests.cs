@@ -72,8 +72,6 @@ public sealed class TopicOutputTests
 
         public Neighbour? Describe(PeerId id) => throw new NotSupportedException();
 
-        public bool IsInRoutingTable(PeerId id) => throw new NotSupportedException();
-
         public IMailbox<TopicComponent> StartTopics() => throw new NotSupportedException();
 
         public void Send(PeerId to, LogFrame frame) => throw new NotSupportedException();

@@ -35,7 +35,7 @@ internal sealed record Vote(bool IsGranted) : IBootstrapMessage;
 /// <summary>Serializes bootstrap messages as text, with one address per line.</summary>
 internal sealed class BootstrapSerializer(ExtendedActorSystem system) : SerializerWithStringManifest(system)
 {
-    /// <summary>The serializer's id. Never change it: nodes of different versions run side by side during a rolling update.</summary>
+    /// <summary>The serializer's id. Never change it, because it is on the wire.</summary>
     public override int Identifier => 7412;
 
     public override string Manifest(object o) => o switch

@@ -5,8 +5,8 @@ using HyperToken.Overlay.Broadcast;
 namespace HyperToken.Sqlite.Log;
 
 /// <summary>
-/// The tables of durable topics, which a file gets with its first such topic. Earlier releases do not know them, so they never evict
-/// these messages.
+/// The tables of durable topics, which a file gets with its first such topic. They are apart from those of broadcasts, so that
+/// <see cref="Retention"/> never evicts these messages.
 /// </summary>
 internal sealed class DurableTables
 {

@@ -35,8 +35,8 @@ internal sealed class EntryAges(RunningTimeTable table, EntryTable entries, Time
     {
         (RunningTime, _marks) = table.Read();
 
-        // Drop marks whose entry is gone: earlier releases reused ids, so such a mark could expire new entries. The next mark covers the
-        // old entries.
+        // Drop marks whose entry is gone: the file may have reused its id, so such a mark could expire new entries. The next mark covers
+        // the old entries.
         _marks.RemoveAll(mark => entries.ReadChecksum(mark.LastId) != mark.Checksum);
     }
 

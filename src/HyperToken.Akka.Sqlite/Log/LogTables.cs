@@ -11,7 +11,7 @@ internal sealed class LogTables
 {
     public const string Schema = EntryTable.Schema + StreamHeadTable.Schema + CursorTable.Schema + AddedSchema;
 
-    /// <summary>The tables that were added after the first version of format 1. Earlier versions ignore them.</summary>
+    /// <summary>The tables that a file of format 1 may lack.</summary>
     private const string AddedSchema = StreamEndTable.Schema + MemberCursorTable.Schema + MetadataTable.Schema + RunningTimeTable.Schema
         + $"CREATE TABLE IF NOT EXISTS eviction_notes {StreamBlobTable.Columns};";
 
@@ -28,8 +28,8 @@ internal sealed class LogTables
     private readonly Retention _retention;
 
     /// <summary>
-    /// Whether the file has the tables of <see cref="AddedSchema"/>. An older file gets them only with its first commit, so that it can be
-    /// opened on a full disk.
+    /// Whether the file has the tables of <see cref="AddedSchema"/>. A file without them gets them only with its first commit, so that it
+    /// can be opened on a full disk.
     /// </summary>
     private bool _hasAddedTables;
     private bool _hasCommitted;
@@ -64,7 +64,7 @@ internal sealed class LogTables
 
         Bytes = space.ReadSize().Used;
 
-        // An earlier version evicts cursors from a full table without recording that.
+        // A full table may have lost cursors, even if the file has no record of that.
         MayHaveDroppedCursors = Cursors.IsFull() || (_hasAddedTables && _metadata.Read(MetadataTable.DroppedCursor) != 0);
     }
 
@@ -164,7 +164,7 @@ internal sealed class LogTables
         }
     }
 
-    /// <summary>Migrates a file that an earlier version may have written.</summary>
+    /// <summary>Adds the tables that the file lacks, and removes their rows for streams without a head.</summary>
     private void Upgrade()
     {
         _sql.RunScript(AddedSchema);

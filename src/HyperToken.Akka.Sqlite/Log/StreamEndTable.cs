@@ -4,8 +4,8 @@ using HyperToken.Overlay.Broadcast;
 namespace HyperToken.Sqlite.Log;
 
 /// <summary>
-/// Stores whether and how each stream in a log file has ended (<see cref="StreamHead.End"/>). After a downgrade, an earlier release
-/// updates <see cref="StreamHeadTable"/> but not this table. So a row is valid only while both tables have the same last sequence number
+/// Stores whether and how each stream in a log file has ended (<see cref="StreamHead.End"/>). In a stored file,
+/// <see cref="StreamHeadTable"/> may be ahead of this table. So a row is valid only while both tables have the same last sequence number
 /// for its stream.
 /// </summary>
 /// <param name="sql">The file.</param>
@@ -51,7 +51,7 @@ internal sealed class StreamEndTable(Statements sql, Action<string> onDamage)
 
     public void Remove(StreamId stream) => sql["DELETE FROM stream_ends WHERE stream = ?"].Bind(stream).Run();
 
-    /// <summary>Removes the rows of streams that an earlier release has deleted from <see cref="StreamHeadTable"/>.</summary>
+    /// <summary>Removes the rows of streams that are not in <see cref="StreamHeadTable"/>.</summary>
     public void RemoveOrphans() => sql["DELETE FROM stream_ends WHERE stream NOT IN (SELECT stream FROM heads)"].Run();
 
     private static long ChecksumOf(StreamId stream, ulong last, StreamEnd end) =>

@@ -120,11 +120,9 @@ internal sealed class PeerHost : IPeerHost
             return null;
 
         var clusterAddress = link.Trust == LinkTrust.Cluster ? _log.Cluster?.NodeIn(link.Remote.Address) : null;
-        var direct = new DirectLink(link, _runtime.Clock, IsUsable: link.SupportsSessions && MayCarryPackets(link));
+        var direct = new DirectLink(link, _runtime.Clock, IsUsable: MayCarryPackets(link));
         return new Neighbour(link.Remote, clusterAddress, link.Abilities, direct) { DurableTopics = link.DurableTopics };
     }
-
-    bool IPeerHost.IsInRoutingTable(PeerId id) => _memory.Table.Contains(id);
 
     IMailbox<LogComponent> IPeerHost.StartLog()
     {

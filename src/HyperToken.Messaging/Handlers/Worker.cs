@@ -7,7 +7,7 @@ namespace HyperToken.Messaging.Handlers;
 internal sealed class Worker(HandlerRules rules, bool isInGroup, IWorkerOutput output)
 {
     /// <summary>A group's message that has waited here this long goes back to the dispatcher, because another member may be idle.</summary>
-    public static readonly TimeSpan MaxWait = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromMilliseconds(250);
 
     private readonly JobQueue _queue = new(keepsKeyOrder: !isInGroup) { RequestMessage = job => output.Settle(job, Outcome.NeedsMessage) };
     private readonly Dictionary<long, Job> _jobs = [];
@@ -49,7 +49,7 @@ internal sealed class Worker(HandlerRules rules, bool isInGroup, IWorkerOutput o
         if (IsStopping || (rules.NeedsOrder && job.Lease is { IsOrdered: false }))
         {
             const string Refusal = "it asks for an order by key, which the group's dispatcher does not keep. " +
-                "That node runs an earlier version (up to 0.2.0-alpha.0.771), or its own member has no OrderBy";
+                "That node's own member has no OrderBy";
             output.Settle(job, IsStopping ? Outcome.Returned : Outcome.Returned with { Cause = Refusal, RetryDelay = MaxWait });
             return;
         }
@@ -64,7 +64,7 @@ internal sealed class Worker(HandlerRules rules, bool isInGroup, IWorkerOutput o
         job.AddedAt = now;
         _queue.Add(job);
         _queue.Advance(now);
-        if (job.Lease is { MayBeReturned: true })
+        if (job.Lease is not null)
             ScheduleCheck(now + MaxWait);
     }
 
@@ -210,7 +210,7 @@ internal sealed class Worker(HandlerRules rules, bool isInGroup, IWorkerOutput o
         GiveBack(IsMovable);
     }
 
-    private bool IsMovable(Job job) => job is { Lease.MayBeReturned: true, LatestAttempt: null } && job != _single?.Job;
+    private bool IsMovable(Job job) => job is { Lease: not null, LatestAttempt: null } && job != _single?.Job;
 
     private Instant DueAt(Attempt attempt) => rules.Timeout is { } timeout ? attempt.TimeoutStart + timeout : Instant.Never;
 

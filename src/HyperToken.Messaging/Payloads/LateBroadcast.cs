@@ -38,8 +38,8 @@ internal readonly record struct LateBroadcast(TimeSpan Delay, ulong Dropped)
         [.. payload, .. Write(new() { DelayMillis = (ulong)Delay.TotalMilliseconds })];
 
     /// <summary>
-    /// Returns the payload that stands for the dropped objects. Their count comes first, because earlier versions find a topic's objects by
-    /// the first field, and would report this payload as unreadable.
+    /// Returns the payload that stands for the dropped objects. Their count comes first and the topic second, which is where
+    /// <see cref="TopicMessage.TopicOf"/> looks for it.
     /// </summary>
     public byte[] ToDroppedNotice(string topic) =>
         AddTo([.. Write(new() { Dropped = Dropped }), .. Write(new() { Topic = topic, IsSelective = true })]);

@@ -2,7 +2,7 @@ namespace HyperToken.Messaging.Payloads;
 
 /// <summary>
 /// The topic of a named subscription or a group, which may stand for a pattern. A line break before a pattern keeps it apart from the topic
-/// of the same name, including in the files and registries of earlier versions.
+/// of the same name, in files and registries too.
 /// </summary>
 internal static class TopicOrPattern
 {

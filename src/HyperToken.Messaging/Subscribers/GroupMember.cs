@@ -41,10 +41,6 @@ internal sealed class GroupMember(MessagingNode node, SubscriptionKey key, Subsc
             OnCapacityChanged(Worker.Capacity);
         }
 
-        // The stamp is missing only if both the publisher and the dispatcher run an earlier version.
-        if (job.Stamp.Id == 0)
-            job.Stamp = Host.NewStamp();
-
         Add(job);
     }
 

@@ -19,7 +19,7 @@ internal interface ISubscriberHost
     /// <summary>Whether the subscriber has a handler for an object's type.</summary>
     bool Handles(object content);
 
-    /// <summary>Makes up a stamp for an object from an earlier version.</summary>
+    /// <summary>Makes up a stamp for an object whose payload has none.</summary>
     ObjectStamp NewStamp();
 
     /// <summary>Begins the span in which a group's member receives an object, if that is traced.</summary>

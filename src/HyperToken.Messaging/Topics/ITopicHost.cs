@@ -20,7 +20,7 @@ internal interface ITopicHost : IComponentHost
     void Deliver(OwnObject own, ReadOnlySpan<IReceiver> receivers);
 }
 
-/// <summary>The broadcast of an object that otherwise goes only to nodes with subscribers. Logs or legacy peers need it.</summary>
+/// <summary>The broadcast of an object that otherwise goes only to nodes with subscribers. Logs need it.</summary>
 /// <param name="Payload">The object.</param>
 /// <param name="Receipt">If set, the host passes it to <see cref="PeerSide.OnBroadcastTaken"/> when the peer has the object.</param>
 internal readonly record struct ObjectBroadcast(ReadOnlyMemory<byte> Payload, long? Receipt);

@@ -78,7 +78,7 @@ internal sealed class Outbox(
         }
     }
 
-    /// <summary>Sends the messages missed by a node's new subscribers, and by its neighbours that run an earlier version.</summary>
+    /// <summary>Sends the messages missed by a node's new subscribers.</summary>
     public void CatchUp(TopicNode node, List<(Registration Registration, Instant Since)> added)
     {
         if (added.Count == 0)
@@ -87,19 +87,12 @@ internal sealed class Outbox(
         var earliest = added.Min(each => each.Since);
         var ofOneTopic = added.Where(each => each.Registration.Kind is RegistrationKind.Topic)
             .DistinctBy(each => each.Registration.Name).ToDictionary(each => each.Registration.Name, each => each.Since);
-        var others = added.FindAll(each => each.Registration.Kind is RegistrationKind.Pattern or RegistrationKind.OlderPeer);
+        var patterns = added.FindAll(each => each.Registration.Kind is RegistrationKind.Pattern);
         foreach (var retained in _retained.SkipWhile(each => each.At < earliest))
         {
-            if (ofOneTopic.TryGetValue(retained.Topic, out var since) && since <= retained.At)
+            if ((ofOneTopic.TryGetValue(retained.Topic, out var since) && since <= retained.At)
+                || patterns.Exists(each => each.Since <= retained.At && each.Registration.Covers(retained.Topic)))
                 Send(retained, node);
-
-            foreach (var (registration, _) in others.Where(each => each.Since <= retained.At && each.Registration.Covers(retained.Topic)))
-            {
-                if (registration.NeedsBroadcast)
-                    Broadcast(retained);
-                else
-                    Send(retained, node);
-            }
         }
     }
 
@@ -200,9 +193,6 @@ internal sealed class Outbox(
     private void Broadcast(RetainedMessage retained)
     {
         var payload = retained.Payload;
-        if (retained.ReachesLogs)
-            return;
-
         retained.ReachesLogs = true;
         context.Counters.Broadcast++;
         var fits = payload.Length + LateBytes <= context.PeerSettings.Broadcast.MaxPayloadBytes;

@@ -93,8 +93,8 @@ internal sealed class TopicComponent : INodeComponent, IRouterOutput
     {
         var isNewLink = _context.Members.Find(id) is null;
         _context.Members = members;
-        if (members.Find(id) is { } neighbour)
-            _opener.Introduce(neighbour, isNewLink);
+        if (members.Find(id) is not null)
+            _router.OnNeighbour(id, isNewLink);
     }
 
     public void OnClusterChanged(MemberTable members)
@@ -102,9 +102,6 @@ internal sealed class TopicComponent : INodeComponent, IRouterOutput
         _context.Members = members;
         _router.OnClusterMembers(members.Cluster!);
     }
-
-    /// <summary>A peer is now neither linked nor in the routing table.</summary>
-    public void OnPeerGone(PeerId id) => _router.LegacyNeighbours.Remove(id);
 
     /// <inheritdoc cref="SessionOpener.IsJoining"/>
     public void SetJoining(bool isJoining) => _opener.IsJoining = isJoining;

@@ -52,8 +52,6 @@ internal sealed class TopicRouter : ISessionHandler
 
     public GroupMembers Members { get; }
 
-    public LegacyNeighbours LegacyNeighbours => field ??= new LegacyNeighbours((registration, count) => Register(registration, count));
-
     public bool IsStarted => _startedAt != Instant.Never;
 
     /// <summary>
@@ -75,8 +73,7 @@ internal sealed class TopicRouter : ISessionHandler
 
     /// <summary>Whether the registry has the subscribers of every node, so that a topic without an entry has none.</summary>
     public bool KnowsAllSubscribers => IsReady && !HasOverflowed && !_sessions.LacksClusterMember
-        && _sessions.Nodes.All(node => node.LastAnsweredSync > 0 && !node.IsSilent)
-        && !Registry.FindAll(RegistrationKind.OlderPeer, Registry.AllTopics, label: "").Any();
+        && _sessions.Nodes.All(node => node.LastAnsweredSync > 0 && !node.IsSilent);
 
     /// <inheritdoc cref="SessionTable.SilentNames"/>
     public IEnumerable<string> SilentNames => _sessions.SilentNames;
@@ -107,10 +104,9 @@ internal sealed class TopicRouter : ISessionHandler
         _expectsOthers = expectsOthers;
     }
 
-    /// <summary>Records a neighbour that supports sessions.</summary>
+    /// <summary>Opens a session with a neighbour, if the router runs.</summary>
     public void OnNeighbour(PeerId id, bool isNewLink)
     {
-        LegacyNeighbours.Remove(id);
         if (IsStarted && !_hasLeft && isNewLink)
             _sessions.OnLinkOpened(id);
         else if (IsStarted && !_hasLeft)
@@ -118,8 +114,8 @@ internal sealed class TopicRouter : ISessionHandler
     }
 
     /// <summary>
-    /// Opens a session with a node that has broadcast a selective topic. If only legacy peers lie between the two, no node has introduced
-    /// them.
+    /// Opens a session with a node that has broadcast a selective topic. If the peers between the two run no router, no node has
+    /// introduced them.
     /// </summary>
     public void OnSelectiveBroadcast(PeerId origin)
     {
@@ -279,7 +275,7 @@ internal sealed class TopicRouter : ISessionHandler
                 lost, $"gone {node.Name}", $"Node {node.Name} is gone, and did not get {lost} messages that waited for it.");
     }
 
-    /// <summary>Handles an item from a session. Items of later versions are skipped.</summary>
+    /// <summary>Handles an item from a session. Items of unknown kinds are skipped.</summary>
     private void OnItem(TopicNode from, SessionItem? item)
     {
         switch (item)

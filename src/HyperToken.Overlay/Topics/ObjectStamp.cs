@@ -17,7 +17,7 @@ internal readonly record struct ObjectStamp(ulong Id, Instant PublishedAt)
     public DateTimeOffset Time => new Instant(Math.Clamp(PublishedAt.Micros, 0, MaxMicros)).ToDate(DateTimeOffset.UnixEpoch);
 
     /// <summary>
-    /// Reads a broadcast's stamp without copying it. Earlier versions write none, so the broadcast's id and arrival time are the fallback.
+    /// Reads a broadcast's stamp without copying it. A payload may have none, so the broadcast's id and arrival time are the fallback.
     /// </summary>
     public static ObjectStamp Of(EnvelopeBody broadcast, Instant arrivedAt) =>
         broadcast.Type == TopicMessage.MessageType && FromPayload(broadcast.Payload) is { Id: not 0 } stamp

@@ -16,10 +16,7 @@ public sealed record TopicMessage(string Topic, int SerializerId, string Manifes
     /// <summary>The type of the broadcasts that carry such messages. Relays do not pass them to their clients.</summary>
     public const string MessageType = InternalMessageTypes.Topic;
 
-    /// <summary>
-    /// Whether it goes only to nodes with subscribers, through a session. Its broadcast, if there is one, is for logs and
-    /// older peers.
-    /// </summary>
+    /// <summary>Whether it goes only to nodes with subscribers, through a session. Its broadcast, if any, is for logs.</summary>
     internal bool IsSelective { get; init; }
 
     /// <summary>The trace context of the publishing span, or empty.</summary>
@@ -31,7 +28,7 @@ public sealed record TopicMessage(string Topic, int SerializerId, string Manifes
     /// <summary>The encoded <see cref="TopicMetadata"/>, or null.</summary>
     internal byte[]? Metadata { get; init; }
 
-    /// <summary>The object's id and publication time, or the default if the publisher runs an earlier version.</summary>
+    /// <summary>The object's id and publication time, or the default if the payload has none, as a stored one may.</summary>
     internal ObjectStamp Stamp { get; init; }
 
     /// <summary>The payload of the broadcast.</summary>

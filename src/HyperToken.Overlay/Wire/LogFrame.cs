@@ -5,7 +5,7 @@ using HyperToken.Overlay.Wire.Messages;
 
 namespace HyperToken.Overlay.Wire;
 
-/// <summary>A request or a response between the logs of two peers. It requires <see cref="LinkAbilities.Log"/>.</summary>
+/// <summary>A request or a response between the logs of two peers.</summary>
 internal sealed record LogFrame(LogMessage Message) : Frame
 {
     /// <summary>
@@ -45,7 +45,7 @@ internal sealed record LogFrame(LogMessage Message) : Frame
     public override FrameKind Kind => FrameKind.Log;
 
     /// <summary>
-    /// Wraps a message in a frame. Returns null if a field is out of range. A request of a later version is valid, and stays unanswered.
+    /// Wraps a message in a frame. Returns null if a field is out of range. A request of an unknown kind is valid, and stays unanswered.
     /// </summary>
     public static LogFrame? FromMessage(LogMessage message) => IsValid(message) ? new LogFrame(message) : null;
 

@@ -25,9 +25,6 @@ internal sealed class ServiceNode(SimulatedService service, string label, bool i
     /// <summary>The simulated log file, or null if the node has none.</summary>
     public MemoryStore? Store { get; private set; } = hasFile ? new MemoryStore() : null;
 
-    /// <summary>False for a node that runs a release without the log protocol.</summary>
-    public bool SupportsLog { get; set; } = true;
-
     /// <summary>Whether its next process forms a cluster of its own, as a first seed node does that reaches no other.</summary>
     public bool FormsOwnCluster { get; set; }
 

@@ -145,17 +145,12 @@ internal sealed class SimulatedComponents : IPeerHost, ILogHost, ITopicHost, IMa
             return null;
 
         var address = _process.Node.IsClusterMember && other.Node.IsClusterMember ? other.Address : null;
-        var abilities = other.Node.SupportsLog ? LinkAbilities.All : LinkAbilities.Packs;
-        if (other.Node is { SupportsLog: true, IsClusterMember: true })
-            abilities |= LinkAbilities.DurableProxy;
-
+        var abilities = LinkAbilities.All | (other.Node.IsClusterMember ? LinkAbilities.DurableProxy : LinkAbilities.None);
         return new Neighbour(other.Contact, address, abilities, new Link(this, other))
         {
             DurableTopics = other.Components.Node.Setup.Announced.ForHello(),
         };
     }
-
-    bool IPeerHost.IsInRoutingTable(PeerId id) => _process.Peer.Peer.Neighbours.Table.Contains(id);
 
     IMailbox<LogComponent> IPeerHost.StartLog()
     {
@@ -223,7 +218,7 @@ internal sealed class SimulatedComponents : IPeerHost, ILogHost, ITopicHost, IMa
 
     private bool TrySend(SimulatedProcess to, Frame frame)
     {
-        if (!to.Node.SupportsLog || !IsLinkedTo(to))
+        if (!IsLinkedTo(to))
             return false;
 
         _process.Links.Send(to.Contact, frame is LogFrame log ? ApplyTampering(log) : frame);

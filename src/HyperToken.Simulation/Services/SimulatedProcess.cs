@@ -190,8 +190,6 @@ internal sealed class SimulatedProcess : IPeerOutput
             Links.TryDial(wanted.Contact, frame: null);
         else if (signal is LookupCompleted { Purpose: LookupPurpose.Application } found)
             Components.Node.TellLog(log => log.OnDirectoryFound(found.Result.Closest));
-        else if (signal is ContactEvicted evicted)
-            Components.Node.Peer.OnEvicted(evicted.Contact.Id);
         else if (signal is ContactFailed { Refused: true } left)
             Components.Node.Peer.OnGoodbye(left.Contact.Id);
     }

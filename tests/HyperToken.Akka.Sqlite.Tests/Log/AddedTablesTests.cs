@@ -3,7 +3,7 @@ using HyperToken.Sqlite.Log;
 
 namespace HyperToken.Sqlite.Tests;
 
-/// <summary>The ends of streams and the cursors of other members, which earlier versions of format 1 do not know.</summary>
+/// <summary>The ends of streams and the cursors of other members, whose tables a file of format 1 may lack.</summary>
 public sealed class AddedTablesTests : LogFileTest
 {
     private static readonly MemberCursorKey Member = new("node-2", "orders", "billing");
@@ -41,7 +41,7 @@ public sealed class AddedTablesTests : LogFileTest
     }
 
     [Fact]
-    public void An_end_should_not_count_after_an_earlier_version_has_moved_or_forgotten_the_head()
+    public void An_end_should_not_count_if_only_the_head_was_moved_or_forgotten()
     {
         using (var log = Open())
         {
@@ -120,7 +120,7 @@ public sealed class AddedTablesTests : LogFileTest
     }
 
     [Fact]
-    public void A_file_whose_own_cursors_an_earlier_version_may_have_dropped_should_not_claim_to_know_all()
+    public void A_file_whose_own_cursors_may_have_been_dropped_without_a_record_should_not_claim_to_know_all()
     {
         CreateOldFile();
         Run($"""

@@ -92,13 +92,13 @@ public sealed class ClockTests : LogPeerTest
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void A_new_entry_should_not_inherit_the_age_of_deleted_ones_when_the_clock_was_set_back(bool isByEarlierVersion)
+    public void A_new_entry_should_not_inherit_the_age_of_deleted_ones_when_the_clock_was_set_back(bool areIdsReused)
     {
         using (var ahead = Open(settings: ForAnHour))
         {
             Add(ahead, 1, second: 10 * Day);
             Idle(ahead, 10 * Day, minutes: 50);
-            if (isByEarlierVersion)
+            if (areIdsReused)
             {
                 using var sql = new Statements(ahead.Connection);
                 var entries = new EntryTable(sql, Warnings.Add);
@@ -108,7 +108,7 @@ public sealed class ClockTests : LogPeerTest
         }
 
         using var log = Open(settings: ForAnHour);
-        if (!isByEarlierVersion)
+        if (!areIdsReused)
             log.Write(Nothing with { Forgotten = [Alice], Entries = [Entry(2)] }, Second(Day));
 
         Idle(log, Day, minutes: 59);

@@ -140,10 +140,10 @@ public sealed class SmallDiskTests : LogPeerTest
     [InlineData(1000, 100)]
     [InlineData(100_000, 1024)]
     [InlineData(30_000, 100)]
-    public void A_file_that_an_earlier_version_has_filled_should_keep_its_entries_and_go_on(int bytes, int checkpointPages)
+    public void A_file_that_has_filled_its_disk_without_a_reserve_should_keep_its_entries_and_go_on(int bytes, int checkpointPages)
     {
         using var disk = new SmallDisk(PathOf("disk"));
-        FillAsEarlierVersion(bytes, checkpointPages);
+        FillWithoutReserve(bytes, checkpointPages);
         using var log = Open(Log);
         Assert.Equal(Enumerable.Range(3, _last - 2), Numbers(log));
 
@@ -156,7 +156,7 @@ public sealed class SmallDiskTests : LogPeerTest
     public void A_rescue_that_another_program_has_interrupted_should_go_on_at_the_next_start()
     {
         using var disk = new SmallDisk(PathOf("disk"));
-        FillAsEarlierVersion(bytes: 30_000, checkpointPages: 100);
+        FillWithoutReserve(bytes: 30_000, checkpointPages: 100);
         Assert.True(WalRescue.TryBegin(PathOf(Log)));
         disk.Fill();
         Assert.Throws<LogFileException>(() => Open(Log));
@@ -171,7 +171,7 @@ public sealed class SmallDiskTests : LogPeerTest
     public void A_filled_file_should_be_left_alone_while_another_program_reads_it()
     {
         using var disk = new SmallDisk(PathOf("disk"));
-        FillAsEarlierVersion(bytes: 1000, checkpointPages: 100);
+        FillWithoutReserve(bytes: 1000, checkpointPages: 100);
         using var reader = Connections.Create(PathOf(Log), SqliteOpenMode.ReadOnly);
         reader.Open();
         reader.Run("SELECT count(*) FROM entries");
@@ -182,7 +182,7 @@ public sealed class SmallDiskTests : LogPeerTest
     }
 
     /// <summary>That version commits until the -wal file has taken the space that a checkpoint would need.</summary>
-    private void FillAsEarlierVersion(int bytes, int checkpointPages)
+    private void FillWithoutReserve(int bytes, int checkpointPages)
     {
         CreateOldFile(Log);
         using var connection = Connections.Create(PathOf(Log));

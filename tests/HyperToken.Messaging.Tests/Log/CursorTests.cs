@@ -110,19 +110,6 @@ public sealed class CursorTests : ServiceTest
     }
 
     [Fact]
-    public void Members_that_know_no_log_should_hold_nobody_up()
-    {
-        var (old, _, node) = (Member(knowsLog: false), Member(), Member());
-        var subscriber = Subscribe(node);
-        Stop(node);
-        Publish(old, 3);
-        Run(10);
-        Start(node);
-
-        Assert.Equal([1, 2, 3], NumbersOf(subscriber));
-    }
-
-    [Fact]
     public void A_node_with_a_file_should_go_on_under_another_name()
     {
         var (publisher, node) = (Member(), Member(hasFile: true));
@@ -138,10 +125,10 @@ public sealed class CursorTests : ServiceTest
     [Theory]
     [InlineData(false, new[] { 3, 1, 2 })]
     [InlineData(true, new[] { 3, 1, 2, 3 })]
-    public void A_late_cursor_should_replay_what_was_skipped_even_if_an_earlier_version_has_saved_meanwhile(bool isEarlier, int[] expected)
+    public void A_late_cursor_should_replay_what_was_skipped_even_if_the_stored_cursor_lacks_its_starts(bool lacksStarts, int[] expected)
     {
         var (publisher, node) = (Member(), Member());
-        node.Tamper = isEarlier ? WriteAsEarlierVersion : null;
+        node.Tamper = lacksStarts ? RemoveStarts : null;
         Publish(publisher, 2);
         Run(3);
         var subscriber = Subscribe(node);
@@ -156,7 +143,7 @@ public sealed class CursorTests : ServiceTest
         Assert.Equal(expected, NumbersOf(subscriber));
         Assert.All(subscriber.Deliveries.Skip(1), each => Assert.True(each.IsMarked));
 
-        static void WriteAsEarlierVersion(LogMessage message)
+        static void RemoveStarts(LogMessage message)
         {
             message.KeepCursor?.HasStarts = false;
             foreach (var stream in message.KeepCursor?.Streams ?? [])

@@ -60,23 +60,6 @@ public sealed class ReplayTests : ServiceTest
         Assert.Equal([GapOf(publisher, 1, 3), GapOf(publisher, 1, 3)], subscriber.Gaps);
     }
 
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public void The_first_log_among_older_peers_should_begin_with_their_next_messages(bool isCluster)
-    {
-        var old = Service.AddNode(isCluster, hasFile: false);
-        old.SupportsLog = false;
-        Publish(Start(old), 3);
-        Run(10);
-        var subscriber = Subscribe(isCluster ? Member() : FreePeer());
-        Publish(old, 2);
-        Run(5);
-
-        Assert.Equal([4, 5], NumbersOf(subscriber));
-        Assert.Empty(subscriber.Gaps);
-    }
-
     [Fact]
     public void A_reader_should_wait_for_a_file_that_restarts()
     {

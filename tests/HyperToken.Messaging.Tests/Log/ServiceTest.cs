@@ -31,12 +31,7 @@ public abstract class ServiceTest
             node.CutOff(TimeSpan.FromSeconds(seconds));
     }
 
-    private protected ServiceNode Member(bool hasFile = false, bool knowsLog = true)
-    {
-        var node = Service.AddNode(isMember: true, hasFile);
-        node.SupportsLog = knowsLog;
-        return Start(node);
-    }
+    private protected ServiceNode Member(bool hasFile = false) => Start(Service.AddNode(isMember: true, hasFile));
 
     /// <summary>Starts two members. The second has no stable name, so the first soon stops keeping a backlog for it.</summary>
     private protected (ServiceNode Other, ServiceNode Node) MembersWhoseBacklogExpires()

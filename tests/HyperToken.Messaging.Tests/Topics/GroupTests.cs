@@ -116,14 +116,13 @@ public sealed class GroupTests
     }
 
     [Theory]
-    [InlineData("is late, and of an earlier version", 29, 31, true)]
     [InlineData("falls silent", 2, 10, true)]
     [InlineData("stops", 0, 1, true)]
     [InlineData("has left before", 0, 1, false)]
     public void Another_member_should_get_the_message_if_the_first_fails_to_confirm_it(
         string fault, int notBefore, int within, bool isMarked)
     {
-        var (network, nodes) = StartGroup(2, haveWorkers: fault != "is late, and of an earlier version");
+        var (network, nodes) = StartGroup(2);
         nodes[0].Dispatch("for the first");
         if (fault == "has left before")
             nodes[1].Do(router => router.Register(Member, 0));
@@ -149,38 +148,6 @@ public sealed class GroupTests
     }
 
     [Fact]
-    public void Time_in_the_mailbox_of_an_earlier_version_should_not_count_as_being_late()
-    {
-        var (network, nodes) = StartGroup(1, haveWorkers: false);
-        var deliveries = Enumerable.Range(0, 64).Select(i => nodes[0].Dispatch($"{i}")).ToArray();
-        for (var i = 0; i < deliveries.Length; i++)
-        {
-            network.Run(3);
-            nodes[0].Do(router => router.Members.Settle(nodes[0].Tasks[i].Job.Lease!, Outcome.Confirmed));
-        }
-
-        Assert.All(deliveries, delivery => Assert.Contains(delivery, nodes[0].Confirmed));
-        Assert.Equal(64, nodes[0].Tasks.Count);
-    }
-
-    [Theory]
-    [InlineData(false, 5)]
-    [InlineData(true, 30)]
-    public void A_member_should_keep_a_failure_from_a_dispatcher_of_an_earlier_version_until_the_pause_is_over(bool parks, int pause)
-    {
-        var kind = parks ? OutcomeKind.Parked : OutcomeKind.Failed;
-        var (network, nodes) = StartGroup(1, haveWorkers: false);
-        nodes[0].Dispatch("order");
-        var outcome = new Outcome(kind) { RetryDelay = TimeSpan.FromSeconds(5) };
-        nodes[0].Do(router => router.Members.Settle(nodes[0].Tasks[0].Job.Lease!, outcome));
-        network.Run(pause - 1);
-        Assert.Single(nodes[0].Tasks);
-
-        network.Run(2);
-        Assert.Equal([false, true], nodes[0].Tasks.Select(task => task.IsMarked));
-    }
-
-    [Fact]
     public void A_late_confirmation_should_withdraw_the_copy_of_another_member()
     {
         var (network, nodes) = StartGroup(2);
@@ -201,10 +168,10 @@ public sealed class GroupTests
         node.Tasks.FindAll(each => !each.Job.Lease!.IsReported)
             .ForEach(each => router.Members.Settle(each.Job.Lease!, Outcome.Confirmed)));
 
-    private static (RouterNetwork, RouterNode[]) StartGroup(int count, bool haveWorkers = true)
+    private static (RouterNetwork, RouterNode[]) StartGroup(int count)
     {
         var network = new RouterNetwork();
-        var nodes = network.Start(count, haveWorkers);
+        var nodes = network.Start(count);
         Join(nodes);
         network.Run(2);
         return (network, nodes);

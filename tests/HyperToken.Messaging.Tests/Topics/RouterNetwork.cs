@@ -37,13 +37,12 @@ internal sealed class RouterNetwork(ulong seed = 1)
     public LogSettings LogSettings { get; init; } = new();
 
     /// <summary>Starts a node that is linked to the last one only, so the others have to be introduced.</summary>
-    public RouterNode Add(PeerId? id = null, string member = "", bool hasWorkers = true)
+    public RouterNode Add(PeerId? id = null, string member = "")
     {
         var self = new TopicNode(id ?? PeerId.Derive(seed, ++_lives), session: null)
         {
             Incarnation = ++_lives << 20,
             ClusterAddress = member,
-            SupportsWorkers = hasWorkers,
         };
 
         // No two clocks agree.
@@ -59,9 +58,9 @@ internal sealed class RouterNetwork(ulong seed = 1)
         return node;
     }
 
-    public RouterNode[] Start(int count, bool haveWorkers = true)
+    public RouterNode[] Start(int count)
     {
-        RouterNode[] nodes = [.. Enumerable.Range(0, count).Select(_ => Add(hasWorkers: haveWorkers))];
+        RouterNode[] nodes = [.. Enumerable.Range(0, count).Select(_ => Add())];
         RunUntil(() => nodes.All(node => node.Router.IsReady && node.Router.Nodes.Count() == count - 1));
         return nodes;
     }

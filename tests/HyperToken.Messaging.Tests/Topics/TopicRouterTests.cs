@@ -146,22 +146,6 @@ public sealed class TopicRouterTests
         Assert.Equal(expected, nodes[0].Broadcasts.Concat(newcomer.Broadcasts));
     }
 
-    [Fact]
-    public void Broadcasts_should_end_two_minutes_after_the_last_older_peer_has_gone()
-    {
-        var network = new RouterNetwork();
-        var nodes = network.Start(2);
-        nodes[1].Do(router => router.LegacyNeighbours.Add(default));
-        network.Run(1);
-        nodes[1].Do(router => router.LegacyNeighbours.Remove(default));
-        network.Run(100);
-        nodes[0].Publish("tea", "still");
-        network.Run(30);
-        nodes[0].Publish("tea", "no more");
-
-        Assert.Equal(["still"], nodes[0].Broadcasts);
-    }
-
     [Theory]
     [InlineData(true)]
     [InlineData(false)]

@@ -31,7 +31,6 @@ public sealed class TopicWithoutSubscriberTests
         AssertDoubt(TopicWithoutSubscriber.Merge([Shop, Billing], isWhole: false, haveAllAnswered: true));
         AssertDoubt(TopicWithoutSubscriber.Merge([Shop, Billing], isWhole: true, haveAllAnswered: false));
         AssertDoubt(TopicWithoutSubscriber.Merge([Shop, Billing with { TopicCount = 17 }], isWhole: true, haveAllAnswered: true));
-        AssertDoubt(TopicWithoutSubscriber.Merge([Shop, Billing, new("old", "0.1.0", "server")], isWhole: true, haveAllAnswered: true));
 
         static void AssertDoubt(TopicWithoutSubscriber[] topics) =>
             Assert.Equal(("Orders", "orders", false), Summarize(Assert.Single(topics)));

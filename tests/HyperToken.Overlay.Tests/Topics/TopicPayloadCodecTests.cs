@@ -7,7 +7,7 @@ using HyperToken.Overlay.Wire.Messages;
 
 namespace HyperToken.Overlay.Tests.Topics;
 
-/// <summary>Released versions use the generated classes, so those decide what is right.</summary>
+/// <summary>The generated classes decide what is right.</summary>
 [Properties(Replay = FixedSeed.Replay, MaxTest = 500)]
 public sealed class TopicPayloadCodecTests
 {

@@ -48,8 +48,8 @@ internal sealed class DiskSpace
     public long WalBytes => new FileInfo(_walPath).Length;
 
     /// <summary>
-    /// Extends the main file for the pages that are only in the -wal file so far, and returns whether that succeeded. An earlier version
-    /// may have left no space for them.
+    /// Extends the main file for the pages that are only in the -wal file so far, and returns whether that succeeded. A stored file may
+    /// have no space allocated for them.
     /// </summary>
     public static bool TryAllocateForCheckpoint(SqliteConnection connection)
     {

@@ -127,7 +127,6 @@ internal sealed class PeerRequestHandler
                 NotifySubscribers(new MembershipChanged(added.Contact, MembershipChange.ContactAdded));
                 break;
             case ContactEvicted evicted:
-                _host.Side.OnEvicted(evicted.Contact.Id);
                 NotifySubscribers(new MembershipChanged(evicted.Contact, MembershipChange.ContactEvicted));
                 break;
             case LinkOpened opened:

@@ -63,8 +63,8 @@ public abstract class Confirmable : INoSerializationVerificationNeeded
     public string Topic { get; init; }
 
     /// <summary>
-    /// The time of publication by the publisher's clock. For a peer's broadcast, or a message from an earlier version, it is the arrival
-    /// time.
+    /// The time of publication by the publisher's clock. For a peer's broadcast, or a stored message without this time, it is the
+    /// arrival time.
     /// </summary>
     public DateTimeOffset PublishedAt { get; init; }
 

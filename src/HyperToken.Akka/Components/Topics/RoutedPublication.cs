@@ -48,7 +48,7 @@ internal sealed class RoutedPublication(TopicRoute route, OwnObject own)
     public void Succeed() => Result.TrySetResult(ReceiverCount);
 }
 
-/// <summary>The additional broadcast of a <see cref="RoutedPublication"/>, for logs and peers of earlier releases.</summary>
+/// <summary>The additional broadcast of a <see cref="RoutedPublication"/>, for logs.</summary>
 internal sealed class SelectiveBroadcast : Publication
 {
     private readonly RoutedPublication? _caller;

@@ -100,7 +100,7 @@ internal sealed class TopicReader(ExtendedActorSystem system)
     private static string Shorten(string text) => text.Length <= MaxLogged ? text : $"{text[..MaxLogged]}…";
 
     /// <summary>
-    /// Resolves the sender that subscribers see. Requesters of earlier releases have no <see cref="ResponseInbox"/>, and receive responses
+    /// Resolves the sender that subscribers see. A requester gets responses through its <see cref="ResponseInbox"/>, and any other sender
     /// as ordinary actor messages.
     /// </summary>
     private IActorRef? SenderOf(TopicMessage message)

@@ -49,7 +49,7 @@ internal sealed class TopicWriter(ExtendedActorSystem system)
         }.ToPayload();
     }
 
-    /// <summary>A string is the same in the stored form of JSON, and every release reads it under that label.</summary>
+    /// <summary>A string is the same in the stored form of JSON, and under that label it needs no <see cref="TopicJson"/>.</summary>
     private Serialized WriteJson(object message, JsonOutput output)
     {
         var manifest = Json.Write(message, output);

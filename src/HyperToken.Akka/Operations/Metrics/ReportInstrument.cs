@@ -195,7 +195,7 @@ internal sealed record ReportInstrument(
             InstrumentKind.Counter,
             "hypertoken.topic.broadcast",
             "{message}",
-            "Messages on selective topics that were also broadcast, for a log or a peer without selective topics.",
+            "Messages on selective topics that were also broadcast, for a log.",
             report => [report.Topics.Counters.Broadcast]),
         new(
             InstrumentKind.Counter,

@@ -3,7 +3,7 @@ using HyperToken.Overlay.Wire.Messages;
 
 namespace HyperToken.Messaging.Log;
 
-/// <summary>Another process of the cluster that supports durable topics.</summary>
+/// <summary>Another process of the cluster, as the durable topics know it.</summary>
 internal sealed class DurableMember(LogPeer peer, ulong ownEpoch)
 {
     private readonly Dictionary<DurableTopic, RemoteCopy> _copies = [];

@@ -25,9 +25,6 @@ internal sealed class DurableMembers(LogContext context, LogPartners partners, L
     /// <summary>Those that the cluster lists.</summary>
     public DurableMember[] Listed { get; private set; } = [];
 
-    /// <summary>The addresses of the members that run a release without durable topics.</summary>
-    public string[] Outdated { get; private set; } = [];
-
     /// <summary>The number of members that could keep a copy, reachable or not, including this node.</summary>
     public int Count { get; private set; } = 1;
 
@@ -106,10 +103,8 @@ internal sealed class DurableMembers(LogContext context, LogPartners partners, L
 
         // The link to a node's previous process may still be open, so the latest link counts.
         var listed = partners.KnownPeers.Where(peer => peer.IsLinked).Reverse()
-            .Where(peer => addresses.Contains(peer.ClusterAddress ?? "")).DistinctBy(peer => peer.ClusterAddress)
-            .ToLookup(peer => peer.SupportsDurableTopics);
-        Outdated = [.. listed[false].Select(peer => peer.ClusterAddress!)];
-        Listed = [.. listed[true].Select(GetOrAdd)];
+            .Where(peer => addresses.Contains(peer.ClusterAddress ?? "")).DistinctBy(peer => peer.ClusterAddress);
+        Listed = [.. listed.Select(GetOrAdd)];
         foreach (var (peer, member) in _members)
         {
             member.IsListed = false;
@@ -118,7 +113,7 @@ internal sealed class DurableMembers(LogContext context, LogPartners partners, L
         }
 
         Array.ForEach(Listed, member => member.IsListed = true);
-        Count = 1 + addresses.Count - Outdated.Length;
+        Count = 1 + addresses.Count;
         ResponsiveCount = 1 + Listed.Count(member => member.IsResponsive);
         MaxPayloadBytes = Listed.Min(member => member.Profile?.MaxPayload) ?? int.MaxValue;
         _joinedAt = partners.HasJoined ? Instant.Min(_joinedAt, context.Now) : Instant.Never;

@@ -14,7 +14,7 @@ internal sealed class DurablePlacement(LogContext context, StreamCatalog catalog
     private readonly Dictionary<DurableTopic, DurableTopicReport> _reports = [];
     private MemberProfile _profile = new();
     private bool _hasSeenFiles;
-    private (int Count, int Outdated, int Topics, int ActiveTopics) _placedFor;
+    private (int Count, int Topics, int ActiveTopics) _placedFor;
 
     /// <summary>Returns the parts of a topic's report that follow from the members.</summary>
     public DurableTopicReport ReportOf(DurableTopic topic) => _reports.GetValueOrDefault(topic) ?? new DurableTopicReport(topic.Name);
@@ -38,8 +38,7 @@ internal sealed class DurablePlacement(LogContext context, StreamCatalog catalog
     public void Update(bool isDraining, bool isStopping)
     {
         var hasChanged = members.Refresh();
-        var sizes =
-            (members.Count, members.Outdated.Length, catalog.DurableTopics.Count, catalog.DurableTopics.Count(each => each.IsActive));
+        var sizes = (members.Count, catalog.DurableTopics.Count, catalog.DurableTopics.Count(each => each.IsActive));
         hasChanged = hasChanged || sizes != _placedFor;
         _placedFor = sizes;
         if (hasChanged)
@@ -216,7 +215,7 @@ internal sealed class DurablePlacement(LogContext context, StreamCatalog catalog
 
     private IEnumerable<string> NotDeclaredBy(DurableTopic topic) =>
         members.Listed.Where(member => member.Profile is not null && member.DeclarationOf(topic)?.IsDeclared != true)
-            .Select(member => member.Name).Concat(members.Outdated).Concat(topic.IsDeclared ? [] : [_profile.Name]);
+            .Select(member => member.Name).Concat(topic.IsDeclared ? [] : [_profile.Name]);
 
     private void Compare(DurableTopic topic)
     {
@@ -239,10 +238,9 @@ internal sealed class DurablePlacement(LogContext context, StreamCatalog catalog
         }
         else if (report.NotDeclaredBy is [var lacking, ..] && members.IsKnown && IsInUse(topic))
         {
-            var consequence = !topic.IsActive ? "Until all members have it, the topic is broadcast, and is not durable"
-                : members.Outdated.Contains(lacking)
-                    ? "It runs an earlier release, whose subscriptions cannot read the topic (up to 0.2.0-alpha.0.1071)"
-                : "The topic stops being durable when no member has it any more";
+            var consequence = topic.IsActive
+                ? "The topic stops being durable when no member has it any more"
+                : "Until all members have it, the topic is broadcast, and is not durable";
             context.Warn(nameof(NotDeclaredBy), $"Member {lacking} lacks '{topic.Name}' in hypertoken.topics.durable. {consequence}.");
         }
 

@@ -53,7 +53,7 @@ internal sealed class DurablePurges(
     }
 
     private IEnumerable<string> SilentBeside(DurableMember[] responsive) =>
-        partners.MembersWithPeers.Except(members.Outdated).Except(responsive.Select(member => member.Peer.ClusterAddress!));
+        partners.MembersWithPeers.Except(responsive.Select(member => member.Peer.ClusterAddress!));
 
     private void Succeed(Purge purge, PurgeResult result)
     {
@@ -64,8 +64,7 @@ internal sealed class DurablePurges(
 
     private static string DescribeTimeout(Purge purge) => purge.Count is null
         ? "The members have not listed their messages in time, so nothing was purged. 'hypertoken status' shows which are silent."
-        : "The messages are purged, but some members have yet to delete them. "
-            + "A member up to version 0.2.0-alpha.0.1262 keeps and delivers them.";
+        : "The messages are purged, but some members have yet to delete them.";
 
     private long MarkObsolete(DurableStream stream)
     {

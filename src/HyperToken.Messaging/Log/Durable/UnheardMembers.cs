@@ -16,7 +16,7 @@ internal sealed class UnheardMembers(LogContext context, DurableTopic topic, Log
 
     public void Update()
     {
-        string[] expected = topic.IsReplica ? [.. partners.MembersWithPeers.Except(members.Outdated)] : [];
+        string[] expected = topic.IsReplica ? [.. partners.MembersWithPeers] : [];
         foreach (var member in members.Listed)
         {
             if (member.CopyOf(topic).HasListedToReplica)

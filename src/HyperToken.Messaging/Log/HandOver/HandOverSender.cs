@@ -45,7 +45,7 @@ internal sealed class HandOverSender(
     /// </summary>
     public bool HasFailed => ReceiversAt(Step.Done).Concat(ReceiversAt(Step.Draining)).Any()
         ? _isTruncated
-        : !HasEnded || (context.IsClusterMember && UnreadRanges().Any());
+        : !HasEnded || (context.IsClusterMember && HasUnreadInMemory());
 
     public void Advance()
     {
@@ -75,8 +75,7 @@ internal sealed class HandOverSender(
     /// </summary>
     private IEnumerable<LogPeer> Candidates()
     {
-        var eligible = partners.KnownPeers.Where(
-            peer => peer is { SupportsHandOver: true, IsLinked: true } && (!peer.IsSilent || _receivers.ContainsKey(peer)));
+        var eligible = partners.KnownPeers.Where(peer => peer.IsLinked && (!peer.IsSilent || _receivers.ContainsKey(peer)));
         return context.IsClusterMember
             ? eligible.Where(partners.IsMember)
                 .OrderBy(peer => hasFile && !peer.HasFile).ThenBy(peer => LogPartners.DirectoryRankOf(peer.ClusterAddress!))
@@ -86,7 +85,7 @@ internal sealed class HandOverSender(
 
     private void Offer(LogPeer peer)
     {
-        var unread = peer.SupportsDurableTopics ? UnreadSpans(includesFile: hasFile && peer.HasFile) : UnreadRanges();
+        var unread = UnreadRanges(includesFile: hasFile && peer.HasFile);
         KeptRange[] ranges = [.. unread.Take(LogFrame.MaxHandOverItems + 1)];
         _isTruncated = ranges.Length > LogFrame.MaxHandOverItems;
         var offer = new HandOver
@@ -111,41 +110,21 @@ internal sealed class HandOverSender(
     private IEnumerable<LogStream> LatestStreams() =>
         catalog.All.Where(stream => stream.Last > 0).OrderByDescending(stream => stream.Version);
 
-    private IEnumerable<KeptRange> UnreadRanges()
+    private bool HasUnreadInMemory()
     {
         var backlogs = new Backlogs(cursors.InMemory);
-        return LatestStreams().SelectMany(stream => RangesOf(stream, backlogs.FirstUnreadOf(stream.Id)));
+        return LatestStreams().Any(stream => stream.InMemory.From(backlogs.FirstUnreadOf(stream.Id)).Any());
     }
 
     /// <summary>
-    /// Returns one range for each stream, including its holes, for which the receiver gets the <see cref="EvictionNotes"/>. Releases from
-    /// before durable topics would stop at the first hole.
+    /// Returns one range for each stream, including its holes, for which the receiver gets the <see cref="EvictionNotes"/>.
     /// </summary>
-    private IEnumerable<KeptRange> UnreadSpans(bool includesFile)
+    private IEnumerable<KeptRange> UnreadRanges(bool includesFile)
     {
         var backlogs = new Backlogs(cursors.InMemory);
         return from stream in LatestStreams()
                let first = backlogs.FirstUnreadOf(stream.Id)
                where first <= stream.Last && (includesFile || stream.InMemory.Find(first) is not null || !stream.EvictionNotes.IsEmpty)
                select new KeptRange { Stream = stream.Id.ToBytes(), First = first, Last = stream.Last };
-    }
-
-    private static IEnumerable<KeptRange> RangesOf(LogStream stream, ulong first)
-    {
-        KeptRange? range = null;
-        foreach (var entry in stream.InMemory.From(first))
-        {
-            if (range is not null && entry.First > range.Last + 1)
-            {
-                yield return range;
-                range = null;
-            }
-
-            range ??= new KeptRange { Stream = stream.Id.ToBytes(), First = Math.Max(first, entry.First) };
-            range.Last = entry.Last;
-        }
-
-        if (range is not null)
-            yield return range;
     }
 }

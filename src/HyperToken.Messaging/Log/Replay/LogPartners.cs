@@ -45,10 +45,6 @@ internal sealed class LogPartners(LogContext context)
     public bool IsLastMember =>
         _members is not null && !LacksMembers && !All.Any(peer => peer is { ClusterAddress: not null, IsLinked: true });
 
-    /// <summary>Whether this peer has links, but only to versions without a log.</summary>
-    public bool IsOnlyLog =>
-        HaveListedStreams && !LacksMembers && All.Count == 0 && KnownPeers.Any(peer => peer is { IsLinked: true, SupportsLog: false });
-
     /// <summary>Whether the partners are known, and each has listed its streams or timed out.</summary>
     public bool HaveListedStreams => !IsStale
         && (context.IsClusterMember ? _members is not null : _directory is not null)
@@ -80,7 +76,7 @@ internal sealed class LogPartners(LogContext context)
     public bool IsMember(LogPeer peer) => _members?.Any(member => member.Node == peer.ClusterAddress) == true && !IsReplaced(peer);
 
     /// <summary>Whether this log may query a peer and trust its responses.</summary>
-    public bool Trusts(LogPeer peer) => peer.SupportsLog && (!context.IsClusterMember || !peer.IsLinked || peer.ClusterAddress is not null);
+    public bool Trusts(LogPeer peer) => !context.IsClusterMember || !peer.IsLinked || peer.ClusterAddress is not null;
 
     public void OnLinkOpened(Neighbour neighbour)
     {
@@ -137,8 +133,7 @@ internal sealed class LogPartners(LogContext context)
 
     public void OnDirectoryFound(IEnumerable<Contact> closest)
     {
-        var usable = closest.Where(contact => contact.Id != context.Self.Id && Find(contact.Id)?.SupportsLog != false);
-        _directory = [.. usable.Take(DirectorySize).Select(GetOrAdd)];
+        _directory = [.. closest.Where(contact => contact.Id != context.Self.Id).Take(DirectorySize).Select(GetOrAdd)];
         IsStale = true;
     }
 
@@ -217,9 +212,7 @@ internal sealed class LogPartners(LogContext context)
             member.HasNoPeerUntil = Instant.Zero;
         }
 
-        var eligible =
-            (_members ?? []).Where(member => linked[member.Node].LastOrDefault()?.SupportsLog ?? context.Now >= member.HasNoPeerUntil)
-                .ToArray();
+        var eligible = (_members ?? []).Where(member => linked.Contains(member.Node) || context.Now >= member.HasNoPeerUntil).ToArray();
         var wanted = eligible.Take(NeighbourCount).Union(eligible.OrderBy(member => member.DirectoryRank).Take(DirectorySize)).ToArray();
         _unlinked = Array.FindAll(wanted, member => !linked.Contains(member.Node));
         return wanted.SelectMany(member => linked[member.Node].TakeLast(1));
@@ -251,16 +244,8 @@ internal sealed class LogPeer(Contact contact)
 
     public bool IsLinked { get; set; }
 
-    /// <summary>The protocol extensions that the peer accepts. Support for logs is assumed until a link shows otherwise.</summary>
-    public LinkAbilities Abilities => LatestLink?.Abilities ?? LinkAbilities.Log;
-
-    public bool SupportsLog => Abilities.HasFlag(LinkAbilities.Log);
-
-    public bool SupportsHandOver => Abilities.HasFlag(LinkAbilities.HandOver);
-
-    public bool SupportsSteering => Abilities.HasFlag(LinkAbilities.Steering);
-
-    public bool SupportsDurableTopics => Abilities.HasFlag(LinkAbilities.DurableTopics);
+    /// <summary>The protocol extensions that the peer accepts, as far as a link has shown.</summary>
+    public LinkAbilities Abilities => LatestLink?.Abilities ?? LinkAbilities.None;
 
     /// <summary>The number of cursors sent to the peer in a hand-over and not yet acknowledged.</summary>
     public int CursorsInFlight { get; set; }

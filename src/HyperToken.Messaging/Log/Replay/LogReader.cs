@@ -321,12 +321,6 @@ internal sealed class LogReader(
             return true;
         }
 
-        if (PrecedesStart(hole))
-        {
-            track.BeginAfter(hole.Last);
-            return true;
-        }
-
         if (IsGap(track, hole))
         {
             Skip(track, hole.Last);
@@ -365,13 +359,6 @@ internal sealed class LogReader(
     }
 
     /// <summary>
-    /// Whether a new reader starts after a hole, because no other log can report the age of the missing messages. By then repair has had
-    /// time to deliver the messages published since the reader started.
-    /// </summary>
-    private bool PrecedesStart(Hole hole) =>
-        hole.First == 1 && Start.Since >= context.StartedAt && partners.IsOnlyLog && context.Now - hole.KnownSince >= LogRequests.Timeout;
-
-    /// <summary>
     /// Whether to give up on a hole that no peer could fill. A peer with the messages may be restarting, or this peer may be partitioned.
     /// </summary>
     private bool IsGap(Track track, Hole hole)
@@ -387,7 +374,6 @@ internal sealed class LogReader(
     private bool HasEvidenceOfLoss(Hole hole) =>
         hole.LackingPeers.Count > 0
         || partners.IsLastMember
-        || partners.IsOnlyLog
         || hole.Last <= Math.Max(hole.Stream.LastEvicted.Number, hole.Stream.FileCompleteUpTo);
 
     /// <summary>

@@ -53,7 +53,7 @@ internal sealed class LogRequests(LogContext context)
     {
         if ((message.KeepCursor ?? message.Kept?.Cursor)?.CalculateSize() > context.PeerSettings.Broadcast.MaxFramePayloadBytes)
             context.Warn(nameof(Send), "hypertoken.max-frame takes effect: a cursor is too long to be sent to other members");
-        else if (to.SupportsLog)
+        else
             Send(to.Contact.Id, new LogFrame(message));
     }
 

@@ -119,14 +119,14 @@ internal sealed class LocalSubscriptions(
         var failures = cursor.Streams.SelectMany(saved => SavedTrack.FailuresOf(saved, cursor), (_, each) => each.Failure).ToArray();
 
         // A subscription that runs and is behind saves its cursor twice within half the repair window, so another node's recent save
-        // suggests that it runs there. Cursors of an earlier release, which lack HasStarts, do not set IsRunning.
+        // suggests that it runs there.
         var isFresh = copy.From is not null && context.Now - copy.At < context.PeerSettings.Broadcast.Repair.Window / 2;
         return new SubscriptionInfo
         {
             Name = cursor.Name,
             Cursor = new CursorHead { Version = cursor.Version, Created = cursor.Created, Generation = cursor.Generation },
             IsDeleted = cursor.IsDeleted || cursor.HasSuccessor,
-            SeemsToRun = isFresh && (cursor.IsRunning || !cursor.HasStarts),
+            SeemsToRun = isFresh && cursor.IsRunning,
             State = (uint)SubscriptionState.NoSubscriber,
             Behind = behind,
             DelayMillis = (long)(context.Now - oldest).TotalMilliseconds,

@@ -55,7 +55,7 @@ internal sealed record SteeringRefused(string Reason);
 /// <summary>The subscriptions that the nodes run or keep a cursor of.</summary>
 /// <param name="Subscriptions">For each subscription, the report of the node that runs it, or else the newest cursor.</param>
 /// <param name="Unresponsive">
-/// The members of the cluster that have not responded or run an earlier version. Outside a cluster, the neighbours that have not responded.
+/// The members of the cluster that have not responded. Outside a cluster, the neighbours that have not responded.
 /// </param>
 internal sealed record SurveyResult(IReadOnlyList<SurveyedSubscription> Subscriptions, IReadOnlyList<string> Unresponsive);
 

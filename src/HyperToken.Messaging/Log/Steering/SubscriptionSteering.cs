@@ -71,7 +71,7 @@ internal sealed class SubscriptionSteering(
                 ReadFailed(request, source, request.Answer);
                 break;
             case var _ when info.SeemsToRun:
-                Refuse(request, $"The {info.Name.Describe()} seems to run on a node that is unreachable or runs an earlier version.");
+                Refuse(request, $"The {info.Name.Describe()} seems to run on a node that is unreachable.");
                 break;
             case RetryOrSkipMessages when found.Doubt is { } doubt:
                 Refuse(request, $"No reachable node runs the {info.Name.Describe()}, but {doubt}. Try again when all nodes respond.");
@@ -155,7 +155,7 @@ internal sealed class SubscriptionSteering(
             IsDeleted = request is DeleteSubscription,
             IsRewound = request is RewindSubscription,
 
-            // An earlier release treats a deleted cursor as one that has read nothing, so all messages are marked as possible duplicates.
+            // The cursor has no delivery limits, so any message may have been delivered before.
             MarkUntil = long.MaxValue,
         };
         keepers.Replace(cursor, [.. survey.Peers], allAccepted => request.Answer(allAccepted ? null : new SteeringRefused(

@@ -15,8 +15,8 @@ internal sealed class SubscriptionSurvey(LogContext context, LocalSubscriptions 
     /// <summary>The surveys that wait for links to the members.</summary>
     private readonly List<(Instant Deadline, Action<SurveyResult> OnDone)> _waiting = [];
 
-    public IEnumerable<LogPeer> Peers => partners.KnownPeers.Where(peer => peer is { IsLinked: true, SupportsSteering: true }
-        && (context.IsClusterMember ? partners.IsMember(peer) : context.IsPrivateNetwork));
+    public IEnumerable<LogPeer> Peers => partners.KnownPeers.Where(
+        peer => peer.IsLinked && (context.IsClusterMember ? partners.IsMember(peer) : context.IsPrivateNetwork));
 
     public void Begin(Action<SurveyResult> onDone)
     {

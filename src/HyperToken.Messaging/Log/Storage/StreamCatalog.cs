@@ -62,7 +62,7 @@ internal sealed class StreamCatalog(LogContext context)
         if (_durableStreams.TryGetValue(id, out var stream))
             return stream;
 
-        // An earlier release takes every stream in a cursor for one of broadcasts, and lists it as such.
+        // A log file, and so a partner's list, may name the stream among those of broadcasts.
         if (_streams.Remove(id, out var mistaken))
             Forgotten?.Invoke(mistaken);
         stream = new DurableStream(id, ActivateTopic(topic)) { ForgetAt = context.Now + DurablePublisher.MaxIdleTime };

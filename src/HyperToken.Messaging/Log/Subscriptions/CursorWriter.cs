@@ -15,7 +15,7 @@ internal sealed class CursorWriter(
     /// </summary>
     private const int MaxCauses = 128;
 
-    /// <summary>As many failures as an earlier release can hold. It reads no packed ones.</summary>
+    /// <summary>The maximum number of failures that are saved with their ids. The others are packed.</summary>
     private const int MaxPlainFailures = DeliveryWindow.MaxOpen + DeliveryWindow.MaxParked;
 
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(500);

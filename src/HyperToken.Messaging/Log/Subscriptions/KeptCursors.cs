@@ -105,7 +105,7 @@ internal sealed class KeptCursors(LogContext context, StreamCatalog catalog, Log
 
     /// <summary>
     /// A cursor of another lineage (<c>Created</c>) wins only if it has absorbed the kept one, or has a higher generation. Within a
-    /// lineage, or from an earlier release (no <c>HasStarts</c>), the version decides.
+    /// lineage, or for a stored cursor without <c>HasStarts</c>, the version decides.
     /// </summary>
     private static bool Replaces(Cursor cursor, Cursor kept) =>
         cursor.HasStarts && cursor.Created != kept.Created
@@ -139,7 +139,7 @@ internal sealed class KeptCursors(LogContext context, StreamCatalog catalog, Log
     private void KeepStored(Cursor cursor)
     {
         // The subscription may have advanced while this node was offline, so the stored delivery limits prove nothing.
-        // An earlier release, whose cursors lack HasStarts, records whether a subscription is running only for groups.
+        // A stored cursor without HasStarts says whether its subscription was running only if that is a group.
         if (cursor.IsRunning || !(cursor.HasStarts || cursor.Name.IsGroup))
             cursor.MarkUntil = long.MaxValue;
         KeepInMemory(cursor, from: null);

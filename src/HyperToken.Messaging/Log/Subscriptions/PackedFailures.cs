@@ -5,7 +5,7 @@ namespace HyperToken.Messaging.Log;
 
 /// <summary>
 /// Packs a cursor's failures into three to seven bytes each, instead of thirty. A packed failure keeps its attempts, whether it is parked,
-/// and the second in which its delay ends. An earlier release stores and forwards packed failures, but does not read them.
+/// and the second in which its delay ends.
 /// </summary>
 internal static class PackedFailures
 {

@@ -6,7 +6,6 @@ namespace HyperToken.Messaging.Log;
 /// <summary>Writes a <see cref="Track"/>, a reader's progress in one stream, into a cursor, and reads it back.</summary>
 /// <remarks>
 /// The position lies before the oldest message that is unconfirmed or parked, and ranges say which later ones are confirmed or unreadable.
-/// An earlier release ignores these ranges, so it redelivers those messages, and skips none.
 /// </remarks>
 internal static class SavedTrack
 {
@@ -97,7 +96,7 @@ internal static class SavedTrack
     {
         track.Seek(new Position(saved.Read, saved.Skipped));
 
-        // An earlier release does not record where the subscription began, so it may have skipped everything up to its position.
+        // A stored cursor may not say where the subscription began, so it may have skipped everything up to its position.
         track.StartsAfter = cursor.HasStarts ? saved.Start : track.Position.Next - 1;
         track.AwaitsEnd = saved.AwaitsEnd;
         track.ConfirmedAhead = ConfirmedAheadOf(saved).Union(RangeSet.Of(PackedBoundsOf(saved)));
@@ -139,7 +138,7 @@ internal static class SavedTrack
     {
         var confirmed = RangeSet.Of(saved.Done);
 
-        // An earlier release saves a single range in these two fields. They are 0 otherwise, which adds nothing.
+        // A stored cursor may have a single range in these two fields. They are 0 otherwise, which adds nothing.
         confirmed.Add(saved.ResumeAfter + 1, saved.ResumeTo);
         return confirmed;
     }

@@ -15,9 +15,6 @@ internal sealed class Assignment(ulong number, GroupJobs owner, Job job, Listene
 
     public AssignmentState State { get; set; }
 
-    /// <summary>The start of the confirmation time-out. It moves forward when the member confirms an earlier message.</summary>
-    public Instant Since { get; set; }
-
     public Instant RevokingSince { get; set; }
 
     /// <summary>The record of a <see cref="SingleRun"/> on another node, or null.</summary>

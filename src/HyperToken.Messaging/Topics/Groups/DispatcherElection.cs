@@ -25,7 +25,7 @@ internal sealed class DispatcherElection(Registry registry, SubscriptionKey grou
         var nodes = registry.FindAll(RegistrationKind.Member, group.Topic, group.Name).Select(member => member.Node).Distinct()
             .OrderBy(node => (node.ClusterAddress.Length == 0, node.Incarnation, node.Id.Prefix)).ToArray();
         var roles = registry.DurableRoles.Where(each => DurableDeclaration.IsReadBy(each.Registration.Name, group.Topic)).ToArray();
-        if (roles.Length == 0 || nodes.Any(node => node is { SupportsDurableTopics: false, ClusterAddress.Length: > 0 }))
+        if (roles.Length == 0)
             return nodes.FirstOrDefault();
 
         var replicas = roles.Where(each => each.Registration.Label == ReplicaLabel).Select(each => each.Node).ToHashSet();

@@ -233,9 +233,7 @@ internal sealed class GroupJobs(TopicContext context, GroupTaskAssigner assigner
     private bool IsUnwantedBy(Job job, Listener member) =>
         SetbacksOf(job) is { } setbacks && LoadOf(member).TypesId is { } id && setbacks.UnwantedBy.Contains(id);
 
-    private bool HasCapacity(Listener member) =>
-        LoadOf(member) is var load
-        && load.OpenTaskCount < (member.Node.SupportsWorkers ? load.Capacity ?? 1 : context.LogSettings.SubscriberWindow);
+    private bool HasCapacity(Listener member) => LoadOf(member) is var load && load.OpenTaskCount < (load.Capacity ?? 1);
 
     private bool IsUnwantedByAll(Job job) => group.Members.All(member => IsUnwantedBy(job, member))
         && _departed.TrueForAll(each => IsUnwantedBy(job, each.Member) || context.IsDueElseSchedule(each.AwaitedUntil));

@@ -15,14 +15,11 @@ internal sealed class GroupMembers(TopicContext context, IRouterOutput output, S
     private readonly Dictionary<(TopicNode Dispatcher, ulong Number), Job> _jobs = [];
     private readonly Dictionary<Registration, (int Capacity, TopicNode? Dispatcher)> _capacities = [];
 
-    /// <summary>The results that are held back, because their dispatcher would otherwise redeliver the message immediately.</summary>
-    private readonly PriorityQueue<(MemberLease Lease, Outcome Outcome), Instant> _delayed = new();
-    private Instant _nextExpiryCheckAt;
+    /// <summary>The returned tasks that are held back, because their dispatcher would otherwise redeliver them immediately.</summary>
+    private readonly PriorityQueue<MemberLease, Instant> _delayed = new();
 
     /// <summary>The messages that members hold and have yet to confirm, unless their dispatcher has revoked them.</summary>
-    public IEnumerable<MemberLease> OpenLeases => Leases.Where(lease => !IsExpired(lease));
-
-    private IEnumerable<MemberLease> Leases => _jobs.Values.Select(job => job.Lease!);
+    public IEnumerable<MemberLease> OpenLeases => _jobs.Values.Select(job => job.Lease!);
 
     /// <param name="dispatcher">The node that sent the task.</param>
     /// <param name="task">The task.</param>
@@ -31,12 +28,10 @@ internal sealed class GroupMembers(TopicContext context, IRouterOutput output, S
     /// </param>
     public void OnTask(TopicNode dispatcher, GroupTask task, TopicMessage? message)
     {
-        ForgetExpired();
-        var lease = new MemberLease(dispatcher, task.Number, Registration.Of(task.To), context.Now)
+        var lease = new MemberLease(dispatcher, task.Number, Registration.Of(task.To))
         {
             IsOrdered = task.IsOrdered,
-            IsRenewed = task.HasUnmarkedUntil,
-            Until = task.MayBeRepeated ? Instant.Zero : task.HasUnmarkedUntil ? new Instant(task.UnmarkedUntil) : Instant.Never,
+            Until = task.MayBeRepeated ? Instant.Zero : new Instant(task.UnmarkedUntil),
         };
         var isMalformed = message is null && task is not { Sequence: > 0 and <= long.MaxValue, Stream.Length: StreamId.Size };
         if (isMalformed || registry.Find(context.Self, lease.Member) is null)
@@ -71,7 +66,7 @@ internal sealed class GroupMembers(TopicContext context, IRouterOutput output, S
             return;
 
         _capacities[member] = known with { Capacity = capacity };
-        if (known.Dispatcher is { SupportsWorkers: true, IsGone: false } dispatcher)
+        if (known.Dispatcher is { IsGone: false } dispatcher)
             sessions.Send(
                 dispatcher, new SessionItem { Capacity = new() { Member = member.ToMessage(), Capacity = capacity, ReadsLog = true } });
     }
@@ -81,7 +76,7 @@ internal sealed class GroupMembers(TopicContext context, IRouterOutput output, S
         if (outcome.IsInterim)
         {
             lease.Until = outcome.Kind == OutcomeKind.Hangs ? Instant.Zero : lease.Until;
-            if (!lease.IsReported && lease.Dispatcher is { IsGone: false, SupportsWorkers: true })
+            if (!lease.IsReported && !lease.Dispatcher.IsGone)
                 sessions.Send(lease.Dispatcher, new SessionItem { Result = TaskResultCodec.Of(lease.Number, outcome) });
 
             return;
@@ -91,17 +86,7 @@ internal sealed class GroupMembers(TopicContext context, IRouterOutput output, S
         if (outcome is { Kind: OutcomeKind.Returned, Cause.Length: > 0 })
         {
             context.Warn($"waits {lease.Group}", $"A member of {lease.Group} waits for {lease.Dispatcher.Name}: {outcome.Cause}.");
-            _delayed.Enqueue((lease, Outcome.Returned), context.Now + outcome.RetryDelay);
-        }
-        else if (!lease.Dispatcher.SupportsWorkers && outcome.Kind is OutcomeKind.Failed or OutcomeKind.Parked or OutcomeKind.Unreadable)
-        {
-            context.Warn($"failed {lease.Group}",
-                $"A message of {lease.Group} has failed or is unreadable here, and will be redelivered. Its dispatcher " +
-                $"{lease.Dispatcher.Name} runs an earlier version (up to 0.2.0-alpha.0.771), which neither counts attempts nor parks. " +
-                outcome.Cause);
-            var pause = outcome.Kind == OutcomeKind.Parked ? context.LogSettings.ConfirmTimeout : outcome.RetryDelay;
-            _delayed.Enqueue((lease, outcome.Kind == OutcomeKind.Unreadable ? Outcome.Returned : Outcome.Abandoned),
-                context.Now + Worker.MaxWait + pause);
+            _delayed.Enqueue(lease, context.Now + outcome.RetryDelay);
         }
         else
         {
@@ -111,10 +96,10 @@ internal sealed class GroupMembers(TopicContext context, IRouterOutput output, S
 
     public void Advance()
     {
-        while (_delayed.TryPeek(out var result, out var at) && context.IsDueElseSchedule(at))
+        while (_delayed.TryPeek(out var lease, out var at) && context.IsDueElseSchedule(at))
         {
             _delayed.Dequeue();
-            Report(result.Lease, result.Outcome);
+            Report(lease, Outcome.Returned);
         }
     }
 
@@ -126,7 +111,7 @@ internal sealed class GroupMembers(TopicContext context, IRouterOutput output, S
 
     public void OnRenewal(TopicNode dispatcher, LeaseRenewal renewal)
     {
-        foreach (var lease in Leases.Where(each => each.Dispatcher == dispatcher && each.Until != Instant.Zero))
+        foreach (var lease in OpenLeases.Where(each => each.Dispatcher == dispatcher && each.Until != Instant.Zero))
         {
             if ((lease.Member.Name, lease.Member.Label) == (renewal.Topic, renewal.Group))
                 lease.Until = Instant.Max(lease.Until, new Instant(renewal.Until));
@@ -152,7 +137,7 @@ internal sealed class GroupMembers(TopicContext context, IRouterOutput output, S
     /// </summary>
     public void OnDispatcherGone(TopicNode dispatcher)
     {
-        foreach (var lease in Leases.Where(each => each.Dispatcher == dispatcher))
+        foreach (var lease in OpenLeases.Where(each => each.Dispatcher == dispatcher))
             GiveBack(lease);
     }
 
@@ -165,7 +150,7 @@ internal sealed class GroupMembers(TopicContext context, IRouterOutput output, S
 
     public void GiveBackAll(Registration member)
     {
-        foreach (var lease in Leases.Where(each => each.Member == member))
+        foreach (var lease in OpenLeases.Where(each => each.Member == member))
             GiveBack(lease);
     }
 
@@ -200,23 +185,6 @@ internal sealed class GroupMembers(TopicContext context, IRouterOutput output, S
         var job = _jobs[(lease.Dispatcher, lease.Number)];
         Report(lease, Outcome.Abandoned);
         lease.Holder?.Withdraw(job.Number);
-    }
-
-    /// <summary>
-    /// Whether a task without a lease has timed out. A dispatcher of an earlier version silently revokes a message after the confirmation
-    /// time-out.
-    /// </summary>
-    private bool IsExpired(MemberLease lease) => !lease.IsRenewed && context.Now - lease.ReceivedAt >= context.LogSettings.ConfirmTimeout;
-
-    private void ForgetExpired()
-    {
-        if (context.Now < _nextExpiryCheckAt)
-            return;
-
-        _nextExpiryCheckAt = context.Now + context.LogSettings.ConfirmTimeout;
-        foreach (var lease in Leases.Where(each =>
-            IsExpired(each) && context.Now - each.ReceivedAt >= 4 * context.LogSettings.ConfirmTimeout))
-            GiveBack(lease);
     }
 
     /// <summary>Sends the first result of a task, and a confirmation that comes after it.</summary>

@@ -96,9 +96,6 @@ internal sealed class GroupTaskAssigner(TopicContext context, SessionTable sessi
             assignment.Owner.LoadOf(assignment.Member).NeedsPayloadsUntil = context.Now + PayloadsAfterMiss;
         }
 
-        if (result.IsConfirmed)
-            assignment.Owner.LoadOf(assignment.Member).LastConfirmed = (result.Number, context.Now);
-
         // After a revocation another member may have the job, so only a confirmation still counts.
         if (outcome.Kind == OutcomeKind.Confirmed || wasAssigned)
             assignment.Owner.OnOutcome(job, assignment.Member, outcome);
@@ -119,29 +116,12 @@ internal sealed class GroupTaskAssigner(TopicContext context, SessionTable sessi
             Renew(ofNode.Key.Node, ofNode.Key.Group, ofNode);
     }
 
-    /// <summary>
-    /// Returns the time at which an assignment times out. A member with a <see cref="Handlers.Worker"/> reports its own time-outs. A member
-    /// of an earlier version only has a mailbox, so the dispatcher applies the time-out.
-    /// </summary>
-    private Instant UpdateDueAt(Assignment assignment)
-    {
-        if (assignment.Member.Node.SupportsWorkers)
-            return Instant.Never;
-
-        // Time spent in the mailbox, while the member handles earlier messages, does not count.
-        if (assignment.Owner.LoadOf(assignment.Member).LastConfirmed is var (earlier, at) && earlier < assignment.Number)
-            assignment.Since = Instant.Max(assignment.Since, at);
-
-        return assignment.Since + context.LogSettings.ConfirmTimeout;
-    }
-
     /// <summary>Takes the steps that are due: begins the revocation, completes it once the lease is over, removes the assignment.</summary>
     private void Advance(Assignment assignment)
     {
         var job = assignment.Job;
         var node = assignment.Member.Node;
-        var dueAt = UpdateDueAt(assignment);
-        if (assignment.State == AssignmentState.Open && (job.HasEnded || node.IsGone || node.IsSilent || context.Now >= dueAt))
+        if (assignment.State == AssignmentState.Open && (job.HasEnded || node.IsGone || node.IsSilent))
         {
             assignment.State = AssignmentState.Revoking;
             assignment.RevokingSince = context.Now;
@@ -152,17 +132,16 @@ internal sealed class GroupTaskAssigner(TopicContext context, SessionTable sessi
         if (assignment.State == AssignmentState.Revoking && context.Now >= RevocationEndOf(assignment))
         {
             SetRevoked(assignment);
-            var late = new Outcome(OutcomeKind.Failed) { Cause = $"A member on {node.Name} has not confirmed it in time." };
             if ((node.IsGone || node.IsSilent) && !HasReturned(node))
                 assignment.Owner.OnMemberLost(assignment);
             else
-                assignment.Owner.OnOutcome(job, assignment.Member, context.Now >= dueAt ? late : Outcome.Abandoned);
+                assignment.Owner.OnOutcome(job, assignment.Member, Outcome.Abandoned);
         }
 
         if (assignment.State == AssignmentState.Revoked && (job.HasEnded || node.IsGone))
             Remove(assignment);
         else if (assignment.State != AssignmentState.Revoked)
-            ScheduleCheck(assignment.State == AssignmentState.Open ? dueAt : RevocationEndOf(assignment));
+            ScheduleCheck(assignment.State == AssignmentState.Open ? context.Now + RenewInterval : RevocationEndOf(assignment));
     }
 
     /// <summary>
@@ -205,12 +184,11 @@ internal sealed class GroupTaskAssigner(TopicContext context, SessionTable sessi
 
         var assignment = new Assignment(++_lastNumber, owner, job, member)
         {
-            Since = context.Now,
             LeaseUntil = job.IsPossibleDuplicate ? Instant.Zero : until,
         };
         _assignments.Add(assignment.Number, assignment);
         (_byJob.GetValueOrDefault(job) ?? (_byJob[job] = [])).Add(assignment);
-        ScheduleCheck(UpdateDueAt(assignment));
+        ScheduleCheck(context.Now + RenewInterval);
 
         owner.LoadOf(member).OpenTaskCount++;
         member.LastChosenRound = (long)assignment.Number;
@@ -229,7 +207,7 @@ internal sealed class GroupTaskAssigner(TopicContext context, SessionTable sessi
         var omitsPayload = message.Payload.Length >= LongPayload.MinBytes && member.Node != context.Self
             && load.ReadsLog && context.Now >= load.NeedsPayloadsUntil && assignment.Owner.SetbacksOf(job)?.NeedsPayload != true;
 
-        // A payload has the stamp, unless its publisher runs an earlier version.
+        // A stored payload may lack the stamp.
         var stamp = omitsPayload || ObjectStamp.FromPayload(message.Payload).Id == 0 ? ObjectStamp.Of(message, job.ArrivedAt) : default;
         var task = new GroupTask
         {

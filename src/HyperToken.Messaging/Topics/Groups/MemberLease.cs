@@ -4,11 +4,11 @@ using HyperToken.Messaging.Log;
 namespace HyperToken.Messaging.Topics;
 
 /// <summary>The terms on which a dispatcher has given a <see cref="Job"/> to a member on this node.</summary>
-internal sealed class MemberLease(TopicNode dispatcher, ulong number, Registration member, Instant receivedAt)
+internal sealed class MemberLease(TopicNode dispatcher, ulong number, Registration member)
 {
     private long _untilMicros;
 
-    public TopicNode Dispatcher { get; } = dispatcher;
+    public TopicNode Dispatcher => dispatcher;
 
     /// <summary>The dispatcher's number for the task.</summary>
     public ulong Number => number;
@@ -17,16 +17,8 @@ internal sealed class MemberLease(TopicNode dispatcher, ulong number, Registrati
 
     public SubscriptionKey Group => new(member.Name, member.Label) { IsGroup = true };
 
-    public Instant ReceivedAt => receivedAt;
-
     /// <summary>Whether the dispatcher keeps jobs with the same key in order.</summary>
     public bool IsOrdered { get; init; }
-
-    /// <summary>Whether a job that waits too long goes back. An earlier version would hand it to the same member again.</summary>
-    public bool MayBeReturned { get; } = dispatcher.SupportsWorkers;
-
-    /// <summary>Whether the dispatcher renews and revokes leases. An earlier version does not.</summary>
-    public bool IsRenewed { get; init; }
 
     /// <summary>The member that has the job. Null while the message has yet to come from this node's log.</summary>
     public IGroupMember? Holder { get; set; }

@@ -17,6 +17,4 @@ internal sealed class MemberLoad
 
     /// <summary>Identifies the types that it handles. Null until it has declined a message.</summary>
     public ulong? TypesId { get; set; }
-
-    public (ulong Number, Instant At)? LastConfirmed { get; set; }
 }

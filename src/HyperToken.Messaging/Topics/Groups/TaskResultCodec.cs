@@ -19,9 +19,6 @@ internal static class TaskResultCodec
         IsError = outcome.IsError,
         HasAttemptLimit = outcome.HasAttemptLimit,
         Hangs = outcome.Kind == OutcomeKind.Hangs,
-
-        // Without this, an earlier version would take the task for returned.
-        IsRevoked = outcome.Kind == OutcomeKind.Hangs,
         SingleRunBegins = outcome.Kind == OutcomeKind.SingleRunBegins,
         IsLastAttempt = outcome.IsLastAttempt,
         SingleRunEnded = outcome.Kind == OutcomeKind.SingleRunEnded,

@@ -5,8 +5,7 @@ namespace HyperToken.Messaging.Topics;
 
 /// <summary>
 /// Takes this node out of the groups of durable topics while its disk hangs. Its sessions still respond, so the others would otherwise
-/// wait for it as their dispatcher, and send it messages that it cannot read. To them it looks as if its members had left, which nodes of
-/// every release understand.
+/// wait for it as their dispatcher, and send it messages that it cannot read. To them it looks as if its members had left.
 /// </summary>
 /// <remarks>The groups of other topics wait for the disk, because it may have the only copy of their backlog.</remarks>
 internal sealed class DiskFence(TopicContext context, TopicRouter router, LocalConsumers consumers)

@@ -1,6 +1,4 @@
-using HyperToken.Messaging.Hosting;
 using HyperToken.Overlay.Identity;
-using HyperToken.Overlay.Wire;
 
 namespace HyperToken.Messaging.Topics;
 
@@ -16,14 +14,6 @@ internal sealed class SessionOpener(TopicContext context, TopicRouter router)
 
     /// <summary>Whether the peer makes its first attempt to join the network.</summary>
     public bool IsJoining { private get; set; }
-
-    public void Introduce(Neighbour linked, bool isNewLink)
-    {
-        if (SupportsSessions(linked))
-            router.OnNeighbour(linked.Contact.Id, isNewLink);
-        else if (router.IsStarted)
-            router.LegacyNeighbours.Add(linked.Contact.Id);
-    }
 
     /// <summary>
     /// Opens a link unless there is one, or this peer is at its link limit. Beyond the limit, each new link would close another one.
@@ -63,12 +53,10 @@ internal sealed class SessionOpener(TopicContext context, TopicRouter router)
             return;
 
         foreach (var linked in context.Members.Neighbours)
-            Introduce(linked, isNewLink: false);
+            router.OnNeighbour(linked.Contact.Id, isNewLink: false);
 
-        var lacksSession = context.Members.Neighbours.Any(linked => SupportsSessions(linked) && !router.HasSessionWith(linked.Contact.Id));
+        var lacksSession = context.Members.Neighbours.Any(linked => !router.HasSessionWith(linked.Contact.Id));
         _ensureSessionsAt = lacksSession ? context.Now + RetryInterval : Instant.Never;
         context.WakeAt(_ensureSessionsAt);
     }
-
-    private static bool SupportsSessions(Neighbour linked) => linked.Abilities.HasFlag(LinkAbilities.Sessions);
 }

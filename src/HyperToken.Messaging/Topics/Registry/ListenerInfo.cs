@@ -9,8 +9,7 @@ internal sealed record ListenerInfo(PeerId Peer, string Node, Registration Regis
     public static ListenerInfo[] Summarize(IEnumerable<Listener> listeners) =>
     [
         .. listeners
-            .Where(each => each.Registration.Kind
-                is not (RegistrationKind.Dispatcher or RegistrationKind.File or RegistrationKind.OlderPeer or RegistrationKind.Durable))
+            .Where(each => each.Registration.Kind is not (RegistrationKind.Dispatcher or RegistrationKind.File or RegistrationKind.Durable))
             .GroupBy(
                 each => new ListenerInfo(each.Node.Id, each.Node.Name, each.Registration with { MemberNumber = 0 }, Count: 0),
                 (same, all) => same with { Count = all.Sum(each => each.ActorCount) })

@@ -10,11 +10,8 @@ namespace HyperToken.Messaging.Topics;
 /// <param name="MemberNumber">Distinguishes the members of a group on one node. Otherwise 0.</param>
 internal readonly record struct Registration(RegistrationKind Kind, string Name, string Label = "", ulong MemberNumber = 0)
 {
-    /// <summary>
-    /// Whether the subscriber gets only broadcasts, because it reads from a log or runs a version without <see cref="Session"/> support.
-    /// </summary>
-    public bool NeedsBroadcast =>
-        Kind is RegistrationKind.Named or RegistrationKind.Member or RegistrationKind.File or RegistrationKind.OlderPeer;
+    /// <summary>Whether the subscriber gets only broadcasts, because it reads from a log.</summary>
+    public bool NeedsBroadcast => Kind is RegistrationKind.Named or RegistrationKind.Member or RegistrationKind.File;
 
     public static Registration Of(RegistrationName? name) =>
         name is null ? new(default, "") : new((RegistrationKind)name.Kind, name.Name, name.Label, name.Member);
@@ -24,13 +21,13 @@ internal readonly record struct Registration(RegistrationKind Kind, string Name,
     {
         RegistrationKind.Topic or RegistrationKind.Named or RegistrationKind.Member => Name == topic,
         RegistrationKind.Pattern => TopicPattern.Matches(Name, topic),
-        _ => Kind is RegistrationKind.File or RegistrationKind.OlderPeer,
+        _ => Kind == RegistrationKind.File,
     };
 
     public RegistrationName ToMessage() => new() { Kind = (uint)Kind, Name = Name, Label = Label, Member = MemberNumber };
 }
 
-/// <summary>The kind of a <see cref="Registration"/>. The values are on the wire.</summary>
+/// <summary>The kind of a <see cref="Registration"/>. The values are on the wire, where 9 is reserved.</summary>
 internal enum RegistrationKind
 {
     Topic = 1,
@@ -53,9 +50,6 @@ internal enum RegistrationKind
 
     /// <summary>The node logs all topics: it has a log file, or a named subscription or group member with a pattern.</summary>
     File = 8,
-
-    /// <summary>The node has a neighbour that runs a version without sessions.</summary>
-    OlderPeer = 9,
 
     /// <summary>The node knows that a topic is durable. The label says whether it is one of its regular replicas.</summary>
     Durable = 10,

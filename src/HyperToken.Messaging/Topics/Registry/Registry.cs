@@ -37,7 +37,7 @@ internal sealed class Registry(TopicContext context)
 
     public IEnumerable<Listener> All => _byNode.Values.SelectMany(listeners => listeners.Values);
 
-    /// <summary>The topics that are still broadcast for an offline log or an offline peer of an earlier version, and until when.</summary>
+    /// <summary>The topics that are still broadcast for an offline log, and until when.</summary>
     public IEnumerable<KeyValuePair<string, Instant>> OfflineLogTopics => _offlineLogTopics.Where(each => each.Value > context.Now);
 
     public IEnumerable<Listener> Of(TopicNode node) => _byNode.GetValueOrDefault(node)?.Values ?? Enumerable.Empty<Listener>();
@@ -119,8 +119,7 @@ internal sealed class Registry(TopicContext context)
         _offlineLogTopics[topic] = Instant.Max(_offlineLogTopics.GetValueOrDefault(topic), context.Now + stillFor);
     }
 
-    private static bool IsOfLog(Listener listener) =>
-        listener.Registration is { NeedsBroadcast: true, Kind: not RegistrationKind.OlderPeer };
+    private static bool IsOfLog(Listener listener) => listener.Registration.NeedsBroadcast;
 
     private bool HasOfflineLog(string topic) => _offlineLogTopics.GetValueOrDefault(topic) > context.Now;
 
@@ -169,9 +168,7 @@ internal sealed class Registry(TopicContext context)
 
         CountChange(registration);
         if (registration.NeedsBroadcast)
-            AddOfflineLogTopic(
-                registration.Name,
-                registration.Kind == RegistrationKind.OlderPeer ? context.RepairSettings.Window : context.LogSettings.KeepFor);
+            AddOfflineLogTopic(registration.Name, context.LogSettings.KeepFor);
     }
 
     private void CountChange(Registration registration)

@@ -70,8 +70,8 @@ internal sealed class RegistryExchange(TopicContext context, SessionTable sessio
         {
             Name = context.Self.Name,
             Member = context.Self.ClusterAddress,
-            HasWorkers = context.Self.SupportsWorkers,
-            HasDurableTopics = context.Self.SupportsDurableTopics,
+            HasWorkers = true,
+            HasDurableTopics = true,
             LastSession = sessions.LastReceiptFor(node.Id),
             Contact = ContactCodec.ToRecord(context.Contact).ToByteString(),
             Nodes = { others.Select(other => ByteString.CopyFrom(other.Id.ToByteArray())) },
@@ -89,12 +89,10 @@ internal sealed class RegistryExchange(TopicContext context, SessionTable sessio
     {
         from.Name = hello.Name[..Math.Min(hello.Name.Length, MaxNameLength)];
         from.ClusterAddress = hello.Member;
-        from.SupportsWorkers = hello.HasWorkers;
         from.Contact =
             ContactCodec.Read(hello.Contact) is { } contact && contact.Id == from.Id && (!context.Contact.IsSigned || contact.Verify())
                 ? contact
                 : null;
-        from.SupportsDurableTopics = hello.HasDurableTopics;
         sessions.OnHello(from);
         foreach (var id in hello.Nodes.Where(each => each.Length == PeerId.Size))
             sessions.EnsureSession(new PeerId(id.Span));

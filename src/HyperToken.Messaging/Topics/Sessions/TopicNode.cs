@@ -24,15 +24,6 @@ internal sealed class TopicNode(PeerId id, Session? session)
     /// <summary>Its contact, or null until its first message in the session has brought a valid one.</summary>
     public Contact? Contact { get; set; }
 
-    /// <summary>
-    /// Whether the node's group members have a <see cref="Handlers.Worker"/>, and its dispatchers support workers. False for earlier
-    /// versions.
-    /// </summary>
-    public bool SupportsWorkers { get; set; } = session is null;
-
-    /// <summary>Whether the node elects the dispatchers of durable topics as this one does.</summary>
-    public bool SupportsDurableTopics { get; set; } = session is null;
-
     /// <summary>The number of the last <see cref="RegistryExchange.BeginSync"/> that it has answered.</summary>
     public ulong LastAnsweredSync { get; set; }
 

@@ -49,8 +49,7 @@ internal sealed record TopicWithoutSubscriber(string Topic, IReadOnlyList<string
             declared.Any(name => TopicPattern.Matches(name, topic)) ? null : SimilarTopics.Find(topic, declared.Concat(subscribed));
     }
 
-    /// <summary>The earliest releases list no topics, which looks like having none. A name of the greatest length may be cut.</summary>
-    private static bool ListsAllTopics(NodeStatus node) => (node.LifeCycle is not null || node.Unread is not null || node.TopicCount > 0)
-        && node.Topics.Count >= node.TopicCount
-        && node.Topics.All(topic => topic.Key.Length < NodeStatus.MaxNameLength);
+    /// <summary>A name of the greatest length may be cut.</summary>
+    private static bool ListsAllTopics(NodeStatus node) =>
+        node.Topics.Count >= node.TopicCount && node.Topics.All(topic => topic.Key.Length < NodeStatus.MaxNameLength);
 }

@@ -3,9 +3,8 @@ using HyperToken.Storage;
 namespace HyperToken.Sqlite.Log;
 
 /// <summary>
-/// Recovers a file that an earlier version has left on a full disk. The -wal file occupies the space that a checkpoint needs, and SQLite
-/// releases that space only after the checkpoint. So this class copies pages from the end of the -wal file to the main file, and truncates
-/// the -wal file as it goes.
+/// Recovers a file on a full disk whose -wal file occupies the space that a checkpoint needs. SQLite releases that space only after the
+/// checkpoint. So this class copies pages from the end of the -wal file to the main file, and truncates the -wal file as it goes.
 /// </summary>
 /// <remarks>
 /// The -wal file is renamed first, so that SQLite never recovers a part of it. After a crash, the next start resumes the rescue. The caller
