@@ -21,18 +21,13 @@ public sealed class TopicInbox
     private long _heldBytes;
 
     /// <param name="patience">The maximum time that a message waits for an earlier one.</param>
-    public TopicInbox(TimeSpan patience) : this(patience, newUntil: Instant.Zero)
-    {
-    }
-
-    /// <param name="patience">The maximum time that a message waits for an earlier one.</param>
     /// <param name="newUntil">
     /// The time until which the subscribers' node counts as new. Before that, each publisher's messages begin with the first that the node
     /// receives, even if earlier ones arrive by repair.
     /// </param>
     public TopicInbox(TimeSpan patience, Instant newUntil)
     {
-        _order = new OriginOrder<TopicMessage?>(patience, MaxHeldBack, MaxPublishers, () => GapsGivenUp++, SettleTime)
+        _order = new OriginOrder<TopicMessage?>(patience, MaxHeldBack, MaxPublishers, onGapSkipped: static () => { }, SettleTime)
         {
             ReceiverIsNewUntil = newUntil,
         };
@@ -46,12 +41,6 @@ public sealed class TopicInbox
     /// <summary>The time from which the inbox receives every broadcast, and so all messages of a publisher that starts later.</summary>
     internal Instant StartedAt { get; init; } = Instant.Never;
 
-    /// <summary>How many messages were dropped because a new node had already received later ones.</summary>
-    public long TooEarly => _order.DroppedAsTooEarly;
-
-    /// <summary>How often a missing message was skipped. If it arrives later, it is delivered out of order.</summary>
-    public long GapsGivenUp { get; private set; }
-
     /// <summary>The time at which <see cref="Advance"/> has to be called next.</summary>
     public Instant NextDeadline => _order.NextDeadline;
 
@@ -59,15 +48,9 @@ public sealed class TopicInbox
     /// Adds a received broadcast. Pass every broadcast, whatever it carries: a publisher numbers all its broadcasts together.
     /// </summary>
     /// <param name="broadcast">The broadcast.</param>
+    /// <param name="message">Its message, or null if it has none for subscribers.</param>
     /// <param name="now">The current time.</param>
     /// <param name="deliver">Receives the messages whose turn has come.</param>
-    public void Hear(EnvelopeBody broadcast, Instant now, Action<TopicMessage> deliver)
-    {
-        ArgumentNullException.ThrowIfNull(broadcast);
-        Hear(broadcast, TopicMessage.TryReadForSubscribers(broadcast), now, deliver);
-    }
-
-    /// <summary>Adds a broadcast that is already parsed. The message is null if the broadcast has none for subscribers.</summary>
     internal void Hear(EnvelopeBody broadcast, TopicMessage? message, Instant now, Action<TopicMessage> deliver)
     {
         _deliver = deliver;
@@ -97,8 +80,8 @@ public sealed class TopicInbox
     /// <summary>Returns messages that have arrived before, each publisher's in the order in which it published them.</summary>
     /// <param name="recent">All broadcasts that the peer still keeps, in the order of their arrival.</param>
     /// <param name="withWaiting">
-    /// Whether to include the messages that <see cref="Hear(EnvelopeBody, Instant, Action{TopicMessage})"/> or <see cref="Advance"/> will
-    /// deliver later, because they wait for earlier ones.
+    /// Whether to include the messages that <see cref="Hear"/> or <see cref="Advance"/> will deliver later, because they wait for earlier
+    /// ones.
     /// </param>
     public IEnumerable<TopicMessage> Replay(IReadOnlyList<EnvelopeBody> recent, bool withWaiting)
     {

@@ -31,7 +31,6 @@ public sealed class TopicInboxTests
         _inbox.Advance(_inbox.NextDeadline, message => _delivered.Add(message.Topic));
         Hear(2, "b");
         Assert.Equal(["a", "c", "b"], _delivered);
-        Assert.Equal(1, _inbox.GapsGivenUp);
     }
 
     [Fact]
@@ -47,7 +46,6 @@ public sealed class TopicInboxTests
         Hear(9, "i");
         Hear(4, "d", at: 2_000_000);
         Assert.Equal(["e", "f", "g", "h", "i"], _delivered);
-        Assert.Equal((0, 1), (_inbox.GapsGivenUp, _inbox.TooEarly));
     }
 
     [Fact]
@@ -79,7 +77,6 @@ public sealed class TopicInboxTests
 
         // The buffer holds 64 of these messages. Then the inbox gives up the gap and delivers them all.
         Assert.Equal(101, _delivered.Count);
-        Assert.Equal(1, _inbox.GapsGivenUp);
     }
 
     [Fact]
@@ -104,12 +101,13 @@ public sealed class TopicInboxTests
     [InlineData(100, new[] { "2", "1" })]
     public void The_first_messages_should_be_awaited_only_of_a_publisher_that_is_younger_than_the_inbox(int age, string[] expected)
     {
-        var inbox = new TopicInbox(TimeSpan.FromSeconds(15)) { StartedAt = Instant.Zero };
+        var inbox = new TopicInbox(ReorderTimeout, newUntil: Instant.Zero) { StartedAt = Instant.Zero };
         foreach (var (sequence, second) in new[] { (2UL, 60), (1UL, 65) })
         {
             var (now, payload) = (new Instant(second * 1_000_000L), new TopicMessage($"{sequence}", 1, "", new byte[1], "").ToPayload());
             inbox.Advance(now, Deliver);
-            inbox.Hear(new EnvelopeBody(Publisher, 1, sequence, age * 1_000_000L, TopicMessage.MessageType, payload), now, Deliver);
+            var body = new EnvelopeBody(Publisher, 1, sequence, age * 1_000_000L, TopicMessage.MessageType, payload);
+            inbox.Hear(body, TopicMessage.TryRead(body), now, Deliver);
         }
 
         Assert.Equal(expected, _delivered);
@@ -122,7 +120,7 @@ public sealed class TopicInboxTests
         var message = new TopicMessage(topic ?? "", 1, "", new byte[bytes], "");
         var body = new EnvelopeBody(
             Publisher, incarnation, sequence, 0, topic is null ? "other" : TopicMessage.MessageType, message.ToPayload());
-        _inbox.Hear(body, new Instant(at), next => _delivered.Add(next.Topic));
+        _inbox.Hear(body, TopicMessage.TryRead(body), new Instant(at), next => _delivered.Add(next.Topic));
         return body;
     }
 }
