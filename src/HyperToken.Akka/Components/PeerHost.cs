@@ -124,8 +124,6 @@ internal sealed class PeerHost : IPeerHost
         return new Neighbour(link.Remote, clusterAddress, link.Abilities, direct) { DurableTopics = link.DurableTopics };
     }
 
-    bool IPeerHost.IsInRoutingTable(PeerId id) => _memory.Table.Contains(id);
-
     IMailbox<LogComponent> IPeerHost.StartLog()
     {
         var actor = _log.Start(Node, _self);
