@@ -9,7 +9,7 @@ namespace HyperToken.Clustering;
 /// </summary>
 /// <param name="system">This node.</param>
 /// <param name="role">The role that members must have; null for all members.</param>
-public sealed class ClusterMembers(ActorSystem system, string? role = null) : IMemberSource
+internal sealed class ClusterMembers(ActorSystem system, string? role = null) : IMemberSource
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(100);
 

@@ -8,7 +8,7 @@ namespace HyperToken.Clustering;
 
 /// <summary>The admin query <c>cluster</c>: shows the Akka cluster as this node sees it.</summary>
 /// <param name="system">This node.</param>
-public sealed class ClusterQuery(ActorSystem system) : IInspectionQuery
+internal sealed class ClusterQuery(ActorSystem system) : IInspectionQuery
 {
     private static readonly TimeSpan ResponseTimeout = TimeSpan.FromSeconds(2);
 

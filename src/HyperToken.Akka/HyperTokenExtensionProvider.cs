@@ -3,7 +3,7 @@ using Akka.Actor;
 namespace HyperToken;
 
 /// <summary>Creates the <see cref="HyperTokenExtension"/> of an actor system, for Akka.NET.</summary>
-public sealed class HyperTokenExtensionProvider : ExtensionIdProvider<HyperTokenExtension>
+internal sealed class HyperTokenExtensionProvider : ExtensionIdProvider<HyperTokenExtension>
 {
     /// <inheritdoc />
     public override HyperTokenExtension CreateExtension(ExtendedActorSystem system) => new(system);

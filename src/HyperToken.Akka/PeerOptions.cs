@@ -3,7 +3,7 @@ using HyperToken.LifeCycle;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Claims;
 using HyperToken.Overlay.Identity;
-using HyperToken.Peers;
+using HyperToken.Runtime;
 using HyperToken.Transport;
 
 namespace HyperToken;

@@ -1,7 +1,7 @@
 using System.Net;
 using System.Net.WebSockets;
 using Akka.Actor;
-using HyperToken.Inspection;
+using HyperToken.Operations;
 using HyperToken.Overlay.Identity;
 using HyperToken.Relay.Clients;
 using HyperToken.Relay.Overlay;

@@ -4,7 +4,7 @@ using Akka.Actor;
 using Akka.Cluster;
 using Akka.Remote;
 using HyperToken.Clustering.Links;
-using HyperToken.Inspection;
+using HyperToken.Operations;
 using HyperToken.Overlay.Identity;
 using static Akka.Remote.Transport.FailureInjectorTransportAdapter;
 

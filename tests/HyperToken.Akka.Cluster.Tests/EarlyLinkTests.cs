@@ -1,7 +1,7 @@
 using System.Net;
 using Akka.Actor;
 using Akka.Cluster;
-using HyperToken.Inspection;
+using HyperToken.Operations;
 using HyperToken.Overlay.Identity;
 using HyperToken.Relay.Overlay;
 

@@ -3,7 +3,7 @@ using Akka.Configuration;
 using Akka.TestKit.Xunit2;
 using HyperToken.Configuration;
 using HyperToken.Overlay.Identity;
-using HyperToken.Peers;
+using HyperToken.Runtime;
 
 namespace HyperToken.Tests;
 

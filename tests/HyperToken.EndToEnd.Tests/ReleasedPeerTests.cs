@@ -2,7 +2,7 @@ using System.Globalization;
 using System.Text;
 using System.Text.Json;
 using Akka.Actor;
-using HyperToken.Inspection;
+using HyperToken.Operations;
 using HyperToken.Overlay.Identity;
 using Xunit.Abstractions;
 

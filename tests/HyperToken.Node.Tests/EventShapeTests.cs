@@ -1,5 +1,4 @@
 using System.Text.Json;
-using HyperToken.Inspection;
 using HyperToken.Node.Claims;
 using HyperToken.Node.Reporting;
 using HyperToken.Node.Up.Commands;

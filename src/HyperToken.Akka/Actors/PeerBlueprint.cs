@@ -7,7 +7,6 @@ using HyperToken.LifeCycle;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Claims;
 using HyperToken.Overlay.Identity;
-using HyperToken.Peers;
 using HyperToken.Runtime;
 using HyperToken.Storage;
 using HyperToken.Transport;

@@ -1,13 +1,13 @@
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Wire;
 
-namespace HyperToken.Peers;
+namespace HyperToken.Runtime;
 
 /// <summary>
 /// Observes a peer's broadcasts, for measurement only. It is called on the peer's actor, and for lost frames also on the threads of links,
 /// so it must be quick and thread-safe, and must not block. A frame with several messages is reported once for each.
 /// </summary>
-public interface IPeerObserver
+internal interface IPeerObserver
 {
     /// <summary>A message was handed to the application.</summary>
     /// <param name="body">The message.</param>

@@ -11,7 +11,6 @@ using HyperToken.Overlay.Kademlia;
 using HyperToken.Overlay.Peer;
 using HyperToken.Overlay.Supernode;
 using HyperToken.Overlay.Wire;
-using HyperToken.Peers;
 using HyperToken.Runtime;
 using HyperToken.Transport.Channels;
 

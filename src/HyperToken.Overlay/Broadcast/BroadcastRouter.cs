@@ -17,8 +17,7 @@ namespace HyperToken.Overlay.Broadcast;
 /// The entry point for broadcasts: it routes each input to the part that publishes, receives or forwards them. The hop header of each
 /// frame names its plan, and every peer follows that plan whatever its own strategy. So peers with different strategies work together.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class BroadcastRouter : IPeerFeature
+internal sealed class BroadcastRouter : IPeerFeature
 {
     private readonly BroadcastSettings _settings;
     private readonly MessageMemory _memory;

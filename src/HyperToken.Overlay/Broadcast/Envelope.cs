@@ -12,8 +12,7 @@ namespace HyperToken.Overlay.Broadcast;
 /// Under the epidemic plan, most received frames are duplicates, which the hop header identifies, so their envelopes are never decoded.
 /// Between peers that support packs, an envelope may hold several consecutive messages of its origin.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class Envelope
+internal sealed class Envelope
 {
     private readonly bool _isSealedHere;
     private EnvelopeBody? _body;

@@ -52,8 +52,7 @@ public readonly record struct MessageId(ulong High, ulong Low)
 /// </summary>
 /// <param name="High">The first 8 bytes, most significant first.</param>
 /// <param name="Low">The last 8 bytes, most significant first.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct StreamId(ulong High, ulong Low)
+internal readonly record struct StreamId(ulong High, ulong Low)
 {
     private const int CacheSize = 64;
 

@@ -1,8 +1,7 @@
 namespace HyperToken.Overlay.Broadcast;
 
 /// <summary>The result of receiving a broadcast frame.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum ReceiveOutcome
+internal enum ReceiveOutcome
 {
     /// <summary>The message was new. It was delivered and forwarded.</summary>
     Delivered = 0,

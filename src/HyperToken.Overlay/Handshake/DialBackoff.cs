@@ -4,8 +4,7 @@ namespace HyperToken.Overlay.Handshake;
 /// Exponential back-off for dialling. An unreachable address is not dialled for one second. The delay doubles with each further failure, up
 /// to a limit. Jitter of 25 % keeps peers from retrying at the same moment. A successful dial resets the delay.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class DialBackoff
+internal sealed class DialBackoff
 {
     /// <summary>The wait after the first failure.</summary>
     public static readonly TimeSpan First = TimeSpan.FromSeconds(1);

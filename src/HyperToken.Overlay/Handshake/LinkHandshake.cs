@@ -9,8 +9,7 @@ namespace HyperToken.Overlay.Handshake;
 /// over both nonces, both ids and its own role on the link. A proof is therefore valid on one link in one direction, and can be neither
 /// replayed nor reflected. If the network has a secret, the proof also shows that the sender knows the secret.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class LinkHandshake
+internal sealed class LinkHandshake
 {
     /// <summary>The length of a nonce in bytes.</summary>
     public const int NonceBytes = 32;
@@ -176,8 +175,7 @@ public sealed class LinkHandshake
 }
 
 /// <summary>The reason why a handshake failed.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum HandshakeError
+internal enum HandshakeError
 {
     /// <summary>The handshake did not fail.</summary>
     None = 0,

@@ -6,8 +6,7 @@ namespace HyperToken.Overlay.Kademlia;
 /// Contacts that left the routing table because they failed, oldest first. The peer pings one of them from time to time, which
 /// is how the two halves of a healed partition find each other again.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class DormantList
+internal sealed class DormantList
 {
     // Allocated on first use: most peers of a large, stable network never need it.
     private List<Contact>? _contacts;

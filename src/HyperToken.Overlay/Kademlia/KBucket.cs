@@ -269,5 +269,4 @@ public enum SeenOutcome
 /// <summary>What a failure changed in a routing table.</summary>
 /// <param name="Evicted">The contact that was evicted, or null if it stays as a suspect.</param>
 /// <param name="Promoted">The contact from the replacement cache that took its place, or null.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct FailedOutcome(Contact? Evicted, Contact? Promoted);
+internal readonly record struct FailedOutcome(Contact? Evicted, Contact? Promoted);

@@ -242,8 +242,7 @@ internal interface IBucketsByDepth
 }
 
 /// <summary>Estimates the number of peers in a network from the density of ids around one peer.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class NetworkSize
+internal static class NetworkSize
 {
     private const double TwoTo64 = 18446744073709551616.0;
 

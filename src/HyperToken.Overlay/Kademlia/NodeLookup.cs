@@ -9,8 +9,7 @@ namespace HyperToken.Overlay.Kademlia;
 /// answered, so an unverified contact cannot stop it early. Only a lookup that reads claims may leave the last silent contacts out.
 /// </summary>
 /// <remarks>Against hostile peers it also follows several paths to their end; see <see cref="LookupPaths"/>.</remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class NodeLookup
+internal sealed class NodeLookup
 {
     private readonly PeerId _self;
     private readonly KademliaSettings _settings;

@@ -11,8 +11,7 @@ namespace HyperToken.Overlay.Peer;
 /// last those that broadcast trees need. A closed link does not count as a failure of the contact, and is reopened when needed. Links
 /// between leaves and supernodes have limits of their own (<see cref="SupernodeSettings"/>): they neither count here nor are closed.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class LinkBudget
+internal static class LinkBudget
 {
     /// <summary>Chooses the links to close after a new one was opened. The new link always stays, because it is about to be used.</summary>
     /// <param name="newest">The peer at the other end of the new link.</param>
@@ -91,8 +90,7 @@ public static class LinkBudget
 /// when needed. Links between leaves and supernodes stay open. So do all links under the naive (full mesh) strategy, which broadcasts only
 /// over open links, and before a strategy is chosen.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class IdleLinks
+internal static class IdleLinks
 {
     /// <summary>Returns the contacts whose links must be closed now.</summary>
     /// <param name="links">The open links with the time of their last use.</param>

@@ -18,8 +18,7 @@ namespace HyperToken.Overlay.Peer;
 /// The centre of a peer, and the entry point for its frames and for the application's requests. It contains broadcasts, repair, routed
 /// (direct) messages and membership. The routing table, the lookups and the supernode role are separate components.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class PeerComponent
+internal sealed class PeerComponent
 {
     private readonly PeerDispatcher _dispatcher;
     private readonly PeerFeatures _features;

@@ -7,8 +7,7 @@ using HyperToken.Overlay.Wire;
 namespace HyperToken.Overlay.Peer;
 
 /// <summary>The peers that a peer can send to: the contacts in its routing table, and those it has links to.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class PeerNeighbours
+internal sealed class PeerNeighbours
 {
     private ILinkedContacts _linked = new ContactSet();
 
@@ -66,8 +65,7 @@ public sealed class PeerNeighbours
 /// Working memory that a peer needs only while it processes an input. Peers that run one after another in the same thread can
 /// share it, as simulations of a million peers do.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class PeerScratch
+internal sealed class PeerScratch
 {
     /// <summary>The contacts that a broadcast is forwarded to.</summary>
     internal List<Contact> Recipients { get; } = [];

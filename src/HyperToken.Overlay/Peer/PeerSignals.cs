@@ -19,40 +19,31 @@ public abstract record PeerSignal
 }
 
 /// <summary>A valid frame arrived from this contact.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ContactSeen(Contact Contact) : PeerSignal;
+internal sealed record ContactSeen(Contact Contact) : PeerSignal;
 
 /// <summary>Valid frames arrived from these contacts within the last <see cref="PeerSettings.SeenFlushInterval"/>.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ContactsSeen(IReadOnlyList<Contact> Contacts) : PeerSignal;
+internal sealed record ContactsSeen(IReadOnlyList<Contact> Contacts) : PeerSignal;
 
 /// <summary>A contact did not answer in time or, if <paramref name="Refused"/> is true, is certainly gone or has become a leaf.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ContactFailed(Contact Contact, bool Refused) : PeerSignal;
+internal sealed record ContactFailed(Contact Contact, bool Refused) : PeerSignal;
 
 /// <summary>A contact did not answer a broadcast frame or a lookup's query, so the routing table should ping it.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ContactSuspected(Contact Contact) : PeerSignal;
+internal sealed record ContactSuspected(Contact Contact) : PeerSignal;
 
 /// <summary>A contact answered again after a long silence. Either side may have missed messages that the other has.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ContactReturned(Contact Contact) : PeerSignal;
+internal sealed record ContactReturned(Contact Contact) : PeerSignal;
 
 /// <summary>A round trip to a contact was measured.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record RoundTripMeasured(PeerId Contact, TimeSpan RoundTrip) : PeerSignal;
+internal sealed record RoundTripMeasured(PeerId Contact, TimeSpan RoundTrip) : PeerSignal;
 
 /// <summary>A supernode took <paramref name="RoundTrip"/> to answer a heartbeat. Its acknowledgements may take as long.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record SupernodeAnswered(Contact Supernode, TimeSpan RoundTrip) : PeerSignal;
+internal sealed record SupernodeAnswered(Contact Supernode, TimeSpan RoundTrip) : PeerSignal;
 
 /// <summary>A contact was added to the routing table.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ContactAdded(Contact Contact) : PeerSignal;
+internal sealed record ContactAdded(Contact Contact) : PeerSignal;
 
 /// <summary>A contact was evicted from the routing table.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ContactEvicted(Contact Contact) : PeerSignal
+internal sealed record ContactEvicted(Contact Contact) : PeerSignal
 {
     /// <summary>Whether the contact has said that it leaves or is a leaf. Any other eviction may be due to this peer's own line.</summary>
     internal bool HasLeft { get; init; }
@@ -65,29 +56,24 @@ internal sealed record ContactOverSubnetLimit(Contact Contact) : PeerSignal;
 internal sealed record ContactDistrusted(Contact Contact) : PeerSignal;
 
 /// <summary>The routing table has changed. This is its current state.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record SnapshotPublished(NeighbourSnapshot Neighbours) : PeerSignal;
+internal sealed record SnapshotPublished(NeighbourSnapshot Neighbours) : PeerSignal;
 
 /// <summary>All pings of a maintenance round were answered or have failed.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ProbesFinished(int Pinged, int Failed) : PeerSignal;
+internal sealed record ProbesFinished(int Pinged, int Failed) : PeerSignal;
 
 /// <summary>
 /// Asks the routing table to process all earlier signals and publish its state. A <see cref="TableSettled"/> signal with the
 /// same purpose follows.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record SettleTable(SettlePurpose Purpose) : PeerSignal;
+internal sealed record SettleTable(SettlePurpose Purpose) : PeerSignal;
 
 /// <summary>
 /// The routing table has processed all signals before the <see cref="SettleTable"/> signal with this purpose, and has published its state.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record TableSettled(SettlePurpose Purpose) : PeerSignal;
+internal sealed record TableSettled(SettlePurpose Purpose) : PeerSignal;
 
 /// <summary>Why a <see cref="SettleTable"/> signal was sent.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum SettlePurpose
+internal enum SettlePurpose
 {
     /// <summary>Joining or maintenance.</summary>
     Maintenance = 0,
@@ -97,8 +83,7 @@ public enum SettlePurpose
 }
 
 /// <summary>The routing table crashed and was restored from its last snapshot. Requests to it may be lost.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record TableRestarted : PeerSignal
+internal sealed record TableRestarted : PeerSignal
 {
     /// <summary>The only instance.</summary>
     public static readonly TableRestarted Instance = new();
@@ -109,8 +94,7 @@ public sealed record TableRestarted : PeerSignal
 }
 
 /// <summary>Asks the routing table to ping all of its contacts.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ProbeAll : PeerSignal
+internal sealed record ProbeAll : PeerSignal
 {
     /// <summary>The only instance.</summary>
     public static readonly ProbeAll Instance = new();
@@ -121,16 +105,13 @@ public sealed record ProbeAll : PeerSignal
 }
 
 /// <summary>A lookup has refreshed a bucket.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record BucketTouched(int Bucket) : PeerSignal;
+internal sealed record BucketTouched(int Bucket) : PeerSignal;
 
 /// <summary>A bucket needs a refresh.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record BucketStale(int Bucket) : PeerSignal;
+internal sealed record BucketStale(int Bucket) : PeerSignal;
 
 /// <summary>Asks for another lookup of the peer's own id, because close neighbours may have joined at the same time as this peer.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record NeighboursWanted : PeerSignal
+internal sealed record NeighboursWanted : PeerSignal
 {
     /// <summary>The only instance.</summary>
     public static readonly NeighboursWanted Instance = new();
@@ -141,19 +122,16 @@ public sealed record NeighboursWanted : PeerSignal
 }
 
 /// <summary>A contact answered a ping.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record PingAnswered(Contact From, ulong Request) : PeerSignal;
+internal sealed record PingAnswered(Contact From, ulong Request) : PeerSignal;
 
 /// <summary>
 /// A contact asks for the contacts closest to an id. The routing table itself answers, so the response takes all earlier
 /// <see cref="ContactSeen"/> signals into account, which a snapshot might not.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record QueryReceived(Contact From, ulong Request, PeerId Target, int Count) : PeerSignal;
+internal sealed record QueryReceived(Contact From, ulong Request, PeerId Target, int Count) : PeerSignal;
 
 /// <summary>A contact answered a lookup's query.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record QueryAnswered(Contact From, ulong Request, IReadOnlyList<Contact> Contacts) : PeerSignal;
+internal sealed record QueryAnswered(Contact From, ulong Request, IReadOnlyList<Contact> Contacts) : PeerSignal;
 
 /// <summary>Starts a lookup.</summary>
 /// <param name="Number">Identifies the lookup among the lookups of this peer.</param>
@@ -163,8 +141,7 @@ public sealed record QueryAnswered(Contact From, ulong Request, IReadOnlyList<Co
 /// <param name="Alpha">The number of queries in flight.</param>
 /// <param name="Wanted">The number of contacts that each query asks for.</param>
 /// <param name="Seeds">The contacts to query first.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record LookupRequested(
+internal sealed record LookupRequested(
     uint Number, LookupPurpose Purpose, PeerId Target, int Width, int Alpha, int Wanted, IReadOnlyList<Contact> Seeds) : PeerSignal
 {
     /// <summary>The range of ids around the target in which every contact must respond, or null.</summary>
@@ -205,14 +182,12 @@ public enum LookupPurpose
 }
 
 /// <summary>The search for a leaf's supernodes has ended. No component needs this signal, but hosts may watch for it.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record LeafLocated(LocateResult Result) : PeerSignal;
+internal sealed record LeafLocated(LocateResult Result) : PeerSignal;
 
 /// <summary>
 /// The application's search for a leaf has ended. The result is empty if the search was refused because too many were running.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record LocateCompleted(uint Number, LocateResult Result) : PeerSignal;
+internal sealed record LocateCompleted(uint Number, LocateResult Result) : PeerSignal;
 
 /// <summary>The application's claim or its search for claims has ended.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
@@ -222,8 +197,7 @@ public sealed record ClaimCompleted(uint Number, ClaimResult Result) : PeerSigna
 /// Two claims contradict each other: they give the same key different values, or have different authors. The same two claims are reported
 /// once.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ClaimConflict(Claim First, Claim Second) : PeerSignal
+internal sealed record ClaimConflict(Claim First, Claim Second) : PeerSignal
 {
     /// <summary>The type of the broadcasts that announce a conflict. Neither applications nor clients of relays receive them.</summary>
     public const string MessageType = InternalMessageTypes.Conflict;
@@ -243,16 +217,13 @@ public sealed record LinkUnwanted(Contact Contact) : PeerSignal;
 /// <param name="IsServer">
 /// Whether the peer is already a server (a peer that is in routing tables) and so starts as a supernode. Otherwise it starts as a leaf.
 /// </param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record RoleStarted(IReadOnlyList<Contact> Seeds, RoutingStrategy Strategy, bool IsServer) : PeerSignal;
+internal sealed record RoleStarted(IReadOnlyList<Contact> Seeds, RoutingStrategy Strategy, bool IsServer) : PeerSignal;
 
 /// <summary>The application asks for another strategy, or for one that follows the size of the network.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record StrategyWanted(RoutingStrategy Strategy) : PeerSignal;
+internal sealed record StrategyWanted(RoutingStrategy Strategy) : PeerSignal;
 
 /// <summary>The automatic choice prefers another strategy for a network of this size.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record StrategyChosen(RoutingStrategy Strategy, int NetworkSize) : PeerSignal;
+internal sealed record StrategyChosen(RoutingStrategy Strategy, int NetworkSize) : PeerSignal;
 
 /// <summary>The peer has changed its strategy.</summary>
 /// <param name="From">The previous strategy, or <see cref="RoutingStrategy.Auto"/> if this is the first choice.</param>
@@ -261,32 +232,25 @@ public sealed record StrategyChosen(RoutingStrategy Strategy, int NetworkSize) :
 /// <param name="LinksStayUntil">
 /// Until this time no link is closed as unneeded, so that missing messages can still be repaired over it.
 /// </param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record StrategyChanged(RoutingStrategy From, RoutingStrategy To, int NetworkSize, Instant LinksStayUntil) : PeerSignal;
+internal sealed record StrategyChanged(RoutingStrategy From, RoutingStrategy To, int NetworkSize, Instant LinksStayUntil) : PeerSignal;
 
 /// <summary>A frame about supernode roles arrived.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record RoleFrameReceived(Contact From, Frame Frame) : PeerSignal;
+internal sealed record RoleFrameReceived(Contact From, Frame Frame) : PeerSignal;
 
 /// <summary>The peer's role, its supernodes or its leaves have changed. This is their current state.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record RolePublished(RoleSnapshot Snapshot) : PeerSignal;
+internal sealed record RolePublished(RoleSnapshot Snapshot) : PeerSignal;
 
 /// <summary>The peer's role has changed.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record RoleChanged(PeerRole Role) : PeerSignal;
+internal sealed record RoleChanged(PeerRole Role) : PeerSignal;
 
 /// <summary>The peer's own contact record has changed.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record SelfChanged(Contact Self) : PeerSignal;
+internal sealed record SelfChanged(Contact Self) : PeerSignal;
 
 /// <summary>Asks the peer to join the mesh of supernodes through these contacts. A <see cref="MeshEntered"/> signal follows.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record MeshWanted(IReadOnlyList<Contact> Seeds) : PeerSignal;
+internal sealed record MeshWanted(IReadOnlyList<Contact> Seeds) : PeerSignal;
 
 /// <summary>The peer has filled its routing table with supernodes and is now one of them.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record MeshEntered : PeerSignal
+internal sealed record MeshEntered : PeerSignal
 {
     /// <summary>The only instance.</summary>
     public static readonly MeshEntered Instance = new();
@@ -297,8 +261,7 @@ public sealed record MeshEntered : PeerSignal
 }
 
 /// <summary>The peer leaves the mesh of supernodes and becomes a leaf.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record MeshUnwanted : PeerSignal
+internal sealed record MeshUnwanted : PeerSignal
 {
     /// <summary>The only instance.</summary>
     public static readonly MeshUnwanted Instance = new();
@@ -348,8 +311,7 @@ public sealed record ReachKnown(Broadcast.MessageId Id, long Reached, bool IsCom
 /// <param name="Id">The message's id.</param>
 /// <param name="Bytes">The number of bytes acknowledged so far.</param>
 /// <param name="Length">The length of the payload.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record BroadcastProgressed(Broadcast.MessageId Id, int Bytes, int Length) : PeerSignal;
+internal sealed record BroadcastProgressed(Broadcast.MessageId Id, int Bytes, int Length) : PeerSignal;
 
 /// <summary>A part of a large broadcast has arrived. The parts come in any order. The message itself follows when it is complete.</summary>
 /// <param name="Id">The message's id.</param>
@@ -358,8 +320,7 @@ public sealed record BroadcastProgressed(Broadcast.MessageId Id, int Bytes, int 
 /// <param name="Length">The length of the whole payload.</param>
 /// <param name="Offset">The position of this part in the payload.</param>
 /// <param name="Bytes">The part.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record PartReceived(Broadcast.MessageId Id, PeerId Origin, string Type, int Length, int Offset, ReadOnlyMemory<byte> Bytes)
+internal sealed record PartReceived(Broadcast.MessageId Id, PeerId Origin, string Type, int Length, int Offset, ReadOnlyMemory<byte> Bytes)
     : PeerSignal
 {
     internal static PartReceived Of(Broadcast.EnvelopeBody chunk) =>
@@ -370,8 +331,7 @@ public sealed record PartReceived(Broadcast.MessageId Id, PeerId Origin, string 
 /// A large broadcast will not be completed, because its missing parts cannot be found, or because there are too many others.
 /// </summary>
 /// <param name="Id">The message's id.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record PartsGivenUp(Broadcast.MessageId Id) : PeerSignal;
+internal sealed record PartsGivenUp(Broadcast.MessageId Id) : PeerSignal;
 
 /// <summary>The outcome of a direct message is known.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]

@@ -6,8 +6,7 @@ namespace HyperToken.Overlay.Peer;
 /// Connects the components of a peer. This is the only place that decides which component receives which signal. Hosts just
 /// look up the addressees here, so a simulated peer and a live one behave the same.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class PeerWiring
+internal static class PeerWiring
 {
     /// <summary>Returns the parts of a peer that receive a signal.</summary>
     /// <exception cref="ArgumentOutOfRangeException">The signal has no addressee, because a new signal was not wired.</exception>
@@ -82,8 +81,7 @@ public static class PeerWiring
 
 /// <summary>The parts of a peer. Each component has one owner: an actor, or a field of a simulated peer.</summary>
 [Flags]
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum PeerPart
+internal enum PeerPart
 {
     /// <summary>No part.</summary>
     None = 0,

@@ -196,8 +196,7 @@ internal sealed class RecordExchange : IPeerFeature
 }
 
 /// <summary>The result of a request to store a record. The values are on the wire and never reused.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum StoreOutcome : byte
+internal enum StoreOutcome : byte
 {
     /// <summary>The record was stored, and replaced an older one if there was one.</summary>
     Stored = 1,

@@ -8,8 +8,7 @@ namespace HyperToken.Overlay.Records;
 /// clock: of two records with the same kind and key, the higher sequence number wins, and the time to live starts whenever a
 /// record is stored.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class SignedRecord
+internal sealed class SignedRecord
 {
     /// <summary>The maximum length of a record in bytes, as counted by <see cref="Length"/>.</summary>
     public const int MaxLength = 4096;
@@ -175,16 +174,14 @@ public sealed class SignedRecord
 }
 
 /// <summary>The kind of a record. The values are on the wire and never reused. 0 is invalid.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum RecordKind : byte
+internal enum RecordKind : byte
 {
     /// <summary>Names the supernodes that a leaf is attached to.</summary>
     Locate = 1,
 }
 
 /// <summary>The result of checking a record by itself.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum RecordVerdict
+internal enum RecordVerdict
 {
     /// <summary>The record is within the limits and signed by the owner of its id.</summary>
     Valid = 0,

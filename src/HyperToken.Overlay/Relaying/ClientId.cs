@@ -10,8 +10,7 @@ namespace HyperToken.Overlay.Relaying;
 /// Ids of relay clients: <c>peer-</c> followed by 25 digits in base 36, which encode 128 bits. The first 64 bits, the <i>home</i>, are the
 /// prefix of the relay's id, and the other 64 cannot be guessed. So the id alone leads to the client's relay.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class ClientId
+internal static class ClientId
 {
     private const string Prefix = "peer-";
     private const int Digits = 25;

@@ -1,7 +1,7 @@
 namespace HyperToken.Overlay.Relaying;
 
 /// <summary>Limits the rate of a client's messages. In any period of one window, at most the given number is admitted.</summary>
-public sealed class MessageRate
+internal sealed class MessageRate
 {
     private readonly Instant[] _admitted;
     private readonly TimeSpan _window;

@@ -9,8 +9,7 @@ namespace HyperToken.Overlay.Relaying;
 /// The requests of a relay to its peer. They are made during calls to the <see cref="RelayComponent"/>. The host, which runs that
 /// component, must carry them out in order.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IRelayOutput
+internal interface IRelayOutput
 {
     /// <summary>Broadcasts a message to all peers of the overlay.</summary>
     /// <param name="type">The message's type.</param>

@@ -8,7 +8,7 @@ namespace HyperToken.Overlay.Relaying;
 /// <param name="Turn">The number of clients that reach others through a TURN server at best.</param>
 /// <param name="Relay">The number of clients that reach others through relays only.</param>
 /// <param name="RoundTrip">The median of their mean round trips, or null if none has been measured.</param>
-public sealed record PathReport(int Direct, int Turn, int Relay, TimeSpan? RoundTrip)
+internal sealed record PathReport(int Direct, int Turn, int Relay, TimeSpan? RoundTrip)
 {
     /// <summary>Aggregates the clients' reports.</summary>
     internal static PathReport Of(IEnumerable<RelayClient> clients)

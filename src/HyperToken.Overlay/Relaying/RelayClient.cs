@@ -6,8 +6,7 @@ namespace HyperToken.Overlay.Relaying;
 /// <summary>
 /// A client of this relay, connected or waiting to resume. It belongs to the <see cref="RelayComponent"/> that created it.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class RelayClient
+internal sealed class RelayClient
 {
     private ServerMessage? _joined;
 
@@ -209,8 +208,7 @@ internal interface IClientTraits
 }
 
 /// <summary>Sends messages to one client of a relay.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IClientPort
+internal interface IClientPort
 {
     /// <summary>The version of <c>hypertoken.js</c> that the client declared when it connected, or 0.</summary>
     int ModuleVersion => 0;

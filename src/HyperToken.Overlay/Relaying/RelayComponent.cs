@@ -14,8 +14,7 @@ namespace HyperToken.Overlay.Relaying;
 /// HyperToken's clients (docs/reference/protocol.md) and belongs to one overlay peer. Relays whose peers share an overlay form one network.
 /// The <i>host</i> is the code that runs the component and does its I/O. Instances are not thread-safe.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class RelayComponent
+internal sealed class RelayComponent
 {
     /// <summary>The type of messages between relays; see <see cref="IsBetweenRelays"/>.</summary>
     public const string MessageType = InternalMessageTypes.Relay;

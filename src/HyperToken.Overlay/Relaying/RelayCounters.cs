@@ -3,7 +3,7 @@ using System.Collections.Immutable;
 namespace HyperToken.Overlay.Relaying;
 
 /// <summary>A relay's counters since its start.</summary>
-public sealed class RelayCounters
+internal sealed class RelayCounters
 {
     /// <summary>Messages from clients that could be decoded.</summary>
     public long Received { get; internal set; }

@@ -6,8 +6,7 @@ namespace HyperToken.Overlay.Status;
 /// Finds the peers that a network has lost: peers that responded to an earlier status request, and neighbours that vanished between
 /// requests. Instances are not thread-safe.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class MissingPeers
+internal sealed class MissingPeers
 {
     private const int MaxRemembered = 1_000;
     private static readonly TimeSpan Retention = TimeSpan.FromMinutes(10);
@@ -195,5 +194,4 @@ public sealed class MissingPeers
 /// <param name="Id">Its id.</param>
 /// <param name="Name">The name of its process, or its address if it has not sent its name lately.</param>
 /// <param name="Silence">The time since its last answer, or since it was lost as a neighbour.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record MissingPeer(PeerId Id, string Name, TimeSpan Silence);
+internal sealed record MissingPeer(PeerId Id, string Name, TimeSpan Silence);

@@ -12,8 +12,7 @@ namespace HyperToken.Overlay.Status;
 /// <param name="Role">
 /// Its role: <c>leaf</c>, <c>candidate</c> or <c>supernode</c>; <c>server</c> or <c>leaf</c> in a network without roles.
 /// </param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record NodeStatus(string Name, string Version, string Role)
+internal sealed record NodeStatus(string Name, string Version, string Role)
 {
     /// <summary>The maximum length of a name in characters. Longer ones are cut.</summary>
     public const int MaxNameLength = 64;

@@ -9,8 +9,7 @@ namespace HyperToken.Overlay.Status;
 /// <summary>Requests the status of all peers, or of a sample in a large network. It is the payload of a broadcast.</summary>
 /// <param name="Number">A random number that correlates the responses.</param>
 /// <param name="Share">The fraction of the peers that should respond, up to 1.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record StatusQuestion(ulong Number, double Share)
+internal sealed record StatusQuestion(ulong Number, double Share)
 {
     /// <summary>The message type of requests and responses. Neither applications nor clients of relays get such messages.</summary>
     public const string MessageType = InternalMessageTypes.Status;

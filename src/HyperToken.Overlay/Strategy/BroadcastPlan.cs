@@ -40,8 +40,7 @@ public enum PlanSet : byte
 }
 
 /// <summary>Connects routing strategies and broadcast plans.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class StrategyPlans
+internal static class StrategyPlans
 {
     /// <summary>Whether the strategy divides peers into supernodes and leaves.</summary>
     public static bool HasRoles(RoutingStrategy strategy) => strategy is RoutingStrategy.Supernode or RoutingStrategy.Hybrid;

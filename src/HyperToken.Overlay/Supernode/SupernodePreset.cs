@@ -1,7 +1,7 @@
 namespace HyperToken.Overlay.Supernode;
 
 /// <summary>A named set of supernode settings.</summary>
-public sealed record SupernodePreset
+internal sealed record SupernodePreset
 {
     private SupernodePreset(string name, SupernodeSettings settings)
     {
@@ -61,8 +61,7 @@ public sealed record SupernodeMinima
 }
 
 /// <summary>The requested preset does not exist. The message lists the valid names.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class UnknownPresetException : Exception
+internal sealed class UnknownPresetException : Exception
 {
     /// <summary>Creates the exception for an unknown name.</summary>
     /// <param name="name">The requested name.</param>

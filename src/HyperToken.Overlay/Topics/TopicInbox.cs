@@ -7,8 +7,7 @@ namespace HyperToken.Overlay.Topics;
 /// Puts the messages of each publisher back into the order in which it published them. A message that had to be repaired arrives after
 /// later ones, so the later messages wait for it, up to a time-out. Instances are not thread-safe.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class TopicInbox
+internal sealed class TopicInbox
 {
     private const int MaxHeldBack = 100_000;
     private const int DefaultMaxHeldBytes = 64 << 20;

@@ -10,8 +10,7 @@ namespace HyperToken.Overlay.Topics;
 /// <param name="Manifest">The serializer's manifest, which identifies the object's type.</param>
 /// <param name="Content">The serialized object.</param>
 /// <param name="Sender">The path of the actor that published the object, or empty.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record TopicMessage(string Topic, int SerializerId, string Manifest, ReadOnlyMemory<byte> Content, string Sender)
+internal sealed record TopicMessage(string Topic, int SerializerId, string Manifest, ReadOnlyMemory<byte> Content, string Sender)
 {
     /// <summary>The type of the broadcasts that carry such messages. Relays do not pass them to their clients.</summary>
     public const string MessageType = InternalMessageTypes.Topic;

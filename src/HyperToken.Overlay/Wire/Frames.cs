@@ -19,8 +19,7 @@ public abstract record Frame
 
 /// <summary>The first frame that each side sends on a new link.</summary>
 /// <param name="Contact">The sender's contact record.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record HelloFrame(Contact Contact) : Frame
+internal sealed record HelloFrame(Contact Contact) : Frame
 {
     /// <inheritdoc />
     public override FrameKind Kind => FrameKind.Hello;
@@ -76,8 +75,7 @@ internal sealed record SessionFrame(Messages.SessionPacket Packet) : Frame
 
 /// <summary>Asks whether the receiver is alive.</summary>
 /// <param name="Request">The request number, which the response repeats.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record PingFrame(ulong Request) : Frame
+internal sealed record PingFrame(ulong Request) : Frame
 {
     /// <inheritdoc />
     public override FrameKind Kind => FrameKind.Ping;
@@ -88,8 +86,7 @@ public sealed record PingFrame(ulong Request) : Frame
 
 /// <summary>Answers a <see cref="PingFrame"/>.</summary>
 /// <param name="Request">The number of the ping.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record PongFrame(ulong Request) : Frame
+internal sealed record PongFrame(ulong Request) : Frame
 {
     /// <inheritdoc />
     public override FrameKind Kind => FrameKind.Pong;
@@ -99,8 +96,7 @@ public sealed record PongFrame(ulong Request) : Frame
 /// <param name="Request">The request number, which the response repeats. It identifies the lookup.</param>
 /// <param name="Target">The id to search for.</param>
 /// <param name="Count">The number of contacts to return, 1 to 255.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record FindNodeFrame(ulong Request, PeerId Target, int Count) : Frame
+internal sealed record FindNodeFrame(ulong Request, PeerId Target, int Count) : Frame
 {
     /// <inheritdoc />
     public override FrameKind Kind => FrameKind.FindNode;
@@ -109,8 +105,7 @@ public sealed record FindNodeFrame(ulong Request, PeerId Target, int Count) : Fr
 /// <summary>Answers a <see cref="FindNodeFrame"/>.</summary>
 /// <param name="Request">The number of the request.</param>
 /// <param name="Contacts">The closest contacts that the sender knows, closest first.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record FindNodeReplyFrame(ulong Request, IReadOnlyList<Contact> Contacts) : Frame
+internal sealed record FindNodeReplyFrame(ulong Request, IReadOnlyList<Contact> Contacts) : Frame
 {
     /// <inheritdoc />
     public override FrameKind Kind => FrameKind.FindNodeReply;
@@ -119,8 +114,7 @@ public sealed record FindNodeReplyFrame(ulong Request, IReadOnlyList<Contact> Co
 /// <summary>A broadcast message on one hop.</summary>
 /// <param name="Header">The part that every forwarder rewrites.</param>
 /// <param name="Envelope">The part that is never changed.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record BroadcastFrame(HopHeader Header, Envelope Envelope) : Frame
+internal sealed record BroadcastFrame(HopHeader Header, Envelope Envelope) : Frame
 {
     /// <inheritdoc />
     public override FrameKind Kind => FrameKind.Broadcast;
@@ -140,8 +134,7 @@ public sealed record BroadcastFrame(HopHeader Header, Envelope Envelope) : Frame
 /// The message's age in whole seconds, 0 to <see cref="MaxAge"/>, as far as the sender knows. The repair plan puts the age into
 /// the time to live instead.
 /// </param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct HopHeader(
+internal readonly record struct HopHeader(
     MessageId Id, BroadcastPlan Plan, byte TimeToLive, byte Hops, ushort Height = 0, bool WantsReach = false, byte Age = 0)
 {
     /// <summary>The highest age that a header can hold, in seconds. Older messages carry this value.</summary>
@@ -163,8 +156,7 @@ public readonly record struct HopHeader(
 /// <param name="Target">The peer that the message is for.</param>
 /// <param name="TimeToLive">The number of hops that may follow this one, 0 to 255.</param>
 /// <param name="Envelope">The message itself.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record RouteFrame(MessageId Id, PeerId Target, byte TimeToLive, Envelope Envelope) : Frame
+internal sealed record RouteFrame(MessageId Id, PeerId Target, byte TimeToLive, Envelope Envelope) : Frame
 {
     /// <inheritdoc />
     public override FrameKind Kind => FrameKind.Route;
@@ -173,16 +165,14 @@ public sealed record RouteFrame(MessageId Id, PeerId Target, byte TimeToLive, En
 /// <summary>Reports the outcome of a routed message. It travels back along the message's path.</summary>
 /// <param name="Id">The message's id.</param>
 /// <param name="Outcome">Whether the message was delivered.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record RouteResultFrame(MessageId Id, RouteOutcome Outcome) : Frame
+internal sealed record RouteResultFrame(MessageId Id, RouteOutcome Outcome) : Frame
 {
     /// <inheritdoc />
     public override FrameKind Kind => FrameKind.RouteResult;
 }
 
 /// <summary>The outcome of a routed message. The values are on the wire.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum RouteOutcome : byte
+internal enum RouteOutcome : byte
 {
     /// <summary>The target has received the message.</summary>
     Delivered = 1,
@@ -204,8 +194,7 @@ public enum RouteOutcome : byte
 }
 
 /// <summary>Announces that the sender leaves the network, so that the receiver can forget it without waiting for time-outs.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record GoodbyeFrame : Frame
+internal sealed record GoodbyeFrame : Frame
 {
     /// <summary>The only instance.</summary>
     public static readonly GoodbyeFrame Instance = new();

@@ -9,8 +9,7 @@ namespace HyperToken.Overlay.Wire;
 /// <summary>Asks the receiver to keep a record.</summary>
 /// <param name="Request">The request number, which the response repeats.</param>
 /// <param name="Record">The record as its owner signed it.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record StoreFrame(ulong Request, SignedRecord Record) : Frame
+internal sealed record StoreFrame(ulong Request, SignedRecord Record) : Frame
 {
     /// <inheritdoc />
     public override FrameKind Kind => FrameKind.Store;
@@ -19,8 +18,7 @@ public sealed record StoreFrame(ulong Request, SignedRecord Record) : Frame
 /// <summary>Answers a <see cref="StoreFrame"/>.</summary>
 /// <param name="Request">The number of the request.</param>
 /// <param name="Outcome">Whether the record was stored, or why not.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record StoreReplyFrame(ulong Request, StoreOutcome Outcome) : Frame
+internal sealed record StoreReplyFrame(ulong Request, StoreOutcome Outcome) : Frame
 {
     /// <inheritdoc />
     public override FrameKind Kind => FrameKind.StoreReply;
@@ -30,8 +28,7 @@ public sealed record StoreReplyFrame(ulong Request, StoreOutcome Outcome) : Fram
 /// <param name="Request">The request number, which the response repeats.</param>
 /// <param name="RecordKind">The kind of record, never 0.</param>
 /// <param name="Key">The id that the record belongs to.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record FindRecordFrame(ulong Request, RecordKind RecordKind, PeerId Key) : Frame
+internal sealed record FindRecordFrame(ulong Request, RecordKind RecordKind, PeerId Key) : Frame
 {
     /// <inheritdoc />
     public override FrameKind Kind => FrameKind.FindRecord;
@@ -41,8 +38,7 @@ public sealed record FindRecordFrame(ulong Request, RecordKind RecordKind, PeerI
 /// <param name="Request">The number of the request.</param>
 /// <param name="Record">The record, or null if the sender does not have it. It is unverified and may even belong to another key.</param>
 /// <param name="Closest">The contacts closest to the key that the sender knows, closest first, at most 255.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record FindRecordReplyFrame(ulong Request, SignedRecord? Record, IReadOnlyList<Contact> Closest) : Frame
+internal sealed record FindRecordReplyFrame(ulong Request, SignedRecord? Record, IReadOnlyList<Contact> Closest) : Frame
 {
     /// <inheritdoc />
     public override FrameKind Kind => FrameKind.FindRecordReply;

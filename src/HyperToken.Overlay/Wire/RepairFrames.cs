@@ -6,8 +6,7 @@ namespace HyperToken.Overlay.Wire;
 /// <summary>A range of sequence numbers in one stream, both ends included.</summary>
 /// <param name="First">The first number, at least 1.</param>
 /// <param name="Last">The last number, at least <paramref name="First"/>.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct SequenceRange(ulong First, ulong Last);
+internal readonly record struct SequenceRange(ulong First, ulong Last);
 
 /// <summary>A set of messages from one stream that the sender has, or requests.</summary>
 /// <param name="Stream">The stream.</param>
@@ -16,8 +15,7 @@ public readonly record struct SequenceRange(ulong First, ulong Last);
 /// of very different ages are listed separately.
 /// </param>
 /// <param name="Ranges">The sequence numbers, in ascending ranges with gaps between them.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct StreamRanges(StreamId Stream, uint AgeMillis, IReadOnlyList<SequenceRange> Ranges)
+internal readonly record struct StreamRanges(StreamId Stream, uint AgeMillis, IReadOnlyList<SequenceRange> Ranges)
 {
     /// <summary>
     /// The age of the newest message in milliseconds, or 0 if the ages differ by a second at most. A peer needs it if it started between
@@ -34,8 +32,7 @@ public readonly record struct StreamRanges(StreamId Stream, uint AgeMillis, IRea
 /// How far back the digest is complete, in milliseconds. It lists every message that the sender received in that period, except the very
 /// latest, so the receiver can tell which ones the sender lacks. 0 if the digest makes no such promise.
 /// </param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record DigestFrame(IReadOnlyList<StreamRanges> Streams, bool WantsReply, bool HasMore = false, uint SpanMillis = 0) : Frame
+internal sealed record DigestFrame(IReadOnlyList<StreamRanges> Streams, bool WantsReply, bool HasMore = false, uint SpanMillis = 0) : Frame
 {
     /// <inheritdoc />
     public override FrameKind Kind => FrameKind.Digest;
@@ -87,8 +84,7 @@ internal readonly record struct QueueReport(TimeSpan Delay, TimeSpan Peak);
 /// <see cref="Strategy.BroadcastPlan.Repair"/>.
 /// </summary>
 /// <param name="Streams">The requested messages, by stream.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record FetchFrame(IReadOnlyList<StreamRanges> Streams) : Frame
+internal sealed record FetchFrame(IReadOnlyList<StreamRanges> Streams) : Frame
 {
     /// <inheritdoc />
     public override FrameKind Kind => FrameKind.Fetch;

@@ -11,8 +11,7 @@ namespace HyperToken.Overlay.Wire;
 /// <param name="IsPrimary">Whether the leaf wants full payloads, or only the ids of messages.</param>
 /// <param name="Score">The leaf's score, its fitness to be a supernode: 0 to 1.</param>
 /// <param name="IsEligible">Whether the leaf could become a supernode, because it meets the minimum score and resources.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record RegisterFrame(bool IsPrimary, float Score, bool IsEligible) : Frame
+internal sealed record RegisterFrame(bool IsPrimary, float Score, bool IsEligible) : Frame
 {
     /// <inheritdoc />
     public override FrameKind Kind => FrameKind.Register;
@@ -25,8 +24,7 @@ public sealed record RegisterFrame(bool IsPrimary, float Score, bool IsEligible)
 /// <param name="NetworkSize">The sender's estimate of the number of peers in the network, or 0 if it has none.</param>
 /// <param name="Others">Other supernodes that the sender knows, the least loaded first.</param>
 /// <param name="Rival">If the sender knows no supernode: the best-scoring peer it knows that also has none.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record RegisteredFrame(
+internal sealed record RegisteredFrame(
     RegisterOutcome Outcome, int PrimaryLeaves, int StandbyLeaves, int NetworkSize, IReadOnlyList<SupernodeLoad> Others, Rival? Rival)
         : Frame
 {
@@ -35,8 +33,7 @@ public sealed record RegisteredFrame(
 }
 
 /// <summary>The result of a <see cref="RegisterFrame"/>. The values are on the wire.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum RegisterOutcome : byte
+internal enum RegisterOutcome : byte
 {
     /// <summary>The leaf gets payloads.</summary>
     Primary = 1,
@@ -55,18 +52,15 @@ public enum RegisterOutcome : byte
 /// <param name="Contact">The supernode.</param>
 /// <param name="PrimaryLeaves">The number of leaves that get payloads from it.</param>
 /// <param name="StandbyLeaves">The number of leaves that get only message ids from it.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record SupernodeLoad(Contact Contact, int PrimaryLeaves, int StandbyLeaves);
+internal sealed record SupernodeLoad(Contact Contact, int PrimaryLeaves, int StandbyLeaves);
 
 /// <summary>A peer that knows no supernode either, and so competes to become one.</summary>
 /// <param name="Contact">The peer.</param>
 /// <param name="Score">Its score, 0 to 1.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record Rival(Contact Contact, float Score);
+internal sealed record Rival(Contact Contact, float Score);
 
 /// <summary>Ends the attachment between a leaf and a supernode.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record DetachFrame : Frame
+internal sealed record DetachFrame : Frame
 {
     /// <summary>The only instance.</summary>
     public static readonly DetachFrame Instance = new();
@@ -86,8 +80,7 @@ public sealed record DetachFrame : Frame
 /// <param name="PrimaryLeaves">The number of leaves that get payloads from the sender.</param>
 /// <param name="StandbyLeaves">The number of leaves that get only message ids from the sender.</param>
 /// <param name="Supernodes">The sender's estimate of the number of supernodes, or 0 if it has none.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record AnnounceFrame(Contact Contact, PeerRole Role, float Score, int PrimaryLeaves, int StandbyLeaves, int Supernodes)
+internal sealed record AnnounceFrame(Contact Contact, PeerRole Role, float Score, int PrimaryLeaves, int StandbyLeaves, int Supernodes)
     : Frame
 {
     /// <inheritdoc />
@@ -96,8 +89,7 @@ public sealed record AnnounceFrame(Contact Contact, PeerRole Role, float Score, 
 
 /// <summary>A supernode asks a leaf to become a supernode, because there are too few.</summary>
 /// <param name="IsUrgent">Whether the leaf should accept even if it does not meet the minimum requirements.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record InviteFrame(bool IsUrgent) : Frame
+internal sealed record InviteFrame(bool IsUrgent) : Frame
 {
     /// <inheritdoc />
     public override FrameKind Kind => FrameKind.Invite;
@@ -107,8 +99,7 @@ public sealed record InviteFrame(bool IsUrgent) : Frame
 /// A leaf that wants to become a supernode asks a supernode for confirmation. The response is a <see cref="ConfirmFrame"/>.
 /// </summary>
 /// <param name="Score">The candidate's score, 0 to 1.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record CandidateFrame(float Score) : Frame
+internal sealed record CandidateFrame(float Score) : Frame
 {
     /// <inheritdoc />
     public override FrameKind Kind => FrameKind.Candidate;
@@ -116,8 +107,7 @@ public sealed record CandidateFrame(float Score) : Frame
 
 /// <summary>Answers a <see cref="CandidateFrame"/>.</summary>
 /// <param name="IsConfirmed">Whether the sender agrees that another supernode is needed.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ConfirmFrame(bool IsConfirmed) : Frame
+internal sealed record ConfirmFrame(bool IsConfirmed) : Frame
 {
     /// <inheritdoc />
     public override FrameKind Kind => FrameKind.Confirm;

@@ -16,8 +16,7 @@ namespace HyperToken.Overlay.Wire;
 /// <param name="Reached">
 /// Acknowledged broadcast: the number of peers reached in the sender's subtree, itself included. Null while it is unknown.
 /// </param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record AckFrame(MessageId Id, ushort Height, ushort Load, uint? Reached) : Frame
+internal sealed record AckFrame(MessageId Id, ushort Height, ushort Load, uint? Reached) : Frame
 {
     /// <inheritdoc />
     public override FrameKind Kind => FrameKind.Ack;
@@ -29,8 +28,7 @@ public sealed record AckFrame(MessageId Id, ushort Height, ushort Load, uint? Re
 /// <summary>Tree plan: asks whether the receiver has a message and, if not, whether it would forward it.</summary>
 /// <param name="Id">The message's id.</param>
 /// <param name="Height">The receiver would serve (forward the message to) its buckets below this height, 0 to 256.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record OfferFrame(MessageId Id, ushort Height) : Frame
+internal sealed record OfferFrame(MessageId Id, ushort Height) : Frame
 {
     /// <inheritdoc />
     public override FrameKind Kind => FrameKind.Offer;
@@ -39,8 +37,7 @@ public sealed record OfferFrame(MessageId Id, ushort Height) : Frame
 /// <summary>Tree plan: answers an <see cref="OfferFrame"/>. The sender already has the message.</summary>
 /// <param name="Id">The message's id.</param>
 /// <param name="Served">The sender has served or is serving its buckets below this height, 0 to 256.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record HaveFrame(MessageId Id, ushort Served) : Frame
+internal sealed record HaveFrame(MessageId Id, ushort Served) : Frame
 {
     /// <inheritdoc />
     public override FrameKind Kind => FrameKind.Have;
@@ -48,8 +45,7 @@ public sealed record HaveFrame(MessageId Id, ushort Served) : Frame
 
 /// <summary>Tree plan: answers an <see cref="OfferFrame"/>. The sender needs the message.</summary>
 /// <param name="Id">The message's id.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record WantFrame(MessageId Id) : Frame
+internal sealed record WantFrame(MessageId Id) : Frame
 {
     /// <inheritdoc />
     public override FrameKind Kind => FrameKind.Want;
@@ -72,8 +68,7 @@ internal sealed record DeclineFrame(MessageId Id, bool IsJunk) : Frame
 /// <param name="Id">The message's id.</param>
 /// <param name="Point">Any id within the subtree.</param>
 /// <param name="Length">The number of leading bits that all ids of the subtree share with <paramref name="Point"/>, 0 to 256.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ServeFrame(MessageId Id, PeerId Point, ushort Length) : Frame
+internal sealed record ServeFrame(MessageId Id, PeerId Point, ushort Length) : Frame
 {
     /// <inheritdoc />
     public override FrameKind Kind => FrameKind.Serve;
@@ -83,8 +78,7 @@ public sealed record ServeFrame(MessageId Id, PeerId Point, ushort Length) : Fra
 /// <param name="Id">The message's id.</param>
 /// <param name="Height">The height that the sender was given, 0 to 256.</param>
 /// <param name="Reached">The number of peers that have the message, the sender included. The highest bit marks it as too low.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record DoneFrame(MessageId Id, ushort Height, uint Reached) : Frame
+internal sealed record DoneFrame(MessageId Id, ushort Height, uint Reached) : Frame
 {
     /// <summary>The highest bit of <see cref="Reached"/>, which no count needs.</summary>
     internal const uint PartialFlag = 1u << 31;

@@ -3,7 +3,7 @@ using HyperToken.Inspection;
 namespace HyperToken.Relay.Clients;
 
 /// <summary>Serves the admin endpoint's queries about a relay.</summary>
-public sealed class RelayQuery : IInspectionQuery
+internal sealed class RelayQuery : IInspectionQuery
 {
     private readonly ClientRelay _relay;
 

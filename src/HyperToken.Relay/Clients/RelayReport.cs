@@ -7,7 +7,7 @@ namespace HyperToken.Relay.Clients;
 /// <param name="Relays">How many other relays its network has.</param>
 /// <param name="RemoteClients">How many clients the other relays have.</param>
 /// <param name="Counters">The relay's counters since it started or last crashed.</param>
-public sealed record RelayReport(int Clients, int Relays, int RemoteClients, RelayCounters Counters)
+internal sealed record RelayReport(int Clients, int Relays, int RemoteClients, RelayCounters Counters)
 {
     /// <summary>How the clients that use <c>hypertoken.js</c> reach each other.</summary>
     public PathReport Paths { get; init; } = new(0, 0, 0, RoundTrip: null);

@@ -13,7 +13,7 @@ namespace HyperToken.Relay.Clients;
 /// The relay's counters since its start. A key is the instrument's name without <c>hypertoken.relay.</c>, followed by its reason if it has
 /// one, in camel case: <c>clientClosedTooSlow</c>.
 /// </param>
-public sealed record RelayView(string Id, int Clients, int Relays, int RemoteClients, IReadOnlyDictionary<string, long> Counters)
+internal sealed record RelayView(string Id, int Clients, int Relays, int RemoteClients, IReadOnlyDictionary<string, long> Counters)
 {
     private const string Prefix = "hypertoken.relay.";
 
@@ -49,7 +49,7 @@ public sealed record RelayView(string Id, int Clients, int Relays, int RemoteCli
 /// <param name="RoundTripMs">
 /// The median of the clients' mean round trips to the others, in milliseconds; null if none has been measured.
 /// </param>
-public sealed record PathsView(int Direct, int Turn, int Relay, double? RoundTripMs)
+internal sealed record PathsView(int Direct, int Turn, int Relay, double? RoundTripMs)
 {
     internal static PathsView Of(PathReport paths) =>
         new(paths.Direct, paths.Turn, paths.Relay, paths.RoundTrip is { } roundTrip ? ViewFormat.Milliseconds(roundTrip) : null);

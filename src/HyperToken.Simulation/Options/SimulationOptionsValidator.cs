@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using HyperToken.Overlay.Strategy;
 using HyperToken.Simulation.Options.Files;
 using HyperToken.Simulation.Options.Settings;
@@ -7,8 +6,7 @@ using HyperToken.Simulation.Options.Settings.Forms;
 namespace HyperToken.Simulation.Options;
 
 /// <summary>Rejects options that cannot be simulated, before anything is built.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class SimulationOptionsValidator
+internal static class SimulationOptionsValidator
 {
     /// <summary>The maximum number of peers in a full mesh. Its links and frames grow with the square of the peers.</summary>
     public const int MaxPeersInFullMesh = 5_000;

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Text;
 using HyperToken.Simulation.Options;
 using HyperToken.Simulation.Options.Settings;
@@ -14,8 +13,7 @@ namespace HyperToken.Simulation.Reports;
 /// <param name="Title">The description of the scenario, or null without a scenario.</param>
 /// <param name="Command">The command that reproduces the runs.</param>
 /// <param name="Version">The version of the program.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record HtmlReport(string? Title, string Command, string Version)
+internal sealed record HtmlReport(string? Title, string Command, string Version)
 {
     private const int MaxValues = 8;
 

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using HyperToken.Simulation.Options;
 using HyperToken.Simulation.Results;
 using HyperToken.Simulation.Scenarios;
@@ -9,8 +8,7 @@ namespace HyperToken.Simulation.Reports;
 /// Puts the original design's estimates beside the results with the defaults, which save bandwidth, and with the low-latency preset, which
 /// spends it on extra copies.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class PresetComparison
+internal sealed class PresetComparison
 {
     private const string Benchmark = "seed-batch";
     private const string Preset = "low-latency";

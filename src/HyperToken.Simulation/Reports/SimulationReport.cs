@@ -1,12 +1,10 @@
-using System.ComponentModel;
 using HyperToken.Simulation.Options;
 using HyperToken.Simulation.Results;
 
 namespace HyperToken.Simulation.Reports;
 
 /// <summary>Formats all tables about a batch of simulations as text.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class SimulationReport
+internal static class SimulationReport
 {
     private static readonly string FreeLinksNotice =
         $"Links were free or unlimited here. For the limits of live peers, add --max-links {SimulationOptions.LiveMaxLinks} --dial-cost.\n";

@@ -1,12 +1,10 @@
-using System.ComponentModel;
 using HyperToken.Simulation.Measures;
 using HyperToken.Simulation.Options.Settings.Forms;
 
 namespace HyperToken.Simulation.Results;
 
 /// <summary>The figures of a result, in the order of the JSON output.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class ResultFigures
+internal static class ResultFigures
 {
     private static readonly string[] TimeLimitNames = [.. DeliveryStatistics.TimeLimitNames];
 
@@ -124,8 +122,7 @@ public static class ResultFigures
 /// <summary>A named figure of a result, for tables and limits.</summary>
 /// <param name="Name">The name in the JSON output. For nested fields, both names are joined, as in <c>latencyMsP99</c>.</param>
 /// <param name="Of">Returns the figure's value, or null if the result does not have it.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ResultFigure(string Name, Func<SimulationResult, double?> Of)
+internal sealed record ResultFigure(string Name, Func<SimulationResult, double?> Of)
 {
     /// <summary>
     /// Whether the CSV output has the column only if a run has the figure.

@@ -1,12 +1,10 @@
-using System.ComponentModel;
 using HyperToken.Simulation.Options.Settings.Forms;
 using HyperToken.Simulation.Results;
 
 namespace HyperToken.Simulation.Scenarios;
 
 /// <summary>Compares results with the expectations of a scenario. Partial results are ignored.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class ExpectationCheck
+internal sealed class ExpectationCheck
 {
     private static readonly string[] Compared = ["copiesPerPeer", "payloadsSentPerPeer", "controlFramesPerPeer"];
     private readonly List<string> _broken = [];

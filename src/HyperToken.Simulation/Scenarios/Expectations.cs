@@ -1,12 +1,10 @@
-using System.ComponentModel;
 using HyperToken.Simulation.Options.Settings.Forms;
 using HyperToken.Simulation.Results;
 
 namespace HyperToken.Simulation.Scenarios;
 
 /// <summary>The expectations for a run of a scenario.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class Expectations
+internal sealed class Expectations
 {
     /// <summary>No expectations.</summary>
     public static readonly Expectations None = new([], null);
@@ -39,8 +37,7 @@ public sealed class Expectations
 /// <param name="Figure">The figure.</param>
 /// <param name="Kind">Whether it is an upper or a lower limit.</param>
 /// <param name="Bound">The value of the limit, inclusive.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record Limit(ResultFigure Figure, LimitKind Kind, double Bound)
+internal sealed record Limit(ResultFigure Figure, LimitKind Kind, double Bound)
 {
     // Compensates for rounding errors: a share of exactly 1 may be computed as slightly less.
     private const double Noise = 1e-12;
@@ -61,8 +58,7 @@ public sealed record Limit(ResultFigure Figure, LimitKind Kind, double Bound)
 }
 
 /// <summary>The kind of a limit.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum LimitKind
+internal enum LimitKind
 {
     /// <summary>An upper limit.</summary>
     AtMost = 0,
@@ -78,5 +74,4 @@ public enum LimitKind
 /// </summary>
 /// <param name="Case">The name of the other case.</param>
 /// <param name="Share">The relative amount by which a figure may exceed the other one, at least 0.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record Comparison(string Case, double Share);
+internal sealed record Comparison(string Case, double Share);

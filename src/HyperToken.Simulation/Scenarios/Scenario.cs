@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using HyperToken.Common.UserInput;
 using HyperToken.Simulation.Options;
 
@@ -100,12 +99,10 @@ public sealed class Scenario
 /// <param name="Options">The options of the simulation.</param>
 /// <param name="Case">The name that the scenario gives to the run, or null.</param>
 /// <param name="Expected">The expectations for its result.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record PlannedRun(SimulationOptions Options, string? Case, Expectations Expected);
+internal sealed record PlannedRun(SimulationOptions Options, string? Case, Expectations Expected);
 
 /// <summary>The scenarios that are embedded in this assembly, from the JSON files in the folder Scenarios.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class BuiltInScenarios
+internal static class BuiltInScenarios
 {
     private const string Prefix = "scenario:";
 

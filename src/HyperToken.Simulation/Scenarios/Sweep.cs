@@ -1,11 +1,9 @@
-using System.ComponentModel;
 using HyperToken.Simulation.Options.Settings;
 
 namespace HyperToken.Simulation.Scenarios;
 
 /// <summary>Finds the settings that are tried with several values, so that reports can tell the runs apart.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class Sweep
+internal static class Sweep
 {
     /// <summary>Settings that every result reports, whether or not they differ between runs.</summary>
     private static readonly HashSet<string> AlwaysNamed = ["topology", "plan", "build", "peers", "seed"];

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using HyperToken.Simulation.Options;
 
 namespace HyperToken.Simulation.Search;
@@ -7,8 +6,7 @@ namespace HyperToken.Simulation.Search;
 /// Runs random scenarios with many faults, and checks the invariants of the protocol inside each run. One random seed
 /// determines the scenario and the run, so every finding can be replayed.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class FaultSearch
+internal sealed class FaultSearch
 {
     private readonly FaultSearchOptions _options;
 
@@ -124,8 +122,7 @@ public sealed class FaultSearch
 }
 
 /// <summary>The options of a fault search. They do not change the scenario or the events of a seed's run.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record FaultSearchOptions
+internal sealed record FaultSearchOptions
 {
     /// <summary>The number of scenarios to run in parallel, 1 to 64.</summary>
     public int Parallelism { get; init; } = 1;
@@ -141,16 +138,14 @@ public sealed record FaultSearchOptions
 /// <param name="Done">The number of finished seeds.</param>
 /// <param name="Count">The total number of seeds.</param>
 /// <param name="Latest">The violated invariants of the last run, or none.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record FaultSearchProgress(int Done, int Count, IReadOnlyList<FaultFinding> Latest);
+internal sealed record FaultSearchProgress(int Done, int Count, IReadOnlyList<FaultFinding> Latest);
 
 /// <summary>A violated invariant.</summary>
 /// <param name="Seed">The random seed that determines the scenario and the run.</param>
 /// <param name="Invariant">The invariant in a few words.</param>
 /// <param name="Figures">The figures that violate it.</param>
 /// <param name="Scenario">The scenario.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record FaultFinding(ulong Seed, string Invariant, string Figures, SimulationOptions Scenario)
+internal sealed record FaultFinding(ulong Seed, string Invariant, string Figures, SimulationOptions Scenario)
 {
     /// <summary>The command that replays only this run.</summary>
     public string Command => FormattableString.Invariant($"hypertoken simulate --search 1 --seed {Seed}");

@@ -1,7 +1,7 @@
 using System.Net;
 using HyperToken.Benchmarks.CutOff;
-using HyperToken.Inspection;
 using HyperToken.MultiNode.Kit;
+using HyperToken.Operations;
 using HyperToken.Tests.Shared;
 
 namespace HyperToken.MultiNode.Specs;

@@ -7,6 +7,7 @@ using HyperToken.Overlay.Peer;
 using HyperToken.Overlay.Strategy;
 using HyperToken.Overlay.Wire;
 using HyperToken.Peers;
+using HyperToken.Runtime;
 using HyperToken.Tests.Shared;
 using Envelope = HyperToken.Overlay.Broadcast.Envelope;
 

@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using System.Runtime.CompilerServices;
 using HyperToken.Overlay.Broadcast;
-using HyperToken.Peers;
+using HyperToken.Runtime;
 
 namespace HyperToken.Tests.Faults;
 

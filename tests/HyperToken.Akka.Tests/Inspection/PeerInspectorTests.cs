@@ -1,5 +1,5 @@
 using System.Text.Json;
-using HyperToken.Inspection;
+using HyperToken.Operations;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Peer;
 

@@ -1,4 +1,4 @@
-using HyperToken.Inspection;
+using HyperToken.Operations;
 using HyperToken.Tests.Roles;
 
 namespace HyperToken.Tests.Inspection;

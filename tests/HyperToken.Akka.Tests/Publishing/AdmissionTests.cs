@@ -1,5 +1,6 @@
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Peers;
+using HyperToken.Runtime;
 using HyperToken.Topics;
 
 namespace HyperToken.Tests.Publishing;

@@ -1,6 +1,6 @@
 using System.Buffers.Binary;
 using HyperToken.Overlay.Broadcast;
-using HyperToken.Peers;
+using HyperToken.Runtime;
 
 namespace HyperToken.Benchmarks.Live;
 

@@ -2,7 +2,7 @@ using Akka.Actor;
 using Akka.Configuration;
 using HyperToken.Overlay;
 using HyperToken.Overlay.Identity;
-using HyperToken.Peers;
+using HyperToken.Runtime;
 
 namespace HyperToken.Benchmarks.Live;
 

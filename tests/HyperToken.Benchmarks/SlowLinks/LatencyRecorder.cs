@@ -1,7 +1,7 @@
 using System.Buffers.Binary;
 using System.Diagnostics;
 using HyperToken.Overlay.Broadcast;
-using HyperToken.Peers;
+using HyperToken.Runtime;
 
 namespace HyperToken.Benchmarks.SlowLinks;
 

@@ -3,7 +3,7 @@ using System.Net;
 using System.Security.Authentication;
 using System.Text;
 using Akka.Actor;
-using HyperToken.Inspection;
+using HyperToken.Operations;
 using HyperToken.Overlay.Identity;
 using HyperToken.Peers;
 using HyperToken.Relay.Overlay;

@@ -2,7 +2,6 @@ using HyperToken.Overlay;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Peer;
 using HyperToken.Overlay.Wire;
-using HyperToken.Peers;
 using HyperToken.Transport;
 
 namespace HyperToken.Actors;

@@ -1,15 +1,12 @@
-using System.ComponentModel;
-using HyperToken.Operations;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Kademlia;
 
-namespace HyperToken.Inspection;
+namespace HyperToken.Operations;
 
 /// <summary>Shows one bucket of a routing table.</summary>
 /// <param name="Bucket">The number of the bucket, 0 to 255: the highest bit in which its contacts differ from the peer.</param>
 /// <param name="Contacts">The ids of its contacts, least recently seen first.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record BucketView(int Bucket, IReadOnlyList<string> Contacts)
+internal sealed record BucketView(int Bucket, IReadOnlyList<string> Contacts)
 {
     /// <summary>Lists the buckets of a table that hold contacts, farthest first.</summary>
     public static IReadOnlyList<BucketView> Of(NeighbourSnapshot table)

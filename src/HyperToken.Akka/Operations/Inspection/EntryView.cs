@@ -1,19 +1,16 @@
-using System.ComponentModel;
 using System.Text.Json.Serialization;
-using HyperToken.Operations;
 using HyperToken.Overlay;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Kademlia;
 
-namespace HyperToken.Inspection;
+namespace HyperToken.Operations;
 
 /// <summary>Shows what a routing table knows about one contact.</summary>
 /// <param name="Id">The id of the contact.</param>
 /// <param name="Bucket">The bucket it is in, 0 to 255.</param>
 /// <param name="Failures">How often in a row it has not answered, 0 to 255. The peer avoids a contact that has failed.</param>
 /// <param name="SeenMs">How long ago the peer last received a frame from it, to a tenth of a second.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record EntryView(string Id, int Bucket, int Failures, double SeenMs)
+internal sealed record EntryView(string Id, int Bucket, int Failures, double SeenMs)
 {
     /// <summary>The address at which it accepts links; null for a peer of the same process.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]

@@ -1,8 +1,7 @@
-using System.ComponentModel;
 using HyperToken.Links;
 using HyperToken.Peers;
 
-namespace HyperToken.Inspection;
+namespace HyperToken.Operations;
 
 /// <summary>The total traffic and queue lengths of the links of one or more peers. The traffic includes closed links.</summary>
 /// <param name="FramesIn">Frames received.</param>
@@ -12,8 +11,7 @@ namespace HyperToken.Inspection;
 /// <param name="Dropped">Broadcast messages dropped because a link was too slow or closed.</param>
 /// <param name="Queued">Frames that wait for a link.</param>
 /// <param name="WaitingBroadcasts">Messages of the peers' own that wait to be published.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record LinkSums(long FramesIn, long FramesOut, long BytesIn, long BytesOut, long Dropped, long Queued, int WaitingBroadcasts)
+internal sealed record LinkSums(long FramesIn, long FramesOut, long BytesIn, long BytesOut, long Dropped, long Queued, int WaitingBroadcasts)
 {
     /// <summary>Adds up the reports of several peers.</summary>
     public static LinkSums Of(IReadOnlyCollection<PeerReport> reports)

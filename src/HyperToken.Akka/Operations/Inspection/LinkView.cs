@@ -1,9 +1,7 @@
-using System.ComponentModel;
 using System.Text.Json.Serialization;
 using HyperToken.Links;
-using HyperToken.Operations;
 
-namespace HyperToken.Inspection;
+namespace HyperToken.Operations;
 
 /// <summary>Shows one open link.</summary>
 /// <param name="Id">The id of the peer at the other end.</param>
@@ -14,8 +12,7 @@ namespace HyperToken.Inspection;
 /// <param name="Queued">Frames that wait.</param>
 /// <param name="QueuedBytes">Bytes that wait.</param>
 /// <param name="Dropped">Broadcast messages dropped.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record LinkView(
+internal sealed record LinkView(
     string Id, long FramesIn, long FramesOut, long BytesIn, long BytesOut, int Queued, long QueuedBytes, long Dropped)
 {
     /// <summary>The address at which the other peer accepts links; null for a peer of the same process.</summary>

@@ -1,7 +1,6 @@
-using System.ComponentModel;
 using System.Text.Json.Serialization;
 
-namespace HyperToken.Inspection;
+namespace HyperToken.Operations;
 
 /// <summary>Shows what the search for a peer has found. This is the answer to <c>lookup ID</c>.</summary>
 /// <param name="Target">The id that was searched for.</param>
@@ -13,8 +12,7 @@ namespace HyperToken.Inspection;
 /// <param name="Exhausted">Whether the search used up its queries before it was finished.</param>
 /// <param name="Ms">How long the search took, in milliseconds.</param>
 /// <param name="Closest">The closest contacts that answered, closest first.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record LookupView(
+internal sealed record LookupView(
     string Target, string From, bool Found, int Queries, int Rounds, int Failures, bool Exhausted, double Ms, IReadOnlyList<string> Closest)
 {
     /// <summary>The address at which the peer accepts links; null if it was not found or is in the same process.</summary>

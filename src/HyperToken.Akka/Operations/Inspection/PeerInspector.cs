@@ -1,17 +1,14 @@
-using System.ComponentModel;
 using System.Diagnostics;
-using HyperToken.Operations;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Records;
 
-namespace HyperToken.Inspection;
+namespace HyperToken.Operations;
 
 /// <summary>
 /// Answers queries about one running peer. Each call asks the peer anew, and fails with a <see cref="PeerUnavailableException"/> or an
 /// <see cref="Akka.Actor.AskTimeoutException"/> if the peer does not respond. Any thread may use it.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class PeerInspector
+internal sealed class PeerInspector
 {
     private readonly HyperTokenPeer _peer;
 

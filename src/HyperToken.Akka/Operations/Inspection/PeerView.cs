@@ -1,9 +1,7 @@
-using System.ComponentModel;
 using System.Text.Json.Serialization;
-using HyperToken.Operations;
 using HyperToken.Peers;
 
-namespace HyperToken.Inspection;
+namespace HyperToken.Operations;
 
 /// <summary>Shows who a peer is, and its place in the network. This is the answer to <c>peer</c>.</summary>
 /// <param name="Id">The id of the peer, 64 hexadecimal digits.</param>
@@ -16,8 +14,7 @@ namespace HyperToken.Inspection;
 /// <param name="RunningLookups">Lookups that have not ended.</param>
 /// <param name="WaitingBroadcasts">Messages of the peer's own that wait to be published.</param>
 /// <param name="UptimeMs">How long ago the peer was started, in milliseconds. Crashes do not reset it.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record PeerView(
+internal sealed record PeerView(
     string Id,
     string Address,
     string Mode,

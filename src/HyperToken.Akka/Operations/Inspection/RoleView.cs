@@ -1,8 +1,6 @@
-using System.ComponentModel;
-using HyperToken.Operations;
 using HyperToken.Peers;
 
-namespace HyperToken.Inspection;
+namespace HyperToken.Operations;
 
 /// <summary>Shows a peer's role, and its supernodes or leaves. This is the answer to <c>roles</c>.</summary>
 /// <param name="Id">The id of the peer.</param>
@@ -12,8 +10,7 @@ namespace HyperToken.Inspection;
 /// <param name="Supernodes">The supernodes of a leaf, its primary first.</param>
 /// <param name="PrimaryLeaves">Leaves to which it sends whole messages.</param>
 /// <param name="StandbyLeaves">Leaves to which it only announces messages.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record RoleView(
+internal sealed record RoleView(
     string Id,
     string? Role,
     double Score,

@@ -1,9 +1,7 @@
-using System.ComponentModel;
-using HyperToken.Operations;
 using HyperToken.Overlay.Wire;
 using HyperToken.Peers;
 
-namespace HyperToken.Inspection;
+namespace HyperToken.Operations;
 
 /// <summary>Shows a peer's counters and the resource use of its process. This is the answer to <c>stats</c>.</summary>
 /// <param name="Id">The id of the peer.</param>
@@ -16,8 +14,7 @@ namespace HyperToken.Inspection;
 /// <param name="UptimeMs">How long ago the peer was started, in milliseconds.</param>
 /// <param name="MemoryMiB">The working set of the process.</param>
 /// <param name="GcPauseMs">How long garbage collections have paused the process, in milliseconds.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record StatsView(
+internal sealed record StatsView(
     string Id,
     int Connections,
     int Contacts,

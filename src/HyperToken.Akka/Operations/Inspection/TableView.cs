@@ -1,9 +1,7 @@
-using System.ComponentModel;
 using System.Text.Json.Serialization;
-using HyperToken.Operations;
 using HyperToken.Peers;
 
-namespace HyperToken.Inspection;
+namespace HyperToken.Operations;
 
 /// <summary>Shows a peer's routing table. This is the answer to <c>table</c>.</summary>
 /// <param name="Id">The id of the peer.</param>
@@ -12,8 +10,7 @@ namespace HyperToken.Inspection;
 /// <param name="EstimatedPeers">Its estimate of the network's size, itself included; 0 while it has none.</param>
 /// <param name="Buckets">The buckets that hold contacts, farthest first.</param>
 /// <param name="Entries">What the peer knows about each contact, in the same order.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record TableView(
+internal sealed record TableView(
     string Id, int Contacts, int Connections, int EstimatedPeers, IReadOnlyList<BucketView> Buckets, IReadOnlyList<EntryView> Entries)
 {
     /// <summary>The supernodes of a leaf, its primary first. A leaf has these instead of a table.</summary>

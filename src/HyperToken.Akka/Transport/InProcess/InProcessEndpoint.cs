@@ -1,6 +1,6 @@
 using Akka.Actor;
 using HyperToken.Overlay.Identity;
-using HyperToken.Peers;
+using HyperToken.Runtime;
 
 namespace HyperToken.Transport;
 

@@ -4,7 +4,6 @@ using HyperToken.Links;
 using HyperToken.Overlay;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Wire;
-using HyperToken.Peers;
 
 namespace HyperToken.Transport;
 

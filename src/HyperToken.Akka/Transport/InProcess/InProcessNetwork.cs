@@ -5,7 +5,7 @@ using HyperToken.Configuration;
 using HyperToken.Overlay;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Wire;
-using HyperToken.Peers;
+using HyperToken.Runtime;
 using HyperToken.Transport.Channels;
 
 namespace HyperToken.Transport;

@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
 using HyperToken.Overlay.Broadcast;
-using HyperToken.Peers;
+using HyperToken.Runtime;
 
 namespace HyperToken.Node.Up.Broadcasts;
 

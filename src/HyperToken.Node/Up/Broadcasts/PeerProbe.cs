@@ -1,5 +1,5 @@
 using HyperToken.Overlay.Broadcast;
-using HyperToken.Peers;
+using HyperToken.Runtime;
 
 namespace HyperToken.Node.Up.Broadcasts;
 

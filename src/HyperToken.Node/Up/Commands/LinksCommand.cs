@@ -1,5 +1,5 @@
-using HyperToken.Inspection;
 using HyperToken.Node.Reporting;
+using HyperToken.Operations;
 
 namespace HyperToken.Node.Up.Commands;
 

@@ -1,6 +1,6 @@
-using HyperToken.Inspection;
 using HyperToken.Node.Reporting;
 using HyperToken.Node.Up.Events;
+using HyperToken.Operations;
 using HyperToken.Overlay.Supernode;
 using HyperToken.Peers;
 

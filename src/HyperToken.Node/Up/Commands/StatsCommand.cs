@@ -1,5 +1,4 @@
 using System.Text.Json.Serialization;
-using HyperToken.Inspection;
 using HyperToken.Node.Reporting;
 using HyperToken.Node.Up.Events;
 using HyperToken.Operations;

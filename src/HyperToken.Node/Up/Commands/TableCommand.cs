@@ -1,6 +1,6 @@
 using System.Text.Json.Serialization;
-using HyperToken.Inspection;
 using HyperToken.Node.Reporting;
+using HyperToken.Operations;
 
 namespace HyperToken.Node.Up.Commands;
 

@@ -9,8 +9,7 @@ namespace HyperToken.Overlay.Broadcast;
 /// the peer is busy.
 /// </summary>
 /// <typeparam name="TMessage">The data that the host needs to publish a message later.</typeparam>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class PublishGate<TMessage>
+internal sealed class PublishGate<TMessage>
 {
     private readonly PublishSettings _settings;
     private readonly Queue<(TMessage Message, Instant Since)> _waiting = new();
@@ -73,8 +72,7 @@ public sealed class PublishGate<TMessage>
 }
 
 /// <summary>What happens to a message that is to be published.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum PublishVerdict
+internal enum PublishVerdict
 {
     /// <summary>Publish it now.</summary>
     Publish = 0,
@@ -92,8 +90,7 @@ public enum PublishVerdict
 /// <param name="Unacknowledged">
 /// The number of the peer's messages that are not fully acknowledged. It is 0 for plans without acknowledgements.
 /// </param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct FanOutLoad(int Links, int FullLinks, int Unacknowledged = 0)
+internal readonly record struct FanOutLoad(int Links, int FullLinks, int Unacknowledged = 0)
 {
     /// <summary>
     /// Whether acknowledgements are so late that the next message should wait; see <see cref="BroadcastRouter.IsWindowFull"/>.

@@ -4,8 +4,7 @@ using HyperToken.Overlay.Wire.Messages;
 namespace HyperToken.Overlay.Clients;
 
 /// <summary>A client's message, decoded only as far as a relay needs. Instances are immutable.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class ClientMessage
+internal sealed class ClientMessage
 {
     /// <summary>The default limit for the MessagePack of a compressed message, in bytes.</summary>
     public const int DefaultMaxBytes = 1 << 20;

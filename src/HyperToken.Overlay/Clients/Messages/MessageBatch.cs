@@ -6,8 +6,7 @@ namespace HyperToken.Overlay.Clients;
 /// Messages that many clients receive one after the other, such as the list of all clients. They are encoded only once per format, and the
 /// clients share the bytes. Instances are immutable and thread-safe.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class MessageBatch
+internal sealed class MessageBatch
 {
     private readonly ServerMessage[] _messages;
     private readonly Lazy<WebSocketFrames> _json;
@@ -64,8 +63,7 @@ public sealed class MessageBatch
 }
 
 /// <summary>The header of a WebSocket frame that a server sends: a whole message, not masked (RFC 6455, section 5.2).</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class WebSocketHead
+internal static class WebSocketHead
 {
     /// <summary>The maximum length of a header in bytes.</summary>
     public const int MaxBytes = 10;

@@ -7,8 +7,7 @@ namespace HyperToken.Overlay.Clients;
 /// A message on its way to clients of relays. It comes from a relay or from another client, and then contains that client's id.
 /// It is encoded only once per format, however many clients receive it. Instances are immutable and thread-safe.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class ServerMessage
+internal sealed class ServerMessage
 {
     private readonly MessageFormat _format;
     private readonly ReadOnlyMemory<byte> _bytes;

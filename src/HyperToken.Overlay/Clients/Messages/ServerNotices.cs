@@ -1,8 +1,7 @@
 namespace HyperToken.Overlay.Clients;
 
 /// <summary>The messages that relays themselves send to clients.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class ServerNotices
+internal static class ServerNotices
 {
     /// <summary>Earlier versions of <c>hypertoken.js</c> would pass <c>relay:relays</c> on to the application.</summary>
     internal const int FirstVersionWithRelayUpdates = 2;

@@ -14,8 +14,7 @@ namespace HyperToken.Overlay.Peer;
 /// too, and later a sending leaf tries another supernode. If nobody knows the target, the sender tries once more later, because the target
 /// may just be joining. Messages wait their turn for each contact in the <see cref="HopWindows"/>.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class DirectRouter : IPeerFeature
+internal sealed class DirectRouter : IPeerFeature
 {
     private const int MaxAttempts = 3;
 

@@ -1,11 +1,12 @@
-namespace HyperToken.Overlay.Broadcast;
+using HyperToken.Overlay.Broadcast;
+
+namespace HyperToken.Overlay.Peer;
 
 /// <summary>
 /// Remembers the ids of direct messages, so that each is delivered once. It keeps two generations, and drops the older one only when the
 /// younger one is full: a sender or forwarder that was suspended may repeat a message after any time.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class SeenCache
+internal sealed class SeenCache
 {
     private readonly TimeSpan _window;
     private readonly int _capacity;

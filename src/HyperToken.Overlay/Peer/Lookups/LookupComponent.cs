@@ -8,8 +8,7 @@ namespace HyperToken.Overlay.Peer;
 /// Runs one <see cref="NodeLookup"/> for a peer: sends its queries as frames, passes it the responses, and reports to the routing table
 /// which contacts responded or failed. It reports the result exactly once.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class LookupComponent
+internal sealed class LookupComponent
 {
     /// <summary>
     /// Marks the request number of a retried query. Its response is no round-trip sample, because it may belong to the first attempt.

@@ -8,8 +8,7 @@ namespace HyperToken.Overlay.Peer;
 /// Owns a peer's <see cref="RoutingTable"/>. It applies what other components learn about contacts, pings old contacts before it evicts
 /// them, retries dormant ones (those evicted after failing), and publishes snapshots.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class RoutingTableComponent
+internal sealed class RoutingTableComponent
 {
     private readonly KademliaSettings _settings;
     private RoutingTable _table;

@@ -135,8 +135,7 @@ internal sealed class LetterQueue
 }
 
 /// <summary>Messages to a relay's client from a peer that is not a relay. They go to the client's relay, which delivers them.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class ClientLetter
+internal static class ClientLetter
 {
     /// <summary>Returns the id at which to look up a client's relay. It shares its first 64 bits with the relay's id.</summary>
     /// <param name="clientId">The client's id.</param>

@@ -89,8 +89,7 @@ internal sealed class Audience
 }
 
 /// <summary>How to treat a message if its receiver is too slow.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum Urgency
+internal enum Urgency
 {
     /// <summary>A broadcast. The oldest ones are dropped if too many are waiting.</summary>
     Broadcast = 0,

@@ -42,7 +42,7 @@ internal readonly record struct SupernodeCensus(double Supernodes, double Leaves
 }
 
 /// <summary>Computes how many supernodes a network should have.</summary>
-public static class SupernodeTarget
+internal static class SupernodeTarget
 {
     /// <summary>
     /// Returns the highest of these, rounded up: the square root of the network's size, one for every

@@ -8,8 +8,7 @@ namespace HyperToken.Overlay.Supernode;
 /// The score is always in range, whatever the input. Negative values count as zero, infinite ones as very large, and values
 /// that are not a number as the worst possible.
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class SupernodeScore
+internal static class SupernodeScore
 {
     private const double UptimeWeight = 0.25;
     private const double BandwidthWeight = 0.30;

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Text.RegularExpressions;
 
 namespace HyperToken.Simulation.Options.Settings;
@@ -7,8 +6,7 @@ namespace HyperToken.Simulation.Options.Settings;
 /// A setting of a simulation: its name, and how its value is read, written and checked. The command line and scenario files
 /// share these definitions, so they accept the same names and values.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed partial class SimulationSetting
+internal sealed partial class SimulationSetting
 {
     private readonly Func<SimulationOptions, string, SimulationOptions?> _set;
     private readonly Func<SimulationOptions, string> _get;
@@ -93,8 +91,7 @@ public sealed partial class SimulationSetting
 }
 
 /// <summary>The type of a setting's value in a scenario file.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum SettingKind
+internal enum SettingKind
 {
     /// <summary>A number.</summary>
     Number = 0,
@@ -107,8 +104,7 @@ public enum SettingKind
 }
 
 /// <summary>A group of settings. The help text shows the groups in the order of <c>SimulationSettings.All</c>.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum SettingGroup
+internal enum SettingGroup
 {
     /// <summary>The peers and their organisation.</summary>
     Network = 0,

@@ -1,11 +1,9 @@
-using System.ComponentModel;
 using HyperToken.Simulation.Options.Settings.Groups;
 
 namespace HyperToken.Simulation.Options.Settings;
 
 /// <summary>The settings of a simulation.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class SimulationSettings
+internal static class SimulationSettings
 {
     /// <summary>All settings, by group.</summary>
     public static IReadOnlyList<SimulationSetting> All { get; } =

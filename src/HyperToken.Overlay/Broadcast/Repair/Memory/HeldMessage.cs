@@ -6,8 +6,7 @@ using HyperToken.Overlay.Wire;
 namespace HyperToken.Overlay.Broadcast.Repair;
 
 /// <summary>A message that a peer keeps to send it again. It is small, because there is one for every peer and message.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class HeldMessage
+internal sealed class HeldMessage
 {
     private const long TicksPerTenth = TimeSpan.TicksPerSecond / 10;
     private Envelope _envelope;

@@ -1,8 +1,7 @@
 namespace HyperToken.Overlay.Broadcast.Repair;
 
 /// <summary>The result of checking a message against a <see cref="MessageMemory"/>.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum MemoryVerdict
+internal enum MemoryVerdict
 {
     /// <summary>The message is new. It is kept now and must be delivered.</summary>
     New = 0,

@@ -11,8 +11,7 @@ namespace HyperToken.Overlay.Broadcast.Repair;
 /// least twice as long it remembers exactly which sequence numbers of each stream were received, and afterwards the last
 /// one, so that no message is delivered twice. All parts are bounded under any load, and an empty memory takes only a few fields.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class MessageMemory
+internal sealed class MessageMemory
 {
     /// <summary>
     /// The number of envelopes to keep in a flood of more than 20,000 a second. Older envelopes would be evicted within seconds anyway, and
