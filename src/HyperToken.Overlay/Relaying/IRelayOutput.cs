@@ -58,6 +58,7 @@ internal readonly record struct RelayTurn(Instant Now, IRelayOutput Output)
 
     private static byte[] Encode(RelayMessage message)
     {
+        // Receivers share rooms only with a relay that sets this.
         message.PlacesRooms = true;
         return message.ToByteArray();
     }

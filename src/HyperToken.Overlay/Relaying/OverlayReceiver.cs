@@ -18,13 +18,11 @@ namespace HyperToken.Overlay.Relaying;
 internal sealed class OverlayReceiver(
     RelaySettings settings,
     RoomList rooms,
-    RoomSnapshots snapshots,
-    RemotePosts posts,
     RoomHomes homes,
     RemovedUsers removedUsers,
     ClientRouter router,
     RemoteRelayList relays,
-    SyncQueue sync,
+    OutdatedRelays outdated,
     LetterSender letterSender,
     LetterReceiver letterReceiver,
     RelayCounters counters)
@@ -85,6 +83,9 @@ internal sealed class OverlayReceiver(
         }
         else if (message.ClientId is { } client)
         {
+            if (outdated.HasSent(message))
+                return;
+
             // GetOrAddSender also records that the relay is alive.
             var relay = relays.GetOrAddSender(message, turn.Now);
             if (Read(client, message.Payload, message.Origin, relay) is { } clientMessage)
@@ -122,39 +123,17 @@ internal sealed class OverlayReceiver(
             case RelayMessage.SaysOneofCase.RoomEvent:
                 homes.OnBroadcast(relay, message.RoomEvent, turn.Now);
                 break;
-            case RelayMessage.SaysOneofCase.Room when !message.PlacesRooms:
-                Track(relay, message.Room.Place);
-                posts.Receive(message.Room, relay, relay.Clients.GetValueOrDefault(message.Room.Client), turn.Now);
-                break;
-            case RelayMessage.SaysOneofCase.Writes when !message.PlacesRooms:
-                Track(relay, message.Writes.Place);
-                snapshots.Merge(message.Writes, turn.Now);
-                break;
             case RelayMessage.SaysOneofCase.RoomEnds:
                 rooms.Ends.Merge(message.RoomEnds, isFresh: true, turn.Now);
                 break;
             case RelayMessage.SaysOneofCase.Removal:
-                Track(relay, message.Removal.Place);
                 removedUsers.Merge(message.Removal, turn.Now);
                 break;
         }
     }
 
-    private RemoteRelay? SenderOf(EnvelopeBody envelope, RelayMessage message, Instant now)
-    {
-        var relay = relays.GetOrAddSender(envelope, now);
-        if (relay is not null)
-            relays.Classify(relay, message, now);
-
-        return relay;
-    }
-
-    /// <summary>Only a legacy relay broadcasts its whole stream, so only there does a gap mean a loss.</summary>
-    private void Track(RemoteRelay relay, Place? place)
-    {
-        if (place is not null && relay.PlacesRooms == false)
-            sync.TrackPosition(relay, place, isNext: true);
-    }
+    private RemoteRelay? SenderOf(EnvelopeBody envelope, RelayMessage message, Instant now) =>
+        outdated.Ignores(envelope, message, now) ? null : relays.GetOrAddSender(envelope, now);
 
     private ClientMessage? Read(string client, ReadOnlyMemory<byte> bytes, in PeerId origin, RemoteRelay? relay)
     {

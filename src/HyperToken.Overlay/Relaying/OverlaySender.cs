@@ -55,8 +55,6 @@ internal sealed class OverlaySender(
             }
 
             events.Publish(new RoomMessage { Room = client.Room, Broadcast = broadcast }, turn);
-            if (relays.HasLegacy)
-                turn.Publish(new RelayMessage { Room = new RoomBroadcast(broadcast) { Room = client.Room } });
         }
     }
 
@@ -70,8 +68,6 @@ internal sealed class OverlaySender(
         var roomEvent = new RoomMessage { Room = client.Room, Writes = writes };
         events.Publish(roomEvent, turn);
         client.LastWriteEvent = (client.Room, roomEvent.Number);
-        if (relays.HasLegacy)
-            turn.Publish(new RelayMessage { Writes = new RoomWrites(writes) { Room = client.Room } });
     }
 
     /// <summary>

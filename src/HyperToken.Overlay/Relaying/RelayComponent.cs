@@ -59,21 +59,22 @@ public sealed class RelayComponent
         var sequencer = new RelaySequencer(secrets);
         var syncs = new SyncQueue();
         _presence = new PresencePublisher(settings, _clients, sequencer);
-        RemovedUsers = new RemovedUsers(_clients, _evictions, sequencer, _presence.Profile, _jsModule, Counters);
+        RemovedUsers = new RemovedUsers(_clients, _evictions, _presence.Profile, _jsModule, Counters);
         var ends = new RoomEnds(_presence.Profile, now => now.ToDate(TimeOrigin).ToUnixTimeMilliseconds(), Counters);
         _rooms = new RoomList(settings, ends, _evictions, Counters);
-        _moves = new RoomMoves(_rooms, _clients, _presence, sequencer, Counters);
-        Snapshots = new RoomSnapshots(settings, _rooms, sequencer, Counters);
-        var archive = new RoomArchive(settings.Rooms, _rooms, Snapshots, sequencer);
+        _moves = new RoomMoves(_rooms, _clients, _presence, Counters);
+        Snapshots = new RoomSnapshots(settings, _rooms, Counters);
+        var archive = new RoomArchive(settings.Rooms, _rooms, Snapshots);
         var posts = new RemotePosts(settings, _rooms, Counters);
-        _remoteClients = new RemoteClientList(settings, _clients, _rooms, _moves, archive, syncs, Counters);
+        _remoteClients = new RemoteClientList(settings, _clients, _rooms, Counters);
         _letterReceiver = new LetterReceiver(settings, _clients, _rooms, _presence, syncs, Counters);
         _relays = new RemoteRelayList(settings, _presence, _remoteClients, _letterReceiver, syncs, Counters);
+        Outdated = new OutdatedRelays(settings, _relays);
         _claims = new ClaimRequests(_clients, secrets, Counters);
         _greeter = new Greeter(_clients, _remoteClients, _relays, _rooms, _jsModule, secrets);
         _letterSender = new LetterSender(settings, _presence, _relays, Counters);
-        _start = new RelayStartup(settings, _relays, syncs, posts);
-        _sync = new RoomSync(settings, _rooms, Snapshots, archive, RemovedUsers, syncs, _start, _letterSender, Counters);
+        _start = new RelayStartup(settings, _relays, syncs);
+        _sync = new RoomSync(settings, ends, RemovedUsers, syncs, _start, _letterSender, Counters);
 
         Homes = new(
             self, settings, _presence.Profile, _rooms, _moves, Snapshots, archive, posts, _relays, _letterSender, _letterReceiver.Held,
@@ -92,7 +93,7 @@ public sealed class RelayComponent
         _router = new ClientRouter(
             settings, _clients, _rooms, _roomRequests, members, _claims, _jsModule, _tokens, _letterReceiver, sender, Counters);
         _overlay = new OverlayReceiver(
-            settings, _rooms, Snapshots, posts, Homes, RemovedUsers, _router, _relays, syncs, _letterSender, _letterReceiver, Counters);
+            settings, _rooms, Homes, RemovedUsers, _router, _relays, Outdated, _letterSender, _letterReceiver, Counters);
     }
 
     /// <summary>The number of clients, including disconnected ones that may still resume.</summary>
@@ -146,6 +147,8 @@ public sealed class RelayComponent
     internal RelayDrain Drain { get; }
 
     internal PageMover Mover { get; }
+
+    internal OutdatedRelays Outdated { get; }
 
     internal RoomSnapshots Snapshots { get; }
 
@@ -414,7 +417,7 @@ public sealed class RelayComponent
         _presence.Address = settings.Address;
     }
 
-    /// <summary>Defers room requests until the relay has synchronized the rooms. Call it before the first client connects.</summary>
+    /// <summary>Defers room requests until the relay has met the other relays. Call it before the first client connects.</summary>
     /// <param name="now">The current time.</param>
     /// <param name="hasNetwork">Whether the relay's peer has links or bootstrap peers. If not, there is nothing to synchronize.</param>
     internal void Start(Instant now, bool hasNetwork) => _start.Begin(now, hasNetwork);

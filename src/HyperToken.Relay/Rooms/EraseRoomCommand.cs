@@ -38,7 +38,7 @@ internal sealed class EraseRoomCommand(HyperTokenPeer peer) : IAdminCommand
         {
             true => null,
             false => $"No relay had this room. {hint}",
-            null => $"It is unknown whether any relay had this room, because some are silent or run an earlier version. {hint}",
+            null => $"It is unknown whether any relay had this room, because some are silent. {hint}",
         };
     }
 }

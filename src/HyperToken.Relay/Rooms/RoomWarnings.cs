@@ -25,6 +25,7 @@ internal static class RoomWarnings
             + "memory, and then writes are refused. Add relays, or raise the limit.");
         WarnIf(homes.Open.IsNearlyFull, "This relay has over 80 % of the rooms open that it can. It refuses further ones. Add relays.");
         WarnOfMissingRelays(homes, log);
+        WarnOfOutdatedRelay(relay.Outdated, log);
         WarnIf(homes.Obsolete.MayHaveErasedRooms, $"Over {EndTable.Capacity} rooms were erased before this relay started, and the "
             + "earliest erasures are forgotten. If its folder is older than those, it may bring such rooms back.");
         WarnIf(homes.Saves.HasLackedFolder, SaveEchoes.NoFolder);
@@ -37,6 +38,16 @@ internal static class RoomWarnings
             if (holds)
                 log.WarnOf(kind: message, message);
         }
+    }
+
+    private static void WarnOfOutdatedRelay(OutdatedRelays outdated, LimitLog log)
+    {
+        if (outdated.LastIgnored is not { } id)
+            return;
+
+        outdated.LastIgnored = null;
+        log.WarnOf("outdated relay", $"The relay {id.ShortId} is too old, so this one ignores it and its clients. "
+            + "Update it to 0.2.0-alpha.0.1566, commit 9c241c00, first; see docs/recipes/update.md.");
     }
 
     private static void WarnOfMissingRelays(RoomHomes homes, LimitLog log)

@@ -71,10 +71,10 @@ public sealed class RosterTests
     private static string Joined(ulong number) => $$"""{"type":"peer:joined","peerId":"{{Client(number).Id}}"}""";
 
     private static RelayMessage Changes(ulong version, params ClientState[] clients) =>
-        new() { Presence = new Presence { Version = version, Changes = { clients } } };
+        new() { PlacesRooms = true, Presence = new Presence { Version = version, Changes = { clients } } };
 
     private static RelayMessage Page(ulong version, uint number, bool isLast, params ClientState[] clients) =>
-        new() { Roster = new Roster { Version = version, Page = number, IsLast = isLast, Clients = { clients } } };
+        new() { PlacesRooms = true, Roster = new Roster { Version = version, Page = number, IsLast = isLast, Clients = { clients } } };
 
     private void Hear(ulong sequence, RelayMessage message) => _relay.Component.Hear(
         new EnvelopeBody(Other, 1, sequence, 0, RelayComponent.MessageType, message.ToByteArray()), _relay.Now, _relay);

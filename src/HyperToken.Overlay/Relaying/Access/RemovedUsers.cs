@@ -7,8 +7,7 @@ namespace HyperToken.Overlay.Relaying;
 /// be valid. Heartbeats carry a hash of the removals, so a relay that is new or has missed it gets it by <see cref="RoomSync"/>.
 /// </summary>
 internal sealed class RemovedUsers(
-    ClientList clients, Evictions evictions, RelaySequencer sequencer, RelayProfile profile, JsModuleRequests module,
-    RelayCounters counters)
+    ClientList clients, Evictions evictions, RelayProfile profile, JsModuleRequests module, RelayCounters counters)
 {
     public const int Capacity = 10_000;
 
@@ -40,7 +39,6 @@ internal sealed class RemovedUsers(
             At = Math.Max(date, previous.At + 1),
             RefuseUntil = refuseUntil,
             KeepUntil = Math.Max(Math.Max(refuseUntil, previous.KeepUntil), date + MinKeepMilliseconds),
-            Place = sequencer.Next(),
         };
         turn.Publish(new RelayMessage { Removal = removal });
         Merge(removal, turn.Now);
@@ -62,7 +60,6 @@ internal sealed class RemovedUsers(
         foreach (var client in clients.All.Where(client => client.Traits is { IsInProcess: false } traits && traits.User == removal.User))
             evictions.Add(client, EvictionReason.UserRemoved, now);
 
-        sequencer.IsInUse = true;
         if (known is not null || TryMakeSpace(now))
         {
             _removals[removal.User] = removal;

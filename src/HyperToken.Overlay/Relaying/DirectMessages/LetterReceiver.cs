@@ -95,11 +95,7 @@ internal sealed class LetterReceiver(
 
     private void Dispatch(Letter letter, RemoteRelay relay, Instant now)
     {
-        // Relays of earlier releases do not send the room.
-        if (letter.Room.Length == 0)
-            letter.Room = relay.Clients.GetValueOrDefault(letter.Client)?.Room ?? "";
-
-        // A sync letter is for this relay itself: it carries room data that relays exchange to catch up.
+        // A sync letter is for this relay itself: it carries the removed users and the ends of rooms.
         if (letter.IsSync)
             sync.Add(relay, letter.Message);
         else if (letter.IsAboutRoom)

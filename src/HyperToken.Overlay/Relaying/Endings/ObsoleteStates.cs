@@ -69,9 +69,6 @@ internal sealed class ObsoleteStates(
         ApplyProof(writes.Room, writes.KnownEnds, stamps, now);
         var room = rooms.Find(writes.Room);
         var id = room?.Id ?? RoomEnds.IdOf(writes.Room);
-        if (writes.KnownEnds is null)
-            return RemoveErasedEntries(writes, id);
-
         return !PrecedesErasure(id, writes.KnownEnds, stamps.First)
             && !(writes.IsDormant && PrecedesExpiry(id, writes.KnownEnds, stamps))
             && !(room is not null && stamps.IsSupersededBy(room.State.Stamps));
@@ -137,21 +134,9 @@ internal sealed class ObsoleteStates(
             Discard(code, FileRemoval.Obsolete, now);
     }
 
-    /// <summary>An earlier release knows of no ends, so only the stamps of its entries can tell.</summary>
+    /// <summary>A file may lack the list of ends. Then only the stamps of its entries can tell.</summary>
     private bool PrecedesErasure(ulong room, RoomEndList? known, double firstStamp) => ends.Erasures.Find(room) is { } erasure
         && (known is null ? firstStamp <= erasure.LastStamp : known.Erasures.FirstOrDefault()?.At != erasure.At);
-
-    /// <summary>A relay of an earlier release mixes erased entries with later ones. Returns false if only erased ones have come.</summary>
-    private bool RemoveErasedEntries(RoomWrites writes, ulong room)
-    {
-        if (ends.Erasures.Find(room) is not { } erasure)
-            return true;
-
-        StateEntry[] later = [.. writes.Entries.Where(entry => entry.Stamp > erasure.LastStamp)];
-        writes.Entries.Clear();
-        writes.Entries.Add(later);
-        return later is not [];
-    }
 
     private bool PrecedesExpiry(ulong room, RoomEndList? known, StampRange stamps) =>
         ends.Expiries.Find(room) is { } expiry && stamps.EndsWithin(expiry) && known?.Expiries.FirstOrDefault()?.At != expiry.At;

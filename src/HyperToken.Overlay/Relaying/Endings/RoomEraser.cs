@@ -52,7 +52,7 @@ internal sealed class RoomEraser(
     }
 
     public void OnResponse(RemoteRelay from, RoomMessage message) =>
-        _requests.GetValueOrDefault(message.Number)?.Responses.TryAdd(from, message.HasHadRoom ? message.HadRoom : null);
+        _requests.GetValueOrDefault(message.Number)?.Responses.TryAdd(from, message.HadRoom);
 
     private bool HadRoom(string code) => obsolete.HasErased(RoomEnds.IdOf(code));
 
@@ -64,7 +64,7 @@ internal sealed class RoomEraser(
         request.AskAt = now + RetryInterval;
         archive.AfterErasure(request.Code, _ => request.IsSaved = true, now);
         var message = new RoomMessage { Room = request.Code, Number = number, Erase = true };
-        channel.Send(Unconfirmed(request).Where(relay => relay.PlacesRooms == true), message, now);
+        channel.Send(Unconfirmed(request), message, now);
     }
 
     private IEnumerable<RemoteRelay> Unconfirmed(Request request) => relays.All.Except(request.Responses.Keys);
@@ -75,26 +75,25 @@ internal sealed class RoomEraser(
         : !request.IsSaved ? "The room is erased in memory, but this relay cannot write to its folder. It keeps trying."
         : Unconfirmed(request).Count() is > 0 and var silent
             ? $"The room is erased here, but {silent} of {relays.Count} other relays have not confirmed that. "
-                + "They may run a version up to 0.2.0-alpha.0.1262, or their disks may fail. Try again when that is mended."
+                + "Their disks may fail. Try again when that is mended."
         : null;
 
     private Erasure Conclude(Request request)
     {
         var silence = missing.DescribeSilence() ?? (unmet.MayExist || unmet.IsViewUnconfirmed ? UnmetRelays.Cause : null);
         var wasFound = HadRoom(request.Code) || request.Responses.ContainsValue(true);
-        var isKnown = wasFound || (silence is null && !request.Responses.ContainsValue(null));
         var cause = silence ?? (archive.HasFolder && missing.HasAnyStopped ? "a relay has stopped in the last minutes" : null);
         return new Erasure
         {
-            WasFound = isKnown ? wasFound : null,
+            WasFound = wasFound || silence is null ? wasFound : null,
             Warning = cause is null ? null : $"A copy may be left, because {cause}. A relay that is away erases it when it returns.",
         };
     }
 
     private sealed record Request(string Code, Action<Erasure> OnEnded, Instant Deadline)
     {
-        /// <summary>The relays that have confirmed, and whether each had the room. An earlier release does not say.</summary>
-        public Dictionary<RemoteRelay, bool?> Responses { get; } = [];
+        /// <summary>The relays that have confirmed, and whether each had the room.</summary>
+        public Dictionary<RemoteRelay, bool> Responses { get; } = [];
 
         public Instant AskAt { get; set; }
 
@@ -110,7 +109,7 @@ internal sealed record Erasure
     /// <summary>A sentence that says what is left to do, or null if all running relays have confirmed the erasure.</summary>
     public string? Obstacle { get; init; }
 
-    /// <summary>Whether any relay had the room. Null if none of those that can tell had it, but others may.</summary>
+    /// <summary>Whether any relay had the room. Null if none of those that have responded had it, but others may.</summary>
     public bool? WasFound { get; init; }
 
     /// <summary>A sentence about relays that could not be asked, or null.</summary>

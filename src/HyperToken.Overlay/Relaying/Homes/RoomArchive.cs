@@ -6,7 +6,7 @@ namespace HyperToken.Overlay.Relaying;
 /// Tracks the states that outlive their room's last member. If the host has a folder for them, it saves the changed ones, and a room that
 /// nobody uses leaves the memory.
 /// </summary>
-internal sealed class RoomArchive(RoomSettings settings, RoomList rooms, RoomSnapshots snapshots, RelaySequencer sequencer)
+internal sealed class RoomArchive(RoomSettings settings, RoomList rooms, RoomSnapshots snapshots)
 {
     /// <summary>A room counts as at least this large, which bounds the memory of the list too.</summary>
     private const int MinStoredBytes = 16 << 10;
@@ -60,9 +60,6 @@ internal sealed class RoomArchive(RoomSettings settings, RoomList rooms, RoomSna
             AddUnlessObsolete(file, now);
 
         _listed = null;
-
-        // The gap makes legacy relays copy the rooms.
-        sequencer.Next();
     }
 
     /// <summary>Whether this relay may have anything of a room.</summary>
@@ -148,7 +145,7 @@ internal sealed class RoomArchive(RoomSettings settings, RoomList rooms, RoomSna
     {
         Expire(now);
 
-        // A legacy relay's write can create a room beside its file, which must not be overwritten unread.
+        // A room that is only in the folder can count as changed too, and its file must not be overwritten unread.
         return _saves!.Begin(_saves.Changed.ToArray().Where(code => TryLoad(code, now))
             .ToDictionary(code => code, code => rooms.Find(code) is { IsRetained: true } room ? snapshots.Of(room, now) : null));
     }
@@ -250,7 +247,6 @@ internal sealed class RoomArchive(RoomSettings settings, RoomList rooms, RoomSna
         _storedCodes[RoomEnds.IdOf(code)] = code;
         _storedBytes += Math.Max(MinStoredBytes, state.Characters);
         _nextExpiry = Instant.Min(_nextExpiry, state.ExpiresAt);
-        sequencer.IsInUse = true;
     }
 
     private void Remove(string code)

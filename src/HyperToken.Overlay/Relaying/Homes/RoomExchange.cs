@@ -36,8 +36,8 @@ internal sealed class RoomExchange(
 
     public void GreetAbsent(OpenRoom open, Instant now)
     {
-        Greet(open, open.Absent.Select(relays.Find).OfType<RemoteRelay>().Where(relay => relay.PlacesRooms == true), now);
-        open.Absent.RemoveAll(prefix => relays.Find(prefix)?.PlacesRooms is not null);
+        Greet(open, open.Absent.Select(relays.Find).OfType<RemoteRelay>(), now);
+        open.Absent.RemoveAll(prefix => relays.Find(prefix) is not null);
     }
 
     public void OnFetch(OpenRoom open, RemoteRelay from, RoomMessage message, Instant now)
@@ -97,7 +97,7 @@ internal sealed class RoomExchange(
 
         foreach (var member in room.Members.All.Where(each => each.IsUnconfirmed).ToArray())
         {
-            if (ClientId.TryReadHome(member.Address, out var prefix) && relays.Find(prefix)?.PlacesRooms == true)
+            if (ClientId.TryReadHome(member.Address, out var prefix) && relays.Find(prefix) is not null)
                 room.Members.Leave(member.Id, member.Address, Departure.Unconfirmed, now);
         }
 

@@ -11,7 +11,6 @@ internal sealed class RoomHandOver(
     OpenRooms openRooms,
     RoomArchive archive,
     RoomSnapshots snapshots,
-    RemoteRelayList relays,
     RoomEventSender events,
     RoomChannel channel)
 {
@@ -213,9 +212,8 @@ internal sealed class RoomHandOver(
         if (_waiters.ContainsKey(code))
             Enqueue(code);
 
-        // A legacy relay would send the room again, and this one may return. An open room is offered again when it closes.
-        if (offer.IsHome || relays.HasLegacy || placement.IsDraining || _viewVersion != placement.Version
-            || openRooms.Find(code) is not null)
+        // A relay that drains may return. An open room is offered again when it closes.
+        if (offer.IsHome || placement.IsDraining || _viewVersion != placement.Version || openRooms.Find(code) is not null)
             return;
 
         // The relays that stand in for a failing folder may have none.

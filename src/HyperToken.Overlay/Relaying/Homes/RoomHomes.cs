@@ -45,7 +45,7 @@ internal sealed class RoomHomes
         _exchange = new RoomExchange(settings, Open, rooms, snapshots, relays, _channel);
         _seats = new Seats(settings.Rooms, Open, rooms, _channel);
         _receiver = new RoomEventReceiver(settings, rooms, moves, snapshots, posts, _exchange, _seats, heldLetters, counters);
-        HandOver = new RoomHandOver(Placement, Open, archive, snapshots, relays, Events, _channel);
+        HandOver = new RoomHandOver(Placement, Open, archive, snapshots, Events, _channel);
         Saves = new SaveEchoes(settings.Rooms, rooms, archive, Placement, HandOver);
         _upkeep = new RoomUpkeep(Open, rooms, _exchange, _receiver, HandOver, _channel);
         Admission = new RoomAdmission(Open, rooms, Placement, Missing, Unmet, _exchange, _seats, start);

@@ -26,8 +26,8 @@ internal sealed class RoomUpkeep(
     /// <summary>A holder has closed the room, or has responded to a fetch with the denial that it has anything of it.</summary>
     public void OnClosedAt(OpenRoom open, Holder holder, bool isDenial, Instant now)
     {
-        // A relay that closes a room may keep its state, and is asked again unless its copy has come. Earlier releases mark no denials.
-        var hasNothingMore = isDenial || holder.HasResponded || holder.Relay.Profile is not { RelayCount: > 0 };
+        // A relay that closes a room may keep its state, and is asked again unless its copy has come.
+        var hasNothingMore = isDenial || holder.HasResponded;
         events.Remove(open, holder, Departure.ConnectionLost, now);
         if (hasNothingMore && !open.Strangers.Contains(holder.Relay))
             open.Strangers.Add(holder.Relay);
@@ -81,14 +81,11 @@ internal sealed class RoomUpkeep(
 
         var isServing = open.Holders.Exists(holder => holder.UnservedFetch is not null);
         open.IsMoving &= isInUse && (isServing || !homes.Others.All(home => open.Find(home)!.HasResponded));
-        if (isInUse && (homes.IncludesSelf || open.IsMoving || room!.HasOwnClients || HasLegacyClients(open, room)))
+        if (isInUse && (homes.IncludesSelf || open.IsMoving || room!.HasOwnClients))
             open.KeepOpen(now);
         else if (open.ClosesAt <= now && !isServing)
             Close(open, now);
     }
-
-    private static bool HasLegacyClients(OpenRoom open, Room room) =>
-        room.RemoteClients.Count > open.Holders.Sum(holder => holder.Clients.Count);
 
     private void Close(OpenRoom open, Instant now)
     {

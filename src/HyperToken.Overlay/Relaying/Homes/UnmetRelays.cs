@@ -82,14 +82,14 @@ internal sealed class UnmetRelays(
             return;
 
         _startedAt = start.IsJoining ? turn.Now : Instant.Min(_startedAt, turn.Now);
-        _hasHeardRelay |= relays.HasLegacy || relays.All.Any(relay => relay.Profile is not null);
+        _hasHeardRelay |= relays.All.Any(relay => relay.Profile is not null);
         _countBeforeSilence = Math.Max(missing.Expected.Any() ? _countBeforeSilence : 0, ReportedCount);
 
         // A peer that responds has sent its heartbeat an interval later, if it is a relay.
         var hasListened = _networkAnsweredAt + (1.25 * settings.HeartbeatInterval) <= turn.Now;
         var isOverdue = turn.Now >= _startedAt + NodeLifeCycle.PartitionTimeout;
         IsNetworkSilent = HasLinked && !_hasHeardRelay && !hasListened && !isOverdue;
-        _isFounded |= relays.HasLegacy || relays.All.Any(relay => relay.Profile is { IsNew: false, ExpectsRelays: false })
+        _isFounded |= relays.All.Any(relay => relay.Profile is { IsNew: false, ExpectsRelays: false })
             || (!start.IsJoining && missing.HeardCount >= ClusterSize)
             || (!IsNetworkSilent && turn.Now >= _startedAt + FoundingTime);
         _hasMetAll = isOverdue || (_hasHeardRelay && !start.IsSynchronizing && !MayExist && !IsViewUnconfirmed);

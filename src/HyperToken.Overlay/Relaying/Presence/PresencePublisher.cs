@@ -5,7 +5,7 @@ namespace HyperToken.Overlay.Relaying;
 /// <summary>
 /// Publishes this relay's list of clients to the other relays, as numbered changes. A relay that has missed changes requests the whole
 /// list, the <i>roster</i>. The roster is also broadcast, so it arrives in order with the changes. It lists the clients of which a lobby
-/// may be told. The others, and all members' records, concern only the holders of their room, and legacy relays.
+/// may be told. The others, and all members' records, concern only the holders of their room.
 /// </summary>
 internal sealed class PresencePublisher(RelaySettings settings, ClientList clients, RelaySequencer sequencer)
 {
@@ -22,7 +22,6 @@ internal sealed class PresencePublisher(RelaySettings settings, ClientList clien
     private Instant _heartbeatAt = Instant.Zero;
     private Instant _rosterAt = Instant.Never;
     private Instant _rosterNotBefore = Instant.Zero;
-    private bool _listsEverything;
     private int _listedCount;
 
     /// <summary>Reports each change of a client, listed or not.</summary>
@@ -59,15 +58,6 @@ internal sealed class PresencePublisher(RelaySettings settings, ClientList clien
 
     /// <summary>Lists a client even if it is not in the lobby. In a small network, a lobby is told of all clients.</summary>
     public void List(RelayClient client, Instant now) => List(client, client.ToState(), now);
-
-    /// <summary>Begins or stops to publish what legacy relays need.</summary>
-    public void ListEverything(bool isWanted, Instant now)
-    {
-        var begins = isWanted && !_listsEverything;
-        _listsEverything = isWanted;
-        foreach (var client in begins ? clients.All : [])
-            List(client, now);
-    }
 
     /// <summary>
     /// Records that a member has re-entered its room on another connection. The old connection is reported as lost rather than closed,
@@ -114,7 +104,7 @@ internal sealed class PresencePublisher(RelaySettings settings, ClientList clien
         Profile.UnlistedClients = clients.Count - _listedCount;
         PreparingHeartbeat?.Invoke(Address);
         if (!isAlone)
-            turn.Publish(new() { Presence = new() { Version = Version, Address = Address, Place = sequencer.End, Profile = Profile } });
+            turn.Publish(new() { Presence = new() { Version = Version, Address = Address, Profile = Profile } });
     }
 
     private void PublishRoster(RelayTurn turn)
@@ -129,13 +119,13 @@ internal sealed class PresencePublisher(RelaySettings settings, ClientList clien
     private void Note(RelayClient client, ClientState state, Instant now)
     {
         Changed?.Invoke(client, state, now);
-        if (client.ListedState is not null || client.IsInLobby || _listsEverything)
+        if (client.ListedState is not null || client.IsInLobby)
             List(client, state, now);
     }
 
     private void List(RelayClient client, ClientState state, Instant now)
     {
-        var listed = _listsEverything ? state : new ClientState(state) { Member = null, NameDigest = "", User = "" };
+        var listed = new ClientState(state) { Member = null, NameDigest = "", User = "" };
         if (listed.Equals(client.ListedState))
             return;
 

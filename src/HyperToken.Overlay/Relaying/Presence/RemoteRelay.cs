@@ -35,10 +35,7 @@ internal sealed class RemoteRelay
     /// <summary>The clients that it lists for all relays.</summary>
     public Dictionary<string, RemoteClient> Clients { get; } = [];
 
-    /// <summary>False for a <i>legacy</i> relay, whose version holds every room. Null until it has sent a message of its own.</summary>
-    public bool? PlacesRooms { get; set; }
-
-    /// <summary>From its last heartbeat. A legacy relay has none.</summary>
+    /// <summary>From its last heartbeat. Null before the first.</summary>
     public RelayProfile? Profile { get; set; }
 
     /// <summary>
@@ -56,9 +53,6 @@ internal sealed class RemoteRelay
 
     /// <summary>The last part of an offered state that was taken from it.</summary>
     public (ulong Offer, uint Index) LastOfferedPart { get; set; }
-
-    /// <summary>Whether it has fetched a snapshot from this relay.</summary>
-    public bool HasSynchronized { get; set; }
 
     /// <summary>The hash of this relay's removed users at the start of the snapshot that it is fetching.</summary>
     public ulong OfferedRemovals { get; set; }
@@ -89,9 +83,6 @@ internal sealed class RemoteRelay
 
     /// <summary>Whether <see cref="Clients"/> is up to date.</summary>
     public bool IsUpToDate => AnnouncedVersion <= RosterVersion;
-
-    /// <summary>The last known position in the remote relay's stream. Null if there is none, as with relays that keep no rooms.</summary>
-    public Place? StreamPosition { get; set; }
 
     /// <summary>The id and the remaining pages of the snapshot that the remote relay is fetching from this relay.</summary>
     public (ulong Number, IEnumerator<SyncPage> Pages)? OutgoingSync { get; set; }

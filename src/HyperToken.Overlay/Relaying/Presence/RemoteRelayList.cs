@@ -23,9 +23,6 @@ internal sealed class RemoteRelayList(
 
     public IReadOnlyCollection<RemoteRelay> All => _relays.Values;
 
-    /// <summary>Whether there is a relay that expects the traffic of all rooms.</summary>
-    public bool HasLegacy { get; private set; }
-
     /// <summary>Grows whenever a relay has sent its first profile, has changed its role, or is removed without a drain.</summary>
     public long ViewVersion { get; private set; }
 
@@ -81,36 +78,20 @@ internal sealed class RemoteRelayList(
     /// </summary>
     public void OnOwnRoleChanged() => ViewVersion++;
 
-    /// <summary>Records a relay's version, which each of its messages tells.</summary>
-    public void Classify(RemoteRelay relay, RelayMessage message, Instant now)
-    {
-        relay.PlacesRooms ??= message.PlacesRooms;
-        HasLegacy |= relay.PlacesRooms == false;
-        publisher.ListEverything(HasLegacy, now);
-    }
-
     /// <summary>Removes a relay that is gone, together with its clients.</summary>
     public void Remove(RemoteRelay relay, Departure departure, Instant now)
     {
         letters.DeliverReady(relay, now, isGone: true);
-        clients.RemoveAll(relay, departure, now);
+        clients.RemoveAll(relay);
         _relays.Remove(relay.Id.Prefix);
 
         // A draining relay was no home. Starting all hand-overs anew at each farewell would hold up the relays that stop together.
         if (relay.Profile?.IsDraining != true)
             ViewVersion++;
 
-        var legacy = _relays.Values.Where(other => other.PlacesRooms == false).ToArray();
-        HasLegacy = legacy.Length > 0;
-        publisher.ListEverything(HasLegacy, now);
         Removed?.Invoke(relay, departure, now);
         SetAddress(relay, address: null);
-
-        // The relay's last writes may have reached only some legacy relays. So all synchronize with the one whose id follows the removed
-        // one; the subtraction wraps around.
         sync.Remove(relay);
-        if (relay.StreamPosition?.Position > 0 && HasLegacy)
-            sync.Schedule(legacy.MinBy(other => other.Id.Prefix - relay.Id.Prefix)!);
     }
 
     /// <summary>Removes the relays that have been silent for too long.</summary>
@@ -128,8 +109,6 @@ internal sealed class RemoteRelayList(
         relay.AnnouncedVersion = Math.Max(relay.AnnouncedVersion ?? 0, presence.Version);
         if (presence.Profile is { } profile)
             Apply(profile, relay, now);
-        else if (presence.Place is { } end)
-            sync.TrackPosition(relay, end, isNext: false);
 
         if (presence.Changes.Count == 0)
             SetAddress(relay, IsWebSocketAddress(presence.Address) ? presence.Address : null);
@@ -163,8 +142,6 @@ internal sealed class RemoteRelayList(
         var gone = relay.Clients.Keys.Where(id => !present.ContainsKey(id))
             .Select(id => new ClientState { Id = id, HasLeft = true, IsLost = true });
         Update(relay, page.Version, [.. gone, .. present.Values], now);
-        if (relay.PlacesRooms == false)
-            sync.Schedule(relay);
     }
 
     private static bool IsWebSocketAddress(string address) =>
@@ -173,14 +150,14 @@ internal sealed class RemoteRelayList(
     private void Apply(RelayProfile profile, RemoteRelay relay, Instant now)
     {
         if (profile.Removals != (relay.Profile?.Removals ?? 0) && profile.Removals != publisher.Profile.Removals)
-            sync.Schedule(relay, offers: false);
+            sync.Schedule(relay);
 
         // A list that has just changed differs only because its broadcasts are still on their way.
         var areEndsSteady = profile.RoomEnds == (relay.Profile ?? profile).RoomEnds;
         if (areEndsSteady && profile.RoomEnds != publisher.Profile.RoomEnds && profile.RoomEnds != relay.RequestedRoomEnds)
         {
             relay.RequestedRoomEnds = profile.RoomEnds;
-            sync.Schedule(relay, offers: false);
+            sync.Schedule(relay);
         }
 
         var hasSameRole = relay.Profile is { } known
@@ -204,7 +181,7 @@ internal sealed class RemoteRelayList(
     {
         relay.RosterVersion = version;
         foreach (var change in changes)
-            clients.Apply(change, relay, now);
+            clients.Apply(change, relay);
 
         letters.DeliverReady(relay, now);
     }

@@ -315,7 +315,6 @@ internal sealed class MemberRequests(
                 NameDigest = room.NameDigest,
                 Author = member.Id,
                 User = member.User,
-                Place = sequencer.Next(),
                 Entries = { accepted },
                 KnownEnds = rooms.Ends.KnownFor(room.Id),
             };

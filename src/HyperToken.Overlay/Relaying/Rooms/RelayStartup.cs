@@ -1,10 +1,10 @@
 namespace HyperToken.Overlay.Relaying;
 
 /// <summary>
-/// The start-up phase of a relay. Room requests wait until the relay has discovered the other relays and copied the rooms of
-/// legacy ones. Otherwise it would report existing rooms as missing or without state.
+/// The start-up phase of a relay. Room requests wait until the relay has discovered the other relays, and has copied their removed users
+/// and ends of rooms. Otherwise it would report existing rooms as missing or without state.
 /// </summary>
-internal sealed class RelayStartup(RelaySettings settings, RemoteRelayList relays, SyncQueue sync, RemotePosts posts)
+internal sealed class RelayStartup(RelaySettings settings, RemoteRelayList relays, SyncQueue sync)
 {
     private const int MaxCreatedRooms = 10_000;
 
@@ -36,7 +36,7 @@ internal sealed class RelayStartup(RelaySettings settings, RemoteRelayList relay
     /// <summary>The time of the first link of a relay that has started with a network, or never.</summary>
     public Instant LinkedAt { get; private set; } = Instant.Never;
 
-    /// <summary>Whether the relay knows which clients are in which room. Snapshots of rooms are useless before that.</summary>
+    /// <summary>Whether the relay has discovered the other relays and their clients, so that <see cref="RoomSync"/> may begin.</summary>
     public bool MayFetchSnapshots { get; private set; } = true;
 
     /// <summary>The time at which <see cref="Advance"/> has to be called next.</summary>
@@ -53,7 +53,6 @@ internal sealed class RelayStartup(RelaySettings settings, RemoteRelayList relay
         MayFetchSnapshots = false;
         NextDeadline = now;
         LinkedAt = Instant.Never;
-        posts.Defer();
     }
 
     public void SetJoining(bool isJoining, Instant now)
@@ -70,7 +69,7 @@ internal sealed class RelayStartup(RelaySettings settings, RemoteRelayList relay
     /// <summary>Whether the relay has stopped waiting for its network, and admits members to provisional rooms.</summary>
     public bool ServesAlone(Instant now) => IsJoining && now - _joiningSince >= settings.AloneTimeout;
 
-    /// <summary>Ends the start-up phase once the rooms are copied, or at the time-out.</summary>
+    /// <summary>Ends the start-up phase once the lists are copied, or at the time-out.</summary>
     /// <returns>Whether this call ended the phase.</returns>
     public bool Advance(Instant now)
     {
@@ -82,14 +81,13 @@ internal sealed class RelayStartup(RelaySettings settings, RemoteRelayList relay
 
         MayFetchSnapshots |= HasDiscoveredRelays(now) && relays.All.All(relay => relay.IsUpToDate);
         NextDeadline = now + PollInterval;
-        var areRoomsCopied = MayFetchSnapshots && sync.IsIdle;
-        if (!areRoomsCopied && now - _startedAt < (LinkedAt == Instant.Never ? settings.AloneTimeout : SyncTimeout))
+        var areListsCopied = MayFetchSnapshots && sync.IsIdle;
+        if (!areListsCopied && now - _startedAt < (LinkedAt == Instant.Never ? settings.AloneTimeout : SyncTimeout))
             return false;
 
         IsSynchronizing = false;
         MayFetchSnapshots = true;
         NextDeadline = Instant.Never;
-        posts.Release(now);
         return true;
     }
 

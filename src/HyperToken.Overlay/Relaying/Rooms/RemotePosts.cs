@@ -2,17 +2,9 @@ using HyperToken.Overlay.Wire.Messages;
 
 namespace HyperToken.Overlay.Relaying;
 
-/// <summary>
-/// Passes the broadcasts of other relays' clients to their rooms. During start-up, it buffers the posts of legacy relays until the earlier
-/// history has been copied.
-/// </summary>
+/// <summary>Passes the broadcasts of other relays' clients to their rooms.</summary>
 internal sealed class RemotePosts(RelaySettings settings, RoomList rooms, RelayCounters counters)
 {
-    private const int MaxDeferred = 100_000;
-
-    private List<(Room Room, RoomPost Post)>? _deferred;
-    private long _deferredBytes;
-
     public void Receive(RoomBroadcast broadcast, RemoteRelay relay, RemoteClient? sender, Instant now)
     {
         if (rooms.Find(broadcast.Room) is not { } room)
@@ -31,33 +23,10 @@ internal sealed class RemotePosts(RelaySettings settings, RoomList rooms, RelayC
         if (!isFromMember)
             counters.Direct += room.DeliverToAll(message, Urgency.Broadcast, directRecipients: read.DirectPeerIds);
         else if (broadcast is { Place: not null, Post: not null })
-            Add(room, RoomPost.Of(broadcast, message, read.DirectPeerIds), mayDefer: relay.PlacesRooms == false, now);
+            room.History.Add(RoomPost.Of(broadcast, message, read.DirectPeerIds), mayWait: true, now);
         else
             room.Deliver(broadcast.Author, broadcast.User, message, read.DirectPeerIds);
 
         rooms.AdvanceRoom(room, now);
-    }
-
-    /// <summary>Buffers posts until <see cref="Release"/> is called.</summary>
-    public void Defer() => _deferred = [];
-
-    /// <summary>Stops buffering, and adds the buffered posts, except those whose room has been removed in the meantime.</summary>
-    public void Release(Instant now)
-    {
-        foreach (var (room, post) in (_deferred ?? []).Where(each => rooms.Find(each.Room.Code) == each.Room))
-        {
-            room.History.Add(post, mayWait: true, now);
-            rooms.AdvanceRoom(room, now);
-        }
-
-        _deferred = null;
-    }
-
-    private void Add(Room room, RoomPost post, bool mayDefer, Instant now)
-    {
-        if (mayDefer && _deferred is { Count: < MaxDeferred } && (_deferredBytes += post.MemoryBytes) <= settings.Rooms.MaxHistoryBytes)
-            _deferred.Add((room, post));
-        else
-            room.History.Add(post, mayWait: true, now);
     }
 }

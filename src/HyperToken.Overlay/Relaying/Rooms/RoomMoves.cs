@@ -7,12 +7,7 @@ namespace HyperToken.Overlay.Relaying;
 /// Moves the clients of all relays between rooms and the lobby (outside rooms), and notifies the affected clients and relays. A client in a
 /// room is either a <see cref="RoomMember"/> or <i>plain</i>: without member list, state and history.
 /// </summary>
-internal sealed class RoomMoves(
-    RoomList rooms,
-    ClientList clients,
-    PresencePublisher presence,
-    RelaySequencer sequencer,
-    RelayCounters counters)
+internal sealed class RoomMoves(RoomList rooms, ClientList clients, PresencePublisher presence, RelayCounters counters)
 {
     /// <summary>Takes a client of this relay out of its room, without putting it into the lobby.</summary>
     public void LeaveRoom(RelayClient client, Instant now)
@@ -181,7 +176,6 @@ internal sealed class RoomMoves(
     {
         var previous = room.Members.Find(member.Id)?.Address;
         room.Members.Put(member);
-        sequencer.IsInUse = true;
         if (previous is not null && previous != member.Address && clients.Find(previous) is { Member: not null } oldClient
             && oldClient.Room == room.Code)
         {

@@ -5,7 +5,7 @@ using HyperToken.Overlay.Wire.Messages;
 namespace HyperToken.Overlay.Relaying;
 
 /// <summary>Takes snapshots of rooms for other relays and for files, and merges such snapshots into this relay's rooms.</summary>
-internal sealed class RoomSnapshots(RelaySettings settings, RoomList rooms, RelaySequencer sequencer, RelayCounters counters)
+internal sealed class RoomSnapshots(RelaySettings settings, RoomList rooms, RelayCounters counters)
 {
     /// <summary>The overhead of sending a page to another relay.</summary>
     private const int EnvelopeBytes = 200;
@@ -46,13 +46,6 @@ internal sealed class RoomSnapshots(RelaySettings settings, RoomList rooms, Rela
         var posts = room.History.PostsAfter(fetch.LastPosts).Select(post => post.ToSnapshot(room.Code));
         return PagesOf([.. members], states, [.. posts], pageBytes).Concat(PagesOf(departed, [], [], pageBytes));
     }
-
-    /// <summary>Puts the members first, because the receiver drops the state and the posts of a room without any.</summary>
-    public IEnumerable<SyncPage> PagesOf(
-        IEnumerable<ClientState> members, IEnumerable<RoomWrites> states, IEnumerable<RoomBroadcast> posts, int pageBytes) =>
-        Pagination.Split(members.Where(CheckSizeAndCountTooLong), pageBytes).Select(page => new SyncPage { Members = { page } })
-            .Concat(Pagination.Split(states.Where(CheckSizeAndCountTooLong), pageBytes).Select(page => new SyncPage { States = { page } }))
-            .Concat(Pagination.Split(posts.Select(StripIfTooLong), pageBytes).Select(page => new SyncPage { Posts = { page } }));
 
     /// <inheritdoc cref="Room.LagsBehind"/>
     /// <remarks>A replica without members gets no events. <see cref="ObsoleteStates"/> replaces it instead.</remarks>
@@ -98,7 +91,6 @@ internal sealed class RoomSnapshots(RelaySettings settings, RoomList rooms, Rela
         room.ExpiresAt = Instant.Max(room.ExpiresAt, now + Room.RetentionFromMilliseconds(writes.LeftMs));
         room.IsDormant = writes.IsDormant && (room.IsDormant || room.State.IsEmpty);
         room.State.Include(StampRange.Of(writes.Stamps));
-        sequencer.IsInUse = true;
         rooms.Bind(room, writes.NameDigest, now);
         var isRetained = room.TryExtendRetention(writes.KeepMs, isOwn: false);
         var valid = writes.Entries.Where(RoomState.IsValid).ToArray();
@@ -161,6 +153,13 @@ internal sealed class RoomSnapshots(RelaySettings settings, RoomList rooms, Rela
             counters.Refused++;
         }
     }
+
+    /// <summary>Puts the members first, because the receiver drops the state and the posts of a room without any.</summary>
+    private IEnumerable<SyncPage> PagesOf(
+        IEnumerable<ClientState> members, IEnumerable<RoomWrites> states, IEnumerable<RoomBroadcast> posts, int pageBytes) =>
+        Pagination.Split(members.Where(CheckSizeAndCountTooLong), pageBytes).Select(page => new SyncPage { Members = { page } })
+            .Concat(Pagination.Split(states.Where(CheckSizeAndCountTooLong), pageBytes).Select(page => new SyncPage { States = { page } }))
+            .Concat(Pagination.Split(posts.Select(StripIfTooLong), pageBytes).Select(page => new SyncPage { Posts = { page } }));
 
     private bool CheckSizeAndCountTooLong(IMessage part)
     {
