@@ -31,10 +31,6 @@ export class Channel {
     data.onclose = () => this.close();
     data.onopen = () => this.#attempt(() => this.#findPath());
 
-    // Older versions of this client have no unreliable channel.
-    if (!peer.isUpToDate)
-      return;
-
     this.#lossy = connection.createDataChannel("hypertoken:newest", { negotiated: true, id: 1, ordered: false, maxRetransmits: 0 });
     this.#lossy.onmessage = message => client.guard(peer.id, () => peer.receiveNewest(JSON.parse(message.data)));
   }
@@ -59,7 +55,7 @@ export class Channel {
    * a newer one will follow.
    */
   sendNewest(text) {
-    if (!this.isOpen || this.#lossy?.readyState !== "open" || text.length > MAX_PIECE)
+    if (!this.isOpen || this.#lossy.readyState !== "open" || text.length > MAX_PIECE)
       return false;
 
     if (this.#lossy.bufferedAmount < MAX_PIECE)

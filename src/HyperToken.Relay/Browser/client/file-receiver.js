@@ -17,7 +17,7 @@ export class FileReceiver {
   constructor(peer) { this.#peer = peer; }
 
   /** Handles a file's header, one of its parts, or its cancellation. */
-  ingest({ file: id, part = "", at, isOver = false, ...header }) {
+  ingest({ file: id, part = "", at = 0, isOver = false, ...header }) {
     if (isOver)
       return this.#close(id);
 
@@ -55,16 +55,13 @@ export class FileReceiver {
       this.#transfers.forEach(file => this.#respond(file, Infinity));
   }
 
-  /**
-   * Stores a part, and delivers the file once it is complete. Older clients send their parts in order, and do not say where each begins.
-   */
-  #add(id, start, part) {
+  /** Stores a part, and delivers the file once it is complete. */
+  #add(id, at, part) {
     const file = this.#transfers.get(id);
-    if (!file || start > file.received && file.ends.size === MAX_PENDING_PARTS)
+    if (!file || at > file.received && file.ends.size === MAX_PENDING_PARTS)
       return;
 
     const { type, name, mime, size, bytes, ends, isBroadcast } = file;
-    const at = start ?? file.received;
     bytes.set(part, at);
     ends.set(at, Math.max(at + part.length, ends.get(at) ?? 0));
     for (const [first, end] of [...ends].sort(([one], [other]) => one - other)) {
