@@ -99,7 +99,7 @@ internal sealed class ClientRouter(
         }
         else if (client.Traits.IsValidated && message is { IsSignal: true, TargetPeerId: not null })
         {
-            // Only a current hypertoken.js heeds the welcome. Other clients would connect directly, and broadcast past the validator.
+            // Only hypertoken.js heeds the welcome. Other clients would connect directly, and broadcast past the validator.
             counters.Forbidden++;
         }
         else if (message.TargetPeerId is { } target)

@@ -54,7 +54,7 @@ internal sealed class JsModuleRequests(RelaySettings settings, RelayCounters cou
         if (client.Traits.HasOfferedToken)
             writer.Raw(",\"hasToken\":true"u8);
 
-        // Pages keep their own copies of the module, and those up to 9c241c00 end their links between rooms only with this field.
+        // This field tells a page to end its links when it changes rooms.
         writer.Raw(",\"isStrict\":true"u8);
         client.Forwarding = client.Traits.Forwarding;
         writer.Raw(",\"rateLimit\":"u8);

@@ -46,7 +46,7 @@ public sealed class AdminEndpoint : IDisposable
         settings.Check();
         _settings = settings;
 
-        // Earlier releases lacked these queries, so an application's query of such a name takes precedence.
+        // An application may have a query of its own under one of these names, which then takes precedence.
         var byIsReplaceable = queries.ToLookup(
             query => query is LogQuery or TopicsQuery or SubscriptionsQuery or LifeCycleQuery or BansQuery or ClaimsQuery);
         _queries = byIsReplaceable[false].ToDictionary(query => query.Name);

@@ -202,9 +202,8 @@ export class HyperToken<Messages = AnyMessages, Me = any, State = Record<string,
     me: Me | null;
 
     /**
-     * Whether this client has been in its room the longest. Older versions of this module, and clients of other kinds, do not count. After
-     * a sleep, it is false until the relay has confirmed it, or has been silent for 10 seconds. A page that the browser freezes counts as
-     * the youngest.
+     * Whether this client has been in its room the longest. Clients without this module do not count. After a sleep, it is false until the
+     * relay has confirmed it, or has been silent for 10 seconds. A page that the browser freezes counts as the youngest.
      */
     readonly isHost: boolean;
 

@@ -277,7 +277,7 @@ internal sealed class ClientEndpoint
     /// <summary>Reads where a page starts: <c>room</c> or <c>lobby</c>. Null for other clients.</summary>
     private static string? StartOf(HttpRequest request) => request.Query["hypertoken-start"].FirstOrDefault();
 
-    /// <summary>Reads whether a page has relays left to try. Null for an earlier <c>hypertoken.js</c>, which does not say.</summary>
+    /// <summary>Reads whether a page has relays left to try. Null for a client that does not say.</summary>
     private static bool? HasOtherRelays(HttpRequest request) => FlagOf(request, "hypertoken-others");
 
     /// <summary>Reads whether a page is still connected to a relay that has asked it to move. Null for a page that cannot.</summary>

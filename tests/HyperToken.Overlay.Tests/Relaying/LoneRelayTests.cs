@@ -258,7 +258,7 @@ public sealed class LoneRelayTests
     [Fact]
     public void A_page_that_knows_no_provisional_stamps_is_refused()
     {
-        var page = new VirtualPage(_network, Start(), new RoomJoinOptions("ROOM")) { IsEarlierVersion = true };
+        var page = new VirtualPage(_network, Start(), new RoomJoinOptions("ROOM")) { OmitsKnowsProvisional = true };
         Run(1);
 
         Assert.StartsWith("refused: This copy of hypertoken.js is too old", Assert.Single(page.Events));

@@ -19,10 +19,10 @@ public sealed class OldFolderTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void An_expired_game_stays_out_of_the_next_one_under_its_code(bool isFolderOfEarlierRelease)
+    public void An_expired_game_stays_out_of_the_next_one_under_its_code(bool lacksEndsAndStamps)
     {
         var old = MissExpiry();
-        if (isFolderOfEarlierRelease)
+        if (lacksEndsAndStamps)
             old.Files[Game] = new RoomWrites(old.Files[Game]) { KnownEnds = null, Stamps = null };
 
         var player = _world.Enter(Game, RoomWorld.Short);

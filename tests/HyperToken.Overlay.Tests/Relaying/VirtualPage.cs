@@ -42,7 +42,7 @@ internal sealed class VirtualPage : IRoomClientOutput
     public RoomPermit? Permit { get; init; }
 
     /// <summary>Whether it does not declare that it knows provisional stamps.</summary>
-    public bool IsEarlierVersion { get; init; }
+    public bool OmitsKnowsProvisional { get; init; }
 
     /// <summary>Whether it sends its data to each member that joins, as the tutorial teaches.</summary>
     public bool IntroducesItself { get; init; }
@@ -169,7 +169,7 @@ internal sealed class VirtualPage : IRoomClientOutput
     public void Send(ReadOnlyMemory<byte> message)
     {
         Sent++;
-        if (IsEarlierVersion)
+        if (OmitsKnowsProvisional)
             message = Encoding.UTF8.GetBytes(Encoding.UTF8.GetString(message.Span).Replace("\"knowsProvisional\":true,", ""));
 
         Assert.Null(ClientMessage.TryRead(message, int.MaxValue, hasModule: true, out var read));

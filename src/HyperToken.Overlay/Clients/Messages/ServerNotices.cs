@@ -4,7 +4,7 @@ namespace HyperToken.Overlay.Clients;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class ServerNotices
 {
-    /// <summary>Earlier versions of <c>hypertoken.js</c> would pass <c>relay:relays</c> on to the application.</summary>
+    /// <summary>The protocol sends <c>relay:relays</c> only to clients that declare at least this <c>hypertoken-client</c>.</summary>
     internal const int FirstVersionWithRelayUpdates = 2;
 
     /// <summary>Whether only relays may use a message type. A client that uses it would impersonate a relay.</summary>
@@ -130,7 +130,7 @@ public static class ServerNotices
         return new ServerMessage(MessageFormat.Json, writer.Written);
     }
 
-    /// <summary>Tells a page the length of the longest message from now on. The empty list changes nothing for any module.</summary>
+    /// <summary>Tells a page the length of the longest message from now on. The empty list of relays changes nothing.</summary>
     internal static ServerMessage MessageLimit(int maxBytes)
     {
         var writer = new JsonWriter(RoomNotices.OverheadBytes);
@@ -140,7 +140,7 @@ public static class ServerNotices
 
     /// <summary>Returns the JSON of a message that only proves that the connection works; empty if the client understands none.</summary>
     /// <param name="moduleVersion">The client's version of <c>hypertoken.js</c>, or 0.</param>
-    /// <param name="joinsParts">Whether it joins the parts of long messages. An earlier module gets an empty list of relays to add.</param>
+    /// <param name="joinsParts">Whether it joins the parts of long messages. If not, it gets an empty list of relays to add.</param>
     internal static ReadOnlySpan<byte> KeepAlive(int moduleVersion, bool joinsParts) =>
         joinsParts ? "{}"u8
         : moduleVersion >= FirstVersionWithRelayUpdates ? """{"type":"relay:relays","relays":[]}"""u8

@@ -70,7 +70,7 @@ internal sealed class RoomEnds(RelayProfile profile, Func<Instant, long> dateOf,
     /// <summary>Records that this relay has let a state expire.</summary>
     public void AddExpiry(ulong room, StampRange stamps, Instant now)
     {
-        // A state from an earlier release does not know its first stamp.
+        // A file may lack the stamps, and its state then does not know its first one.
         var first = Math.Min(stamps.First, RoomState.MinClockStamp);
         var end = new RoomEnd { Room = room, At = Expiries.NextTimeOf(room, dateOf(now)), FirstStamp = first, LastStamp = stamps.Last };
         _unpublished.Expiries.Add(Expiries.Merge(end)!);

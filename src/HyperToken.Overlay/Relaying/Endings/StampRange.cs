@@ -24,6 +24,6 @@ internal readonly record struct StampRange(double First, double Last, double For
     /// <summary>Whether the state has no write beyond those that have expired. Provisional writes do not count.</summary>
     public bool EndsWithin(RoomEnd expiry) => expiry.FirstStamp <= Last && Last < Math.Floor(expiry.LastStamp) + 1;
 
-    /// <summary>Whether the state is an earlier version of another, so old that merging it could bring deleted keys back.</summary>
+    /// <summary>Whether the state is an earlier copy of another, so old that merging it could bring deleted keys back.</summary>
     public bool IsSupersededBy(StampRange other) => other.First <= Last && Last < other.Forgotten;
 }

@@ -15,7 +15,7 @@ internal interface IRoomFolder
 /// <summary>A room's file, as the folder has it at the relay's start.</summary>
 /// <param name="Code">The room.</param>
 /// <param name="State">Describes its state.</param>
-/// <param name="KnownEnds">The ends that the state has outlived, or null if an earlier release has written it.</param>
+/// <param name="KnownEnds">The ends that the state has outlived, or null if the file lacks this field.</param>
 internal sealed record ListedRoom(string Code, KeptState State, RoomEndList? KnownEnds)
 {
     public static ListedRoom Of(RoomWrites file, Instant now) => new(file.Room, KeptState.Of(file, now), file.KnownEnds);

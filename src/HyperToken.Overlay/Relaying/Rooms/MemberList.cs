@@ -4,8 +4,8 @@ using HyperToken.Overlay.Wire.Messages;
 namespace HyperToken.Overlay.Relaying;
 
 /// <summary>
-/// A client for which the relays keep a room's member list, state and history: a page with a current <c>hypertoken.js</c>, or server code,
-/// at any relay.
+/// A client for which the relays keep a room's member list, state and history: a page with <c>hypertoken.js</c>, or server code, at any
+/// relay.
 /// </summary>
 /// <param name="state">The member's record. Treat it as immutable.</param>
 /// <param name="address">The member's client id at its current relay.</param>

@@ -268,7 +268,7 @@ internal sealed class MemberRequests(
         var movesBack = member.Rank > 0 && profile.Rank > member.Rank && RoomState.IsPlausible(profile.Rank, room.Members.LastRank);
         var rank = movesBack ? profile.Rank : member.Rank;
 
-        // A page that thaws must not displace the host. Earlier relays know only ranks, so one that freezes moves back too.
+        // A page that thaws must not displace the host. Pages that are no members compare only ranks, so one that freezes moves back too.
         if (member.Rank > 0 && profile.IsFrozen != member.IsFrozen)
             rank = Math.Max(rank, YoungestRank(room, now));
 

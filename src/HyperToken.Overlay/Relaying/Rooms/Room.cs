@@ -5,7 +5,7 @@ namespace HyperToken.Overlay.Relaying;
 
 /// <summary>
 /// One relay's replica of a room. It has the member list, the state and the recent broadcasts for the room's <i>members</i>.
-/// <i>Plain</i> clients, such as those without a current <c>hypertoken.js</c>, receive only joins, departures and live messages.
+/// <i>Plain</i> clients, such as those without <c>hypertoken.js</c>, receive only joins, departures and live messages.
 /// </summary>
 internal sealed class Room
 {
@@ -190,8 +190,7 @@ internal sealed class Room
     }
 
     /// <summary>
-    /// Empties the state while members may stay. They get a refusal of all entries, because that makes clients of every version forget the
-    /// keys too.
+    /// Empties the state while members may stay. They get a refusal of all entries, because that makes them forget the keys too.
     /// </summary>
     public void DiscardState(string reason)
     {

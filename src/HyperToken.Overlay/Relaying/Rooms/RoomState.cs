@@ -92,7 +92,7 @@ internal sealed class RoomState
 
     /// <summary>
     /// Returns the stamp for a write in a provisional room: the next one after the entry that it replaces. The write thus wins against that
-    /// entry, but loses against any that this replica has missed. Files and relays of any version keep this order.
+    /// entry, but loses against any that this replica has missed. The stamp alone carries this order, also in files.
     /// </summary>
     /// <remarks>
     /// A state that is full of tombstones forgets the oldest. With its key's old stamp, a deletion would be forgotten before it has spread,

@@ -3,12 +3,12 @@ using HyperToken.Overlay.Clients;
 namespace HyperToken.Overlay.Relaying;
 
 /// <summary>
-/// The broadcast without content that replaces a refused one in a room. Relays of every version order, retain and replay it like any other,
-/// so no receiver sees a gap, and the sender does not resend the refused broadcast to its next relay.
+/// The broadcast without content that replaces a refused one in a room. Relays order, retain and replay it like any other, so no receiver
+/// sees a gap, and the sender does not resend the refused broadcast to its next relay.
 /// </summary>
 internal static class Placeholder
 {
-    /// <summary>An earlier <c>hypertoken.js</c> shows the message to its page, whose listener may read fields of the payload.</summary>
+    /// <summary>A client without <c>hypertoken.js</c> may show the message to a listener that reads fields of the payload.</summary>
     private static ReadOnlySpan<byte> Start => """{"type":"hypertoken:refused","payload":{}"""u8;
 
     public static bool Is(ReadOnlySpan<byte> json) => json.StartsWith(Start);

@@ -1,8 +1,8 @@
 import { toPeer } from "./shared.js";
 
 /**
- * Sends this client numbered messages through its relay. Relays of all versions handle a client's messages in order. So an echo that
- * returns proves that the relay has handled the earlier ones, and that the client has all that the relay has sent until then.
+ * Sends this client numbered messages through its relay. A relay handles a client's messages in order. So an echo that returns proves
+ * that the relay has handled the earlier ones, and that the client has all that the relay has sent until then.
  */
 export class Echoes {
   #client;

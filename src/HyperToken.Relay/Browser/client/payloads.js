@@ -40,7 +40,7 @@ export function writeMessage(message) {
   return hasBytes ? `${text.slice(0, -1)},"hasBytes":true}` : text;
 }
 
-/** Serializes a message so that all receivers can read it. If any is not a current client, binary data becomes plain JSON. */
+/** Serializes a message so that all receivers can read it. Binary data becomes plain JSON unless all are known to decode it. */
 export const textFor = (peers, text, message) =>
   text.endsWith(',"hasBytes":true}') && !peers.every(peer => peer?.isUpToDate) ? JSON.stringify(message) : text;
 

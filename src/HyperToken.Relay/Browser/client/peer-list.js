@@ -245,7 +245,7 @@ export class PeerList {
     if (broadcasts && targetPeerId && this.#client.requiresAuth)
       return;
 
-    // Numbered broadcasts and link frames show that the sender has at least version 1 of this module.
+    // Numbered broadcasts and link frames show that the sender uses this module. Only its greeting tells the version.
     const peer = broadcasts || kind === "hypertoken:link" ? this.at(from, 1) : this.#byAddress.get(from);
     if (peer?.held && !peer.hasSentProof && kind === "hypertoken:link") {
       if (payload.was)

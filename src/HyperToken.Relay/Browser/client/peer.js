@@ -79,7 +79,7 @@ export class Peer {
 
   get path() { return this.channel?.path ?? "relay"; }
 
-  /** Whether the peer supports profiles, shared state, requests, binary data in objects, and the fast paths for files. */
+  /** Whether the relay or the peer's greeting has said that it supports profiles, state, requests, binary data and fast files. */
   get isUpToDate() { return this.version >= VERSION; }
 
   emitEvent(type, detail) { this.member.emit(type, withUser({ ...detail, from: this.id }, this.user)); }

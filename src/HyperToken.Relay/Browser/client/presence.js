@@ -83,7 +83,7 @@ export class Presence {
     this.updateSoon();
   }
 
-  /** Marks the page as frozen. It also takes the youngest rank, for the relays and peers that know only ranks. */
+  /** Marks the page as frozen. It also takes the youngest rank, for the peers that are no members and so compare only ranks. */
   giveWay() {
     const others = [...this.#client.kept.list.all, ...this.#members.map(({ member }) => member)];
     this.isFrozen = true;

@@ -65,7 +65,7 @@ internal sealed class FolderSharing(string folder, ILoggingAdapter log) : IDispo
         if (_ownMark is not null && File.Exists(_ownMark.Path))
             return _ownMark;
 
-        // Earlier releases delete live marks on NFS, and so does any relay if locks do not reach from one computer to the other.
+        // Another relay deletes a live mark if locks do not reach from one computer to the other.
         if (_ownMark is not null && Directory.Exists(_marks))
         {
             _wasShared = true;
