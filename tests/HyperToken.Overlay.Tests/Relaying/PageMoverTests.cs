@@ -99,7 +99,7 @@ public sealed class PageMoverTests
             [Enter(_leaving, "OLD", canMove: false), Enter(_leaving, "FROZEN"), Enter(_leaving, "PLAIN"), Enter(_leaving, "SERVER")];
         _ = new VirtualPage(_network, _staying, new RoomJoinOptions("SERVER"), new ClientTraits { IsInProcess = true });
         _network.RunFor(TimeSpan.FromSeconds(1));
-        others[1].Client.OnFreezing();
+        others[1].AnnounceFreezing();
         _staying.Connect().SendToRelay("""{"type":"room:join","payload":{"roomCode":"PLAIN"}}""");
         _network.RunFor(TimeSpan.FromSeconds(1));
 

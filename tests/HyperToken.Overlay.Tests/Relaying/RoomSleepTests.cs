@@ -108,7 +108,7 @@ public sealed class RoomSleepTests
 
         private void Freeze(VirtualPage page)
         {
-            page.Client.OnFreezing();
+            page.AnnounceFreezing();
             page.Sleep();
             _frozenAt[page] = Network.Now;
             WakeLater(page);

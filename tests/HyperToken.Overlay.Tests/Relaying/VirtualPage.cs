@@ -12,7 +12,10 @@ internal sealed class VirtualPage : IRoomClientOutput
 {
     private readonly VirtualNetwork _network;
     private readonly Func<VirtualPage, IPageSocket>? _wrap;
+    private readonly string _profileJson;
+    private readonly WakeCheck _wake = new();
     private Connection? _connection;
+    private bool _isFrozen;
 
     /// <summary>The messages that have arrived during its sleep. Null while it is awake.</summary>
     private Queue<Action>? _unread;
@@ -24,7 +27,7 @@ internal sealed class VirtualPage : IRoomClientOutput
         ClientTraits? traits = null,
         Func<VirtualPage, IPageSocket>? wrap = null)
     {
-        (_network, _wrap) = (network, wrap);
+        (_network, _wrap, _profileJson) = (network, wrap, wish.ProfileJson);
         Client = new RoomClient(wish, this, network.Random.NextBits);
         Traits = (traits ?? new ClientTraits()) with { CanBeMember = true, SkipsLobby = true };
         Connect(relay);
@@ -93,7 +96,7 @@ internal sealed class VirtualPage : IRoomClientOutput
 
     public bool IsAsleep => _unread is not null;
 
-    public bool IsHost => Client.IsHost(_network.Now);
+    public bool IsHost => View.HostPageId == Id && !_wake.IsViewStale(_network.Now);
 
     public string State => Format(View.State.Entries);
 
@@ -123,6 +126,9 @@ internal sealed class VirtualPage : IRoomClientOutput
         Connect(next);
     }
 
+    /// <summary>Lets another page be the host, because this one will do nothing until it wakes.</summary>
+    public void AnnounceFreezing() => SetFrozen(true);
+
     /// <summary>Stops reading, while its connection stays as it is.</summary>
     public void Sleep() => _unread = [];
 
@@ -131,7 +137,14 @@ internal sealed class VirtualPage : IRoomClientOutput
     {
         var unread = _unread!;
         _unread = null;
-        Client.OnWoken(_network.Now);
+        if (_isFrozen)
+            SetFrozen(false);
+
+        // A page that was alone in its room plays on.
+        if (View.Size > 1)
+            _wake.OnWoken(_network.Now);
+
+        RequestEchoIfAwaited();
         overdueTimer?.Invoke();
         while (unread.TryDequeue(out var read))
             read();
@@ -182,6 +195,7 @@ internal sealed class VirtualPage : IRoomClientOutput
 
     void IRoomClientOutput.Entered()
     {
+        RequestEchoIfAwaited();
         FirstState ??= State;
         Entered?.Invoke();
     }
@@ -213,6 +227,33 @@ internal sealed class VirtualPage : IRoomClientOutput
 
     void IRoomClientOutput.StateChanged(string key, string value, string? from, string? user)
     {
+    }
+
+    private void SetFrozen(bool isFrozen)
+    {
+        _isFrozen = isFrozen;
+        if (Client.IsInRoom)
+            Send(Encoding.UTF8.GetBytes($$"""{"type":"room:me","isFrozen":{{(isFrozen ? "true" : "false")}},"me":{{_profileJson}}}"""));
+    }
+
+    private void RequestEchoIfAwaited()
+    {
+        if (!Client.IsInRoom || !_wake.IsViewStale(_network.Now))
+            return;
+
+        var echo = new { type = "p2p", targetPeerId = AtRelay.Id, payload = new { type = "hypertoken:echo", number = _wake.EchoNumber } };
+        Send(JsonSerializer.SerializeToUtf8Bytes(echo));
+    }
+
+    private void NoteForWaking(ReadOnlyMemory<byte> json)
+    {
+        if (!_wake.IsViewStale(_network.Now))
+            return;
+
+        var message = JsonElement.Parse(json.Span);
+        var payload = JsonFields.FieldOf(message, "payload");
+        var isEcho = JsonFields.TextOf(message, "fromPeerId") == AtRelay.Id && JsonFields.TextOf(payload, "save") is null;
+        _wake.OnReceived(isEcho ? payload.GetProperty("number").GetUInt64() : null, _network.Now);
     }
 
     private void WhenAwake(Action action)
@@ -263,6 +304,7 @@ internal sealed class VirtualPage : IRoomClientOutput
         private void Read(ReadOnlyMemory<byte> message)
         {
             _page.Received++;
+            _page.NoteForWaking(message);
             if (message.Span.SequenceEqual("""{"type":"relay:move"}"""u8))
                 _page.AskedToMove?.Invoke();
             else if (Socket is null)

@@ -25,7 +25,6 @@ internal sealed class RoomClient
     private readonly Func<ulong> _secrets;
     private readonly RoomView _view;
     private readonly Unicasts _unicasts;
-    private readonly WakeCheck _wake = new();
     private readonly RecentWrites _recentWrites = new();
     private readonly Queue<(ulong Number, ReadOnlyMemory<byte> Message, Instant At)> _posts = [];
 
@@ -38,7 +37,6 @@ internal sealed class RoomClient
     private ulong _lastPostNumber;
     private long _keptBytes;
     private double _rank;
-    private bool _isFrozen;
     private bool _hasTimer;
     private (ulong Requested, ulong Answered) _saves;
     private Instant _lastReceivedAt;
@@ -67,23 +65,6 @@ internal sealed class RoomClient
     public static bool IsReserved(string type) =>
         type is "welcome" or "p2p" || type.Split(':', 2) is ["peer" or "room" or "relay" or "hypertoken", _];
 
-    /// <summary>Whether this client may act as the room's host. Code in a relay's process never may.</summary>
-    public bool IsHost(Instant now) => _view.HostPageId == Id && !_wake.IsViewStale(now);
-
-    /// <summary>Lets another page be the host, because this client will do nothing until <see cref="OnWoken"/>.</summary>
-    public void OnFreezing() => SetFrozen(true);
-
-    /// <summary>Notes that the client has slept. Call it before anything else. A client that was alone in its room plays on.</summary>
-    public void OnWoken(Instant now)
-    {
-        if (_isFrozen)
-            SetFrozen(false);
-        if (_view.Size > 1)
-            _wake.OnWoken(now);
-
-        RequestEchoIfAwaited(now);
-    }
-
     /// <summary>Notes that the connection has ended. The next one begins with a welcome.</summary>
     public void OnDisconnected() => IsInRoom = false;
 
@@ -93,10 +74,7 @@ internal sealed class RoomClient
         using var document = JsonDocument.Parse(json, new JsonDocumentOptions { MaxDepth = 2 * MemberMessage.MaxValueDepth });
         var message = document.RootElement;
         _lastReceivedAt = IsInRoom ? now : _lastReceivedAt;
-        var echo = EchoNumberOf(message);
-        var isSaveEcho = TextOf(FieldOf(message, "payload"), "save") is not null;
-        _wake.OnReceived(isSaveEcho ? null : echo, now);
-        if (isSaveEcho && echo is { } saved)
+        if (TextOf(FieldOf(message, "payload"), "save") is not null && EchoNumberOf(message) is { } saved)
             OnSaveAnswered(saved, failure: null);
         if (IsInRoom)
             _recentWrites.OnConnected(now);
@@ -162,7 +140,7 @@ internal sealed class RoomClient
     {
         _saves.Requested++;
         if (IsInRoom)
-            SendEcho(_saves.Requested, isSave: true);
+            SendSaveEcho();
 
         StartTimer();
         return _saves.Requested;
@@ -175,7 +153,7 @@ internal sealed class RoomClient
         if (IsInRoom)
             _unicasts.Ask(id => !_view.IsPlainClient(id) && (_view.Peers.ContainsKey(id) || !_joinOptions.WantsMemberList));
         if (IsInRoom && _saves.Answered < _saves.Requested)
-            SendEcho(_saves.Requested, isSave: true);
+            SendSaveEcho();
         if (_unicasts.AwaitsAnswers || _saves.Answered < _saves.Requested)
             StartTimer();
     }
@@ -267,31 +245,12 @@ internal sealed class RoomClient
         }
     }
 
-    private void SetFrozen(bool isFrozen)
-    {
-        _isFrozen = isFrozen;
-        if (!IsInRoom)
-            return;
-
-        var writer = new JsonWriter(_joinOptions.ProfileJson.Length + RoomNotices.OverheadBytes);
-        writer.WriteField("{\"type\":\"room:me\",\"isFrozen\":"u8, isFrozen);
-        writer.Raw(",\"me\":"u8);
-        writer.Raw(_joinOptions.ProfileJson);
-        _output.Send(writer.EndObject());
-    }
-
-    private void RequestEchoIfAwaited(Instant now)
-    {
-        if (IsInRoom && _wake.IsViewStale(now))
-            SendEcho(_wake.EchoNumber, isSave: false);
-    }
-
-    private void SendEcho(ulong number, bool isSave)
+    private void SendSaveEcho()
     {
         var writer = new JsonWriter(RoomNotices.OverheadBytes);
         writer.WriteField("{\"type\":\"p2p\",\"targetPeerId\":"u8, _address);
-        writer.WriteField(",\"payload\":{\"type\":\"hypertoken:echo\",\"number\":"u8, number);
-        writer.Raw(isSave ? ",\"save\":\"now\"}"u8 : "}"u8);
+        writer.WriteField(",\"payload\":{\"type\":\"hypertoken:echo\",\"number\":"u8, _saves.Requested);
+        writer.Raw(",\"save\":\"now\"}"u8);
         _output.Send(writer.EndObject());
     }
 
@@ -345,7 +304,6 @@ internal sealed class RoomClient
 
         _letterBytes = 0;
         _lastReceivedAt = now;
-        RequestEchoIfAwaited(now);
         _output.Entered();
     }
 

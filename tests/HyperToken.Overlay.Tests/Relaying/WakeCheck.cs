@@ -1,8 +1,8 @@
-namespace HyperToken.Overlay.Relaying;
+namespace HyperToken.Overlay.Tests.Relaying;
 
 /// <summary>
-/// Tracks whether the view of a <see cref="RoomClient"/> is stale after a sleep. It is until an echo, a message of the client to itself,
-/// has returned. If the relay stays silent, the client goes on with the view that it has, as in any partition.
+/// Tracks whether the view of a <see cref="VirtualPage"/> is stale after a sleep. It is until an echo, a message of the page to itself,
+/// has returned. If the relay stays silent, the page goes on with the view that it has, as in any partition.
 /// </summary>
 internal sealed class WakeCheck
 {
