@@ -221,18 +221,6 @@ public sealed class HyperTokenPeer : IAsyncDisposable
     public Task<SendOutcome> SendAsync(PeerId target, string type, ReadOnlyMemory<byte> payload) =>
         Sender.SendAsync(target, type, payload);
 
-    /// <summary>
-    /// Sends a message to a client of a relay, such as a browser. The client gets <c>{"type":…,"payload":…,"fromPeerId":…}</c> and can
-    /// answer to this peer's id.
-    /// </summary>
-    /// <param name="clientId">The <see cref="Overlay.Broadcast.EnvelopeBody.ClientId"/> of a message from the client.</param>
-    /// <param name="type">The kind of message, at most 256 characters.</param>
-    /// <param name="payload">The content: a JSON object or array, or text.</param>
-    /// <returns>Whether the client's relay accepted the message; <see cref="SendOutcome.NoRoute"/> if there is no such relay.</returns>
-    /// <exception cref="ArgumentException">The id is not a client's, or type or payload is too long.</exception>
-    public Task<SendOutcome> SendToClientAsync(string clientId, string type, ReadOnlyMemory<byte> payload) =>
-        Sender.SendToClientAsync(clientId, type, payload);
-
     /// <summary>Sends every <see cref="IPeerEvent"/> to an actor, until the actor stops or unsubscribes.</summary>
     /// <remarks>
     /// While its mailbox holds more than <c>hypertoken.subscriber-backlog</c>, it gets no messages, and then <see cref="MessagesMissed"/>.

@@ -66,7 +66,7 @@ public sealed record PeerOptions
     public ulong? RandomSeed { get; init; }
 
     /// <summary>Called for every message that the peer sends, receives or loses, to measure it.</summary>
-    public IPeerObserver? Observer { get; init; }
+    internal IPeerObserver? Observer { get; init; }
 
     /// <inheritdoc cref="Overlay.Peer.PeerSettings.DelaysAcks"/>
     internal bool DelaysAcks { get; init; }

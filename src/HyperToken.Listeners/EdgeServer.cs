@@ -1,8 +1,7 @@
 using System.Net;
-using HyperToken.Relay.Access;
-using HyperToken.Relay.Overlay;
-using HyperToken.Relay.Shutdown;
-using HyperToken.Relay.Tls;
+using HyperToken.Listeners.Overlay;
+using HyperToken.Listeners.Shutdown;
+using HyperToken.Listeners.Tls;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Hosting;
@@ -14,11 +13,14 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Hosting;
 
-namespace HyperToken.Relay;
+namespace HyperToken.Listeners;
 
 /// <summary>Serves HTTP, WebSockets and peers' TLS connections on one port. A single delegate handles all requests.</summary>
 internal sealed class EdgeServer : IAsyncDisposable
 {
+    /// <summary>The length of a client's token that a request has room for.</summary>
+    public const int MaxTokenLength = 32 << 10;
+
     private static readonly TimeSpan HeadersTimeout = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(5);
 
@@ -58,7 +60,7 @@ internal sealed class EdgeServer : IAsyncDisposable
             kestrel.Limits.RequestHeadersTimeout = HeadersTimeout;
 
             // A token comes in a header or in the URL. A longer one than allowed should reach the relay too, which names the cause.
-            kestrel.Limits.MaxRequestLineSize = kestrel.Limits.MaxRequestHeadersTotalSize = 2 * ClientCredentials.MaxTokenLength;
+            kestrel.Limits.MaxRequestLineSize = kestrel.Limits.MaxRequestHeadersTotalSize = 2 * MaxTokenLength;
             kestrel.Listen(endpoint, listen =>
             {
                 listen.Protocols = HttpProtocols.Http1;

@@ -2,7 +2,7 @@ using HyperToken.Operations;
 using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Http.Features;
 
-namespace HyperToken.Relay;
+namespace HyperToken.Listeners;
 
 /// <summary>
 /// Keeps connections from using up the file descriptors of this process. The runtime needs some to start a thread or load an assembly, and

@@ -1,7 +1,7 @@
 using System.Net;
 using Microsoft.AspNetCore.Connections;
 
-namespace HyperToken.Relay;
+namespace HyperToken.Listeners;
 
 /// <summary>
 /// Closes a connection beyond the <see cref="FileDescriptorLimit"/> before it accepts the next. Kestrel's own limits act later, on other

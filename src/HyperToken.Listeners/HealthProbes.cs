@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using Microsoft.AspNetCore.Http;
 
-namespace HyperToken.Relay;
+namespace HyperToken.Listeners;
 
 /// <summary>Serves the liveness probe <c>/health</c> and the readiness probe <c>/ready</c> for a relay or a peer.</summary>
 internal sealed class HealthProbes

@@ -1,7 +1,7 @@
 using System.Text;
 using Microsoft.AspNetCore.Http;
 
-namespace HyperToken.Relay;
+namespace HyperToken.Listeners;
 
 /// <summary>Writes one-line plain-text HTTP responses.</summary>
 internal static class PlainTextResponse

@@ -22,15 +22,12 @@ public sealed class DependencyTests
 
         // The formats that relays share with HyperToken.Messaging.
         "Topics", "Status",
-
-        // Relays.
-        "Clients", "Relaying",
     ];
 
     /// <summary>Types that lower layers may use, down to the named one, each with its reason. Subtypes are included.</summary>
     private static readonly (string DownTo, Type Type, string Reason)[] Exceptions =
     [
-        // Frames carry them. They are public, so they keep their namespace.
+        // Frames carry them.
         ("Wire", typeof(MessageId), "names a broadcast"),
         ("Wire", typeof(StreamId), "names the broadcasts of one origin"),
         ("Wire", typeof(Envelope), "holds the bytes of a message"),

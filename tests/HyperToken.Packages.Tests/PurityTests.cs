@@ -66,7 +66,7 @@ public sealed class PurityTests
         "System.IO.Compression.BrotliEncoder",
     ];
 
-    public static TheoryData<string> Core => ["HyperToken.Overlay", "HyperToken.Messaging"];
+    public static TheoryData<string> Core => ["HyperToken.Overlay", "HyperToken.Messaging", "HyperToken.Rooms"];
 
     [Theory]
     [MemberData(nameof(Core))]

@@ -1,4 +1,4 @@
-using HyperToken.Relay.Tls;
+using HyperToken.Listeners.Tls;
 
 namespace HyperToken.Relay.Tests;
 

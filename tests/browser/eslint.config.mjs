@@ -7,7 +7,7 @@ export default [
         ...js.configs.recommended,
         files: [
             'src/HyperToken.Relay/Browser/**/*.js',
-            'src/HyperToken.Relay/Admin/Page/*.js',
+            'src/HyperToken.Listeners/Admin/Page/*.js',
             'src/samples/Auction/wwwroot/*.js',
             'tests/browser/*.mjs',
             'tests/load/{idle,delay-lines,live-and-simulated,rooms}.mjs',

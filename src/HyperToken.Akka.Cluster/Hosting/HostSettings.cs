@@ -68,6 +68,7 @@ internal sealed class HostSettings
         Config[] defaults =
         [
             HyperTokenSettings.DefaultConfig,
+            DefaultsOf("HyperToken.Listeners", "HyperToken.Listeners.reference.conf"),
             DefaultsOf("HyperToken.Relay", "HyperToken.Relay.reference.conf"),
             DefaultsOf("HyperToken.Akka.Cmd", "HyperToken.Commands.reference.conf"),
         ];

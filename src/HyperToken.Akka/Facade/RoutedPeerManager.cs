@@ -188,11 +188,6 @@ public sealed class RoutedPeerManager : IAsyncDisposable
     public Task<SendOutcome> SendToPeerAsync(PeerId target, string type, ReadOnlyMemory<byte> payload) =>
         RequirePeer().SendAsync(target, type, payload);
 
-    /// <summary>Sends a message to a client of a relay: see <see cref="HyperTokenPeer.SendToClientAsync"/>.</summary>
-    /// <exception cref="ArgumentException">The id is not a client's, or type or payload is too long.</exception>
-    public Task<SendOutcome> SendToClientAsync(string clientId, string type, ReadOnlyMemory<byte> payload) =>
-        RequirePeer().SendToClientAsync(clientId, type, payload);
-
     /// <summary>Switches to another strategy until the manager disconnects, without losing or repeating a message.</summary>
     /// <param name="strategy">
     /// The strategy. With <see cref="RoutingStrategy.Auto"/> the peer picks the strategy that suits the network's current size.
@@ -232,7 +227,7 @@ public sealed class RoutedPeerManager : IAsyncDisposable
         Interlocked.CompareExchange(ref _session, null, session);
     }
 
-    private HyperTokenPeer RequirePeer()
+    internal HyperTokenPeer RequirePeer()
     {
         ObjectDisposedException.ThrowIf(_isDisposed, this);
         return Peer ?? throw new InvalidOperationException("The manager is not connected.");

@@ -1,8 +1,9 @@
 using System.Security.Cryptography;
 using System.Text;
+using HyperToken.Relay.Access;
 using Microsoft.AspNetCore.Http;
 
-namespace HyperToken.Relay.Access;
+namespace HyperToken.Listeners.Access;
 
 /// <summary>
 /// A token that requests must present. Hashes are compared in constant time, so timing reveals nothing, not even the token's length.

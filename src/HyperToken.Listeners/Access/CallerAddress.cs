@@ -6,7 +6,7 @@ using Microsoft.AspNetCore.HttpOverrides;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Options;
 
-namespace HyperToken.Relay.Access;
+namespace HyperToken.Listeners.Access;
 
 /// <summary>Determines the IP address of a client or peer, even behind a proxy.</summary>
 internal sealed class CallerAddress

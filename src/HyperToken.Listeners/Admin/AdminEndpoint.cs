@@ -1,6 +1,7 @@
 using System.Text;
 using Akka.Actor;
 using HyperToken.Inspection;
+using HyperToken.Listeners.Admin;
 using HyperToken.Metrics;
 using HyperToken.Operations;
 using HyperToken.Relay.Clients;
@@ -229,7 +230,7 @@ public sealed class AdminEndpoint : IDisposable
     private bool NeedsToken(HttpContext http) => IsChange(http) || _queries.GetValueOrDefault(NameIn(http)) switch
     {
         SubscriptionsQuery => SubscriptionVerb.Find(ArgumentIn(http)) is { ShowsMessages: true },
-        RelayQuery => ArgumentIn(http).Length > 0,
+        IQueryWithPrivateDetails => ArgumentIn(http).Length > 0,
         _ => false,
     };
 

@@ -1,8 +1,9 @@
 using System.Net;
-using HyperToken.Relay.Access;
+using HyperToken.Listeners.Access;
+using HyperToken.Relay.Admin;
 using Microsoft.AspNetCore.Http;
 
-namespace HyperToken.Relay.Admin;
+namespace HyperToken.Listeners.Admin;
 
 /// <summary>
 /// Authorizes requests to the admin endpoint. If no token is configured, only local programs are allowed, and some requests also need the

@@ -1,5 +1,6 @@
 using System.Net;
 using Akka.Actor;
+using HyperToken.Listeners.Admin;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 

@@ -1,7 +1,8 @@
 using System.Threading.RateLimiting;
 using HyperToken.Inspection;
+using HyperToken.Relay.Admin;
 
-namespace HyperToken.Relay.Admin;
+namespace HyperToken.Listeners.Admin;
 
 /// <summary>The concurrency and rate limits of the admin endpoint. Excess requests are rejected, never queued.</summary>
 internal sealed class AdminLimits : IDisposable

@@ -1,13 +1,13 @@
 using System.Reflection;
 
-namespace HyperToken.Relay.Admin;
+namespace HyperToken.Listeners.Admin;
 
 /// <summary>The embedded files of the web page that shows the network.</summary>
 internal static class AdminPage
 {
     public const string Document = "network.html";
 
-    private const string ResourcePrefix = "HyperToken.Relay.Page.";
+    private const string ResourcePrefix = "HyperToken.Listeners.Page.";
 
     private static readonly Assembly Resources = typeof(AdminPage).Assembly;
 

@@ -1,4 +1,4 @@
-namespace HyperToken.Relay.Admin;
+namespace HyperToken.Listeners.Admin;
 
 /// <summary>Says why a request is refused.</summary>
 /// <param name="Status">The HTTP status.</param>

@@ -1,7 +1,7 @@
 using Akka.Event;
 using HyperToken.Inspection;
+using HyperToken.Listeners.Shutdown;
 using HyperToken.Metrics;
-using HyperToken.Relay.Shutdown;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Server.Kestrel.Core;

@@ -1,7 +1,7 @@
 using HyperToken.Operations;
 using Microsoft.AspNetCore.Http;
 
-namespace HyperToken.Relay.Admin;
+namespace HyperToken.Listeners.Admin;
 
 /// <summary>Deletes an author's claims at the peer of this endpoint, or allows them again.</summary>
 internal sealed class AuthorCommand(HyperTokenPeer peer, bool deletes) : IAdminCommand

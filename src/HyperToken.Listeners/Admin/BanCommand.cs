@@ -3,7 +3,7 @@ using HyperToken.Inspection;
 using HyperToken.Operations;
 using Microsoft.AspNetCore.Http;
 
-namespace HyperToken.Relay.Admin;
+namespace HyperToken.Listeners.Admin;
 
 /// <summary>Begins or ends a ban at the peer of this endpoint.</summary>
 internal sealed class BanCommand(BanEditor bans) : IAdminCommand

@@ -2,7 +2,7 @@ using HyperToken.Inspection;
 using HyperToken.Operations;
 using Microsoft.AspNetCore.Http;
 
-namespace HyperToken.Relay.Admin;
+namespace HyperToken.Listeners.Admin;
 
 /// <summary>Begins or undoes a drain. It responds at once, and the caller follows the progress with the query <c>lifecycle</c>.</summary>
 internal sealed class DrainCommand(LifeCycleQuery query) : IAdminCommand

@@ -1,9 +1,10 @@
 using Akka.Actor;
 using Akka.Event;
+using HyperToken.Relay.Admin;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 
-namespace HyperToken.Relay.Admin;
+namespace HyperToken.Listeners.Admin;
 
 /// <summary>
 /// Starts an <see cref="AdminServer"/> after all other hosted services and stops it before them, in any order of registration.

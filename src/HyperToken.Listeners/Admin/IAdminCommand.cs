@@ -1,7 +1,7 @@
 using HyperToken.Inspection;
 using Microsoft.AspNetCore.Http;
 
-namespace HyperToken.Relay.Admin;
+namespace HyperToken.Listeners.Admin;
 
 /// <summary>
 /// A request to an admin endpoint that changes the process. It needs <c>POST</c>, so that no crawler or preview of a link starts it.

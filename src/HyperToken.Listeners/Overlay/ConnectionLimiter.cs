@@ -1,6 +1,6 @@
 using System.Net;
 
-namespace HyperToken.Relay.Overlay;
+namespace HyperToken.Listeners.Overlay;
 
 /// <summary>Counts open connections, in total and per IP address, and refuses those beyond the limits. Instances are thread-safe.</summary>
 internal sealed class ConnectionLimiter

@@ -3,7 +3,7 @@ using HyperToken.Configuration;
 using HyperToken.Transport.Sockets;
 using Microsoft.AspNetCore.Http;
 
-namespace HyperToken.Relay.Overlay;
+namespace HyperToken.Listeners.Overlay;
 
 /// <summary>Confines a peer to its own machine, unless it has a network secret or a list of peers, or is open.</summary>
 internal static class Exposure

@@ -1,7 +1,8 @@
+using HyperToken.Relay.Overlay;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Http;
 
-namespace HyperToken.Relay.Overlay;
+namespace HyperToken.Listeners.Overlay;
 
 /// <summary>Accepts connections for a peer that starts after the server, because the peer's address includes the bound port.</summary>
 internal sealed class OverlayAcceptor

@@ -1,6 +1,7 @@
 using System.Net;
-using HyperToken.Relay.Access;
-using HyperToken.Relay.Shutdown;
+using HyperToken.Listeners.Access;
+using HyperToken.Listeners.Shutdown;
+using HyperToken.Relay.Overlay;
 using HyperToken.Transport;
 using HyperToken.Transport.Channels;
 using HyperToken.Transport.Sockets;
@@ -8,7 +9,7 @@ using HyperToken.Transport.Tls;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Http;
 
-namespace HyperToken.Relay.Overlay;
+namespace HyperToken.Listeners.Overlay;
 
 /// <summary>
 /// Accepts the TLS connections and WebSockets of other peers. Both sides prove their ids before the peer gets the connection.

@@ -1,5 +1,7 @@
 using System.Net;
 using HyperToken.Configuration;
+using HyperToken.Listeners;
+using HyperToken.Listeners.Overlay;
 using Microsoft.AspNetCore.Http;
 
 namespace HyperToken.Relay.Overlay;

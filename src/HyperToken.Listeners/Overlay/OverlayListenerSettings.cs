@@ -26,14 +26,18 @@ public sealed record OverlayListenerSettings
     /// </summary>
     public IReadOnlyList<IPNetwork> TrustedProxies { get; init; } = [];
 
+    /// <summary>The defaults from <c>reference.conf</c>.</summary>
+    internal static Config DefaultConfig { get; } =
+        ConfigurationFactory.FromResource<OverlayListenerSettings>("HyperToken.Listeners.reference.conf");
+
     /// <summary>Reads the settings from a configuration. Settings that it leaves out have their defaults.</summary>
     /// <param name="config">A configuration with or without a section <c>hypertoken.listener</c>.</param>
     /// <exception cref="HyperTokenConfigurationException">A value is not allowed, or a setting does not exist.</exception>
     public static OverlayListenerSettings Create(Config config)
     {
         ArgumentNullException.ThrowIfNull(config);
-        UnknownSettings.ThrowIfAny(config, ClientSettings.DefaultConfig, Root);
-        var reader = new SettingsReader(config.WithFallback(ClientSettings.DefaultConfig), Root);
+        UnknownSettings.ThrowIfAny(config, DefaultConfig, Root);
+        var reader = new SettingsReader(config.WithFallback(DefaultConfig), Root);
         return new OverlayListenerSettings
         {
             MaxConnections = reader.Int("max-connections", 1, 1_000_000),

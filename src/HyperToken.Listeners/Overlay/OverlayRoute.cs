@@ -1,5 +1,6 @@
 using HyperToken.Configuration;
-using HyperToken.Relay.Shutdown;
+using HyperToken.Listeners.Overlay;
+using HyperToken.Listeners.Shutdown;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Routing;
 

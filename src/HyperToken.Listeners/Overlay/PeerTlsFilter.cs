@@ -4,7 +4,7 @@ using HyperToken.Transport.Tls;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Connections.Features;
 
-namespace HyperToken.Relay.Overlay;
+namespace HyperToken.Listeners.Overlay;
 
 /// <summary>Separates peers' TLS connections from HTTP and HTTPS on a shared port, by inspecting their first bytes.</summary>
 /// <param name="peerHandler">Handles the connections of peers.</param>

@@ -3,7 +3,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Options;
 
-namespace HyperToken.Relay.Shutdown;
+namespace HyperToken.Listeners.Shutdown;
 
 /// <summary>
 /// Signals open connections that their web server is about to stop. The server waits for them, by default for 30 seconds.

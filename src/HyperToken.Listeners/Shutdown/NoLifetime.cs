@@ -1,6 +1,6 @@
 using Microsoft.Extensions.Hosting;
 
-namespace HyperToken.Relay.Shutdown;
+namespace HyperToken.Listeners.Shutdown;
 
 /// <summary>Keeps a web server from reacting to SIGTERM and SIGINT, which are for the process to handle.</summary>
 internal sealed class NoLifetime : IHostLifetime

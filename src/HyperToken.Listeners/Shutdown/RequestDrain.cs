@@ -5,7 +5,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Options;
 
-namespace HyperToken.Relay.Shutdown;
+namespace HyperToken.Listeners.Shutdown;
 
 /// <summary>
 /// Lets a web application finish its requests before its peers leave. Akka.NET handles SIGTERM before the host does, and middleware is

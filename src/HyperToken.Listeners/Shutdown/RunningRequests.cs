@@ -6,7 +6,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Options;
 
-namespace HyperToken.Relay.Shutdown;
+namespace HyperToken.Listeners.Shutdown;
 
 /// <summary>
 /// Counts a web application's active requests, so that links to peers stay open while the last requests publish. It reads ASP.NET Core's

@@ -1,6 +1,6 @@
 using System.Security.Cryptography.X509Certificates;
 
-namespace HyperToken.Relay.Tls;
+namespace HyperToken.Listeners.Tls;
 
 /// <summary>Validates the dates and names of a server's own certificate, as its clients will.</summary>
 internal static class CertificateCheck

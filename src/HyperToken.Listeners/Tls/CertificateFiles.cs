@@ -4,9 +4,10 @@ using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using HyperToken.Operations;
 using HyperToken.Overlay.Identity;
+using HyperToken.Relay;
 using HyperToken.Transport.Tls;
 
-namespace HyperToken.Relay.Tls;
+namespace HyperToken.Listeners.Tls;
 
 /// <summary>
 /// Loads a server's certificate, and reloads it when the files change. Certificates are renewed every few weeks, and a restart would

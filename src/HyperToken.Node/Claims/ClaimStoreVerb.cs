@@ -1,12 +1,12 @@
 using System.CommandLine;
 using System.CommandLine.Help;
 using System.Text.Json;
+using HyperToken.Listeners.Admin;
 using HyperToken.Node.CommandLine;
 using HyperToken.Node.Inspect;
 using HyperToken.Node.Reporting;
 using HyperToken.Operations;
 using HyperToken.Overlay.Identity;
-using HyperToken.Relay.Admin;
 
 namespace HyperToken.Node.Claims;
 

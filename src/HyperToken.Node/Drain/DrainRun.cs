@@ -1,11 +1,11 @@
 using System.Diagnostics;
 using System.Text.Json;
 using HyperToken.Inspection;
+using HyperToken.Listeners.Admin;
 using HyperToken.Node.Inspect;
 using HyperToken.Node.Reporting;
 using HyperToken.Operations;
 using HyperToken.Overlay.LifeCycle;
-using HyperToken.Relay.Admin;
 
 namespace HyperToken.Node.Drain;
 

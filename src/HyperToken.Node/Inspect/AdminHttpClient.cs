@@ -1,8 +1,8 @@
 using System.Net;
 using System.Net.Http.Headers;
 using System.Text.Json;
+using HyperToken.Listeners.Admin;
 using HyperToken.Node.Reporting;
-using HyperToken.Relay.Admin;
 
 namespace HyperToken.Node.Inspect;
 

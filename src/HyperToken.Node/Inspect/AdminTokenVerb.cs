@@ -1,7 +1,7 @@
 using System.CommandLine;
 using System.CommandLine.Help;
+using HyperToken.Listeners.Admin;
 using HyperToken.Node.CommandLine;
-using HyperToken.Relay.Admin;
 
 namespace HyperToken.Node.Inspect;
 

@@ -6,6 +6,7 @@ using HyperToken.Overlay.Claims;
 using HyperToken.Overlay.Clients;
 using HyperToken.Overlay.Identity;
 using HyperToken.Peers;
+using HyperToken.Rooms.Clients;
 
 namespace HyperToken.Node.Peer;
 

@@ -2,6 +2,7 @@ using Akka.Configuration;
 using Akka.Configuration.Hocon;
 using HyperToken.Configuration;
 using HyperToken.Inspection;
+using HyperToken.Listeners.Admin;
 using HyperToken.Node.Configuration;
 using HyperToken.Node.Logs;
 using HyperToken.Node.Peer;

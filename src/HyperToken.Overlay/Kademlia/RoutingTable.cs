@@ -69,7 +69,7 @@ public sealed class RoutingTable : IBucketsByDepth
     public int LowestBucket { get; private set; } = PeerId.Bits;
 
     /// <summary>The contacts that were evicted after failing.</summary>
-    public DormantList Dormant => _dormant;
+    internal DormantList Dormant => _dormant;
 
     /// <summary>Whether <see cref="Snapshot"/> would differ from the last one.</summary>
     public bool HasChanged => _changed is not null;
@@ -111,7 +111,7 @@ public sealed class RoutingTable : IBucketsByDepth
     /// <param name="id">The contact's id.</param>
     /// <param name="refused">Whether the contact is certainly gone, which evicts it at once.</param>
     /// <param name="now">The current time.</param>
-    public FailedOutcome Failed(in PeerId id, bool refused, Instant now)
+    internal FailedOutcome Failed(in PeerId id, bool refused, Instant now)
     {
         var depth = DepthOf(id);
         if (SizeAt(depth) == 0)

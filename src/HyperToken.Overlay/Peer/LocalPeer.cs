@@ -24,25 +24,29 @@ public sealed class LocalPeer
     private readonly SignalPump _pump;
     private Instant? _deadline;
 
-    /// <summary>Creates a peer without contacts, or with those in <paramref name="table"/>.</summary>
+    /// <summary>Creates a peer without contacts.</summary>
     /// <param name="self">The peer's own contact record.</param>
     /// <param name="settings">Limits and intervals.</param>
     /// <param name="incarnation">A number that is higher on every start of this peer.</param>
     /// <param name="random">The peer's source of randomness.</param>
     /// <param name="now">The current time.</param>
     /// <param name="host">Receives frames, deliveries, and signals for the links and the application.</param>
-    /// <param name="table">The contacts that the peer knows from the start, or null.</param>
-    /// <param name="scratch">Working memory, which may be shared. By default the peer has its own.</param>
-    /// <param name="memory">The broadcasts retained by an earlier run of this peer, or null.</param>
     /// <param name="keys">The key for signing records. Without one, records are not signed.</param>
     public LocalPeer(
+        Contact self, PeerSettings settings, ulong incarnation, RandomSource random, Instant now, IPeerOutput host, KeyPair? keys = null)
+        : this(self, settings, incarnation, random, now, host, table: null, keys: keys)
+    {
+    }
+
+    /// <summary>Creates a peer that may know contacts, share its working memory, or have the broadcasts of an earlier run.</summary>
+    internal LocalPeer(
         Contact self,
         PeerSettings settings,
         ulong incarnation,
         RandomSource random,
         Instant now,
         IPeerOutput host,
-        NeighbourSnapshot? table = null,
+        NeighbourSnapshot? table,
         PeerScratch? scratch = null,
         MessageMemory? memory = null,
         KeyPair? keys = null)
@@ -65,7 +69,7 @@ public sealed class LocalPeer
     }
 
     /// <summary>The peer's central component. To change its state, use the wrappers here, which dispatch its signals.</summary>
-    public PeerComponent Peer { get; }
+    internal PeerComponent Peer { get; }
 
     /// <summary>The peer's supernode role, or null if it has none.</summary>
     public SupernodeComponent? Role => _role;

@@ -41,7 +41,7 @@ public sealed class SupernodeComponent
     /// <param name="self">The peer's own contact record. Its mode is changed to that of a leaf.</param>
     /// <param name="settings">Limits and intervals.</param>
     /// <param name="random">The peer's source of randomness.</param>
-    public SupernodeComponent(Contact self, PeerSettings settings, RandomSource random)
+    internal SupernodeComponent(Contact self, PeerSettings settings, RandomSource random)
     {
         ArgumentNullException.ThrowIfNull(self);
         ArgumentNullException.ThrowIfNull(settings);
@@ -70,7 +70,7 @@ public sealed class SupernodeComponent
     public int EstimatedSize => _dispatcher.EstimatedSize;
 
     /// <summary>The time at which <see cref="Advance"/> has to be called next.</summary>
-    public Instant NextDeadline => Instant.Min(
+    internal Instant NextDeadline => Instant.Min(
         Instant.Min(_nextHeartbeat, _nextEvaluation),
         Instant.Min(_leaf.NextDeadline, _automatic?.NextDeadline ?? Instant.Never));
 
@@ -84,7 +84,7 @@ public sealed class SupernodeComponent
     private bool HasRoles => StrategyPlans.HasRoles(_strategy);
 
     /// <summary>Processes a signal that <see cref="PeerWiring"/> addresses to the role.</summary>
-    public void Handle(PeerSignal signal, Instant now, IPeerOutput output)
+    internal void Handle(PeerSignal signal, Instant now, IPeerOutput output)
     {
         ArgumentNullException.ThrowIfNull(output);
         var turn = new Turn(_neighbours, now, output);
@@ -152,7 +152,7 @@ public sealed class SupernodeComponent
     }
 
     /// <summary>Does everything that is due.</summary>
-    public void Advance(Instant now, IPeerOutput output)
+    internal void Advance(Instant now, IPeerOutput output)
     {
         ArgumentNullException.ThrowIfNull(output);
         var turn = new Turn(_neighbours, now, output);
@@ -195,7 +195,7 @@ public sealed class SupernodeComponent
     /// <param name="seeds">The bootstrap peers through which the peer has joined.</param>
     /// <param name="now">The current time.</param>
     /// <param name="output">Receives the resulting frames and signals.</param>
-    public void Restore(
+    internal void Restore(
         RoleSnapshot last,
         NeighbourSnapshot table,
         RoutingStrategy strategy,

@@ -51,13 +51,18 @@ internal static class FrameLayout
 /// </summary>
 /// <param name="Head">The version, the kind, and a header or message.</param>
 /// <param name="Tail">The envelope's bytes, or empty for frames without an envelope.</param>
-/// <param name="Envelope">
-/// The envelope itself, if sender and receiver share memory, so that it is decoded and stored only once. Always null for bytes
-/// from a stream.
-/// </param>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct EncodedFrame(ReadOnlyMemory<byte> Head, ReadOnlyMemory<byte> Tail, Broadcast.Envelope? Envelope = null)
+public readonly record struct EncodedFrame(ReadOnlyMemory<byte> Head, ReadOnlyMemory<byte> Tail)
 {
+    internal EncodedFrame(ReadOnlyMemory<byte> head, ReadOnlyMemory<byte> tail, Broadcast.Envelope? envelope)
+        : this(head, tail) => Envelope = envelope;
+
+    /// <summary>
+    /// The envelope itself, if sender and receiver share memory, so that it is decoded and stored only once. Always null for bytes
+    /// from a stream.
+    /// </summary>
+    internal Broadcast.Envelope? Envelope { get; init; }
+
     /// <summary>The total length in bytes.</summary>
     public int Length => Head.Length + Tail.Length;
 

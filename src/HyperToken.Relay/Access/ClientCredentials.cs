@@ -1,5 +1,7 @@
 using System.Globalization;
 using System.Security.Claims;
+using HyperToken.Listeners;
+using HyperToken.Listeners.Access;
 using HyperToken.Overlay;
 using HyperToken.Relay.Clients;
 using Microsoft.AspNetCore.Authentication;
@@ -14,7 +16,7 @@ namespace HyperToken.Relay.Access;
 /// <summary>Authenticates one client: when it connects, and again for each new token that it presents.</summary>
 internal sealed class ClientCredentials(SharedRelayState shared, HttpContext http)
 {
-    public const int MaxTokenLength = 32 << 10;
+    public const int MaxTokenLength = EdgeServer.MaxTokenLength;
 
     private const string ExpiryClaim = "exp";
 

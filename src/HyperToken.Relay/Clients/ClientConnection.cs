@@ -3,7 +3,8 @@ using System.Net;
 using Akka.Actor;
 using HyperToken.Overlay;
 using HyperToken.Overlay.Clients;
-using HyperToken.Overlay.Relaying;
+using HyperToken.Rooms.Clients;
+using HyperToken.Rooms.Relaying;
 using HyperToken.Transport;
 
 namespace HyperToken.Relay.Clients;

@@ -1,10 +1,10 @@
 using System.Net.WebSockets;
 using System.Text;
 using Akka.Actor;
-using HyperToken.Overlay.Clients;
-using HyperToken.Overlay.Relaying;
 using HyperToken.Relay.Rooms;
 using HyperToken.Relay.Validation;
+using HyperToken.Rooms.Clients;
+using HyperToken.Rooms.Relaying;
 
 namespace HyperToken.Relay.Clients;
 

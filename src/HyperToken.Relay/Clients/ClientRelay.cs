@@ -39,7 +39,7 @@ public sealed class ClientRelay : IAsyncDisposable, IRelayCompanion
     public int Clients => Endpoint.Clients;
 
     /// <summary>Describes the relay and its network. The report is at most a second old.</summary>
-    public RelayReport Report => Shared.Report;
+    internal RelayReport Report => Shared.Report;
 
     /// <summary>Cancelled when the relay has stopped, because it was disposed, its peer stopped, or it crashed too often.</summary>
     public CancellationToken Stopped => Shared.Stopped;

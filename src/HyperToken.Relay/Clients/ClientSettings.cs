@@ -5,6 +5,7 @@ using HyperToken.Overlay.Clients;
 using HyperToken.Overlay.Relaying;
 using HyperToken.Relay.Access;
 using HyperToken.Relay.Admin;
+using HyperToken.Relay.Overlay;
 using HyperToken.Relay.Rooms;
 
 namespace HyperToken.Relay.Clients;
@@ -103,8 +104,10 @@ public sealed record ClientSettings
 
     internal SettingWarnings Warnings { get; init; } = SettingWarnings.None;
 
-    /// <summary>The defaults from <c>reference.conf</c>.</summary>
-    public static Config DefaultConfig { get; } = ConfigurationFactory.FromResource<ClientSettings>("HyperToken.Relay.reference.conf");
+    /// <summary>The defaults from <c>reference.conf</c>, with those of the listeners.</summary>
+    public static Config DefaultConfig { get; } = ConfigurationFactory.ParseString(
+        ConfigurationFactory.FromResource<ClientSettings>("HyperToken.Relay.reference.conf")
+            .WithFallback(OverlayListenerSettings.DefaultConfig).Root.ToString());
 
     /// <summary>Reads the settings from a configuration. Settings that it leaves out have their defaults.</summary>
     /// <param name="config">A configuration with or without a section <c>hypertoken.relay</c>.</param>

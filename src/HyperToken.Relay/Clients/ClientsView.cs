@@ -1,6 +1,6 @@
 using HyperToken.Overlay;
-using HyperToken.Overlay.Relaying;
-using HyperToken.Overlay.Wire.Messages;
+using HyperToken.Rooms.Relaying;
+using HyperToken.Rooms.Wire;
 
 namespace HyperToken.Relay.Clients;
 

@@ -1,7 +1,7 @@
 using System.Buffers.Binary;
 using System.Net.WebSockets;
 using System.Text;
-using HyperToken.Overlay.Relaying;
+using HyperToken.Rooms.Relaying;
 
 namespace HyperToken.Relay.Clients;
 

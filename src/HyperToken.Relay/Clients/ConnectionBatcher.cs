@@ -1,5 +1,5 @@
 using HyperToken.Overlay;
-using HyperToken.Overlay.Relaying;
+using HyperToken.Rooms.Relaying;
 
 namespace HyperToken.Relay.Clients;
 

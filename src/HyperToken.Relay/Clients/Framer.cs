@@ -1,4 +1,4 @@
-using HyperToken.Overlay.Clients;
+using HyperToken.Rooms.Clients;
 
 namespace HyperToken.Relay.Clients;
 

@@ -2,12 +2,13 @@ using Akka.Actor;
 using Akka.Event;
 using HyperToken.Common;
 using HyperToken.Configuration;
+using HyperToken.Listeners.Access;
 using HyperToken.Overlay;
-using HyperToken.Overlay.Clients;
 using HyperToken.Overlay.Relaying;
 using HyperToken.Peers;
-using HyperToken.Relay.Access;
 using HyperToken.Relay.Rooms;
+using HyperToken.Rooms.Clients;
+using HyperToken.Rooms.Relaying;
 using HyperToken.Runtime;
 using static HyperToken.Relay.Clients.RelayMessages;
 

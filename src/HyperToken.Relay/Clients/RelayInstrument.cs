@@ -1,6 +1,6 @@
 using HyperToken.Operations;
-using HyperToken.Overlay.Relaying;
 using HyperToken.Relay.Validation;
+using HyperToken.Rooms.Relaying;
 
 namespace HyperToken.Relay.Clients;
 

@@ -1,7 +1,7 @@
 using HyperToken.LifeCycle;
 using HyperToken.Overlay;
 using HyperToken.Overlay.LifeCycle;
-using HyperToken.Overlay.Relaying;
+using HyperToken.Rooms.Relaying;
 
 namespace HyperToken.Relay.Clients;
 

@@ -1,6 +1,7 @@
 using HyperToken.Common;
 using HyperToken.Overlay.Clients;
-using HyperToken.Overlay.Relaying;
+using HyperToken.Rooms.Clients;
+using HyperToken.Rooms.Relaying;
 
 namespace HyperToken.Relay.Clients;
 

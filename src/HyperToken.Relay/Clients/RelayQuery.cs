@@ -1,9 +1,10 @@
 using HyperToken.Inspection;
+using HyperToken.Listeners.Admin;
 
 namespace HyperToken.Relay.Clients;
 
 /// <summary>Serves the admin endpoint's queries about a relay.</summary>
-internal sealed class RelayQuery : IInspectionQuery
+internal sealed class RelayQuery : IQueryWithPrivateDetails
 {
     private readonly ClientRelay _relay;
 

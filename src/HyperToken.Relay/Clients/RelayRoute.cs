@@ -1,5 +1,5 @@
+using HyperToken.Listeners.Shutdown;
 using HyperToken.Relay.Access;
-using HyperToken.Relay.Shutdown;
 using Microsoft.AspNetCore.Authorization;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;

@@ -2,10 +2,12 @@ using System.Net;
 using System.Security.Cryptography;
 using Akka.Event;
 using HyperToken.Configuration;
+using HyperToken.Listeners;
+using HyperToken.Listeners.Overlay;
+using HyperToken.Listeners.Tls;
 using HyperToken.Overlay.Clients;
 using HyperToken.Relay.Access;
 using HyperToken.Relay.Overlay;
-using HyperToken.Relay.Tls;
 using HyperToken.Seeds;
 using Microsoft.AspNetCore.Http;
 

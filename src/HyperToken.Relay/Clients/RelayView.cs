@@ -1,6 +1,6 @@
 using System.Text.Json;
 using HyperToken.Operations;
-using HyperToken.Overlay.Relaying;
+using HyperToken.Rooms.Relaying;
 
 namespace HyperToken.Relay.Clients;
 

@@ -1,8 +1,8 @@
 using System.Buffers.Binary;
 using System.Security.Cryptography;
 using HyperToken.Common;
-using HyperToken.Overlay.Relaying;
 using HyperToken.Relay.Validation;
+using HyperToken.Rooms.Relaying;
 using HyperToken.Runtime;
 
 namespace HyperToken.Relay.Clients;

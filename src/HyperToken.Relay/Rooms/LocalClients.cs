@@ -1,6 +1,6 @@
 using HyperToken.Overlay;
-using HyperToken.Overlay.Relaying;
 using HyperToken.Relay.Clients;
+using HyperToken.Rooms.Relaying;
 
 namespace HyperToken.Relay.Rooms;
 

@@ -2,8 +2,9 @@ using System.Threading.Channels;
 using Akka.Actor;
 using HyperToken.Overlay;
 using HyperToken.Overlay.Clients;
-using HyperToken.Overlay.Relaying;
 using HyperToken.Relay.Clients;
+using HyperToken.Rooms.Clients;
+using HyperToken.Rooms.Relaying;
 
 namespace HyperToken.Relay.Rooms;
 

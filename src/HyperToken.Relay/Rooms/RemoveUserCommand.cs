@@ -1,7 +1,7 @@
 using System.Globalization;
 using HyperToken.Inspection;
-using HyperToken.Overlay.Relaying;
-using HyperToken.Relay.Admin;
+using HyperToken.Listeners.Admin;
+using HyperToken.Rooms.Relaying;
 using Microsoft.AspNetCore.Http;
 
 namespace HyperToken.Relay.Rooms;

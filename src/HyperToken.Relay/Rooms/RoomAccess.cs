@@ -1,6 +1,6 @@
 using System.Security.Claims;
-using HyperToken.Overlay.Clients;
-using HyperToken.Overlay.Relaying;
+using HyperToken.Rooms.Clients;
+using HyperToken.Rooms.Relaying;
 using Microsoft.AspNetCore.Http;
 
 namespace HyperToken.Relay.Rooms;

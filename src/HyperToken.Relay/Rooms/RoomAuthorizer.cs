@@ -1,8 +1,8 @@
 using Akka.Event;
-using HyperToken.Overlay.Clients;
-using HyperToken.Overlay.Relaying;
 using HyperToken.Relay.Access;
 using HyperToken.Relay.Clients;
+using HyperToken.Rooms.Clients;
+using HyperToken.Rooms.Relaying;
 using Microsoft.AspNetCore.Http;
 
 namespace HyperToken.Relay.Rooms;

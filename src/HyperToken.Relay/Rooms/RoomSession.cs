@@ -3,9 +3,9 @@ using System.Threading.Channels;
 using Akka.Actor;
 using Akka.Event;
 using HyperToken.Common;
-using HyperToken.Overlay.Clients;
-using HyperToken.Overlay.Relaying;
 using HyperToken.Relay.Clients;
+using HyperToken.Rooms.Clients;
+using HyperToken.Rooms.Relaying;
 
 namespace HyperToken.Relay.Rooms;
 

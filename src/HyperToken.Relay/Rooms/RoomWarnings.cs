@@ -1,6 +1,6 @@
 using HyperToken.Common;
 using HyperToken.Overlay.LifeCycle;
-using HyperToken.Overlay.Relaying;
+using HyperToken.Rooms.Relaying;
 
 namespace HyperToken.Relay.Rooms;
 

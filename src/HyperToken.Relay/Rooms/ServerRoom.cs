@@ -1,7 +1,7 @@
 using System.Text;
 using System.Text.Json;
-using HyperToken.Overlay.Clients;
-using HyperToken.Overlay.Relaying;
+using HyperToken.Rooms.Clients;
+using HyperToken.Rooms.Relaying;
 
 namespace HyperToken.Relay.Rooms;
 

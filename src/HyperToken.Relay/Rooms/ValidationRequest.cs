@@ -1,6 +1,6 @@
 using System.Security.Claims;
 using System.Text.Json;
-using HyperToken.Overlay.Relaying;
+using HyperToken.Rooms.Relaying;
 
 namespace HyperToken.Relay.Rooms;
 

@@ -1,10 +1,10 @@
 using System.Text.Json;
 using Akka.Actor;
 using HyperToken.Overlay;
-using HyperToken.Overlay.Clients;
-using HyperToken.Overlay.Relaying;
 using HyperToken.Relay.Clients;
 using HyperToken.Relay.Rooms;
+using HyperToken.Rooms.Clients;
+using HyperToken.Rooms.Relaying;
 using Microsoft.AspNetCore.Http;
 
 namespace HyperToken.Relay.Validation;

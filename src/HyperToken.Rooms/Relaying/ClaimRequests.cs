@@ -1,8 +1,8 @@
 using HyperToken.Overlay.Claims;
-using HyperToken.Overlay.Clients;
 using HyperToken.Overlay.Identity;
+using HyperToken.Rooms.Clients;
 
-namespace HyperToken.Overlay.Relaying;
+namespace HyperToken.Rooms.Relaying;
 
 /// <summary>
 /// Makes and finds claims for clients, and reports contradicting claims to the clients that have subscribed. Clients sign their claims

@@ -4,7 +4,7 @@ using System.Security.Cryptography;
 using System.Text;
 using HyperToken.Overlay.Identity;
 
-namespace HyperToken.Overlay.Relaying;
+namespace HyperToken.Rooms.Relaying;
 
 /// <summary>
 /// Ids of relay clients: <c>peer-</c> followed by 25 digits in base 36, which encode 128 bits. The first 64 bits, the <i>home</i>, are the

@@ -1,6 +1,6 @@
-using HyperToken.Overlay.Clients;
+using HyperToken.Rooms.Clients;
 
-namespace HyperToken.Overlay.Relaying;
+namespace HyperToken.Rooms.Relaying;
 
 /// <summary>
 /// All clients of a relay. Each new client is sent a notice about every <i>announced</i> client. The notices are cached in shared batches.

@@ -1,4 +1,4 @@
-namespace HyperToken.Overlay.Relaying;
+namespace HyperToken.Rooms.Relaying;
 
 /// <summary>Limits the rate of a client's messages. In any period of one window, at most the given number is admitted.</summary>
 internal sealed class MessageRate

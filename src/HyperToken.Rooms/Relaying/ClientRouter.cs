@@ -1,7 +1,9 @@
 using HyperToken.Overlay.Clients;
-using HyperToken.Overlay.Wire.Messages;
+using HyperToken.Overlay.Relaying;
+using HyperToken.Rooms.Clients;
+using HyperToken.Rooms.Wire;
 
-namespace HyperToken.Overlay.Relaying;
+namespace HyperToken.Rooms.Relaying;
 
 /// <summary>
 /// Routes each message of this relay's clients: to a request handler, to one receiver (a <i>letter</i>), or as a broadcast.

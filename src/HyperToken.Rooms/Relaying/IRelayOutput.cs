@@ -1,9 +1,10 @@
 using Google.Protobuf;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Wire.Messages;
+using HyperToken.Rooms.Wire;
 using Claim = HyperToken.Overlay.Claims.Claim;
 
-namespace HyperToken.Overlay.Relaying;
+namespace HyperToken.Rooms.Relaying;
 
 /// <summary>
 /// The requests of a relay to its peer. They are made during calls to the <see cref="RelayComponent"/>. The host, which runs that

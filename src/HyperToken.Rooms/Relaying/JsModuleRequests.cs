@@ -1,6 +1,8 @@
 using HyperToken.Overlay.Clients;
+using HyperToken.Overlay.Relaying;
+using HyperToken.Rooms.Clients;
 
-namespace HyperToken.Overlay.Relaying;
+namespace HyperToken.Rooms.Relaying;
 
 /// <summary>
 /// Handles the requests and welcome fields that are specific to the JavaScript module, <c>hypertoken.js</c>. For all other clients these

@@ -1,15 +1,16 @@
 using System.Diagnostics.CodeAnalysis;
 using Google.Protobuf;
 using HyperToken.Overlay.Broadcast;
-using HyperToken.Overlay.Clients;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Ordering;
 using HyperToken.Overlay.Peer;
+using HyperToken.Overlay.Relaying;
 using HyperToken.Overlay.Status;
 using HyperToken.Overlay.Topics;
-using HyperToken.Overlay.Wire.Messages;
+using HyperToken.Rooms.Clients;
+using HyperToken.Rooms.Wire;
 
-namespace HyperToken.Overlay.Relaying;
+namespace HyperToken.Rooms.Relaying;
 
 /// <summary>
 /// Passes messages from the overlay on to this relay's clients, and processes the messages of other relays. Clients also receive the

@@ -1,11 +1,12 @@
 using Google.Protobuf;
 using HyperToken.Overlay.Broadcast;
-using HyperToken.Overlay.Clients;
 using HyperToken.Overlay.Identity;
+using HyperToken.Overlay.Relaying;
 using HyperToken.Overlay.Wire;
-using HyperToken.Overlay.Wire.Messages;
+using HyperToken.Rooms.Clients;
+using HyperToken.Rooms.Wire;
 
-namespace HyperToken.Overlay.Relaying;
+namespace HyperToken.Rooms.Relaying;
 
 /// <summary>
 /// Sends messages of this relay's clients to the rest of the overlay. A broadcast in the lobby is an ordinary broadcast of the overlay,

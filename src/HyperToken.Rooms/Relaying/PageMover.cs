@@ -1,7 +1,7 @@
-using HyperToken.Overlay.Clients;
 using HyperToken.Overlay.LifeCycle;
+using HyperToken.Rooms.Clients;
 
-namespace HyperToken.Overlay.Relaying;
+namespace HyperToken.Rooms.Relaying;
 
 /// <summary>
 /// Moves the pages in rooms to other relays, when this relay drains or stops. If all went at once, most would wait at the other relays for

@@ -1,7 +1,8 @@
 using Google.Protobuf;
 using HyperToken.Overlay.Wire.Messages;
+using HyperToken.Rooms.Wire;
 
-namespace HyperToken.Overlay.Relaying;
+namespace HyperToken.Rooms.Relaying;
 
 /// <summary>Paginates long lists for messages between relays.</summary>
 internal static class Pagination

@@ -1,4 +1,4 @@
-namespace HyperToken.Overlay.Relaying;
+namespace HyperToken.Rooms.Relaying;
 
 /// <summary>
 /// How the clients of a relay reach each other. It covers clients that use <c>hypertoken.js</c> and know other such clients. Each client

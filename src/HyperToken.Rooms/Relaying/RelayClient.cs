@@ -1,7 +1,8 @@
 using HyperToken.Overlay.Clients;
-using HyperToken.Overlay.Wire.Messages;
+using HyperToken.Rooms.Clients;
+using HyperToken.Rooms.Wire;
 
-namespace HyperToken.Overlay.Relaying;
+namespace HyperToken.Rooms.Relaying;
 
 /// <summary>
 /// A client of this relay, connected or waiting to resume. It belongs to the <see cref="RelayComponent"/> that created it.

@@ -3,11 +3,14 @@ using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Claims;
 using HyperToken.Overlay.Clients;
 using HyperToken.Overlay.Identity;
+using HyperToken.Overlay.Relaying;
 using HyperToken.Overlay.Wire;
 using HyperToken.Overlay.Wire.Messages;
+using HyperToken.Rooms.Clients;
+using HyperToken.Rooms.Wire;
 using Claim = HyperToken.Overlay.Claims.Claim;
 
-namespace HyperToken.Overlay.Relaying;
+namespace HyperToken.Rooms.Relaying;
 
 /// <summary>
 /// The logic of a relay: its clients, who receives which message, and the exchange with other relays. It speaks the protocol of

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
+using HyperToken.Overlay.Relaying;
 
-namespace HyperToken.Overlay.Relaying;
+namespace HyperToken.Rooms.Relaying;
 
 /// <summary>A relay's counters since its start.</summary>
 internal sealed class RelayCounters

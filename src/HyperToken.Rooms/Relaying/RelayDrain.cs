@@ -1,7 +1,8 @@
 using HyperToken.Overlay.LifeCycle;
-using HyperToken.Overlay.Wire.Messages;
+using HyperToken.Overlay.Relaying;
+using HyperToken.Rooms.Wire;
 
-namespace HyperToken.Overlay.Relaying;
+namespace HyperToken.Rooms.Relaying;
 
 /// <summary>A relay's part in its node's life cycle: it measures the rooms and the removed users, and gives up its share.</summary>
 internal sealed class RelayDrain(

@@ -1,5 +1,6 @@
 using HyperToken.Overlay.Clients;
 using HyperToken.Overlay.Identity;
+using HyperToken.Rooms.Clients;
 
 namespace HyperToken.Overlay.Relaying;
 

@@ -1,7 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using HyperToken.Overlay.Clients;
 
-namespace HyperToken.Overlay.Relaying;
+namespace HyperToken.Rooms.Relaying;
 
 /// <summary>
 /// The clients that have a session, which they can resume after a lost connection. A resumed client keeps its id and receives the messages

@@ -61,7 +61,7 @@ public sealed class Scenario
     /// <summary>Returns the options of all runs.</summary>
     /// <param name="overrides">Values that replace those of the scenario. Runs that become identical are made once.</param>
     /// <exception cref="ScenarioException">Options contradict each other.</exception>
-    public IReadOnlyList<SimulationOptions> ToOptions(ScenarioRun? overrides = null) => [.. ToRuns(overrides).Select(run => run.Options)];
+    public IReadOnlyList<SimulationOptions> ToOptions() => [.. ToRuns().Select(run => run.Options)];
 
     /// <summary>Returns all runs with their expectations.</summary>
     /// <param name="overrides">
@@ -69,7 +69,7 @@ public sealed class Scenario
     /// expectations.
     /// </param>
     /// <exception cref="ScenarioException">Options contradict each other.</exception>
-    public IReadOnlyList<PlannedRun> ToRuns(ScenarioRun? overrides = null)
+    internal IReadOnlyList<PlannedRun> ToRuns(ScenarioRun? overrides = null)
     {
         var runs = _runs.Select(run => overrides is null ? run : overrides.WithFallback(run)).ToList();
         if (runs.Sum(run => run.Count) > MaxRuns)

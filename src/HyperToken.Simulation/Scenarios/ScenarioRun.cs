@@ -6,7 +6,7 @@ namespace HyperToken.Simulation.Scenarios;
 
 /// <summary>Values for some settings, together with expectations. A setting with several values stands for several runs.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class ScenarioRun
+internal sealed class ScenarioRun
 {
     /// <summary>An instance without values.</summary>
     public static readonly ScenarioRun Empty = new(new Dictionary<SimulationSetting, IReadOnlyList<string>>());

@@ -1,5 +1,4 @@
 using HyperToken.Overlay.Claims;
-using HyperToken.Overlay.Clients;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Peer;
 using HyperToken.Overlay.Strategy;
@@ -7,6 +6,7 @@ using HyperToken.Overlay.Supernode;
 using HyperToken.Overlay.Tests.Clients;
 using HyperToken.Overlay.Tests.Support;
 using HyperToken.Overlay.Wire;
+using HyperToken.Rooms.Clients;
 
 namespace HyperToken.Overlay.Tests.Claims;
 

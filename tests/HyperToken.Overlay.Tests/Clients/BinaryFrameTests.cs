@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using System.IO.Compression;
 using HyperToken.Overlay.Clients;
+using HyperToken.Rooms.Clients;
 
 namespace HyperToken.Overlay.Tests.Clients;
 

@@ -3,6 +3,7 @@ using System.IO.Compression;
 using System.Text;
 using System.Text.Json;
 using HyperToken.Overlay.Clients;
+using HyperToken.Rooms.Clients;
 
 namespace HyperToken.Overlay.Tests.Clients;
 

@@ -1,4 +1,5 @@
 using HyperToken.Overlay.Clients;
+using HyperToken.Rooms.Clients;
 
 namespace HyperToken.Overlay.Tests.Clients;
 

@@ -1,5 +1,6 @@
 using System.Text;
 using HyperToken.Overlay.Clients;
+using HyperToken.Rooms.Clients;
 
 namespace HyperToken.Overlay.Tests.Clients;
 

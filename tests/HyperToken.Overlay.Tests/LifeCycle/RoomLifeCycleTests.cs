@@ -1,7 +1,7 @@
 using HyperToken.Overlay.LifeCycle;
-using HyperToken.Overlay.Relaying;
 using HyperToken.Overlay.Tests.Relaying;
 using HyperToken.Overlay.Tests.Support;
+using HyperToken.Rooms.Relaying;
 
 namespace HyperToken.Overlay.Tests.LifeCycle;
 

@@ -1,6 +1,6 @@
 using System.Text.Json;
-using HyperToken.Overlay.Relaying;
 using HyperToken.Overlay.Tests.Support;
+using HyperToken.Rooms.Relaying;
 
 namespace HyperToken.Overlay.Tests.Relaying;
 

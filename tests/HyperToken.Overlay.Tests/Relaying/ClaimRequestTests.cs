@@ -3,8 +3,8 @@ using System.Text.Json;
 using System.Text.RegularExpressions;
 using HyperToken.Overlay.Claims;
 using HyperToken.Overlay.Identity;
-using HyperToken.Overlay.Relaying;
 using HyperToken.Overlay.Tests.Support;
+using HyperToken.Rooms.Relaying;
 
 namespace HyperToken.Overlay.Tests.Relaying;
 

@@ -1,5 +1,5 @@
 using HyperToken.Overlay.Identity;
-using HyperToken.Overlay.Relaying;
+using HyperToken.Rooms.Relaying;
 
 namespace HyperToken.Overlay.Tests.Relaying;
 

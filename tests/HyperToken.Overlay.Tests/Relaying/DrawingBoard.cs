@@ -1,5 +1,5 @@
-using HyperToken.Overlay.Relaying;
 using HyperToken.Overlay.Tests.Support;
+using HyperToken.Rooms.Relaying;
 
 namespace HyperToken.Overlay.Tests.Relaying;
 

@@ -1,6 +1,7 @@
 using System.Text;
 using HyperToken.Overlay.Clients;
-using HyperToken.Overlay.Relaying;
+using HyperToken.Rooms.Clients;
+using HyperToken.Rooms.Relaying;
 
 namespace HyperToken.Overlay.Tests.Relaying;
 

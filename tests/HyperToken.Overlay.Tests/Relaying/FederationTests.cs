@@ -4,7 +4,8 @@ using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Peer;
 using HyperToken.Overlay.Relaying;
 using HyperToken.Overlay.Tests.Support;
-using HyperToken.Overlay.Wire.Messages;
+using HyperToken.Rooms.Relaying;
+using HyperToken.Rooms.Wire;
 using static HyperToken.Overlay.Tests.Relaying.RelayComponentTests;
 
 namespace HyperToken.Overlay.Tests.Relaying;

@@ -2,6 +2,8 @@ using System.Text;
 using HyperToken.Overlay.Clients;
 using HyperToken.Overlay.Relaying;
 using HyperToken.Overlay.Tests.Support;
+using HyperToken.Rooms.Clients;
+using HyperToken.Rooms.Relaying;
 using static HyperToken.Overlay.Tests.Relaying.RelayComponentTests;
 
 namespace HyperToken.Overlay.Tests.Relaying;

@@ -3,6 +3,7 @@ using HyperToken.Overlay.LifeCycle;
 using HyperToken.Overlay.Relaying;
 using HyperToken.Overlay.Status;
 using HyperToken.Overlay.Tests.Support;
+using HyperToken.Rooms.Relaying;
 
 namespace HyperToken.Overlay.Tests.Relaying;
 

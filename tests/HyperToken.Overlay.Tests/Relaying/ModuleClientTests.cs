@@ -1,6 +1,7 @@
 using System.Text.Json;
 using HyperToken.Overlay.Relaying;
 using HyperToken.Overlay.Tests.Support;
+using HyperToken.Rooms.Relaying;
 using static HyperToken.Overlay.Tests.Relaying.RelayComponentTests;
 
 namespace HyperToken.Overlay.Tests.Relaying;

@@ -1,5 +1,5 @@
-using HyperToken.Overlay.Relaying;
-using HyperToken.Overlay.Wire.Messages;
+using HyperToken.Rooms.Relaying;
+using HyperToken.Rooms.Wire;
 
 namespace HyperToken.Overlay.Tests.Relaying;
 

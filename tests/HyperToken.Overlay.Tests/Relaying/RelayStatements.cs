@@ -1,9 +1,9 @@
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Keepers;
 using HyperToken.Overlay.LifeCycle;
-using HyperToken.Overlay.Relaying;
 using HyperToken.Overlay.Status;
 using HyperToken.Overlay.Tests.Support;
+using HyperToken.Rooms.Relaying;
 
 namespace HyperToken.Overlay.Tests.Relaying;
 

@@ -1,6 +1,6 @@
 using HyperToken.Overlay.LifeCycle;
-using HyperToken.Overlay.Relaying;
 using HyperToken.Overlay.Tests.Support;
+using HyperToken.Rooms.Relaying;
 
 namespace HyperToken.Overlay.Tests.Relaying;
 

@@ -1,6 +1,7 @@
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Relaying;
 using HyperToken.Overlay.Tests.Support;
+using HyperToken.Rooms.Relaying;
 
 namespace HyperToken.Overlay.Tests.Relaying;
 

@@ -4,6 +4,8 @@ using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Relaying;
 using HyperToken.Overlay.Tests.Support;
 using HyperToken.Overlay.Wire.Messages;
+using HyperToken.Rooms.Relaying;
+using HyperToken.Rooms.Wire;
 
 namespace HyperToken.Overlay.Tests.Relaying;
 

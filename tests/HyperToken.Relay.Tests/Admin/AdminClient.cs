@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Http.Headers;
 using System.Text.Json;
+using HyperToken.Listeners.Admin;
 using HyperToken.Relay.Admin;
 
 namespace HyperToken.Relay.Tests.Admin;

@@ -1,6 +1,6 @@
 using System.Text.RegularExpressions;
+using HyperToken.Listeners.Admin;
 using HyperToken.Operations;
-using HyperToken.Relay.Admin;
 using HyperToken.Relay.Clients;
 
 namespace HyperToken.Relay.Tests.Admin;

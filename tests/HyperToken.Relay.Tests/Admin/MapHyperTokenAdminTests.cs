@@ -1,4 +1,5 @@
 using System.Net;
+using HyperToken.Listeners.Admin;
 using HyperToken.Relay.Admin;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;

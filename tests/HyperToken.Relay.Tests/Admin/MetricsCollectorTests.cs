@@ -1,5 +1,5 @@
 using System.Diagnostics.Metrics;
-using HyperToken.Relay.Admin;
+using HyperToken.Listeners.Admin;
 
 namespace HyperToken.Relay.Tests.Admin;
 

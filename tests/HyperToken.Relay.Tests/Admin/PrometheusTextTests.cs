@@ -1,6 +1,6 @@
 using System.Text;
 using FsCheck.Xunit;
-using HyperToken.Relay.Admin;
+using HyperToken.Listeners.Admin;
 
 namespace HyperToken.Relay.Tests.Admin;
 

@@ -1,5 +1,6 @@
 using System.Net;
 using Akka.Actor;
+using HyperToken.Listeners.Admin;
 using HyperToken.Relay.Admin;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;

@@ -2,8 +2,8 @@ using System.IO.Pipelines;
 using System.Text;
 using Akka.Actor;
 using HyperToken.Overlay;
-using HyperToken.Overlay.Relaying;
 using HyperToken.Relay.Clients;
+using HyperToken.Rooms.Relaying;
 
 namespace HyperToken.Relay.Tests.Clients;
 

@@ -1,7 +1,7 @@
 using System.Buffers.Binary;
 using System.Text;
-using HyperToken.Overlay.Relaying;
 using HyperToken.Relay.Clients;
+using HyperToken.Rooms.Relaying;
 
 namespace HyperToken.Relay.Tests.Clients;
 

@@ -1,5 +1,5 @@
-using HyperToken.Overlay.Relaying;
 using HyperToken.Relay.Clients;
+using HyperToken.Rooms.Relaying;
 
 namespace HyperToken.Relay.Tests.Clients;
 

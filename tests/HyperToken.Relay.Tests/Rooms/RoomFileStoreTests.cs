@@ -4,8 +4,9 @@ using Akka.TestKit.Xunit2;
 using HyperToken.Common;
 using HyperToken.Overlay;
 using HyperToken.Overlay.Relaying;
-using HyperToken.Overlay.Wire.Messages;
 using HyperToken.Relay.Rooms;
+using HyperToken.Rooms.Relaying;
+using HyperToken.Rooms.Wire;
 using HyperToken.Storage;
 
 namespace HyperToken.Relay.Tests.Rooms;

@@ -4,6 +4,7 @@ using HyperToken.Common;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Relaying;
 using HyperToken.Relay.Rooms;
+using HyperToken.Rooms.Relaying;
 
 namespace HyperToken.Relay.Tests.Rooms;
 

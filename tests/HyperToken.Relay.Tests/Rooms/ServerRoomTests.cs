@@ -1,11 +1,11 @@
 using System.Collections.Concurrent;
 using Akka.Actor;
-using HyperToken.Overlay.Relaying;
 using HyperToken.Relay.Clients;
 using HyperToken.Relay.Rooms;
 using HyperToken.Relay.Tests.Clients;
 using HyperToken.Relay.Tests.Overlay;
 using HyperToken.Relay.Tests.Protocol;
+using HyperToken.Rooms.Relaying;
 using Microsoft.AspNetCore.Http;
 
 namespace HyperToken.Relay.Tests.Rooms;

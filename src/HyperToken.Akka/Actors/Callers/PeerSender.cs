@@ -3,7 +3,6 @@ using Akka.Event;
 using HyperToken.FanOut;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Peer;
-using HyperToken.Overlay.Relaying;
 using HyperToken.Overlay.Wire;
 using HyperToken.Peers;
 using HyperToken.Runtime;
@@ -90,22 +89,6 @@ internal sealed class PeerSender(PeerBlueprint peer, PeerRequester requester, Ca
         }
     }
 
-    public async Task<SendOutcome> SendToClientAsync(string clientId, string type, ReadOnlyMemory<byte> payload)
-    {
-        var home = ClientLetter.HomeOf(clientId);
-        try
-        {
-            var found = await lookups.AskAsync<LookupCompleted>(new PeerRequests.FindNode(home)).ConfigureAwait(false);
-            return ClientId.RelayAmong(found.Result.Closest, home.Prefix) is { } relay
-                ? await SendAsync(relay, RelayComponent.MessageType, ClientLetter.Write(clientId, type, payload)).ConfigureAwait(false)
-                : SendOutcome.NoRoute;
-        }
-        catch (PeerBusyException refusal)
-        {
-            return ReportBusy(refusal);
-        }
-    }
-
     /// <summary>Sends a message to one peer, optionally on behalf of a client of this peer's relay.</summary>
     public async Task<SendOutcome> SendAsync(PeerId target, string type, ReadOnlyMemory<byte> payload, string? clientId = null)
     {
@@ -126,7 +109,7 @@ internal sealed class PeerSender(PeerBlueprint peer, PeerRequester requester, Ca
     }
 
     /// <summary>An outcome cannot name the setting, so the log does.</summary>
-    private SendOutcome ReportBusy(PeerBusyException refusal)
+    public SendOutcome ReportBusy(PeerBusyException refusal)
     {
         peer.Runtime.LimitLog.WarnOf(nameof(CallQueue), $"A direct message was not sent. {refusal.Message}");
         return SendOutcome.Busy;

@@ -1,7 +1,7 @@
 using System.Diagnostics.Metrics;
 using System.Globalization;
 
-namespace HyperToken.Relay.Admin;
+namespace HyperToken.Listeners.Admin;
 
 /// <summary>
 /// Collects the current values of all counters, up-down counters and gauges of some meters. It ignores histograms. The number of values per

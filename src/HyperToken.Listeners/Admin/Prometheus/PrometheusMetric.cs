@@ -1,4 +1,4 @@
-namespace HyperToken.Relay.Admin;
+namespace HyperToken.Listeners.Admin;
 
 /// <summary>A metric with its values at one moment.</summary>
 /// <param name="Name">Its name.</param>

@@ -1,6 +1,6 @@
 using System.Text;
 
-namespace HyperToken.Relay.Admin;
+namespace HyperToken.Listeners.Admin;
 
 /// <summary>Turns the names of instruments, attributes and units into names for Prometheus, by OpenTelemetry's rules.</summary>
 internal static class PrometheusName

@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Text;
 
-namespace HyperToken.Relay.Admin;
+namespace HyperToken.Listeners.Admin;
 
 /// <summary>Writes metrics in Prometheus' text format, version 0.0.4.</summary>
 internal static class PrometheusText

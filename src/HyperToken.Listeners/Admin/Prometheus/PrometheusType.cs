@@ -1,4 +1,4 @@
-namespace HyperToken.Relay.Admin;
+namespace HyperToken.Listeners.Admin;
 
 /// <summary>The types of metrics that are written for Prometheus.</summary>
 internal enum PrometheusType

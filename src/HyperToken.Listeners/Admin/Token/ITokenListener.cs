@@ -1,4 +1,4 @@
-namespace HyperToken.Relay.Admin;
+namespace HyperToken.Listeners.Admin;
 
 /// <summary>A channel within this machine, which tells a secret only to this process's account and to the administrator.</summary>
 internal interface ITokenListener : IDisposable

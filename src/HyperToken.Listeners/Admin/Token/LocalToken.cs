@@ -1,9 +1,10 @@
 using System.Net;
 using System.Security.Cryptography;
-using HyperToken.Relay.Access;
+using HyperToken.Listeners.Access;
+using HyperToken.Relay.Admin;
 using Microsoft.AspNetCore.Http;
 
-namespace HyperToken.Relay.Admin;
+namespace HyperToken.Listeners.Admin;
 
 /// <summary>The random token of an admin endpoint that has no configured one. It is offered at each of the server's addresses.</summary>
 internal sealed class LocalToken : IDisposable

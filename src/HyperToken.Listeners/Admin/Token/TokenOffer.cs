@@ -2,7 +2,7 @@ using System.Net;
 using System.Net.Sockets;
 using System.Text;
 
-namespace HyperToken.Relay.Admin;
+namespace HyperToken.Listeners.Admin;
 
 /// <summary>
 /// Hands out the token of the admin endpoint at one address, to this process's account and to root. The token is in no file, so it needs

@@ -3,7 +3,7 @@ using System.Runtime.Versioning;
 using System.Security.AccessControl;
 using System.Security.Principal;
 
-namespace HyperToken.Relay.Admin;
+namespace HyperToken.Listeners.Admin;
 
 /// <summary>A named pipe that only this process's account and elevated administrators may open.</summary>
 [SupportedOSPlatform("windows")]

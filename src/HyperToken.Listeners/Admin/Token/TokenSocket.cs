@@ -1,7 +1,7 @@
 using System.Net.Sockets;
 using System.Runtime.InteropServices;
 
-namespace HyperToken.Relay.Admin;
+namespace HyperToken.Listeners.Admin;
 
 /// <summary>
 /// A Unix domain socket, for which the kernel vouches for each caller's account. On Linux its name is abstract: like a port, it needs no

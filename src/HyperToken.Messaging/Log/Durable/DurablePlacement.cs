@@ -4,6 +4,7 @@ using HyperToken.Overlay.Keepers;
 using HyperToken.Overlay.Status;
 using HyperToken.Overlay.Wire;
 using HyperToken.Overlay.Wire.Messages;
+using HyperToken.Rooms.Wire;
 
 namespace HyperToken.Messaging.Log;
 

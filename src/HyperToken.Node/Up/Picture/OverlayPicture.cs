@@ -1,9 +1,9 @@
 using HyperToken.Inspection;
+using HyperToken.Listeners.Admin;
 using HyperToken.Operations;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Status;
 using HyperToken.Overlay.Strategy;
-using HyperToken.Relay.Admin;
 
 namespace HyperToken.Node.Up;
 

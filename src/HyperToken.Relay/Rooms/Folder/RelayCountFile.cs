@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Text;
 using Akka.Event;
-using HyperToken.Overlay.Relaying;
+using HyperToken.Rooms.Relaying;
 using HyperToken.Storage;
 
 namespace HyperToken.Relay.Rooms;

@@ -1,7 +1,7 @@
 using Akka.Event;
 using HyperToken.Overlay;
-using HyperToken.Overlay.Relaying;
-using HyperToken.Overlay.Wire.Messages;
+using HyperToken.Rooms.Relaying;
+using HyperToken.Rooms.Wire;
 
 namespace HyperToken.Relay.Rooms;
 

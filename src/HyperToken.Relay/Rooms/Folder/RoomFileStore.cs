@@ -2,8 +2,8 @@ using Akka.Event;
 using HyperToken.Common;
 using HyperToken.Overlay;
 using HyperToken.Overlay.LifeCycle;
-using HyperToken.Overlay.Relaying;
-using HyperToken.Overlay.Wire.Messages;
+using HyperToken.Rooms.Relaying;
+using HyperToken.Rooms.Wire;
 using HyperToken.Storage;
 
 namespace HyperToken.Relay.Rooms;

@@ -1,7 +1,7 @@
 using Akka.Event;
 using HyperToken.Common;
 using HyperToken.Overlay.LifeCycle;
-using HyperToken.Overlay.Relaying;
+using HyperToken.Rooms.Relaying;
 
 namespace HyperToken.Relay.Rooms;
 

@@ -2,7 +2,7 @@ using System.Collections.Concurrent;
 using System.Security.Cryptography;
 using System.Text;
 using Google.Protobuf;
-using HyperToken.Overlay.Wire.Messages;
+using HyperToken.Rooms.Wire;
 using HyperToken.Storage;
 
 namespace HyperToken.Relay.Rooms;

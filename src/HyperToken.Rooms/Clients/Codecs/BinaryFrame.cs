@@ -2,7 +2,7 @@ using System.Buffers;
 using System.IO.Compression;
 using System.Runtime.InteropServices;
 
-namespace HyperToken.Overlay.Clients;
+namespace HyperToken.Rooms.Clients;
 
 /// <summary>The format of binary messages: one byte of flags, then MessagePack, which may be compressed with zlib.</summary>
 internal static class BinaryFrame

@@ -1,7 +1,7 @@
 using System.Buffers.Binary;
 using System.Globalization;
 
-namespace HyperToken.Overlay.Clients;
+namespace HyperToken.Rooms.Clients;
 
 /// <summary>Converts points in time from MessagePack to the text that JavaScript writes in JSON.</summary>
 internal static class JavaScriptDate

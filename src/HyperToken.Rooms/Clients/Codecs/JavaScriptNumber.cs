@@ -1,6 +1,6 @@
 using System.Globalization;
 
-namespace HyperToken.Overlay.Clients;
+namespace HyperToken.Rooms.Clients;
 
 /// <summary>Writes numbers the way JavaScript does.</summary>
 internal static class JavaScriptNumber

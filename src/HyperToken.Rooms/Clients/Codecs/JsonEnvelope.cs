@@ -2,9 +2,10 @@ using System.Diagnostics.CodeAnalysis;
 using System.Text;
 using System.Text.Json;
 using System.Text.Unicode;
-using HyperToken.Overlay.Wire.Messages;
+using HyperToken.Overlay.Clients;
+using HyperToken.Rooms.Wire;
 
-namespace HyperToken.Overlay.Clients;
+namespace HyperToken.Rooms.Clients;
 
 /// <summary>
 /// Reads JSON messages in one pass and forwards them as the client wrote them, with the sender's id inserted and the fields for relays

@@ -2,7 +2,7 @@ using System.Runtime.InteropServices;
 using System.Text;
 using System.Text.Json;
 
-namespace HyperToken.Overlay.Clients;
+namespace HyperToken.Rooms.Clients;
 
 /// <summary>Reads the fields of a parsed message without throwing. Messages come from clients, so any field can be invalid.</summary>
 internal static class JsonFields

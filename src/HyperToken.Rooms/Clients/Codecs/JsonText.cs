@@ -2,7 +2,7 @@ using System.Runtime.InteropServices;
 using System.Text;
 using System.Text.Json;
 
-namespace HyperToken.Overlay.Clients;
+namespace HyperToken.Rooms.Clients;
 
 /// <summary>
 /// Reads JSON strings. Unlike the .NET reader it does not throw on lone surrogates, because JavaScript sends and accepts them.

@@ -2,7 +2,7 @@ using System.Buffers;
 using System.Text.Json;
 using MessagePack;
 
-namespace HyperToken.Overlay.Clients;
+namespace HyperToken.Rooms.Clients;
 
 /// <summary>
 /// Converts JSON to MessagePack with the same result as a JavaScript relay that decodes one and encodes the other. Lone

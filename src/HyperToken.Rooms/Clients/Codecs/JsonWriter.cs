@@ -3,7 +3,7 @@ using System.Globalization;
 using System.Text;
 using System.Text.Unicode;
 
-namespace HyperToken.Overlay.Clients;
+namespace HyperToken.Rooms.Clients;
 
 /// <summary>Writes JSON byte for byte like JavaScript. The caller writes the punctuation between values.</summary>
 internal sealed class JsonWriter(int capacity)

@@ -2,9 +2,10 @@ using System.Buffers;
 using System.Diagnostics.CodeAnalysis;
 using System.Text;
 using System.Text.Unicode;
+using HyperToken.Overlay.Clients;
 using MessagePack;
 
-namespace HyperToken.Overlay.Clients;
+namespace HyperToken.Rooms.Clients;
 
 /// <summary>
 /// Reads MessagePack messages in one pass and forwards them as the client wrote them, with the sender's id inserted and

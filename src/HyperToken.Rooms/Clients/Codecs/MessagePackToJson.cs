@@ -1,6 +1,6 @@
 using MessagePack;
 
-namespace HyperToken.Overlay.Clients;
+namespace HyperToken.Rooms.Clients;
 
 /// <summary>
 /// Converts MessagePack to JSON with the same result as a JavaScript relay that decodes one and encodes the other. Bytes become

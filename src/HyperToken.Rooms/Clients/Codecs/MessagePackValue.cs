@@ -1,7 +1,7 @@
 using System.Text.Unicode;
 using MessagePack;
 
-namespace HyperToken.Overlay.Clients;
+namespace HyperToken.Rooms.Clients;
 
 /// <summary>Skips MessagePack values and checks that clients can read them.</summary>
 internal static class MessagePackValue

@@ -1,4 +1,4 @@
-namespace HyperToken.Overlay.Clients;
+namespace HyperToken.Rooms.Clients;
 
 /// <summary>Finds the place for the sender's id in a message, and the parts that must be removed before it is forwarded.</summary>
 internal struct SenderScan

@@ -1,8 +1,9 @@
 using System.Text.Json;
 using HyperToken.Overlay.Claims;
+using HyperToken.Overlay.Clients;
 using HyperToken.Overlay.Identity;
 
-namespace HyperToken.Overlay.Clients;
+namespace HyperToken.Rooms.Clients;
 
 /// <summary>Reads and writes the messages by which clients of relays make and find claims.</summary>
 internal static class ClaimMessage

@@ -1,7 +1,8 @@
 using System.Diagnostics.CodeAnalysis;
-using HyperToken.Overlay.Wire.Messages;
+using HyperToken.Overlay.Clients;
+using HyperToken.Rooms.Wire;
 
-namespace HyperToken.Overlay.Clients;
+namespace HyperToken.Rooms.Clients;
 
 /// <summary>A client's message, decoded only as far as a relay needs. Instances are immutable.</summary>
 internal sealed class ClientMessage
@@ -184,15 +185,4 @@ internal struct EnvelopeFields
         var normal = code.Trim().ToUpperInvariant();
         return normal.Length == 0 ? null : normal;
     }
-}
-
-/// <summary>The format of messages between a relay and its clients. Both sides understand either one.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum MessageFormat
-{
-    /// <summary>UTF-8 JSON, in a text frame.</summary>
-    Json = 0,
-
-    /// <summary>A flags byte and MessagePack, which may be compressed, in a binary frame.</summary>
-    Binary = 1,
 }

@@ -1,4 +1,4 @@
-namespace HyperToken.Overlay.Clients;
+namespace HyperToken.Rooms.Clients;
 
 /// <summary>
 /// Writes the relay's notices for web pages that forward broadcasts to each other (docs/reference/browser-protocol.md). The pages form a

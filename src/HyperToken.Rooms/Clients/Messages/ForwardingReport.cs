@@ -1,6 +1,6 @@
 using System.Text.Json;
 
-namespace HyperToken.Overlay.Clients;
+namespace HyperToken.Rooms.Clients;
 
 /// <summary>
 /// A web page's report on the WebRTC links over which pages forward broadcasts (docs/reference/browser-protocol.md). All fields are

@@ -1,9 +1,10 @@
 using System.Globalization;
 using System.Text;
 using System.Text.Json;
-using HyperToken.Overlay.Wire.Messages;
+using HyperToken.Overlay.Clients;
+using HyperToken.Rooms.Wire;
 
-namespace HyperToken.Overlay.Clients;
+namespace HyperToken.Rooms.Clients;
 
 /// <summary>Parses the requests of room members (docs/reference/browser-protocol.md). A malformed request yields null.</summary>
 internal static class MemberMessage

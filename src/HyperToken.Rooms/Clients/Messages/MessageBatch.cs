@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
+using HyperToken.Overlay.Clients;
 
-namespace HyperToken.Overlay.Clients;
+namespace HyperToken.Rooms.Clients;
 
 /// <summary>
 /// Messages that many clients receive one after the other, such as the list of all clients. They are encoded only once per format, and the

@@ -1,6 +1,7 @@
 using System.Text.Json;
+using HyperToken.Overlay.Clients;
 
-namespace HyperToken.Overlay.Clients;
+namespace HyperToken.Rooms.Clients;
 
 /// <summary>
 /// Reads fields that only clients with <c>hypertoken.js</c> use. These requests are short and rare, so parsing them twice is cheap.

@@ -1,7 +1,8 @@
 using System.Globalization;
-using HyperToken.Overlay.Wire.Messages;
+using HyperToken.Overlay.Clients;
+using HyperToken.Rooms.Wire;
 
-namespace HyperToken.Overlay.Clients;
+namespace HyperToken.Rooms.Clients;
 
 /// <summary>
 /// Writes the relay's notices for room members (docs/reference/browser-protocol.md). No client can forge these messages, because a relay

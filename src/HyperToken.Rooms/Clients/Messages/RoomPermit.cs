@@ -1,4 +1,4 @@
-namespace HyperToken.Overlay.Clients;
+namespace HyperToken.Rooms.Clients;
 
 /// <summary>The application's decision on what a client may do in one room, or in the lobby (outside rooms).</summary>
 /// <param name="Room">The code of the room that the application was asked about, or null for the lobby.</param>

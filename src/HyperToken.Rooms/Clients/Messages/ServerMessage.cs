@@ -1,7 +1,8 @@
 using System.Text.Json;
 using System.Text.Unicode;
+using HyperToken.Overlay.Clients;
 
-namespace HyperToken.Overlay.Clients;
+namespace HyperToken.Rooms.Clients;
 
 /// <summary>
 /// A message on its way to clients of relays. It comes from a relay or from another client, and then contains that client's id.

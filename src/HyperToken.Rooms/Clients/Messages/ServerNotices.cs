@@ -1,4 +1,6 @@
-namespace HyperToken.Overlay.Clients;
+using HyperToken.Overlay.Clients;
+
+namespace HyperToken.Rooms.Clients;
 
 /// <summary>The messages that relays themselves send to clients.</summary>
 internal static class ServerNotices

@@ -1,4 +1,4 @@
-namespace HyperToken.Overlay.Relaying;
+namespace HyperToken.Rooms.Relaying;
 
 /// <summary>
 /// Ends the connections of clients that have lost their access, or whose relay stops. A connection closes at once. The relay removes its

@@ -1,8 +1,8 @@
 using System.Security.Cryptography;
 using System.Text;
-using HyperToken.Overlay.Clients;
+using HyperToken.Rooms.Clients;
 
-namespace HyperToken.Overlay.Relaying;
+namespace HyperToken.Rooms.Relaying;
 
 /// <summary>
 /// Binds a room to its exact name. The room's code is a weak hash of that name, so a user can craft a second name with the same code, and

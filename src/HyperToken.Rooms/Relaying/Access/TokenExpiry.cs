@@ -1,6 +1,6 @@
-using HyperToken.Overlay.Clients;
+using HyperToken.Rooms.Clients;
 
-namespace HyperToken.Overlay.Relaying;
+namespace HyperToken.Rooms.Relaying;
 
 /// <summary>
 /// Asks clients for new tokens in time. A client whose token has expired enters no further room, and is disconnected.

@@ -1,4 +1,4 @@
-namespace HyperToken.Overlay.Relaying;
+namespace HyperToken.Rooms.Relaying;
 
 /// <summary>
 /// A <i>visitor</i> is a client without credentials at a relay of a private network. It reaches the clients of all relays, but exchanges

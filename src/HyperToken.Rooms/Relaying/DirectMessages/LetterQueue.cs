@@ -1,8 +1,9 @@
 using Google.Protobuf;
 using HyperToken.Overlay.Identity;
-using HyperToken.Overlay.Wire.Messages;
+using HyperToken.Overlay.Relaying;
+using HyperToken.Rooms.Wire;
 
-namespace HyperToken.Overlay.Relaying;
+namespace HyperToken.Rooms.Relaying;
 
 /// <summary>
 /// The queue of direct messages (<i>letters</i>) from this relay's clients to the clients of one other relay. Only one batch is in flight

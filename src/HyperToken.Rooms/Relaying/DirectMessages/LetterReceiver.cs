@@ -1,9 +1,10 @@
 using Google.Protobuf;
-using HyperToken.Overlay.Clients;
 using HyperToken.Overlay.Identity;
-using HyperToken.Overlay.Wire.Messages;
+using HyperToken.Overlay.Relaying;
+using HyperToken.Rooms.Clients;
+using HyperToken.Rooms.Wire;
 
-namespace HyperToken.Overlay.Relaying;
+namespace HyperToken.Rooms.Relaying;
 
 /// <summary>
 /// Delivers <i>letters</i>, which are messages for a single client, to the clients of this relay. A letter can overtake the presence update

@@ -1,6 +1,6 @@
-using HyperToken.Overlay.Wire.Messages;
+using HyperToken.Rooms.Wire;
 
-namespace HyperToken.Overlay.Relaying;
+namespace HyperToken.Rooms.Relaying;
 
 /// <summary>The latest ends of one kind, one for each room. Tables that get the same ends in any order become equal.</summary>
 internal sealed class EndTable

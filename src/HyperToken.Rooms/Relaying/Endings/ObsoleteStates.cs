@@ -1,6 +1,6 @@
-using HyperToken.Overlay.Wire.Messages;
+using HyperToken.Rooms.Wire;
 
-namespace HyperToken.Overlay.Relaying;
+namespace HyperToken.Rooms.Relaying;
 
 /// <summary>
 /// Keeps old state from undoing new state. It drops this relay's copy of a room, and refuses that of a file or of another relay, if the

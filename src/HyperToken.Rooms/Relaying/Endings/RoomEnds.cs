@@ -1,9 +1,9 @@
 using System.Buffers.Binary;
 using System.Security.Cryptography;
 using System.Text;
-using HyperToken.Overlay.Wire.Messages;
+using HyperToken.Rooms.Wire;
 
-namespace HyperToken.Overlay.Relaying;
+namespace HyperToken.Rooms.Relaying;
 
 /// <summary>
 /// Remembers which rooms have expired or were erased, so that an old folder cannot bring them back. Every relay has the whole list, because

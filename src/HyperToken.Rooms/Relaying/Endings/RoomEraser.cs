@@ -1,6 +1,6 @@
-using HyperToken.Overlay.Wire.Messages;
+using HyperToken.Rooms.Wire;
 
-namespace HyperToken.Overlay.Relaying;
+namespace HyperToken.Rooms.Relaying;
 
 /// <summary>Carries out requests to erase a room, and waits until all running relays have removed it from their folders.</summary>
 internal sealed class RoomEraser(

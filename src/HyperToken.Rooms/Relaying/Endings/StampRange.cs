@@ -1,6 +1,6 @@
-using HyperToken.Overlay.Wire.Messages;
+using HyperToken.Rooms.Wire;
 
-namespace HyperToken.Overlay.Relaying;
+namespace HyperToken.Rooms.Relaying;
 
 /// <summary>
 /// The stamps that a room's state has had. Each write is stamped above all that its author knows, so they work as positions.

@@ -1,6 +1,7 @@
 using HyperToken.Overlay.Clients;
+using HyperToken.Rooms.Clients;
 
-namespace HyperToken.Overlay.Relaying;
+namespace HyperToken.Rooms.Relaying;
 
 /// <summary>
 /// One <c>room:news</c> message that web pages forward to each other in a <see cref="ForwardingTree"/>. The relay retains it until each

@@ -1,4 +1,6 @@
-namespace HyperToken.Overlay.Relaying;
+using HyperToken.Overlay.Relaying;
+
+namespace HyperToken.Rooms.Relaying;
 
 /// <summary>The numbers, limits and counters that every <see cref="ForwardingTree"/> of a relay shares.</summary>
 internal sealed class ForwardingContext(RoomSettings settings, RelayCounters counters)

@@ -1,4 +1,4 @@
-namespace HyperToken.Overlay.Relaying;
+namespace HyperToken.Rooms.Relaying;
 
 /// <summary>The role in a <see cref="ForwardingTree"/> that a web page has agreed to.</summary>
 internal enum ForwardingRole

@@ -1,6 +1,6 @@
-using HyperToken.Overlay.Clients;
+using HyperToken.Rooms.Clients;
 
-namespace HyperToken.Overlay.Relaying;
+namespace HyperToken.Rooms.Relaying;
 
 /// <summary>
 /// The web pages of one <see cref="Audience"/> that forward large <see cref="RoomNews"/> messages to each other over WebRTC links. The

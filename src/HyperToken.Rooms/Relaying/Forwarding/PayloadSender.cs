@@ -1,7 +1,8 @@
 using System.Security.Cryptography;
 using HyperToken.Overlay.Clients;
+using HyperToken.Rooms.Clients;
 
-namespace HyperToken.Overlay.Relaying;
+namespace HyperToken.Rooms.Relaying;
 
 /// <summary>
 /// Sends large <see cref="RoomNews"/> messages down one <see cref="ForwardingTree"/>. Pages that a parent can serve get the hash, and the

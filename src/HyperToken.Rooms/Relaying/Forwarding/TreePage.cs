@@ -1,7 +1,7 @@
-using HyperToken.Overlay.Clients;
 using HyperToken.Overlay.Supernode;
+using HyperToken.Rooms.Clients;
 
-namespace HyperToken.Overlay.Relaying;
+namespace HyperToken.Rooms.Relaying;
 
 /// <summary>A page in a <see cref="ForwardingTree"/>: its position, and how reliable it has been.</summary>
 internal sealed class TreePage(RelayClient client, Instant joinedAt)

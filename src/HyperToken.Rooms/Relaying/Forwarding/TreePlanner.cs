@@ -1,4 +1,4 @@
-namespace HyperToken.Overlay.Relaying;
+namespace HyperToken.Rooms.Relaying;
 
 /// <summary>
 /// Chooses the forwarders of one <see cref="ForwardingTree"/> by their score, and gives each page a parent. A forwarder stays while it does

@@ -1,6 +1,7 @@
 using HyperToken.Overlay.Wire.Messages;
+using HyperToken.Rooms.Wire;
 
-namespace HyperToken.Overlay.Relaying;
+namespace HyperToken.Rooms.Relaying;
 
 /// <summary>The folder in which the host saves the states of rooms.</summary>
 internal interface IRoomFolder

@@ -1,6 +1,6 @@
-using HyperToken.Overlay.Wire.Messages;
+using HyperToken.Rooms.Wire;
 
-namespace HyperToken.Overlay.Relaying;
+namespace HyperToken.Rooms.Relaying;
 
 /// <summary>Describes a state that outlives its room's last member. Its bytes are those that it takes in memory.</summary>
 internal readonly record struct KeptState(ulong Fingerprint, int Bytes, int Characters, TimeSpan Retention, Instant ExpiresAt)

@@ -1,8 +1,8 @@
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.LifeCycle;
-using HyperToken.Overlay.Wire.Messages;
+using HyperToken.Rooms.Wire;
 
-namespace HyperToken.Overlay.Relaying;
+namespace HyperToken.Rooms.Relaying;
 
 /// <summary>
 /// Remembers the relays that have fallen silent or have stopped, and what is known of their rooms. Heartbeats carry the list, because a

@@ -1,6 +1,7 @@
 using HyperToken.Overlay.Wire.Messages;
+using HyperToken.Rooms.Wire;
 
-namespace HyperToken.Overlay.Relaying;
+namespace HyperToken.Rooms.Relaying;
 
 /// <summary>
 /// A room whose traffic this relay receives. The relays that have a room open are its <i>holders</i>: its homes, and those with a client

@@ -1,4 +1,6 @@
-namespace HyperToken.Overlay.Relaying;
+using HyperToken.Overlay.Relaying;
+
+namespace HyperToken.Rooms.Relaying;
 
 /// <summary>The rooms that this relay has open.</summary>
 internal sealed class OpenRooms(RelaySettings settings, RoomPlacement placement, RoomArchive archive, RelayCounters counters)

@@ -1,6 +1,6 @@
 using HyperToken.Overlay.LifeCycle;
 
-namespace HyperToken.Overlay.Relaying;
+namespace HyperToken.Rooms.Relaying;
 
 /// <summary>
 /// Decides when a client may enter a room, and whether that room is provisional. A page that took a room for new by mistake would overwrite

@@ -1,6 +1,7 @@
-using HyperToken.Overlay.Wire.Messages;
+using HyperToken.Overlay.Relaying;
+using HyperToken.Rooms.Wire;
 
-namespace HyperToken.Overlay.Relaying;
+namespace HyperToken.Rooms.Relaying;
 
 /// <summary>
 /// Tracks the states that outlive their room's last member. If the host has a folder for them, it saves the changed ones, and a room that

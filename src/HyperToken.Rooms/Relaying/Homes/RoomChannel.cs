@@ -1,7 +1,9 @@
 using Google.Protobuf;
+using HyperToken.Overlay.Relaying;
 using HyperToken.Overlay.Wire.Messages;
+using HyperToken.Rooms.Wire;
 
-namespace HyperToken.Overlay.Relaying;
+namespace HyperToken.Rooms.Relaying;
 
 /// <summary>
 /// Sends messages about rooms to single relays, in order with the clients' letters. Copies of rooms get what the line has left.

@@ -1,6 +1,7 @@
-using HyperToken.Overlay.Wire.Messages;
+using HyperToken.Overlay.Relaying;
+using HyperToken.Rooms.Wire;
 
-namespace HyperToken.Overlay.Relaying;
+namespace HyperToken.Rooms.Relaying;
 
 /// <summary>
 /// Applies the rosters and events of other holders, in the order of their numbers: letters and broadcasts overtake each other.

@@ -1,6 +1,7 @@
-using HyperToken.Overlay.Wire.Messages;
+using HyperToken.Overlay.Relaying;
+using HyperToken.Rooms.Wire;
 
-namespace HyperToken.Overlay.Relaying;
+namespace HyperToken.Rooms.Relaying;
 
 /// <summary>Numbers the events of this relay's clients, and sends them to the other holders of their room.</summary>
 internal sealed class RoomEventSender(RelaySettings settings, OpenRooms openRooms, RemoteRelayList relays, RoomChannel channel)

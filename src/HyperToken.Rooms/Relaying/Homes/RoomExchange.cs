@@ -1,6 +1,8 @@
+using HyperToken.Overlay.Relaying;
 using HyperToken.Overlay.Wire.Messages;
+using HyperToken.Rooms.Wire;
 
-namespace HyperToken.Overlay.Relaying;
+namespace HyperToken.Rooms.Relaying;
 
 /// <summary>
 /// Introduces the holders of a room to each other. To <i>greet</i> a relay is to send it this relay's clients, and to fetch the state and

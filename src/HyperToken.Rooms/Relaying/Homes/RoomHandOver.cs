@@ -1,6 +1,6 @@
-using HyperToken.Overlay.Wire.Messages;
+using HyperToken.Rooms.Wire;
 
-namespace HyperToken.Overlay.Relaying;
+namespace HyperToken.Rooms.Relaying;
 
 /// <summary>
 /// Sees to it that the homes of a room have the state that this relay keeps of it: when the room closes, and when the view changes. A relay

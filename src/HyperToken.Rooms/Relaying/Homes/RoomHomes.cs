@@ -1,10 +1,12 @@
 using Google.Protobuf;
-using HyperToken.Overlay.Clients;
 using HyperToken.Overlay.Identity;
+using HyperToken.Overlay.Relaying;
 using HyperToken.Overlay.Wire;
 using HyperToken.Overlay.Wire.Messages;
+using HyperToken.Rooms.Clients;
+using HyperToken.Rooms.Wire;
 
-namespace HyperToken.Overlay.Relaying;
+namespace HyperToken.Rooms.Relaying;
 
 /// <summary>
 /// Shares rooms with the relays that need them (docs/explanation/federation.md). It connects the classes of this folder, and passes them

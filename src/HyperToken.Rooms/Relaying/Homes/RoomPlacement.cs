@@ -1,8 +1,8 @@
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Keepers;
-using HyperToken.Overlay.Wire.Messages;
+using HyperToken.Rooms.Wire;
 
-namespace HyperToken.Overlay.Relaying;
+namespace HyperToken.Rooms.Relaying;
 
 /// <summary>
 /// Chooses the <i>homes</i> of each room: the relays that hold it even without a client. It chooses from this relay's <i>view</i>, the

@@ -1,6 +1,7 @@
-using HyperToken.Overlay.Clients;
+using HyperToken.Overlay.Relaying;
+using HyperToken.Rooms.Clients;
 
-namespace HyperToken.Overlay.Relaying;
+namespace HyperToken.Rooms.Relaying;
 
 /// <summary>
 /// Holds back the echo by which a page learns that its writes are saved, until a folder has its room. Where no folder can have it, the

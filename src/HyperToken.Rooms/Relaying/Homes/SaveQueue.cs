@@ -1,6 +1,6 @@
-using HyperToken.Overlay.Wire.Messages;
+using HyperToken.Rooms.Wire;
 
-namespace HyperToken.Overlay.Relaying;
+namespace HyperToken.Rooms.Relaying;
 
 /// <summary>Tracks the changes that a relay's folder lacks, and those who wait for them. The host runs one save at a time.</summary>
 internal sealed class SaveQueue(RoomEnds ends)

@@ -1,7 +1,8 @@
-using HyperToken.Overlay.Clients;
-using HyperToken.Overlay.Wire.Messages;
+using HyperToken.Overlay.Relaying;
+using HyperToken.Rooms.Clients;
+using HyperToken.Rooms.Wire;
 
-namespace HyperToken.Overlay.Relaying;
+namespace HyperToken.Rooms.Relaying;
 
 /// <summary>Keeps a room within its limit when pages enter at several relays at once: the room's first home gives out the seats.</summary>
 internal sealed class Seats(RoomSettings settings, OpenRooms openRooms, RoomList rooms, RoomChannel channel)

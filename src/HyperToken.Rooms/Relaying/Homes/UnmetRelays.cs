@@ -1,7 +1,8 @@
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.LifeCycle;
+using HyperToken.Overlay.Relaying;
 
-namespace HyperToken.Overlay.Relaying;
+namespace HyperToken.Rooms.Relaying;
 
 /// <summary>
 /// Tells a relay that has just started whether there may be relays which it has yet to meet. A stalled relay sends no heartbeat, so hearing

@@ -1,6 +1,6 @@
-using HyperToken.Overlay.Clients;
+using HyperToken.Rooms.Clients;
 
-namespace HyperToken.Overlay.Relaying;
+namespace HyperToken.Rooms.Relaying;
 
 /// <summary>Sends each new client a welcome with its id and the addresses of other relays, and then the list of other clients.</summary>
 internal sealed class Greeter(

@@ -1,8 +1,9 @@
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Identity;
-using HyperToken.Overlay.Wire.Messages;
+using HyperToken.Overlay.Relaying;
+using HyperToken.Rooms.Wire;
 
-namespace HyperToken.Overlay.Relaying;
+namespace HyperToken.Rooms.Relaying;
 
 /// <summary>
 /// The relays whose messages lack fields that rooms depend on. They are ignored with their clients, because sharing a room with one could

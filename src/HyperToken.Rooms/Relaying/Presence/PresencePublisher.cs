@@ -1,6 +1,7 @@
-using HyperToken.Overlay.Wire.Messages;
+using HyperToken.Overlay.Relaying;
+using HyperToken.Rooms.Wire;
 
-namespace HyperToken.Overlay.Relaying;
+namespace HyperToken.Rooms.Relaying;
 
 /// <summary>
 /// Publishes this relay's list of clients to the other relays, as numbered changes. A relay that has missed changes requests the whole

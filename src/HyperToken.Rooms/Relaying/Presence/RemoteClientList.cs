@@ -1,7 +1,9 @@
-using HyperToken.Overlay.Clients;
+using HyperToken.Overlay.Relaying;
 using HyperToken.Overlay.Wire.Messages;
+using HyperToken.Rooms.Clients;
+using HyperToken.Rooms.Wire;
 
-namespace HyperToken.Overlay.Relaying;
+namespace HyperToken.Rooms.Relaying;
 
 /// <summary>
 /// The clients of all other relays. The lobby (local clients outside rooms) is notified when a remote client enters it while the network is

@@ -1,8 +1,8 @@
-using HyperToken.Overlay.Clients;
 using HyperToken.Overlay.Identity;
-using HyperToken.Overlay.Wire.Messages;
+using HyperToken.Rooms.Clients;
+using HyperToken.Rooms.Wire;
 
-namespace HyperToken.Overlay.Relaying;
+namespace HyperToken.Rooms.Relaying;
 
 /// <summary>
 /// The local record of another relay: its clients, and the version of that list. A <i>roster</i> is a full copy of the list.

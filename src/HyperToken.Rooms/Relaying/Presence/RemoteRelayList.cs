@@ -1,8 +1,9 @@
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Identity;
-using HyperToken.Overlay.Wire.Messages;
+using HyperToken.Overlay.Relaying;
+using HyperToken.Rooms.Wire;
 
-namespace HyperToken.Overlay.Relaying;
+namespace HyperToken.Rooms.Relaying;
 
 /// <summary>
 /// Tracks the other relays of the network, and applies their client lists: changes (<i>presence</i>) and full copies (<i>rosters</i>).

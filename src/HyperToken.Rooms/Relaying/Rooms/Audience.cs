@@ -1,6 +1,6 @@
-using HyperToken.Overlay.Clients;
+using HyperToken.Rooms.Clients;
 
-namespace HyperToken.Overlay.Relaying;
+namespace HyperToken.Rooms.Relaying;
 
 /// <summary>
 /// A group of this relay's clients that receive the same messages: the lobby (clients outside rooms), or those clients of a room that get

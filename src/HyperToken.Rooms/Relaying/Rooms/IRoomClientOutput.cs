@@ -1,6 +1,6 @@
 using System.Text.Json;
 
-namespace HyperToken.Overlay.Relaying;
+namespace HyperToken.Rooms.Relaying;
 
 /// <summary>
 /// Receives the outgoing messages and the events of a <see cref="RoomClient"/>. JSON values are valid only during the call.

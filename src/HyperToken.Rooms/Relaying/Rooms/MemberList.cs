@@ -1,7 +1,7 @@
-using HyperToken.Overlay.Clients;
-using HyperToken.Overlay.Wire.Messages;
+using HyperToken.Rooms.Clients;
+using HyperToken.Rooms.Wire;
 
-namespace HyperToken.Overlay.Relaying;
+namespace HyperToken.Rooms.Relaying;
 
 /// <summary>
 /// A client for which the relays keep a room's member list, state and history: a page with <c>hypertoken.js</c>, or server code, at any

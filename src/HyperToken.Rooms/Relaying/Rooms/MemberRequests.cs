@@ -1,7 +1,9 @@
 using HyperToken.Overlay.Clients;
-using HyperToken.Overlay.Wire.Messages;
+using HyperToken.Overlay.Relaying;
+using HyperToken.Rooms.Clients;
+using HyperToken.Rooms.Wire;
 
-namespace HyperToken.Overlay.Relaying;
+namespace HyperToken.Rooms.Relaying;
 
 /// <summary>
 /// Handles the requests of each <see cref="RoomMember"/> at this relay: enter or re-enter a room, change the profile, write state, and

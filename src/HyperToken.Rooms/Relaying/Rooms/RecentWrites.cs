@@ -1,6 +1,6 @@
-using HyperToken.Overlay.Wire.Messages;
+using HyperToken.Rooms.Wire;
 
-namespace HyperToken.Overlay.Relaying;
+namespace HyperToken.Rooms.Relaying;
 
 /// <summary>
 /// The writes of a <see cref="RoomClient"/> that may not have reached its relay: those since shortly before it lost its connection. The

@@ -1,4 +1,6 @@
-namespace HyperToken.Overlay.Relaying;
+using HyperToken.Overlay.Relaying;
+
+namespace HyperToken.Rooms.Relaying;
 
 /// <summary>
 /// The start-up phase of a relay. Room requests wait until the relay has discovered the other relays, and has copied their removed users

@@ -1,6 +1,7 @@
-using HyperToken.Overlay.Wire.Messages;
+using HyperToken.Overlay.Relaying;
+using HyperToken.Rooms.Wire;
 
-namespace HyperToken.Overlay.Relaying;
+namespace HyperToken.Rooms.Relaying;
 
 /// <summary>Passes the broadcasts of other relays' clients to their rooms.</summary>
 internal sealed class RemotePosts(RelaySettings settings, RoomList rooms, RelayCounters counters)

@@ -1,4 +1,4 @@
-namespace HyperToken.Overlay.Relaying;
+namespace HyperToken.Rooms.Relaying;
 
 /// <summary>
 /// Makes the events of leaving and joining mutual for a <see cref="RoomClient"/>. Members drop another's data when it leaves, and send

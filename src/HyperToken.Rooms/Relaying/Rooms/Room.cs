@@ -1,7 +1,10 @@
 using HyperToken.Overlay.Clients;
+using HyperToken.Overlay.Relaying;
 using HyperToken.Overlay.Wire.Messages;
+using HyperToken.Rooms.Clients;
+using HyperToken.Rooms.Wire;
 
-namespace HyperToken.Overlay.Relaying;
+namespace HyperToken.Rooms.Relaying;
 
 /// <summary>
 /// One relay's replica of a room. It has the member list, the state and the recent broadcasts for the room's <i>members</i>.

@@ -1,4 +1,6 @@
-namespace HyperToken.Overlay.Relaying;
+using HyperToken.Overlay.Relaying;
+
+namespace HyperToken.Rooms.Relaying;
 
 /// <summary>
 /// The memory that all rooms of a relay share. A relay rejects its own clients at the limit. It accepts up to twice the limit from other

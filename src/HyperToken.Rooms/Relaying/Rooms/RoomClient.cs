@@ -1,11 +1,11 @@
 using System.Globalization;
 using System.Text;
 using System.Text.Json;
-using HyperToken.Overlay.Clients;
-using HyperToken.Overlay.Wire.Messages;
-using static HyperToken.Overlay.Clients.JsonFields;
+using HyperToken.Rooms.Clients;
+using HyperToken.Rooms.Wire;
+using static HyperToken.Rooms.Clients.JsonFields;
 
-namespace HyperToken.Overlay.Relaying;
+namespace HyperToken.Rooms.Relaying;
 
 /// <summary>
 /// The client side of the room protocol for server code; <c>hypertoken.js</c> is the equivalent for pages. The member keeps its identity

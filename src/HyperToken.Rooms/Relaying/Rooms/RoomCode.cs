@@ -1,8 +1,8 @@
 using System.Globalization;
 using System.Text;
-using HyperToken.Overlay.Clients;
+using HyperToken.Rooms.Clients;
 
-namespace HyperToken.Overlay.Relaying;
+namespace HyperToken.Rooms.Relaying;
 
 /// <summary>Creates room codes: two groups of four unambiguous characters, such as <c>K7QF-3MXA</c>.</summary>
 internal static class RoomCode

@@ -1,6 +1,7 @@
-using HyperToken.Overlay.Wire.Messages;
+using HyperToken.Overlay.Relaying;
+using HyperToken.Rooms.Wire;
 
-namespace HyperToken.Overlay.Relaying;
+namespace HyperToken.Rooms.Relaying;
 
 /// <summary>
 /// Delivers the <i>posts</i> (members' numbered broadcasts) of one room once and in each author's order, and retains recent posts for

@@ -1,4 +1,6 @@
-namespace HyperToken.Overlay.Relaying;
+using HyperToken.Overlay.Relaying;
+
+namespace HyperToken.Rooms.Relaying;
 
 /// <summary>
 /// The rooms in this relay's memory, and the lobby for clients outside rooms. Creates rooms, schedules their deadlines, and removes them.

@@ -1,7 +1,7 @@
-using HyperToken.Overlay.Clients;
-using HyperToken.Overlay.Wire.Messages;
+using HyperToken.Rooms.Clients;
+using HyperToken.Rooms.Wire;
 
-namespace HyperToken.Overlay.Relaying;
+namespace HyperToken.Rooms.Relaying;
 
 /// <summary>
 /// Moves the clients of all relays between rooms and the lobby (outside rooms), and notifies the affected clients and relays. A client in a

@@ -1,6 +1,6 @@
-using HyperToken.Overlay.Clients;
+using HyperToken.Rooms.Clients;
 
-namespace HyperToken.Overlay.Relaying;
+namespace HyperToken.Rooms.Relaying;
 
 /// <summary>
 /// Sends a room's <i>news</i> (broadcasts, state writes and member changes) to its members at this relay. A socket write has a high fixed

@@ -1,8 +1,9 @@
 using Google.Protobuf;
 using HyperToken.Overlay.Clients;
-using HyperToken.Overlay.Wire.Messages;
+using HyperToken.Rooms.Clients;
+using HyperToken.Rooms.Wire;
 
-namespace HyperToken.Overlay.Relaying;
+namespace HyperToken.Rooms.Relaying;
 
 /// <summary>
 /// A <i>post</i>: one message with numbered broadcasts of a member, which relays order and retain for replay. It has a position in the

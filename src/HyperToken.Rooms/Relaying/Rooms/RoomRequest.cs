@@ -1,6 +1,6 @@
-using HyperToken.Overlay.Clients;
+using HyperToken.Rooms.Clients;
 
-namespace HyperToken.Overlay.Relaying;
+namespace HyperToken.Rooms.Relaying;
 
 /// <summary>A client's request for a room.</summary>
 /// <param name="Code">The room.</param>

@@ -1,6 +1,7 @@
-using HyperToken.Overlay.Clients;
+using HyperToken.Overlay.Relaying;
+using HyperToken.Rooms.Clients;
 
-namespace HyperToken.Overlay.Relaying;
+namespace HyperToken.Rooms.Relaying;
 
 /// <summary>
 /// Lets this relay's clients create, enter and leave rooms. A client waits while the room is fetched from its homes. If it names an

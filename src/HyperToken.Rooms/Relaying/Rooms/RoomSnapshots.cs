@@ -1,8 +1,9 @@
 using Google.Protobuf;
-using HyperToken.Overlay.Clients;
-using HyperToken.Overlay.Wire.Messages;
+using HyperToken.Overlay.Relaying;
+using HyperToken.Rooms.Clients;
+using HyperToken.Rooms.Wire;
 
-namespace HyperToken.Overlay.Relaying;
+namespace HyperToken.Rooms.Relaying;
 
 /// <summary>Takes snapshots of rooms for other relays and for files, and merges such snapshots into this relay's rooms.</summary>
 internal sealed class RoomSnapshots(RelaySettings settings, RoomList rooms, RelayCounters counters)

@@ -1,7 +1,8 @@
-using HyperToken.Overlay.Clients;
 using HyperToken.Overlay.Wire.Messages;
+using HyperToken.Rooms.Clients;
+using HyperToken.Rooms.Wire;
 
-namespace HyperToken.Overlay.Relaying;
+namespace HyperToken.Rooms.Relaying;
 
 /// <summary>
 /// One replica of a room's shared state, a last-writer-wins map. For each key the entry with the highest stamp (a timestamp) wins, so

@@ -1,7 +1,9 @@
 using Google.Protobuf;
+using HyperToken.Overlay.Relaying;
 using HyperToken.Overlay.Wire.Messages;
+using HyperToken.Rooms.Wire;
 
-namespace HyperToken.Overlay.Relaying;
+namespace HyperToken.Rooms.Relaying;
 
 /// <summary>
 /// Copies the removed users and the <see cref="RoomEnds"/> from another relay, when its heartbeat shows that they differ. It asks one relay

@@ -1,9 +1,9 @@
 using System.Text.Json;
-using HyperToken.Overlay.Clients;
-using HyperToken.Overlay.Wire.Messages;
-using static HyperToken.Overlay.Clients.JsonFields;
+using HyperToken.Rooms.Clients;
+using HyperToken.Rooms.Wire;
+using static HyperToken.Rooms.Clients.JsonFields;
 
-namespace HyperToken.Overlay.Relaying;
+namespace HyperToken.Rooms.Relaying;
 
 /// <summary>A <see cref="RoomClient"/>'s view of its room: the other clients, the state, and each author's last sequence number.</summary>
 internal sealed class RoomView(IRoomClientOutput output, Reunions reunions, Unicasts unicasts)

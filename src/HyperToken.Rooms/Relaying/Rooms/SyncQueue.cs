@@ -1,6 +1,6 @@
 using Google.Protobuf;
 
-namespace HyperToken.Overlay.Relaying;
+namespace HyperToken.Rooms.Relaying;
 
 /// <summary>The pending work of <see cref="RoomSync"/>: relays whose lists may differ from this relay's, and their messages.</summary>
 internal sealed class SyncQueue

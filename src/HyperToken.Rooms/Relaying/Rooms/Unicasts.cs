@@ -1,8 +1,8 @@
 using System.Text.Json;
-using HyperToken.Overlay.Clients;
-using static HyperToken.Overlay.Clients.JsonFields;
+using HyperToken.Rooms.Clients;
+using static HyperToken.Rooms.Clients.JsonFields;
 
-namespace HyperToken.Overlay.Relaying;
+namespace HyperToken.Rooms.Relaying;
 
 /// <summary>
 /// Delivers the messages between a <see cref="RoomClient"/> and single members once and in order, although they can be lost with the

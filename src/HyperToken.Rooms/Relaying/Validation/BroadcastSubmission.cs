@@ -2,9 +2,10 @@ using System.Runtime.InteropServices;
 using System.Text.Json;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Clients;
-using static HyperToken.Overlay.Clients.JsonFields;
+using HyperToken.Rooms.Clients;
+using static HyperToken.Rooms.Clients.JsonFields;
 
-namespace HyperToken.Overlay.Relaying;
+namespace HyperToken.Rooms.Relaying;
 
 /// <summary>
 /// A client's broadcast, or a batch of them, that waits for the validator. Pages number their broadcasts, and receivers take a missing

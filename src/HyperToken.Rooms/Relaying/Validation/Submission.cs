@@ -1,7 +1,7 @@
 using HyperToken.Overlay.Broadcast;
-using HyperToken.Overlay.Clients;
+using HyperToken.Rooms.Clients;
 
-namespace HyperToken.Overlay.Relaying;
+namespace HyperToken.Rooms.Relaying;
 
 /// <summary>
 /// A client's message that the relay holds back for the application's validator. The host takes it from the client, gives each of its items

@@ -1,8 +1,8 @@
 using System.Text.Json;
 using HyperToken.Overlay.Broadcast;
-using static HyperToken.Overlay.Clients.JsonFields;
+using static HyperToken.Rooms.Clients.JsonFields;
 
-namespace HyperToken.Overlay.Relaying;
+namespace HyperToken.Rooms.Relaying;
 
 /// <summary>One broadcast. It has a verdict from the start if the validator would not see what its receivers see.</summary>
 internal sealed class SubmittedBroadcast : SubmittedItem

@@ -1,7 +1,7 @@
-using HyperToken.Overlay.Clients;
-using HyperToken.Overlay.Wire.Messages;
+using HyperToken.Rooms.Clients;
+using HyperToken.Rooms.Wire;
 
-namespace HyperToken.Overlay.Relaying;
+namespace HyperToken.Rooms.Relaying;
 
 /// <summary>A member's writes to its room's state, which wait for the validator.</summary>
 internal sealed class WriteSubmission(RelayClient client, ClientMessage message, StateEntry[] entries, RoomState state)

@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using HyperToken.Overlay.Relaying;
 using HyperToken.Overlay.Tests.Support;
+using HyperToken.Rooms.Relaying;
 
 namespace HyperToken.Overlay.Tests.Relaying;
 

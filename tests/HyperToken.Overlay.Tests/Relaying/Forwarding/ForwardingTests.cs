@@ -1,5 +1,6 @@
 using System.Text;
 using HyperToken.Overlay.Relaying;
+using HyperToken.Rooms.Relaying;
 using Xunit.Abstractions;
 
 namespace HyperToken.Overlay.Tests.Relaying;

@@ -1,6 +1,6 @@
 using System.Text;
 using System.Text.Json;
-using HyperToken.Overlay.Clients;
+using HyperToken.Rooms.Clients;
 
 namespace HyperToken.Overlay.Tests.Relaying;
 
