@@ -201,7 +201,7 @@ public sealed class ClusterPeer : IAsyncDisposable
                 .ConfigureAwait(false);
             var metrics = await PeerMetrics.StartAsync(peer).ConfigureAwait(false);
             peer.Stopped.Register(metrics.Dispose);
-            peer.Companions.Add(new ClusterQuery(system));
+            status.ClusterQuery = new ClusterQuery(system);
             var keeper = await SeedKeeper.StartAsync(peer, new SeedOptions { Sources = [new ClusterMembers(system, options.Role)] })
                 .ConfigureAwait(false);
 
@@ -224,7 +224,7 @@ public sealed class ClusterPeer : IAsyncDisposable
             return;
 
         await ClusterMembers.WaitForLeaderAsync(system, TimeSpan.MaxValue, stop).ConfigureAwait(false);
-        await ((IBootstrapCompanion)keeper).DialNowAsync().WaitAsync(stop).ConfigureAwait(false);
+        await keeper.DialNowAsync().WaitAsync(stop).ConfigureAwait(false);
     }
 
     /// <summary>Remembers the peer of an actor system.</summary>

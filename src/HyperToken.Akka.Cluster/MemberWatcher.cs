@@ -3,7 +3,7 @@ using Akka.Actor;
 using Akka.Cluster;
 using Akka.Event;
 using HyperToken.Clustering.Links;
-using HyperToken.Components;
+using HyperToken.TopicHosts;
 using HyperToken.Messaging;
 
 namespace HyperToken.Clustering;

@@ -1,5 +1,5 @@
 using Akka.Actor;
-using HyperToken.Components;
+using HyperToken.TopicHosts;
 using HyperToken.Topics;
 
 namespace HyperToken.SignalR;

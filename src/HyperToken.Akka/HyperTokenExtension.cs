@@ -6,16 +6,19 @@ using Akka.Event;
 using Akka.Streams;
 using HyperToken.Actors;
 using HyperToken.Common;
-using HyperToken.Components;
 using HyperToken.Configuration;
+using HyperToken.Messaging.Log;
+using HyperToken.Messaging.Wire;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Broadcast.Signatures;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Kademlia;
 using HyperToken.Overlay.Strategy;
+using HyperToken.Overlay.Wire;
 using HyperToken.Runtime;
 using HyperToken.Stopping;
 using HyperToken.Storage;
+using HyperToken.TopicHosts;
 using HyperToken.Transport;
 using HyperToken.Transport.Sockets;
 
@@ -143,14 +146,18 @@ public sealed class HyperTokenExtension : IExtension
                 PeerMemory.ClockSequenceNumber);
 
         contact = contact.With(settings.Peer.Region);
-        settings = SettingsOf(contact, settings, options);
+        var announced = new AnnouncedTopics(TopicsHandle.IsPrivateNetwork(contact, settings) ? settings.Log.DurableTopics : []);
+        settings = SettingsOf(contact, settings, options, announced);
         var blueprint = await CreateBlueprintAsync(contact, keys, settings, options).ConfigureAwait(false);
-        var actor = await StartActorAsync(blueprint).ConfigureAwait(false);
-        blueprint.Host.Attach(actor);
+        var log = new LogHandle(_runtime, contact, keys, settings, options.Cluster, blueprint.LifeCycle);
+        var messaging = new MessagingProtocol(
+            _runtime, settings, log, announced, blueprint.Memory.Messages, blueprint.Publications, blueprint.LifeCycle);
+        blueprint.Protocols.Attach(messaging);
+        var actor = await StartActorAsync(blueprint, messaging).ConfigureAwait(false);
         options.Cluster?.ReportMembersTo(actor, () => LinkedAddressesOf(contact.Id), StopPhase.MaxStopTime(settings));
         await actor.Ask<PeerRequests.Done>(PeerRequests.AwaitStart.Instance, settings.AskTimeout).ConfigureAwait(false);
-        var peer = new HyperTokenPeer(this, blueprint, actor) { IsAuxiliary = options.IsAuxiliary };
-        StopAtShutdown(peer, options.Cluster is null ? StopPhase.OfPeers : StopPhase.ForMember(blueprint));
+        var peer = new HyperTokenPeer(this, blueprint, messaging, actor) { IsAuxiliary = options.IsAuxiliary };
+        StopAtShutdown(peer, options.Cluster is null ? StopPhase.OfPeers : StopPhase.ForMember(settings, _runtime));
         return peer;
     }
 
@@ -195,13 +202,13 @@ public sealed class HyperTokenExtension : IExtension
         ? endpoint.OpenConnections.OfType<StreamLink>().Select(link => link.KnownRemote?.Address).OfType<string>()
         : [];
 
-    private async Task<IActorRef> StartActorAsync(PeerBlueprint blueprint)
+    private async Task<IActorRef> StartActorAsync(PeerBlueprint blueprint, MessagingProtocol messaging)
     {
-        var log = blueprint.Log;
+        var log = messaging.Log;
         try
         {
             if (log.HasFile)
-                await Task.Run(() => log.OpenFile(blueprint.Host.Node)).ConfigureAwait(false);
+                await Task.Run(() => log.OpenFile(messaging.Node)).ConfigureAwait(false);
 
             return await Guardian.Ask<IActorRef>(new HyperTokenGuardian.StartPeer(blueprint), blueprint.Settings.AskTimeout)
                 .ConfigureAwait(false);
@@ -239,7 +246,7 @@ public sealed class HyperTokenExtension : IExtension
     }
 
     /// <summary>Adjusts the settings to where a peer runs.</summary>
-    private HyperTokenSettings SettingsOf(Contact self, HyperTokenSettings settings, PeerOptions options)
+    private HyperTokenSettings SettingsOf(Contact self, HyperTokenSettings settings, PeerOptions options, AnnouncedTopics announced)
     {
         var advertisesClusterAddress = options.Cluster?.Self == self.Address;
         var isInClosedCluster = advertisesClusterAddress && settings.Peer.Signatures == SignaturePolicy.On && !settings.AdmitsOtherMachines;
@@ -251,12 +258,12 @@ public sealed class HyperTokenExtension : IExtension
             {
                 IsInClosedCluster = isInClosedCluster,
                 HasOnlyClusterAddress = advertisesClusterAddress,
-                IsDurableProxy = options.Cluster is not null && isPrivate,
-                Announced = new(isPrivate ? settings.Log.DurableTopics : []),
+                ProtocolAbilities = options.Cluster is not null && isPrivate ? MessagingWire.DurableProxy : LinkAbilities.None,
+                Announce = announced.ForHello,
             },
             Log = settings.Log with
             {
-                DrainTimeout = DrainPhase.HandlerTimeFor(settings, System, LimitLog),
+                DrainTimeout = DrainPhase.HandlerTimeFor(settings.Log.WantedDrainTimeout, settings, System, LimitLog),
                 DurableTopics = options.Cluster is { IsSingleProcess: true }
                     ? [.. settings.Log.DurableTopics.Select(topic => topic.ForSingleProcess())]
                     : settings.Log.DurableTopics,
@@ -269,7 +276,7 @@ public sealed class HyperTokenExtension : IExtension
                 KnowsWhoIsLeft = self.Address == Contact.InProcessAddress || options.Cluster is not null,
                 DelaysAcks = options.DelaysAcks && AckPolicy.AllowsDelay(settings.Publish),
                 Claims = settings.Peer.Claims with { SharesByAddress = !isPrivate },
-                HasLogFile = settings.Log.Path is not null,
+                StoresBroadcasts = settings.Log.Path is not null,
                 IsInClosedCluster = isInClosedCluster,
                 ChecksReachability = (listensOnNetwork || !self.IsDialable) && settings.Link.ChecksReachability,
                 LocalAddress = options.LearnsAddress && CanLearn(self.Address) ? self.Address : null,

@@ -1,11 +1,11 @@
 using Akka.Actor;
 using Akka.Event;
 using HyperToken.Actors;
-using HyperToken.Components;
 using HyperToken.Configuration;
 using HyperToken.FanOut;
 using HyperToken.LifeCycle;
 using HyperToken.Messaging;
+using HyperToken.Operations;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Broadcast.Validation;
 using HyperToken.Overlay.Claims;
@@ -17,6 +17,7 @@ using HyperToken.Overlay.Strategy;
 using HyperToken.Peers;
 using HyperToken.Runtime;
 using HyperToken.Stopping;
+using HyperToken.TopicHosts;
 using HyperToken.Transport;
 
 namespace HyperToken;
@@ -36,21 +37,24 @@ public sealed class HyperTokenPeer : IAsyncDisposable
     private readonly CallQueue _lookups;
     private readonly CallQueue _introductions;
 
-    internal HyperTokenPeer(HyperTokenExtension extension, PeerBlueprint blueprint, IActorRef actor)
+    internal HyperTokenPeer(HyperTokenExtension extension, PeerBlueprint blueprint, MessagingProtocol messaging, IActorRef actor)
     {
         _blueprint = blueprint;
         Extension = extension;
         Actor = actor;
-        Requester = new PeerRequester(blueprint.Self.Id, actor, blueprint.Settings.AskTimeout, blueprint.Stopped);
+        var (runtime, limitLog) = (blueprint.Runtime, blueprint.Runtime.LimitLog);
+        Requester = new PeerRequester(Id, actor, Settings.AskTimeout, blueprint.Stopped);
         _lookups = new CallQueue("lookups", MaxLookups, Settings.Peer.Calls, Requester);
         _introductions = new CallQueue("introductions", Settings.Link.MaxDials, Settings.Peer.Calls, Requester);
-        Sender = new PeerSender(blueprint, Requester, _lookups, CreateLog);
-        Claims = new PeerClaims(blueprint, Requester);
-        Subscriptions = new PeerSubscriptions(blueprint, Requester, extension.Guardian);
-        Connections = new PeerConnections(blueprint, actor, CreateLog);
-        Drain = new PeerDrain(blueprint, Requester, Companions);
-        var steps = new StopSteps(blueprint, Requester, Subscriptions, Drain, Companions);
-        Stop = new PeerStop(blueprint, Requester, Connections, Drain, steps);
+        Sender = new PeerSender(blueprint.Publications, blueprint.OwnValidation, Requester, LifeCycle, Settings, limitLog, CreateLog);
+        Claims = new PeerClaims(Requester, Settings.Peer.Calls, ClaimFile, runtime.Clock);
+        Subscriptions = new PeerSubscriptions(Id, blueprint.Subscribers, Requester, extension.Guardian, Settings, limitLog);
+        Connections = new PeerConnections(Id, blueprint.Authentication, blueprint.Network, Requester, limitLog, CreateLog);
+        Drain = new PeerDrain(Id, Requester, LifeCycle, Settings.Publish, runtime);
+        var steps = new StopSteps(Requester, Drain, Protocols, blueprint.Publications, LifeCycle, Settings, runtime.Clock);
+        Stop = new PeerStop(Requester, Connections, Drain, steps, Protocols, Memory, LifeCycle, Settings, runtime);
+        Messaging = new PeerMessaging(messaging, Requester, Memory, blueprint.Validator, runtime);
+        messaging.UseRequester(Requester);
 
         ILoggingAdapter CreateLog() => Logging.GetLogger(extension.System, typeof(HyperTokenPeer));
     }
@@ -94,17 +98,19 @@ public sealed class HyperTokenPeer : IAsyncDisposable
 
     internal PeerStop Stop { get; }
 
-    internal Companions Companions { get; } = new();
+    internal PeerProtocols Protocols => _blueprint.Protocols;
+
+    internal PeerMessaging Messaging { get; }
 
     internal PeerLifeCycle LifeCycle => _blueprint.LifeCycle;
 
-    internal LogHandle Log => _blueprint.Log;
+    internal LogHandle Log => Messaging.Log;
 
-    internal MessagingNode Node => _blueprint.Host.Node;
+    internal MessagingNode Node => Messaging.Node;
 
-    internal HopRecorder Hops => _blueprint.Hops;
+    internal ICluster? Cluster => _blueprint.Cluster;
 
-    internal bool IsClusterMember => _blueprint.Log.Cluster is not null;
+    internal bool IsClusterMember => Cluster is not null;
 
     /// <summary>The state from which the peer's actors restart. Some parts are for the peer's actor alone, and say so.</summary>
     internal PeerMemory Memory => _blueprint.Memory;
@@ -205,7 +211,7 @@ public sealed class HyperTokenPeer : IAsyncDisposable
     /// <exception cref="PeerBusyException">The message was not published: the queue is full, or the wait timed out.</exception>
     /// <exception cref="BroadcastRejectedException">The peer's own validator has not accepted the message.</exception>
     public Task<BroadcastReceipt> BroadcastStoredAsync(string type, ReadOnlyMemory<byte> payload, int copies, TimeSpan limit) =>
-        Sender.PublishAsync(new ReceiptedPublication(type, payload) { RequiredDiskCopies = PeerSender.CheckCopies(copies, limit) });
+        Sender.PublishAsync(new ReceiptedPublication(type, payload) { RequiredDiskCopies = PeerMessaging.CheckCopies(copies, limit) });
 
     /// <summary>Sends a message to one peer. Other peers forward it if this peer does not know the receiver.</summary>
     /// <param name="target">The receiver.</param>
@@ -248,7 +254,7 @@ public sealed class HyperTokenPeer : IAsyncDisposable
     /// <returns>The subscription, once it has begun. Dispose it to end it; its cursor stays.</returns>
     public Task<IAsyncDisposable> SubscribeNamedAsync(
         string name, SubscriptionStart start, Func<Confirmable<EnvelopeBody>, Task> handler, Action<SubscriptionGap> onGap) =>
-        Subscriptions.SubscribeNamedAsync(name, start, handler, onGap);
+        Messaging.SubscribeNamedAsync(name, start, handler, onGap);
 
     /// <summary>
     /// Claims a value for a key, and stores the claim on the peers closest to the key. A claim of another value for the key, or of the same
@@ -379,6 +385,10 @@ public sealed class HyperTokenPeer : IAsyncDisposable
     /// which also waits for the last acknowledgements, and notifies the neighbours.
     /// </summary>
     public async ValueTask DisposeAsync() => await Stop.SendBacklogAndKillAsync().ConfigureAwait(false);
+
+    /// <summary>Starts the actor of a protocol. The peer's id follows the given prefix in its name.</summary>
+    internal Task<IActorRef> StartProtocolActorAsync(Props props, string name) =>
+        Extension.Guardian.Ask<IActorRef>(new HyperTokenGuardian.StartProtocolActor(props, $"{name}-{Id.ShortId}"), Settings.AskTimeout);
 
     private async Task<ClaimResult> ClaimAsync(PeerId key, ReadOnlyMemory<byte> value, DateTimeOffset until, KeyPair? author)
     {

@@ -2,8 +2,8 @@ using HyperToken.Messaging.Hosting;
 using HyperToken.Messaging.Log;
 using HyperToken.Messaging.Payloads;
 using HyperToken.Messaging.Topics;
+using HyperToken.Messaging.Wire;
 using HyperToken.Overlay.Identity;
-using HyperToken.Overlay.Wire;
 
 namespace HyperToken.Messaging;
 

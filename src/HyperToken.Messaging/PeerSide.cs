@@ -1,13 +1,12 @@
 using HyperToken.Messaging.Hosting;
 using HyperToken.Messaging.Log;
 using HyperToken.Messaging.Payloads;
+using HyperToken.Messaging.Status;
 using HyperToken.Messaging.Topics;
+using HyperToken.Messaging.Wire;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Identity;
-using HyperToken.Overlay.Status;
-using HyperToken.Overlay.Topics;
 using HyperToken.Overlay.Wire;
-using HyperToken.Overlay.Wire.Messages;
 
 namespace HyperToken.Messaging;
 
@@ -71,7 +70,7 @@ internal sealed class PeerSide
         // The topics come first, so that they miss none of the log's calls.
         if (_setup.Log.DurableTopics.Count > 0)
             StartTopics();
-        if (_setup.Log.DurableTopics.Count > 0 || _setup.Peer.HasLogFile)
+        if (_setup.Log.DurableTopics.Count > 0 || _setup.Peer.StoresBroadcasts)
             StartLog();
 
         Flush();
@@ -90,7 +89,7 @@ internal sealed class PeerSide
         var feed = new LogFeed(Host.Messages, Host.Now, _setup.ClockOffset);
         feed.Restore(OwnRecent, Host.Now);
         OwnRecent = [];
-        return Gateway = new LogGateway(_setup.Self.Id, feed, _setup.Peer.HasLogFile ? Host.Messages : null, _toLog)
+        return Gateway = new LogGateway(_setup.Self.Id, feed, _setup.Peer.StoresBroadcasts ? Host.Messages : null, _toLog)
         {
             Memory = _setup.Peer.MemoryShare,
         };
@@ -104,7 +103,7 @@ internal sealed class PeerSide
     {
         // A member hears of durable topics only from other members, because an outside peer never learns that one has ended.
         if (_setup.IsPrivateNetwork && Host.Describe(id) is { } neighbour
-            && (_setup.ClusterAddress.Length == 0 || neighbour.Abilities.HasFlag(LinkAbilities.DurableProxy)))
+            && (_setup.ClusterAddress.Length == 0 || neighbour.Abilities.HasFlag(MessagingWire.DurableProxy)))
             _setup.Announced.OnLinkOpened(neighbour);
         if (_logMailbox is not null || _topicsMailbox is not null)
             UpdateLink(id);
@@ -192,7 +191,7 @@ internal sealed class PeerSide
     /// <param name="isBackground">Whether it has to work on a full disk, as the traffic of relays does.</param>
     public DiskWait? AwaitCommit(EnvelopeBody message, (int Copies, TimeSpan Limit)? inFiles, bool isBackground)
     {
-        if (inFiles is null && (!_setup.Peer.HasLogFile || isBackground || message.Type == StatusQuestion.MessageType))
+        if (inFiles is null && (!_setup.Peer.StoresBroadcasts || isBackground || message.Type == StatusQuestion.MessageType))
             return null;
 
         var wait = new DiskWait(StreamId.Of(message.Origin, message.Incarnation), message.Sequence, inFiles?.Copies ?? 1, inFiles?.Limit);

@@ -1,6 +1,6 @@
 using Akka.Streams;
 using Akka.Streams.Dsl;
-using HyperToken.Overlay.Topics;
+using HyperToken.Messaging.Payloads;
 
 namespace HyperToken.Clustering.Tests;
 

@@ -1,5 +1,5 @@
 using System.Collections.Concurrent;
-using HyperToken.Overlay.Status;
+using HyperToken.Messaging.Status;
 
 namespace HyperToken.Clustering.Tests;
 

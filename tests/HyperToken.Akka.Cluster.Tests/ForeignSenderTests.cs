@@ -1,6 +1,6 @@
 using Akka.Actor;
-using HyperToken.Components;
-using HyperToken.Overlay.Topics;
+using HyperToken.Messaging.Payloads;
+using HyperToken.TopicHosts;
 
 namespace HyperToken.Clustering.Tests;
 

@@ -1,6 +1,6 @@
 using HyperToken.Clustering.Hosting;
 using HyperToken.Messaging.Log;
-using HyperToken.Overlay.Status;
+using HyperToken.Messaging.Status;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace HyperToken.Clustering.Tests;

@@ -4,7 +4,7 @@ using System.Diagnostics;
 using System.Net;
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using HyperToken.Overlay.Wire.Messages;
+using HyperToken.Messaging.Wire;
 using Microsoft.Data.Sqlite;
 using specs::HyperToken.MultiNode.Orders;
 using specs::HyperToken.MultiNode.Service;

@@ -1,12 +1,12 @@
 using HyperToken.Messaging.Hosting;
 using HyperToken.Messaging.Log;
 using HyperToken.Messaging.Topics;
+using HyperToken.Messaging.Wire;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Broadcast.Repair;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.LifeCycle;
 using HyperToken.Overlay.Peer;
-using HyperToken.Overlay.Wire;
 
 namespace HyperToken.Messaging.Tests;
 

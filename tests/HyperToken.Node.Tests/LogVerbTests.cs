@@ -5,10 +5,10 @@ using System.Text.Json;
 using System.Threading.Channels;
 using Akka.Actor;
 using HyperToken.Common.UserInput;
+using HyperToken.Messaging.Payloads;
 using HyperToken.Node.MessageLog;
 using HyperToken.Node.Reporting;
 using HyperToken.Node.Tests.Simulate;
-using HyperToken.Overlay.Topics;
 using HyperToken.Relay.Overlay;
 using HyperToken.Topics;
 

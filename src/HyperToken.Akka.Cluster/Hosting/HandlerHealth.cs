@@ -1,8 +1,9 @@
 using Akka.Actor;
 using HyperToken.Messaging.Log;
+using HyperToken.Messaging.Payloads;
+using HyperToken.Messaging.Status;
 using HyperToken.Operations;
-using HyperToken.Overlay.Status;
-using HyperToken.Overlay.Topics;
+using HyperToken.TopicHosts;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace HyperToken.Clustering.Hosting;

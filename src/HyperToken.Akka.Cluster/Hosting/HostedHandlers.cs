@@ -3,7 +3,7 @@ using Akka.Actor;
 using Akka.DependencyInjection;
 using Akka.Event;
 using Akka.Hosting;
-using HyperToken.Components;
+using HyperToken.TopicHosts;
 using HyperToken.Topics;
 
 namespace HyperToken.Clustering.Hosting;

@@ -6,7 +6,7 @@ using Akka.Cluster.Tools.PublishSubscribe.Internal;
 using Akka.Dispatch;
 using Akka.Event;
 using Akka.Routing;
-using HyperToken.Components;
+using HyperToken.TopicHosts;
 using HyperToken.Configuration;
 using HyperToken.Messaging.Topics;
 using HyperToken.Topics;
@@ -237,7 +237,7 @@ internal sealed partial class Mediator(Task<ClusterPeer> starting, DistributedPu
 
     private async Task<CurrentTopics> ListTopicsAsync()
     {
-        var listing = _routes.IsOutsideCluster ? _topics.Peer.Subscriptions.ListOwnListenersAsync() : _topics.ListenersAsync(topic: null);
+        var listing = _routes.IsOutsideCluster ? _topics.Peer.Messaging.ListOwnListenersAsync() : _topics.ListenersAsync(topic: null);
         var registrations = (await listing.ConfigureAwait(false)).Select(each => each.Registration);
         return new(registrations.Where(each => each.Kind is RegistrationKind.Topic or RegistrationKind.Queue)
             .Select(each => each.Name).ToImmutableHashSet());
@@ -245,7 +245,7 @@ internal sealed partial class Mediator(Task<ClusterPeer> starting, DistributedPu
 
     /// <summary>Counts a topic's subscribers as Akka.NET does: only those of this node, and none in groups.</summary>
     private async Task<int> CountAsync(string topic) =>
-        (await _topics.Peer.Subscriptions.ListOwnListenersAsync().ConfigureAwait(false))
+        (await _topics.Peer.Messaging.ListOwnListenersAsync().ConfigureAwait(false))
         .Where(each => each.Registration == RegistrationOf(topic, group: null)).Sum(each => each.Count);
 
     private sealed record Start : INoSerializationVerificationNeeded;

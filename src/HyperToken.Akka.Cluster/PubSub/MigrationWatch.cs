@@ -83,7 +83,7 @@ internal sealed class MigrationWatch : ReceiveActor, IWithTimers
     /// </summary>
     private async Task<List<string>> FindSubscribedAsync(ActorRefWithCell mediator)
     {
-        var bridged = (_isBridged ? await _peer.Subscriptions.ListOwnListenersAsync() : [])
+        var bridged = (_isBridged ? await _peer.Messaging.ListOwnListenersAsync() : [])
             .Where(each => each.Registration.Kind == RegistrationKind.Topic)
             .ToLookup(each => each.Registration.Name, each => each.Count);
         List<string> topics = [];

@@ -28,7 +28,7 @@ internal sealed class HyperTokenGuardian : UntypedActor
             case StartEventSubscriber start:
                 Sender.Tell(Context.ActorOf(Props.Create<SubscriberActor>(start.Peer, start.Handler).WithDeploy(Deploy.Local)));
                 break;
-            case StartCompanion start:
+            case StartProtocolActor start:
                 Sender.Tell(Context.ActorOf(start.Props, FreeName(start.Name)));
                 break;
             default:
@@ -65,6 +65,6 @@ internal sealed class HyperTokenGuardian : UntypedActor
     /// <summary>Start an actor that calls a method for every event of a peer. The reply is the actor.</summary>
     internal sealed record StartEventSubscriber(IActorRef Peer, Action<IPeerEvent> Handler) : IInternalMessage;
 
-    /// <summary>Start an actor that works with a peer and is restarted like one. The reply is the actor.</summary>
-    internal sealed record StartCompanion(Props Props, string Name) : IInternalMessage;
+    /// <summary>Start the actor of a protocol, which is restarted like a peer. The reply is the actor.</summary>
+    internal sealed record StartProtocolActor(Props Props, string Name) : IInternalMessage;
 }

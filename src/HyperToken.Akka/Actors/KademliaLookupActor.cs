@@ -2,26 +2,25 @@ using Akka.Actor;
 using HyperToken.Common;
 using HyperToken.Overlay.Peer;
 using HyperToken.Runtime;
-using HyperToken.Transport;
 
 namespace HyperToken.Actors;
 
 /// <summary>Runs one lookup and then stops. After a crash it stops too, and its peer counts the lookup as failed.</summary>
 internal sealed class KademliaLookupActor : UntypedActor, IWithTimers
 {
-    private readonly PeerBlueprint _blueprint;
+    private readonly ChildSetup _setup;
     private readonly LookupComponent _lookup;
     private readonly ChildOutput _output;
     private DeadlineTimer _timer = null!;
 
-    public KademliaLookupActor(PeerBlueprint blueprint, LookupRequested request, LinkBook links, IActorRef tableActor)
+    public KademliaLookupActor(ChildSetup setup, LookupRequested request, IActorRef tableActor)
     {
-        _blueprint = blueprint;
-        _lookup = new LookupComponent(blueprint.Self.Id, request, blueprint.Settings.Peer.Kademlia);
-        _output = new ChildOutput(Context.Parent, Self, blueprint.Memory)
+        _setup = setup;
+        _lookup = new LookupComponent(setup.Self.Id, request, setup.Settings.Kademlia);
+        _output = new ChildOutput(Context.Parent, Self, setup.Memory)
         {
-            Clock = blueprint.Clock,
-            Links = links,
+            Clock = setup.Clock,
+            Links = setup.Links,
             TableActor = tableActor,
         };
     }
@@ -30,8 +29,8 @@ internal sealed class KademliaLookupActor : UntypedActor, IWithTimers
 
     protected override void PreStart()
     {
-        _timer = new DeadlineTimer(Timers, _blueprint.Clock);
-        _lookup.Start(_blueprint.Clock.Now, _output);
+        _timer = new DeadlineTimer(Timers, _setup.Clock);
+        _lookup.Start(_setup.Clock.Now, _output);
         StopOrArmTimer();
     }
 
@@ -42,11 +41,11 @@ internal sealed class KademliaLookupActor : UntypedActor, IWithTimers
         switch (message)
         {
             case SignalMessage { Signal: var signal }:
-                _lookup.Handle(signal, _blueprint.Clock.Now, _output);
+                _lookup.Handle(signal, _setup.Clock.Now, _output);
                 break;
             case Tick:
                 _timer.OnFired();
-                _lookup.Advance(_blueprint.Clock.Now, _output);
+                _lookup.Advance(_setup.Clock.Now, _output);
                 break;
             default:
                 Unhandled(message);

@@ -1,7 +1,7 @@
 using Akka.Actor;
 using Akka.Event;
 using HyperToken.Common;
-using HyperToken.Components;
+using HyperToken.TopicHosts;
 using HyperToken.FanOut;
 using HyperToken.Messaging;
 using HyperToken.Overlay;
@@ -23,9 +23,9 @@ namespace HyperToken.Actors;
 /// directly between the links and this actor.
 /// </summary>
 /// <remarks>
-/// A broadcast leaves through <see cref="PublishQueue"/>, <see cref="Publisher"/>, <see cref="PackStream"/> and an <see cref="ILink"/>. At
-/// the next peer it passes <see cref="FrameReceiver"/>, <see cref="PeerComponent"/> and <see cref="Deliver"/>, and reaches the
-/// <see cref="Subscribers"/>.
+/// A broadcast leaves through <see cref="PublishQueue"/>, <see cref="BroadcastOutbox"/>, <see cref="PackStream"/> and an
+/// <see cref="ILink"/>; the <see cref="Publisher"/> moves it along. At the next peer it passes <see cref="FrameReceiver"/>,
+/// <see cref="PeerComponent"/> and <see cref="Deliver"/>, and reaches the <see cref="PeerProtocols"/> and the <see cref="Subscribers"/>.
 /// </remarks>
 internal sealed class PeerActor : UntypedActor, IWithTimers, IPeerOutput
 {
@@ -37,7 +37,9 @@ internal sealed class PeerActor : UntypedActor, IWithTimers, IPeerOutput
     private readonly PeerBlueprint _blueprint;
     private readonly PeerComponent _peer;
     private readonly RejoinContacts _rejoin;
-    private readonly LinkBook _book = new();
+    private readonly LinkBook _book;
+    private readonly PeerProtocols _protocols;
+    private readonly PackSource _packs;
     private readonly PeerRequestHandler _requestHandler;
     private readonly Publisher _publisher;
     private readonly UnsentMessages _unsent;
@@ -55,12 +57,16 @@ internal sealed class PeerActor : UntypedActor, IWithTimers, IPeerOutput
     public PeerActor(PeerBlueprint blueprint)
     {
         _blueprint = blueprint;
+        _protocols = blueprint.Protocols;
+        _book = new LinkBook(blueprint.Self.Id);
+        _now = blueprint.Clock.Now;
         var memory = blueprint.Memory;
-        memory.RecordStart(blueprint.Clock.Now);
+        var settings = blueprint.Settings;
+        memory.RecordStart(_now);
         _rejoin = RejoinContacts.PrepareRestart(memory);
         _peer = new PeerComponent(
             memory.Self,
-            blueprint.Settings.Peer with { Strategy = Strategy },
+            settings.Peer with { Strategy = Strategy },
             memory.NextIncarnation(),
             new RandomSource(blueprint.RandomSeed),
             memory.SeenUnicasts,
@@ -71,22 +77,22 @@ internal sealed class PeerActor : UntypedActor, IWithTimers, IPeerOutput
         };
         _peer.Neighbours.ReadLinksFrom(_book);
         memory.Self = _peer.Self;
-        _peer.HostClaims(ClaimHost.HostingOf(blueprint));
+        Command(new HostCommand.HostClaims(blueprint.ClaimHosting));
         if (blueprint.Validator is not null)
-            _peer.UseValidator();
+            Command(new HostCommand.UseValidator());
         if (!memory.Bans.IsEmpty)
-            _peer.UseBans(memory.Bans);
+            Command(new HostCommand.UseBans(memory.Bans));
 
-        _publisher = new Publisher(blueprint, _peer, _book, Self, this, _log);
-        _unsent = new UnsentMessages(_peer, blueprint.Publications, _book);
-        _stopWait = new StopWaitHost(memory.Self.Id.ShortId, _publisher, _blueprint.Host, _unsent, _log);
-        _claims = new ClaimHost(blueprint, _peer, Self, this);
-        _requestHandler = new PeerRequestHandler(_peer, _publisher, memory, blueprint.Subscribers, blueprint.Host, Report);
+        var admission = new BroadcastAdmission(_peer.Outbox.Messages, _protocols, blueprint.Clock);
+        _packs = new PackSource(Self, _book, settings.Link, blueprint.Clock, blueprint.Materializer);
+        _publisher = new Publisher(blueprint.Publications, admission, _peer, _packs, _protocols, settings.Publish, Self, this, _log);
+        _unsent = new UnsentMessages(_peer.Outbox, blueprint.Publications, _book);
+        _stopWait = new StopWaitHost(memory.Self.Id.ShortId, _publisher, _protocols, _unsent, _log);
+        _claims = new ClaimHost(_peer, blueprint.ClaimFile, settings.ClaimsFile, blueprint.ClaimJudge, blueprint.LifeCycle, Self, this);
+        _requestHandler = new PeerRequestHandler(_peer, _publisher, memory, blueprint.Subscribers, _protocols, Report);
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
-
-    private PeerHost Host => _blueprint.Host;
 
     private RoutingStrategy Strategy => _blueprint.Memory.IsStrategyAutomatic ? RoutingStrategy.Auto : _blueprint.Memory.Strategy;
 
@@ -97,8 +103,9 @@ internal sealed class PeerActor : UntypedActor, IWithTimers, IPeerOutput
         if (frame is BroadcastFrame payload)
         {
             _blueprint.Observer?.ReportSent(payload);
-            _blueprint.Hops.OnSent(to, payload);
-            _publisher.WatchFailoverLink(to, payload);
+            _protocols.OnSent(to, payload);
+            if (_packs.TryCarry(to, payload))
+                return;
         }
 
         _links.Send(to, frame, _now);
@@ -107,13 +114,10 @@ internal sealed class PeerActor : UntypedActor, IWithTimers, IPeerOutput
     public void Deliver(EnvelopeBody body, int hops)
     {
         _blueprint.Observer?.Delivered(body, hops);
-        if (_frames.Current is (var from, BroadcastFrame frame))
-            _blueprint.Hops.OnDelivered(body, from, frame);
-        if (MessageTraces.IsEnabled)
-            MessageTraces.RecordReceive(body, hops, _peer.Self.Id.ShortId);
+        if (BroadcastTraces.IsEnabled)
+            BroadcastTraces.RecordReceive(body, hops, _peer.Self.Id.ShortId);
 
-        var isOnlyForTopics = Host.Side.OnMessage(body);
-        if (!isOnlyForTopics)
+        if (!_protocols.OnDelivered(new Delivery(body, hops, _frames.Current)))
             _requestHandler.Deliver(body, hops);
     }
 
@@ -128,18 +132,20 @@ internal sealed class PeerActor : UntypedActor, IWithTimers, IPeerOutput
         _timer = new DeadlineTimer(Timers, _blueprint.Clock);
         var endpoint = _blueprint.Network.Listen(_peer.Self, Self, _blueprint.Observer);
         endpoint.OnOwnContactChanged(_peer.Self);
-        _children = new PeerChildren(Context, _blueprint, _book, endpoint);
+        var (settings, memory, observer) = (_blueprint.Settings, _blueprint.Memory, _blueprint.Observer);
+        var setup = new ChildSetup(_blueprint.Self, settings.Peer, memory, _book, _blueprint.Clock);
+        _children = new PeerChildren(Context, setup, _blueprint.TransportSetup, endpoint);
         var limitLog = _blueprint.Runtime.LimitLog;
-        _links = new PeerLinks(_blueprint, _book, _peer, endpoint, _children.Transport, this, limitLog, _log);
-        _frames = new FrameReceiver(_blueprint, _peer, _links, this);
-        var validation = new ValidationHost(_blueprint, Self, _log);
+        var reachability = new ReachabilityHost(_blueprint.Self, memory, _blueprint.Authentication, settings.Link, _protocols, Self, _log);
+        _links = new PeerLinks(
+            settings, _blueprint.Network, _protocols, reachability, _book, _peer, endpoint, _children.Transport, this, limitLog, _log);
+        _frames = new FrameReceiver(_peer, _links, _protocols, settings.MaxFrameBytes, observer, this, limitLog);
+        var validation = new ValidationHost(
+            memory.Self.Id.ShortId, settings.Peer.Broadcast.Validation, _blueprint.ValidatorLoop, _protocols, Self, limitLog, _log);
         _signals = new SignalRouter(
-            _blueprint, _peer, _children, _links, endpoint, _requestHandler, _publisher, _claims, validation, this, limitLog, _log);
-        Host.OnPeerStarted(Self, _book, new PeerCallbacks(
-            Output: this,
-            OnLogStarted: () => _peer.OnLogStarted(_blueprint.Clock.Now, this),
-            OnLogHandedOver: _stopWait.OnHandedOver,
-            TakeAdmitted: _publisher.StopAdmittingAndTakeAll));
+            _peer, _children, _links, endpoint, _requestHandler, _publisher, _claims, validation, memory, settings.Peer.Broadcast,
+            _blueprint.Clock, observer, this, limitLog, _log);
+        _protocols.OnPeerStarted(new PeerPort(Self, _peer, _book, _publisher, this, _blueprint.Clock));
         if (_blueprint.Settings.Peer.ChecksReachability)
         {
             _machine = new MachineWatcher(Self, _log);
@@ -152,7 +158,7 @@ internal sealed class PeerActor : UntypedActor, IWithTimers, IPeerOutput
         _isRestarting = true;
         _blueprint.Subscribers.Flush();
         _requestHandler.FailAll(reason);
-        Host.Side.OnPeerCrashed(PeerRequestHandler.CrashResponse(reason).Cause);
+        _protocols.OnPeerCrashed(PeerRequestHandler.CrashResponse(reason).Cause);
         _stopWait.Fail(PeerRequestHandler.CrashResponse(reason));
         if (_blueprint.Network.TryFind(_blueprint.Self.Id, out var self))
             self.BeginRestart();
@@ -173,7 +179,7 @@ internal sealed class PeerActor : UntypedActor, IWithTimers, IPeerOutput
         _now = _blueprint.Clock.Now;
         _peer.Handle(new SnapshotPublished(memory.Table), _now, this);
         if (_rejoin.Contacts is { } contacts)
-            _peer.Join(contacts, _now, this);
+            Command(new HostCommand.Join(contacts));
         if (_blueprint.LifeCycle.IsDraining)
             _claims.FollowDrain(_now);
 
@@ -195,7 +201,7 @@ internal sealed class PeerActor : UntypedActor, IWithTimers, IPeerOutput
         if (!_links.HasLeft && _unsent.DescribeAtStop() is { } unsent)
             _log.Warning("Peer {0} has stopped without leaving, and {1}", _peer.Self.Id.ShortId, unsent);
 
-        Host.CommitWaits.FailAll(new PeerUnavailableException($"The message may or may not arrive. {reason}"));
+        _protocols.OnPeerStopped(reason);
         _requestHandler.Stop();
         _blueprint.Subscribers.End();
         _claims.End();
@@ -231,20 +237,21 @@ internal sealed class PeerActor : UntypedActor, IWithTimers, IPeerOutput
             case FrameRefused refused:
                 _frames.Reject(refused.Link, refused.Error);
                 break;
+            case IProtocolMessage:
+                if (!_protocols.TryHandle(message, Sender, _now))
+                    Unhandled(message);
+                break;
             case SendFrame send:
                 Send(send.To, send.Frame);
-                break;
-            case Calls<PeerSide> calls:
-                calls.RunOn(Host.Side, _now);
                 break;
             case SignalMessage { Signal: var signal }:
                 if (!_children.IsStale(signal, Sender))
                     Signal(signal);
                 break;
             case LinkUp up:
-                _peer.BeforeLinkOpens(_now, this);
+                Command(new HostCommand.ExpectLink());
                 _links.OnLinkUp(up.Link, _now);
-                _peer.OnLinkUp(up.Link.Remote, up.Link.Trust, up.Link.Abilities, _now, this);
+                Command(new HostCommand.TrustLink(up.Link.Remote, up.Link.Trust, up.Link.Abilities));
                 break;
             case LinkDown down:
                 _links.OnLinkDown(down.Link, down.Reason);
@@ -260,7 +267,7 @@ internal sealed class PeerActor : UntypedActor, IWithTimers, IPeerOutput
                 _timer.OnFired();
                 _peer.TimeOrigin = _blueprint.Clock.TimeOrigin;
                 if (_blueprint.Memory.MustStayServer)
-                    _peer.StayServer();
+                    Command(new HostCommand.StayServer());
 
                 _peer.Advance(_now, this);
                 break;
@@ -287,11 +294,11 @@ internal sealed class PeerActor : UntypedActor, IWithTimers, IPeerOutput
             case PeerRequests.SendLastMessages:
                 _unsent.ReleaseToSockets();
                 _publisher.SendAtOnce(_now);
-                _peer.SendOfferedMessages(_now, this);
+                Command(new HostCommand.SendOfferedMessages());
                 break;
             case PeerRequests.Subscribe subscribe:
                 Context.Watch(subscribe.Subscriber);
-                _blueprint.Subscribers.Add(subscribe.Subscriber, subscribe.Interest, subscribe.Recipient);
+                _blueprint.Subscribers.Add(subscribe.Subscriber, subscribe.Recipient);
                 Sender.Tell(PeerRequests.Done.Instance);
                 break;
             case PeerRequests.Unsubscribe unsubscribe:
@@ -310,6 +317,8 @@ internal sealed class PeerActor : UntypedActor, IWithTimers, IPeerOutput
         EndTurn();
     }
 
+    private void Command(HostCommand command) => _peer.Handle(command, _now, this);
+
     private void OnFrames(ILink link, EncodedFrame[] frames)
     {
         foreach (var bytes in frames)
@@ -324,17 +333,17 @@ internal sealed class PeerActor : UntypedActor, IWithTimers, IPeerOutput
     {
         _signals.Dispatch(_now);
         _blueprint.Subscribers.Flush();
-        Host.Side.Flush();
+        _protocols.Flush();
         _publisher.Pump(_now);
         _signals.Dispatch(_now);
         _blueprint.Subscribers.Flush();
         if (_stopWait.TryFinish(_now, out var caller))
             SayGoodbye(caller);
 
-        if (_peer.LineDelay >= FullLine.WarningDelay)
+        if (_peer.Outbox.LineDelay >= FullLine.WarningDelay)
             _blueprint.Runtime.LimitLog.WarnOf(nameof(FullLine), FullLine.Describe(_peer.Neighbours.Role));
 
-        Host.EndTurn(_peer.LastRecipientCount);
+        _protocols.EndTurn();
         if (_claims.NextDeadline <= _now)
             _claims.Report(_now);
 
@@ -343,9 +352,8 @@ internal sealed class PeerActor : UntypedActor, IWithTimers, IPeerOutput
 
     private void FollowDrain()
     {
-        Host.Side.SetDraining(_blueprint.LifeCycle.IsDraining);
         _claims.FollowDrain(_now);
-        _blueprint.Subscribers.TellCompanions(new DrainChanged());
+        _protocols.OnEvent(new DrainChanged());
         if (!Sender.IsNobody())
             Sender.Tell(PeerRequests.Done.Instance);
     }
@@ -354,8 +362,8 @@ internal sealed class PeerActor : UntypedActor, IWithTimers, IPeerOutput
     {
         _blueprint.Publications.Close(HasLeftMessage);
         _publisher.TakeAdmitted();
-        Host.Side.OnPeerLeft();
-        _peer.Leave(_now, this);
+        _protocols.OnPeerLeft();
+        Command(new HostCommand.Leave());
         _links.HasLeft = true;
         _publisher.Stop(new PeerUnavailableException(HasLeftMessage));
         _children.Transport.Tell(new TransportActor.CloseForGood(caller));
@@ -372,24 +380,23 @@ internal sealed class PeerActor : UntypedActor, IWithTimers, IPeerOutput
         _book.TotalTraffic(),
         _book.Report(),
         _blueprint.Publications.Count,
-        _peer.Strategy,
+        _peer.Features.Strategy.Current,
         _peer.Neighbours.Role is { } role ? new RoleReport(role, _blueprint.Memory.RoleMetrics?.Score ?? 0) : null)
     {
         Time = _now,
-        LineDelay = _peer.LineDelay,
+        LineDelay = _peer.Outbox.LineDelay,
         LatestLoss = _signals.LatestLoss,
         SubscriberBacklogBytes = _blueprint.Subscribers.LongestBacklogBytes,
         DroppedForSubscribers = _blueprint.Subscribers.Dropped,
         Validation = new ValidationReport(
             _blueprint.Validator is not null,
-            _peer.HeldBackCount,
+            _peer.Features.HeldBackCount,
             _blueprint.OwnValidation?.Refused ?? 0,
             [.. _blueprint.Memory.Bans.At(_now)]),
         Claims = _blueprint.ClaimStore.Figures,
-        IsEstablishedKeeper = _peer.Claims?.IsEstablished == true,
+        IsEstablishedKeeper = _peer.Features.ClaimsIfStarted?.IsEstablished == true,
         Region = _blueprint.Settings.RegionName,
-        Log = Host.Side.LogReport,
-        Topics = Host.TopicReport,
+        Sections = _protocols.Report(),
         LifeCycle = ReportLifeCycle(),
         Uptime = _now - _blueprint.Memory.FirstStartedAt,
     };

@@ -1,19 +1,20 @@
 using Akka.Streams;
 using HyperToken.Common;
-using HyperToken.Components;
 using HyperToken.Configuration;
 using HyperToken.FanOut;
 using HyperToken.LifeCycle;
+using HyperToken.Operations;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Claims;
 using HyperToken.Overlay.Identity;
 using HyperToken.Runtime;
 using HyperToken.Storage;
+using HyperToken.TopicHosts;
 using HyperToken.Transport;
 
 namespace HyperToken.Actors;
 
-/// <summary>The constructor arguments of a peer's actors. They stay the same when an actor restarts.</summary>
+/// <summary>The parts of a peer that outlive its actors. Only the classes that assemble a peer take all of them.</summary>
 internal sealed class PeerBlueprint
 {
     private readonly CancellationTokenSource _stopped = new();
@@ -24,12 +25,10 @@ internal sealed class PeerBlueprint
         Self = self;
         Keys = keys;
         Settings = settings;
+        Cluster = cluster;
         Memory = new PeerMemory(self, settings) { MustStayServer = cluster is not null || settings.ClaimsFile is not null };
         LifeCycle = new PeerLifeCycle(runtime, cluster);
-        Log = new LogHandle(runtime, self, keys, settings, cluster, LifeCycle);
         Publications = new PublishQueue(settings.Publish) { DescribeObstacle = DescribeMissingSupernode };
-        Host = new PeerHost(runtime, settings, Log, Memory, Publications, LifeCycle);
-        Hops = new HopRecorder(self.Id);
     }
 
     public PeerRuntime Runtime { get; }
@@ -47,15 +46,12 @@ internal sealed class PeerBlueprint
 
     public PeerLifeCycle LifeCycle { get; }
 
-    public LogHandle Log { get; }
+    public ICluster? Cluster { get; }
 
     /// <summary>The messages that wait to be broadcast.</summary>
     public PublishQueue Publications { get; }
 
-    /// <summary>The connection to the peer's log and topics.</summary>
-    public PeerHost Host { get; }
-
-    public HopRecorder Hops { get; }
+    public PeerProtocols Protocols { get; } = new();
 
     /// <summary>The actors that receive the peer's events. For the peer's actor alone.</summary>
     public Subscribers Subscribers { get; } = new();
@@ -103,6 +99,13 @@ internal sealed class PeerBlueprint
 
     /// <summary>Null if the application has no validator for claims.</summary>
     public ClaimJudge? ClaimJudge { get; init; }
+
+    public ClaimHosting ClaimHosting => new()
+    {
+        Store = ClaimStore,
+        HasValidator = ClaimJudge is not null,
+        IsInThisProcess = id => Network.TryFind(id, out _),
+    };
 
     /// <summary>Cancelled when the peer has stopped permanently, which ends all pending requests.</summary>
     public CancellationToken Stopped => _stopped.Token;

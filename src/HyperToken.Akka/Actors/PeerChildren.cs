@@ -11,16 +11,16 @@ namespace HyperToken.Actors;
 internal sealed class PeerChildren
 {
     private readonly IActorContext _context;
-    private readonly PeerBlueprint _blueprint;
-    private readonly LinkBook _book;
+    private readonly ChildSetup _setup;
+    private readonly ulong _randomSeed;
 
-    public PeerChildren(IActorContext context, PeerBlueprint blueprint, LinkBook book, InProcessEndpoint endpoint)
+    public PeerChildren(IActorContext context, ChildSetup setup, TransportSetup transport, InProcessEndpoint endpoint)
     {
         _context = context;
-        _blueprint = blueprint;
-        _book = book;
-        TableActor = Start<RoutingTableActor>("routing-table", blueprint, book);
-        Transport = Start<TransportActor>("transport", blueprint.TransportSetup, endpoint, book);
+        _setup = setup;
+        _randomSeed = transport.RandomSeed;
+        TableActor = Start<RoutingTableActor>("routing-table", setup);
+        Transport = Start<TransportActor>("transport", transport, endpoint, setup.Links);
     }
 
     public IActorRef TableActor { get; }
@@ -40,12 +40,12 @@ internal sealed class PeerChildren
 
     public void StartRole(NeighbourSnapshot table)
     {
-        RoleActor = Start<SupernodeRoleActor>("supernode-role", _blueprint, _book);
+        RoleActor = Start<SupernodeRoleActor>("supernode-role", _setup, _randomSeed);
         RoleActor.Tell(new SignalMessage(new SnapshotPublished(table)));
     }
 
     public void StartLookup(LookupRequested request) =>
-        Lookups.Add(request, Start<KademliaLookupActor>($"lookup-{request.Number}", _blueprint, request, _book, TableActor));
+        Lookups.Add(request, Start<KademliaLookupActor>($"lookup-{request.Number}", _setup, request, TableActor));
 
     /// <summary>Whether the peer must restart when this actor stops.</summary>
     public bool IsEssential(IActorRef actor) => actor.Equals(TableActor) || actor.Equals(Transport) || actor.Equals(RoleActor);

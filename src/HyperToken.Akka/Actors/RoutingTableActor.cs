@@ -2,40 +2,39 @@ using Akka.Actor;
 using HyperToken.Common;
 using HyperToken.Overlay.Peer;
 using HyperToken.Runtime;
-using HyperToken.Transport;
 
 namespace HyperToken.Actors;
 
 /// <summary>Hosts the routing table. After a restart it begins with the last snapshot.</summary>
 internal sealed class RoutingTableActor : UntypedActor, IWithTimers
 {
-    private readonly PeerBlueprint _blueprint;
+    private readonly ChildSetup _setup;
     private readonly RoutingTableComponent _table;
     private readonly ChildOutput _output;
     private DeadlineTimer _timer = null!;
 
-    public RoutingTableActor(PeerBlueprint blueprint, LinkBook links)
+    public RoutingTableActor(ChildSetup setup)
     {
-        _blueprint = blueprint;
+        _setup = setup;
         _table =
             new RoutingTableComponent(
-                blueprint.Self.Id,
-                blueprint.Settings.Peer.Kademlia,
-                blueprint.Clock.Now,
-                mode: blueprint.Memory.Self.Mode)
+                setup.Self.Id,
+                setup.Settings.Kademlia,
+                setup.Clock.Now,
+                mode: setup.Memory.Self.Mode)
             {
-                OwnAddress = blueprint.Self.Address,
-                AreLinksCostly = blueprint.Settings.Peer.MaxCostlyLinks > 0,
+                OwnAddress = setup.Self.Address,
+                AreLinksCostly = setup.Settings.MaxCostlyLinks > 0,
             };
-        _output = new ChildOutput(Context.Parent, Self, blueprint.Memory) { Clock = blueprint.Clock, Links = links };
+        _output = new ChildOutput(Context.Parent, Self, setup.Memory) { Clock = setup.Clock, Links = setup.Links };
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
 
     protected override void PreStart()
     {
-        _timer = new DeadlineTimer(Timers, _blueprint.Clock);
-        _table.Restore(_blueprint.Memory.Table, _blueprint.Clock.Now, _output);
+        _timer = new DeadlineTimer(Timers, _setup.Clock);
+        _table.Restore(_setup.Memory.Table, _setup.Clock.Now, _output);
         _timer.Arm(_table.NextDeadline);
     }
 
@@ -50,11 +49,11 @@ internal sealed class RoutingTableActor : UntypedActor, IWithTimers
         switch (message)
         {
             case SignalMessage { Signal: var signal }:
-                _table.Handle(signal, _blueprint.Clock.Now, _output);
+                _table.Handle(signal, _setup.Clock.Now, _output);
                 break;
             case Tick:
                 _timer.OnFired();
-                _table.Advance(_blueprint.Clock.Now, _output);
+                _table.Advance(_setup.Clock.Now, _output);
                 break;
             default:
                 Unhandled(message);

@@ -3,7 +3,6 @@ using HyperToken.Common;
 using HyperToken.Overlay;
 using HyperToken.Overlay.Supernode;
 using HyperToken.Runtime;
-using HyperToken.Transport;
 
 namespace HyperToken.Actors;
 
@@ -15,31 +14,31 @@ internal sealed class SupernodeRoleActor : UntypedActor, IWithTimers
     /// <summary>Gives the role a different random seed from the peer.</summary>
     private const ulong RandomSalt = 0x526F_6C65_0000_0000;
 
-    private readonly PeerBlueprint _blueprint;
+    private readonly ChildSetup _setup;
     private readonly SupernodeComponent _role;
     private readonly ChildOutput _output;
     private DeadlineTimer _timer = null!;
 
-    public SupernodeRoleActor(PeerBlueprint blueprint, LinkBook links)
+    public SupernodeRoleActor(ChildSetup setup, ulong randomSeed)
     {
-        _blueprint = blueprint;
-        var settings = blueprint.Settings.Peer;
+        _setup = setup;
+        var settings = setup.Settings;
         _role = new SupernodeComponent(
-            blueprint.Memory.Self,
+            setup.Memory.Self,
             settings,
-            new RandomSource(blueprint.RandomSeed ^ (RandomSalt + blueprint.Memory.NextRoleIncarnation())));
-        _role.Neighbours.ReadLinksFrom(links);
-        _output = new ChildOutput(Context.Parent, Self, blueprint.Memory) { Clock = blueprint.Clock };
+            new RandomSource(randomSeed ^ (RandomSalt + setup.Memory.NextRoleIncarnation())));
+        _role.Neighbours.ReadLinksFrom(setup.Links);
+        _output = new ChildOutput(Context.Parent, Self, setup.Memory) { Clock = setup.Clock };
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
 
-    protected override void PreStart() => _timer = new DeadlineTimer(Timers, _blueprint.Clock);
+    protected override void PreStart() => _timer = new DeadlineTimer(Timers, _setup.Clock);
 
     protected override void PostRestart(Exception reason)
     {
         base.PostRestart(reason);
-        var memory = _blueprint.Memory;
+        var memory = _setup.Memory;
         if (memory.Seeds is not { } seeds)
             return;
 
@@ -49,7 +48,7 @@ internal sealed class SupernodeRoleActor : UntypedActor, IWithTimers
             memory.Strategy,
             memory.IsStrategyAutomatic,
             seeds,
-            _blueprint.Clock.Now,
+            _setup.Clock.Now,
             _output);
         ArmTimer();
     }
@@ -59,11 +58,11 @@ internal sealed class SupernodeRoleActor : UntypedActor, IWithTimers
         switch (message)
         {
             case SignalMessage { Signal: var signal }:
-                _role.Handle(signal, _blueprint.Clock.Now, _output);
+                _role.Handle(signal, _setup.Clock.Now, _output);
                 break;
             case Tick:
                 _timer.OnFired();
-                _role.Advance(_blueprint.Clock.Now, _output);
+                _role.Advance(_setup.Clock.Now, _output);
                 SaveMetrics();
                 break;
             default:
@@ -79,7 +78,7 @@ internal sealed class SupernodeRoleActor : UntypedActor, IWithTimers
     private void SaveMetrics()
     {
         var metrics = new RoleMetrics(_role.Score, _role.EstimatedSize);
-        if (metrics != _blueprint.Memory.RoleMetrics)
-            _blueprint.Memory.RoleMetrics = metrics;
+        if (metrics != _setup.Memory.RoleMetrics)
+            _setup.Memory.RoleMetrics = metrics;
     }
 }

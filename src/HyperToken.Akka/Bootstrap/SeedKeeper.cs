@@ -21,7 +21,7 @@ namespace HyperToken.Seeds;
 /// The keeper keeps running after the peer has joined. A bootstrap peer may restart with a new id and no contacts, and only the peers that
 /// have its address can reconnect it. In the same way, two networks that share a bootstrap address merge.
 /// </remarks>
-public sealed class SeedKeeper : IAsyncDisposable, IBootstrapCompanion
+public sealed class SeedKeeper : IAsyncDisposable
 {
     /// <summary>Why a peer is not ready before its first attempt to join.</summary>
     internal const string NotTriedYet = "It has not joined its network yet.";
@@ -80,7 +80,7 @@ public sealed class SeedKeeper : IAsyncDisposable, IBootstrapCompanion
         peer.LifeCycle.SetCondition(ConditionSource.Bootstrap, hasSeeds ? NotTriedYet : null, blocksReadiness: true);
         if (hasSeeds && !_addresses.AreClusterMembersOnly)
         {
-            peer.Companions.Add(this);
+            peer.Drain.SuccessorsWanted += DialNowAsync;
             _reporter.ExpectNetwork(isExpected: true);
         }
 
@@ -117,14 +117,15 @@ public sealed class SeedKeeper : IAsyncDisposable, IBootstrapCompanion
             return;
 
         _isDisposed = true;
-        _peer.Companions.Remove(this);
+        _peer.Drain.SuccessorsWanted -= DialNowAsync;
         await _stop.CancelAsync().ConfigureAwait(false);
         await (_joiningAlone ?? Task.CompletedTask).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await _running.ConfigureAwait(false);
         _stop.Dispose();
     }
 
-    Task IBootstrapCompanion.DialNowAsync() => _dialNow.MakeAsync();
+    /// <summary>Dials the bootstrap peers without waiting for their back-off.</summary>
+    internal Task DialNowAsync() => _dialNow.MakeAsync();
 
     private async Task RunAsync()
     {
@@ -361,7 +362,7 @@ public sealed class SeedKeeper : IAsyncDisposable, IBootstrapCompanion
             return;
 
         // A single process has no port, and has said so itself.
-        if (_peer.Log.Cluster is not { IsSingleProcess: true })
+        if (_peer.Cluster is not { IsSingleProcess: true })
             _log.Info("Peer {Peer} has found no other peer yet and begins alone; others can join through it", _peer.Id.ShortId);
 
         _joiningAlone = AnswerOrNullAsync(_peer.JoinAsync());

@@ -2,7 +2,7 @@ using Akka.Configuration;
 using Akka.Configuration.Hocon;
 using HyperToken.Messaging.Log;
 using HyperToken.Messaging.Payloads;
-using HyperToken.Overlay.Wire;
+using HyperToken.Messaging.Wire;
 
 namespace HyperToken.Configuration;
 

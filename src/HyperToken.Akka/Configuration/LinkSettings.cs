@@ -1,6 +1,5 @@
 using System.Security.Authentication;
 using HyperToken.Links;
-using HyperToken.Messaging.Log;
 using HyperToken.Overlay.Wire;
 
 namespace HyperToken.Configuration;
@@ -35,11 +34,11 @@ public sealed record LinkSettings
     /// <inheritdoc cref="Overlay.Peer.PeerSettings.IsInClosedCluster"/>
     internal bool IsInClosedCluster { get; init; }
 
-    /// <summary>Whether this peer is a cluster member that runs topics.</summary>
-    internal bool IsDurableProxy { get; init; }
+    /// <summary>The abilities that the protocols on top of the peer add to its hello.</summary>
+    internal LinkAbilities ProtocolAbilities { get; init; }
 
-    /// <summary>Knows the durable topics that this peer names in its hello. Null until the peer starts.</summary>
-    internal AnnouncedTopics? Announced { get; init; }
+    /// <summary>Returns the <see cref="HelloFrame.Announcements"/> for a new link.</summary>
+    internal Func<IReadOnlyList<string>> Announce { get; init; } = static () => [];
 
     /// <summary>Whether the peer is a member of a cluster, and has no address for outside peers.</summary>
     internal bool HasOnlyClusterAddress { get; init; }

@@ -1,13 +1,12 @@
 using HyperToken.Messaging.Log;
-using HyperToken.Overlay.Wire;
+using HyperToken.Messaging.Wire;
+using HyperToken.Overlay.Peer;
 
 namespace HyperToken.Configuration;
 
 /// <summary>Reads the section <c>hypertoken.log</c>.</summary>
 internal static class LogSection
 {
-    public static readonly TimeSpan MaxDrainTimeout = TimeSpan.FromHours(1);
-
     public static LogSettings Read(SettingsReader reader) => new()
     {
         Path = reader.Text("path") is { Length: > 0 } path ? path : null,
@@ -18,7 +17,7 @@ internal static class LogSection
         MaxUnconfirmed = reader.IntOrDefault("max-unconfirmed", 1, 100_000),
         ConfirmTimeout = reader.Duration("confirm-timeout", TimeSpan.FromMilliseconds(100), TimeSpan.FromDays(1)),
         DetectOutages = reader.Flag("detect-outages"),
-        WantedDrainTimeout = reader.DurationOrDefault("drain-timeout", TimeSpan.FromSeconds(1), MaxDrainTimeout),
+        WantedDrainTimeout = reader.DurationOrDefault("drain-timeout", TimeSpan.FromSeconds(1), GracefulStop.MaxDrainTime),
         GapTimeout = reader.Duration("gap-timeout", TimeSpan.FromMilliseconds(100), TimeSpan.FromDays(1)),
         ReplayBytesPerSecond = reader.Size("replay-rate", 256 << 10, 1 << 30),
     };

@@ -75,7 +75,7 @@ internal sealed class FanOutSink(PeerClock clock, Action<Action<ILink>> onFull, 
         private bool PullIfCapacity()
         {
             _links.RemoveAll(static link => !link.IsOpen);
-            if (2 * _links.Count(link => !link.CheckCapacityOrRegister(_onCapacity)) > _links.Count)
+            if (SendQueuePolicy.AreMostFull(_links.Count(link => !link.CheckCapacityOrRegister(_onCapacity)), _links.Count))
                 return false;
 
             _links.Clear();

@@ -1,5 +1,3 @@
-using HyperToken.Messaging.Payloads;
-using HyperToken.Messaging.Topics;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Peer;
 using HyperToken.Peers;
@@ -17,19 +15,16 @@ internal abstract class Publication(string type, ReadOnlyMemory<byte> payload)
     public string? ClientId { get; init; }
 
     /// <summary>
-    /// Whether the publication waits in the queue without a time-out. A relay's messages do, because back-pressure reaches its clients. So
-    /// does the broadcast of an object that was already sent directly to its subscribers, and so do SignalR's messages.
+    /// Whether the publication waits in the queue without a time-out: its publisher applies back-pressure of its own, or has already told
+    /// its caller that the message is on its way.
     /// </summary>
     public bool WaitsIndefinitely { get; set; }
 
-    /// <summary>The object that this node's subscribers get once it is published, in order with other peers' broadcasts.</summary>
-    public OwnObject? ForLocalSubscribers { get; set; }
-
-    /// <inheritdoc cref="ObjectBroadcast.Receipt"/>
-    public long? ReceiptForTopics { get; set; }
+    /// <summary>What the protocol that publishes the message needs when the peer reports it back. The peer does not read it.</summary>
+    public object? Token { get; set; }
 
     /// <summary>
-    /// How many log files the caller waits for, and how long. If null, it waits only for this peer's own, if there is one.
+    /// How many files the caller waits for, and how long. If null, it waits only for this peer's own, if there is one.
     /// </summary>
     public (int Copies, TimeSpan Limit)? RequiredDiskCopies { get; init; }
 

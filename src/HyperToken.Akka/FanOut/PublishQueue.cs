@@ -2,25 +2,21 @@ using System.Diagnostics;
 using System.Diagnostics.CodeAnalysis;
 using Akka.Actor;
 using Akka.Event;
+using HyperToken.Overlay;
 using HyperToken.Overlay.Broadcast;
 
 namespace HyperToken.FanOut;
 
 /// <summary>
-/// Holds publications until the peer's actor, or the topics' actor, takes them. While that actor has capacity, a publication is
+/// Holds publications until the actor of a peer, or of a protocol, takes them. While that actor has capacity, a publication is
 /// <em>admitted</em> and its call completes at once; otherwise it <em>waits</em>, and so does its caller. Any thread may add to the queue,
 /// and only the first publication of a burst wakes the actor. The queue outlives a crash of that actor.
 /// </summary>
 internal sealed class PublishQueue(PublishSettings settings)
 {
-    /// <summary>
-    /// Extra capacity beyond <c>max-waiting</c> while there is no back-pressure, for callers that briefly outpace the peer.
-    /// </summary>
-    private const int BurstCapacity = 1 << 16;
-
     private readonly Lock _lock = new();
-    private readonly Queue<Publication> _waitingIndefinitely = [];
-    private Queue<(Publication Publication, long Since)> _waiting = [];
+    private readonly long _createdAt = Stopwatch.GetTimestamp();
+    private readonly WaitingPublications<Publication> _waiting = new(settings);
     private List<Publication> _admitted = [];
     private List<Publication> _taken = [];
     private IAdmission? _admission;
@@ -29,9 +25,6 @@ internal sealed class PublishQueue(PublishSettings settings)
     private bool _isStopping;
     private IActorRef? _idleActor;
     private Timer? _expiry;
-    private bool _isBackPressured;
-    private bool _isPaused;
-    private int _pauseBacklog;
     private string? _closedBecause;
 
     /// <summary>The number of publications, admitted or not.</summary>
@@ -40,7 +33,7 @@ internal sealed class PublishQueue(PublishSettings settings)
         get
         {
             lock (_lock)
-                return _admitted.Count + Waiting;
+                return _admitted.Count + _waiting.Count;
         }
     }
 
@@ -50,34 +43,25 @@ internal sealed class PublishQueue(PublishSettings settings)
         get
         {
             lock (_lock)
-            {
-                return _waiting.TryPeek(out var next) ? next.Publication.Payload.Length
-                    : _waitingIndefinitely.TryPeek(out var patient) ? patient.Payload.Length
-                    : 0;
-            }
+                return _waiting.TryPeek(out var next) ? next.Payload.Length : 0;
         }
     }
 
     /// <summary>Whether <c>SetPaused</c> holds the publications back.</summary>
-    public bool IsPaused => Volatile.Read(ref _isPaused);
+    public bool IsPaused => _waiting.IsPaused;
 
-    /// <summary>Whether full links or late acknowledgements cause back-pressure.</summary>
-    public bool IsBackPressured => Volatile.Read(ref _isBackPressured);
+    /// <inheritdoc cref="WaitingPublications{TCall}.IsBackPressured"/>
+    public bool IsBackPressured => _waiting.IsBackPressured;
 
     /// <summary>Returns a sentence that says why the actor takes nothing, or null if the links are the cause.</summary>
     public Func<string?>? DescribeObstacle { private get; set; }
 
-    private int Waiting => _waiting.Count + _waitingIndefinitely.Count;
-
-    /// <summary>
-    /// The limit on waiting publications. The backlog from a pause does not count against the limit while the peer drains it.
-    /// </summary>
-    private int MaxWaiting => (int)Math.Min(int.MaxValue, (long)settings.MaxWaiting + _pauseBacklog);
+    private Instant Now => Instant.Zero + Stopwatch.GetElapsedTime(_createdAt);
 
     /// <summary>Admits a publication, queues it, or fails it.</summary>
     /// <param name="publication">The publication.</param>
     /// <param name="isAlreadyAccepted">
-    /// Whether the topics have already accepted the publication. If so, even a leaving peer takes it.
+    /// Whether a protocol has already accepted the publication. If so, even a leaving peer takes it.
     /// </param>
     public void Add(Publication publication, bool isAlreadyAccepted = false)
     {
@@ -108,7 +92,7 @@ internal sealed class PublishQueue(PublishSettings settings)
         lock (_lock)
         {
             _admission = admission;
-            _capacity = Waiting == 0 && !_isPaused ? capacity.Minus(_admitted.Count, _admittedBytes) : PublishCapacity.None;
+            _capacity = _waiting is { Count: 0, IsPaused: false } ? capacity.Minus(_admitted.Count, _admittedBytes) : PublishCapacity.None;
         }
     }
 
@@ -134,18 +118,17 @@ internal sealed class PublishQueue(PublishSettings settings)
     {
         lock (_lock)
         {
+            while (!IsPaused && _admitted.Count == 0 && _waiting.TryPeek(out publication))
+            {
+                _waiting.RemoveNext();
+                if (publication.WaitsIndefinitely || !publication.Cancellation.IsCancellationRequested)
+                    return true;
+
+                publication.Cancel();
+            }
+
             publication = null;
-            if (_isPaused || _admitted.Count > 0)
-                return false;
-
-            while (_waiting.TryPeek(out var oldest) && oldest.Publication.Cancellation.IsCancellationRequested)
-                _waiting.Dequeue().Publication.Cancel();
-
-            publication = _waiting.TryDequeue(out var next) ? next.Publication
-                : _waitingIndefinitely.Count > 0 ? _waitingIndefinitely.Dequeue()
-                : null;
-            _pauseBacklog = Math.Min(_pauseBacklog, _waiting.Count);
-            return publication is not null;
+            return false;
         }
     }
 
@@ -156,7 +139,7 @@ internal sealed class PublishQueue(PublishSettings settings)
     {
         lock (_lock)
         {
-            _idleActor = _admitted.Count == 0 && (Waiting == 0 || _isPaused) ? actor : null;
+            _idleActor = _admitted.Count == 0 && (_waiting.Count == 0 || IsPaused) ? actor : null;
             return _idleActor is not null;
         }
     }
@@ -176,30 +159,22 @@ internal sealed class PublishQueue(PublishSettings settings)
     {
         lock (_lock)
         {
-            _isBackPressured = isBackPressured;
-            if (!isBackPressured || _waiting.Count <= MaxWaiting)
-                return;
-
-            var excess = _waiting.Skip(MaxWaiting);
-            _waiting = new(_waiting.Take(MaxWaiting));
-            foreach (var (publication, _) in excess)
+            foreach (var publication in _waiting.SetBackPressured(isBackPressured))
                 publication.Fail(BusyException());
         }
     }
 
     /// <summary>
-    /// Begins or ends a pause, in which publications wait without a time-out: the peer is about to join its network, or the topics do not
-    /// know the subscribers yet.
+    /// Begins or ends a pause, in which publications wait without a time-out: the peer is about to join its network, or a protocol does not
+    /// know the receivers yet.
     /// </summary>
     public void SetPaused(bool isPaused)
     {
         lock (_lock)
         {
-            _isPaused = isPaused;
+            _waiting.SetPaused(isPaused, Now);
             _capacity = PublishCapacity.None;
-            _pauseBacklog = _waiting.Count;
-            _expiry?.Dispose();
-            _expiry = ExpireAfter(settings.MaxWait);
+            ScheduleExpiry();
             _idleActor?.Tell(ItemsAvailable.Instance, ActorRefs.NoSender);
         }
     }
@@ -210,13 +185,9 @@ internal sealed class PublishQueue(PublishSettings settings)
         lock (_lock)
         {
             _closedBecause = reason;
-            _isPaused = false;
             _expiry?.Dispose();
-            foreach (var publication in _waiting.Select(each => each.Publication).Concat(_waitingIndefinitely))
+            foreach (var publication in _waiting.Clear())
                 publication.Fail(new PeerUnavailableException(reason));
-
-            _waiting.Clear();
-            _waitingIndefinitely.Clear();
         }
     }
 
@@ -234,13 +205,14 @@ internal sealed class PublishQueue(PublishSettings settings)
     private void Enqueue(Publication publication)
     {
         if (publication.WaitsIndefinitely)
-            _waitingIndefinitely.Enqueue(publication);
+            _waiting.AddWithoutLimits(publication);
         else
-            _waiting.Enqueue((publication, Stopwatch.GetTimestamp()));
+            _waiting.Add(publication, Now);
 
         // Later publications must not overtake this one.
         _capacity = PublishCapacity.None;
-        _expiry ??= ExpireAfter(settings.MaxWait);
+        if (_expiry is null)
+            ScheduleExpiry();
     }
 
     private Exception? RefusalOf(Publication publication, bool isAlreadyAccepted)
@@ -248,35 +220,36 @@ internal sealed class PublishQueue(PublishSettings settings)
         if (_closedBecause is not null || (_isStopping && !isAlreadyAccepted))
             return new PeerUnavailableException(_closedBecause ?? "The peer is leaving its network, and takes no more messages.");
 
-        return publication.WaitsIndefinitely || _waiting.Count - MaxWaiting < (_isBackPressured ? 0 : BurstCapacity)
-            ? null
-            : BusyException();
+        return publication.WaitsIndefinitely || _waiting.HasRoom ? null : BusyException();
     }
 
-    /// <summary>Starts the expiry timer. The timer is independent of the actor, so that calls time out even if the peer is stuck.</summary>
-    private Timer ExpireAfter(TimeSpan delay) => new(_ => Expire(), state: null, delay, Timeout.InfiniteTimeSpan);
+    /// <summary>The timer is independent of the actor, so that calls time out even if the peer is stuck.</summary>
+    private void ScheduleExpiry()
+    {
+        _expiry?.Dispose();
+        _expiry = null;
+        if (_waiting.NextDeadline == Instant.Never)
+            return;
+
+        var delay = Durations.Longer(_waiting.NextDeadline - Now, TimeSpan.FromMilliseconds(1));
+        _expiry = new Timer(_ => Expire(), state: null, delay, Timeout.InfiniteTimeSpan);
+    }
 
     private void Expire()
     {
         lock (_lock)
         {
-            _expiry?.Dispose();
-            _expiry = null;
-            while (_expiry is null && !_isPaused && _waiting.TryPeek(out var oldest))
-            {
-                var left = settings.MaxWait - Stopwatch.GetElapsedTime(oldest.Since);
-                if (left > TimeSpan.Zero)
-                    _expiry = ExpireAfter(left + TimeSpan.FromMilliseconds(1));
-                else
-                    _waiting.Dequeue().Publication.Fail(BusyException());
-            }
+            while (_waiting.TryExpire(Now, out var publication))
+                publication.Fail(BusyException());
+
+            ScheduleExpiry();
         }
     }
 
     private PeerBusyException BusyException() => new(
         DescribeObstacle?.Invoke() is { } obstacle ? $"{obstacle} The message was not published."
-        : _waiting.Count == 0 ? "The peer is busy: its line is full, or those of most other peers. Publish again later."
-        : $"The peer is busy: {_waiting.Count} earlier messages wait for its links. Publish again later.");
+        : _waiting.LimitedCount == 0 ? "The peer is busy: its line is full, or those of most other peers. Publish again later."
+        : $"The peer is busy: {_waiting.LimitedCount} earlier messages wait for its links. Publish again later.");
 
     /// <summary>The queue has something to take.</summary>
     internal sealed class ItemsAvailable : IDeadLetterSuppression, INoSerializationVerificationNeeded

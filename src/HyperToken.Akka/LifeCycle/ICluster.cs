@@ -23,7 +23,7 @@ internal interface ICluster
     /// <summary>Why this node knows that the others have expelled it, or null.</summary>
     string? ExpulsionReason { get; }
 
-    /// <summary>Calls <see cref="HyperToken.Messaging.PeerSide.OnClusterMembers"/> in a peer's actor until that actor stops.</summary>
+    /// <summary>Tells a peer's actor of the other members, for its protocols, until that actor stops.</summary>
     /// <param name="peer">The actor.</param>
     /// <param name="linked">Lists the addresses of the peer's neighbours.</param>
     /// <param name="grace">How long an exited member is still reported while it remains a neighbour.</param>

@@ -32,12 +32,6 @@ internal static class PeerRequests
         public static readonly SendLastMessages Instance = new();
     }
 
-    /// <summary>Answered with a <c>TopicsHandle</c>.</summary>
-    internal sealed record StartTopics : IInternalMessage
-    {
-        public static readonly StartTopics Instance = new();
-    }
-
     /// <summary>Answered with <see cref="Overlay.Peer.SendCompleted"/>.</summary>
     internal sealed record Send(PeerId Target, string Type, ReadOnlyMemory<byte> Payload, string? ClientId = null) : IInternalMessage;
 
@@ -72,7 +66,7 @@ internal static class PeerRequests
     }
 
     /// <summary>Answered with <see cref="Done"/>.</summary>
-    internal sealed record Subscribe(IActorRef Subscriber, Interest Interest, IRecipient Recipient) : IInternalMessage;
+    internal sealed record Subscribe(IActorRef Subscriber, IRecipient Recipient) : IInternalMessage;
 
     /// <summary>Answered with <see cref="Done"/>.</summary>
     internal sealed record Unsubscribe(IActorRef Subscriber) : IInternalMessage;

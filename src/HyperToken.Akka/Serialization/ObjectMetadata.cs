@@ -1,8 +1,8 @@
 using System.Diagnostics;
 using System.Text;
 using Google.Protobuf;
+using HyperToken.Messaging.Wire;
 using HyperToken.Overlay.Wire;
-using HyperToken.Overlay.Wire.Messages;
 using HyperToken.Topics;
 
 namespace HyperToken.Serialization;

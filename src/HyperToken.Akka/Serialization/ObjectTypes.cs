@@ -2,7 +2,7 @@ using System.Buffers.Binary;
 using System.Reflection.Metadata;
 using System.Text;
 using System.Text.RegularExpressions;
-using HyperToken.Overlay.Topics;
+using HyperToken.Messaging.Payloads;
 
 namespace HyperToken.Serialization;
 

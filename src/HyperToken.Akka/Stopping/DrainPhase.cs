@@ -4,7 +4,7 @@ using Akka.Actor.Setup;
 using Akka.Configuration;
 using HyperToken.Common;
 using HyperToken.Configuration;
-using HyperToken.Messaging.Log;
+using static HyperToken.Overlay.Peer.GracefulStop;
 
 namespace HyperToken.Stopping;
 
@@ -19,14 +19,8 @@ internal static class DrainPhase
     private const string Phases = "akka.coordinated-shutdown.phases";
     private const string BeforeServiceStop = $"{Phases}.{CoordinatedShutdown.PhaseServiceStop}.depends-on";
 
-    /// <summary>The part of the host's time that is kept free to save the cursors and to leave the cluster.</summary>
+    /// <summary>The part of the host's time that is kept free to save how far the handlers have come, and to leave the cluster.</summary>
     private static readonly TimeSpan Reserve = TimeSpan.FromSeconds(5);
-
-    private static readonly TimeSpan MaxDrainTimeout = LogSection.MaxDrainTimeout;
-    private static readonly LogSettings Defaults = new();
-
-    /// <summary>The part of the phase that is kept free to save the cursors.</summary>
-    private static readonly TimeSpan SaveTime = Defaults.StopTimeout - Defaults.DrainTimeout;
 
     /// <summary>Returns the settings that add the phase. They have to override <paramref name="config"/>, whose phases they keep.</summary>
     public static Config ConfigFor(Config config)
@@ -34,7 +28,7 @@ internal static class DrainPhase
         var earlier = config.WithFallback(ConfigurationFactory.Default()).GetStringList(BeforeServiceStop);
         return earlier.Contains(OwnName) ? Config.Empty : ConfigurationFactory.ParseString($"""
             {Phases}.{OwnName}.depends-on = [{CoordinatedShutdown.PhaseServiceRequestsDone}]
-            {Phases}.{OwnName}.timeout = {(long)(MaxDrainTimeout + Reserve).TotalSeconds} s
+            {Phases}.{OwnName}.timeout = {(long)(MaxDrainTime + Reserve).TotalSeconds} s
             {BeforeServiceStop} = {JsonSerializer.Serialize(earlier.Prepend(OwnName))}
             """);
     }
@@ -45,9 +39,9 @@ internal static class DrainPhase
     /// <summary>
     /// Returns the time for a peer's handlers. It has to fit into the phase, or the peer would have no time left to stop.
     /// </summary>
-    public static TimeSpan HandlerTimeFor(HyperTokenSettings settings, ActorSystem system, LimitLog log)
+    public static TimeSpan HandlerTimeFor(TimeSpan? configured, HyperTokenSettings settings, ActorSystem system, LimitLog log)
     {
-        var wanted = settings.Log.WantedDrainTimeout ?? AllowedByHost(settings, system) ?? Defaults.DrainTimeout;
+        var wanted = configured ?? AllowedByHost(settings, system) ?? DefaultDrainTime;
         var allowed = AllowedByPhase(system);
         if (wanted <= allowed)
             return wanted;
@@ -62,20 +56,20 @@ internal static class DrainPhase
     /// <summary>Returns how long a peer that stops now may drain. Without a host, only a lack of progress ends that earlier.</summary>
     public static TimeSpan LimitFor(HyperTokenSettings settings, ActorSystem system)
     {
-        var wanted = settings.Publish.ConfiguredLeaveWait ?? AllowedByHost(settings, system) ?? MaxDrainTimeout;
-        var allowed = CoordinatedShutdown.Get(system).ShutdownReason is null ? MaxDrainTimeout : AllowedByPhase(system);
+        var wanted = settings.Publish.ConfiguredLeaveWait ?? AllowedByHost(settings, system) ?? MaxDrainTime;
+        var allowed = CoordinatedShutdown.Get(system).ShutdownReason is null ? MaxDrainTime : AllowedByPhase(system);
         return wanted < allowed ? wanted : allowed;
     }
 
     /// <summary>Returns null if there is no host.</summary>
     private static TimeSpan? AllowedByHost(HyperTokenSettings settings, ActorSystem system) =>
         system.Settings.Setup.Get<HostSetup>().GetOrElse(null!)?.ShutdownTimeoutOf(system) is not { } timeout ? null
-        : timeout == Timeout.InfiniteTimeSpan ? MaxDrainTimeout
+        : timeout == Timeout.InfiniteTimeSpan ? MaxDrainTime
         : Clamp(timeout - StopPhase.MaxStopTime(settings) - Reserve);
 
     private static TimeSpan AllowedByPhase(ActorSystem system) => Clamp(CoordinatedShutdown.Get(system).Timeout(NameIn(system)) - SaveTime);
 
-    private static TimeSpan Clamp(TimeSpan time) => new(Math.Clamp(time.Ticks, Defaults.DrainTimeout.Ticks, MaxDrainTimeout.Ticks));
+    private static TimeSpan Clamp(TimeSpan time) => new(Math.Clamp(time.Ticks, DefaultDrainTime.Ticks, MaxDrainTime.Ticks));
 
     /// <summary>Tells how long the host of an actor system allows for its whole shutdown; null if there is no host.</summary>
     internal sealed class HostSetup(Func<ActorSystem, TimeSpan?> read) : Setup

@@ -2,21 +2,28 @@ using Akka.Actor;
 using Akka.Event;
 using HyperToken.Actors;
 using HyperToken.LifeCycle;
+using HyperToken.Overlay.Broadcast;
+using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.LifeCycle;
 using HyperToken.Runtime;
 
 namespace HyperToken.Stopping;
 
 /// <summary>Drains a peer, for an operator or because it stops. Any thread may call it.</summary>
-internal sealed class PeerDrain(PeerBlueprint peer, PeerRequester requester, Companions companions)
+internal sealed class PeerDrain(PeerId self, PeerRequester requester, PeerLifeCycle lifeCycle, PublishSettings settings, PeerRuntime runtime)
 {
     private static readonly TimeSpan ProgressInterval = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan LogInterval = TimeSpan.FromSeconds(5);
 
-    private readonly PeerLifeCycle _lifeCycle = peer.LifeCycle;
     private readonly Lock _lock = new();
     private Task<TimeSpan>? _beforeStop;
     private bool _isStopping;
+
+    /// <summary>Raised to dial the bootstrap peers outside the peer's cluster, without waiting for their back-off.</summary>
+    public event Func<Task>? SuccessorsWanted;
+
+    /// <summary>Whether the peer has bootstrap peers outside its cluster.</summary>
+    public bool HasBootstrapPeers => SuccessorsWanted is not null;
 
     /// <summary>Begins to drain, or tries again. The task ends when the peer's actor knows.</summary>
     public Task BeginAsync()
@@ -37,8 +44,8 @@ internal sealed class PeerDrain(PeerBlueprint peer, PeerRequester requester, Com
     /// <summary>Begins a <see cref="SuccessorSearch"/> if the peer needs one, and has bootstrap peers.</summary>
     public void LookForSuccessors()
     {
-        if (companions.Find<IBootstrapCompanion>() is { } bootstrap && _lifeCycle.TryBeginSearch())
-            _ = DialAsync(bootstrap);
+        if (SuccessorsWanted is { } dial && lifeCycle.TryBeginSearch())
+            _ = DialAsync(dial);
     }
 
     /// <inheritdoc cref="HyperTokenPeer.UndoDrainAsync"/>
@@ -52,16 +59,16 @@ internal sealed class PeerDrain(PeerBlueprint peer, PeerRequester requester, Com
     public async Task DrainAsync(IProgress<DrainProgress>? progress, CancellationToken stop)
     {
         await BeginAsync().ConfigureAwait(false);
-        var clock = peer.Clock;
+        var clock = runtime.Clock;
         for (var reportAt = clock.Now; ; await Task.Delay(DrainWait.PollInterval, stop).ConfigureAwait(false))
         {
-            var report = _lifeCycle.Report();
-            if (peer.Stopped.IsCancellationRequested)
-                throw new PeerUnavailableException($"Peer {peer.Self.Id.ShortId} has stopped before it was drained.");
+            var report = lifeCycle.Report();
+            if (requester.Stopped.IsCancellationRequested)
+                throw new PeerUnavailableException($"Peer {self.ShortId} has stopped before it was drained.");
             if (report.Stage == LifeStage.Drained)
             {
                 if (report.StopWarning is { } warning)
-                    peer.Runtime.LimitLog.WarnOf(nameof(DrainAsync), $"Peer {peer.Self.Id.ShortId} is drained. {warning}");
+                    runtime.LimitLog.WarnOf(nameof(DrainAsync), $"Peer {self.ShortId} is drained. {warning}");
 
                 return;
             }
@@ -95,38 +102,38 @@ internal sealed class PeerDrain(PeerBlueprint peer, PeerRequester requester, Com
             _isStopping = false;
         }
 
-        _lifeCycle.SetDraining(false);
+        lifeCycle.SetDraining(false);
         requester.Actor.Tell(PeerRequests.FollowDrain.Instance, ActorRefs.NoSender);
     }
 
-    private async Task DialAsync(IBootstrapCompanion bootstrap)
+    private async Task DialAsync(Func<Task> dial)
     {
-        await bootstrap.DialNowAsync().WaitAsync(SuccessorSearch.MaxDialTime).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        _lifeCycle.EndSearch();
+        await dial().WaitAsync(SuccessorSearch.MaxDialTime).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        lifeCycle.EndSearch();
     }
 
     private Task SetDrainingAsync(bool isDraining)
     {
-        _lifeCycle.SetDraining(isDraining);
+        lifeCycle.SetDraining(isDraining);
         return requester.AskAsync<PeerRequests.Done>(PeerRequests.FollowDrain.Instance);
     }
 
     private async Task<TimeSpan> WaitAsync(TimeSpan limit)
     {
-        var clock = peer.Clock;
+        var clock = runtime.Clock;
         var began = clock.Now;
-        var wait = new DrainWait(began, limit) { LimitIfExpelled = peer.Settings.Publish.LeaveWait };
+        var wait = new DrainWait(began, limit) { LimitIfExpelled = settings.LeaveWait };
 
         // A drain that runs already begins again, so that it includes what the node has accepted since.
         await BeginForStopAsync().ConfigureAwait(false);
         var logAt = began + ProgressInterval;
-        while (!peer.Stopped.IsCancellationRequested && _lifeCycle.Remaining(wait) is { } remaining)
+        while (!requester.Stopped.IsCancellationRequested && lifeCycle.Remaining(wait) is { } remaining)
         {
             if (clock.Now >= logAt)
             {
                 logAt = clock.Now + LogInterval;
-                Logging.GetLogger(peer.Runtime.System, this)
-                    .Info("Peer {Peer} hands over before it stops: {State}", peer.Self.Id.ShortId, remaining);
+                Logging.GetLogger(runtime.System, this)
+                    .Info("Peer {Peer} hands over before it stops: {State}", self.ShortId, remaining);
             }
 
             await Task.Delay(DrainWait.PollInterval).ConfigureAwait(false);

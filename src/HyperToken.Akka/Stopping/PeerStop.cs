@@ -1,19 +1,23 @@
 using Akka.Actor;
 using Akka.Event;
 using HyperToken.Actors;
-using HyperToken.Components;
-using HyperToken.Messaging;
+using HyperToken.Configuration;
+using HyperToken.LifeCycle;
 using HyperToken.Messaging.Log;
 using HyperToken.Overlay.Identity;
+using HyperToken.Overlay.Peer;
 using HyperToken.Runtime;
+using HyperToken.TopicHosts;
 
 namespace HyperToken.Stopping;
 
 /// <summary>Stops a peer, at once or with a <see cref="GracefulStop"/>. Any thread may call it.</summary>
-internal sealed class PeerStop(PeerBlueprint peer, PeerRequester requester, PeerConnections connections, PeerDrain drain, StopSteps steps)
+internal sealed class PeerStop(
+    PeerRequester requester, PeerConnections connections, PeerDrain drain, StopSteps steps, PeerProtocols protocols, PeerMemory memory,
+    PeerLifeCycle lifeCycle, HyperTokenSettings settings, PeerRuntime runtime)
 {
     /// <summary>A node that its cluster has expelled waits only this long in the <see cref="DrainPhase"/>: others redo its work.</summary>
-    private static readonly TimeSpan DrainPhaseIfExpelled = new LogSettings().StopTimeout;
+    private static readonly TimeSpan DrainPhaseIfExpelled = GracefulStop.DefaultDrainTime + GracefulStop.SaveTime;
 
     private readonly Lock _lock = new();
     private Task _stopping = Task.CompletedTask;
@@ -22,24 +26,22 @@ internal sealed class PeerStop(PeerBlueprint peer, PeerRequester requester, Peer
     public bool IsRequested { get; private set; }
 
     /// <summary>How long the peer may drain if it stops now.</summary>
-    public TimeSpan DrainLimit => DrainPhase.LimitFor(peer.Settings, peer.Runtime.System);
+    public TimeSpan DrainLimit => DrainPhase.LimitFor(settings, runtime.System);
 
     /// <summary>
     /// Whether the peer stops gracefully when its actor system shuts down. Not if all neighbours are in the same system: they are about to
-    /// stop, and thousands of goodbyes would only hold up the shutdown. But a node with durable topics has to report its last copies, while
-    /// its logger still runs.
+    /// stop, and thousands of goodbyes would only hold up the shutdown.
     /// </summary>
-    private bool IsGracefulAtShutdown => connections.HasLinksToOtherSystems || IsLeafWithoutLinks || peer.Log.HasDurableTopics;
+    private bool IsGracefulAtShutdown =>
+        connections.HasLinksToOtherSystems || IsLeafWithoutLinks || protocols.Stops.Any(protocol => protocol.NeedsGracefulStop);
 
     /// <summary>Whether the peer is a disconnected leaf, which may still hold messages for the next supernode that it finds.</summary>
-    private bool IsLeafWithoutLinks => peer.Keys is not null && peer.Memory.Self.Mode == ContactMode.Leaf && !connections.HasLinks;
-
-    private ILoggingAdapter Log => Logging.GetLogger(peer.Runtime.System, typeof(PeerStop));
+    private bool IsLeafWithoutLinks => memory.Self is { IsSigned: true, Mode: ContactMode.Leaf } && !connections.HasLinks;
 
     /// <summary>Only begins the drain. A host calls it as soon as it knows that it will stop, while its requests still run.</summary>
     public void BeginDrain()
     {
-        if (!peer.Stopped.IsCancellationRequested && IsGracefulAtShutdown)
+        if (!requester.Stopped.IsCancellationRequested && IsGracefulAtShutdown)
             _ = drain.BeginForStopAsync();
     }
 
@@ -47,17 +49,18 @@ internal sealed class PeerStop(PeerBlueprint peer, PeerRequester requester, Peer
     public async Task DrainAtShutdownAsync()
     {
         var draining = IsGracefulAtShutdown
-            ? Task.WhenAll(GracefulStop.Drain(peer.Host.Node, steps, DrainLimit))
-            : steps.StopSubscriptions();
+            ? Task.WhenAll(GracefulStop.Drain(steps, DrainLimit))
+            : steps.StopHandlers();
         await draining.WaitAsync(DrainPhaseIfExpelled).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        if (peer.LifeCycle.ExpulsionReason is null || draining.IsCompleted)
+        if (lifeCycle.ExpulsionReason is null || draining.IsCompleted)
             await draining.ConfigureAwait(false);
     }
 
     /// <summary>Kills the peer before the phase ends if its neighbours do not respond, as when the cluster has downed its node.</summary>
     public async Task StopAtShutdownAsync(StopPhase phase)
     {
-        if (IsGracefulAtShutdown && !await phase.TryRunAsync(peer, wait => StopAsync(wait, drainLimit: wait)).ConfigureAwait(false))
+        if (IsGracefulAtShutdown
+            && !await phase.TryRunAsync(memory.Self.Id, settings, runtime, wait => StopAsync(wait, drainLimit: wait)).ConfigureAwait(false))
             await KillAsync().ConfigureAwait(false);
     }
 
@@ -81,8 +84,8 @@ internal sealed class PeerStop(PeerBlueprint peer, PeerRequester requester, Peer
     {
         try
         {
-            if (!peer.Stopped.IsCancellationRequested)
-                await steps.SendBacklog(peer.Settings.Publish.ConfiguredLeaveWait ?? GracefulStop.MaxSendTime).ConfigureAwait(false);
+            if (!requester.Stopped.IsCancellationRequested)
+                await steps.SendBacklog(settings.Publish.ConfiguredLeaveWait ?? GracefulStop.MaxSendTime).ConfigureAwait(false);
         }
         catch (Exception failure) when (failure is PeerUnavailableException or AskTimeoutException)
         {
@@ -96,33 +99,27 @@ internal sealed class PeerStop(PeerBlueprint peer, PeerRequester requester, Peer
     public async Task KillAsync()
     {
         // Send the buffered messages first, because their publish calls have already succeeded.
-        if (peer.Host.Topics is { } topics && peer.Settings.SelectiveTopics.Count > 0)
-            await requester.CallUnlessStoppedAsync(onSent => topics.Actor.Tell(new TopicHost.SendAdmitted(onSent))).ConfigureAwait(false);
-
+        await Task.WhenAll(protocols.Stops.Select(protocol => protocol.SendLastMessagesAsync())).ConfigureAwait(false);
         requester.Actor.Tell(PeerRequests.SendLastMessages.Instance, ActorRefs.NoSender);
-        await requester.Actor.GracefulStop(peer.Settings.AskTimeout).ConfigureAwait(false);
-        if (peer.Log.DiskHang is { } hang)
-            Log.Error("{Hang} This node stops without a hand-over, so keep that file", hang);
-        else
-            await peer.Log.Closed.WaitAsync(peer.Settings.AskTimeout).ConfigureAwait(false);
+        await requester.Actor.GracefulStop(settings.AskTimeout).ConfigureAwait(false);
+        await Task.WhenAll(protocols.Stops.Select(protocol => protocol.ReleaseAsync())).ConfigureAwait(false);
     }
 
     private async Task StopOnceAsync(TimeSpan wait, TimeSpan drainLimit)
     {
         try
         {
-            foreach (var step in GracefulStop.Stop(peer.Host.Node, steps, wait, drainLimit))
+            foreach (var step in GracefulStop.Stop(steps, wait, drainLimit))
                 await step.ConfigureAwait(false);
         }
-        catch (PeerUnavailableException) when (!peer.Stopped.IsCancellationRequested)
+        catch (PeerUnavailableException) when (!requester.Stopped.IsCancellationRequested)
         {
             drain.OnStopFailed();
             throw;
         }
         finally
         {
-            // A peer that has stopped has closed the queue for good. One that has crashed meanwhile restarts, and accepts broadcasts again.
-            peer.Publications.SetStopping(false);
+            steps.EndRefusal();
         }
 
         await KillAsync().ConfigureAwait(false);

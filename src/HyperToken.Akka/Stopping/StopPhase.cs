@@ -3,6 +3,8 @@ using Akka.Configuration;
 using Akka.Event;
 using HyperToken.Actors;
 using HyperToken.Configuration;
+using HyperToken.Overlay.Identity;
+using HyperToken.Runtime;
 using static HyperToken.Overlay.Durations;
 
 namespace HyperToken.Stopping;
@@ -31,14 +33,14 @@ internal sealed record StopPhase(string Name)
     /// Chooses the phase for a cluster member's peer: <see cref="OfMembers"/>, unless its time-out is too short and that of
     /// <see cref="OfPeers"/> is longer.
     /// </summary>
-    public static StopPhase ForMember(PeerBlueprint peer)
+    public static StopPhase ForMember(HyperTokenSettings settings, PeerRuntime runtime)
     {
-        var shutdown = CoordinatedShutdown.Get(peer.Runtime.System);
-        var needed = MaxStopTime(peer.Settings);
+        var shutdown = CoordinatedShutdown.Get(runtime.System);
+        var needed = MaxStopTime(settings);
         if (shutdown.Timeout(OfMembers.Name) >= Shorter(needed, shutdown.Timeout(OfPeers.Name)))
             return OfMembers;
 
-        peer.Runtime.LimitLog.WarnOf(
+        runtime.LimitLog.WarnOf(
             nameof(StopPhase),
             $"The peer will leave before shards and singletons hand over. Set {OfMembers.TimeoutSetting} to {needed.TotalSeconds} s.");
         return OfPeers;
@@ -67,15 +69,17 @@ internal sealed record StopPhase(string Name)
 
     /// <summary>Stops a peer within the time of this phase. Returns false if that is nearly over, and the peer still runs.</summary>
     /// <param name="peer">The peer.</param>
+    /// <param name="settings">Its settings.</param>
+    /// <param name="runtime">Its actor system and its clock.</param>
     /// <param name="stop">Stops it, with the given wait for its last acknowledgements.</param>
-    public async Task<bool> TryRunAsync(PeerBlueprint peer, Func<TimeSpan, Task> stop)
+    public async Task<bool> TryRunAsync(PeerId peer, HyperTokenSettings settings, PeerRuntime runtime, Func<TimeSpan, Task> stop)
     {
-        var system = peer.Runtime.System;
-        var clock = peer.Clock;
+        var system = runtime.System;
+        var clock = runtime.Clock;
         var log = Logging.GetLogger(system, typeof(StopPhase));
         var phaseTimeout = CoordinatedShutdown.Get(system).Timeout(Name);
         var reserve = Shorter(Reserve, phaseTimeout / 2);
-        var wanted = peer.Settings.Publish.LeaveWait;
+        var wanted = settings.Publish.LeaveWait;
         var wait = Shorter(wanted, phaseTimeout - reserve);
         var began = clock.Now;
         var hasStopped = true;
@@ -85,7 +89,7 @@ internal sealed record StopPhase(string Name)
         }
         catch (TimeoutException)
         {
-            log.Info("Peer {Peer} stops although some neighbours have not answered; they may lack its last messages", peer.Self.Id.ShortId);
+            log.Info("Peer {Peer} stops although some neighbours have not answered; they may lack its last messages", peer.ShortId);
             hasStopped = false;
         }
 
@@ -93,7 +97,7 @@ internal sealed record StopPhase(string Name)
         {
             log.Warning(
                 "Peer {Peer} could not wait as long as {Wait} says. Set {Timeout} to {Needed} s",
-                peer.Self.Id.ShortId,
+                peer.ShortId,
                 WaitSetting,
                 TimeoutSetting,
                 (wanted + Reserve).TotalSeconds);

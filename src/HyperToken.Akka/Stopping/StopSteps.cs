@@ -1,21 +1,28 @@
 using Akka.Actor;
 using HyperToken.Actors;
-using HyperToken.Components;
-using HyperToken.Messaging;
+using HyperToken.Common;
+using HyperToken.Configuration;
+using HyperToken.FanOut;
+using HyperToken.LifeCycle;
 using HyperToken.Overlay;
 using HyperToken.Overlay.Broadcast;
+using HyperToken.Overlay.Peer;
 using HyperToken.Runtime;
+using HyperToken.TopicHosts;
 
 namespace HyperToken.Stopping;
 
 /// <summary>Carries out the steps of a <see cref="GracefulStop"/> for a live peer.</summary>
 internal sealed class StopSteps(
-    PeerBlueprint peer, PeerRequester requester, PeerSubscriptions subscriptions, PeerDrain drain, Companions companions)
+    PeerRequester requester, PeerDrain drain, PeerProtocols protocols, PublishQueue publications, PeerLifeCycle lifeCycle,
+    HyperTokenSettings settings, PeerClock clock)
     : IStopHost<Task>
 {
-    public Instant Now => peer.Clock.Now;
+    public Instant Now => clock.Now;
 
-    public bool HasRelay => companions.Find<IRelayCompanion>() is not null;
+    public TimeSpan? ConfiguredWait => settings.Publish.ConfiguredLeaveWait;
+
+    public bool DoProtocolsStillPublish => protocols.Stops.Any(protocol => protocol.StillPublishes);
 
     public TimeSpan DrainTime { get; private set; }
 
@@ -23,7 +30,7 @@ internal sealed class StopSteps(
 
     public async Task SendBacklog(TimeSpan limit)
     {
-        if (peer.LifeCycle.ExpulsionReason is not null)
+        if (lifeCycle.ExpulsionReason is not null)
             return;
 
         var progress = await MeasureAsync().ConfigureAwait(false);
@@ -37,32 +44,22 @@ internal sealed class StopSteps(
         Task<SendProgress> MeasureAsync() => requester.AskAsync<SendProgress>(PeerRequests.GetSendProgress.Instance);
     }
 
-    public Task StopSubscriptions() => subscriptions.StopAllAsync();
+    public Task StopHandlers() => Task.WhenAll(protocols.Stops.Select(protocol => protocol.StopHandlersAsync()));
 
     public void RefuseMessages()
     {
-        peer.Publications.SetStopping(true);
-        peer.Host.Topics?.Queue.SetStopping(true);
+        publications.SetStopping(true);
+        foreach (var protocol in protocols.Stops)
+            protocol.RefuseMessages();
     }
 
-    public async Task TakeBufferedObjects(TimeSpan limit)
-    {
-        if (peer.Host.Topics!.Mediator is not { } mediator || limit <= TimeSpan.Zero)
-            return;
+    /// <summary>A peer that has stopped has closed its queue for good. One that has crashed meanwhile accepts broadcasts again.</summary>
+    public void EndRefusal() => publications.SetStopping(false);
 
-        Task flushed = mediator.Ask(new TopicsHandle.FlushMediator(), limit, peer.Stopped);
-        await flushed.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-    }
+    public IEnumerable<Task> FinishProtocols(TimeSpan limit) => protocols.Stops.SelectMany(protocol => protocol.Finish(limit));
 
-    public async Task FinishDurableCalls(TimeSpan limit) =>
-        await peer.Log.DurableCalls.FinishAsync().WaitAsync(limit).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-
-    public Task StopTopics(Instant deadline) => requester.CallUnlessStoppedAsync(
-        onStopped => peer.Host.Topics!.Actor.Tell(new TopicHost.Stop(deadline, onStopped)),
-        Durations.Longer(deadline - Now, TimeSpan.Zero));
-
-    public Task NotifyOperators() => companions.Find<IStatusCompanion>()?.SayGoodbyeAsync() ?? Task.CompletedTask;
+    public Task AnnounceStop() => Task.WhenAll(protocols.Stops.Select(protocol => protocol.AnnounceStopAsync()));
 
     public Task StopPeer(TimeSpan wait, TimeSpan sendLimit) =>
-        requester.AskAsync<PeerRequests.Done>(new PeerRequests.Stop(wait, sendLimit), sendLimit + peer.Settings.Link.CloseTimeout);
+        requester.AskAsync<PeerRequests.Done>(new PeerRequests.Stop(wait, sendLimit), sendLimit + settings.Link.CloseTimeout);
 }

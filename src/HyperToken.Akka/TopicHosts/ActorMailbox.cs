@@ -1,9 +1,10 @@
 using Akka.Actor;
 using Akka.Event;
+using HyperToken.Actors;
 using HyperToken.Messaging.Hosting;
 using HyperToken.Overlay;
 
-namespace HyperToken.Components;
+namespace HyperToken.TopicHosts;
 
 /// <summary>Posts calls to the actor that runs one part of a node.</summary>
 internal sealed class ActorMailbox<TPart>(IActorRef actor) : IMailbox<TPart>
@@ -12,7 +13,7 @@ internal sealed class ActorMailbox<TPart>(IActorRef actor) : IMailbox<TPart>
 }
 
 /// <summary>The message of an <see cref="ActorMailbox{TPart}"/>. It may come after its receiver has stopped.</summary>
-internal sealed class Calls<TPart>(IReadOnlyList<Action<TPart>> calls) : IDeadLetterSuppression, INoSerializationVerificationNeeded
+internal sealed class Calls<TPart>(IReadOnlyList<Action<TPart>> calls) : IProtocolMessage
 {
     /// <summary>Runs each call. Throws only after the last one, so an exception loses one call and not the rest.</summary>
     public void RunOn(TPart part, Instant now)

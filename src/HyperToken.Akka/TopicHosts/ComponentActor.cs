@@ -2,7 +2,7 @@ using Akka.Actor;
 using Akka.Event;
 using HyperToken.Common;
 
-namespace HyperToken.Components;
+namespace HyperToken.TopicHosts;
 
 /// <summary>
 /// Runs a peer's log component or topic component, and supplies its timer. A turn is one call of <see cref="ComponentHost.Advance"/>. It is

@@ -4,7 +4,7 @@ using HyperToken.Messaging.Hosting;
 using HyperToken.Overlay;
 using HyperToken.Runtime;
 
-namespace HyperToken.Components;
+namespace HyperToken.TopicHosts;
 
 /// <summary>Owns a protocol component and performs its I/O. Only its <see cref="ComponentActor"/> calls it.</summary>
 /// <param name="runtime">Has the clock and the log of limits.</param>

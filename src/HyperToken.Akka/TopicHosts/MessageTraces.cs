@@ -1,43 +1,19 @@
-using System.Buffers.Binary;
 using System.Diagnostics;
 using HyperToken.Messaging.Log;
-using HyperToken.Metrics;
-using HyperToken.Overlay.Broadcast;
+using HyperToken.Messaging.Payloads;
 using HyperToken.Overlay.Identity;
-using HyperToken.Overlay.Topics;
 using HyperToken.Serialization;
+using static HyperToken.Actors.BroadcastTraces;
 
-namespace HyperToken.Components;
+namespace HyperToken.TopicHosts;
 
 /// <summary>
-/// Traces broadcasts, with one span at the publisher and one at each receiver. The message id serves as the trace id, so the spans form one
-/// trace without any propagated context. A sampler that decides by trace id picks the same messages on every peer.
+/// Traces the messages of topics. Each carries its publisher's trace context, so that it joins the trace of the request that published it.
 /// </summary>
-/// <remarks>
-/// A topic message carries its publisher's trace context instead, so that it joins the trace of the request that published it.
-/// </remarks>
 internal static class MessageTraces
 {
-    /// <summary>Names the peer in spans and in metrics.</summary>
-    public const string PeerTag = "hypertoken.peer.id";
-
     /// <summary>Begins the names of SignalR's backplane, which continue with <c>HUB/all</c> or <c>HUB/KIND/ID</c>.</summary>
     public const string HubPrefix = "hypertoken.signalr/";
-
-    private static readonly ActivitySource Source = new(PeerMetrics.MeterName);
-
-    /// <summary>Whether any listener is attached. If not, callers need not even compute the message's id.</summary>
-    public static bool IsEnabled => Source.HasListeners();
-
-    public static void RecordPublish(in MessageId id, string type, string peer) =>
-        RecordSpan("publish", ActivityKind.Producer, id, type, peer, hops: 0);
-
-    /// <summary>Records the span for a received broadcast. Direct messages get none.</summary>
-    public static void RecordReceive(EnvelopeBody body, int hops, string peer)
-    {
-        if (body.Target is null)
-            RecordSpan("receive", ActivityKind.Consumer, body.Id, body.Type, peer, hops);
-    }
 
     /// <summary>Runs a publish call in a span that ends with the call's task. What the call throws at once, this throws at once.</summary>
     public static TTask TracePublish<TState, TTask>(string topic, in PeerId peer, TState state, Func<TState, TTask> publish)
@@ -139,38 +115,5 @@ internal static class MessageTraces
         span.DisplayName = $"{span.OperationName} {template ?? topic}";
         return DescribeOperation(span).SetTag("messaging.destination.name", topic).SetTag("messaging.destination.template", template)
             .SetTag("messaging.message.type", TopicMessage.MessageType).SetTag(PeerTag, peer.ShortId);
-    }
-
-    /// <summary>Aspire's dashboard labels a span by <c>messaging.operation</c>, which the conventions have since split in two.</summary>
-    private static Activity DescribeOperation(Activity span) => span
-        .SetTag("messaging.system", "hypertoken")
-        .SetTag("messaging.operation", span.OperationName)
-        .SetTag("messaging.operation.name", span.OperationName)
-        .SetTag("messaging.operation.type", span.Kind == ActivityKind.Producer ? "send" : span.OperationName);
-
-    private static void RecordSpan(string name, ActivityKind kind, in MessageId id, string type, string peer, int hops)
-    {
-        // Topic messages get their spans from TracePublish and StartReceive.
-        if (type == TopicMessage.MessageType)
-            return;
-
-        Span<byte> trace = stackalloc byte[MessageId.Size];
-        id.Write(trace);
-
-        // No peer knows the id of another peer's span. All spans of a trace have the same parent, which is the message itself. The lowest
-        // bit is set because a span id must not be zero.
-        Span<byte> parent = stackalloc byte[sizeof(ulong)];
-        BinaryPrimitives.WriteUInt64BigEndian(parent, id.Low | 1);
-        var message = new ActivityContext(
-            ActivityTraceId.CreateFromBytes(trace), ActivitySpanId.CreateFromBytes(parent), ActivityTraceFlags.Recorded, isRemote: true);
-        using var span = Source.StartActivity(name, kind, message);
-        if (span is null)
-            return;
-
-        DescribeOperation(span)
-            .SetTag("messaging.message.id", id.ToString())
-            .SetTag("messaging.message.type", type)
-            .SetTag(PeerTag, peer)
-            .SetTag("hypertoken.hops", hops);
     }
 }

@@ -1,5 +1,5 @@
 using Akka.Actor;
-using HyperToken.Components;
+using HyperToken.TopicHosts;
 using HyperToken.Messaging.Log;
 using HyperToken.Messaging.Payloads;
 using HyperToken.Messaging.Subscribers;
@@ -21,7 +21,7 @@ internal sealed class DurableActorSubscriptions(HyperTokenPeer peer, TopicsHandl
         ArgumentException.ThrowIfNullOrEmpty(name);
         var key = new SubscriptionKey(topic, name);
         handle.Feeders.Find(key, actor: null)?.Subscriber.Core.Stop();
-        return peer.Subscriptions.StopAsync(key);
+        return peer.Messaging.StopSubscriptionAsync(key);
     }
 
     public void SubscribeGroup(string topic, string group, IActorRef member) =>
@@ -82,6 +82,6 @@ internal sealed class DurableActorSubscriptions(HyperTokenPeer peer, TopicsHandl
 
         WarnIfPattern(key.Topic, key.IsGroup ? nameof(SubscribeGroup) : nameof(SubscribeNamed));
         var setup = SubscriberSetup.OfActor(peer.Log.Settings) with { Start = start };
-        return handle.Feeders.Subscribe(key, actor, () => new SubscriberHost(peer.Subscriptions.Context, handle, key, setup));
+        return handle.Feeders.Subscribe(key, actor, () => new SubscriberHost(peer.Messaging.Context, handle, key, setup));
     }
 }

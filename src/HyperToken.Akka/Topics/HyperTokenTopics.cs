@@ -1,6 +1,6 @@
 using System.ComponentModel;
 using Akka.Actor;
-using HyperToken.Components;
+using HyperToken.TopicHosts;
 using HyperToken.Messaging.Payloads;
 using HyperToken.Messaging.Topics;
 using HyperToken.Overlay.LifeCycle;
@@ -62,7 +62,7 @@ public sealed class HyperTokenTopics : ITopics
                 "so that strangers cannot send any.");
         }
 
-        var handle = await peer.Subscriptions.StartTopicsAsync().ConfigureAwait(false);
+        var handle = await peer.Messaging.StartTopicsAsync().ConfigureAwait(false);
         return new HyperTokenTopics(peer, handle);
     }
 

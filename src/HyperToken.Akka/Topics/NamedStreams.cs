@@ -1,6 +1,6 @@
 using Akka;
 using Akka.Streams.Dsl;
-using HyperToken.Components;
+using HyperToken.TopicHosts;
 using HyperToken.Messaging.Handlers;
 using HyperToken.Messaging.Log;
 using HyperToken.Messaging.Subscribers;
@@ -67,6 +67,6 @@ public static class NamedStreams
         // These rules set no time-out: a stream that crashes ends its subscriber, which releases its messages for redelivery.
         var window = peer.Log.Settings.SubscriberWindow;
         var setup = new SubscriberSetup(new HandlerRules { MaxUnconfirmed = window }, window) { Start = start };
-        return Source.FromGraph(new SubscriberSource<T>(() => new SubscriberHost(peer.Subscriptions.Context, topics, key, setup), onGap));
+        return Source.FromGraph(new SubscriberSource<T>(() => new SubscriberHost(peer.Messaging.Context, topics, key, setup), onGap));
     }
 }

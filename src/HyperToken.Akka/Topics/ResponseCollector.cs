@@ -1,5 +1,5 @@
 using Akka.Actor;
-using HyperToken.Components;
+using HyperToken.TopicHosts;
 
 namespace HyperToken.Topics;
 

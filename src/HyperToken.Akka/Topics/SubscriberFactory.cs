@@ -1,10 +1,10 @@
-using HyperToken.Components;
 using HyperToken.Messaging.Handlers;
 using HyperToken.Messaging.Log;
 using HyperToken.Messaging.Payloads;
+using HyperToken.Messaging.Status;
 using HyperToken.Messaging.Subscribers;
 using HyperToken.Messaging.Topics;
-using HyperToken.Overlay.Status;
+using HyperToken.TopicHosts;
 
 namespace HyperToken.Topics;
 
@@ -62,7 +62,7 @@ internal sealed class SubscriberFactory<T>
 
     private SubscriberHost Create(SubscriberSetup setup)
     {
-        var context = _topics.Peer.Subscriptions.Context;
+        var context = _topics.Peer.Messaging.Context;
         var handle = _topics.Handle;
         var plain = new Registration(TopicOrPattern.HasWildcard(_topic) ? RegistrationKind.Pattern : RegistrationKind.Topic, _topic);
         return Key switch

@@ -1,12 +1,11 @@
 using Akka.Actor;
 using HyperToken.Actors;
-using HyperToken.Components;
 using HyperToken.FanOut;
 using HyperToken.Messaging.Log;
 using HyperToken.Messaging.Payloads;
 using HyperToken.Messaging.Topics;
 using HyperToken.Overlay.Peer;
-using HyperToken.Overlay.Topics;
+using HyperToken.TopicHosts;
 
 namespace HyperToken.Topics;
 
@@ -95,7 +94,7 @@ internal sealed class TopicPublisher(HyperTokenPeer peer, TopicsHandle handle)
         FirstStop.Log => QueueForLogAsync(own, route, stop),
         FirstStop.Topics => QueueAsync(new RoutedPublication(TopicRoute.Topic, own)
         {
-            MayCompleteBeforeRouting = !peer.Settings.Peer.HasLogFile,
+            MayCompleteBeforeRouting = !peer.Settings.Peer.StoresBroadcasts,
             Cancellation = stop,
         }),
         _ => BroadcastAsync(own, route, new PlainPublication(TopicMessage.MessageType, own.Payload) { Cancellation = stop }),
@@ -125,7 +124,7 @@ internal sealed class TopicPublisher(HyperTokenPeer peer, TopicsHandle handle)
     private Task WriteAndStoreAsync(string topic, object message, int copies, TimeSpan limit)
     {
         var own = Write(topic, message, options: default, out var route);
-        var inFiles = PeerSender.CheckCopies(copies, limit);
+        var inFiles = PeerMessaging.CheckCopies(copies, limit);
         return peer.Sender.Gate.PassAsync(Publish).Unwrap();
 
         Task Publish() => Renew(route, own).Durable is { } durable
@@ -190,7 +189,7 @@ internal sealed class TopicPublisher(HyperTokenPeer peer, TopicsHandle handle)
 
         broadcast.WaitsIndefinitely = route.IsSelective;
         broadcast.OwnsPayload = true;
-        broadcast.ForLocalSubscribers = route.IsSelective ? null : own;
+        broadcast.Token = route.IsSelective ? null : own;
         return route.IsSelective ? RouteFirstAsync(own, broadcast) : peer.Sender.PublishAsync(broadcast);
     }
 

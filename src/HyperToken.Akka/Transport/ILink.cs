@@ -1,7 +1,9 @@
 using HyperToken.Links;
 using HyperToken.Overlay;
 using HyperToken.Overlay.Broadcast;
+using HyperToken.Overlay.Handshake;
 using HyperToken.Overlay.Identity;
+using HyperToken.Overlay.Peer;
 using HyperToken.Overlay.Wire;
 
 namespace HyperToken.Transport;
@@ -10,14 +12,8 @@ namespace HyperToken.Transport;
 /// An open channel to one contact. It is thread-safe, bounded, and never blocks. When its queue is full, the link drops and counts payload
 /// (broadcast) frames; an overflow of control frames (all others) fails the link.
 /// </summary>
-internal interface ILink : IPeerConnection
+internal interface ILink : IPeerConnection, ITableLink
 {
-    /// <summary>The peer at the other end.</summary>
-    Contact Remote { get; }
-
-    /// <summary>Whether frames can still be sent.</summary>
-    bool IsOpen { get; }
-
     /// <summary>Whether nothing will be sent or received any more.</summary>
     bool IsEnded { get; }
 
@@ -29,14 +25,13 @@ internal interface ILink : IPeerConnection
     /// <summary>The frames that the other side accepts beyond those of protocol version 1. Peers of this process accept all.</summary>
     LinkAbilities Abilities => LinkAbilities.All;
 
-    /// <inheritdoc cref="HelloFrame.DurableTopics"/>
-    IReadOnlyList<string> DurableTopics => [];
+    /// <inheritdoc cref="HelloFrame.Announcements"/>
+    IReadOnlyList<string> Announcements => [];
 
     /// <summary>Whether this side has dialled.</summary>
     bool IsOutbound { get; }
 
-    /// <summary>When the link last carried a frame, in either direction.</summary>
-    Instant LastUsed { get; }
+    DuplicateLink.Candidate ITableLink.Candidate => new(Remote, IsOutbound, IsBetweenMembers: Trust == LinkTrust.Cluster);
 
     /// <summary>Queues a frame, which the link's limits may drop. Returns false if the link is closed.</summary>
     bool TrySend(in EncodedFrame frame, Instant now);

@@ -11,15 +11,18 @@ using HyperToken.Overlay.Wire;
 namespace HyperToken.Transport;
 
 /// <summary>
-/// The registry of a peer's links: the one link in use for each neighbour. Only <see cref="PeerLinks"/> changes it, inside the peer's
+/// A live peer's <see cref="LinkTable{TLink}"/>, with the traffic of its links. Only <see cref="PeerLinks"/> changes it, inside the peer's
 /// actor. The protocol logic and the peer's child actors read it, without a lock.
 /// </summary>
 internal sealed class LinkBook : ILinkedContacts
 {
     private readonly ConcurrentDictionary<PeerId, ILink> _links = new(concurrencyLevel: 1, capacity: 31);
+    private readonly LinkTable<ILink> _table;
     private readonly List<ILink> _closing = [];
     private LinkTraffic _endedTraffic;
     private (Frame Frame, EncodedFrame Bytes)? _lastBroadcast;
+
+    public LinkBook(PeerId self) => _table = new LinkTable<ILink>(self, _links);
 
     /// <summary>
     /// Sends a frame over the link to a peer. Any of this peer's actors may call it. Returns false if there is no open link.
@@ -31,33 +34,36 @@ internal sealed class LinkBook : ILinkedContacts
     public bool TrySendReusingEncoding(in PeerId to, Frame frame, Instant now) =>
         _links.TryGetValue(to, out var link) && link.TrySend(Encode(frame), now);
 
-    /// <summary>Adds a link, replacing any earlier link to the same peer.</summary>
-    public void Set(ILink link)
+    /// <inheritdoc cref="LinkTable{TLink}.Adopt"/>
+    public (ILink Rival, DuplicateLink.Verdict Verdict)? Adopt(ILink link)
     {
-        if (Find(link.Remote.Id) is { } replaced)
+        var duplicate = _table.Adopt(link);
+        if (duplicate is (var replaced, DuplicateLink.Verdict.Replaces))
             Retire(replaced);
-        else
-            Count++;
 
-        _links[link.Remote.Id] = link;
+        return duplicate;
     }
 
-    /// <summary>Removes a link. Returns false if it is not the one in use.</summary>
+    /// <inheritdoc cref="LinkTable{TLink}.Remove"/>
     public bool Remove(ILink link)
     {
-        if (!_links.TryRemove(KeyValuePair.Create(link.Remote.Id, link)))
+        if (!_table.Remove(link))
             return false;
 
-        Count--;
         Retire(link);
         return true;
     }
 
-    /// <summary>The number of links in use. It is tracked here because the dictionary's own count takes a lock.</summary>
-    public int Count { get; private set; }
+    public int Count => _table.Count;
 
-    /// <summary>When each link was last used.</summary>
-    public IEnumerable<(Contact Contact, Instant LastUsed)> LastUses => _links.Values.Select(link => (link.Remote, link.LastUsed));
+    public IEnumerable<ILink> All => _table.All;
+
+    /// <inheritdoc cref="LinkTable{TLink}.LastUses"/>
+    public IEnumerable<(Contact Contact, Instant LastUsed)> LastUses => _table.LastUses;
+
+    /// <inheritdoc cref="LinkTable{TLink}.ExcessBeside"/>
+    public IReadOnlyList<Contact> ExcessBeside(in PeerId newest, int maxLinks, PeerNeighbours neighbours) =>
+        _table.ExcessBeside(newest, maxLinks, neighbours);
 
     public ILink? Find(in PeerId id) => _links.GetValueOrDefault(id);
 

@@ -71,10 +71,9 @@ internal sealed class StreamLink : ILink, IThreadPoolWorkItem
         _ackDelay = channel.Trust == LinkTrust.Cluster ? new AckDelay(WakeWriter, TimeProvider.System) : null;
         _keepAlive = channel.BytesReceived is null ? null : new KeepAlive(isConfigured: settings.IsKeepAliveSet);
         var abilities = LinkAbilities.All | (settings.IsInClosedCluster ? LinkAbilities.ClosedCluster : LinkAbilities.None)
-            | (settings.IsDurableProxy ? LinkAbilities.DurableProxy : LinkAbilities.None);
+            | settings.ProtocolAbilities;
         var seenAt = RemoteIp is { } ip ? new IPEndPoint(ip, IsOutbound ? channel.RemoteEndPoint!.Port : 0) : null;
-        var topics = settings.Announced?.ForHello() ?? [];
-        var hello = new HelloFrame(_announcedContact) { Abilities = abilities, SeenAt = seenAt, DurableTopics = topics };
+        var hello = new HelloFrame(_announcedContact) { Abilities = abilities, SeenAt = seenAt, Announcements = settings.Announce() };
         _queue.Add(FrameCodec.Encode(hello));
     }
 
@@ -123,7 +122,7 @@ internal sealed class StreamLink : ILink, IThreadPoolWorkItem
 
     public LinkAbilities Abilities { get; private set; }
 
-    public IReadOnlyList<string> DurableTopics { get; private set; } = [];
+    public IReadOnlyList<string> Announcements { get; private set; } = [];
 
     /// <summary>Null within a process, and until the other side's hello arrives.</summary>
     public LinkEnds? Ends { get; private set; }
@@ -429,7 +428,7 @@ internal sealed class StreamLink : ILink, IThreadPoolWorkItem
             return StreamEnd.Outdated;
 
         Abilities = hello.Abilities;
-        DurableTopics = hello.DurableTopics;
+        Announcements = hello.Announcements;
         Ends = IsInProcess ? null : new LinkEnds(RemoteIp, IsInbound: !IsOutbound, hello.SeenAt);
         Volatile.Write(ref _remote, Ends?.WithSite(hello.Contact) ?? hello.Contact);
         UpdateEnds();

@@ -4,6 +4,7 @@ using HyperToken.Actors;
 using HyperToken.Common;
 using HyperToken.Configuration;
 using HyperToken.Overlay;
+using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Handshake;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Peer;
@@ -225,7 +226,7 @@ internal sealed class TransportActor : UntypedActor, IWithTimers
         }
 
         if (FindOpenLink(contact.Id) is { } other
-            && !DuplicateLink.Outranks(LinkCandidate.OfDialled(channel, contact), LinkCandidate.Of(other)))
+            && !DuplicateLink.Outranks(new(contact, IsOutbound: true, channel.Trust == LinkTrust.Cluster), other.Candidate))
         {
             // Both peers have dialled, and the other was faster.
             _self.Detach(channel);

@@ -40,8 +40,7 @@ public sealed class AdminServer : IAsyncDisposable
         settings.Check();
 
         // A caller may pass its own queries for the network and the cluster.
-        var aroundPeer = peer.Companions.All<IInspectionQuery>()
-            .Prepend(new NetworkQuery(peer))
+        var aroundPeer = new[] { new NetworkQuery(peer), NetworkStatus.Of(peer)?.ClusterQuery }.OfType<IInspectionQuery>()
             .ExceptBy(more.Select(each => each.Name), each => each.Name);
         var metrics = await PeerMetrics.StartAsync(peer).ConfigureAwait(false);
         return await StartAsync(settings, [.. PeerQueries.Of(peer), .. aroundPeer, .. more], metrics).ConfigureAwait(false);

@@ -14,7 +14,7 @@ namespace HyperToken.Listeners.Tls;
 /// disconnect every client. New connections trigger the check, at most once a second. While the files do not match each other, the last
 /// good certificate is served.
 /// </summary>
-internal sealed class CertificateFiles : IDisposable, ICertificateCompanion
+internal sealed class CertificateFiles : IDisposable
 {
     private const long CheckIntervalMs = 1000;
     private static readonly TimeSpan WarningInterval = TimeSpan.FromHours(1);

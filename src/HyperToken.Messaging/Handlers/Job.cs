@@ -1,9 +1,8 @@
 using HyperToken.Messaging.Log;
 using HyperToken.Messaging.Payloads;
+using HyperToken.Messaging.Status;
 using HyperToken.Messaging.Topics;
 using HyperToken.Overlay.Broadcast;
-using HyperToken.Overlay.Status;
-using HyperToken.Overlay.Topics;
 
 namespace HyperToken.Messaging.Handlers;
 

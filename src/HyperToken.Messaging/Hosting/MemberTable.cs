@@ -43,7 +43,7 @@ internal sealed class MemberTable
 /// <param name="Link">The link. Two values are equal if they stand for the same link.</param>
 internal sealed record Neighbour(Contact Contact, string? ClusterAddress, LinkAbilities Abilities, IDirectLink Link)
 {
-    /// <inheritdoc cref="HelloFrame.DurableTopics"/>
+    /// <summary>The topics and patterns that it knows to be declared as durable, from its hello.</summary>
     public IReadOnlyList<string> DurableTopics { get; init; } = [];
 }
 

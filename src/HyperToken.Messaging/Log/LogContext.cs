@@ -1,13 +1,13 @@
 using Google.Protobuf;
 using HyperToken.Messaging.Hosting;
+using HyperToken.Messaging.Status;
+using HyperToken.Messaging.Wire;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Broadcast.Signatures;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Keepers;
 using HyperToken.Overlay.LifeCycle;
 using HyperToken.Overlay.Peer;
-using HyperToken.Overlay.Status;
-using HyperToken.Overlay.Wire;
 
 namespace HyperToken.Messaging.Log;
 

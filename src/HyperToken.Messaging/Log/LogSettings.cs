@@ -1,4 +1,5 @@
 using HyperToken.Messaging.Handlers;
+using HyperToken.Overlay.Peer;
 
 namespace HyperToken.Messaging.Log;
 
@@ -49,10 +50,10 @@ internal sealed record LogSettings
     public TimeSpan RememberStreamsFor => KeepFor + TimeSpan.FromDays(1);
 
     /// <summary>How long the handlers of a stopping subscription may still confirm.</summary>
-    public TimeSpan DrainTimeout { get; init; } = TimeSpan.FromSeconds(3);
+    public TimeSpan DrainTimeout { get; init; } = GracefulStop.DefaultDrainTime;
 
     /// <summary>The time-out for a graceful stop, which drains and then saves the cursor.</summary>
-    public TimeSpan StopTimeout => DrainTimeout + TimeSpan.FromSeconds(1.5);
+    public TimeSpan StopTimeout => DrainTimeout + GracefulStop.SaveTime;
 
     /// <summary>The number of messages that a group's dispatcher reads ahead.</summary>
     public int GroupWindow { get; init; } = DeliveryWindow.MaxOpen;

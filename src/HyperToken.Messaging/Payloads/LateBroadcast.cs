@@ -1,8 +1,7 @@
 using Google.Protobuf;
+using HyperToken.Messaging.Wire;
 using HyperToken.Overlay.Broadcast;
-using HyperToken.Overlay.Topics;
 using HyperToken.Overlay.Wire;
-using HyperToken.Overlay.Wire.Messages;
 
 namespace HyperToken.Messaging.Payloads;
 

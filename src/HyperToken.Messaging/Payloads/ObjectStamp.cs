@@ -1,9 +1,9 @@
 using System.Globalization;
+using HyperToken.Messaging.Wire;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Wire;
-using HyperToken.Overlay.Wire.Messages;
 
-namespace HyperToken.Overlay.Topics;
+namespace HyperToken.Messaging.Payloads;
 
 /// <summary>
 /// The id and the time that a publisher has given an object. They travel in the payload, so they are the same on every route.

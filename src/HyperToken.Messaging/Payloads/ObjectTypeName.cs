@@ -1,10 +1,10 @@
 using System.Text;
 using System.Text.Json;
 using Google.Protobuf;
+using HyperToken.Messaging.Wire;
 using HyperToken.Overlay.Wire;
-using HyperToken.Overlay.Wire.Messages;
 
-namespace HyperToken.Overlay.Topics;
+namespace HyperToken.Messaging.Payloads;
 
 /// <summary>Names the type of a topic's object without deserializing it. The name has no assembly, as in <c>Shop.Refund</c>.</summary>
 internal static class ObjectTypeName

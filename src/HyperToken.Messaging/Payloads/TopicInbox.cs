@@ -1,7 +1,7 @@
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Ordering;
 
-namespace HyperToken.Overlay.Topics;
+namespace HyperToken.Messaging.Payloads;
 
 /// <summary>
 /// Puts the messages of each publisher back into the order in which it published them. A message that had to be repaired arrives after

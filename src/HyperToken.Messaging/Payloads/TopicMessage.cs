@@ -1,8 +1,8 @@
+using HyperToken.Messaging.Wire;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Wire;
-using HyperToken.Overlay.Wire.Messages;
 
-namespace HyperToken.Overlay.Topics;
+namespace HyperToken.Messaging.Payloads;
 
 /// <summary>A serialized object on its way to the subscribers of a topic.</summary>
 /// <param name="Topic">The topic.</param>

@@ -1,10 +1,10 @@
 using System.Text;
 using System.Text.Unicode;
+using HyperToken.Messaging.Wire;
 using HyperToken.Overlay.Wire;
-using HyperToken.Overlay.Wire.Messages;
 using static Google.Protobuf.WireFormat;
 
-namespace HyperToken.Overlay.Topics;
+namespace HyperToken.Messaging.Payloads;
 
 /// <summary>
 /// Encodes and decodes the protobuf message <c>TopicPayload</c>. Every object passes through here, and the generated classes would take a

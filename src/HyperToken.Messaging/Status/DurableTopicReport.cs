@@ -1,4 +1,4 @@
-namespace HyperToken.Overlay.Status;
+namespace HyperToken.Messaging.Status;
 
 /// <summary>One node's view of a durable topic. Only replicas know its backlog and its missing copies.</summary>
 internal sealed record DurableTopicReport(string Name)

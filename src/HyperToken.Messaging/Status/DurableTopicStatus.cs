@@ -1,6 +1,6 @@
-using HyperToken.Overlay.Wire.Messages;
+using HyperToken.Messaging.Wire;
 
-namespace HyperToken.Overlay.Status;
+namespace HyperToken.Messaging.Status;
 
 /// <summary>Writes and reads the durable topics in a <see cref="NodeStatus"/>.</summary>
 internal static class DurableTopicStatus

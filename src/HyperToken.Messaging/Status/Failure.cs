@@ -1,6 +1,6 @@
-using HyperToken.Overlay.Topics;
+using HyperToken.Messaging.Payloads;
 
-namespace HyperToken.Overlay.Status;
+namespace HyperToken.Messaging.Status;
 
 /// <summary>
 /// The failed attempts at one message. A cursor stores them, so a restart neither forgets them nor shortens a retry delay.

@@ -1,7 +1,7 @@
+using HyperToken.Messaging.Wire;
 using HyperToken.Overlay.LifeCycle;
-using HyperToken.Overlay.Wire.Messages;
 
-namespace HyperToken.Overlay.Status;
+namespace HyperToken.Messaging.Status;
 
 /// <summary>Writes and reads the life cycle in a <see cref="NodeStatus"/>.</summary>
 internal static class LifeCycleStatus

@@ -1,4 +1,4 @@
-namespace HyperToken.Overlay.Status;
+namespace HyperToken.Messaging.Status;
 
 /// <summary>A snapshot of a log's state.</summary>
 /// <param name="HasDuplicateName">Whether another live node has this node's name.</param>

@@ -1,6 +1,6 @@
 using HyperToken.Overlay.Identity;
 
-namespace HyperToken.Overlay.Status;
+namespace HyperToken.Messaging.Status;
 
 /// <summary>
 /// Finds the peers that a network has lost: peers that responded to an earlier status request, and neighbours that vanished between

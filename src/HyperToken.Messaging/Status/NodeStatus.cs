@@ -1,10 +1,10 @@
 using Google.Protobuf;
+using HyperToken.Messaging.Wire;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.LifeCycle;
 using HyperToken.Overlay.Wire;
-using HyperToken.Overlay.Wire.Messages;
 
-namespace HyperToken.Overlay.Status;
+namespace HyperToken.Messaging.Status;
 
 /// <summary>A peer's response to a <see cref="StatusQuestion"/>. It is the payload of a direct message to the requester.</summary>
 /// <param name="Name">The name of its process.</param>

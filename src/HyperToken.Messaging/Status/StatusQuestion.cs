@@ -1,10 +1,10 @@
 using Google.Protobuf;
+using HyperToken.Messaging.Wire;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Wire;
-using HyperToken.Overlay.Wire.Messages;
 
-namespace HyperToken.Overlay.Status;
+namespace HyperToken.Messaging.Status;
 
 /// <summary>Requests the status of all peers, or of a sample in a large network. It is the payload of a broadcast.</summary>
 /// <param name="Number">A random number that correlates the responses.</param>

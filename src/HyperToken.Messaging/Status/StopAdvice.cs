@@ -1,7 +1,7 @@
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.LifeCycle;
 
-namespace HyperToken.Overlay.Status;
+namespace HyperToken.Messaging.Status;
 
 /// <summary>Tells an operator whether any one node of a network may be stopped now, and which hand-overs are under way.</summary>
 /// <param name="IsSafe">Whether all nodes that keep something respond, everything has a second copy, and no copy is under way.</param>

@@ -1,6 +1,6 @@
-using HyperToken.Overlay.Wire.Messages;
+using HyperToken.Messaging.Wire;
 
-namespace HyperToken.Overlay.Status;
+namespace HyperToken.Messaging.Status;
 
 /// <summary>The topics that a node has published to lately, and for which it knows no subscriber.</summary>
 /// <param name="Topics">Some of them, those with a similar topic first.</param>

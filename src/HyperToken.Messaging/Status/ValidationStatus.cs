@@ -1,10 +1,10 @@
 using Google.Protobuf;
+using HyperToken.Messaging.Wire;
 using HyperToken.Overlay.Broadcast.Validation;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Peer;
-using HyperToken.Overlay.Wire.Messages;
 
-namespace HyperToken.Overlay.Status;
+namespace HyperToken.Messaging.Status;
 
 /// <summary>The validator and the bans in a <see cref="NodeStatus"/>.</summary>
 /// <param name="Validator">Null if the peer has no validator.</param>

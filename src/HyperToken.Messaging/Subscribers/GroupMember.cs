@@ -3,7 +3,6 @@ using HyperToken.Messaging.Log;
 using HyperToken.Messaging.Payloads;
 using HyperToken.Messaging.Topics;
 using HyperToken.Overlay.Broadcast;
-using HyperToken.Overlay.Topics;
 
 namespace HyperToken.Messaging.Subscribers;
 

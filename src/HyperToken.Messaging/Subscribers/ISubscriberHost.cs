@@ -1,6 +1,5 @@
 using HyperToken.Messaging.Handlers;
 using HyperToken.Messaging.Payloads;
-using HyperToken.Overlay.Topics;
 
 namespace HyperToken.Messaging.Subscribers;
 

@@ -2,7 +2,6 @@ using HyperToken.Messaging.Handlers;
 using HyperToken.Messaging.Log;
 using HyperToken.Messaging.Payloads;
 using HyperToken.Messaging.Topics;
-using HyperToken.Overlay.Topics;
 
 namespace HyperToken.Messaging.Subscribers;
 

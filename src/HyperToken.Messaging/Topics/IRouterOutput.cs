@@ -1,6 +1,6 @@
+using HyperToken.Messaging.Payloads;
+using HyperToken.Messaging.Wire;
 using HyperToken.Overlay.Identity;
-using HyperToken.Overlay.Topics;
-using HyperToken.Overlay.Wire.Messages;
 
 namespace HyperToken.Messaging.Topics;
 

@@ -1,8 +1,7 @@
 using HyperToken.Messaging.Hosting;
 using HyperToken.Messaging.Payloads;
+using HyperToken.Messaging.Wire;
 using HyperToken.Overlay.Identity;
-using HyperToken.Overlay.Topics;
-using HyperToken.Overlay.Wire.Messages;
 
 namespace HyperToken.Messaging.Topics;
 

@@ -1,6 +1,6 @@
 using Google.Protobuf;
 using HyperToken.Messaging.Payloads;
-using HyperToken.Overlay.Wire.Messages;
+using HyperToken.Messaging.Wire;
 
 namespace HyperToken.Messaging.Topics;
 

@@ -1,12 +1,10 @@
 using HyperToken.Messaging.Hosting;
 using HyperToken.Messaging.Log;
 using HyperToken.Messaging.Payloads;
+using HyperToken.Messaging.Status;
+using HyperToken.Messaging.Wire;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Identity;
-using HyperToken.Overlay.Status;
-using HyperToken.Overlay.Topics;
-using HyperToken.Overlay.Wire;
-using HyperToken.Overlay.Wire.Messages;
 
 namespace HyperToken.Messaging.Topics;
 
@@ -47,7 +45,7 @@ internal sealed class TopicComponent : INodeComponent, IRouterOutput
         _router = new TopicRouter(context, this);
 
         // A log file wants all topics.
-        _router.Register(new Registration(RegistrationKind.File, Registry.AllTopics), count: context.PeerSettings.HasLogFile ? 1 : 0);
+        _router.Register(new Registration(RegistrationKind.File, Registry.AllTopics), count: context.PeerSettings.StoresBroadcasts ? 1 : 0);
         _subscribers = new LocalSubscribers(_router);
         _receiver = new BroadcastReceiver(context, _subscribers, host);
         _opener = new SessionOpener(context, _router);

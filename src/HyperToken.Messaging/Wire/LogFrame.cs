@@ -1,12 +1,12 @@
 using Google.Protobuf;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Identity;
-using HyperToken.Overlay.Wire.Messages;
+using HyperToken.Overlay.Wire;
 
-namespace HyperToken.Overlay.Wire;
+namespace HyperToken.Messaging.Wire;
 
 /// <summary>A request or a response between the logs of two peers.</summary>
-internal sealed record LogFrame(LogMessage Message) : Frame
+internal sealed record LogFrame(LogMessage Message) : ProtocolFrame
 {
     /// <summary>
     /// The maximum number of heads (descriptions of streams) or sequence numbers in a frame. That many fit the smallest frame limit that a
@@ -36,13 +36,15 @@ internal sealed record LogFrame(LogMessage Message) : Frame
     public const int MaxNameLength = 256;
 
     /// <summary>The maximum number of durable topics, and the length of a name. A greeting with that many fits into any frame.</summary>
-    public const int MaxDurableTopics = 128, MaxDurableNameLength = 128;
+    public const int MaxDurableTopics = HelloFrame.MaxAnnouncements, MaxDurableNameLength = HelloFrame.MaxAnnouncementLength;
 
     public static readonly TimeSpan MaxWaitForFiles = TimeSpan.FromHours(1);
 
     public const int MaxReplicas = 9;
 
-    public override FrameKind Kind => FrameKind.Log;
+    public override FrameKind Kind => MessagingWire.Log;
+
+    public override IMessage Content => Message;
 
     /// <summary>
     /// Wraps a message in a frame. Returns null if a field is out of range. A request of an unknown kind is valid, and stays unanswered.

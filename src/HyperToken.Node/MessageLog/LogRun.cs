@@ -1,7 +1,8 @@
+using HyperToken.Messaging.Payloads;
 using HyperToken.Node.Reporting;
 using HyperToken.Node.Streams;
 using HyperToken.Overlay.Broadcast;
-using HyperToken.Overlay.Topics;
+using HyperToken.Overlay.Wire;
 using HyperToken.Runtime;
 using HyperToken.Sqlite.Log;
 using HyperToken.Storage;
@@ -49,7 +50,7 @@ internal sealed class LogRun(string? topic, EventWriter output, TextWriter error
 
         // Topic messages travel under an internal type, but belong to the application.
         var isWanted = topic is null
-            ? published is not null || !Interest.IsInternal(message.Type, message.ClientId)
+            ? published is not null || InternalMessageTypes.IsForApplication(message.Type, message.ClientId)
             : published?.Topic == topic;
         if (isWanted)
             output.Report(StoredMessageEvent.Of(message, published, at));

@@ -1,11 +1,11 @@
 using System.Text;
 using System.Text.Json.Serialization;
 using System.Text.Unicode;
+using HyperToken.Messaging.Payloads;
 using HyperToken.Node.Messages;
 using HyperToken.Node.Peer;
 using HyperToken.Node.Reporting;
 using HyperToken.Overlay.Broadcast;
-using HyperToken.Overlay.Topics;
 using HyperToken.Serialization;
 
 namespace HyperToken.Node.MessageLog;

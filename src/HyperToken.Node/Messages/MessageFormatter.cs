@@ -1,10 +1,10 @@
 using System.Text;
 using System.Text.Json;
 using Akka.Actor;
-using HyperToken.Components;
+using HyperToken.Messaging.Payloads;
 using HyperToken.Node.Peer;
-using HyperToken.Overlay.Topics;
 using HyperToken.Serialization;
+using HyperToken.TopicHosts;
 
 namespace HyperToken.Node.Messages;
 

@@ -1,6 +1,6 @@
 using System.Runtime.CompilerServices;
 using System.Text.Json.Serialization;
-using HyperToken.Components;
+using HyperToken.TopicHosts;
 using HyperToken.Messaging.Payloads;
 using HyperToken.Node.Reporting;
 using HyperToken.Node.Streams;

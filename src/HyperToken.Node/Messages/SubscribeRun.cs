@@ -4,7 +4,6 @@ using HyperToken.Messaging.Topics;
 using HyperToken.Node.Peer;
 using HyperToken.Node.Reporting;
 using HyperToken.Node.Transient;
-using HyperToken.Overlay.Topics;
 using HyperToken.Peers;
 
 namespace HyperToken.Node.Messages;
@@ -68,7 +67,7 @@ internal sealed class SubscribeRun(Registration? topic, int? count, EventWriter 
 
     private async Task SubscribeAsync(HyperTokenPeer peer, Registration registration)
     {
-        var topics = await peer.Subscriptions.StartTopicsAsync();
+        var topics = await peer.Messaging.StartTopicsAsync();
 
         // This program lacks the application's types, and strangers may be in the network.
         topics.Reader.KeepsObjectsSerialized = true;

@@ -1,8 +1,8 @@
 using System.Text;
 using System.Text.Json.Serialization;
 using System.Text.Unicode;
+using HyperToken.Messaging.Payloads;
 using HyperToken.Node.Reporting;
-using HyperToken.Overlay.Topics;
 using HyperToken.Serialization;
 
 namespace HyperToken.Node.Messages;

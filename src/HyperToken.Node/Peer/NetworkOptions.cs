@@ -1,13 +1,13 @@
 using System.CommandLine;
 using System.CommandLine.Parsing;
 using Akka.Configuration;
+using HyperToken.Messaging.Status;
 using HyperToken.Node.CommandLine;
 using HyperToken.Node.Inspect;
 using HyperToken.Node.Logs;
 using HyperToken.Node.Pbm;
 using HyperToken.Node.Reporting;
 using HyperToken.Overlay.Identity;
-using HyperToken.Overlay.Status;
 using HyperToken.Transport;
 
 namespace HyperToken.Node.Peer;

@@ -1,10 +1,10 @@
 using System.Globalization;
 using System.Text.Json;
 using HyperToken.Inspection;
+using HyperToken.Messaging.Status;
 using HyperToken.Messaging.Topics;
 using HyperToken.Node.Reporting;
 using HyperToken.Operations;
-using HyperToken.Overlay.Status;
 using HyperToken.Relay.Clients;
 
 namespace HyperToken.Node.Status;

@@ -234,7 +234,7 @@ internal sealed class UpNetwork : IAsyncDisposable
             RandomSeed = id.Prefix,
             Observer = _tracker.CreateObserver(index),
         });
-        peer.Hops.AlsoRecordedType = Picture is null ? null : BroadcastWindow.MessageType;
+        HopRecorder.Of(peer).AlsoRecordedType = Picture is null ? null : BroadcastWindow.MessageType;
         return new UpPeer(index, peer);
     }
 }

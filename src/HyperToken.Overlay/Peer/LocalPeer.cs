@@ -83,29 +83,15 @@ public sealed class LocalPeer
     /// <summary>The time at which <see cref="Advance"/> has to be called next.</summary>
     public Instant NextDeadline => _deadline ??= EarliestDeadline();
 
-    /// <inheritdoc cref="PeerComponent.Join"/>
-    public void Join(IReadOnlyList<Contact> seeds, Instant now)
-    {
-        _pump.Hold();
-        Peer.Join(seeds, now, _pump);
-        _pump.Release(now);
-    }
+    /// <inheritdoc cref="HostCommand.Join"/>
+    public void Join(IReadOnlyList<Contact> seeds, Instant now) => Handle(new HostCommand.Join(seeds), now);
 
-    /// <inheritdoc cref="PeerComponent.SwitchStrategy"/>
-    public void SwitchStrategy(RoutingStrategy wanted, Instant now)
-    {
-        _pump.Hold();
-        Peer.SwitchStrategy(wanted, now, _pump);
-        _pump.Release(now);
-    }
+    /// <inheritdoc cref="HostCommand.SwitchStrategy"/>
+    /// <exception cref="InvalidOperationException">The peer has no address, so it always stays a leaf.</exception>
+    public void SwitchStrategy(RoutingStrategy wanted, Instant now) => Handle(new HostCommand.SwitchStrategy(wanted), now);
 
-    /// <inheritdoc cref="PeerComponent.Maintain"/>
-    public void Maintain(Instant now)
-    {
-        _pump.Hold();
-        Peer.Maintain(_pump);
-        _pump.Release(now);
-    }
+    /// <inheritdoc cref="HostCommand.Maintain"/>
+    public void Maintain(Instant now) => Handle(new HostCommand.Maintain(), now);
 
     /// <inheritdoc cref="PeerComponent.FindNode"/>
     public uint FindNode(PeerId target, Instant now)
@@ -125,20 +111,23 @@ public sealed class LocalPeer
         return number;
     }
 
-    /// <inheritdoc cref="PeerComponent.MakeClaim"/>
+    /// <summary>Asks the peers closest to a claim's key to keep the claim. A <see cref="ClaimCompleted"/> signal follows.</summary>
+    /// <returns>The request's number.</returns>
     public uint MakeClaim(Claim claim, Instant now)
     {
+        ArgumentNullException.ThrowIfNull(claim);
         _pump.Hold();
-        var number = Peer.MakeClaim(claim, now, _pump);
+        var number = Peer.AskKeepers(claim.Key, claim, ClaimCaller.Application, now, _pump);
         _pump.Release(now);
         return number;
     }
 
-    /// <inheritdoc cref="PeerComponent.FindClaims"/>
+    /// <summary>Asks the peers closest to a key for the claims of that key. A <see cref="ClaimCompleted"/> signal follows.</summary>
+    /// <returns>The request's number.</returns>
     public uint FindClaims(PeerId key, Instant now)
     {
         _pump.Hold();
-        var number = Peer.FindClaims(key, now, _pump);
+        var number = Peer.AskKeepers(key, claim: null, ClaimCaller.Application, now, _pump);
         _pump.Release(now);
         return number;
     }
@@ -156,25 +145,19 @@ public sealed class LocalPeer
         return id;
     }
 
-    /// <inheritdoc cref="PeerComponent.Broadcast"/>
-    public MessageId Broadcast(string type, ReadOnlyMemory<byte> payload, Instant now)
-    {
-        _pump.Hold();
-        var published = Peer.Broadcast(type, payload, now, _pump);
-        _pump.Release(now);
-        return published.Id;
-    }
+    /// <summary>Broadcasts a message to all peers.</summary>
+    /// <exception cref="ArgumentException">The type or the payload is too long.</exception>
+    public MessageId Broadcast(string type, ReadOnlyMemory<byte> payload, Instant now) => SendAlone(type, payload, reachLimit: null, now);
 
-    /// <inheritdoc cref="PeerComponent.BroadcastAcknowledged"/>
-    public MessageId BroadcastAcknowledged(string type, ReadOnlyMemory<byte> payload, TimeSpan limit, Instant now)
-    {
-        _pump.Hold();
-        var published = Peer.BroadcastAcknowledged(type, payload, limit, now, _pump);
-        _pump.Release(now);
-        return published.Id;
-    }
+    /// <summary>
+    /// Broadcasts a message and counts the peers it reaches. A <see cref="ReachKnown"/> signal follows within the limit, even if the count
+    /// is incomplete.
+    /// </summary>
+    /// <exception cref="ArgumentException">The type or the payload is too long.</exception>
+    public MessageId BroadcastAcknowledged(string type, ReadOnlyMemory<byte> payload, TimeSpan limit, Instant now) =>
+        SendAlone(type, payload, limit, now);
 
-    /// <inheritdoc cref="PeerComponent.Receive(Contact, Frame, Instant, IPeerOutput)"/>
+    /// <inheritdoc cref="PeerComponent.Receive"/>
     public FrameVerdict Receive(Contact from, Frame frame, Instant now)
     {
         _pump.Hold();
@@ -215,9 +198,24 @@ public sealed class LocalPeer
     internal EnvelopeBody BroadcastPacked(string type, ReadOnlyMemory<byte> payload, Instant now)
     {
         _pump.Hold();
-        var message = Peer.BroadcastPacked(type, payload, clientId: null, now, _pump);
+        var message = Peer.Outbox.Add(type, payload, clientId: null, Peer.BeginTurn(now, _pump));
         _pump.Release(now);
         return message;
+    }
+
+    internal void Handle(HostCommand command, Instant now)
+    {
+        _pump.Hold();
+        Peer.Handle(command, now, _pump);
+        _pump.Release(now);
+    }
+
+    private MessageId SendAlone(string type, ReadOnlyMemory<byte> payload, TimeSpan? reachLimit, Instant now)
+    {
+        _pump.Hold();
+        var id = Peer.Outbox.SendAlone(type, payload, Peer.BeginTurn(now, _pump), reachLimit);
+        _pump.Release(now);
+        return id;
     }
 
     private Instant EarliestDeadline() =>
@@ -258,7 +256,7 @@ public sealed class LocalPeer
                 break;
             case QueryAnswered response:
                 if (!_lookups.TryHandle(response, now, _pump))
-                    Peer.CountUnmatchedReply();
+                    Peer.Counters.UnmatchedReplies++;
                 break;
             default:
                 _lookups.Handle(signal, now, _pump);
@@ -303,7 +301,7 @@ public sealed class LocalPeer
             Run(now);
             while (_peer.Peer.PackDueAt <= now)
             {
-                _peer.Peer.SendPack(now, this);
+                _peer.Peer.Outbox.SendPack(_peer.Peer.BeginTurn(now, this));
                 Run(now);
             }
 

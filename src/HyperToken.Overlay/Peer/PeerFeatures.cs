@@ -5,6 +5,7 @@ using HyperToken.Overlay.Broadcast.Tree;
 using HyperToken.Overlay.Broadcast.Validation;
 using HyperToken.Overlay.Claims;
 using HyperToken.Overlay.Identity;
+using HyperToken.Overlay.LifeCycle;
 using HyperToken.Overlay.Reachability;
 using HyperToken.Overlay.Records;
 using HyperToken.Overlay.Wire;
@@ -100,8 +101,8 @@ internal sealed class PeerFeatures
                     settings.MaxCostlyLinks, settings.Broadcast.Tree, Broadcasts.Timeouts, Broadcasts.Scores, scratch.Subtrees, random));
         }
 
-        MessageFactory = new MessageFactory(self.Id, incarnation, settings.Broadcast);
-        Outbox = new BroadcastOutbox(settings, Broadcasts, Repair, Strategy, neighbours);
+        var messages = new MessageFactory(self.Id, incarnation, settings.Broadcast);
+        Outbox = new BroadcastOutbox(settings, messages, Broadcasts, Repair, Strategy, neighbours);
     }
 
     public BroadcastRouter Broadcasts { get; }
@@ -120,8 +121,6 @@ internal sealed class PeerFeatures
 
     public ActiveStrategy Strategy { get; }
 
-    public MessageFactory MessageFactory { get; }
-
     public BroadcastOutbox Outbox { get; }
 
     public BroadcastFilter Filter => Broadcasts.Receiver.Filter ?? Start(Broadcasts.StartFilter(OnNewMessage));
@@ -139,6 +138,12 @@ internal sealed class PeerFeatures
 
     /// <summary>The same as <see cref="Claims"/>, but null before its first use.</summary>
     public ClaimExchange? ClaimsIfStarted => _claims;
+
+    /// <summary>The number of keys for which this peer keeps claims.</summary>
+    public int ClaimKeysKept => (int)(_claims?.Store.Keys ?? 0);
+
+    /// <summary>The number of messages that wait for the validator.</summary>
+    public int HeldBackCount => (Broadcasts.Receiver.Filter?.Count ?? 0) + (DirectRouter.Filter?.Count ?? 0);
 
     /// <inheritdoc cref="PeerComponent.TimeOrigin"/>
     public DateTimeOffset TimeOrigin
@@ -187,6 +192,9 @@ internal sealed class PeerFeatures
         _ => null,
     };
 
+    /// <inheritdoc cref="ClaimExchange.Measure"/>
+    public Holding MeasureClaims() => _claims?.Measure(_neighbours) ?? new Holding(KeptKind.Claims);
+
     public void OnSignal(PeerSignal signal, Turn turn)
     {
         if (!IsRelevant(signal))
@@ -228,7 +236,7 @@ internal sealed class PeerFeatures
             _ = Claims;
     }
 
-    /// <inheritdoc cref="PeerComponent.UseValidator"/>
+    /// <inheritdoc cref="HostCommand.UseValidator"/>
     public void UseValidator()
     {
         Filter.HasValidator = true;
@@ -266,8 +274,7 @@ internal sealed class PeerFeatures
             return;
         }
 
-        var body = MessageFactory.Compose(ClaimConflict.MessageType, payload, target: null, turn.Now);
-        Outbox.Publish(body, BeginTurn(turn.Now, turn.Output));
+        Outbox.SendAlone(ClaimConflict.MessageType, payload, BeginTurn(turn.Now, turn.Output));
     }
 
     private TFeature Start<TFeature>(TFeature feature)

@@ -111,10 +111,10 @@ public sealed record PeerSettings
     internal MemoryShare MemoryShare { get; init; }
 
     /// <summary>
-    /// Whether publishers wait until their pack is written to the log file. If so, even a peer without neighbours lets a pack
-    /// fill no longer than usual.
+    /// Whether the host writes each pack to disk, and publishers wait for that. If so, even a peer without neighbours lets a pack fill no
+    /// longer than usual.
     /// </summary>
-    internal bool HasLogFile { get; init; }
+    internal bool StoresBroadcasts { get; init; }
 
     /// <summary>
     /// Adjusts the settings to a peer's address. A peer on a network stores no unsigned records, because anybody could forge

@@ -1,11 +1,11 @@
 using HyperToken.Overlay.Broadcast;
 
-namespace HyperToken.Messaging;
+namespace HyperToken.Overlay.Peer;
 
 /// <summary>
-/// The last wait of a <see cref="GracefulStop"/>, after the subscriptions and the topics have stopped. The peer waits until its own
-/// messages are acknowledged and its log is handed over (copied to other nodes), or until a deadline. It stays beyond that while its
-/// messages make progress. Otherwise a message that only this node has would be lost.
+/// The last wait of a <see cref="GracefulStop"/>, after the protocols have finished. The peer waits until its own messages are
+/// acknowledged and the protocols have handed over (copied to other peers) what they keep of them, or until a deadline. It stays beyond
+/// that while its messages make progress. Otherwise a message that only this peer has would be lost.
 /// </summary>
 internal sealed class StopWait
 {
@@ -39,11 +39,11 @@ internal sealed class StopWait
     public SendOutlook Outlook { get; private set; }
 
     /// <summary>
-    /// Returns how long to wait for the last acknowledgements. They get some time even if the topics have used up the limit, as they do
-    /// when another node stops at the same moment.
+    /// Returns how long to wait for the last acknowledgements. They get some time even if the protocols have used up the limit, as they
+    /// do when another peer stops at the same moment.
     /// </summary>
     /// <param name="limit">The time for the whole stop.</param>
-    /// <param name="used">The time that the topics have taken.</param>
+    /// <param name="used">The time that the protocols have taken.</param>
     public static TimeSpan TimeLeft(TimeSpan limit, TimeSpan used) =>
         TimeSpan.FromTicks(Math.Max((limit - used).Ticks, Math.Min(limit.Ticks, MinAcknowledgementTime.Ticks)));
 
@@ -58,18 +58,18 @@ internal sealed class StopWait
         Deadline = now + wait;
     }
 
-    /// <summary>Returns true once, when the peer has to call <see cref="PeerSide.HandOverLog"/>.</summary>
-    /// <param name="hasLog">Whether the log runs.</param>
+    /// <summary>Returns true once, when the protocols have to begin their hand-over.</summary>
+    /// <param name="hasHandOver">Whether a protocol has anything to hand over.</param>
     /// <param name="isAllSent">Whether all messages of this peer have been passed to the links.</param>
     /// <param name="now">The current time.</param>
-    public bool TryBeginHandOver(bool hasLog, bool isAllSent, Instant now)
+    public bool TryBeginHandOver(bool hasHandOver, bool isAllSent, Instant now)
     {
         if (_step != Step.Sending || (!isAllSent && now < Deadline))
             return false;
 
-        _step = hasLog ? Step.HandingOver : Step.AwaitingAcknowledgements;
-        Deadline = hasLog ? Instant.Max(Deadline, now + MinHandOverTime) : Deadline;
-        return hasLog;
+        _step = hasHandOver ? Step.HandingOver : Step.AwaitingAcknowledgements;
+        Deadline = hasHandOver ? Instant.Max(Deadline, now + MinHandOverTime) : Deadline;
+        return hasHandOver;
     }
 
     public void OnHandedOver() => _step = _step == Step.HandingOver ? Step.AwaitingAcknowledgements : _step;

@@ -3,7 +3,6 @@ using HyperToken.Overlay.Handshake;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Kademlia;
 using HyperToken.Overlay.Peer;
-using HyperToken.Overlay.Wire;
 
 namespace HyperToken.Overlay.Reachability;
 

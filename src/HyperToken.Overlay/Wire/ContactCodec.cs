@@ -116,7 +116,7 @@ internal static class ContactFrameCodec
         Abilities = (ulong)hello.Abilities,
         SeenIp = UnsafeByteOperations.UnsafeWrap(hello.SeenAt?.Address.GetAddressBytes() ?? []),
         DialledPort = (uint)(hello.SeenAt?.Port ?? 0),
-        DurableTopics = { hello.DurableTopics },
+        Announcements = { hello.Announcements },
     };
 
     public static FindNode ToMessage(FindNodeFrame find) => new()
@@ -156,12 +156,13 @@ internal static class ContactFrameCodec
 
     public static HelloFrame? FromMessage(Hello message) =>
         message.Versions.Contains(FrameCodec.Version) && ContactCodec.TryRead(message.Contact, out var contact)
-        && message.DurableTopics.Count <= LogFrame.MaxDurableTopics && message.DurableTopics.All(LogFrame.IsDurableName)
+        && message.Announcements.Count <= HelloFrame.MaxAnnouncements
+        && message.Announcements.All(each => each.Length is > 0 and <= HelloFrame.MaxAnnouncementLength)
             ? new HelloFrame(contact)
             {
                 Abilities = (LinkAbilities)message.Abilities,
                 SeenAt = SeenAtOf(message),
-                DurableTopics = message.DurableTopics.Count == 0 ? [] : [.. message.DurableTopics],
+                Announcements = message.Announcements.Count == 0 ? [] : [.. message.Announcements],
             }
             : null;
 

@@ -27,8 +27,6 @@ namespace HyperToken.Overlay.Wire;
 /// <term>Hello, FindNode, FindNodeReply, Digest, Fetch, Store, FindRecordReply, KeepClaim, KeptClaims, CompareClaims, ClaimRanges</term>
 /// <description>a message of overlay.proto</description>
 /// </item>
-/// <item><term>Log</term><description>a message of log.proto</description></item>
-/// <item><term>Session</term><description>a message of topic.proto</description></item>
 /// </list>
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
@@ -130,10 +128,8 @@ public static class FrameCodec
                 return Head(EncodeMessage(FrameKind.CompareClaims, ClaimRangeCodec.ToMessage(compare)));
             case ClaimRangesFrame ranges:
                 return Head(EncodeMessage(FrameKind.ClaimRanges, ClaimRangeCodec.ToMessage(ranges)));
-            case LogFrame log:
-                return Head(EncodeMessage(FrameKind.Log, log.Message));
-            case SessionFrame session:
-                return Head(EncodeMessage(FrameKind.Session, session.Packet));
+            case ProtocolFrame other:
+                return Head(EncodeMessage(other.Kind, other.Content));
             case DialBackFrame request:
                 return Head(EncodeMessage(FrameKind.DialBack, request.ToMessage()));
             case DialBackResultFrame result:
@@ -174,7 +170,10 @@ public static class FrameCodec
         };
     }
 
-    /// <summary>Decodes a frame. It never throws on invalid input.</summary>
+    /// <summary>
+    /// Decodes a frame. It never throws on invalid input. After <see cref="FrameError.UnknownKind"/>, the protocols on top of the overlay
+    /// may try.
+    /// </summary>
     /// <param name="encoded">The bytes. A frame from a socket has all of them in <see cref="EncodedFrame.Head"/>.</param>
     /// <param name="maxFrameBytes">The maximum length. Longer frames are rejected.</param>
     /// <param name="frame">The frame, if the result is <see cref="FrameError.None"/>.</param>
@@ -260,10 +259,6 @@ public static class FrameCodec
                 return DecodeMessage(encoded, CompareClaims.Parser, ClaimRangeCodec.FromMessage, out frame);
             case FrameKind.ClaimRanges:
                 return DecodeMessage(encoded, ClaimRanges.Parser, ClaimRangeCodec.FromMessage, out frame);
-            case FrameKind.Log:
-                return DecodeMessage(encoded, LogMessage.Parser, LogFrame.FromMessage, out frame);
-            case FrameKind.Session:
-                return DecodeMessage(encoded, SessionPacket.Parser, static packet => new SessionFrame(packet), out frame);
             case FrameKind.DialBack:
                 return DecodeMessage(encoded, DialBack.Parser, DialBackFrame.FromMessage, out frame);
             case FrameKind.DialBackResult:
@@ -362,7 +357,7 @@ public static class FrameCodec
         return bytes;
     }
 
-    private static FrameError DecodeMessage<TMessage>(
+    internal static FrameError DecodeMessage<TMessage>(
         in EncodedFrame encoded, MessageParser<TMessage> parser, Func<TMessage, Frame?> convert, out Frame? frame)
         where TMessage : IMessage<TMessage>
     {

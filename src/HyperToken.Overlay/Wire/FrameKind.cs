@@ -102,13 +102,7 @@ public enum FrameKind : byte
     /// <summary>Lists claims that the receiver should keep, too. Fixed layout.</summary>
     ClaimDigest = 35,
 
-    /// <summary>Replay and cursors. Protobuf. Sent only to peers that advertise support in their hello.</summary>
-    Log = 36,
-
-    /// <summary>
-    /// Subscriptions, and objects addressed to subscribers. Protobuf. Sent only to peers that advertise support in their hello.
-    /// </summary>
-    Session = 37,
+    // Protocols on top of the overlay have 36 and 37.
 
     /// <summary>Asks the receiver to dial the sender. Protobuf. Sent only to peers that advertise support in their hello.</summary>
     DialBack = 38,

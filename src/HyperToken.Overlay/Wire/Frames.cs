@@ -1,4 +1,5 @@
 using System.Net;
+using Google.Protobuf;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Strategy;
@@ -21,14 +22,17 @@ public abstract record Frame
 /// <param name="Contact">The sender's contact record.</param>
 internal sealed record HelloFrame(Contact Contact) : Frame
 {
+    /// <summary>A hello with this many announcements, each of this length, fits into any frame.</summary>
+    internal const int MaxAnnouncements = 128, MaxAnnouncementLength = 128;
+
     /// <inheritdoc />
     public override FrameKind Kind => FrameKind.Hello;
 
     /// <summary>The extensions to protocol version 1 that the sender accepts over this link.</summary>
     internal LinkAbilities Abilities { get; init; }
 
-    /// <summary>The topics and patterns that the sender knows to be declared as durable.</summary>
-    internal IReadOnlyList<string> DurableTopics { get; init; } = [];
+    /// <summary>What the protocols on top of the overlay tell every neighbour before its first frame.</summary>
+    internal IReadOnlyList<string> Announcements { get; init; } = [];
 
     /// <summary>Where the sender sees the receiver, if it knows. The port is the one that the sender has dialled, or else 0.</summary>
     internal IPEndPoint? SeenAt { get; init; }
@@ -63,14 +67,13 @@ internal enum LinkAbilities : ulong
     /// </summary>
     ClosedCluster = 64,
 
-    /// <summary>Messages of outside peers for durable topics. Only a cluster member has it, so it is not in <see cref="All"/>.</summary>
-    DurableProxy = 16384,
+    // A protocol on top of the overlay has 16384.
 }
 
-/// <summary>A packet between the topic components of two peers.</summary>
-internal sealed record SessionFrame(Messages.SessionPacket Packet) : Frame
+/// <summary>A frame of a protocol that runs on top of the overlay. The overlay carries its message, and does not read it.</summary>
+internal abstract record ProtocolFrame : Frame
 {
-    public override FrameKind Kind => FrameKind.Session;
+    public abstract IMessage Content { get; }
 }
 
 /// <summary>Asks whether the receiver is alive.</summary>

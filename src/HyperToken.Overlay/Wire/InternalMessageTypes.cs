@@ -15,4 +15,7 @@ internal static class InternalMessageTypes
     /// <remarks>A message with a client id comes from a relay's client, so the relays' own type does not make it internal.</remarks>
     public static bool IsForApplication(string type, string? clientId) =>
         type is not (Topic or Status or Conflict or Lobby) && (type != Relay || clientId is not null);
+
+    /// <summary>Whether a message of this peer has content of its application, bare or inside another protocol's payload.</summary>
+    public static bool HasApplicationContent(string type) => type == Topic || IsForApplication(type, clientId: null);
 }

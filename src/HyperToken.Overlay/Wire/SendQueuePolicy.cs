@@ -38,6 +38,12 @@ internal static class SendQueuePolicy
         IsAtHighWatermark(frames, bytes, limits)
         && (frames >= limits.QueueFrames - (limits.QueueFrames / 8) || bytes >= limits.QueueBytes - (SpareBatches * limits.BatchBytes));
 
+    /// <summary>
+    /// Whether a peer's own broadcasts wait for their links. A few slow receivers never block a publisher, but it cannot overrun receivers
+    /// that are all slow.
+    /// </summary>
+    public static bool AreMostFull(int fullLinks, int links) => 2 * fullLinks > links;
+
     /// <summary>Whether back-pressure ends: the queue is at most a quarter full.</summary>
     public static bool IsAtLowWatermark(long frames, long bytes, SendQueueLimits limits) =>
         frames <= limits.QueueFrames / 4 && bytes <= limits.QueueBytes / 4;

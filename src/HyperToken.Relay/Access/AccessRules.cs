@@ -21,7 +21,7 @@ internal static class AccessRules
     /// <summary>Whether only authenticated clients may exchange messages with peers. A lone relay has no peers to keep them from.</summary>
     public static bool GuardsPeers(HyperTokenPeer peer, ClientSettings clients)
     {
-        var isPrivate = peer.Settings.ChecksPeers || (peer.Log.Cluster is not null && !peer.Settings.IsOpen);
+        var isPrivate = peer.Settings.ChecksPeers || (peer.Cluster is not null && !peer.Settings.IsOpen);
         return isPrivate && !clients.HasPublicLobby;
     }
 

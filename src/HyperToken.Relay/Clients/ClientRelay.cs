@@ -2,6 +2,7 @@ using System.Runtime.CompilerServices;
 using Akka.Actor;
 using Akka.Event;
 using HyperToken.Configuration;
+using HyperToken.Operations;
 using HyperToken.Overlay.LifeCycle;
 using HyperToken.Relay.Access;
 using HyperToken.Relay.Overlay;
@@ -15,7 +16,7 @@ namespace HyperToken.Relay.Clients;
 /// them: a <see cref="RelayServer"/>, or the web server of an application (see <see cref="RelayRoute"/>). When the actor system shuts down,
 /// the relay moves the pages in its rooms to other relays, and closes the remaining connections with 1012.
 /// </summary>
-public sealed class ClientRelay : IAsyncDisposable, IRelayCompanion
+public sealed class ClientRelay : IAsyncDisposable
 {
     private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(10);
 
@@ -49,6 +50,9 @@ public sealed class ClientRelay : IAsyncDisposable, IRelayCompanion
     internal SharedRelayState Shared { get; }
 
     internal ClientEndpoint Endpoint { get; }
+
+    /// <summary>Describes the HTTPS certificate of the <see cref="RelayServer"/>, if there is one.</summary>
+    internal Func<CertificateDates>? Certificate { get; set; }
 
     /// <summary>Starts a relay for a peer. It stops when the peer stops.</summary>
     /// <param name="peer">The peer that connects it to the network.</param>
@@ -118,7 +122,8 @@ public sealed class ClientRelay : IAsyncDisposable, IRelayCompanion
         try
         {
             var system = peer.Extension.System;
-            var running = peer.Companions.All<ClientRelay>().FirstOrDefault(relay => !relay.Stopped.IsCancellationRequested);
+            var running = peer.Protocols.Find<RelayProtocol>().Select(attached => attached.Relay)
+                .FirstOrDefault(relay => !relay.Stopped.IsCancellationRequested);
             if (running is not null && (settings is null || running._isForServerCodeOnly))
                 return settings is null ? running : running.OpenForClients(settings);
             if (settings is null && (peer.Stopped.IsCancellationRequested || CoordinatedShutdown.Get(system).ShutdownReason is not null))
@@ -146,14 +151,15 @@ public sealed class ClientRelay : IAsyncDisposable, IRelayCompanion
 
         // No probe may pass before the actor has started and reported. Afterwards, a relay without a network is ready at once.
         peer.LifeCycle.Update(new Holding(KeptKind.RemovedUsers) { IsCounting = true });
-        var actor = await peer.Subscriptions.StartCompanionAsync(RelayActor.Props(shared), "relay").ConfigureAwait(false);
+        var actor = await peer.StartProtocolActorAsync(RelayActor.Props(shared), "relay").ConfigureAwait(false);
         var relay = new ClientRelay(actor, shared);
+        var protocol = new RelayProtocol(relay);
+        peer.Protocols.Attach(protocol);
+        shared.Stopped.Register(() => peer.Protocols.Detach(protocol));
         await peer.Requester.AskAsync<ActorIdentity>(relay._actor, new Identify(messageId: null)).ConfigureAwait(false);
-        peer.Companions.Add(relay);
         peer.Memory.MustStayServer = true;
         RelayMeter.Add(relay);
         shared.Stopped.Register(() => RelayMeter.Remove(relay));
-        shared.Stopped.Register(() => peer.Companions.Remove(relay));
         peer.Extension.RelayShutdownTask.Add(relay, () => relay.DisposeAsync().AsTask(), shared.Stopped);
         return relay;
     }

@@ -1,7 +1,9 @@
 using Akka.Actor;
 using Akka.Event;
+using HyperToken.Actors;
 using HyperToken.Common;
 using HyperToken.Configuration;
+using HyperToken.Inspection;
 using HyperToken.Listeners.Access;
 using HyperToken.Overlay;
 using HyperToken.Overlay.Relaying;
@@ -149,7 +151,7 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
     protected override void OnReceive(object message)
     {
         _now = _shared.Clock.Now;
-        message = CompanionEvent.Unwrap(message);
+        message = ProtocolEvent.Unwrap(message);
         switch (message)
         {
             // Forwarding reports bypass back-pressure, or the WebRTC links between healthy pages would time out.
@@ -492,7 +494,7 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
 
         RoomWarnings.Check(_relay, _shared.Peer.Extension.LimitLog);
         _crowdWarning.Check(_relay.Rooms.Lobby.Count);
-        _relay.AnswersStatus = _shared.Peer.Companions.Find<IStatusCompanion>() is not null;
+        _relay.AnswersStatus = NetworkStatus.Of(_shared.Peer) is not null;
         _relay.TimeOrigin = _shared.Clock.TimeOrigin;
 
         // Once, and not as a warning: a network that has only relays is meant to work like this.

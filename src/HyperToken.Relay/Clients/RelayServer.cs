@@ -86,14 +86,12 @@ public sealed class RelayServer : IAsyncDisposable
         ArgumentNullException.ThrowIfNull(peer);
         var log = Logging.GetLogger(peer.Extension.System, typeof(RelayServer));
         _certificate?.Watch(peer.Contact.Address, message => log.Warning("{Message}", message));
-        if (_certificate is not null)
-            peer.Companions.Add(_certificate);
-
         settings = (settings ?? new ClientSettings()).WithAccessOf(peer.Extension.System.Settings.Config);
         AccessRules.ThrowIfOpenAndChecked(peer.Settings, settings);
         AccessRules.GuardLinks(peer);
         _overlay.Attach(peer);
         var relay = await ClientRelay.StartAsync(peer, settings with { ClientPath = "" }).ConfigureAwait(false);
+        relay.Certificate = _certificate is null ? null : _certificate.Dates;
         if (peer.LifeCycle.WhyNotJoined == SeedKeeper.NotTriedYet)
             _relaysDiscovered = DiscoverRelaysAsync(peer, relay, settings.Relay.HeartbeatInterval);
 
@@ -108,11 +106,7 @@ public sealed class RelayServer : IAsyncDisposable
             await relay.DisposeAsync().ConfigureAwait(false);
 
         await _server.DisposeAsync().ConfigureAwait(false);
-        if (_certificate is null)
-            return;
-
-        Relay?.Shared.Peer.Companions.Remove(_certificate);
-        _certificate.Dispose();
+        _certificate?.Dispose();
     }
 
     /// <inheritdoc cref="ClientRelay.Reload"/>

@@ -50,15 +50,13 @@ internal sealed class SharedRelayState
             if (!_hadLink && Peer.Connections.HasLinks)
                 _hadLink = true;
 
-            return !_hadLink && (Peer.LifeCycle.WhyNotJoined is not null || Peer.Log.Cluster is { IsJoining: true });
+            return !_hadLink && (Peer.LifeCycle.WhyNotJoined is not null || Peer.Cluster is { IsJoining: true });
         }
     }
 
     /// <summary>The number of members of the peer's cluster. Null if it is in none, or also has bootstrap peers outside of it.</summary>
     public int? ClusterSize =>
-        Peer.Log.Cluster is { IsJoining: false } cluster && Peer.Companions.Find<IBootstrapCompanion>() is null
-            ? cluster.MemberCount
-            : null;
+        Peer.Cluster is { IsJoining: false } cluster && !Peer.Drain.HasBootstrapPeers ? cluster.MemberCount : null;
 
     /// <summary>Whether the relay has waited long enough for its network, and takes pages even while it <see cref="IsJoining"/>.</summary>
     public bool HasStoppedWaiting

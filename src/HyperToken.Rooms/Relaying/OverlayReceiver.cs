@@ -5,8 +5,7 @@ using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Ordering;
 using HyperToken.Overlay.Peer;
 using HyperToken.Overlay.Relaying;
-using HyperToken.Overlay.Status;
-using HyperToken.Overlay.Topics;
+using HyperToken.Overlay.Wire;
 using HyperToken.Rooms.Clients;
 using HyperToken.Rooms.Wire;
 
@@ -78,7 +77,7 @@ internal sealed class OverlayReceiver(
             if (TryParse(message, out var parsed) && SenderOf(message, parsed, turn.Now) is { } relay)
                 OnRelayMessage(parsed, message.Sequence, relay, turn);
         }
-        else if (message.Type is TopicMessage.MessageType or StatusQuestion.MessageType or ClaimConflict.MessageType)
+        else if (message.Type is InternalMessageTypes.Topic or InternalMessageTypes.Status or ClaimConflict.MessageType)
         {
             // Topic messages hold .NET objects, and the other two types are internal to peers. Clients can use none of them.
         }

@@ -1,5 +1,5 @@
 using Google.Protobuf;
-using HyperToken.Overlay.Wire.Messages;
+using HyperToken.Messaging.Wire;
 using HyperToken.Rooms.Wire;
 
 namespace HyperToken.Rooms.Relaying;

@@ -168,7 +168,7 @@ internal sealed class ClaimLog
             made,
             lost,
             found + lost == 0 ? 0 : (double)found / (found + lost),
-            (double)honest.Sum(peer => peer.Local!.Peer.ClaimKeysKept) / _options.Claims,
+            (double)honest.Sum(peer => peer.Local!.Peer.Features.ClaimKeysKept) / _options.Claims,
             _peersQueried.Max(),
             DeliveryStatistics.Percentiles(finds),
             _notifiedAt.Length == 0 ? null : (double)notificationTimes.Count / _notifiedAt.Length / honest.Length,

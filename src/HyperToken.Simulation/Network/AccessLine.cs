@@ -36,8 +36,9 @@ internal sealed class AccessLine(long bandwidth)
     /// <summary>The frames that will never depart. The caller empties this queue.</summary>
     public Queue<(Contact To, Frame Frame)> Dropped { get; } = [];
 
-    /// <summary>The links that have something to send, and how many of them push back.</summary>
-    public FanOutLoad Load => new(_links.Values.Count(link => !link.IsEmpty), _links.Values.Count(link => link.IsFull));
+    /// <summary>Whether most of the links that have something to send push back.</summary>
+    public bool AreMostLinksFull =>
+        SendQueuePolicy.AreMostFull(_links.Values.Count(link => link.IsFull), _links.Values.Count(link => !link.IsEmpty));
 
     /// <summary>Occupies the line, and returns the time at which the peer has received all of a frame.</summary>
     public Instant Receive(Instant arrival, Frame frame) =>

@@ -17,9 +17,11 @@ namespace HyperToken.Simulation.Peers;
 internal struct NetworkAdapter(SimulationWorld world, Worker worker, int index)
 {
     private LocalPeer? _peer;
-    private PeerLinks? _links;
     private Contact[] _oldLinks = [];
     private AccessLine? _line;
+
+    /// <summary>The machine keeps its own table, because the protocol learns of a link only after its current step.</summary>
+    private LinkTable<TrackedLink>? _links;
 
     /// <summary>The new links whose first frame is still on the line.</summary>
     private HashSet<int>? _unannounced;
@@ -36,7 +38,7 @@ internal struct NetworkAdapter(SimulationWorld world, Worker worker, int index)
     /// <summary>How far the peer's clock is behind the simulation's: by a sleep that it has not noticed.</summary>
     public TimeSpan ClockLag { get; set; }
 
-    public readonly FanOutLoad Load => _line?.Load ?? default;
+    public readonly bool AreMostLinksFull => _line?.AreMostLinksFull == true;
 
     private readonly SenderMode Mode => _peer?.Peer.Self switch
     {
@@ -46,7 +48,7 @@ internal struct NetworkAdapter(SimulationWorld world, Worker worker, int index)
     };
 
     /// <summary>Returns the number of open links as counted by the simulated machine, or null if it does not track them.</summary>
-    public readonly int? OpenLinkCount(Instant now) => _links?.CountOpen(now);
+    public readonly int? OpenLinkCount(Instant now) => _links?.All.Count(link => link.OpenAt < now);
 
     /// <summary>Converts a time of the simulation to the peer's clock.</summary>
     public readonly Instant OwnTime(Instant time) => time - ClockLag;
@@ -56,7 +58,7 @@ internal struct NetworkAdapter(SimulationWorld world, Worker worker, int index)
     {
         _peer = peer;
         ClockLag = TimeSpan.Zero;
-        _links = world.TracksLinks ? new PeerLinks() : null;
+        _links = world.TracksLinks ? new(peer.Peer.Self.Id, new Dictionary<PeerId, TrackedLink>()) : null;
         _line ??= world.Links.BandwidthOf(index) is { } bandwidth ? new AccessLine(bandwidth) : null;
     }
 
@@ -135,7 +137,7 @@ internal struct NetworkAdapter(SimulationWorld world, Worker worker, int index)
         if (opensLink)
             Dial(to, receiver, now);
 
-        _links?.MarkUsed(to.Id, now);
+        _links?.Find(to.Id)?.LastUsed = now;
         world.Wire?.OnFrame(index, receiver, frame, now);
         if (_line is null)
         {
@@ -182,7 +184,7 @@ internal struct NetworkAdapter(SimulationWorld world, Worker worker, int index)
     /// <summary>Updates the link over which a frame has arrived.</summary>
     public void OnFrame(Contact from, in SimulatedEvent item)
     {
-        _links?.MarkUsed(from.Id, item.Time);
+        _links?.Find(from.Id)?.LastUsed = item.Time;
         if (item.OpensLink)
             OnOpened(LinkedContactOf(item), item.Time);
         else if (item.Content is HelloFrame && _peer!.Peer.Neighbours.HasLink(from.Id))
@@ -264,7 +266,7 @@ internal struct NetworkAdapter(SimulationWorld world, Worker worker, int index)
     {
         _peer!.Handle(Opened(contact), OwnTime(now));
         if (_links is not null)
-            TrackLink(contact, now);
+            TrackLink(contact, now, openAt: now);
     }
 
     private readonly LinkOpened Opened(Contact contact) =>
@@ -315,7 +317,7 @@ internal struct NetworkAdapter(SimulationWorld world, Worker worker, int index)
     private void Transmit(Contact to, int receiver, Frame frame, bool opensLink)
     {
         var now = worker.Now;
-        var departure = world.Options.DialCost ? _links!.OpenAt(to.Id, now) : now;
+        var departure = world.Options.DialCost ? DepartureTo(to, now) : now;
         var sequence = ++_sent;
         if (!world.Links.TryTransmit(index, receiver, sequence, departure, out var micros))
         {
@@ -342,7 +344,11 @@ internal struct NetworkAdapter(SimulationWorld world, Worker worker, int index)
             world.Observer?.Lost(receiver, lost);
     }
 
-    private readonly bool HasLink(Contact contact) => _links?.Has(contact.Id) ?? _peer!.Peer.Neighbours.HasLink(contact.Id);
+    private readonly bool HasLink(Contact contact) =>
+        _links is null ? _peer!.Peer.Neighbours.HasLink(contact.Id) : _links.Find(contact.Id) is not null;
+
+    /// <summary>Returns the time at which a frame for this contact can leave.</summary>
+    private readonly Instant DepartureTo(Contact contact, Instant now) => Instant.Max(now, _links!.Find(contact.Id)?.OpenAt ?? now);
 
     /// <summary>Opens a link. The machine accepts frames for it at once, but notifies the protocol only when the link is open.</summary>
     private void Dial(Contact contact, int receiver, Instant now)
@@ -360,8 +366,7 @@ internal struct NetworkAdapter(SimulationWorld world, Worker worker, int index)
 
         // Opening a link takes 1.5 round trips.
         var openAt = now + TimeSpan.FromMicroseconds(3 * world.Links.LatencyMicros(index, receiver, _sent));
-        TrackLink(contact, now);
-        _links!.SetOpenAt(contact.Id, openAt);
+        TrackLink(contact, now, openAt);
         PostToSelf(openAt, index, new LinkDialled(receiver));
     }
 
@@ -369,18 +374,18 @@ internal struct NetworkAdapter(SimulationWorld world, Worker worker, int index)
     {
         // The link may have been closed meanwhile, and another one to the same peer may still be opening.
         var contact = world.Contacts[dialled.Other];
-        if (HasLink(contact) && _links!.OpenAt(contact.Id, now) == now && !_peer!.Peer.Neighbours.HasLink(contact.Id))
+        if (HasLink(contact) && DepartureTo(contact, now) == now && !_peer!.Peer.Neighbours.HasLink(contact.Id))
             _peer.Handle(Opened(contact), OwnTime(now));
     }
 
     /// <summary>Tracks a new link, and closes others if there are too many.</summary>
-    private void TrackLink(Contact contact, Instant now)
+    private void TrackLink(Contact contact, Instant now, Instant openAt)
     {
-        _links!.Opened(contact, now);
+        _links!.Adopt(new TrackedLink(contact, openAt) { LastUsed = now });
         if (world.Options.MaxLinks is not { } maxLinks)
             return;
 
-        foreach (var evicted in _links.LinksToEvict(contact, maxLinks, _peer!.Peer.Neighbours))
+        foreach (var evicted in _links.ExcessBeside(contact.Id, maxLinks, _peer!.Peer.Neighbours))
         {
             OnClosed(evicted, isLost: false);
             Notify(evicted, LinkNotice.Closed, now);
@@ -389,7 +394,7 @@ internal struct NetworkAdapter(SimulationWorld world, Worker worker, int index)
 
     private void OnClosed(Contact contact, bool isLost)
     {
-        var hadLink = _links?.Remove(contact.Id) ?? _peer!.Peer.Neighbours.HasLink(contact.Id);
+        var hadLink = _links?.Remove(_links.Find(contact.Id)) ?? _peer!.Peer.Neighbours.HasLink(contact.Id);
         if (!hadLink)
             return;
 

@@ -26,7 +26,7 @@ internal sealed class SimulatedPeer : IPeerOutput
     private LocalPeer? _peer;
     private Instant _timer = Instant.Never;
     private ulong _traceHash;
-    private PublishGate<int>? _gate;
+    private WaitingPublications<int>? _waiting;
     private NetworkAdapter _network;
     private long _processingUntil;
     private uint _starts;
@@ -76,10 +76,10 @@ internal sealed class SimulatedPeer : IPeerOutput
     public int PendingOperations { get; private set; }
 
     /// <summary>The number of this peer's broadcasts that wait to be published, sent or acknowledged.</summary>
-    public int PendingBroadcasts => (_gate?.Waiting ?? 0) + (_peer?.Peer.OwnUnacknowledged ?? 0);
+    public int PendingBroadcasts => (_waiting?.Count ?? 0) + (_peer?.Peer.Outbox.OwnUnacknowledged ?? 0);
 
     public Instant NextDeadline => _suspension is null
-        ? Instant.Min(Instant.Min(PeerDeadline, _network.NextSendAt), _gate?.NextDeadline ?? Instant.Never)
+        ? Instant.Min(Instant.Min(PeerDeadline, _network.NextSendAt), _waiting?.NextDeadline ?? Instant.Never)
         : Instant.Never;
 
     private Instant PeerDeadline => (_peer?.NextDeadline ?? Instant.Never) + _network.ClockLag;
@@ -104,9 +104,9 @@ internal sealed class SimulatedPeer : IPeerOutput
             return;
 
         if (validators.ConductOf(Index) != ValidatorConduct.None)
-            _peer!.Peer.UseValidator();
+            _peer!.Peer.Handle(new HostCommand.UseValidator(), UpSince, this);
         if (validators.BansOf(Index) is { IsEmpty: false } bans)
-            _peer!.Peer.UseBans(bans);
+            _peer!.Peer.Handle(new HostCommand.UseBans(bans), UpSince, this);
     }
 
     /// <summary>Processes an event. Returns false if the peer is asleep, or is down and the event is not a command.</summary>
@@ -323,7 +323,7 @@ internal sealed class SimulatedPeer : IPeerOutput
             case PeerCommand.Crash:
                 _network.Detach(now);
                 _peer = null;
-                _gate = null;
+                _waiting = null;
                 PendingOperations = 0;
                 break;
             case PeerCommand.Sleep:
@@ -367,7 +367,7 @@ internal sealed class SimulatedPeer : IPeerOutput
             case PeerCommand.Publish publish when IsUp:
                 Call(publish.Number, now);
                 break;
-            case PeerCommand.PublishJunk when IsUp && _peer!.Peer.CapacityToPublish(Publishing).Admits(Junk.Payload.Length):
+            case PeerCommand.PublishJunk when IsUp && _peer!.Peer.Outbox.CapacityWithin(Publishing).Admits(Junk.Payload.Length):
                 _world.Validation!.OnJunkPublished(Index);
                 _peer.BroadcastPacked(Junk.MessageType, Junk.Payload, ownNow);
                 break;
@@ -445,30 +445,43 @@ internal sealed class SimulatedPeer : IPeerOutput
     private void Call(int number, Instant now)
     {
         _world.Deliveries!.RecordCall(number, Index, now);
-        var verdict = (_gate ??= new PublishGate<int>(Publishing)).Enter(number, LoadFor(number), now);
-        if (verdict == PublishVerdict.Publish)
+        _waiting ??= new WaitingPublications<int>(Publishing);
+        if (_waiting.Count == 0 && HasCapacityFor(number))
+        {
             Publish(number, now);
-        else if (verdict == PublishVerdict.Busy)
+            return;
+        }
+
+        // A simulated peer takes no time to publish, so only back-pressure makes a call wait.
+        _waiting.SetBackPressured(true);
+        if (_waiting.HasRoom)
+            _waiting.Add(number, now);
+        else
             _worker.Traffic.Refused++;
     }
 
     /// <summary>Publishes waiting broadcasts as far as flow control allows, as a live peer does.</summary>
     private void PublishWaiting(Instant now)
     {
-        while (_gate is { Waiting: > 0 } && _gate.TryRelease(LoadFor(_gate.Oldest), out var number))
+        if (_waiting is null)
+            return;
+
+        while (_waiting.TryPeek(out var number) && HasCapacityFor(number))
+        {
+            _waiting.RemoveNext();
             Publish(number, now);
-        while (_gate?.TryExpire(now, out _) == true)
+        }
+
+        while (_waiting.TryExpire(now, out _))
             _worker.Traffic.Refused++;
     }
 
-    private FanOutLoad LoadFor(int number)
+    /// <summary>A light message passes the backlog of its links.</summary>
+    private bool HasCapacityFor(int number)
     {
         var length = _world.PayloadOf(number).Length;
-        if (!_peer!.Peer.CapacityToPublish(Publishing).Admits(length))
-            return new FanOutLoad { IsWindowFull = true };
-
-        // A light message passes the backlog of its links.
-        return length < _peer.Peer.LightAllowance ? default : _network.Load;
+        var outbox = _peer!.Peer.Outbox;
+        return outbox.CapacityWithin(Publishing).Admits(length) && (length < outbox.LightAllowance || !_network.AreMostLinksFull);
     }
 
     private void Publish(int number, Instant now)

@@ -24,7 +24,7 @@ internal static class AddressInvariants
             yield return ("a public machine dials no private address", !peer.Links.DialledInVain.Any(IsPrivate));
 
         // With roles, most peers are leaves anyway, and have chosen their supernodes before the check.
-        if (!peer.HasWithheldAddress || StrategyPlans.HasRoles(peer.Local.Peer.Strategy))
+        if (!peer.HasWithheldAddress || StrategyPlans.HasRoles(peer.Local.Peer.Features.Strategy.Current))
             yield break;
 
         // A witness introduces only the mates that are linked to it, so a narrow majority may not find itself.

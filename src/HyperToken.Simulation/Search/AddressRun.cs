@@ -81,7 +81,7 @@ internal sealed class AddressRun(ulong seed)
     /// those, so some sends fail with the check and without, and chance decides how many.
     /// </summary>
     private static bool MayElectHiddenSupernodes(SiteRun run) => run.Network.Peers.Any(peer =>
-        StrategyPlans.HasRoles(peer.Local.Peer.Strategy)
+        StrategyPlans.HasRoles(peer.Local.Peer.Features.Strategy.Current)
         && peer.Host.OuterAddress is not null
         && run.Network.Peers.Any(other => other != peer && SiteNetwork.AreInOneSite(peer.Host, other.Host)));
 

@@ -13,7 +13,7 @@ internal static class ClaimInvariants
         // Under churn, all keepers can leave before they replicate a claim. So a miss then counts only if a live peer has the claim.
         var lost = log.LostKeys.Count(key =>
             world.Options.Churn is null
-            || world.Alive.Any(peer => peer.Local!.Peer.Claims?.Store.TableInMemory!.Find(key, out _) is [_, ..]));
+            || world.Alive.Any(peer => peer.Local!.Peer.Features.ClaimsIfStarted?.Store.TableInMemory!.Find(key, out _) is [_, ..]));
         findings.Require(lost == 0, "every claim is found in the end", $"{lost} of {world.Options.Claims} were not");
 
         // These peers should have been notified of a conflicting claim.

@@ -95,7 +95,7 @@ internal sealed class InternetRun(ulong seed, CancellationToken stop)
 
         // Only a peer that others can dial is of use as a keeper.
         var keepers = world.Alive.Where(peer => !peer.IsLeaf && !world.Firewalls!.IsBehindNat(peer.Index)).ToArray();
-        var kept = keepers.Sum(peer => peer.Local!.Peer.ClaimKeysKept);
+        var kept = keepers.Sum(peer => peer.Local!.Peer.Features.ClaimKeysKept);
         var wanted = world.Options.Claims * Math.Min(keepers.Length, world.Options.K);
 
         // Keepers that the author could not reach, or that take the place of others, get the claim in rounds of a minute each.

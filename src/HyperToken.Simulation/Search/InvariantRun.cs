@@ -103,7 +103,7 @@ internal sealed class InvariantRun
         var busy = world.Alive.ToList();
         RunUntil(() =>
         {
-            busy.RemoveAll(peer => !peer.IsUp || peer.Local!.Peer.Unconfirmed.Count == 0);
+            busy.RemoveAll(peer => !peer.IsUp || peer.Local!.Peer.Outbox.Unconfirmed.Count == 0);
             return busy.Count == 0 || world.Loop.Now >= deadline;
         });
     }
@@ -154,8 +154,8 @@ internal sealed class InvariantRun
 
     private static string TasksOf(SimulatedPeer? peer) => peer?.Local is not { } local
         ? "none"
-        : $"{local.RunningLookups} lookups, {local.Peer.RoutesUnderWay} routes, {local.Peer.RegionsUnderWay} subtrees, "
-            + $"{local.Peer.FetchesUnderWay} fetches, {peer.PendingBroadcasts} own broadcasts and {peer.PendingOperations} tasks of "
+        : $"{local.RunningLookups} lookups, {local.Peer.Features.DirectRouter.Count} routes, {local.Peer.Features.Broadcasts.OpenRegions} subtrees, "
+            + $"{local.Peer.Features.Repair.PendingCount} fetches, {peer.PendingBroadcasts} own broadcasts and {peer.PendingOperations} tasks of "
             + $"the simulation";
 
     private void RunUntil(Func<bool> isOver) => _run.World.Loop.RunUntil(() => isOver() || _stop.IsCancellationRequested);
@@ -196,7 +196,7 @@ internal static class CapacityInvariants
             var neighbours = peer.Local!.Peer.Neighbours;
             links = Math.Max(links, neighbours.Linked.Count);
             dormant = Math.Max(dormant, peer.Local.DormantCount);
-            kept = Math.Max(kept, peer.Local.Peer.MessagesKept);
+            kept = Math.Max(kept, peer.Local.Peer.Features.Repair.KeptMessageCount);
 
             // The simulated machine tracks its open links independently of the protocol.
             if (peer.OpenLinkCount(world.Loop.Now) is { } counted && counted != neighbours.Linked.Count)

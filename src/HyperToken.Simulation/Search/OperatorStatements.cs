@@ -1,8 +1,8 @@
 using HyperToken.Messaging.Log;
+using HyperToken.Messaging.Status;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Keepers;
 using HyperToken.Overlay.LifeCycle;
-using HyperToken.Overlay.Status;
 using HyperToken.Simulation.Checking;
 using HyperToken.Simulation.Services;
 

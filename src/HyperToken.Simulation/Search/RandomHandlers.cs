@@ -1,7 +1,7 @@
 using HyperToken.Messaging.Handlers;
 using HyperToken.Messaging.Log;
+using HyperToken.Messaging.Wire;
 using HyperToken.Overlay;
-using HyperToken.Overlay.Wire.Messages;
 using HyperToken.Simulation.Checking;
 using HyperToken.Simulation.Engine;
 using HyperToken.Simulation.Services;

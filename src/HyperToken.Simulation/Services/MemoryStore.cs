@@ -1,7 +1,7 @@
 using HyperToken.Messaging.Log;
+using HyperToken.Messaging.Wire;
 using HyperToken.Overlay;
 using HyperToken.Overlay.Broadcast;
-using HyperToken.Overlay.Wire.Messages;
 
 namespace HyperToken.Simulation.Services;
 

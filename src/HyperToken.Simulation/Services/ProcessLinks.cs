@@ -1,3 +1,4 @@
+using HyperToken.Messaging.Wire;
 using HyperToken.Overlay;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Peer;
@@ -6,20 +7,22 @@ using HyperToken.Overlay.Wire;
 namespace HyperToken.Simulation.Services;
 
 /// <summary>The links of one <see cref="SimulatedProcess"/>. Every frame is encoded and decoded.</summary>
-internal sealed class ProcessLinks(SimulatedService service, SimulatedProcess process)
+internal sealed class ProcessLinks(SimulatedService service, SimulatedProcess process, PeerId id)
 {
     /// <summary>The time until a dial to a node that does not answer fails.</summary>
     private static readonly TimeSpan DialTimeout = TimeSpan.FromSeconds(5);
 
-    private readonly List<SimulatedProcess> _open = [];
+    private readonly LinkTable<Link> _links = new(id, new OrderedDictionary<PeerId, Link>());
     private readonly Dictionary<SimulatedProcess, Instant> _brokenSince = [];
 
-    public IReadOnlyList<SimulatedProcess> Open => _open;
+    public IEnumerable<SimulatedProcess> Open => _links.All.Select(link => link.Other);
+
+    public bool IsOpenTo(SimulatedProcess other) => _links.Find(other.Contact.Id) is not null;
 
     /// <summary>Opens a link unless there is one. Returns false if the other side cannot be reached.</summary>
     public bool TryLink(SimulatedProcess other)
     {
-        if (_open.Contains(other))
+        if (IsOpenTo(other))
             return true;
         if (!IsReachableBothWays(other) || other.IsPaused)
             return false;
@@ -59,7 +62,7 @@ internal sealed class ProcessLinks(SimulatedService service, SimulatedProcess pr
     /// <summary>Closes all links after the process has ended.</summary>
     public void CloseAll(bool isGraceful)
     {
-        foreach (var other in _open)
+        foreach (var other in Open)
             other.DoAfter(
                 isGraceful && process.Node.Reaches(other.Node) ? process.Node.Latency : service.LinkTimeout,
                 () => other.Links.Close(process));
@@ -70,10 +73,10 @@ internal sealed class ProcessLinks(SimulatedService service, SimulatedProcess pr
 
     private void Add(SimulatedProcess other)
     {
-        if (_open.Contains(other))
+        if (IsOpenTo(other))
             return;
 
-        _open.Add(other);
+        _links.Adopt(new Link(other));
         process.History.HasHadLink = true;
         process.Components.Node.Peer.OnLinkChanged(other.Contact.Id);
         process.Peer.Handle(new LinkOpened(other.Contact), process.LocalNow);
@@ -95,7 +98,7 @@ internal sealed class ProcessLinks(SimulatedService service, SimulatedProcess pr
 
     private void Close(SimulatedProcess other)
     {
-        if (!_open.Remove(other))
+        if (!_links.Remove(_links.Find(other.Contact.Id)))
             return;
 
         process.Components.Node.Peer.OnLinkChanged(other.Contact.Id);
@@ -106,6 +109,9 @@ internal sealed class ProcessLinks(SimulatedService service, SimulatedProcess pr
     {
         Add(from);
         var error = FrameCodec.TryDecode(encoded, FrameCodec.DefaultMaxFrameBytes, out var frame);
+        if (error == FrameError.UnknownKind)
+            error = MessagingWire.TryDecode(encoded, out frame);
+
         if (frame is LogFrame log)
             process.Components.Node.Peer.OnLogFrame(from.Contact.Id, log, encoded.Length);
         else if (frame is SessionFrame session)
@@ -114,5 +120,10 @@ internal sealed class ProcessLinks(SimulatedService service, SimulatedProcess pr
             process.Peer.Receive(from.Contact, frame, process.LocalNow);
         else if (from.Node.Tamper is null)
             service.RecordViolation("every frame can be read", $"{error} from {from.Node}");
+    }
+
+    private sealed record Link(SimulatedProcess Other) : ITableLink
+    {
+        public Contact Remote => Other.Contact;
     }
 }

@@ -1,3 +1,4 @@
+using HyperToken.Messaging.Wire;
 using HyperToken.Overlay;
 using HyperToken.Overlay.Wire.Messages;
 using HyperToken.Simulation.Checking;

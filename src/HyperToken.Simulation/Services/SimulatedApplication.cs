@@ -5,7 +5,6 @@ using HyperToken.Messaging.Payloads;
 using HyperToken.Messaging.Topics;
 using HyperToken.Overlay;
 using HyperToken.Overlay.Broadcast;
-using HyperToken.Overlay.Topics;
 using HyperToken.Simulation.Checking;
 
 namespace HyperToken.Simulation.Services;

@@ -3,14 +3,13 @@ using HyperToken.Messaging.Hosting;
 using HyperToken.Messaging.Log;
 using HyperToken.Messaging.Payloads;
 using HyperToken.Messaging.Topics;
+using HyperToken.Messaging.Wire;
 using HyperToken.Overlay;
 using HyperToken.Overlay.Broadcast.Repair;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.LifeCycle;
 using HyperToken.Overlay.Peer;
-using HyperToken.Overlay.Topics;
 using HyperToken.Overlay.Wire;
-using HyperToken.Overlay.Wire.Messages;
 
 namespace HyperToken.Simulation.Services;
 
@@ -145,7 +144,7 @@ internal sealed class SimulatedComponents : IPeerHost, ILogHost, ITopicHost, IMa
             return null;
 
         var address = _process.Node.IsClusterMember && other.Node.IsClusterMember ? other.Address : null;
-        var abilities = LinkAbilities.All | (other.Node.IsClusterMember ? LinkAbilities.DurableProxy : LinkAbilities.None);
+        var abilities = LinkAbilities.All | (other.Node.IsClusterMember ? MessagingWire.DurableProxy : LinkAbilities.None);
         return new Neighbour(other.Contact, address, abilities, new Link(this, other))
         {
             DurableTopics = other.Components.Node.Setup.Announced.ForHello(),
@@ -212,7 +211,7 @@ internal sealed class SimulatedComponents : IPeerHost, ILogHost, ITopicHost, IMa
             receiver.Receive(own);
     }
 
-    private bool IsLinkedTo(SimulatedProcess other) => !_hasLeft && _process.Links.Open.Contains(other);
+    private bool IsLinkedTo(SimulatedProcess other) => !_hasLeft && _process.Links.IsOpenTo(other);
 
     private void Dial(SimulatedProcess other) => _process.DoAfter(_process.Node.Latency, () => _process.Links.TryLink(other));
 

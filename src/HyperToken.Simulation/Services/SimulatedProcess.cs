@@ -36,11 +36,11 @@ internal sealed class SimulatedProcess : IPeerOutput
         var keys = service.UsesSignatures ? KeyPair.Generate() : null;
         Contact = keys is null ? new Contact(PeerId.Derive(service.Random.NextBits(), 0)) : Contact.Sign(keys, $"ws://{node}/overlay");
         Stream = StreamId.Of(Contact.Id, Incarnation);
-        var settings = service.PeerSettings with { DelaysAcks = node.IsClusterMember, HasLogFile = node.Store is not null };
+        var settings = service.PeerSettings with { DelaysAcks = node.IsClusterMember, StoresBroadcasts = node.Store is not null };
         var memory = new MessageMemory(settings.Broadcast.Repair);
         memory.Begin(LocalNow);
         Peer = new LocalPeer(Contact, settings, Incarnation, service.Random.Fork(), LocalNow, this, memory: memory, keys: keys);
-        Links = new ProcessLinks(service, this);
+        Links = new ProcessLinks(service, this, Contact.Id);
         Components = new SimulatedComponents(service, this, settings, memory);
         Application = new SimulatedApplication(service, this);
         Stopping = new SimulatedStop(this);
@@ -213,7 +213,7 @@ internal sealed class SimulatedProcess : IPeerOutput
     });
 
     private bool TryOpenOneMissingLink(SimulatedProcess[] others) =>
-        others.Any(other => !Links.Open.Contains(other) && Links.TryLink(other));
+        others.Any(other => !Links.IsOpenTo(other) && Links.TryLink(other));
 
     private void OnTick(Instant due)
     {

@@ -2,11 +2,12 @@ using HyperToken.Messaging;
 using HyperToken.Overlay;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.LifeCycle;
+using HyperToken.Overlay.Peer;
 
 namespace HyperToken.Simulation.Services;
 
 /// <summary>Carries out the <see cref="GracefulStop"/> of one process. It waits for a step by checking it after each input.</summary>
-internal sealed class SimulatedStop(SimulatedProcess process) : IStopHost<Func<bool>>
+internal sealed class SimulatedStop(SimulatedProcess process) : IStopHost<Func<bool>>, ITopicStopHost<Func<bool>>
 {
     private static readonly Func<bool> Done = static () => true;
 
@@ -21,7 +22,9 @@ internal sealed class SimulatedStop(SimulatedProcess process) : IStopHost<Func<b
 
     public Instant Now => process.LocalNow;
 
-    public bool HasRelay => false;
+    public TimeSpan? ConfiguredWait => Node.Setup.Publish.ConfiguredLeaveWait;
+
+    public bool DoProtocolsStillPublish => Node.HasTopics;
 
     public TimeSpan DrainTime { get; private set; }
 
@@ -32,8 +35,8 @@ internal sealed class SimulatedStop(SimulatedProcess process) : IStopHost<Func<b
     {
         var wait = Node.Setup.Publish.LeaveWait;
         var steps = (process.Peer.Peer.Self.Id.Prefix % 2 == 0
-            ? GracefulStop.Drain(Node, this, drainLimit).ToArray().Concat(GracefulStop.Stop(Node, this, wait, drainLimit: wait))
-            : GracefulStop.Stop(Node, this, wait, drainLimit)).GetEnumerator();
+            ? GracefulStop.Drain(this, drainLimit).ToArray().Concat(GracefulStop.Stop(this, wait, drainLimit: wait))
+            : GracefulStop.Stop(this, wait, drainLimit)).GetEnumerator();
         steps.MoveNext();
         _steps = steps;
     }
@@ -74,14 +77,16 @@ internal sealed class SimulatedStop(SimulatedProcess process) : IStopHost<Func<b
 
     public Func<bool> SendBacklog(TimeSpan limit)
     {
-        var peer = process.Peer.Peer;
-        var wait = new SendWait(peer.MeasureUnsent(), Now, minPatience: TimeSpan.Zero, limit);
-        return PollWhile(() => wait.HasBacklog(peer.MeasureUnsent(), Now), SendWait.PollInterval);
+        var outbox = process.Peer.Peer.Outbox;
+        var wait = new SendWait(outbox.MeasureUnsent(), Now, minPatience: TimeSpan.Zero, limit);
+        return PollWhile(() => wait.HasBacklog(outbox.MeasureUnsent(), Now), SendWait.PollInterval);
     }
 
-    public Func<bool> StopSubscriptions() => Await(Node.StopSubscriptions);
+    public Func<bool> StopHandlers() => Await(Node.StopSubscriptions);
 
     public void RefuseMessages() => RefusesMessages = true;
+
+    public IEnumerable<Func<bool>> FinishProtocols(TimeSpan limit) => TopicStop.Steps(Node, this, limit);
 
     public Func<bool> TakeBufferedObjects(TimeSpan limit) => Done;
 
@@ -94,11 +99,11 @@ internal sealed class SimulatedStop(SimulatedProcess process) : IStopHost<Func<b
 
     public Func<bool> StopTopics(Instant deadline) => Await(onLeft => Node.TellTopics(topics => topics.Stop(deadline, onLeft)));
 
-    public Func<bool> NotifyOperators() => Done;
+    public Func<bool> AnnounceStop() => Done;
 
     public Func<bool> StopPeer(TimeSpan wait, TimeSpan sendLimit)
     {
-        _wait.Begin(wait, sendLimit, process.Peer.Peer.MeasureUnsent(), Now);
+        _wait.Begin(wait, sendLimit, process.Peer.Peer.Outbox.MeasureUnsent(), Now);
         return TryStop;
     }
 
@@ -124,10 +129,10 @@ internal sealed class SimulatedStop(SimulatedProcess process) : IStopHost<Func<b
 
     private bool TryStop()
     {
-        var peer = process.Peer.Peer;
-        if (_wait.TryBeginHandOver(Node.HasLog, isAllSent: peer.UnsentCount == 0, Now))
+        var outbox = process.Peer.Peer.Outbox;
+        if (_wait.TryBeginHandOver(Node.HasLog, isAllSent: outbox.UnsentCount == 0, Now))
             Node.Peer.HandOverLog();
 
-        return _wait.TryFinish(peer.IsAllAcknowledged, peer.MeasureUnsent(), Now);
+        return _wait.TryFinish(outbox.IsAllAcknowledged, outbox.MeasureUnsent(), Now);
     }
 }

@@ -6,7 +6,6 @@ using HyperToken.Messaging.Subscribers;
 using HyperToken.Messaging.Topics;
 using HyperToken.Overlay;
 using HyperToken.Overlay.Broadcast;
-using HyperToken.Overlay.Topics;
 using HyperToken.Simulation.Checking;
 
 namespace HyperToken.Simulation.Services;

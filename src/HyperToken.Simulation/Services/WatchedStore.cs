@@ -1,7 +1,7 @@
 using HyperToken.Messaging.Log;
+using HyperToken.Messaging.Wire;
 using HyperToken.Overlay;
 using HyperToken.Overlay.Broadcast;
-using HyperToken.Overlay.Wire.Messages;
 using HyperToken.Simulation.Checking;
 
 namespace HyperToken.Simulation.Services;

@@ -12,9 +12,9 @@ using HyperToken.Simulation.Peers;
 namespace HyperToken.Simulation.Sites;
 
 /// <summary>The links and dials of a <see cref="SitePeer"/>. They behave as those of a live peer do.</summary>
-internal sealed class SiteLinks(SitePeer self, SiteNetwork network, RandomSource random) : ILinkedContacts
+internal sealed class SiteLinks(SitePeer self, PeerId id, SiteNetwork network, RandomSource random) : ILinkedContacts
 {
-    private readonly Dictionary<PeerId, LinkEnd> _links = [];
+    private readonly LinkTable<LinkEnd> _links = new(id, new Dictionary<PeerId, LinkEnd>());
     private readonly Dictionary<PeerId, List<Frame?>> _dials = [];
     private readonly DialBackoff _backoff = new(capacity: 64, random);
 
@@ -26,18 +26,18 @@ internal sealed class SiteLinks(SitePeer self, SiteNetwork network, RandomSource
 
     public int Count => _links.Count;
 
-    public Contact? Find(in PeerId id) => _links.GetValueOrDefault(id)?.Remote;
+    public Contact? Find(in PeerId id) => _links.Find(id)?.Remote;
 
-    public LinkEnds? EndsOf(in PeerId id) => _links.GetValueOrDefault(id)?.Ends;
+    public LinkEnds? EndsOf(in PeerId id) => _links.Find(id)?.Ends;
 
-    public IEnumerator<Contact> GetEnumerator() => _links.Values.Select(link => link.Remote).ToList().GetEnumerator();
+    public IEnumerator<Contact> GetEnumerator() => _links.All.Select(link => link.Remote).ToList().GetEnumerator();
 
     IEnumerator IEnumerable.GetEnumerator() => GetEnumerator();
 
     /// <summary>Sends a frame, over a new link if there is none. A null frame only opens the link.</summary>
     public void Send(Contact to, Frame? frame)
     {
-        if (_links.TryGetValue(to.Id, out var link))
+        if (_links.Find(to.Id) is { } link)
             Transmit(link, frame);
         else if (_dials.TryGetValue(to.Id, out var waiting))
             waiting.Add(frame);
@@ -49,14 +49,14 @@ internal sealed class SiteLinks(SitePeer self, SiteNetwork network, RandomSource
 
     public void Close(in PeerId id)
     {
-        if (_links.GetValueOrDefault(id) is { } link)
+        if (_links.Find(id) is { } link)
             Close(link);
     }
 
     /// <summary>Closes all links without a word to the other sides.</summary>
     public void Abort()
     {
-        foreach (var link in _links.Values.ToArray())
+        foreach (var link in _links.All.ToArray())
             OnClosed(link, isLost: true);
     }
 
@@ -119,7 +119,7 @@ internal sealed class SiteLinks(SitePeer self, SiteNetwork network, RandomSource
     {
         _backoff.Succeeded(to.Address);
         _dials.Remove(to.Id, out var frames);
-        if (!_links.ContainsKey(to.Id))
+        if (_links.Find(to.Id) is null)
         {
             var dialled = new IPEndPoint(AddressNetwork.IpOf(to.Address)!, new Uri(to.Address).Port);
             var own = new LinkEnd(self, listener.Contact, new LinkEnds(dialled.Address, IsInbound: false, new IPEndPoint(source, port: 0)));
@@ -134,23 +134,19 @@ internal sealed class SiteLinks(SitePeer self, SiteNetwork network, RandomSource
 
     private void OnLinkUp(LinkEnd link)
     {
-        var id = link.Remote.Id;
-        if (!_links.TryGetValue(id, out var current))
+        if (_links.Adopt(link) is var (rival, verdict))
         {
-            _links.Add(id, link);
+            Close(verdict == DuplicateLink.Verdict.Replaces ? rival : link);
+        }
+        else
+        {
             self.Handle(new LinkOpened(link.Remote)
             {
                 RoundTrip = 2 * SiteNetwork.LatencyBetween(self.Host, link.Other.Owner.Host),
                 Ends = link.Ends,
             });
-            KeepAlive(link);
-            return;
         }
 
-        var verdict = DuplicateLink.Decide(self.Id, new(current.Remote, !current.Ends.IsInbound), new(link.Remote, !link.Ends.IsInbound));
-        var (kept, closed) = verdict == DuplicateLink.Verdict.Replaces ? (link, current) : (current, link);
-        _links[id] = kept;
-        Close(closed);
         KeepAlive(link);
     }
 
@@ -158,7 +154,7 @@ internal sealed class SiteLinks(SitePeer self, SiteNetwork network, RandomSource
     {
         if (!link.Works)
             self.After(LinkBreak.KeepAliveTimeout / 2, () => OnClosed(link, isLost: true));
-        else if (_links.GetValueOrDefault(link.Remote.Id) == link)
+        else if (_links.Find(link.Remote.Id) == link)
             KeepAlive(link);
     });
 
@@ -170,7 +166,7 @@ internal sealed class SiteLinks(SitePeer self, SiteNetwork network, RandomSource
 
     private void OnClosed(LinkEnd link, bool isLost)
     {
-        if (_links.GetValueOrDefault(link.Remote.Id) == link && _links.Remove(link.Remote.Id))
+        if (_links.Remove(link))
             self.Handle(new LinkClosed(link.Remote, isLost));
     }
 
@@ -189,7 +185,7 @@ internal sealed class SiteLinks(SitePeer self, SiteNetwork network, RandomSource
     }
 
     /// <summary>One side of a connection.</summary>
-    private sealed class LinkEnd(SitePeer owner, Contact remote, LinkEnds ends)
+    private sealed class LinkEnd(SitePeer owner, Contact remote, LinkEnds ends) : ITableLink
     {
         private readonly IPAddress _boundTo = owner.Host.Address;
 
@@ -198,6 +194,8 @@ internal sealed class SiteLinks(SitePeer self, SiteNetwork network, RandomSource
         public LinkEnds Ends => ends;
 
         public Contact Remote { get; private set; } = ends.WithSite(remote);
+
+        public DuplicateLink.Candidate Candidate => new(Remote, IsOutbound: !ends.IsInbound);
 
         public LinkEnd Other { get; set; } = null!;
 

@@ -26,7 +26,7 @@ internal sealed class SitePeer : IPeerOutput
         Host = host;
         _checksReachability = settings.ChecksReachability;
         settings = settings with { LocalAddress = host.LocalAddress, MaxCostlyLinks = SimulationOptions.LiveMaxLinks };
-        Links = new SiteLinks(this, network, random.Fork());
+        Links = new SiteLinks(this, id, network, random.Fork());
         Local = new LocalPeer(new Contact(id, host.LocalAddress), settings, incarnation: 1, random, network.Now, this);
         Local.Peer.Neighbours.ReadLinksFrom(Links);
         network.Peers.Add(this);

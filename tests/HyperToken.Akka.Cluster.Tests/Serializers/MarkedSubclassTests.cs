@@ -1,7 +1,7 @@
 using Akka.Actor;
 using Akka.Serialization;
-using HyperToken.Components;
-using HyperToken.Overlay.Topics;
+using HyperToken.Messaging.Payloads;
+using HyperToken.TopicHosts;
 
 namespace HyperToken.Clustering.Tests.Serializers;
 

@@ -5,10 +5,10 @@ using System.Text.Json.Nodes;
 using Akka.Actor;
 using Akka.Actor.Setup;
 using Akka.Serialization;
-using HyperToken.Components;
-using HyperToken.Overlay.Topics;
+using HyperToken.Messaging.Payloads;
 using HyperToken.RenamedMessages;
 using HyperToken.Serialization;
+using HyperToken.TopicHosts;
 using Newtonsoft.Json.Serialization;
 
 namespace HyperToken.Clustering.Tests.Serializers;

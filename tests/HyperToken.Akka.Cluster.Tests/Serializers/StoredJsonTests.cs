@@ -5,7 +5,7 @@ using System.Text.Json.Nodes;
 using Akka.Actor;
 using Akka.Serialization;
 using HyperToken.Clustering.Tests.Serializers.Corpus;
-using HyperToken.Overlay.Topics;
+using HyperToken.Messaging.Payloads;
 using HyperToken.Topics;
 using Newtonsoft.Json;
 using Newtonsoft.Json.Serialization;

@@ -3,8 +3,8 @@ using System.Text;
 using Akka.Actor;
 using Akka.Actor.Setup;
 using HyperToken.Clustering.Tests.Serializers.Corpus;
-using HyperToken.Components;
-using HyperToken.Overlay.Topics;
+using HyperToken.Messaging.Payloads;
+using HyperToken.TopicHosts;
 
 namespace HyperToken.Clustering.Tests.Serializers;
 

@@ -1,5 +1,5 @@
 using System.Text;
-using HyperToken.Overlay.Topics;
+using HyperToken.Messaging.Payloads;
 using HyperToken.Serialization;
 
 namespace HyperToken.Clustering.Tests.Serializers;

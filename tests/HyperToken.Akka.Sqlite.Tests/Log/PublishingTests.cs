@@ -1,7 +1,7 @@
 using System.Runtime.CompilerServices;
 using System.Threading.Channels;
 using Akka.Actor;
-using HyperToken.Components;
+using HyperToken.TopicHosts;
 using HyperToken.Messaging.Log;
 using HyperToken.Peers;
 using HyperToken.Sqlite.Log;

@@ -1,8 +1,8 @@
 using Akka.Actor;
 using Akka.TestKit;
+using HyperToken.Messaging.Payloads;
 using HyperToken.Overlay;
 using HyperToken.Overlay.Strategy;
-using HyperToken.Overlay.Topics;
 using HyperToken.Overlay.Wire;
 using HyperToken.Peers;
 using HyperToken.Transport;

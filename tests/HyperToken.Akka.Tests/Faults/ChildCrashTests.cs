@@ -71,12 +71,8 @@ public sealed class ChildCrashTests : FaultTestKit
     {
         var settings = Settings(string.Empty);
         var self = new Contact(PeerId.Derive(1, 0));
-        var blueprint = new PeerBlueprint(PeerRuntime.For(Sys), self, keys: null, settings, cluster: null)
-        {
-            Network = Extension.InProcessNetwork,
-            Materializer = Sys.Materializer(),
-        };
-        var parent = Sys.ActorOf(Props.Create(() => new DeafParent(blueprint, TestActor)));
+        var setup = new ChildSetup(self, settings.Peer, new PeerMemory(self, settings), new LinkBook(self.Id), Extension.Clock);
+        var parent = Sys.ActorOf(Props.Create(() => new DeafParent(setup, TestActor)));
         parent.Tell(new SignalMessage(new ContactSeen(Silent)));
         await FishForMessageAsync(message => message is SignalMessage { Signal: SnapshotPublished }, WaitTimeout);
 
@@ -115,10 +111,10 @@ public sealed class ChildCrashTests : FaultTestKit
         private readonly IActorRef _table;
         private readonly IActorRef _listener;
 
-        public DeafParent(PeerBlueprint blueprint, IActorRef listener)
+        public DeafParent(ChildSetup setup, IActorRef listener)
         {
             _listener = listener;
-            _table = Context.ActorOf(Props.Create(() => new RoutingTableActor(blueprint, new LinkBook())), "table");
+            _table = Context.ActorOf(Props.Create(() => new RoutingTableActor(setup)), "table");
         }
 
         protected override SupervisorStrategy SupervisorStrategy() => new OneForOneStrategy(_ => Directive.Restart);

@@ -4,8 +4,8 @@ using System.Threading.Channels;
 using Akka.Streams;
 using Akka.Streams.Dsl;
 using HyperToken.Inspection;
+using HyperToken.Messaging.Payloads;
 using HyperToken.Metrics;
-using HyperToken.Overlay.Topics;
 using HyperToken.Topics;
 
 namespace HyperToken.Tests.Handlers;

@@ -1,7 +1,7 @@
+using HyperToken.Messaging.Status;
 using HyperToken.Operations;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Identity;
-using HyperToken.Overlay.Status;
 
 namespace HyperToken.Tests.Inspection;
 

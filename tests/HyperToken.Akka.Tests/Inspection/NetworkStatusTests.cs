@@ -1,7 +1,9 @@
+using HyperToken.Actors;
 using HyperToken.Inspection;
+using HyperToken.Messaging.Status;
+using HyperToken.Operations;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Identity;
-using HyperToken.Overlay.Status;
 using HyperToken.Peers;
 using HyperToken.Runtime;
 
@@ -96,8 +98,8 @@ public sealed class NetworkStatusTests : LiveTestKit
         // answer.
         var mayAnswer = new TaskCompletionSource();
         statuses[0].ResponseTimeout = TimeSpan.Zero;
-        peers[1].Companions.Add(new Relay(() => mayAnswer.Task.Wait(WaitTimeout) ? 0 : -1));
-        peers[0].Companions.Add(new Relay(() =>
+        peers[1].Protocols.Attach(new Relay(() => mayAnswer.Task.Wait(WaitTimeout) ? 0 : -1));
+        peers[0].Protocols.Attach(new Relay(() =>
         {
             var before = Delivered();
             mayAnswer.SetResult();
@@ -147,8 +149,10 @@ public sealed class NetworkStatusTests : LiveTestKit
         return status;
     }
 
-    private sealed class Relay(Func<int> countClients) : IRelayCompanion
+    private sealed class Relay(Func<int> countClients) : IPeerProtocol, IRelaySection
     {
         public int Clients => countClients();
+
+        public object Report() => this;
     }
 }

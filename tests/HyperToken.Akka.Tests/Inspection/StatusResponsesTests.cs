@@ -1,8 +1,8 @@
+using HyperToken.Messaging.Status;
 using HyperToken.Operations;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Peer;
-using HyperToken.Overlay.Status;
 
 namespace HyperToken.Tests.Inspection;
 

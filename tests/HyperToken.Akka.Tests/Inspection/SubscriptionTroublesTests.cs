@@ -1,5 +1,5 @@
+using HyperToken.Messaging.Status;
 using HyperToken.Operations;
-using HyperToken.Overlay.Status;
 
 namespace HyperToken.Tests.Inspection;
 

@@ -4,9 +4,9 @@ using Akka.Streams;
 using Akka.Streams.Dsl;
 using Akka.TestKit;
 using HyperToken.Messaging.Log;
+using HyperToken.Messaging.Payloads;
+using HyperToken.Messaging.Status;
 using HyperToken.Overlay.Broadcast;
-using HyperToken.Overlay.Status;
-using HyperToken.Overlay.Topics;
 using HyperToken.Storage;
 using HyperToken.Topics;
 
@@ -182,7 +182,7 @@ public sealed class NamedSubscriptionTests()
 
         // The log handles the two requests in this order.
         var stopped = subscription.DisposeAsync();
-        await peer.Subscriptions.StopAsync(new SubscriptionKey("", "no such name"));
+        await peer.Messaging.StopSubscriptionAsync(new SubscriptionKey("", "no such name"));
         mayEnd.SetResult();
         await stopped;
 

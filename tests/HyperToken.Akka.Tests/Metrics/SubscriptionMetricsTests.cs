@@ -1,6 +1,6 @@
+using HyperToken.Messaging.Status;
 using HyperToken.Metrics;
 using HyperToken.Operations;
-using HyperToken.Overlay.Status;
 using HyperToken.Topics;
 
 namespace HyperToken.Tests.Metrics;

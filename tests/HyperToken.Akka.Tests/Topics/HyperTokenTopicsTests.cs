@@ -125,9 +125,9 @@ public sealed class HyperTokenTopicsTests : TopicsTestKit
 
         void Hear(ulong sequence, string text)
         {
-            var payload = new Overlay.Topics.TopicMessage("topic", content.Identifier, "", content.ToBinary(text), Sender: "").ToPayload();
+            var payload = new Messaging.Payloads.TopicMessage("topic", content.Identifier, "", content.ToBinary(text), Sender: "").ToPayload();
             var body = new EnvelopeBody(
-                PeerId.Derive(1, 9), Incarnation: 1, sequence, PublisherAge, Overlay.Topics.TopicMessage.MessageType, payload);
+                PeerId.Derive(1, 9), Incarnation: 1, sequence, PublisherAge, Messaging.Payloads.TopicMessage.MessageType, payload);
             topics.Peer.Node.TellTopics(running => running.OnBroadcasts([body]));
         }
     }
@@ -166,8 +166,8 @@ public sealed class HyperTokenTopicsTests : TopicsTestKit
         var topics = await HyperTokenTopics.StartAsync(peers[1]);
         var subscriber = CreateTestProbe();
         await topics.SubscribeAsync("topic", subscriber);
-        var unknown = new Overlay.Topics.TopicMessage("topic", SerializerId: 4711, "nobody's", new byte[] { 1 }, Sender: "");
-        await peers[0].BroadcastAsync(Overlay.Topics.TopicMessage.MessageType, unknown.ToPayload());
+        var unknown = new Messaging.Payloads.TopicMessage("topic", SerializerId: 4711, "nobody's", new byte[] { 1 }, Sender: "");
+        await peers[0].BroadcastAsync(Messaging.Payloads.TopicMessage.MessageType, unknown.ToPayload());
         await (await HyperTokenTopics.StartAsync(peers[0])).PublishAsync("topic", "next");
 
         subscriber.ExpectMsg("next");

@@ -2,7 +2,7 @@ using System.Collections.Concurrent;
 using System.Runtime.Serialization;
 using System.Text;
 using System.Text.Json.Serialization;
-using HyperToken.Overlay.Topics;
+using HyperToken.Messaging.Payloads;
 using HyperToken.Topics;
 
 namespace HyperToken.Tests.Topics;

@@ -1,4 +1,4 @@
-using HyperToken.Overlay.Topics;
+using HyperToken.Messaging.Payloads;
 using HyperToken.Serialization;
 
 namespace HyperToken.Tests.Topics;

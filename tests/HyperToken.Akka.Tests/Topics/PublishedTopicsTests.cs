@@ -1,4 +1,4 @@
-using HyperToken.Components;
+using HyperToken.TopicHosts;
 using HyperToken.Messaging.Topics;
 
 namespace HyperToken.Tests.Topics;

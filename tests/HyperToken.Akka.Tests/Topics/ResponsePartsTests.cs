@@ -1,4 +1,4 @@
-using HyperToken.Components;
+using HyperToken.TopicHosts;
 
 namespace HyperToken.Tests.Topics;
 

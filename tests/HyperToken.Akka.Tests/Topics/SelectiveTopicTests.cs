@@ -1,5 +1,5 @@
 using Akka.Actor;
-using HyperToken.Components;
+using HyperToken.TopicHosts;
 using HyperToken.Configuration;
 using HyperToken.Inspection;
 using HyperToken.Messaging.Topics;

@@ -1,7 +1,7 @@
 using HyperToken.Messaging.Log;
+using HyperToken.Messaging.Status;
 using HyperToken.Messaging.Tests.Log;
-using HyperToken.Overlay.Status;
-using HyperToken.Overlay.Wire.Messages;
+using HyperToken.Messaging.Wire;
 using HyperToken.Simulation.Checking;
 using HyperToken.Simulation.Services;
 

@@ -1,6 +1,6 @@
 using HyperToken.Messaging.Handlers;
 using HyperToken.Messaging.Log;
-using HyperToken.Overlay.Wire.Messages;
+using HyperToken.Messaging.Wire;
 using HyperToken.Simulation.Services;
 
 namespace HyperToken.Messaging.Tests.Handlers;

@@ -75,7 +75,7 @@ public sealed class BacklogRetentionTests : OrdersTest
         var nodes = ClusterWithAbsentWorker(isDurable);
         Order(nodes[0], 5, perSecond: 1, topic: "telemetry");
         nodes[0].Tamper = message =>
-            message.Heads?.Heads.Add(new HyperToken.Overlay.Wire.Messages.Head { Stream = nodes[0].Process.Stream.ToBytes(), Last = 10 });
+            message.Heads?.Heads.Add(new HyperToken.Messaging.Wire.Head { Stream = nodes[0].Process.Stream.ToBytes(), Last = 10 });
         Start(nodes[2]);
         Run(45);
 

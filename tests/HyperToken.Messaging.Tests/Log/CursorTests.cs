@@ -1,5 +1,5 @@
-using HyperToken.Overlay.Status;
-using HyperToken.Overlay.Wire.Messages;
+using HyperToken.Messaging.Status;
+using HyperToken.Messaging.Wire;
 using HyperToken.Simulation.Checking;
 using HyperToken.Simulation.Services;
 

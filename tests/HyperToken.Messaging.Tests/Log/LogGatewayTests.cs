@@ -1,8 +1,7 @@
 using HyperToken.Messaging.Hosting;
 using HyperToken.Messaging.Log;
+using HyperToken.Messaging.Wire;
 using HyperToken.Overlay.Broadcast.Repair;
-using HyperToken.Overlay.Wire;
-using HyperToken.Overlay.Wire.Messages;
 
 namespace HyperToken.Messaging.Tests.Log;
 

@@ -1,7 +1,6 @@
 using HyperToken.Messaging.Log;
-using HyperToken.Overlay.Status;
-using HyperToken.Overlay.Wire;
-using HyperToken.Overlay.Wire.Messages;
+using HyperToken.Messaging.Status;
+using HyperToken.Messaging.Wire;
 using HyperToken.Simulation.Checking;
 using HyperToken.Simulation.Services;
 

@@ -1,7 +1,7 @@
 using System.Text;
-using HyperToken.Overlay.Topics;
+using HyperToken.Messaging.Payloads;
 
-namespace HyperToken.Overlay.Tests;
+namespace HyperToken.Messaging.Tests.Payloads;
 
 public sealed class ObjectTypeNameTests
 {

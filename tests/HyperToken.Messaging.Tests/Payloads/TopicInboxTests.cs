@@ -1,8 +1,8 @@
+using HyperToken.Messaging.Payloads;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Identity;
-using HyperToken.Overlay.Topics;
 
-namespace HyperToken.Overlay.Tests.Topics;
+namespace HyperToken.Messaging.Tests.Payloads;
 
 public sealed class TopicInboxTests
 {

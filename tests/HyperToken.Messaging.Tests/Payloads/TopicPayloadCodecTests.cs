@@ -1,11 +1,11 @@
 using FsCheck.Xunit;
 using Google.Protobuf;
+using HyperToken.Messaging.Payloads;
+using HyperToken.Messaging.Wire;
 using HyperToken.Overlay.Tests.Support;
-using HyperToken.Overlay.Topics;
 using HyperToken.Overlay.Wire;
-using HyperToken.Overlay.Wire.Messages;
 
-namespace HyperToken.Overlay.Tests.Topics;
+namespace HyperToken.Messaging.Tests.Payloads;
 
 /// <summary>The generated classes decide what is right.</summary>
 [Properties(Replay = FixedSeed.Replay, MaxTest = 500)]

@@ -1,7 +1,7 @@
+using HyperToken.Messaging.Status;
 using HyperToken.Overlay.Identity;
-using HyperToken.Overlay.Status;
 
-namespace HyperToken.Overlay.Tests.Status;
+namespace HyperToken.Messaging.Tests.Status;
 
 public sealed class MissingPeersTests
 {

@@ -1,10 +1,10 @@
 using FsCheck.Xunit;
+using HyperToken.Messaging.Status;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Identity;
-using HyperToken.Overlay.Status;
 using HyperToken.Overlay.Tests.Support;
 
-namespace HyperToken.Overlay.Tests.Status;
+namespace HyperToken.Messaging.Tests.Status;
 
 [Properties(Arbitrary = [typeof(OverlayArbitraries)], Replay = FixedSeed.Replay, MaxTest = 200)]
 public sealed class StatusMessageTests

@@ -1,6 +1,6 @@
-using HyperToken.Overlay.Status;
+using HyperToken.Messaging.Status;
 
-namespace HyperToken.Overlay.Tests.Status;
+namespace HyperToken.Messaging.Tests.Status;
 
 public sealed class TraceTreeTests
 {

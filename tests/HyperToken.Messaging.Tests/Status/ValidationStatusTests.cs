@@ -1,12 +1,12 @@
 using Google.Protobuf;
+using HyperToken.Messaging.Status;
+using HyperToken.Messaging.Wire;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Broadcast.Validation;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Peer;
-using HyperToken.Overlay.Status;
-using HyperToken.Overlay.Wire.Messages;
 
-namespace HyperToken.Overlay.Tests.Status;
+namespace HyperToken.Messaging.Tests.Status;
 
 public sealed class ValidationStatusTests
 {

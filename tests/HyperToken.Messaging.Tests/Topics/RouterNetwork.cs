@@ -2,13 +2,13 @@ using System.Text;
 using HyperToken.Messaging.Handlers;
 using HyperToken.Messaging.Hosting;
 using HyperToken.Messaging.Log;
+using HyperToken.Messaging.Payloads;
 using HyperToken.Messaging.Topics;
+using HyperToken.Messaging.Wire;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Peer;
-using HyperToken.Overlay.Topics;
 using HyperToken.Overlay.Wire;
-using HyperToken.Overlay.Wire.Messages;
 
 namespace HyperToken.Messaging.Tests.Topics;
 

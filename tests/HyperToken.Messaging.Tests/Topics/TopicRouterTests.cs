@@ -1,8 +1,8 @@
 using Google.Protobuf;
 using HyperToken.Messaging.Payloads;
 using HyperToken.Messaging.Topics;
+using HyperToken.Messaging.Wire;
 using HyperToken.Overlay.Peer;
-using HyperToken.Overlay.Wire.Messages;
 using static HyperToken.Messaging.Topics.RegistrationKind;
 
 namespace HyperToken.Messaging.Tests.Topics;

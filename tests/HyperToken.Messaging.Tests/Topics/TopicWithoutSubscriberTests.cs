@@ -1,5 +1,5 @@
+using HyperToken.Messaging.Status;
 using HyperToken.Messaging.Topics;
-using HyperToken.Overlay.Status;
 
 namespace HyperToken.Messaging.Tests.Topics;
 

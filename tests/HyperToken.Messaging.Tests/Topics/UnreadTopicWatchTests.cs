@@ -1,6 +1,6 @@
 using HyperToken.Messaging.Log;
+using HyperToken.Messaging.Status;
 using HyperToken.Messaging.Topics;
-using HyperToken.Overlay.Status;
 
 namespace HyperToken.Messaging.Tests.Topics;
 

@@ -135,7 +135,7 @@ public sealed class OfflinePublisherTests
         _publisher.Do(peer => peer.Broadcast("junk", new byte[1], _network.Now));
         _network.RunFor(Long);
 
-        Assert.Equal(0, _publisher.Peer.Peer.Unconfirmed.Count);
+        Assert.Equal(0, _publisher.Peer.Peer.Outbox.Unconfirmed.Count);
     }
 
     private void Start(Kind kind, int peers)
@@ -178,6 +178,6 @@ public sealed class OfflinePublisherTests
     private void AssertNothingIsLeft()
     {
         var peer = _publisher.Peer.Peer;
-        Assert.Equal((0, 0, 0, true), (peer.Unconfirmed.Count, peer.Unconfirmed.Bytes, peer.Unconfirmed.GivenUp, peer.IsAllAcknowledged));
+        Assert.Equal((0, 0, 0, true), (peer.Outbox.Unconfirmed.Count, peer.Outbox.Unconfirmed.Bytes, peer.Outbox.Unconfirmed.GivenUp, peer.Outbox.IsAllAcknowledged));
     }
 }

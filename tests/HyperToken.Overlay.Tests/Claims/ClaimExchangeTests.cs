@@ -33,7 +33,7 @@ public sealed class ClaimExchangeTests
         Assert.Equal((ClaimOutcome.Kept, 2), Answer(new KeepClaimFrame(6, Second)));
         Assert.Equal((ClaimOutcome.Conflict, 2), Answer(new KeepClaimFrame(7, Third)));
         Assert.Equal((ClaimOutcome.Kept, 2), Answer(new FindClaimsFrame(8, Key)));
-        Assert.Equal(1, _peer.ClaimKeysKept);
+        Assert.Equal(1, _peer.Features.ClaimKeysKept);
         Assert.Equal((First, Second), Assert.Single(_output.Take<ClaimConflict>()) is var found ? (found.First, found.Second) : default);
     }
 
@@ -41,7 +41,7 @@ public sealed class ClaimExchangeTests
     public void A_forged_claim_should_cost_its_sender_the_link()
     {
         Assert.Equal(FrameVerdict.Malformed, _peer.Receive(Ids.Peer(1), new KeepClaimFrame(5, Make.Forged(First)), default, _output));
-        Assert.Equal((0, 1L), (_peer.ClaimKeysKept, _peer.Counters.ClaimsRejected));
+        Assert.Equal((0, 1L), (_peer.Features.ClaimKeysKept, _peer.Counters.ClaimsRejected));
     }
 
     [Fact]
@@ -81,7 +81,7 @@ public sealed class ClaimExchangeTests
         for (var key = 0; key < 32; key++)
             peer.Receive(Ids.Peer(1), new KeepClaimFrame(5, Make.Claim(Make.Alice, Ids.Of(key), 1)), default, _output);
 
-        Assert.Equal(17, peer.ClaimKeysKept);
+        Assert.Equal(17, peer.Features.ClaimKeysKept);
         peer.Receive(Ids.Peer(2), new KeepClaimFrame(5, Third), default, _output);
         Assert.Equal(outcome, _output.TakeSent<KeptClaimsFrame>()[^1].Frame.Outcome);
     }
@@ -324,7 +324,7 @@ public sealed class ClaimExchangeTests
         Assert.Equal(Ids.Of(5), asked.Key);
 
         Assert.Equal(FrameVerdict.Accepted, Reply(1, asked.Request, Make.Claim(Make.Bob, Ids.Of(5), 1)));
-        Assert.Equal(2, _peer.ClaimKeysKept);
+        Assert.Equal(2, _peer.Features.ClaimKeysKept);
 
         // Two claims that contradict each other have a tag of their own.
         Receive(new ClaimDigestFrame([new(Key, ClaimTag.Conflict)]));
@@ -347,7 +347,7 @@ public sealed class ClaimExchangeTests
         _peer.Advance(Make.At(3), _output);
         Reply(1, asked[1].Request, listed[1]);
         Assert.Empty(_output.TakeSent<FindClaimsFrame>());
-        Assert.Equal((1, 1L, 1L), (_peer.ClaimKeysKept, _peer.Counters.UnmatchedReplies, _peer.Counters.ClaimDigestsDropped));
+        Assert.Equal((1, 1L, 1L), (_peer.Features.ClaimKeysKept, _peer.Counters.UnmatchedReplies, _peer.Counters.ClaimDigestsDropped));
     }
 
     [Fact]

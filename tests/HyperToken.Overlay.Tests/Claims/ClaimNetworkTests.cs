@@ -26,7 +26,7 @@ public sealed class ClaimNetworkTests
 
         var made = Do(network, network.Nodes[7], claim);
         Assert.Equal((20, 20, false), (made.Keepers, made.Answers, made.IsConflict));
-        Assert.Equal(Closest(network), network.Nodes.Where(node => node.Peer.Peer.ClaimKeysKept > 0).Select(node => node.Id).ToHashSet());
+        Assert.Equal(Closest(network), network.Nodes.Where(node => node.Peer.Peer.Features.ClaimKeysKept > 0).Select(node => node.Id).ToHashSet());
 
         var found = Find(network, network.Nodes[55]);
         Assert.Equal((20, 20), (found.Keepers, found.Answers));
@@ -134,7 +134,7 @@ public sealed class ClaimNetworkTests
         var network = Network(60);
         Do(network, network.Nodes[7], Make.Claim(Make.Alice, Key, 1, Until));
         network.Nodes[7].Crash();
-        var first = network.Nodes.Where(node => node.Peer.Peer.ClaimKeysKept > 0).ToList();
+        var first = network.Nodes.Where(node => node.Peer.Peer.Features.ClaimKeysKept > 0).ToList();
         foreach (var keeper in first.Where(node => node.IsAlive))
         {
             Join(network);
@@ -149,7 +149,7 @@ public sealed class ClaimNetworkTests
 
         network.RunFor(TimeSpan.FromSeconds(Until) - (network.Now - Instant.Zero));
         Assert.Empty(Find(network, network.Alive.First()).Claims);
-        Assert.All(network.Alive, node => Assert.Equal(0, node.Peer.Peer.ClaimKeysKept));
+        Assert.All(network.Alive, node => Assert.Equal(0, node.Peer.Peer.Features.ClaimKeysKept));
     }
 
     [Fact]
@@ -166,7 +166,7 @@ public sealed class ClaimNetworkTests
         Assert.Single(Find(network, leaves[1]).Claims);
         Assert.True(Do(network, leaves[2], Make.Claim(Make.Bob, Key, 1, Until)).IsConflict);
         network.RunUntilSettled(() => network.Nodes.All(node => node.Counters.ClaimConflicts == 1));
-        Assert.All(leaves, leaf => Assert.Equal(0, leaf.Peer.Peer.ClaimKeysKept));
+        Assert.All(leaves, leaf => Assert.Equal(0, leaf.Peer.Peer.Features.ClaimKeysKept));
     }
 
     [Fact]
@@ -183,7 +183,7 @@ public sealed class ClaimNetworkTests
         }
 
         network.RunFor(TimeSpan.FromMinutes(2));
-        var kept = network.Nodes.Average(node => node.Peer.Peer.ClaimKeysKept);
+        var kept = network.Nodes.Average(node => node.Peer.Peer.Features.ClaimKeysKept);
         Assert.InRange(kept, 98, 102);
 
         // Each peer keeps 100 claims and sends one list of at most 48 bytes for each of them in a minute.

@@ -68,7 +68,7 @@ public sealed class HostileKeeperTests
         var network = Network(seed: 1);
         Ask(network, network.Nodes[7], peer => peer.MakeClaim(Make.Claim(Make.Alice, Key, 1, Until), network.Now));
         Surround(network);
-        var first = network.Nodes.Where(node => node.Lie is null && node.Peer.Peer.ClaimKeysKept > 0).ToList();
+        var first = network.Nodes.Where(node => node.Lie is null && node.Peer.Peer.Features.ClaimKeysKept > 0).ToList();
         foreach (var keeper in first)
         {
             // New peers replace the departed ones, so the keeper range stays as dense as it was.

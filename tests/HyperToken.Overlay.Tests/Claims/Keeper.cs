@@ -40,9 +40,9 @@ internal sealed class Keeper
     /// <summary>The keys of the contradictions that the application has heard of.</summary>
     public HashSet<PeerId> Contradicted { get; } = [];
 
-    public int Keys => Node.Peer.Peer.ClaimKeysKept;
+    public int Keys => Node.Peer.Peer.Features.ClaimKeysKept;
 
-    public Holding Holding => Node.Peer.Peer.MeasureClaims();
+    public Holding Holding => Node.Peer.Peer.Features.MeasureClaims();
 
     public bool IsReady => _hasJoined && Holding.IsSettled;
 

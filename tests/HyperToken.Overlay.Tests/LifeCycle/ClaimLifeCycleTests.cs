@@ -25,7 +25,7 @@ public sealed class ClaimLifeCycleTests
         Assert.False(HoldingOf(newcomer).IsSettled);
         _network.RunUntil(() => HoldingOf(newcomer).IsSettled);
 
-        Assert.Equal(Claims, newcomer.Peer.Peer.ClaimKeysKept);
+        Assert.Equal(Claims, newcomer.Peer.Peer.Features.ClaimKeysKept);
     }
 
     [Theory]
@@ -45,7 +45,7 @@ public sealed class ClaimLifeCycleTests
         stall.End();
 
         Assert.True(Follow(lifeCycle, newcomer, seconds: 15, IsReady));
-        Assert.Equal(Claims, newcomer.Peer.Peer.ClaimKeysKept);
+        Assert.Equal(Claims, newcomer.Peer.Peer.Features.ClaimKeysKept);
         Assert.Empty(_warnings);
     }
 
@@ -62,7 +62,7 @@ public sealed class ClaimLifeCycleTests
         stall.End();
 
         Assert.True(Follow(lifeCycle, newcomer, seconds: 15, IsReady));
-        Assert.Equal(Claims, newcomer.Peer.Peer.ClaimKeysKept);
+        Assert.Equal(Claims, newcomer.Peer.Peer.Features.ClaimKeysKept);
     }
 
     [Theory]
@@ -93,7 +93,7 @@ public sealed class ClaimLifeCycleTests
         old[1].Drops = _ => true;
 
         Assert.True(Follow(CatchUp(newcomer), newcomer, seconds: 4, IsReady));
-        Assert.Equal(Claims, newcomer.Peer.Peer.ClaimKeysKept);
+        Assert.Equal(Claims, newcomer.Peer.Peer.Features.ClaimKeysKept);
         Assert.Empty(_warnings);
     }
 
@@ -144,7 +144,7 @@ public sealed class ClaimLifeCycleTests
 
         Assert.True(Follow(lifeCycle, old, seconds: 5, HasHandOverEnded));
         Assert.Equal(DrainState.Done, lifeCycle.DrainStateOf(_network.Now));
-        Assert.Equal(Claims, successor.Peer.Peer.ClaimKeysKept);
+        Assert.Equal(Claims, successor.Peer.Peer.Features.ClaimKeysKept);
     }
 
     [Fact]
@@ -194,7 +194,7 @@ public sealed class ClaimLifeCycleTests
         successor.Do(peer => peer.Join([old.Contact], _network.Now));
         _network.RunUntil(() => HoldingOf(old).IsSettled);
 
-        Assert.Equal(Claims, successor.Peer.Peer.ClaimKeysKept);
+        Assert.Equal(Claims, successor.Peer.Peer.Features.ClaimKeysKept);
     }
 
     [Fact]
@@ -206,7 +206,7 @@ public sealed class ClaimLifeCycleTests
         Drain(old);
 
         Assert.All(old, node => Assert.Equal((0L, 0L), (HoldingOf(node).Missing, HoldingOf(node).LastCopies)));
-        Assert.All(staying, node => Assert.Equal(Claims, node.Peer.Peer.ClaimKeysKept));
+        Assert.All(staying, node => Assert.Equal(Claims, node.Peer.Peer.Features.ClaimKeysKept));
     }
 
     [Fact]
@@ -219,7 +219,7 @@ public sealed class ClaimLifeCycleTests
         Drain(old);
 
         Assert.Equal(0, HoldingOf(old[0]).Missing);
-        Assert.Equal(Claims, others[1].Peer.Peer.ClaimKeysKept);
+        Assert.Equal(Claims, others[1].Peer.Peer.Features.ClaimKeysKept);
     }
 
     [Fact]
@@ -232,10 +232,10 @@ public sealed class ClaimLifeCycleTests
         var newcomer = Join();
         _network.RunUntil(() => HoldingOf(old[0]).IsSettled);
 
-        Assert.Equal(Claims, newcomer.Peer.Peer.ClaimKeysKept);
+        Assert.Equal(Claims, newcomer.Peer.Peer.Features.ClaimKeysKept);
     }
 
-    private static Holding HoldingOf(VirtualNode node) => node.Peer.Peer.MeasureClaims();
+    private static Holding HoldingOf(VirtualNode node) => node.Peer.Peer.Features.MeasureClaims();
 
     private bool IsReady(NodeLifeCycle lifeCycle) => lifeCycle.Probe(_network.Now).Obstacle?.Text is null;
 

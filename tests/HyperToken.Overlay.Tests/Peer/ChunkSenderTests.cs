@@ -44,12 +44,12 @@ public sealed class ChunkSenderTests
             Answer(chunk.Id, RouteOutcome.Delivered);
 
         Assert.InRange(Sent().Count, first.Count + 1, 2 * first.Count);
-        Assert.InRange(_peer.RoutesUnderWay, first.Count + 1, 2 * first.Count);
+        Assert.InRange(_peer.Features.DirectRouter.Count, first.Count + 1, 2 * first.Count);
 
         for (var i = 0; i < 20; i++)
             Send(Target, Length);
 
-        Assert.InRange(_peer.RoutesUnderWay, 2 * first.Count, 64);
+        Assert.InRange(_peer.Features.DirectRouter.Count, 2 * first.Count, 64);
     }
 
     [Fact]
@@ -64,7 +64,7 @@ public sealed class ChunkSenderTests
         }
 
         Assert.Equal([new SendCompleted(id, SendOutcome.Delivered)], _output.Take<SendCompleted>());
-        Assert.Equal(0, _peer.RoutesUnderWay);
+        Assert.Equal(0, _peer.Features.DirectRouter.Count);
     }
 
     [Fact]
@@ -84,7 +84,7 @@ public sealed class ChunkSenderTests
         }
 
         Assert.Equal(LargeMessage.MaxFailures, attempts);
-        Assert.Equal(0, _peer.RoutesUnderWay);
+        Assert.Equal(0, _peer.Features.DirectRouter.Count);
     }
 
     [Fact]

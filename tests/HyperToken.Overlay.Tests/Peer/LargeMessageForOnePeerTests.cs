@@ -68,7 +68,7 @@ public sealed class LargeMessageForOnePeerTests
         Assert.Empty(to.Delivered);
 
         network.RunFor(Settings.RouteTimeout);
-        Assert.Equal(0, from.Peer.Peer.RoutesUnderWay);
+        Assert.Equal(0, from.Peer.Peer.Features.DirectRouter.Count);
     }
 
     [Fact]

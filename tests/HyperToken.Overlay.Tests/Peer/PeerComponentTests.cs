@@ -122,7 +122,7 @@ public sealed class PeerComponentTests
         var (to, route) = Assert.Single(_output.TakeSent<RouteFrame>());
         peer.Handle(new SendFailed(to, route), Instant.Zero, _output);
         Assert.NotEqual(to, Assert.Single(_output.TakeSent<RouteFrame>()).To);
-        Assert.Equal(1, peer.RoutesUnderWay);
+        Assert.Equal(1, peer.Features.DirectRouter.Count);
     }
 
     [Fact]

@@ -67,7 +67,7 @@ public sealed class BecomingALeafTests
 
         _peer.SwitchStrategy(strategy, _now);
 
-        Assert.Equal(strategy, _peer.Peer.Strategy);
+        Assert.Equal(strategy, _peer.Peer.Features.Strategy.Current);
         Assert.Equal((ContactMode.Leaf, Contact.NoAddress), Self);
     }
 

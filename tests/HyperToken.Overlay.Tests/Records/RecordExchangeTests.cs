@@ -27,7 +27,7 @@ public sealed class RecordExchangeTests
         Become(PeerRole.Supernode);
         _peer.Handle(new SnapshotPublished(Tables.Snapshot(Ids.Of(0), Ids.Peer(1), Ids.Peer(2))), default, _output);
         Assert.Equal(new StoreReplyFrame(77, StoreOutcome.Stored), Answer<StoreReplyFrame>(new StoreFrame(77, _record)));
-        Assert.Equal(1, _peer.RecordsKept);
+        Assert.Equal(1, _peer.Features.Records.RecordCount);
 
         var found = Answer<FindRecordReplyFrame>(new FindRecordFrame(78, RecordKind.Locate, Ids.Of(9)));
         Assert.Equal((78UL, _record), (found.Request, found.Record));
@@ -37,7 +37,7 @@ public sealed class RecordExchangeTests
 
         Assert.True(_peer.NextDeadline <= Make.At(600));
         _peer.Advance(Make.At(600), _output);
-        Assert.Equal((0, 1), (_peer.RecordsKept, _peer.Counters.RecordsExpired));
+        Assert.Equal((0, 1), (_peer.Features.Records.RecordCount, _peer.Counters.RecordsExpired));
     }
 
     [Fact]
@@ -81,7 +81,7 @@ public sealed class RecordExchangeTests
         using var keys = KeyPair.Generate();
         var forged = Make.Forged(LocateRecord.Create(keys.Id, [Ids.Peer(1)], 3, TimeSpan.FromMinutes(10), keys), sequence: 4);
         Assert.Equal(StoreOutcome.BadSignature, Answer<StoreReplyFrame>(new StoreFrame(1, forged)).Outcome);
-        Assert.Equal((0, 1), (_peer.RecordsKept, _peer.Counters.RecordsRefused));
+        Assert.Equal((0, 1), (_peer.Features.Records.RecordCount, _peer.Counters.RecordsRefused));
     }
 
     [Fact]

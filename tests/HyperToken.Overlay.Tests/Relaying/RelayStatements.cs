@@ -1,7 +1,7 @@
+using HyperToken.Messaging.Status;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Keepers;
 using HyperToken.Overlay.LifeCycle;
-using HyperToken.Overlay.Status;
 using HyperToken.Overlay.Tests.Support;
 using HyperToken.Rooms.Relaying;
 

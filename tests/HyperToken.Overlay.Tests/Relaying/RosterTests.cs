@@ -1,9 +1,9 @@
 using Google.Protobuf;
+using HyperToken.Messaging.Wire;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Relaying;
 using HyperToken.Overlay.Tests.Support;
-using HyperToken.Overlay.Wire.Messages;
 using HyperToken.Rooms.Relaying;
 using HyperToken.Rooms.Wire;
 

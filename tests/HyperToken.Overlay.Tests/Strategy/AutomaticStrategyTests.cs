@@ -28,7 +28,7 @@ public sealed class AutomaticStrategyTests
     {
         _network.JoinAll(peers, TimeSpan.FromMilliseconds(20));
         _network.RunFor(TimeSpan.FromSeconds(60));
-        Assert.All(_network.Nodes, node => Assert.Equal(expected, node.Peer.Peer.Strategy));
+        Assert.All(_network.Nodes, node => Assert.Equal(expected, node.Peer.Peer.Features.Strategy.Current));
     }
 
     [Theory]
@@ -59,7 +59,7 @@ public sealed class AutomaticStrategyTests
             Turn(strategies);
 
         _network.RunFor(TimeSpan.FromSeconds(30));
-        Assert.All(_network.Alive, node => Assert.Equal(RoutingStrategy.Naive, node.Peer.Peer.Strategy));
+        Assert.All(_network.Alive, node => Assert.Equal(RoutingStrategy.Naive, node.Peer.Peer.Features.Strategy.Current));
         Assert.Superset(
             new HashSet<RoutingStrategy> { RoutingStrategy.Naive, RoutingStrategy.Supernode, RoutingStrategy.Kademlia }, strategies);
         Assert.All(_network.Alive, node => Assert.InRange(node.Counters.StrategyChanges, 0, 6));
@@ -81,7 +81,7 @@ public sealed class AutomaticStrategyTests
         _sent.Add((origin, _sent.Count, [.. joined.Where(node => node != origin)]));
         origin.Do(peer => peer.Broadcast($"m{_sent.Count - 1}", new byte[16], _network.Now));
         _network.RunFor(TimeSpan.FromSeconds(1));
-        strategies.UnionWith(_network.Alive.Select(node => node.Peer.Peer.Strategy));
+        strategies.UnionWith(_network.Alive.Select(node => node.Peer.Peer.Features.Strategy.Current));
     }
 
     private void JoinOne()

@@ -68,7 +68,7 @@ public sealed class GrowingNetworkTests
     }
 
     private static void Settle(VirtualNetwork network, RoutingStrategy strategy) =>
-        network.RunUntilSettled(() => network.Alive.All(node => node.Peer.Peer.Strategy == strategy));
+        network.RunUntilSettled(() => network.Alive.All(node => node.Peer.Peer.Features.Strategy.Current == strategy));
 
     private static void Grow(VirtualNetwork network)
     {

@@ -61,7 +61,7 @@ internal sealed class MessageFlow
     }
 
     private string Describe(VirtualNode node) =>
-        $"{_network.Nodes.IndexOf(node)} ({node.Peer.Peer.Strategy} {node.Peer.Role?.Role}, "
+        $"{_network.Nodes.IndexOf(node)} ({node.Peer.Peer.Features.Strategy.Current} {node.Peer.Role?.Role}, "
         + $"{node.Peer.Peer.Neighbours.Table.Count} contacts)";
 
     private sealed record Message(VirtualNode Origin, Instant At, VirtualNode[] Receivers)

@@ -41,11 +41,11 @@ public sealed class GoodbyeTests
     {
         _network.CanReach = (from, to) => from != _primary || to == _leaf;
         _leaf.Do(peer => peer.Peer.Broadcast("line", new byte[10], _network.Now, _leaf));
-        _network.RunUntil(() => _leaf.Peer.Peer.IsAllAcknowledged);
-        Assert.False(_primary.Peer.Peer.IsAllAcknowledged);
+        _network.RunUntil(() => _leaf.Peer.Peer.Outbox.IsAllAcknowledged);
+        Assert.False(_primary.Peer.Peer.Outbox.IsAllAcknowledged);
 
         _network.CanReach = static (_, _) => true;
-        _network.RunUntil(() => _primary.Peer.Peer.IsAllAcknowledged);
+        _network.RunUntil(() => _primary.Peer.Peer.Outbox.IsAllAcknowledged);
         _primary.IsAlive = false;
         _network.RunFor(FewHops);
         Assert.All(_network.Alive.Where(RoleNetwork.IsSupernode), supernode => Assert.Single(supernode.Delivered));

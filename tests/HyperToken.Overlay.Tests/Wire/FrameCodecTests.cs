@@ -1,4 +1,5 @@
 using System.Net;
+using HyperToken.Messaging.Wire;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Tests.Support;

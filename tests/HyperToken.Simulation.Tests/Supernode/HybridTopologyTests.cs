@@ -21,7 +21,7 @@ public sealed class HybridTopologyTests
 
         // Each leaf has its record at five supernodes, or at more if others were closer before.
         var leaves = run.World.Peers.Count(peer => peer.IsLeaf);
-        Assert.InRange(run.World.Peers.Sum(peer => peer.Local!.Peer.RecordsKept), 4.5 * leaves, 15 * leaves);
+        Assert.InRange(run.World.Peers.Sum(peer => peer.Local!.Peer.Features.Records.RecordCount), 4.5 * leaves, 15 * leaves);
     }
 
     [Fact]

@@ -1,3 +1,4 @@
+using HyperToken.Common;
 using HyperToken.Overlay.Claims;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Peer;
@@ -7,7 +8,7 @@ using HyperToken.Storage;
 namespace HyperToken.Actors;
 
 /// <summary>Makes and finds claims for a peer's callers, and lets an operator look after its store. Any thread may call it.</summary>
-internal sealed class PeerClaims(PeerBlueprint blueprint, PeerRequester requester)
+internal sealed class PeerClaims(PeerRequester requester, CallSettings calls, ClaimFile? file, PeerClock clock)
 {
     /// <summary>A long task goes through the store in slices of this many claims, so that the keeper goes on answering.</summary>
     private const int SliceLength = 5000;
@@ -17,12 +18,12 @@ internal sealed class PeerClaims(PeerBlueprint blueprint, PeerRequester requeste
 
     private const int MaxBannedAuthors = 10_000;
 
-    private readonly CallQueue _calls = new("claims", ClaimCalls.MaxRunning, blueprint.Settings.Peer.Calls, requester);
+    private readonly CallQueue _calls = new("claims", ClaimCalls.MaxRunning, calls, requester);
 
     /// <summary>Makes a claim whose signature the caller has verified.</summary>
     public async Task<ClaimResult> MakeAsync(Claim claim, ClaimCaller caller)
     {
-        claim.CheckLifetime(blueprint.Clock.Now.ToDate(blueprint.Clock.TimeOrigin));
+        claim.CheckLifetime(clock.Now.ToDate(clock.TimeOrigin));
         var result = await AskAsync(claim.Key, claim, caller).ConfigureAwait(false);
         return result.IsWithheld ? throw new ClaimRefusedException(result.Refusal!.Value, result.Reason!) : result;
     }
@@ -103,6 +104,6 @@ internal sealed class PeerClaims(PeerBlueprint blueprint, PeerRequester requeste
         var response = await requester.AskAsync<PeerRequests.ClaimStoreUsed>(new PeerRequests.UseClaimStore(store => work(store)))
             .ConfigureAwait(false);
         return (TResult)(response.Result
-            ?? throw new ClaimFileException($"The file of claims cannot be used: {blueprint.ClaimFile?.Failure}"));
+            ?? throw new ClaimFileException($"The file of claims cannot be used: {file?.Failure}"));
     }
 }

@@ -1,8 +1,10 @@
 using System.Security.Authentication;
 using Akka.Actor;
 using Akka.Event;
+using HyperToken.Common;
 using HyperToken.Configuration;
 using HyperToken.Overlay.Identity;
+using HyperToken.Runtime;
 using HyperToken.Transport;
 using HyperToken.Transport.Channels;
 using HyperToken.Transport.Tls;
@@ -10,19 +12,21 @@ using HyperToken.Transport.Tls;
 namespace HyperToken.Actors;
 
 /// <summary>Authenticates the connections that listeners accept, and hands them to a peer's transport. Any thread may call it.</summary>
-internal sealed class PeerConnections(PeerBlueprint peer, IActorRef actor, Func<ILoggingAdapter> createLog)
+internal sealed class PeerConnections(
+    PeerId self, PeerAuthentication? authentication, InProcessNetwork network, PeerRequester requester, LimitLog limitLog,
+    Func<ILoggingAdapter> createLog)
 {
     /// <summary>Proves the peer's id on its connections. Available only if the peer has a key.</summary>
-    public PeerAuthentication Authentication => peer.Authentication!;
+    public PeerAuthentication Authentication => authentication!;
 
     /// <summary>Decides who may connect; null if the peer has no key.</summary>
-    public Admission? Admission => peer.Authentication?.Admission;
+    public Admission? Admission => authentication?.Admission;
 
     public bool HasLinks => Open.Any();
 
     public bool HasLinksToOtherSystems => Open.Any(open => open is StreamLink { IsInProcess: false });
 
-    private IEnumerable<IPeerConnection> Open => peer.Network.TryFind(peer.Self.Id, out var endpoint) ? endpoint.OpenConnections : [];
+    private IEnumerable<IPeerConnection> Open => network.TryFind(self, out var endpoint) ? endpoint.OpenConnections : [];
 
     /// <summary>
     /// Opens TLS on a TCP connection that another peer has dialled. Returns null if that fails, and closes the connection.
@@ -62,7 +66,7 @@ internal sealed class PeerConnections(PeerBlueprint peer, IActorRef actor, Func<
     public void MoveLink(IByteChannel channel, PeerId proven) => HandOver(new TransportActor.MoveLink(channel, proven), channel);
 
     /// <summary>Closes a channel from <see cref="AcceptAsync"/> gracefully, because its server is about to stop.</summary>
-    public void HangUp(IByteChannel channel) => actor.Tell(new TransportActor.HangUp(channel), ActorRefs.NoSender);
+    public void HangUp(IByteChannel channel) => requester.Actor.Tell(new TransportActor.HangUp(channel), ActorRefs.NoSender);
 
     /// <summary>Applies new network secrets and allowed peers, and closes the links that they do not admit.</summary>
     public void ReloadAdmission(HyperTokenSettings settings) => Revoke(Authentication.Admission.Reload(settings));
@@ -79,26 +83,26 @@ internal sealed class PeerConnections(PeerBlueprint peer, IActorRef actor, Func<
     private void Revoke(IByteChannel[] channels)
     {
         foreach (var channel in channels)
-            actor.Tell(new TransportActor.Revoke(channel), ActorRefs.NoSender);
+            requester.Actor.Tell(new TransportActor.Revoke(channel), ActorRefs.NoSender);
     }
 
     private void HandOver(object message, IByteChannel channel)
     {
-        actor.Tell(message, ActorRefs.NoSender);
+        requester.Actor.Tell(message, ActorRefs.NoSender);
 
         // A stopped peer never gets the message, so nobody else would release the connection.
-        if (peer.Stopped.IsCancellationRequested)
+        if (requester.Stopped.IsCancellationRequested)
             channel.ReleaseConnection();
     }
 
     private void LogRefusal(string remoteName, Exception failure)
     {
         if (failure is DialException { IsTwin: true })
-            peer.Runtime.LimitLog.WarnOfDuplicateKey(failure.Message);
+            limitLog.WarnOfDuplicateKey(failure.Message);
         else if (failure is DialException { NeedsOperator: true })
-            peer.Runtime.LimitLog.WarnOf(nameof(LogRefusal), failure.Message);
+            limitLog.WarnOf(nameof(LogRefusal), failure.Message);
         else
             createLog().Debug(
-                "Peer {Peer} has refused a connection from {Remote}: {Cause}", peer.Self.Id.ShortId, remoteName, failure.Message);
+                "Peer {Peer} has refused a connection from {Remote}: {Cause}", self.ShortId, remoteName, failure.Message);
     }
 }

@@ -1,6 +1,10 @@
 using Akka.Actor;
 using Akka.Event;
+using HyperToken.Common;
+using HyperToken.Configuration;
 using HyperToken.FanOut;
+using HyperToken.LifeCycle;
+using HyperToken.Messaging.Wire;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Peer;
 using HyperToken.Overlay.Wire;
@@ -10,25 +14,17 @@ using HyperToken.Runtime;
 namespace HyperToken.Actors;
 
 /// <summary>Submits broadcasts and direct messages to a peer, and applies their time-outs. Any thread may call it.</summary>
-internal sealed class PeerSender(PeerBlueprint peer, PeerRequester requester, CallQueue lookups, Func<ILoggingAdapter> createLog)
+internal sealed class PeerSender(
+    PublishQueue queue, OwnValidation? validation, PeerRequester requester, PeerLifeCycle lifeCycle, HyperTokenSettings settings,
+    LimitLog limitLog, Func<ILoggingAdapter> createLog)
 {
-    private readonly PublishQueue _queue = peer.Publications;
-    private readonly TimeSpan _askTimeout = peer.Settings.AskTimeout;
-    private readonly CallQueue _largeSends = new("large messages", ChunkSender.MaxMessages, peer.Settings.Peer.Calls, requester);
+    private readonly TimeSpan _askTimeout = settings.AskTimeout;
+    private readonly CallQueue _largeSends = new("large messages", ChunkSender.MaxMessages, settings.Peer.Calls, requester);
 
-    public bool IsBackPressured => _queue.IsBackPressured;
+    public bool IsBackPressured => queue.IsBackPressured;
 
     /// <summary>Its callers must get an answer within <c>hypertoken.ask-timeout</c>.</summary>
-    public JoinGate Gate { get; } = new(peer.Settings.AskTimeout / 2);
-
-    public static (int Copies, TimeSpan Limit) CheckCopies(int copies, TimeSpan limit)
-    {
-        ArgumentOutOfRangeException.ThrowIfLessThan(copies, 1);
-        ArgumentOutOfRangeException.ThrowIfGreaterThan(copies, LogFrame.MaxPeersWithFile);
-        ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(limit, TimeSpan.Zero);
-        ArgumentOutOfRangeException.ThrowIfGreaterThan(limit, LogFrame.MaxWaitForFiles);
-        return (copies, limit);
-    }
+    public JoinGate Gate { get; } = new(settings.AskTimeout / 2);
 
     public TimeSpan CheckReachTimeout(TimeSpan limit)
     {
@@ -41,7 +37,7 @@ internal sealed class PeerSender(PeerBlueprint peer, PeerRequester requester, Ca
     public TimeSpan CapReachTimeout(TimeSpan wanted) => wanted < _askTimeout / 2 ? wanted : _askTimeout / 2;
 
     /// <summary>Queues a message for the peer's stream of broadcasts.</summary>
-    public void Publish(Publication publication) => _queue.Add(publication);
+    public void Publish(Publication publication) => queue.Add(publication);
 
     /// <summary>Queues a message, once the validator has accepted it if it is the application's.</summary>
     public Task<TResult> PublishAsync<TResult>(Publication<TResult> publication)
@@ -49,11 +45,11 @@ internal sealed class PeerSender(PeerBlueprint peer, PeerRequester requester, Ca
         if (InternalMessageTypes.IsForApplication(publication.Type, publication.ClientId))
             return Gate.IsOpen ? ValidateAndQueueAsync(publication) : PublishAfterJoinAsync(publication);
 
-        _queue.Add(publication);
+        queue.Add(publication);
         return publication.Task;
     }
 
-    public PeerUnavailableException? RefusalIfExpelled() => peer.LifeCycle.ExpulsionReason is { } reason
+    public PeerUnavailableException? RefusalIfExpelled() => lifeCycle.ExpulsionReason is { } reason
         ? new($"{reason} The message was not published, because no member would get it.")
         : null;
 
@@ -67,7 +63,7 @@ internal sealed class PeerSender(PeerBlueprint peer, PeerRequester requester, Ca
         var receipt = await publishing.WaitAsync(stop).ConfigureAwait(false);
 
         // The transfer has no time-out, so it must fail when the peer stops.
-        using var end = peer.Stopped.Register(() => reporter.Fail(requester.StoppedException()));
+        using var end = requester.Stopped.Register(() => reporter.Fail(requester.StoppedException()));
         await reporter.RunAsync(stop).ConfigureAwait(false);
         return receipt;
     }
@@ -81,10 +77,10 @@ internal sealed class PeerSender(PeerBlueprint peer, PeerRequester requester, Ca
         await until.WaitAsync(_askTimeout / 2).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         SetPaused(false);
 
-        // Wake the peer's actor, which notifies the topics whether the peer is still joining.
+        // Wake the peer's actor, so that its protocols notice the change.
         void SetPaused(bool isPaused)
         {
-            _queue.SetPaused(isPaused);
+            queue.SetPaused(isPaused);
             requester.Actor.Tell(PublishQueue.ItemsAvailable.Instance, ActorRefs.NoSender);
         }
     }
@@ -92,14 +88,13 @@ internal sealed class PeerSender(PeerBlueprint peer, PeerRequester requester, Ca
     /// <summary>Sends a message to one peer, optionally on behalf of a client of this peer's relay.</summary>
     public async Task<SendOutcome> SendAsync(PeerId target, string type, ReadOnlyMemory<byte> payload, string? clientId = null)
     {
-        var settings = peer.Settings.Peer;
         var request = new PeerRequests.Send(target, type, payload, clientId);
         try
         {
             // A large message has no overall time-out: only the links know how long its chunks take. Others wait their turn in the core.
-            var sending = payload.Length > settings.Broadcast.MaxWholeBytes
+            var sending = payload.Length > settings.Peer.Broadcast.MaxWholeBytes
                 ? _largeSends.AskAsync<SendCompleted>(request, Timeout.InfiniteTimeSpan)
-                : requester.AskAsync<SendCompleted>(request, settings.Calls.MaxWait + settings.RouteTimeout);
+                : requester.AskAsync<SendCompleted>(request, settings.Peer.Calls.MaxWait + settings.Peer.RouteTimeout);
             return (await sending.ConfigureAwait(false)).Outcome;
         }
         catch (PeerBusyException refusal)
@@ -111,7 +106,7 @@ internal sealed class PeerSender(PeerBlueprint peer, PeerRequester requester, Ca
     /// <summary>An outcome cannot name the setting, so the log does.</summary>
     public SendOutcome ReportBusy(PeerBusyException refusal)
     {
-        peer.Runtime.LimitLog.WarnOf(nameof(CallQueue), $"A direct message was not sent. {refusal.Message}");
+        limitLog.WarnOf(nameof(CallQueue), $"A direct message was not sent. {refusal.Message}");
         return SendOutcome.Busy;
     }
 
@@ -122,10 +117,10 @@ internal sealed class PeerSender(PeerBlueprint peer, PeerRequester requester, Ca
     {
         if (RefusalIfExpelled() is { } refusal)
             publication.Fail(refusal);
-        else if (peer.OwnValidation is { } validation)
+        else if (validation is not null)
             validation.Submit(publication);
         else
-            _queue.Add(publication);
+            queue.Add(publication);
 
         return publication.Task;
     }

@@ -1,3 +1,4 @@
+using HyperToken.Common;
 using HyperToken.FanOut;
 using HyperToken.Overlay.Peer;
 
@@ -5,21 +6,23 @@ namespace HyperToken.Actors;
 
 /// <summary>
 /// Assigns a broadcast its sequence number on the caller's thread, so that the publish call completes at once. A caller that needs more,
-/// such as a write to a log file or a count of receivers, waits for the actor.
+/// such as a write to a file or a count of receivers, waits for the actor.
 /// </summary>
 internal sealed class BroadcastAdmission : IAdmission
 {
     private const int Unknown = -1;
 
     private readonly MessageFactory _messageFactory;
-    private readonly PeerBlueprint _blueprint;
+    private readonly PeerProtocols _protocols;
+    private readonly PeerClock _clock;
     private volatile int _fanOut = Unknown;
     private ulong _lastNumber;
 
-    public BroadcastAdmission(MessageFactory messageFactory, PeerBlueprint blueprint)
+    public BroadcastAdmission(MessageFactory messageFactory, PeerProtocols protocols, PeerClock clock)
     {
         _messageFactory = messageFactory;
-        _blueprint = blueprint;
+        _protocols = protocols;
+        _clock = clock;
 
         // The peer's actor numbers broadcasts too.
         messageFactory.SharedCounter = () => Interlocked.Increment(ref _lastNumber);
@@ -38,15 +41,13 @@ internal sealed class BroadcastAdmission : IAdmission
         // A receipt states the number of contacts, so its caller waits for the actor while that number is unknown.
         var isResultKnown = publication is PlainPublication || (publication is ReceiptedPublication && fanOut != Unknown);
         if (!isResultKnown || publication is not { RequiredDiskCopies: null, Progress: null, WaitsIndefinitely: false }
-            || _blueprint.Settings.Peer.HasLogFile
+            || !_protocols.MayAdmit(publication)
             || !_messageFactory.MayBuffer(publication.Type, publication.Payload))
             return false;
 
-        var message = _messageFactory.Compose(publication.Type, publication.PayloadToKeep(), target: null, _blueprint.Clock.Now);
+        var message = _messageFactory.Compose(publication.Type, publication.PayloadToKeep(), target: null, _clock.Now);
         publication.NumberedMessage = message;
-        if (publication.ForLocalSubscribers is { } ownObject)
-            _blueprint.Host.Topics!.DeliverLocally(ownObject);
-
+        _protocols.OnAdmitted(publication);
         publication.Succeed(message, fanOut);
         return true;
     }

@@ -5,6 +5,7 @@ using HyperToken.Overlay.Claims;
 using HyperToken.Overlay.LifeCycle;
 using HyperToken.Overlay.Peer;
 using HyperToken.Runtime;
+using HyperToken.Storage;
 
 namespace HyperToken.Actors;
 
@@ -12,7 +13,8 @@ namespace HyperToken.Actors;
 /// Connects a peer's claims to its file, its validator and its life cycle, inside the peer's actor. It polls only while copies are under
 /// way.
 /// </summary>
-internal sealed class ClaimHost(PeerBlueprint blueprint, PeerComponent peer, IActorRef self, IPeerOutput output)
+internal sealed class ClaimHost(
+    PeerComponent peer, ClaimFile? file, string? path, ClaimJudge? judge, PeerLifeCycle lifeCycle, IActorRef self, IPeerOutput output)
 {
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(20);
     private static readonly TimeSpan IntervalWhileWaiting = TimeSpan.FromSeconds(1);
@@ -21,44 +23,35 @@ internal sealed class ClaimHost(PeerBlueprint blueprint, PeerComponent peer, IAc
 
     public Instant NextDeadline { get; private set; } = Instant.Never;
 
-    private PeerLifeCycle LifeCycle => blueprint.LifeCycle;
-
-    public static ClaimHosting HostingOf(PeerBlueprint blueprint) => new()
-    {
-        Store = blueprint.ClaimStore,
-        HasValidator = blueprint.ClaimJudge is not null,
-        IsInThisProcess = id => blueprint.Network.TryFind(id, out _),
-    };
-
     public void Handle(PeerSignal signal)
     {
         if (signal is ClaimBatch batch)
-            blueprint.ClaimFile!.RunAsync(batch).PipeTo(self, ActorRefs.NoSender, done => new SignalMessage(done));
+            file!.RunAsync(batch).PipeTo(self, ActorRefs.NoSender, done => new SignalMessage(done));
         else if (signal is ClaimToJudge request)
-            blueprint.ClaimJudge!.JudgeAsync(request.Claim).PipeTo(self, ActorRefs.NoSender, judged => new SignalMessage(judged));
+            judge!.JudgeAsync(request.Claim).PipeTo(self, ActorRefs.NoSender, judged => new SignalMessage(judged));
     }
 
     /// <summary>The peers of a process without keys or a file catch up only when they are asked for a claim.</summary>
     public void OnJoined(Instant now)
     {
-        if (_hasCaughtUp || (blueprint.Keys is null && blueprint.ClaimFile is null) || !peer.Self.IsDialable)
+        if (_hasCaughtUp || (!peer.Self.IsSigned && file is null) || !peer.Self.IsDialable)
             return;
 
         _hasCaughtUp = true;
-        peer.CatchUpOnClaims(now, output);
+        peer.Handle(new HostCommand.CatchUpOnClaims(), now, output);
         Report(now);
     }
 
     public void FollowDrain(Instant now)
     {
-        peer.SetDraining(LifeCycle.IsDraining, now, output);
+        peer.Handle(new HostCommand.SetDraining(lifeCycle.IsDraining), now, output);
         Report(now);
     }
 
     public void Report(Instant now)
     {
         var holding = Measure();
-        LifeCycle.Update(holding);
+        lifeCycle.Update(holding);
         var isWaiting = holding.Successors == Successors.None || holding.Obstacle is not null;
         NextDeadline = holding.IsSettled ? Instant.Never : now + (isWaiting ? IntervalWhileWaiting : Interval);
     }
@@ -66,9 +59,9 @@ internal sealed class ClaimHost(PeerBlueprint blueprint, PeerComponent peer, IAc
     /// <summary>Without a drain, the peer does not know which claims its neighbours have.</summary>
     public void End()
     {
-        if (LifeCycle.IsDraining)
-            LifeCycle.End(Measure());
+        if (lifeCycle.IsDraining)
+            lifeCycle.End(Measure());
     }
 
-    private Holding Measure() => peer.MeasureClaims() with { Path = blueprint.ClaimFile is null ? null : blueprint.Settings.ClaimsFile };
+    private Holding Measure() => peer.Features.MeasureClaims() with { Path = file is null ? null : path };
 }

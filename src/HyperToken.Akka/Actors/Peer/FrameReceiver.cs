@@ -1,7 +1,10 @@
+using HyperToken.Common;
+using HyperToken.Messaging.Wire;
 using HyperToken.Overlay;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Peer;
 using HyperToken.Overlay.Wire;
+using HyperToken.Runtime;
 using HyperToken.Transport;
 
 namespace HyperToken.Actors;
@@ -9,7 +12,9 @@ namespace HyperToken.Actors;
 /// <summary>
 /// Decodes incoming frames for the <see cref="PeerComponent"/>, inside the peer's actor. It closes a link that delivers an invalid frame.
 /// </summary>
-internal sealed class FrameReceiver(PeerBlueprint blueprint, PeerComponent peer, PeerLinks links, IPeerOutput output)
+internal sealed class FrameReceiver(
+    PeerComponent peer, PeerLinks links, PeerProtocols protocols, int maxFrameBytes, IPeerObserver? observer, IPeerOutput output,
+    LimitLog limitLog)
 {
     private readonly Dictionary<FrameError, long> _errorCounts = [];
 
@@ -25,7 +30,10 @@ internal sealed class FrameReceiver(PeerBlueprint blueprint, PeerComponent peer,
         if (link.IsFaulty)
             return;
 
-        var error = FrameCodec.TryDecode(bytes, blueprint.Settings.MaxFrameBytes, out var frame);
+        var error = FrameCodec.TryDecode(bytes, maxFrameBytes, out var frame);
+        if (error == FrameError.UnknownKind)
+            error = protocols.TryDecode(bytes, out frame);
+
         if (ContactIn(frame) is { } contact)
         {
             // Follow returns the newer of the two contacts, or null if the received one has another id or a bad signature.
@@ -45,14 +53,14 @@ internal sealed class FrameReceiver(PeerBlueprint blueprint, PeerComponent peer,
         if (error == FrameError.None)
         {
             Current = (link.Remote, frame!);
-            var verdict = peer.Receive(link.Remote, frame!, link.Trust, now, output);
+            var verdict = peer.Receive(link.Remote, frame!, now, output, link.Trust);
             Current = null;
             if (verdict is FrameVerdict.Malformed or FrameVerdict.Forged)
                 error = verdict == FrameVerdict.Forged ? FrameError.Forged : FrameError.Malformed;
             else if (frame is BroadcastFrame broadcast)
-                blueprint.Observer?.ReportReceived(broadcast, verdict == FrameVerdict.DuplicatePayload);
-            else if (frame is LogFrame or SessionFrame)
-                blueprint.Host.OnFrame(link, frame, bytes.Length);
+                observer?.ReportReceived(broadcast, verdict == FrameVerdict.DuplicatePayload);
+            else if (frame is ProtocolFrame other)
+                protocols.OnFrame(link, other, bytes.Length);
         }
 
         if (error != FrameError.None)
@@ -64,7 +72,7 @@ internal sealed class FrameReceiver(PeerBlueprint blueprint, PeerComponent peer,
         _errorCounts[error] = _errorCounts.GetValueOrDefault(error) + 1;
         if (error == FrameError.Oversized)
         {
-            blueprint.Runtime.LimitLog.WarnOfLimit(
+            limitLog.WarnOfLimit(
                 "hypertoken.max-frame", "a link is closed that has delivered a larger frame. Compare broadcast.max-whole on all peers");
         }
 

@@ -2,6 +2,7 @@ using System.Runtime.CompilerServices;
 using Akka.Actor;
 using Akka.Event;
 using HyperToken.Common;
+using HyperToken.Configuration;
 using HyperToken.Links;
 using HyperToken.Overlay;
 using HyperToken.Overlay.Handshake;
@@ -17,7 +18,10 @@ namespace HyperToken.Actors;
 /// Decides which links a peer uses, records them in its <see cref="LinkBook"/>, and enforces the link limit. It opens direct links within
 /// the process synchronously, because a lookup queries many peers without a link. The transport opens all other links.
 /// </summary>
-/// <param name="blueprint">The peer's settings and dependencies.</param>
+/// <param name="settings">The peer's settings.</param>
+/// <param name="network">Connects the peers of this actor system.</param>
+/// <param name="protocols">Are notified of every change of a link.</param>
+/// <param name="reachability">Dials back, and reports the peer's address.</param>
 /// <param name="book">The links in use.</param>
 /// <param name="peer">Knows which links are needed, and which addresses may be dialled.</param>
 /// <param name="self">The peer's side of direct links.</param>
@@ -26,7 +30,10 @@ namespace HyperToken.Actors;
 /// <param name="limitLog">Warns of two peers with one key, and of links without encryption.</param>
 /// <param name="log">The peer's logger.</param>
 internal sealed class PeerLinks(
-    PeerBlueprint blueprint,
+    HyperTokenSettings settings,
+    InProcessNetwork network,
+    PeerProtocols protocols,
+    ReachabilityHost reachability,
     LinkBook book,
     PeerComponent peer,
     InProcessEndpoint self,
@@ -35,8 +42,6 @@ internal sealed class PeerLinks(
     LimitLog limitLog,
     ILoggingAdapter log)
 {
-    private readonly ReachabilityHost _reachability = new(blueprint, self.Peer, log);
-
     /// <summary>The links that were open during a long sleep. Their last frames may come after they have closed.</summary>
     private ConditionalWeakTable<ILink, object?>? _sleptThrough;
 
@@ -61,16 +66,16 @@ internal sealed class PeerLinks(
                 Close(link, LinkCloseReason.Normal);
                 break;
             case DialBackWanted wanted:
-                _reachability.DialBack(wanted, book.Find(wanted.Asker.Id));
+                reachability.DialBack(wanted, book.Find(wanted.Asker.Id));
                 break;
             case AddressFound found:
-                _reachability.OnAddressFound(found);
+                reachability.OnAddressFound(found);
                 break;
             case LocalAddressLost:
                 Array.ForEach(NetworkLinks(), link => Close(link, LinkCloseReason.Gone));
                 break;
             case ReachabilityMeasured measured:
-                _reachability.OnMeasured(measured);
+                reachability.OnMeasured(measured);
                 break;
             case SendQueuesWanted request:
                 // Skip in-process links: their queues indicate a busy receiver, not low bandwidth.
@@ -90,12 +95,15 @@ internal sealed class PeerLinks(
     public void OnLinkUp(ILink link, Instant now)
     {
         link.MarkUsed(now);
-        if (book.Find(link.Remote.Id) is not { } current)
-            Add(link, now);
-        else if (link.IsOpen)
-            KeepOneOf(current, link);
+        if (link.IsOpen || book.Find(link.Remote.Id) is null)
+        {
+            if (book.Adopt(link) is var (rival, verdict))
+                CloseOneOf(rival, link, verdict);
+            else
+                OnFirstLink(link, now);
+        }
 
-        blueprint.Host.Side.OnLinkChanged(link.Remote.Id);
+        protocols.OnLinkChanged(link.Remote.Id);
     }
 
     /// <summary>Removes a closed link and signals <see cref="LinkClosed"/>, unless the link was replaced or never in use.</summary>
@@ -107,7 +115,7 @@ internal sealed class PeerLinks(
         if (link is StreamLink)
             log.Debug("The link to {Peer} has closed: {Reason}", link.Remote, reason);
 
-        blueprint.Host.Side.OnLinkChanged(link.Remote.Id);
+        protocols.OnLinkChanged(link.Remote.Id);
         output.Signal(new LinkClosed(link.Remote, Lost: reason is LinkCloseReason.Gone or LinkCloseReason.Overflow));
     }
 
@@ -131,8 +139,7 @@ internal sealed class PeerLinks(
         OnLinkDown(link, reason);
     }
 
-    private StreamLink[] NetworkLinks() =>
-        [.. book.Select(contact => book.Find(contact.Id)).OfType<StreamLink>().Where(link => !link.IsInProcess)];
+    private StreamLink[] NetworkLinks() => [.. book.All.OfType<StreamLink>().Where(link => !link.IsInProcess)];
 
     /// <summary>Counts what waits in buffers too. Only leaves need that, because other peers acknowledge payloads.</summary>
     private SendQueue? SampleLeafQueue(Contact contact) =>
@@ -146,22 +153,21 @@ internal sealed class PeerLinks(
             return;
         }
 
-        if (blueprint.Settings.Link.Kind != LinkKind.Direct || PeerAddress.IsNetworkAddress(to.Address))
+        if (settings.Link.Kind != LinkKind.Direct || PeerAddress.IsNetworkAddress(to.Address))
         {
             transport.Tell(new TransportActor.SendOverNewLink(to, frame));
             return;
         }
 
         EncodedFrame? first = frame is null ? null : FrameCodec.Encode(frame) with { Decoded = frame };
-        if (!HasLeft && blueprint.Network.TryDial(self, to.Id, blueprint.Settings.Link, first, now, out var link))
+        if (!HasLeft && network.TryDial(self, to.Id, settings.Link, first, now, out var link))
             OnLinkUp(link, now);
         else
             output.Signal(new SendFailed(to, frame));
     }
 
-    private void Add(ILink link, Instant now)
+    private void OnFirstLink(ILink link, Instant now)
     {
-        book.Set(link);
         var stream = link as StreamLink;
         output.Signal(new LinkOpened(link.Remote) { RoundTrip = stream?.HandshakeRoundTrip, Ends = stream?.Ends });
         LogOpening(link);
@@ -169,9 +175,13 @@ internal sealed class PeerLinks(
         // A link that is already closed stays registered until the peer has read its frames. Send LinkDown again, because the first one may
         // have arrived before the link was registered.
         if (!link.IsOpen)
+        {
             self.Peer.Tell(new LinkDown(link, LinkCloseReason.Normal));
-        else if (LinkBudget.MayBeExceeded(book.Count, blueprint.Settings.MaxLinks, peer.Neighbours.Role))
-            CloseExcessLinks(link, now);
+            return;
+        }
+
+        foreach (var contact in book.ExcessBeside(link.Remote.Id, settings.MaxLinks, peer.Neighbours))
+            Handle(new LinkUnwanted(contact), now);
     }
 
     private void LogOpening(ILink link)
@@ -190,15 +200,11 @@ internal sealed class PeerLinks(
         }
     }
 
-    private void KeepOneOf(ILink current, ILink next)
+    private void CloseOneOf(ILink current, ILink next, DuplicateLink.Verdict verdict)
     {
-        var verdict = current.IsOpen
-            ? DuplicateLink.Decide(self.Contact.Id, LinkCandidate.Of(current), LinkCandidate.Of(next))
-            : DuplicateLink.Verdict.Replaces;
         switch (verdict)
         {
             case DuplicateLink.Verdict.Replaces:
-                book.Set(next);
                 LogOpening(next);
                 current.Close(LinkCloseReason.DuplicateLink);
                 break;
@@ -217,12 +223,5 @@ internal sealed class PeerLinks(
         var isOtherProcess = next.Remote.Address != current.Remote.Address || next.Remote.Sequence > current.Remote.Sequence;
         if (verdict != DuplicateLink.Verdict.Replaces && isOtherProcess)
             (current as StreamLink)?.CheckLiveness();
-    }
-
-    /// <summary>Closes links that exceed the link limit, but never <paramref name="newest"/>.</summary>
-    private void CloseExcessLinks(ILink newest, Instant now)
-    {
-        foreach (var contact in LinkBudget.ExcessBeside(newest.Remote.Id, book.LastUses, blueprint.Settings.MaxLinks, peer.Neighbours))
-            Handle(new LinkUnwanted(contact), now);
     }
 }

@@ -1,15 +1,15 @@
 using HyperToken.Actors;
-using HyperToken.Components;
 using HyperToken.Links;
+using HyperToken.Messaging.Status;
 using HyperToken.Overlay;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Kademlia;
 using HyperToken.Overlay.LifeCycle;
 using HyperToken.Overlay.Peer;
-using HyperToken.Overlay.Status;
 using HyperToken.Overlay.Strategy;
 using HyperToken.Overlay.Wire;
 using HyperToken.Runtime;
+using HyperToken.TopicHosts;
 
 namespace HyperToken.Peers;
 
@@ -66,13 +66,10 @@ public sealed record PeerReport(
     /// <summary>The name of the peer's region, or null.</summary>
     internal string? Region { get; init; }
 
-    /// <summary>The state of the peer's log, as the log's actor last reported it.</summary>
-    internal LogReport Log { get; init; } = LogReport.Idle;
+    /// <summary>The sections that the peer's protocols have added, each of a type that its protocol knows.</summary>
+    internal IReadOnlyList<object> Sections { get; init; } = [];
 
     internal LifeCycleReport LifeCycle { get; init; } = new(LifeStage.Joining, []);
-
-    /// <summary>The counters of the peer's topics.</summary>
-    internal TopicReport Topics { get; init; } = TopicReport.Idle;
 
     /// <summary>The peer's store of claims, or null if it has not been used yet.</summary>
     internal Overlay.Claims.StoreFigures? Claims { get; init; }

@@ -1,5 +1,5 @@
 using Akka.Actor;
-using HyperToken.Components;
+using HyperToken.TopicHosts;
 using HyperToken.Overlay;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Broadcast.Validation;
@@ -16,7 +16,7 @@ internal sealed class PeerRequestHandler
     private readonly Publisher _publisher;
     private readonly PeerMemory _memory;
     private readonly Subscribers _subscribers;
-    private readonly PeerHost _host;
+    private readonly PeerProtocols _protocols;
     private readonly Func<PeerReport> _createReport;
     private readonly Dictionary<uint, IActorRef> _lookups = [];
     private readonly Dictionary<uint, IActorRef> _locates = [];
@@ -28,13 +28,14 @@ internal sealed class PeerRequestHandler
     private readonly ArrivingMessages _arriving = new();
 
     public PeerRequestHandler(
-        PeerComponent peer, Publisher publisher, PeerMemory memory, Subscribers subscribers, PeerHost host, Func<PeerReport> createReport)
+        PeerComponent peer, Publisher publisher, PeerMemory memory, Subscribers subscribers, PeerProtocols protocols,
+        Func<PeerReport> createReport)
     {
         _peer = peer;
         _publisher = publisher;
         _memory = memory;
         _subscribers = subscribers;
-        _host = host;
+        _protocols = protocols;
         _createReport = createReport;
     }
 
@@ -77,7 +78,11 @@ internal sealed class PeerRequestHandler
         _subscribers.Deliver(body, hops);
     }
 
-    public void NotifySubscribers(IPeerEvent peerEvent) => _subscribers.Tell(peerEvent);
+    public void NotifySubscribers(IPeerEvent peerEvent)
+    {
+        _protocols.OnEvent(peerEvent);
+        _subscribers.Tell(peerEvent);
+    }
 
     public void Handle(PeerSignal signal)
     {
@@ -135,14 +140,13 @@ internal sealed class PeerRequestHandler
             case LinkClosed closed:
                 NotifySubscribers(new MembershipChanged(closed.Contact, MembershipChange.LinkClosed));
                 if (closed.Lost)
-                    _subscribers.TellCompanions(new LinkBroken(closed.Contact));
+                    _protocols.OnEvent(new LinkBroken(closed.Contact));
 
                 break;
 
             // Refused means that the contact is certainly gone, and has not merely timed out.
             case ContactFailed { Refused: true } left:
-                _host.Side.OnGoodbye(left.Contact.Id);
-                _subscribers.TellCompanions(new NeighbourLeft(left.Contact));
+                _protocols.OnEvent(new NeighbourLeft(left.Contact));
                 break;
         }
     }
@@ -191,7 +195,8 @@ internal sealed class PeerRequestHandler
                 _claims[_peer.AskKeepers(ask.Key, ask.Claim, ask.Caller, now, output)] = caller;
                 return true;
             case PeerRequests.UseClaimStore use:
-                _peer.UseClaimStore(use.Work, result => caller.Tell(new PeerRequests.ClaimStoreUsed(result)), now, output);
+                var command = new HostCommand.UseClaimStore(use.Work, result => caller.Tell(new PeerRequests.ClaimStoreUsed(result)));
+                _peer.Handle(command, now, output);
                 return true;
             // Each join sends frames at once, so one that is under way serves all callers with the same bootstrap peers.
             case PeerRequests.Join join when _joins.Count > 0 && _memory.Seeds?.SequenceEqual(join.Seeds) == true:
@@ -200,31 +205,29 @@ internal sealed class PeerRequestHandler
             case PeerRequests.Join join:
                 _memory.Seeds = join.Seeds;
                 _joins.Add(caller);
-                _peer.BeforeLinkOpens(now, output);
-                _peer.Join(join.Seeds, now, output);
+                _peer.Handle(new HostCommand.ExpectLink(), now, output);
+                _peer.Handle(new HostCommand.Join(join.Seeds), now, output);
                 return true;
             case PeerRequests.Maintain:
                 _maintenance.Add(caller);
-                _peer.Maintain(output);
+                _peer.Handle(new HostCommand.Maintain(), now, output);
                 return true;
             case PeerRequests.SwitchStrategy switched:
-                _peer.SwitchStrategy(switched.Strategy, now, output);
-                _memory.IsStrategyAutomatic = _peer.IsAutomatic;
-                _memory.Strategy = _peer.Strategy;
+                _peer.Handle(new HostCommand.SwitchStrategy(switched.Strategy), now, output);
+                _memory.IsStrategyAutomatic = _peer.Features.Strategy.IsAutomatic;
+                _memory.Strategy = _peer.Features.Strategy.Current;
                 caller.Tell(PeerRequests.Done.Instance);
                 return true;
             case PeerRequests.Ban ban:
-                UseBans(_memory.Bans.With(ban.Peer, now + ban.Duration, now)
-                    ?? throw new ArgumentException($"A peer can ban at most {BanList.MaxBans} others. Let its validator reject the rest."));
+                var bans = _memory.Bans.With(ban.Peer, now + ban.Duration, now)
+                    ?? throw new ArgumentException($"A peer can ban at most {BanList.MaxBans} others. Let its validator reject the rest.");
+                UseBans(bans, now, output);
                 caller.Tell(PeerRequests.Done.Instance);
                 return true;
             case PeerRequests.Unban unban:
                 var wasBanned = _memory.Bans.Contains(unban.Peer, now);
-                UseBans(_memory.Bans.Without(unban.Peer));
+                UseBans(_memory.Bans.Without(unban.Peer), now, output);
                 caller.Tell(wasBanned);
-                return true;
-            case PeerRequests.StartTopics:
-                caller.Tell(_host.StartTopics());
                 return true;
             case PeerRequests.AwaitStart:
                 caller.Tell(PeerRequests.Done.Instance);
@@ -239,10 +242,10 @@ internal sealed class PeerRequestHandler
         }
     }
 
-    private void UseBans(BanList bans)
+    private void UseBans(BanList bans, Instant now, IPeerOutput output)
     {
         _memory.Bans = bans;
-        _peer.UseBans(bans);
+        _peer.Handle(new HostCommand.UseBans(bans), now, output);
     }
 
     private static void Answer(List<IActorRef> callers, object answer)

@@ -1,5 +1,6 @@
 using Akka.Actor;
 using Akka.Event;
+using HyperToken.Configuration;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Peer;
 using HyperToken.Overlay.Wire;
@@ -11,16 +12,18 @@ using HyperToken.Transport.Sockets;
 namespace HyperToken.Actors;
 
 /// <summary>Dials back the neighbours that ask for it, and tells the operator where this peer can be dialled.</summary>
-internal sealed class ReachabilityHost(PeerBlueprint blueprint, IActorRef peer, ILoggingAdapter log)
+internal sealed class ReachabilityHost(
+    Contact self, PeerMemory memory, PeerAuthentication? authentication, LinkSettings settings, PeerProtocols protocols, IActorRef peer,
+    ILoggingAdapter log)
 {
-    private AddressFound _address = new(blueprint.Memory.Self.ListeningAddress, IsProvisional: false);
+    private AddressFound _address = new(memory.Self.ListeningAddress, IsProvisional: false);
     private OwnReachability _logged = OwnReachability.Dialable;
     private bool _hasWarned;
 
     public void DialBack(DialBackWanted wanted, ILink? link)
     {
-        var outcome = link is StreamLink { IsInProcess: false } stream && blueprint.Authentication is { } authentication
-            ? new DialBacks(authentication, blueprint.Settings.Link, blueprint.Self.Address)
+        var outcome = link is StreamLink { IsInProcess: false } stream && authentication is not null
+            ? new DialBacks(authentication, settings, self.Address)
                 .TryAsync(wanted.Asker.Id, stream.RemoteName, wanted.Request)
             : Task.FromResult(DialBackOutcome.Declined);
         _ = outcome.PipeTo(peer, success: Ended, failure: cause =>
@@ -40,9 +43,9 @@ internal sealed class ReachabilityHost(PeerBlueprint blueprint, IActorRef peer, 
         _address = found;
         log.Info(
             "Peer {Peer} advertises {Address} now{Reservation}",
-            blueprint.Self.Id.ShortId, found.Address, found.IsProvisional ? ", which only one other machine has confirmed so far" : "");
-        blueprint.Memory.AddressForClients = found.IsProvisional ? Contact.NoAddress : found.Address;
-        blueprint.Subscribers.TellCompanions(new OwnAddressChanged());
+            self.Id.ShortId, found.Address, found.IsProvisional ? ", which only one other machine has confirmed so far" : "");
+        memory.AddressForClients = found.IsProvisional ? Contact.NoAddress : found.Address;
+        protocols.OnEvent(new OwnAddressChanged());
     }
 
     /// <summary>Warns once. A laptop may change its network many times, so later changes are only information.</summary>
@@ -52,7 +55,7 @@ internal sealed class ReachabilityHost(PeerBlueprint blueprint, IActorRef peer, 
             return;
 
         _logged = measured.Reachability;
-        var id = blueprint.Self.Id.ShortId;
+        var id = self.Id.ShortId;
         var address = _address.Address;
         if (_logged == OwnReachability.Dialable)
         {

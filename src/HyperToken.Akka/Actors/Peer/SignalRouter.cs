@@ -16,20 +16,20 @@ namespace HyperToken.Actors;
 
 /// <summary>Queues the signals inside a peer's actor, and dispatches each to the parts that <see cref="PeerWiring"/> names.</summary>
 internal sealed class SignalRouter(
-    PeerBlueprint blueprint, PeerComponent peer, PeerChildren children, PeerLinks links, InProcessEndpoint endpoint,
-    PeerRequestHandler requestHandler, Publisher publisher, ClaimHost claims, ValidationHost validation, IPeerOutput output,
-    LimitLog limitLog, ILoggingAdapter log)
+    PeerComponent peer, PeerChildren children, PeerLinks links, InProcessEndpoint endpoint, PeerRequestHandler requestHandler,
+    Publisher publisher, ClaimHost claims, ValidationHost validation, PeerMemory memory, BroadcastSettings settings, PeerClock clock,
+    IPeerObserver? observer, IPeerOutput output, LimitLog limitLog, ILoggingAdapter log)
 {
     private readonly Queue<PeerSignal> _signals = [];
-    private TimeSpan _slept = blueprint.Clock.Slept;
-    private Instant _ranAt = blueprint.Clock.Now;
+    private TimeSpan _slept = clock.Slept;
+    private Instant _ranAt = clock.Now;
 
     // A date, because the peer's clock misses the pause of a virtual machine.
-    private DateTimeOffset _absencesReportedUntil = blueprint.Memory.FirstStartedAt.ToDate(blueprint.Clock.TimeOrigin);
+    private DateTimeOffset _absencesReportedUntil = memory.FirstStartedAt.ToDate(clock.TimeOrigin);
 
     public LatestLoss? LatestLoss { get; private set; }
 
-    private int MaxPayloadBytes => blueprint.Settings.Peer.Broadcast.MaxPayloadBytes;
+    private int MaxPayloadBytes => settings.MaxPayloadBytes;
 
     public void Add(PeerSignal signal)
     {
@@ -55,7 +55,7 @@ internal sealed class SignalRouter(
         log.Info("Peer {0} was suspended for {1:0} s", peer.Self.Id.ShortId, length.TotalSeconds);
         var woke = new PeerWoke(length);
         peer.Handle(woke, now, output);
-        if (woke.Slept >= blueprint.Settings.Peer.Broadcast.Repair.Window)
+        if (woke.Slept >= settings.Repair.Window)
             links.CloseAfterSleep();
     }
 
@@ -112,10 +112,10 @@ internal sealed class SignalRouter(
 
                 // The role's actor saves its own changes, and starts from the saved record.
                 if (children.RoleActor.IsNobody())
-                    blueprint.Memory.Self = changed.Self;
+                    memory.Self = changed.Self;
                 break;
             case SendFailed { Frame: BroadcastFrame lost }:
-                blueprint.Observer?.ReportLost(lost);
+                observer?.ReportLost(lost);
                 break;
         }
 
@@ -127,7 +127,7 @@ internal sealed class SignalRouter(
         if (signal is LookupRequested request)
             children.StartLookup(request);
         else if (!children.Lookups.TryTell(signal))
-            peer.CountUnmatchedReply();
+            peer.Counters.UnmatchedReplies++;
     }
 
     private void PassToApplication(PeerSignal signal, Instant now)
@@ -161,7 +161,7 @@ internal sealed class SignalRouter(
                 Report(absence);
                 break;
             // Without roles, every peer forwards already. It only takes the role to accept a leaf, or on its way to become one.
-            case RoleChanged { Role: PeerRole.Supernode } when !StrategyPlans.HasRoles(peer.Strategy):
+            case RoleChanged { Role: PeerRole.Supernode } when !StrategyPlans.HasRoles(peer.Features.Strategy.Current):
                 break;
             case RoleChanged changed:
                 log.Info("Peer {0} is a {1} now", peer.Self.Id.ShortId, changed.Role);
@@ -177,12 +177,12 @@ internal sealed class SignalRouter(
 
     private void Report(AbsenceNoticed absence)
     {
-        var origin = blueprint.Clock.TimeOrigin;
+        var origin = clock.TimeOrigin;
         var to = absence.Until.ToDate(origin);
         var from = absence.Since?.ToDate(origin) ?? _absencesReportedUntil;
 
         // The wall clock may have been set back since.
-        var missed = new MessagesPossiblyMissed(from < to ? from : blueprint.Memory.FirstStartedAt.ToDate(origin), to);
+        var missed = new MessagesPossiblyMissed(from < to ? from : memory.FirstStartedAt.ToDate(origin), to);
         _absencesReportedUntil = to;
         LatestLoss = LatestLoss.Of(missed, absence.Until);
         limitLog.WarnOf(nameof(MessagesPossiblyMissed), LatestLoss.Description);

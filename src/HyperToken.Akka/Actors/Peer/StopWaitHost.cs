@@ -1,16 +1,17 @@
 using System.Diagnostics.CodeAnalysis;
 using Akka.Actor;
 using Akka.Event;
-using HyperToken.Components;
-using HyperToken.Messaging;
 using HyperToken.Overlay;
 using HyperToken.Overlay.Broadcast;
+using HyperToken.Overlay.Peer;
 using HyperToken.Runtime;
+using HyperToken.TopicHosts;
 
 namespace HyperToken.Actors;
 
 /// <summary>Runs a <see cref="StopWait"/> in the peer's actor, and remembers the caller that waits for it.</summary>
-internal sealed class StopWaitHost(string peerName, Publisher publisher, PeerHost host, UnsentMessages unsent, ILoggingAdapter log)
+internal sealed class StopWaitHost(
+    string peerName, Publisher publisher, PeerProtocols protocols, UnsentMessages unsent, ILoggingAdapter log)
 {
     private readonly StopWait _wait = new();
     private IActorRef? _caller;
@@ -28,9 +29,6 @@ internal sealed class StopWaitHost(string peerName, Publisher publisher, PeerHos
         _wait.Begin(stop.Wait, stop.Limit, unsent.Measure(), now);
     }
 
-    /// <summary>Records that the hand-over of the log to other peers has ended.</summary>
-    public void OnHandedOver() => _wait.OnHandedOver();
-
     /// <summary>Fails the pending request when the peer crashes, so that the caller does not keep waiting.</summary>
     public void Fail(Status.Failure failure) => _caller?.Tell(failure);
 
@@ -42,8 +40,8 @@ internal sealed class StopWaitHost(string peerName, Publisher publisher, PeerHos
         // Wait while packs flow through the stream, so that the goodbye does not overtake them.
         if (_caller is null || publisher.IsFlowing)
             return false;
-        if (_wait.TryBeginHandOver(hasLog: host.Node.HasLog, publisher.IsAllSent, now))
-            host.Side.HandOverLog();
+        if (_wait.TryBeginHandOver(protocols.HasHandOver, publisher.IsAllSent, now))
+            protocols.HandOver(_wait.OnHandedOver);
 
         var progress = unsent.Measure();
         _givenUp = Math.Max(_givenUp, unsent.GivenUp);

@@ -8,13 +8,13 @@ using static HyperToken.Overlay.Durations;
 namespace HyperToken.Actors;
 
 /// <summary>Tells which of a peer's own broadcasts would be lost if it stopped now. For the peer's actor alone.</summary>
-internal sealed class UnsentMessages(PeerComponent peer, PublishQueue publications, LinkBook links)
+internal sealed class UnsentMessages(BroadcastOutbox outbox, PublishQueue publications, LinkBook links)
 {
     /// <summary>Links share the line, so each may have to wait while all others send a first window at 500 kbit/s.</summary>
     private static readonly TimeSpan TimePerLink = TimeSpan.FromSeconds(SendWindow.InitialBytes / 62_500.0);
 
     /// <summary>The messages that the links have not been given.</summary>
-    public int Queued => publications.Count + peer.UnsentCount;
+    public int Queued => publications.Count + outbox.UnsentCount;
 
     /// <inheritdoc cref="UnconfirmedMessages.GivenUp"/>
     public int GivenUp => Unconfirmed.GivenUp;
@@ -22,11 +22,11 @@ internal sealed class UnsentMessages(PeerComponent peer, PublishQueue publicatio
     /// <summary>The messages that are queued, or that no other peer has acknowledged.</summary>
     public int Count => Queued + Unconfirmed.Count;
 
-    private UnconfirmedMessages Unconfirmed => peer.Unconfirmed;
+    private UnconfirmedMessages Unconfirmed => outbox.Unconfirmed;
 
     public SendProgress Measure()
     {
-        var (pending, confirmed, patience) = peer.MeasureUnsent();
+        var (pending, confirmed, patience) = outbox.MeasureUnsent();
         var timeOfLinks = TimeSpan.Zero;
         foreach (var link in StreamLinks())
         {
@@ -70,5 +70,5 @@ internal sealed class UnsentMessages(PeerComponent peer, PublishQueue publicatio
             link.EndPacing();
     }
 
-    private IEnumerable<StreamLink> StreamLinks() => links.Select(contact => links.Find(contact.Id)).OfType<StreamLink>();
+    private IEnumerable<StreamLink> StreamLinks() => links.All.OfType<StreamLink>();
 }

@@ -3,25 +3,26 @@ using Akka.Event;
 using HyperToken.Common;
 using HyperToken.Overlay.Broadcast.Validation;
 using HyperToken.Overlay.Peer;
+using HyperToken.Runtime;
 
 namespace HyperToken.Actors;
 
 /// <summary>Acts on the signals of <see cref="BroadcastFilter"/> and <see cref="DirectFilter"/>, inside the peer's actor.</summary>
-internal sealed class ValidationHost(PeerBlueprint blueprint, IActorRef self, ILoggingAdapter log)
+internal sealed class ValidationHost(
+    string peerName, ValidationSettings settings, ValidatorLoop? validator, PeerProtocols protocols, IActorRef self, LimitLog limitLog,
+    ILoggingAdapter log)
 {
     /// <summary>Each mute is logged, unless new ids come so fast that they would fill the log.</summary>
     private const int MaxMutesAtOnce = 100;
 
     private const string Section = "hypertoken.broadcast.validation";
 
-    private ValidationSettings Settings => blueprint.Settings.Peer.Broadcast.Validation;
-
     private WarningLimit MuteWarnings => field ??= new WarningLimit(TimeProvider.System, MaxMutesAtOnce);
 
     public void Handle(PeerSignal signal)
     {
         if (signal is ValidationWanted request)
-            blueprint.ValidatorLoop!.Post(request, self);
+            validator!.Post(request, self);
         else if (signal is BroadcastsDeclined declined)
             OnDeclined(declined);
         else if (signal is DirectMessageUndecided undecided)
@@ -33,17 +34,13 @@ internal sealed class ValidationHost(PeerBlueprint blueprint, IActorRef self, IL
     private void OnDeclined(BroadcastsDeclined declined)
     {
         foreach (var placeholder in declined.Placeholders)
-        {
-            blueprint.Host.Side.OnMessage(placeholder);
-            blueprint.Subscribers.DeliverPlaceholder(placeholder);
-        }
+            protocols.OnDelivered(new Delivery(placeholder, Hops: 1));
 
         WarnOfLimit(declined.Cause, "and will be asked again", "so broadcasts are late or reported as missed");
     }
 
     private void WarnOfLimit(ValidationOutcome cause, string afterTimeout, string afterOverflow)
     {
-        var limitLog = blueprint.Runtime.LimitLog;
         if (cause == ValidationOutcome.TimedOut)
             limitLog.WarnOfLimit($"{Section}.timeout", $"the validator has given no verdict in time, {afterTimeout}");
         else if (cause == ValidationOutcome.Overflow)
@@ -58,6 +55,6 @@ internal sealed class ValidationHost(PeerBlueprint blueprint, IActorRef self, IL
             : $"client {clientId} of relay {origin}";
         log.Warning(
             "Peer {Peer} mutes {Author} for {Seconds} s, because the validator has rejected too many broadcasts. The last: {Reason}",
-            blueprint.Self.Id.ShortId, who.ReplaceLineEndings(" "), Settings.MuteFor.TotalSeconds, muted.Reason.ReplaceLineEndings(" "));
+            peerName, who.ReplaceLineEndings(" "), settings.MuteFor.TotalSeconds, muted.Reason.ReplaceLineEndings(" "));
     }
 }

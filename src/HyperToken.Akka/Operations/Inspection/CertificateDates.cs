@@ -18,9 +18,3 @@ internal sealed record CertificateDates(string Path, DateTimeOffset NotBefore, D
         return state is null ? null : $"Its certificate {state}. Replace {Path} and its key; no restart is needed.";
     }
 }
-
-/// <summary>The HTTPS certificate of the server in front of a peer.</summary>
-internal interface ICertificateCompanion
-{
-    CertificateDates Dates();
-}

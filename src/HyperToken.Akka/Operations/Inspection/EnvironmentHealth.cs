@@ -6,6 +6,7 @@ using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.LifeCycle;
 using HyperToken.Peers;
 using HyperToken.Storage;
+using HyperToken.TopicHosts;
 
 namespace HyperToken.Operations;
 
@@ -17,6 +18,9 @@ internal sealed record EnvironmentHealth(HyperTokenPeer Peer, PeerReport Report)
     private const double OpenFilesThreshold = 0.75;
 
     public ClaimFile? ClaimFile => Peer.ClaimFile;
+
+    public CertificateDates? Certificate =>
+        Report.Sections.OfType<IRelaySection>().Select(relay => relay.Certificate).LastOrDefault(dates => dates is not null);
 
     /// <summary>The free bytes on the disks under the peer's files.</summary>
     public IEnumerable<(string Kind, string Path, long FreeBytes)> Disks()
@@ -60,7 +64,7 @@ internal sealed record EnvironmentHealth(HyperTokenPeer Peer, PeerReport Report)
         foreach (var (_, path, free) in Disks().Where(disk => disk.FreeBytes < LowDiskBytes))
             yield return Text($"The disk under {path} has {free >> 20} MiB left. Free space there.");
 
-        if (Peer.Companions.Find<ICertificateCompanion>()?.Dates().ProblemAt(DateTimeOffset.UtcNow) is { } problem)
+        if (Certificate?.ProblemAt(DateTimeOffset.UtcNow) is { } problem)
             yield return problem;
         if (OpenFiles.Limit() is { } limit && OpenFiles.Count() is { } open && open > OpenFilesThreshold * limit)
             yield return Text(

@@ -1,10 +1,11 @@
 using System.Text.Json.Serialization;
 using HyperToken.Inspection;
 using HyperToken.Messaging.Log;
+using HyperToken.Messaging.Payloads;
+using HyperToken.Messaging.Status;
 using HyperToken.Overlay.LifeCycle;
-using HyperToken.Overlay.Status;
-using HyperToken.Overlay.Topics;
 using HyperToken.Peers;
+using HyperToken.TopicHosts;
 
 namespace HyperToken.Operations;
 

@@ -3,15 +3,16 @@ using System.Reflection;
 using Akka.Actor;
 using HyperToken.Common;
 using HyperToken.Messaging.Payloads;
+using HyperToken.Messaging.Status;
 using HyperToken.Messaging.Topics;
 using HyperToken.Operations;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.LifeCycle;
 using HyperToken.Overlay.Peer;
-using HyperToken.Overlay.Status;
 using HyperToken.Peers;
 using HyperToken.Runtime;
+using HyperToken.TopicHosts;
 
 namespace HyperToken.Inspection;
 
@@ -25,7 +26,7 @@ namespace HyperToken.Inspection;
 /// Console.WriteLine($"{network.Peers} peers");
 /// </code></example>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class NetworkStatus : IStatusCompanion
+public sealed class NetworkStatus
 {
     /// <inheritdoc cref="StatusQuestion.MaxAnswers"/>
     public const int MaxAnswers = StatusQuestion.MaxAnswers;
@@ -36,7 +37,7 @@ public sealed class NetworkStatus : IStatusCompanion
     /// <summary>How many of the peers that last requested this peer's status get a goodbye.</summary>
     private const int MaxRequesters = 8;
 
-    /// <summary>The time-out for <see cref="IStatusCompanion.SayGoodbyeAsync"/>. It expires only if a receiver is unreachable.</summary>
+    /// <summary>The time-out for <see cref="SayGoodbyeAsync"/>. It expires only if a receiver is unreachable.</summary>
     private static readonly TimeSpan GoodbyeTimeout = TimeSpan.FromMilliseconds(500);
 
     private readonly HyperTokenPeer _peer;
@@ -57,6 +58,9 @@ public sealed class NetworkStatus : IStatusCompanion
     }
 
     internal BroadcastTracer Tracer { get; }
+
+    /// <summary>Describes the peer's cluster for its admin endpoint. Null outside a cluster.</summary>
+    internal IInspectionQuery? ClusterQuery { get; set; }
 
     /// <summary>The name of this process.</summary>
     internal string Name => _name ?? Environment.MachineName;
@@ -85,9 +89,11 @@ public sealed class NetworkStatus : IStatusCompanion
         var status = new NetworkStatus(peer, name);
         var props = Props.Create<StatusActor>(peer, (Func<Task<NodeStatus>>)status.DescribeAsync, (Action<IPeerEvent>)status.OnPeerEvent)
             .WithDeploy(Deploy.Local);
-        status._actor = await peer.Subscriptions.StartCompanionAsync(props, "status", new Interest(OnlyType: StatusQuestion.MessageType))
-            .ConfigureAwait(false);
-        peer.Companions.Add(status);
+        status._actor = await peer.StartProtocolActorAsync(props, "status").ConfigureAwait(false);
+
+        // A trace has to be recorded before the actor hears of it.
+        HopRecorder.Of(peer);
+        peer.Protocols.Attach(new StatusProtocol(status, status._actor));
         return status;
     }
 
@@ -96,7 +102,7 @@ public sealed class NetworkStatus : IStatusCompanion
     public Task<NetworkView> AskAsync(CancellationToken stop = default) => _network.GetAsync(stop);
 
     /// <summary>Returns the status of a peer, or null if it was not started.</summary>
-    internal static NetworkStatus? Of(HyperTokenPeer peer) => peer.Companions.Find<NetworkStatus>();
+    internal static NetworkStatus? Of(HyperTokenPeer peer) => peer.Protocols.Find<StatusProtocol>().LastOrDefault()?.Status;
 
     internal StatusResponses<T> CollectResponses<T>(StatusQuestion question, Func<EnvelopeBody, T?> read)
         where T : class => new(_actor, question, read);
@@ -114,13 +120,12 @@ public sealed class NetworkStatus : IStatusCompanion
     internal Task<ReachKnown> BroadcastAndCountAsync(StatusQuestion question) =>
         _peer.BroadcastAcknowledgedAsync(StatusQuestion.MessageType, question.ToPayload(), _peer.Sender.CapReachTimeout(CountTimeout));
 
-    /// <summary>
-    /// Remembers a peer that has requested this peer's status, for <see cref="IStatusCompanion.SayGoodbyeAsync"/>. Only the actor calls it.
-    /// </summary>
+    /// <summary>Remembers a peer that has requested this status, for <see cref="SayGoodbyeAsync"/>. Only the actor calls it.</summary>
     internal void OnStatusRequested(PeerId requester) =>
         _requesters = [requester, .. _requesters.Where(other => other != requester).Take(MaxRequesters - 1)];
 
-    async Task IStatusCompanion.SayGoodbyeAsync() =>
+    /// <summary>Tells those who watch the network that the peer stops on purpose. Otherwise only its neighbours would know.</summary>
+    internal async Task SayGoodbyeAsync() =>
         await Task.WhenAll(
             _requesters.Select(Task (requester) => _peer.SendAsync(requester, StatusQuestion.MessageType, NodeStatus.GoodbyePayload)))
             .WaitAsync(GoodbyeTimeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -211,14 +216,14 @@ public sealed class NetworkStatus : IStatusCompanion
     private async Task<NodeStatus> DescribeAsync()
     {
         var report = await _peer.InspectAsync().ConfigureAwait(false);
-        var listeners = await _peer.Subscriptions.ListOwnListenersAsync().ConfigureAwait(false);
-        var unread = await _peer.Subscriptions.ListUnreadTopicsAsync().ConfigureAwait(false);
+        var listeners = await _peer.Messaging.ListOwnListenersAsync().ConfigureAwait(false);
+        var unread = await _peer.Messaging.ListUnreadTopicsAsync().ConfigureAwait(false);
         var topics = listeners.Where(each => each.Registration.Kind != RegistrationKind.Actor)
             .AggregateBy(each => TopicOrPattern.ToDisplayName(each.Registration.Name), 0, (sum, each) => sum + each.Count)
             .OrderByDescending(topic => topic.Value).ToArray();
         var counters = report.Counters;
         var validator = report.Validation.HasValidator ? ValidatorCounts.Of(counters) : null;
-        var relay = _peer.Companions.Find<IRelayCompanion>();
+        var relay = report.Sections.OfType<IRelaySection>().LastOrDefault();
         return new NodeStatus(Name, Version, report.Role is { } role ? ViewFormat.Of(role.Snapshot.Role) : ViewFormat.Of(report.Self.Mode))
         {
             IsRelay = relay is not null,
@@ -243,13 +248,13 @@ public sealed class NetworkStatus : IStatusCompanion
             UnattendedCount = report.Log.Unattended.Count,
             Topics = [.. topics.Take(NodeStatus.MaxTopics)],
             TopicCount = topics.Length,
-            PublishedByTopic = _peer.Subscriptions.ListPublishCounts(),
+            PublishedByTopic = _peer.Messaging.ListPublishCounts(),
             Unread = unread,
             DurableTopics = report.Log.DurableTopics,
             LifeCycle = report.LifeCycle,
             Validation = ValidationStatus.Of(validator, report.Validation.Bans),
             Troubles = [.. new EnvironmentHealth(_peer, report).Problems()],
-            Advice = _peer.Log.Cluster is { } cluster ? [.. cluster.Advise(), .. AdviseOnGroups(listeners)] : [],
+            Advice = _peer.Cluster is { } cluster ? [.. cluster.Advise(), .. AdviseOnGroups(listeners)] : [],
             SecretFingerprints = [.. _peer.Connections.Admission?.Secret?.Fingerprints ?? []],
         };
     }

@@ -1,9 +1,9 @@
 using System.ComponentModel;
 using System.Text.Json.Serialization;
+using HyperToken.Messaging.Status;
 using HyperToken.Messaging.Topics;
 using HyperToken.Operations;
 using HyperToken.Overlay.Identity;
-using HyperToken.Overlay.Status;
 
 namespace HyperToken.Inspection;
 

@@ -1,10 +1,11 @@
 using Akka.Actor;
 using Akka.Event;
+using HyperToken.Actors;
 using HyperToken.Common;
 using HyperToken.Inspection;
+using HyperToken.Messaging.Status;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Identity;
-using HyperToken.Overlay.Status;
 using HyperToken.Peers;
 using HyperToken.Runtime;
 
@@ -34,7 +35,7 @@ internal sealed class StatusActor : UntypedActor
 
     protected override void OnReceive(object message)
     {
-        message = CompanionEvent.Unwrap(message);
+        message = ProtocolEvent.Unwrap(message);
         switch (message)
         {
             case MessageReceived { Body: { Target: null } body } when TraceQuestion.TryRead(body) is { } trace:
@@ -111,7 +112,7 @@ internal sealed class StatusActor : UntypedActor
     {
         // The peer's actor responds only after it has forwarded the request, which the report has to include.
         await _peer.InspectAsync().ConfigureAwait(false);
-        if (NetworkStatus.Of(_peer) is { Name: var name } && _peer.Hops.ReportOn(request.Id, name) is { } hop && question.IsFor(hop))
+        if (NetworkStatus.Of(_peer) is { Name: var name } && HopRecorder.Of(_peer).ReportOn(request.Id, name) is { } hop && question.IsFor(hop))
             await _peer.SendAsync(request.Origin, StatusQuestion.MessageType, hop.ToPayload(question.Status.Number)).ConfigureAwait(false);
     }
 

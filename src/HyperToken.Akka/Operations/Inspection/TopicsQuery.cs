@@ -1,8 +1,8 @@
 using System.Text.Json.Serialization;
-using HyperToken.Components;
 using HyperToken.Inspection;
 using HyperToken.Messaging.Payloads;
 using HyperToken.Messaging.Topics;
+using HyperToken.TopicHosts;
 using HyperToken.Topics;
 
 namespace HyperToken.Operations;

@@ -58,9 +58,7 @@ internal sealed record EnvironmentInstrument(
             "hypertoken.certificate.remaining",
             "d",
             "Time until the HTTPS certificate expires. Not reported without a certificate.",
-            health => health.Peer.Companions.Find<ICertificateCompanion>()?.Dates() is { } certificate
-                ? [(certificate.NotAfter - DateTimeOffset.UtcNow).TotalDays]
-                : []),
+            health => health.Certificate is { } certificate ? [(certificate.NotAfter - DateTimeOffset.UtcNow).TotalDays] : []),
         new(
             InstrumentKind.Counter,
             "hypertoken.handshake.other_secret",

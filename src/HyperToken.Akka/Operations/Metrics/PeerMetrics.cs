@@ -1,8 +1,9 @@
 using System.Diagnostics;
 using Akka.Actor;
-using HyperToken.Components;
+using HyperToken.Actors;
 using HyperToken.Operations;
 using HyperToken.Peers;
+using HyperToken.TopicHosts;
 
 namespace HyperToken.Metrics;
 
@@ -19,7 +20,7 @@ public sealed class PeerMetrics : IDisposable
     /// <summary>
     /// The attribute that distinguishes the peers of a process. Its value is the first eight digits of the id, as in logs.
     /// </summary>
-    public const string PeerTag = MessageTraces.PeerTag;
+    public const string PeerTag = BroadcastTraces.PeerTag;
 
     private static readonly TimeSpan MaxReportAge = TimeSpan.FromSeconds(1);
     private readonly Lock _lock = new();

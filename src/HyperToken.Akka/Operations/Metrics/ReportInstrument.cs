@@ -1,12 +1,13 @@
+using HyperToken.Messaging.Payloads;
+using HyperToken.Messaging.Status;
 using HyperToken.Overlay.Broadcast.Validation;
 using HyperToken.Overlay.Kademlia;
 using HyperToken.Overlay.LifeCycle;
-using HyperToken.Overlay.Status;
 using HyperToken.Overlay.Strategy;
 using HyperToken.Overlay.Supernode;
-using HyperToken.Overlay.Topics;
 using HyperToken.Overlay.Wire;
 using HyperToken.Peers;
+using HyperToken.TopicHosts;
 
 namespace HyperToken.Operations;
 

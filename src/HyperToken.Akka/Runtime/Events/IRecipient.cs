@@ -1,4 +1,3 @@
-using Akka.Actor;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Peers;
 
@@ -19,22 +18,4 @@ internal interface IRecipient
 
     /// <summary>Called when nothing more will be delivered.</summary>
     void End();
-}
-
-/// <summary>An actor that belongs to the peer, such as a relay. It applies back-pressure of its own, and gets every message.</summary>
-internal sealed class CompanionRecipient(IActorRef actor) : IRecipient
-{
-    public long BacklogBytes => 0;
-
-    public void Deliver(EnvelopeBody body, int hops) => Tell(new MessageReceived(body.Id, body, hops));
-
-    public void Tell(IPeerEvent peerEvent) => actor.Tell(new CompanionEvent(peerEvent));
-
-    public void Flush()
-    {
-    }
-
-    public void End()
-    {
-    }
 }

@@ -88,21 +88,19 @@ public enum MembershipChange
     LinkClosed,
 }
 
-/// <summary>
-/// The application has broadcast a message. Only the peer's companions (its helper actors, such as a relay) receive this event.
-/// </summary>
+/// <summary>The application has broadcast a message.</summary>
 /// <param name="Type">The kind of message.</param>
 /// <param name="Payload">The content.</param>
 internal sealed record OwnBroadcast(string Type, ReadOnlyMemory<byte> Payload) : IPeerEvent;
 
-/// <summary>The link to a neighbour broke without a goodbye. Only the peer's companions receive this event.</summary>
+/// <summary>The link to a neighbour broke without a goodbye. Only the peer's protocols receive this event.</summary>
 internal sealed record LinkBroken(Contact Contact) : IPeerEvent;
 
-/// <summary>The peer has begun or undone a drain. Only the peer's companions receive this event.</summary>
+/// <summary>The peer has begun or undone a drain. Only the peer's protocols receive this event.</summary>
 internal sealed record DrainChanged : IPeerEvent;
 
 /// <summary><see cref="PeerMemory.AddressForClients"/> has changed.</summary>
 internal sealed record OwnAddressChanged : IPeerEvent;
 
-/// <summary>A neighbour has left, or has stepped down as a supernode. Only the peer's companions receive this event.</summary>
+/// <summary>A neighbour has left, or has stepped down as a supernode. Only the peer's protocols receive this event.</summary>
 internal sealed record NeighbourLeft(Contact Contact) : IPeerEvent;

@@ -3,7 +3,7 @@ using System.Text;
 using Akka.Actor;
 using Akka.Serialization;
 using Akka.Util;
-using HyperToken.Overlay.Topics;
+using HyperToken.Messaging.Payloads;
 using HyperToken.Runtime;
 using Newtonsoft.Json;
 using Newtonsoft.Json.Linq;

@@ -1,7 +1,7 @@
 using Akka.Actor;
 using HyperToken.Messaging.Handlers;
 
-namespace HyperToken.Components;
+namespace HyperToken.TopicHosts;
 
 /// <summary>
 /// Puts one message at a time into an actor's mailbox, between two probes. A probe is Akka.NET's <see cref="Identify"/>, which an actor

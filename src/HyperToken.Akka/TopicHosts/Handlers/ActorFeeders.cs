@@ -1,7 +1,7 @@
 using Akka.Actor;
 using HyperToken.Messaging.Log;
 
-namespace HyperToken.Components;
+namespace HyperToken.TopicHosts;
 
 /// <summary>
 /// Tracks the local actors that have a named subscription or are in a group. An actor that subscribes again has restarted. The restart must

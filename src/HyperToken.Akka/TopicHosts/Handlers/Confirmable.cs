@@ -3,10 +3,10 @@ using System.Collections.ObjectModel;
 using System.Diagnostics;
 using System.Reflection;
 using Akka.Actor;
-using HyperToken.Components;
 using HyperToken.Messaging.Handlers;
-using HyperToken.Overlay.Wire.Messages;
+using HyperToken.Messaging.Wire;
 using HyperToken.Serialization;
+using HyperToken.TopicHosts;
 using HyperToken.Topics;
 
 namespace HyperToken;

@@ -1,6 +1,6 @@
 using HyperToken.Messaging.Log;
 
-namespace HyperToken.Components;
+namespace HyperToken.TopicHosts;
 
 /// <summary>
 /// Tracks the message types of the local group members. Unlike handlers, loops cannot share a member, so one that starts earlier would

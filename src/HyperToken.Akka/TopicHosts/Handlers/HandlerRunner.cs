@@ -2,7 +2,7 @@ using Akka.Event;
 using HyperToken.Messaging.Handlers;
 using HyperToken.Messaging.Subscribers;
 
-namespace HyperToken.Components;
+namespace HyperToken.TopicHosts;
 
 /// <summary>Calls a method of the application for each message. Returning confirms the message, and throwing fails the attempt.</summary>
 /// <param name="subscriber">Supplies the messages.</param>

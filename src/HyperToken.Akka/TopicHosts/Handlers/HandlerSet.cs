@@ -2,7 +2,7 @@ using Akka.Event;
 using HyperToken.Messaging.Log;
 using HyperToken.Messaging.Subscribers;
 
-namespace HyperToken.Components;
+namespace HyperToken.TopicHosts;
 
 /// <summary>
 /// The handlers that share one subscriber, each for a type of its own. When they change, the subscriber drains and a new one takes over,

@@ -1,4 +1,4 @@
-namespace HyperToken.Components;
+namespace HyperToken.TopicHosts;
 
 /// <summary>Brings together the handlers of a node that have the same name or group. Thread-safe.</summary>
 internal sealed class HandlerSets

@@ -1,6 +1,6 @@
 using System.Diagnostics;
 
-namespace HyperToken.Components;
+namespace HyperToken.TopicHosts;
 
 /// <summary>The messages of an <c>await foreach</c>. Each loop subscribes when it begins, and unsubscribes when it ends.</summary>
 internal sealed class MessageLoop<T>(Func<SubscriberHost> create, SubscriptionOptions<T> options, CancellationToken stop)

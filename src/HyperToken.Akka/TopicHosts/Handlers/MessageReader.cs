@@ -4,7 +4,7 @@ using HyperToken.Messaging.Payloads;
 using HyperToken.Messaging.Subscribers;
 using Newtonsoft.Json.Linq;
 
-namespace HyperToken.Components;
+namespace HyperToken.TopicHosts;
 
 /// <summary>
 /// Takes the messages of its types from a subscriber, one after the other. It reports gaps, and settles objects of other types.

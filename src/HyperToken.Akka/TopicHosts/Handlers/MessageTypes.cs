@@ -2,7 +2,7 @@ using HyperToken.Messaging.Handlers;
 using HyperToken.Overlay.Keepers;
 using HyperToken.Serialization;
 
-namespace HyperToken.Components;
+namespace HyperToken.TopicHosts;
 
 /// <summary>The types that a subscriber has handlers for. Immutable.</summary>
 internal sealed class MessageTypes(params Type[] types)

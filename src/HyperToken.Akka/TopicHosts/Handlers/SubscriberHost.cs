@@ -6,9 +6,8 @@ using HyperToken.Messaging.Payloads;
 using HyperToken.Messaging.Subscribers;
 using HyperToken.Messaging.Topics;
 using HyperToken.Overlay;
-using HyperToken.Overlay.Topics;
 
-namespace HyperToken.Components;
+namespace HyperToken.TopicHosts;
 
 /// <summary>Runs a <see cref="Subscriber"/>: it supplies a lock and a timer, and wakes the application's readers. Thread-safe.</summary>
 internal sealed class SubscriberHost : ISubscriberHost

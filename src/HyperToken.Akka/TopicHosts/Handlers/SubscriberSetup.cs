@@ -2,7 +2,7 @@ using HyperToken.Messaging.Handlers;
 using HyperToken.Messaging.Log;
 using HyperToken.Messaging.Subscribers;
 
-namespace HyperToken.Components;
+namespace HyperToken.TopicHosts;
 
 /// <summary>The configuration of one subscriber, with what only the application knows: its types, and a start by the wall clock.</summary>
 internal sealed record SubscriberSetup(HandlerRules Rules, int Window) : SubscriberSettings(Rules, Window)

@@ -1,7 +1,7 @@
 using Akka.Streams;
 using Akka.Streams.Stage;
 
-namespace HyperToken.Components;
+namespace HyperToken.TopicHosts;
 
 /// <summary>Takes a message from a named subscriber whenever the stream asks for one.</summary>
 internal sealed class SubscriberSource<T>(Func<SubscriberHost> create, Action<SubscriptionGap> onGap)

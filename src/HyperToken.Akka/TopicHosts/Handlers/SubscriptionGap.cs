@@ -1,7 +1,7 @@
 using Akka.Actor;
 using HyperToken.Messaging.Log;
+using HyperToken.Messaging.Payloads;
 using HyperToken.Overlay.Identity;
-using HyperToken.Overlay.Topics;
 using HyperToken.Serialization;
 
 namespace HyperToken;

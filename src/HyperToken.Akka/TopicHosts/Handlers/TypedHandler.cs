@@ -1,7 +1,7 @@
 using HyperToken.Messaging.Handlers;
 using HyperToken.Messaging.Log;
 
-namespace HyperToken.Components;
+namespace HyperToken.TopicHosts;
 
 /// <summary>A method of the application for one type of message.</summary>
 /// <param name="Type">The type.</param>

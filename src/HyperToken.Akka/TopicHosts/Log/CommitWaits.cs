@@ -1,8 +1,9 @@
+using HyperToken.FanOut;
 using HyperToken.Messaging.Log;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Storage;
 
-namespace HyperToken.FanOut;
+namespace HyperToken.TopicHosts;
 
 /// <summary>The publishers that wait until their broadcasts are on disk. Only the peer's actor uses it.</summary>
 internal sealed class CommitWaits

@@ -6,7 +6,7 @@ using HyperToken.Overlay;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.LifeCycle;
 
-namespace HyperToken.Components;
+namespace HyperToken.TopicHosts;
 
 /// <summary>
 /// Follows the publish calls for durable topics from their queue to their outcome. Any thread may use <see cref="Queue"/> and

@@ -3,10 +3,9 @@ using HyperToken.Messaging.Log;
 using HyperToken.Messaging.Payloads;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Peer;
-using HyperToken.Overlay.Topics;
 using HyperToken.Storage;
 
-namespace HyperToken.Components;
+namespace HyperToken.TopicHosts;
 
 /// <summary>An object for a durable topic. As with a <see cref="RoutedPublication"/>, its task returns 0 if no node gets it.</summary>
 /// <param name="declaration">The declaration that covers the topic.</param>

@@ -2,7 +2,7 @@ using Akka.Actor;
 using Akka.Configuration;
 using Akka.Dispatch;
 
-namespace HyperToken.Components;
+namespace HyperToken.TopicHosts;
 
 /// <summary>
 /// Gives each log with a file a thread of its own, because a commit blocks. The thread of Akka.NET's pinned dispatcher spins after each

@@ -9,7 +9,7 @@ using HyperToken.Overlay.LifeCycle;
 using HyperToken.Runtime;
 using HyperToken.Storage;
 
-namespace HyperToken.Components;
+namespace HyperToken.TopicHosts;
 
 /// <summary>
 /// Opens a peer's log file and starts the log's actor, which owns the file from then on. Any thread may read its properties.
@@ -47,7 +47,6 @@ internal sealed class LogHandle(
     {
         ClusterAddress = cluster?.Self ?? "",
         Publish = settings.Publish,
-        Announced = settings.Link.Announced!,
         SelectiveTopics = settings.SelectiveTopics,
         MaxLinks = settings.MaxLinks,
         IsPrivateNetwork = TopicsHandle.IsPrivateNetwork(self, settings),

@@ -12,7 +12,7 @@ using HyperToken.Overlay.Peer;
 using HyperToken.Runtime;
 using HyperToken.Transport;
 
-namespace HyperToken.Components;
+namespace HyperToken.TopicHosts;
 
 /// <summary>Runs a node's <see cref="LogComponent"/>, owns its file, and feeds it the publish calls for durable topics.</summary>
 internal sealed class LogHost : ComponentHost, ILogHost

@@ -1,9 +1,8 @@
 using Akka.Actor;
 using HyperToken.Messaging.Payloads;
 using HyperToken.Messaging.Topics;
-using HyperToken.Overlay.Topics;
 
-namespace HyperToken.Components;
+namespace HyperToken.TopicHosts;
 
 /// <summary>An actor that gets the objects themselves in its mailbox.</summary>
 internal sealed record ActorReceiver(IActorRef Actor) : IReceiver

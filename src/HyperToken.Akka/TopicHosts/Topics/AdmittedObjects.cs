@@ -2,7 +2,7 @@ using System.Diagnostics.CodeAnalysis;
 using HyperToken.FanOut;
 using HyperToken.Overlay.Broadcast;
 
-namespace HyperToken.Components;
+namespace HyperToken.TopicHosts;
 
 /// <summary>
 /// Buffers objects whose publish calls have already completed, until the topics' actor routes them to named actors or to the subscribers of

@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
-using HyperToken.Overlay.Status;
+using HyperToken.Messaging.Status;
 
-namespace HyperToken.Components;
+namespace HyperToken.TopicHosts;
 
 /// <summary>Counts the messages that this node has published to each topic, for its status. Any thread may use it.</summary>
 internal sealed class PublishCounts

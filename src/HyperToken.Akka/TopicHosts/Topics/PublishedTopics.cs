@@ -1,8 +1,8 @@
 using System.Collections.Concurrent;
+using HyperToken.Messaging.Status;
 using HyperToken.Messaging.Topics;
-using HyperToken.Overlay.Status;
 
-namespace HyperToken.Components;
+namespace HyperToken.TopicHosts;
 
 /// <summary>
 /// Passes the names of the topics that the application publishes to on to <see cref="UnreadTopicWatch"/>. A name that is waiting costs a

@@ -2,7 +2,7 @@ using Akka.Actor;
 using Akka.Dispatch.SysMsg;
 using HyperToken.Runtime;
 
-namespace HyperToken.Components;
+namespace HyperToken.TopicHosts;
 
 /// <summary>
 /// The sender of a request from another node, as subscribers see it. It serializes a response like a topic message, and sends it in parts,

@@ -1,8 +1,8 @@
 using Akka.Actor;
-using HyperToken.Overlay.Topics;
+using HyperToken.Messaging.Payloads;
 using HyperToken.Runtime;
 
-namespace HyperToken.Components;
+namespace HyperToken.TopicHosts;
 
 /// <summary>Reassembles the parts that a <see cref="RemoteRequester"/> sends, and passes complete responses to the requester.</summary>
 internal sealed class ResponseInbox(ExtendedActorSystem system, TopicReader reader, IActorRef requester) : MinimalActorRef

@@ -1,7 +1,7 @@
 using System.Buffers.Binary;
 using System.Text;
 
-namespace HyperToken.Components;
+namespace HyperToken.TopicHosts;
 
 /// <summary>
 /// Splits a response into parts that fit into Akka.Remote's frames, and reassembles them. Each part starts with the response's id, its

@@ -3,9 +3,8 @@ using HyperToken.FanOut;
 using HyperToken.Messaging.Payloads;
 using HyperToken.Messaging.Topics;
 using HyperToken.Overlay.Broadcast;
-using HyperToken.Overlay.Topics;
 
-namespace HyperToken.Components;
+namespace HyperToken.TopicHosts;
 
 /// <summary>An object that goes only to the nodes with subscribers. Its task returns their number, this node included.</summary>
 /// <param name="route">Selects the receivers.</param>

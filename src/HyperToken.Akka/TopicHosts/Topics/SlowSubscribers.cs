@@ -5,7 +5,7 @@ using HyperToken.Messaging.Topics;
 using HyperToken.Overlay;
 using HyperToken.Runtime;
 
-namespace HyperToken.Components;
+namespace HyperToken.TopicHosts;
 
 /// <summary>Warns of plain subscribers that cannot keep up with their topic, and counts what they drop. Any thread may read it.</summary>
 internal sealed class SlowSubscribers(PeerRuntime runtime) : IDropCounter

@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using HyperToken.Messaging.Topics;
 
-namespace HyperToken.Components;
+namespace HyperToken.TopicHosts;
 
 /// <summary>
 /// The topics that have ever had a plain subscriber on this node. This node's own objects for other topics skip local delivery.

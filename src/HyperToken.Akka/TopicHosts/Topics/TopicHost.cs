@@ -10,13 +10,12 @@ using HyperToken.Messaging.Hosting;
 using HyperToken.Messaging.Payloads;
 using HyperToken.Messaging.Subscribers;
 using HyperToken.Messaging.Topics;
+using HyperToken.Messaging.Wire;
 using HyperToken.Overlay;
 using HyperToken.Overlay.Identity;
-using HyperToken.Overlay.Topics;
-using HyperToken.Overlay.Wire.Messages;
 using HyperToken.Runtime;
 
-namespace HyperToken.Components;
+namespace HyperToken.TopicHosts;
 
 /// <summary>Runs a node's <see cref="TopicComponent"/>: feeds it the queued objects, and sends its packets and broadcasts.</summary>
 internal sealed class TopicHost : ComponentHost, ITopicHost
@@ -217,7 +216,7 @@ internal sealed class TopicHost : ComponentHost, ITopicHost
             var toBroadcast = publication.Broadcast
                 ?? new SelectiveBroadcast(needed.Payload, publication)
                 {
-                    RequiredDiskCopies = _node.Setup.Peer.HasLogFile ? (Copies: 1, Limit: TimeSpan.FromHours(1)) : null,
+                    RequiredDiskCopies = _node.Setup.Peer.StoresBroadcasts ? (Copies: 1, Limit: TimeSpan.FromHours(1)) : null,
                 };
             Broadcast(toBroadcast, needed);
         }
@@ -229,7 +228,7 @@ internal sealed class TopicHost : ComponentHost, ITopicHost
 
     private void Broadcast(Publication publication, ObjectBroadcast broadcast)
     {
-        publication.ReceiptForTopics = broadcast.Receipt;
+        publication.Token ??= broadcast.Receipt;
         _broadcasts.Add(publication, isAlreadyAccepted: true);
     }
 

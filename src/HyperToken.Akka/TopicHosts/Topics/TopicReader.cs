@@ -6,11 +6,10 @@ using Akka.Dispatch.SysMsg;
 using Akka.Event;
 using Akka.Util;
 using HyperToken.Messaging.Payloads;
-using HyperToken.Overlay.Topics;
 using HyperToken.Runtime;
 using HyperToken.Serialization;
 
-namespace HyperToken.Components;
+namespace HyperToken.TopicHosts;
 
 /// <summary>Deserializes topic messages. Any thread may call it.</summary>
 internal sealed class TopicReader(ExtendedActorSystem system)

@@ -2,14 +2,15 @@ using System.Diagnostics;
 using System.Text;
 using Akka.Actor;
 using Akka.Serialization;
+using HyperToken.Actors;
 using HyperToken.Common;
-using HyperToken.Overlay.Topics;
+using HyperToken.Messaging.Payloads;
 using HyperToken.Runtime;
 using HyperToken.Serialization;
 using HyperToken.Topics;
 using AkkaSerialization = Akka.Serialization.Serialization;
 
-namespace HyperToken.Components;
+namespace HyperToken.TopicHosts;
 
 /// <summary>Serializes objects into topic messages. Any thread may call it.</summary>
 internal sealed class TopicWriter(ExtendedActorSystem system)
@@ -31,7 +32,7 @@ internal sealed class TopicWriter(ExtendedActorSystem system)
     {
         ArgumentException.ThrowIfNullOrEmpty(topic);
         ArgumentNullException.ThrowIfNull(message);
-        var span = MessageTraces.IsEnabled && Activity.Current is { IdFormat: ActivityIdFormat.W3C } current ? current : null;
+        var span = BroadcastTraces.IsEnabled && Activity.Current is { IdFormat: ActivityIdFormat.W3C } current ? current : null;
         var stamp = NextStamp();
         var metadata = ObjectMetadata.Write(options, span);
         var serializer = _selector.For(message);

@@ -8,7 +8,7 @@ using HyperToken.Messaging.Topics;
 using HyperToken.Overlay.Identity;
 using HyperToken.Transport.Sockets;
 
-namespace HyperToken.Components;
+namespace HyperToken.TopicHosts;
 
 /// <summary>A handle to a peer's running topics. Any thread may use it.</summary>
 /// <param name="Node">The node that they belong to.</param>

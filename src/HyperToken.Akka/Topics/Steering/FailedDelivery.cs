@@ -1,8 +1,8 @@
-using HyperToken.Components;
+using HyperToken.Messaging.Payloads;
+using HyperToken.Messaging.Wire;
 using HyperToken.Overlay;
-using HyperToken.Overlay.Topics;
-using HyperToken.Overlay.Wire.Messages;
 using HyperToken.Serialization;
+using HyperToken.TopicHosts;
 
 namespace HyperToken.Topics;
 

@@ -1,9 +1,8 @@
-using HyperToken.Components;
 using HyperToken.Messaging.Log;
 using HyperToken.Messaging.Payloads;
+using HyperToken.Messaging.Wire;
 using HyperToken.Overlay.LifeCycle;
-using HyperToken.Overlay.Topics;
-using HyperToken.Overlay.Wire.Messages;
+using HyperToken.TopicHosts;
 
 namespace HyperToken.Topics;
 

@@ -1,6 +1,6 @@
 using HyperToken.Messaging.Log;
 using HyperToken.Messaging.Payloads;
-using HyperToken.Overlay.Status;
+using HyperToken.Messaging.Status;
 
 namespace HyperToken.Topics;
 

@@ -1,4 +1,5 @@
 using HyperToken.Messaging.Hosting;
+using HyperToken.Messaging.Wire;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Wire;
 
@@ -32,7 +33,7 @@ internal sealed class AnnouncedTopics(IReadOnlyList<DurableDeclaration> own)
     /// <summary>Call it on the peer's thread.</summary>
     public void OnLinkOpened(Neighbour neighbour)
     {
-        if (neighbour.Abilities.HasFlag(LinkAbilities.DurableProxy))
+        if (neighbour.Abilities.HasFlag(MessagingWire.DurableProxy))
             _proxies = [neighbour.Contact, .. _proxies.Where(each => each.Id != neighbour.Contact.Id).Take(MaxProxies - 1)];
         if (neighbour.DurableTopics.Count > 0)
             _fromPeer = Merge(neighbour.DurableTopics, All);

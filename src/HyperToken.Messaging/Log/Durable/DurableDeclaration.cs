@@ -1,5 +1,4 @@
 using HyperToken.Messaging.Payloads;
-using HyperToken.Overlay.Topics;
 
 namespace HyperToken.Messaging.Log;
 

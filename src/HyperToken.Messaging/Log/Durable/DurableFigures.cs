@@ -1,4 +1,4 @@
-using HyperToken.Overlay.Status;
+using HyperToken.Messaging.Status;
 
 namespace HyperToken.Messaging.Log;
 

@@ -1,5 +1,5 @@
 using System.Buffers;
-using HyperToken.Overlay.Wire.Messages;
+using HyperToken.Messaging.Wire;
 
 namespace HyperToken.Messaging.Log;
 

@@ -1,7 +1,7 @@
 using HyperToken.Messaging.Hosting;
+using HyperToken.Messaging.Wire;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.LifeCycle;
-using HyperToken.Overlay.Wire.Messages;
 
 namespace HyperToken.Messaging.Log;
 

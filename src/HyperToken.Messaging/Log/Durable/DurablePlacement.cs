@@ -1,9 +1,8 @@
 using HyperToken.Messaging.Payloads;
+using HyperToken.Messaging.Status;
+using HyperToken.Messaging.Wire;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Keepers;
-using HyperToken.Overlay.Status;
-using HyperToken.Overlay.Wire;
-using HyperToken.Overlay.Wire.Messages;
 using HyperToken.Rooms.Wire;
 
 namespace HyperToken.Messaging.Log;

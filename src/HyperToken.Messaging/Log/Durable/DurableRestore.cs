@@ -1,6 +1,6 @@
+using HyperToken.Messaging.Wire;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Wire;
-using HyperToken.Overlay.Wire.Messages;
 
 namespace HyperToken.Messaging.Log;
 

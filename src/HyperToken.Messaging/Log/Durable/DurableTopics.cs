@@ -1,7 +1,6 @@
+using HyperToken.Messaging.Status;
+using HyperToken.Messaging.Wire;
 using HyperToken.Overlay.LifeCycle;
-using HyperToken.Overlay.Status;
-using HyperToken.Overlay.Wire;
-using HyperToken.Overlay.Wire.Messages;
 
 namespace HyperToken.Messaging.Log;
 

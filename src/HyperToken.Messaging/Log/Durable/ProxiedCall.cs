@@ -1,6 +1,5 @@
 using HyperToken.Messaging.Payloads;
-using HyperToken.Overlay.Topics;
-using HyperToken.Overlay.Wire.Messages;
+using HyperToken.Messaging.Wire;
 
 namespace HyperToken.Messaging.Log;
 

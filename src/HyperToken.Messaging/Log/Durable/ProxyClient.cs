@@ -1,6 +1,6 @@
 using Google.Protobuf;
+using HyperToken.Messaging.Wire;
 using HyperToken.Overlay.Wire;
-using HyperToken.Overlay.Wire.Messages;
 
 namespace HyperToken.Messaging.Log;
 
@@ -74,7 +74,7 @@ internal sealed class ProxyClient(LogContext context, string topic, LogPartners 
     };
 
     private LogPeer? ChooseProxy() => partners.KnownPeers
-        .Where(peer => peer.IsLinked && peer.Abilities.HasFlag(LinkAbilities.DurableProxy))
+        .Where(peer => peer.IsLinked && peer.Abilities.HasFlag(MessagingWire.DurableProxy))
         .MinBy(peer => (peer == _leaving, peer.IsSilent, !peer.LatestLink!.DurableTopics.Contains(topic)));
 
     private void Redial()

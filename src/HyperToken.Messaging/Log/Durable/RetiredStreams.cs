@@ -1,3 +1,4 @@
+using HyperToken.Messaging.Wire;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Wire.Messages;
 

@@ -1,5 +1,5 @@
+using HyperToken.Messaging.Wire;
 using HyperToken.Overlay.Keepers;
-using HyperToken.Overlay.Wire.Messages;
 
 namespace HyperToken.Messaging.Log;
 

@@ -1,6 +1,5 @@
+using HyperToken.Messaging.Wire;
 using HyperToken.Overlay.LifeCycle;
-using HyperToken.Overlay.Wire;
-using HyperToken.Overlay.Wire.Messages;
 
 namespace HyperToken.Messaging.Log;
 

@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using System.Text;
 using HyperToken.Messaging.Hosting;
+using HyperToken.Messaging.Wire;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Wire;
 

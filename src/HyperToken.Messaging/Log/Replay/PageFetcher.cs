@@ -1,8 +1,8 @@
 using System.Buffers;
+using HyperToken.Messaging.Wire;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Broadcast.Signatures;
 using HyperToken.Overlay.Wire;
-using HyperToken.Overlay.Wire.Messages;
 
 namespace HyperToken.Messaging.Log;
 

@@ -1,7 +1,7 @@
 using Google.Protobuf;
-using HyperToken.Overlay.Status;
-using HyperToken.Overlay.Topics;
-using HyperToken.Overlay.Wire.Messages;
+using HyperToken.Messaging.Payloads;
+using HyperToken.Messaging.Status;
+using HyperToken.Messaging.Wire;
 
 namespace HyperToken.Messaging.Log;
 

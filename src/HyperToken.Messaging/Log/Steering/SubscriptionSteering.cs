@@ -1,7 +1,7 @@
+using HyperToken.Messaging.Payloads;
+using HyperToken.Messaging.Status;
+using HyperToken.Messaging.Wire;
 using HyperToken.Overlay.LifeCycle;
-using HyperToken.Overlay.Status;
-using HyperToken.Overlay.Topics;
-using HyperToken.Overlay.Wire.Messages;
 
 namespace HyperToken.Messaging.Log;
 

@@ -1,5 +1,5 @@
-using HyperToken.Overlay.Status;
-using HyperToken.Overlay.Wire.Messages;
+using HyperToken.Messaging.Status;
+using HyperToken.Messaging.Wire;
 
 namespace HyperToken.Messaging.Log;
 

@@ -2,7 +2,7 @@ using Google.Protobuf;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Broadcast.Chunks;
 using HyperToken.Overlay.Wire;
-using ChunkList = HyperToken.Overlay.Wire.Messages.ChunkList;
+using ChunkList = HyperToken.Messaging.Wire.ChunkList;
 
 namespace HyperToken.Messaging.Log;
 

@@ -1,5 +1,5 @@
 using HyperToken.Messaging.Handlers;
-using HyperToken.Overlay.Status;
+using HyperToken.Messaging.Status;
 
 namespace HyperToken.Messaging.Log;
 

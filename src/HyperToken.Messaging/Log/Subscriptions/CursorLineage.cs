@@ -1,5 +1,4 @@
-using HyperToken.Overlay.Wire;
-using HyperToken.Overlay.Wire.Messages;
+using HyperToken.Messaging.Wire;
 
 namespace HyperToken.Messaging.Log;
 

@@ -1,8 +1,8 @@
 using System.Runtime.CompilerServices;
 using HyperToken.Messaging.Handlers;
+using HyperToken.Messaging.Payloads;
+using HyperToken.Messaging.Status;
 using HyperToken.Overlay.Broadcast;
-using HyperToken.Overlay.Status;
-using HyperToken.Overlay.Topics;
 
 namespace HyperToken.Messaging.Log;
 

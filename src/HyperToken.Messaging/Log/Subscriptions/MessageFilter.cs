@@ -1,7 +1,6 @@
 using System.Text;
 using HyperToken.Messaging.Payloads;
 using HyperToken.Overlay.Broadcast;
-using HyperToken.Overlay.Topics;
 using HyperToken.Overlay.Wire;
 
 namespace HyperToken.Messaging.Log;

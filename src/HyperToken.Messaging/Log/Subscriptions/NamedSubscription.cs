@@ -1,8 +1,8 @@
 using HyperToken.Messaging.Handlers;
 using HyperToken.Messaging.Payloads;
+using HyperToken.Messaging.Status;
+using HyperToken.Messaging.Wire;
 using HyperToken.Overlay.Broadcast;
-using HyperToken.Overlay.Status;
-using HyperToken.Overlay.Wire.Messages;
 
 namespace HyperToken.Messaging.Log;
 

@@ -1,7 +1,7 @@
 using System.Runtime.CompilerServices;
 using HyperToken.Messaging.Handlers;
+using HyperToken.Messaging.Status;
 using HyperToken.Overlay.Broadcast;
-using HyperToken.Overlay.Status;
 
 namespace HyperToken.Messaging.Log;
 

@@ -1,10 +1,10 @@
 using System.Numerics;
 using Google.Protobuf;
+using HyperToken.Messaging.Wire;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Identity;
-using HyperToken.Overlay.Wire.Messages;
 
-namespace HyperToken.Overlay.Status;
+namespace HyperToken.Messaging.Status;
 
 /// <summary>Tells how a broadcast has passed one peer.</summary>
 /// <param name="Peer">The <see cref="PeerId.Prefix"/> of its id.</param>

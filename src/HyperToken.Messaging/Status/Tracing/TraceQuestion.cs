@@ -1,8 +1,8 @@
 using Google.Protobuf;
+using HyperToken.Messaging.Wire;
 using HyperToken.Overlay.Broadcast;
-using HyperToken.Overlay.Wire.Messages;
 
-namespace HyperToken.Overlay.Status;
+namespace HyperToken.Messaging.Status;
 
 /// <summary>A status request that asks each peer how the request itself has reached it.</summary>
 internal sealed record TraceQuestion(StatusQuestion Status)

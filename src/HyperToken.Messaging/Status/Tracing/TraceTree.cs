@@ -1,4 +1,4 @@
-namespace HyperToken.Overlay.Status;
+namespace HyperToken.Messaging.Status;
 
 /// <summary>
 /// Joins the reports of a traced broadcast into its tree. Reports come from other peers, so they may be missing or contradict each other.

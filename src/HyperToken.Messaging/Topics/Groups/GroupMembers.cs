@@ -1,8 +1,8 @@
 using HyperToken.Messaging.Handlers;
 using HyperToken.Messaging.Log;
+using HyperToken.Messaging.Payloads;
+using HyperToken.Messaging.Wire;
 using HyperToken.Overlay.Broadcast;
-using HyperToken.Overlay.Topics;
-using HyperToken.Overlay.Wire.Messages;
 
 namespace HyperToken.Messaging.Topics;
 

@@ -1,5 +1,5 @@
+using HyperToken.Messaging.Payloads;
 using HyperToken.Overlay.Broadcast;
-using HyperToken.Overlay.Topics;
 
 namespace HyperToken.Messaging.Topics;
 

@@ -1,5 +1,5 @@
 using HyperToken.Messaging.Payloads;
-using HyperToken.Overlay.Wire.Messages;
+using HyperToken.Messaging.Wire;
 
 namespace HyperToken.Messaging.Topics;
 

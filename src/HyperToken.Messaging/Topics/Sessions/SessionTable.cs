@@ -1,6 +1,6 @@
 using Google.Protobuf;
+using HyperToken.Messaging.Wire;
 using HyperToken.Overlay.Identity;
-using HyperToken.Overlay.Wire.Messages;
 
 namespace HyperToken.Messaging.Topics;
 

@@ -1,5 +1,5 @@
 using HyperToken.Messaging.Payloads;
-using HyperToken.Overlay.Status;
+using HyperToken.Messaging.Status;
 
 namespace HyperToken.Messaging.Topics;
 

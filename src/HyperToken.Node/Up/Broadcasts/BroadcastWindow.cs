@@ -1,9 +1,9 @@
 using System.Diagnostics;
 using System.Text;
 using Akka.Actor;
-using HyperToken.Actors;
 using HyperToken.Node.Reporting;
 using HyperToken.Node.Up.Events;
+using HyperToken.Operations;
 using HyperToken.Peers;
 
 namespace HyperToken.Node.Up.Broadcasts;
@@ -80,7 +80,7 @@ internal sealed class BroadcastWindow : IDisposable
             var startedAt = Stopwatch.GetTimestamp();
             var calledAt = HopRecorder.WallClockMicros;
             if (Picture is not null)
-                from.Peer.Hops.ExpectOwn();
+                HopRecorder.Of(from.Peer).ExpectOwn();
 
             var receipt = await PublishWithRetryAsync(from, payload);
             Picture?.Show(new PublishedLine(receipt.Id, line, from, live, calledAt));

@@ -1,8 +1,8 @@
 using HyperToken.Inspection;
 using HyperToken.Listeners.Admin;
+using HyperToken.Messaging.Status;
 using HyperToken.Operations;
 using HyperToken.Overlay.Broadcast;
-using HyperToken.Overlay.Status;
 using HyperToken.Overlay.Strategy;
 
 namespace HyperToken.Node.Up;
@@ -48,8 +48,8 @@ internal sealed class OverlayPicture(UpNetwork network) : IQueryWithPayload
 
     private static LinePicture PictureOf(PublishedLine line, IReadOnlyList<UpPeer> live)
     {
-        var reports = line.Receivers.Select(peer => (Peer: peer, Hop: peer.Peer.Hops.ReportOn(line.Id, peer.Name))).ToArray();
-        var origin = line.From.Peer.Hops.ReportOnOwn(line.Id, line.From.Name, line.CalledAtMicros);
+        var reports = line.Receivers.Select(peer => (Peer: peer, Hop: HopRecorder.Of(peer.Peer).ReportOn(line.Id, peer.Name))).ToArray();
+        var origin = HopRecorder.Of(line.From.Peer).ReportOnOwn(line.Id, line.From.Name, line.CalledAtMicros);
         var survivors = live.Select(peer => peer.Id.Prefix).ToHashSet();
 
         // A live peer that lacks the line is still waiting for its copy, so only the dead count as silent.

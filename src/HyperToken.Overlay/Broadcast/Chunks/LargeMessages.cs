@@ -3,7 +3,6 @@ using HyperToken.Overlay.Broadcast.Signatures;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Peer;
 using HyperToken.Overlay.Strategy;
-using HyperToken.Overlay.Wire;
 
 namespace HyperToken.Overlay.Broadcast.Chunks;
 

@@ -3,97 +3,100 @@ using System.Diagnostics.CodeAnalysis;
 namespace HyperToken.Overlay.Broadcast;
 
 /// <summary>
-/// Flow control for a peer's own messages. The gate closes while more than half of the links used by the last message are full,
-/// while acknowledgements are late, or while too many messages are unacknowledged. So a few slow receivers never block a publisher, but
-/// it cannot overrun receivers that are all slow. The number of waiting messages and their waiting time are limited. Beyond these limits
-/// the peer is busy.
+/// The publish calls that wait until their peer has capacity, in order. Their number and their waiting time are limited. Beyond these
+/// limits the peer is busy. Live and simulated peers share these rules.
 /// </summary>
-/// <typeparam name="TMessage">The data that the host needs to publish a message later.</typeparam>
-internal sealed class PublishGate<TMessage>
+/// <typeparam name="TCall">What the host needs to publish the message later, or to refuse it.</typeparam>
+internal sealed class WaitingPublications<TCall>(PublishSettings settings)
 {
-    private readonly PublishSettings _settings;
-    private readonly Queue<(TMessage Message, Instant Since)> _waiting = new();
-
-    /// <summary>Creates an open gate.</summary>
-    public PublishGate(PublishSettings settings)
-    {
-        ArgumentNullException.ThrowIfNull(settings);
-        _settings = settings;
-    }
-
-    /// <summary>The number of waiting messages.</summary>
-    public int Waiting => _waiting.Count;
-
-    /// <summary>The time at which the oldest waiting message expires.</summary>
-    public Instant NextDeadline => _waiting.TryPeek(out var oldest) ? oldest.Since + _settings.MaxWait : Instant.Never;
-
-    /// <summary>The oldest waiting message. There must be one.</summary>
-    internal TMessage Oldest => _waiting.Peek().Message;
-
-    /// <summary>Decides what happens to a new message. It never overtakes waiting ones.</summary>
-    public PublishVerdict Enter(TMessage message, in FanOutLoad load, Instant now)
-    {
-        if (_waiting.Count == 0 && IsOpen(load))
-            return PublishVerdict.Publish;
-        if (_waiting.Count >= _settings.MaxWaiting)
-            return PublishVerdict.Busy;
-
-        _waiting.Enqueue((message, now));
-        return PublishVerdict.Wait;
-    }
-
     /// <summary>
-    /// Removes and returns the oldest waiting message if it can be published now. Publishing it changes the load, so pass the
-    /// new load to the next call.
+    /// Extra capacity beyond <c>max-waiting</c> while there is no back-pressure, for callers that briefly outpace the peer.
     /// </summary>
-    public bool TryRelease(in FanOutLoad load, [MaybeNullWhen(false)] out TMessage message)
-    {
-        message = default;
-        if (_waiting.Count == 0 || !IsOpen(load))
-            return false;
+    private const int BurstCapacity = 1 << 16;
 
-        message = _waiting.Dequeue().Message;
+    private readonly Queue<TCall> _unlimited = [];
+    private Queue<(TCall Call, Instant Since)> _limited = [];
+    private Instant _resumedAt;
+    private int _pauseBacklog;
+
+    public int Count => _limited.Count + _unlimited.Count;
+
+    /// <summary>The number of calls that count against <c>max-waiting</c>.</summary>
+    public int LimitedCount => _limited.Count;
+
+    public bool IsPaused { get; private set; }
+
+    /// <summary>Whether full links or late acknowledgements cause back-pressure.</summary>
+    public bool IsBackPressured { get; private set; }
+
+    /// <summary>Whether <see cref="Add"/> takes another call.</summary>
+    public bool HasRoom => _limited.Count - MaxWaiting < (IsBackPressured ? 0 : BurstCapacity);
+
+    /// <summary>The time at which the oldest call expires.</summary>
+    public Instant NextDeadline =>
+        !IsPaused && _limited.TryPeek(out var oldest) ? Instant.Max(oldest.Since, _resumedAt) + settings.MaxWait : Instant.Never;
+
+    /// <summary>The backlog from a pause does not count against the limit while the peer drains it.</summary>
+    private int MaxWaiting => (int)Math.Min(int.MaxValue, (long)settings.MaxWaiting + _pauseBacklog);
+
+    public void Add(TCall call, Instant now) => _limited.Enqueue((call, now));
+
+    /// <summary>Adds a call whose caller applies back-pressure of its own. It never expires, and comes after all others.</summary>
+    public void AddWithoutLimits(TCall call) => _unlimited.Enqueue(call);
+
+    public bool TryPeek([MaybeNullWhen(false)] out TCall call)
+    {
+        if (!_limited.TryPeek(out var oldest))
+            return _unlimited.TryPeek(out call);
+
+        call = oldest.Call;
         return true;
     }
 
-    /// <summary>Removes and returns the oldest waiting message if it has waited too long.</summary>
-    public bool TryExpire(Instant now, [MaybeNullWhen(false)] out TMessage message)
+    /// <summary>Removes the call that <see cref="TryPeek"/> has returned.</summary>
+    public void RemoveNext()
     {
-        message = default;
-        if (_waiting.Count == 0 || NextDeadline > now)
-            return false;
+        if (!_limited.TryDequeue(out _))
+            _unlimited.Dequeue();
 
-        message = _waiting.Dequeue().Message;
-        return true;
+        _pauseBacklog = Math.Min(_pauseBacklog, _limited.Count);
     }
 
-    private bool IsOpen(in FanOutLoad load) =>
-        !load.IsWindowFull && 2 * load.FullLinks <= load.Links && load.Unacknowledged < _settings.MaxUnacknowledged;
-}
+    /// <summary>Removes the oldest call if it has waited too long.</summary>
+    public bool TryExpire(Instant now, [MaybeNullWhen(false)] out TCall call)
+    {
+        var isExpired = NextDeadline <= now;
+        call = isExpired ? _limited.Dequeue().Call : default;
+        return isExpired;
+    }
 
-/// <summary>What happens to a message that is to be published.</summary>
-internal enum PublishVerdict
-{
-    /// <summary>Publish it now.</summary>
-    Publish = 0,
+    /// <summary>Under back-pressure only <c>max-waiting</c> calls may wait. Removes and returns the newest ones beyond that.</summary>
+    public TCall[] SetBackPressured(bool isBackPressured)
+    {
+        IsBackPressured = isBackPressured;
+        if (!isBackPressured || _limited.Count <= MaxWaiting)
+            return [];
 
-    /// <summary>It waits in the gate.</summary>
-    Wait,
+        TCall[] excess = [.. _limited.Skip(MaxWaiting).Select(each => each.Call)];
+        _limited = new(_limited.Take(MaxWaiting));
+        return excess;
+    }
 
-    /// <summary>Reject it, because too many messages are waiting.</summary>
-    Busy,
-}
+    /// <summary>Begins or ends a pause. Its time does not count as waiting time.</summary>
+    public void SetPaused(bool isPaused, Instant now)
+    {
+        IsPaused = isPaused;
+        _resumedAt = now;
+        _pauseBacklog = _limited.Count;
+    }
 
-/// <summary>The load that a peer's own messages put on its links.</summary>
-/// <param name="Links">The number of open links over which the peer sent its last message.</param>
-/// <param name="FullLinks">The number of these links with a full queue.</param>
-/// <param name="Unacknowledged">
-/// The number of the peer's messages that are not fully acknowledged. It is 0 for plans without acknowledgements.
-/// </param>
-internal readonly record struct FanOutLoad(int Links, int FullLinks, int Unacknowledged = 0)
-{
-    /// <summary>
-    /// Whether acknowledgements are so late that the next message should wait; see <see cref="BroadcastRouter.IsWindowFull"/>.
-    /// </summary>
-    public bool IsWindowFull { get; init; }
+    /// <summary>Removes and returns all calls, and ends a pause.</summary>
+    public TCall[] Clear()
+    {
+        TCall[] all = [.. _limited.Select(each => each.Call), .. _unlimited];
+        _limited.Clear();
+        _unlimited.Clear();
+        IsPaused = false;
+        return all;
+    }
 }

@@ -17,7 +17,7 @@ internal sealed class ClosedCluster(MessageSigner signer)
 
     private readonly HashSet<PeerId> _members = [];
     private bool _hasRequestedSigning;
-    private bool _hasLog;
+    private bool _isArchived;
 
     public MessageSigner Signer => signer;
 
@@ -71,14 +71,14 @@ internal sealed class ClosedCluster(MessageSigner signer)
         // A member that links later is asked individually: a second HelloFrame on a link is that request.
         if (!isMember)
             RequestSigningOnce(self, turn);
-        else if (_hasLog || turn.Neighbours.Linked.Any(each => !Includes(each.Id)))
+        else if (_isArchived || turn.Neighbours.Linked.Any(each => !Includes(each.Id)))
             turn.Send(neighbour, new HelloFrame(self));
     }
 
-    /// <summary>Makes all members sign, because a log may serve messages after their origin has left.</summary>
-    public void OnLogStarted(Contact self, Turn turn)
+    /// <summary>Makes all members sign, because this peer may serve their messages after their origin has left.</summary>
+    public void OnArchiveStarted(Contact self, Turn turn)
     {
-        _hasLog = MustSign = true;
+        _isArchived = MustSign = true;
         _hasRequestedSigning = false;
         RequestSigningOnce(self, turn);
     }

@@ -1,4 +1,4 @@
-using HyperToken.Overlay.Wire.Messages;
+using HyperToken.Messaging.Wire;
 using HyperToken.Rooms.Wire;
 
 namespace HyperToken.Rooms.Relaying;

@@ -1,3 +1,4 @@
+using HyperToken.Messaging.Wire;
 using HyperToken.Overlay.Relaying;
 using HyperToken.Overlay.Wire.Messages;
 using HyperToken.Rooms.Wire;

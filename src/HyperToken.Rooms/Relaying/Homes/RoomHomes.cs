@@ -1,8 +1,8 @@
 using Google.Protobuf;
+using HyperToken.Messaging.Wire;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Relaying;
 using HyperToken.Overlay.Wire;
-using HyperToken.Overlay.Wire.Messages;
 using HyperToken.Rooms.Clients;
 using HyperToken.Rooms.Wire;
 

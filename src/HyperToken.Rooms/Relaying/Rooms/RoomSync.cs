@@ -1,6 +1,6 @@
 using Google.Protobuf;
+using HyperToken.Messaging.Wire;
 using HyperToken.Overlay.Relaying;
-using HyperToken.Overlay.Wire.Messages;
 using HyperToken.Rooms.Wire;
 
 namespace HyperToken.Rooms.Relaying;

@@ -1,7 +1,7 @@
 using System.IO.Compression;
 using System.Text;
 using System.Text.Json;
-using HyperToken.Overlay.Topics;
+using HyperToken.Messaging.Payloads;
 
 namespace HyperToken.Clustering.Tests.Serializers.Corpus;
 

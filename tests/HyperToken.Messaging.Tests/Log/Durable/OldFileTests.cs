@@ -1,6 +1,6 @@
 using HyperToken.Messaging.Log;
+using HyperToken.Messaging.Wire;
 using HyperToken.Overlay.Broadcast;
-using HyperToken.Overlay.Wire.Messages;
 using HyperToken.Simulation.Checking;
 using HyperToken.Simulation.Services;
 

@@ -1,5 +1,6 @@
 using HyperToken.Messaging.Hosting;
 using HyperToken.Messaging.Log;
+using HyperToken.Messaging.Wire;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Wire;
 using HyperToken.Simulation.Checking;
@@ -84,7 +85,7 @@ public sealed class OutsidePublisherTests : OrdersTest
     public void It_should_tell_its_neighbours_of_the_topic_once_it_has_met_a_member()
     {
         var entry = new AnnouncedTopics(own: []);
-        var member = new Neighbour(new Contact(PeerId.Derive(1, 0)), ClusterAddress: null, LinkAbilities.DurableProxy, Link: null!)
+        var member = new Neighbour(new Contact(PeerId.Derive(1, 0)), ClusterAddress: null, MessagingWire.DurableProxy, Link: null!)
         {
             DurableTopics = [Orders],
         };

@@ -1,7 +1,7 @@
 using HyperToken.Messaging.Log;
+using HyperToken.Messaging.Wire;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Keepers;
-using HyperToken.Overlay.Wire.Messages;
 using HyperToken.Simulation.Checking;
 using HyperToken.Simulation.Services;
 

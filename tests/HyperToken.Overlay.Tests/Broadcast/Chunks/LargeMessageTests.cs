@@ -40,7 +40,7 @@ public sealed class LargeMessageTests
         network.JoinAll(20, TimeSpan.FromMilliseconds(50));
         network.RunFor(TimeSpan.FromSeconds(10));
         Publish(network, 7);
-        network.RunUntil(() => network.Nodes[3].Peer.Peer.MessagesKept == 10);
+        network.RunUntil(() => network.Nodes[3].Peer.Peer.Features.Repair.KeptMessageCount == 10);
         Assert.Empty(network.Nodes[3].Delivered);
         network.Nodes[3].Restart(keepsMemory: true);
         network.Nodes[3].Do(peer => peer.Join([network.Nodes[0].Contact], network.Now));

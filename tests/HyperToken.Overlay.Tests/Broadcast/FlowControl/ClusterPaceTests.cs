@@ -31,7 +31,7 @@ public sealed class ClusterPaceTests : IDisposable
         Assert.InRange(_forDave.Sum(frame => frame.Envelope.Length), QueueBytes / 2, QueueBytes);
 
         _forDave.ForEach(frame => Acknowledge(Dave, frame));
-        Assert.True(_alice.Peer.Peer.CapacityToPublish(InCluster).IsAvailable);
+        Assert.True(_alice.Peer.Peer.Outbox.CapacityWithin(InCluster).IsAvailable);
     }
 
     [Fact]
@@ -41,7 +41,7 @@ public sealed class ClusterPaceTests : IDisposable
         for (var until = _now + TimeSpan.FromSeconds(1); _alice.Peer.NextDeadline < until;)
             _alice.Peer.Advance(_now = _alice.Peer.NextDeadline);
 
-        Assert.True(_alice.Peer.Peer.CapacityToPublish(InCluster).IsAvailable);
+        Assert.True(_alice.Peer.Peer.Outbox.CapacityWithin(InCluster).IsAvailable);
     }
 
     [Fact]
@@ -70,14 +70,14 @@ public sealed class ClusterPaceTests : IDisposable
 
         _now += TimeSpan.FromMilliseconds(lateMillis);
         _alice.Peer.BroadcastPacked("line", default, _now);
-        Assert.Equal(0, _alice.Peer.Peer.UnsentCount);
+        Assert.Equal(0, _alice.Peer.Peer.Outbox.UnsentCount);
         _alice.Peer.BroadcastPacked("line", default, _now);
         Assert.Equal(waits ? _now + TimeSpan.FromMilliseconds(lateMillis) : Instant.Never, _alice.Peer.Peer.PackDueAt);
     }
 
     private void PublishWhileThereIsRoom(PublishSettings limits)
     {
-        while (_alice.Peer.Peer.CapacityToPublish(limits).IsAvailable)
+        while (_alice.Peer.Peer.Outbox.CapacityWithin(limits).IsAvailable)
         {
             _alice.Peer.BroadcastPacked("line", new byte[MessageBytes], _now);
             foreach (var (to, frame) in _alice.Host.TakeSent<BroadcastFrame>())

@@ -80,7 +80,7 @@ public sealed class UnconfirmedMessagesTests
         var newLeaf = _network.Add();
         _network.CanReach = (from, to) => others.Contains(from) == others.Contains(to);
         newLeaf.Do(peer => peer.Join([publisher.Contact], _network.Now));
-        _network.RunUntil(() => publisher.Peer.Peer.Unconfirmed.Count == 0);
+        _network.RunUntil(() => publisher.Peer.Peer.Outbox.Unconfirmed.Count == 0);
         Assert.Equal(0, publisher.Peer.Peer.Neighbours.Table.Count);
         _network.RunFor(TimeSpan.FromSeconds(15));
 
@@ -118,6 +118,6 @@ public sealed class UnconfirmedMessagesTests
     private UnconfirmedMessages Publish(VirtualNode node, int length, string type = "line")
     {
         node.Do(peer => peer.Peer.Broadcast(type, new byte[length], _network.Now, node));
-        return node.Peer.Peer.Unconfirmed;
+        return node.Peer.Peer.Outbox.Unconfirmed;
     }
 }

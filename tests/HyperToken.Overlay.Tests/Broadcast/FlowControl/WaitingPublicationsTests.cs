@@ -1,63 +1,78 @@
 using HyperToken.Overlay.Broadcast;
+using HyperToken.Overlay.Wire;
 
 namespace HyperToken.Overlay.Tests.Broadcast.FlowControl;
 
-/// <summary>When a publisher may continue, has to wait, or is refused because the peer is busy.</summary>
-public sealed class PublishGateTests
+public sealed class WaitingPublicationsTests
 {
-    private static readonly FanOutLoad Free = new(20, 0);
-    private static readonly FanOutLoad Full = new(20, 11);
-    private static readonly PublishSettings Settings = new() { MaxWaiting = 2, MaxWait = TimeSpan.FromSeconds(1), MaxUnacknowledged = 10 };
-    private readonly PublishGate<int> _gate = new(Settings);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(1);
+
+    private readonly WaitingPublications<int> _waiting = new(new PublishSettings { MaxWaiting = 2, MaxWait = MaxWait });
 
     [Theory]
-    [InlineData(0, 0, 0, PublishVerdict.Publish)]
-    [InlineData(20, 10, 0, PublishVerdict.Publish)]
-    [InlineData(20, 11, 0, PublishVerdict.Wait)]
-    [InlineData(2, 1, 0, PublishVerdict.Publish)]
-    [InlineData(1, 1, 0, PublishVerdict.Wait)]
-    [InlineData(20, 0, 9, PublishVerdict.Publish)]
-    [InlineData(20, 0, 10, PublishVerdict.Wait)]
-    public void The_gate_should_close_when_most_links_are_full_or_too_much_is_unacknowledged(
-        int links, int full, int unacknowledged, PublishVerdict verdict) =>
-        Assert.Equal(verdict, _gate.Enter(1, new FanOutLoad(links, full, unacknowledged), Instant.Zero));
+    [InlineData(0, 0, false)]
+    [InlineData(10, 20, false)]
+    [InlineData(11, 20, true)]
+    [InlineData(1, 1, true)]
+    public void Calls_should_wait_when_most_links_are_full(int full, int links, bool mustWait) =>
+        Assert.Equal(mustWait, SendQueuePolicy.AreMostFull(full, links));
 
     [Fact]
-    public void A_publisher_should_be_refused_as_busy_when_the_queue_is_full()
+    public void Back_pressure_should_refuse_the_newest_calls_of_a_burst()
     {
-        Assert.Equal(PublishVerdict.Wait, _gate.Enter(1, Full, Instant.Zero));
-        Assert.Equal(PublishVerdict.Wait, _gate.Enter(2, Full, Instant.Zero));
-        Assert.Equal(PublishVerdict.Busy, _gate.Enter(3, Full, Instant.Zero));
-        Assert.Equal(2, _gate.Waiting);
+        Add(1, 2, 3, 4);
+        Assert.True(_waiting.HasRoom);
+
+        Assert.Equal([3, 4], _waiting.SetBackPressured(true));
+        Assert.False(_waiting.HasRoom);
+        Assert.Equal([1, 2], TakeAll());
     }
 
     [Fact]
-    public void Waiting_publishers_should_be_released_in_order_and_before_new_ones()
+    public void A_call_should_expire_after_its_own_waiting_time()
     {
-        _gate.Enter(1, Full, Instant.Zero);
-        Assert.Equal(PublishVerdict.Wait, _gate.Enter(2, Free, Instant.Zero));
-        Assert.False(_gate.TryRelease(Full, out _));
-        Assert.True(_gate.TryRelease(Free, out var first));
-        Assert.True(_gate.TryRelease(Free, out var second));
-        Assert.Equal((1, 2), (first, second));
-        Assert.False(_gate.TryRelease(Free, out _));
-        Assert.Equal(PublishVerdict.Publish, _gate.Enter(3, Free, Instant.Zero));
+        _waiting.Add(1, Instant.Zero);
+        _waiting.Add(2, Instant.Zero + (MaxWait / 2));
+
+        Assert.False(_waiting.TryExpire(new Instant(_waiting.NextDeadline.Micros - 1), out _));
+        Assert.Equal((true, 1), (_waiting.TryExpire(Instant.Zero + MaxWait, out var expired), expired));
+        Assert.Equal(Instant.Zero + (MaxWait * 1.5), _waiting.NextDeadline);
     }
 
     [Fact]
-    public void Waiting_publishers_should_time_out_one_by_one()
+    public void A_call_without_limits_should_come_last_and_never_expire()
     {
-        Assert.Equal(Instant.Never, _gate.NextDeadline);
-        Assert.False(_gate.TryExpire(Instant.Never, out _));
-        _gate.Enter(1, Full, new Instant(0));
-        _gate.Enter(2, Full, new Instant(500_000));
+        _waiting.AddWithoutLimits(1);
+        Assert.Equal(Instant.Never, _waiting.NextDeadline);
+        Add(2, 3);
 
-        Assert.Equal(new Instant(1_000_000), _gate.NextDeadline);
-        Assert.False(_gate.TryExpire(new Instant(999_999), out _));
-        Assert.True(_gate.TryExpire(new Instant(1_000_000), out var late));
-        Assert.Equal(1, late);
-        Assert.False(_gate.TryExpire(new Instant(1_000_000), out _));
-        Assert.Equal(new Instant(1_500_000), _gate.NextDeadline);
-        Assert.Equal(1, _gate.Waiting);
+        Assert.Empty(_waiting.SetBackPressured(true));
+        Assert.Equal([2, 3, 1], TakeAll());
+    }
+
+    [Fact]
+    public void The_calls_of_a_pause_should_get_their_whole_time_and_leave_room_for_others()
+    {
+        _waiting.SetPaused(true, Instant.Zero);
+        Add(1, 2, 3);
+        Assert.Equal(Instant.Never, _waiting.NextDeadline);
+
+        var resumedAt = Instant.Zero + TimeSpan.FromMinutes(1);
+        _waiting.SetPaused(false, resumedAt);
+
+        Assert.Empty(_waiting.SetBackPressured(true));
+        Assert.True(_waiting.HasRoom);
+        Assert.Equal(resumedAt + MaxWait, _waiting.NextDeadline);
+    }
+
+    private void Add(params int[] calls) => Array.ForEach(calls, call => _waiting.Add(call, Instant.Zero));
+
+    private List<int> TakeAll()
+    {
+        List<int> calls = [];
+        for (; _waiting.TryPeek(out var call); _waiting.RemoveNext())
+            calls.Add(call);
+
+        return calls;
     }
 }

@@ -30,7 +30,7 @@ public sealed class LeafBroadcastTests
         Assert.Equal(Supernodes[0].Id, to.Id);
         Assert.Equal((BroadcastPlan.Supernode, (ushort)256), (frame.Header.Plan, frame.Header.Height));
         Receive(Supernodes[0], new AckFrame(id, 256, 0, 1));
-        Assert.Equal(0, _peer.OwnUnacknowledged);
+        Assert.Equal(0, _peer.Outbox.OwnUnacknowledged);
     }
 
     [Theory]

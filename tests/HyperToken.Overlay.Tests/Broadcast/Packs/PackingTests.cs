@@ -59,7 +59,7 @@ public sealed class PackingTests : IDisposable
 
         Assert.Equal([10], Carry());
         Assert.Equal(1, Acknowledge());
-        Assert.Equal(0, _alice.Peer.Peer.OwnUnacknowledged);
+        Assert.Equal(0, _alice.Peer.Peer.Outbox.OwnUnacknowledged);
         Assert.Equal((1, 1, 10), (_bob.Counters.SignatureChecks, _bob.Memory.Window.Count, _bob.Memory.Count));
         Assert.Equal((10, 10), (_alice.Counters.PayloadsSent, _bob.Counters.PayloadsReceived));
     }
@@ -79,10 +79,10 @@ public sealed class PackingTests : IDisposable
     [Fact]
     public void A_pack_should_end_where_the_peer_has_taken_a_number_for_itself()
     {
-        var numbers = _alice.Peer.Peer.MessageFactory;
+        var numbers = _alice.Peer.Peer.Outbox.Messages;
         var admitted = numbers.Compose("line", default, target: null, _now);
         _alice.Peer.Broadcast("own", default, _now);
-        _alice.Peer.Peer.Buffer(admitted);
+        _alice.Peer.Peer.Outbox.AddNumbered(admitted);
         Say(2);
         _alice.Peer.Peer.SendAllPacks(_now, _alice.Host);
 
@@ -93,11 +93,11 @@ public sealed class PackingTests : IDisposable
     [Fact]
     public void A_full_window_should_let_one_pack_fill_and_then_stop_the_publisher()
     {
-        for (; !_alice.Peer.Peer.IsWindowFull; _now += SendBuffer.AckWait)
+        for (; !_alice.Peer.Peer.Features.Broadcasts.IsWindowFull; _now += SendBuffer.AckWait)
             _alice.Peer.BroadcastPacked("line", default, _now);
 
         Carry();
-        for (var said = 0; said < 1_000 && _alice.Peer.Peer.CapacityToPublish(new PublishSettings()).IsAvailable; said++)
+        for (var said = 0; said < 1_000 && _alice.Peer.Peer.Outbox.CapacityWithin(new PublishSettings()).IsAvailable; said++)
             _alice.Peer.BroadcastPacked("line", default, _now);
 
         Assert.Empty(Carry());

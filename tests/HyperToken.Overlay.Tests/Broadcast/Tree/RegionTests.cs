@@ -90,7 +90,7 @@ public sealed class RegionTests
             publisher.Do(peer => peer.Broadcast("line", new byte[10], network.Now));
 
         network.RunFor(TimeSpan.FromSeconds(3));
-        network.RunUntil(() => network.Alive.All(node => node.Peer.Peer.RegionsUnderWay == 0));
+        network.RunUntil(() => network.Alive.All(node => node.Peer.Peer.Features.Broadcasts.OpenRegions == 0));
         Assert.All(network.Alive, node => Assert.Equal(publishers, node.Delivered.Count + node.Counters.Published));
         Assert.Equal(0, network.Alive.Sum(node => node.Counters.Repaired));
     }

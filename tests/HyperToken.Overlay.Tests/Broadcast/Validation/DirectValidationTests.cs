@@ -66,7 +66,7 @@ public sealed class DirectValidationTests
 
         Assert.Equal(SendOutcome.Undecided, OutcomeOf(Send(Good, length)));
         Assert.Empty(Target.Delivered);
-        Assert.Equal((1, 0), (Target.Counters.ValidationsWith(Enum.Parse<ValidationOutcome>(cause)), Target.Peer.Peer.HeldBackCount));
+        Assert.Equal((1, 0), (Target.Counters.ValidationsWith(Enum.Parse<ValidationOutcome>(cause)), Target.Peer.Peer.Features.HeldBackCount));
     }
 
     [Fact]
@@ -131,7 +131,7 @@ public sealed class DirectValidationTests
         Assert.Equal(SendOutcome.Undecided, OutcomeOf(Send(Good)));
         AwaitRequest(() => _network.Nodes[0].Do(peer => peer.Send(Target.Id, Good, new byte[1], _network.Now)));
 
-        Assert.Equal((1, 3), (Target.Counters.ValidationsWith(ValidationOutcome.Overflow), Target.Peer.Peer.HeldBackCount));
+        Assert.Equal((1, 3), (Target.Counters.ValidationsWith(ValidationOutcome.Overflow), Target.Peer.Peer.Features.HeldBackCount));
     }
 
     [Fact]

@@ -68,7 +68,7 @@ public sealed class OffenderTests : IDisposable
         Receive(forwarder, Good);
 
         Assert.Equal([Good], Delivered);
-        Assert.Equal((0, 0), (_peer.Counters.Mutes, _peer.Peer.Peer.Scores.Count));
+        Assert.Equal((0, 0), (_peer.Counters.Mutes, _peer.Peer.Peer.Features.Broadcasts.Scores.Count));
     }
 
     [Fact]

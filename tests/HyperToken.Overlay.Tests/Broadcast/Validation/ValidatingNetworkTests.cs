@@ -62,7 +62,7 @@ public sealed class ValidatingNetworkTests
         Assert.All(others, node => Assert.Equal((1, 0), (node.Delivered.Count, node.Counters.Repaired)));
         _network.RunFor(TimeSpan.FromSeconds(30));
         Assert.All(declining, node => Assert.Equal((0, 0), (node.Delivered.Count, node.Counters.PayloadsSent)));
-        Assert.All(_network.Nodes, node => Assert.Equal(0, node.Peer.Peer.Scores.Count));
+        Assert.All(_network.Nodes, node => Assert.Equal(0, node.Peer.Peer.Features.Broadcasts.Scores.Count));
     }
 
     [Fact]
@@ -144,7 +144,7 @@ public sealed class ValidatingNetworkTests
         _network.RunFor(BeyondRetention);
 
         Assert.Equal(new BroadcastsLost(Origin.Id, First: 1, Last: 1, Count: 1), node.Last<BroadcastsLost>());
-        Assert.Equal((1, 0), (node.Counters.Missed, node.Peer.Peer.HeldBackCount));
+        Assert.Equal((1, 0), (node.Counters.Missed, node.Peer.Peer.Features.HeldBackCount));
     }
 
     [Fact]
@@ -158,11 +158,11 @@ public sealed class ValidatingNetworkTests
         for (var i = 0; i < 20; i++)
             Broadcast();
         _network.RunUntil(() => node.Counters.ValidationsWith(ValidationOutcome.Overflow) > 0);
-        Assert.Equal(4, node.Peer.Peer.HeldBackCount);
+        Assert.Equal(4, node.Peer.Peer.Features.HeldBackCount);
         _network.RunFor(BeyondRetention);
 
         Assert.Equal(Enumerable.Range(1, 20), node.Delivered.Select(message => (int)message.Sequence).Order());
-        Assert.Equal(0, node.Peer.Peer.Scores.Count);
+        Assert.Equal(0, node.Peer.Peer.Features.Broadcasts.Scores.Count);
     }
 
     [Theory]

@@ -1,6 +1,6 @@
 using System.Text.RegularExpressions;
-using HyperToken.Overlay.Status;
-using HyperToken.Overlay.Topics;
+using HyperToken.Messaging.Payloads;
+using HyperToken.Messaging.Status;
 
 namespace HyperToken.Operations;
 

@@ -1,6 +1,5 @@
-using HyperToken.Actors;
 using HyperToken.Inspection;
-using HyperToken.Overlay.Status;
+using HyperToken.Messaging.Status;
 
 namespace HyperToken.Operations;
 
@@ -33,7 +32,7 @@ internal sealed class BroadcastTracer
         var payload = question.ToPayload();
         using var responses = _status.CollectResponses(question.Status, HopReport.TryRead);
         var calledAt = HopRecorder.WallClockMicros;
-        _peer.Hops.ExpectOwn();
+        HopRecorder.Of(_peer).ExpectOwn();
         var receipt = await _peer.BroadcastAsync(StatusQuestion.MessageType, payload).ConfigureAwait(false);
 
         // Another broadcast counts the peers, because a count would itself hand the traced one to those that the tree misses.
@@ -42,7 +41,7 @@ internal sealed class BroadcastTracer
         var reports = await responses.WaitForAsync(reach, ResponseTimeout).ConfigureAwait(false);
 
         var tree = new TraceTree(
-            _peer.Hops.ReportOnOwn(receipt.Id, _status.Name, calledAt),
+            HopRecorder.Of(_peer).ReportOnOwn(receipt.Id, _status.Name, calledAt),
             reports.Select(report => report.Content with { AnswerMs = report.AfterMs }),
             question.LeadsToSample);
         return TraceView.Of(tree, peers: reach.IsComplete ? Math.Max(reach.Reached, reports.Length) + 1 : null, question.IsSample);

@@ -1,17 +1,18 @@
 using System.Diagnostics;
+using HyperToken.Actors;
+using HyperToken.Messaging.Status;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Identity;
-using HyperToken.Overlay.Status;
 using HyperToken.Overlay.Strategy;
 using HyperToken.Overlay.Wire;
 
-namespace HyperToken.Actors;
+namespace HyperToken.Operations;
 
 /// <summary>
 /// Remembers from whom a peer has got its latest traced broadcasts, and to whom it has sent them. The peer's actor writes, and any thread
 /// may read. While nothing is traced, a frame costs one read of a flag.
 /// </summary>
-internal sealed class HopRecorder(PeerId self)
+internal sealed class HopRecorder(PeerId self) : IPeerProtocol
 {
     /// <summary>Long enough for a failover.</summary>
     private static readonly TimeSpan RecordingTime = TimeSpan.FromSeconds(10);
@@ -27,6 +28,9 @@ internal sealed class HopRecorder(PeerId self)
     /// <summary>A type of message that is recorded beside traces, or null.</summary>
     public string? AlsoRecordedType { get; set; }
 
+    /// <summary>Returns the recorder of a peer. It records from the first call on.</summary>
+    public static HopRecorder Of(HyperTokenPeer peer) => peer.Protocols.FindOrAttach(() => new HopRecorder(peer.Id));
+
     /// <summary>Call this before publishing a traced broadcast, because its first frames leave before the caller learns its id.</summary>
     public void ExpectOwn()
     {
@@ -37,10 +41,10 @@ internal sealed class HopRecorder(PeerId self)
         }
     }
 
-    public void OnDelivered(EnvelopeBody message, Contact from, BroadcastFrame frame)
+    public bool OnDelivered(in Delivery delivery)
     {
-        if (!IsTraced(message))
-            return;
+        if (delivery.Source is not (var from, BroadcastFrame frame) || !IsTraced(delivery.Message))
+            return false;
 
         var report = new HopReport(self.Prefix, Name: "")
         {
@@ -50,7 +54,9 @@ internal sealed class HopRecorder(PeerId self)
             AtMicros = WallClockMicros,
         };
         lock (_lock)
-            Begin(message, frame.Envelope, report);
+            Begin(delivery.Message, frame.Envelope, report);
+
+        return false;
     }
 
     public void OnSent(Contact to, BroadcastFrame frame)

@@ -1,5 +1,5 @@
 using System.Globalization;
-using HyperToken.Overlay.Status;
+using HyperToken.Messaging.Status;
 
 namespace HyperToken.Operations;
 
