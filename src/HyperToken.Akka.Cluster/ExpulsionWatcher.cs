@@ -61,7 +61,7 @@ internal sealed class ExpulsionWatcher(IActorRef peer, AkkaCluster view) : Untyp
     }
 
     /// <summary>
-    /// Akka.NET 1.5.71 misses this for a node that has heard that it is unreachable, and has downed all members. As their leader, it
+    /// Akka.NET misses this for a node that has heard that it is unreachable, and has downed all members. As their leader, it
     /// removes itself before it notices that it is down, and would run on for ever.
     /// </summary>
     private void ShutDown()

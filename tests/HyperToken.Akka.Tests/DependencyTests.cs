@@ -1,5 +1,8 @@
 using System.Reflection;
 using System.Text.RegularExpressions;
+using HyperToken.Actors;
+using HyperToken.Messaging;
+using HyperToken.Overlay.Peer;
 using HyperToken.Overlay.Tests.Support;
 using HyperToken.Runtime;
 using HyperToken.Tests.Shared;
@@ -21,7 +24,10 @@ public sealed partial class DependencyTests
         "Common", "Configuration", "Storage", "Runtime", "LifeCycle",
 
         // The parts of a peer.
-        "Transport", "FanOut", "Serialization", "Components", "Actors", "Stopping",
+        "Transport", "FanOut", "Actors", "Stopping",
+
+        // The log and the topics, which attach to a peer as any protocol does.
+        "Serialization", "TopicHosts",
 
         // Applications start these around a peer.
         Handle, "Bootstrap", "Topics", "Operations", "Facade",
@@ -34,6 +40,23 @@ public sealed partial class DependencyTests
     [Fact]
     public void A_namespace_should_use_only_its_own_layer_and_those_below() =>
         Assert.Equal([], Uses.Where(use => LayerOf(use.User) < LayerOf(use.Used)));
+
+    [Fact]
+    public void A_peer_should_know_nothing_of_logs_topics_or_rooms()
+    {
+        // The settings and the files of all parts are in one place.
+        string[] folders = [.. Layers.TakeWhile(layer => layer != "Serialization").Except(["Configuration", "Storage"])];
+        var ofPeer = TypeUse.In(typeof(HyperTokenPeer).Assembly).Where(use => IsOurs(use.User) && folders.Contains(Layers[LayerOf(use.User)]));
+
+        Assert.Contains(ofPeer, use => use.Used == typeof(PeerComponent));
+        Assert.Equal([], ofPeer.Where(use => use.Used.Assembly == typeof(MessagingNode).Assembly));
+        Assert.DoesNotContain("HyperToken.Rooms", typeof(HyperTokenPeer).Assembly.GetReferencedAssemblies().Select(each => each.Name));
+    }
+
+    [Fact]
+    public void Only_the_classes_that_assemble_a_peer_should_take_all_its_parts() => Assert.Equal(
+        [nameof(HyperTokenExtension), nameof(HyperTokenGuardian), nameof(HyperTokenPeer), nameof(PeerActor)],
+        Uses.Where(use => use.Used == typeof(PeerBlueprint) && use.User != use.Used).Select(use => use.User.Name).Distinct().Order());
 
     [Fact]
     public void A_namespace_should_follow_its_folder_unless_a_public_type_was_released_in_it()

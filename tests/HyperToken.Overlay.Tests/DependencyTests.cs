@@ -16,12 +16,8 @@ public sealed class DependencyTests
     /// <summary>The lowest layer comes first. The core's own namespace contains time and randomness, which all others use.</summary>
     private static readonly string[] Layers =
     [
-        // The overlay.
         Core, "LifeCycle", "Strategy", "Identity", "Ordering", "Wire", "Kademlia", "Handshake", "Keepers",
         "Supernode", "Records", "Broadcast", "Claims", "Reachability", "Joining", "Peer",
-
-        // The formats that relays share with HyperToken.Messaging.
-        "Topics", "Status",
     ];
 
     /// <summary>Types that lower layers may use, down to the named one, each with its reason. Subtypes are included.</summary>

@@ -21,11 +21,11 @@ public sealed class InstallationTests(PackedFolder folder)
     }
 
     [Fact]
-    public async Task The_lowest_version_of_Akka_should_be_allowed_and_bring_no_vulnerable_OpenTelemetry()
+    public async Task A_library_alone_should_bring_one_version_of_Akka_and_no_vulnerable_OpenTelemetry()
     {
-        var versions = await RestoreAsync([Cluster], [("Akka.Cluster", "1.5.71"), ("Akka.Hosting", "1.5.71")]);
+        var versions = await RestoreAsync([Cluster], []);
 
-        Assert.Equal(["1.5.71"], VersionsOfAkka(versions));
+        Assert.Equal([typeof(ActorSystem).Assembly.GetName().Version!.ToString(3)], VersionsOfAkka(versions));
         var api = Version.Parse(versions["OpenTelemetry.Api"]);
         Assert.True(api >= new Version(1, 15, 3), $"OpenTelemetry.Api {api} has the vulnerability GHSA-g94r-2vxg-569j.");
     }

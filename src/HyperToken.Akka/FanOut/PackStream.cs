@@ -34,7 +34,7 @@ internal sealed class PackStream
     private void Tell(object message) => _peer.Tell(message, ActorRefs.NoSender);
 
     /// <summary>A message from a stream to its peer. A replaced stream may still have notices in the mailbox.</summary>
-    internal abstract record Notice(PackStream From) : IDeadLetterSuppression, INoSerializationVerificationNeeded;
+    internal closed record Notice(PackStream From) : IDeadLetterSuppression, INoSerializationVerificationNeeded;
 
     /// <summary>The links have capacity for more packs.</summary>
     internal sealed record Demand(PackStream From, Action<OutgoingPacks> Push) : Notice(From);

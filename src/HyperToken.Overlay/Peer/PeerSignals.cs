@@ -11,12 +11,7 @@ namespace HyperToken.Overlay.Peer;
 
 /// <summary>A message from one component of a peer to others. <see cref="PeerWiring"/> decides which components receive it.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public abstract record PeerSignal
-{
-    private protected PeerSignal()
-    {
-    }
-}
+public closed record PeerSignal;
 
 /// <summary>A valid frame arrived from this contact.</summary>
 internal sealed record ContactSeen(Contact Contact) : PeerSignal;

@@ -75,7 +75,6 @@ internal static class PeerWiring
         // The host calls the application's validator, which may take its time.
         ValidationWanted or BroadcastsDeclined or DirectMessageUndecided or AuthorMuted => PeerPart.Application,
         Validated => PeerPart.Peer,
-        _ => throw new ArgumentOutOfRangeException(nameof(signal), signal, "This signal is not wired to any component."),
     };
 }
 

@@ -56,87 +56,48 @@ public static class FrameCodec
     public static EncodedFrame Encode(Frame frame)
     {
         ArgumentNullException.ThrowIfNull(frame);
-        switch (frame)
+        return frame switch
         {
-            case BroadcastFrame broadcast:
-                return new EncodedFrame(HopHeaderCodec.Encode(broadcast.Header), broadcast.Envelope.Bytes, broadcast.Envelope);
-            case RouteFrame route:
-                return new EncodedFrame(EncodeRouteHeader(route), route.Envelope.Bytes);
-            case PingFrame ping:
-                return Head(EncodePingOrPong(FrameKind.Ping, ping.Request));
-            case PongFrame pong:
-                return Head(EncodePingOrPong(FrameKind.Pong, pong.Request));
-            case RouteResultFrame result:
-                return Head(EncodeRouteResult(result));
-            case FindNodeFrame find:
-                return Head(EncodeMessage(FrameKind.FindNode, ContactFrameCodec.ToMessage(find)));
-            case FindNodeReplyFrame reply:
-                return Head(ContactFrameCodec.Encode(reply));
-            case HelloFrame hello:
-                return Head(EncodeMessage(FrameKind.Hello, ContactFrameCodec.ToMessage(hello)));
-            case GoodbyeFrame:
-                return Head([Version, (byte)FrameKind.Goodbye]);
-            case AckFrame ack:
-                return Head(TreeFrameCodec.Encode(ack));
-            case OfferFrame offer:
-                return Head(TreeFrameCodec.Encode(offer));
-            case DeclineFrame decline:
-                return Head(TreeFrameCodec.Encode(decline));
-            case HaveFrame have:
-                return Head(TreeFrameCodec.Encode(have));
-            case WantFrame want:
-                return Head(TreeFrameCodec.Encode(want));
-            case ServeFrame serve:
-                return Head(TreeFrameCodec.Encode(serve));
-            case DoneFrame done:
-                return Head(TreeFrameCodec.Encode(done));
-            case DigestFrame digest:
-                return Head(RepairFrameCodec.Encode(digest));
-            case FetchFrame fetch:
-                return Head(RepairFrameCodec.Encode(fetch));
-            case RegisterFrame register:
-                return Head(SupernodeFrameCodec.Encode(register));
-            case RegisteredFrame registered:
-                return Head(EncodeMessage(FrameKind.Registered, SupernodeFrameCodec.ToMessage(registered)));
-            case DetachFrame:
-                return Head([Version, (byte)FrameKind.Detach]);
-            case AnnounceFrame announce:
-                return Head(EncodeMessage(FrameKind.Announce, SupernodeFrameCodec.ToMessage(announce)));
-            case InviteFrame invite:
-                return Head(SupernodeFrameCodec.Encode(invite));
-            case CandidateFrame candidate:
-                return Head(SupernodeFrameCodec.Encode(candidate));
-            case ConfirmFrame confirm:
-                return Head(SupernodeFrameCodec.Encode(confirm));
-            case StoreFrame store:
-                return Head(EncodeMessage(FrameKind.Store, RecordFrameCodec.ToMessage(store)));
-            case StoreReplyFrame reply:
-                return Head(RecordFrameCodec.Encode(reply));
-            case FindRecordFrame find:
-                return Head(RecordFrameCodec.Encode(find));
-            case FindRecordReplyFrame reply:
-                return Head(EncodeMessage(FrameKind.FindRecordReply, RecordFrameCodec.ToMessage(reply)));
-            case KeepClaimFrame keep:
-                return Head(EncodeMessage(FrameKind.KeepClaim, ClaimFrameCodec.ToMessage(keep)));
-            case FindClaimsFrame find:
-                return Head(ClaimFrameCodec.Encode(find));
-            case KeptClaimsFrame kept:
-                return Head(EncodeMessage(FrameKind.KeptClaims, ClaimFrameCodec.ToMessage(kept)));
-            case ClaimDigestFrame digest:
-                return Head(ClaimFrameCodec.Encode(digest));
-            case CompareClaimsFrame compare:
-                return Head(EncodeMessage(FrameKind.CompareClaims, ClaimRangeCodec.ToMessage(compare)));
-            case ClaimRangesFrame ranges:
-                return Head(EncodeMessage(FrameKind.ClaimRanges, ClaimRangeCodec.ToMessage(ranges)));
-            case ProtocolFrame other:
-                return Head(EncodeMessage(other.Kind, other.Content));
-            case DialBackFrame request:
-                return Head(EncodeMessage(FrameKind.DialBack, request.ToMessage()));
-            case DialBackResultFrame result:
-                return Head(EncodeMessage(FrameKind.DialBackResult, result.ToMessage()));
-            default:
-                throw new ArgumentException($"The frame type {frame.GetType().Name} cannot be encoded.", nameof(frame));
-        }
+            BroadcastFrame broadcast =>
+                new EncodedFrame(HopHeaderCodec.Encode(broadcast.Header), broadcast.Envelope.Bytes, broadcast.Envelope),
+            RouteFrame route => new EncodedFrame(EncodeRouteHeader(route), route.Envelope.Bytes),
+            PingFrame ping => Head(EncodePingOrPong(FrameKind.Ping, ping.Request)),
+            PongFrame pong => Head(EncodePingOrPong(FrameKind.Pong, pong.Request)),
+            RouteResultFrame result => Head(EncodeRouteResult(result)),
+            FindNodeFrame find => Head(EncodeMessage(FrameKind.FindNode, ContactFrameCodec.ToMessage(find))),
+            FindNodeReplyFrame reply => Head(ContactFrameCodec.Encode(reply)),
+            HelloFrame hello => Head(EncodeMessage(FrameKind.Hello, ContactFrameCodec.ToMessage(hello))),
+            GoodbyeFrame => Head([Version, (byte)FrameKind.Goodbye]),
+            AckFrame ack => Head(TreeFrameCodec.Encode(ack)),
+            OfferFrame offer => Head(TreeFrameCodec.Encode(offer)),
+            DeclineFrame decline => Head(TreeFrameCodec.Encode(decline)),
+            HaveFrame have => Head(TreeFrameCodec.Encode(have)),
+            WantFrame want => Head(TreeFrameCodec.Encode(want)),
+            ServeFrame serve => Head(TreeFrameCodec.Encode(serve)),
+            DoneFrame done => Head(TreeFrameCodec.Encode(done)),
+            DigestFrame digest => Head(RepairFrameCodec.Encode(digest)),
+            FetchFrame fetch => Head(RepairFrameCodec.Encode(fetch)),
+            RegisterFrame register => Head(SupernodeFrameCodec.Encode(register)),
+            RegisteredFrame registered => Head(EncodeMessage(FrameKind.Registered, SupernodeFrameCodec.ToMessage(registered))),
+            DetachFrame => Head([Version, (byte)FrameKind.Detach]),
+            AnnounceFrame announce => Head(EncodeMessage(FrameKind.Announce, SupernodeFrameCodec.ToMessage(announce))),
+            InviteFrame invite => Head(SupernodeFrameCodec.Encode(invite)),
+            CandidateFrame candidate => Head(SupernodeFrameCodec.Encode(candidate)),
+            ConfirmFrame confirm => Head(SupernodeFrameCodec.Encode(confirm)),
+            StoreFrame store => Head(EncodeMessage(FrameKind.Store, RecordFrameCodec.ToMessage(store))),
+            StoreReplyFrame reply => Head(RecordFrameCodec.Encode(reply)),
+            FindRecordFrame find => Head(RecordFrameCodec.Encode(find)),
+            FindRecordReplyFrame reply => Head(EncodeMessage(FrameKind.FindRecordReply, RecordFrameCodec.ToMessage(reply))),
+            KeepClaimFrame keep => Head(EncodeMessage(FrameKind.KeepClaim, ClaimFrameCodec.ToMessage(keep))),
+            FindClaimsFrame find => Head(ClaimFrameCodec.Encode(find)),
+            KeptClaimsFrame kept => Head(EncodeMessage(FrameKind.KeptClaims, ClaimFrameCodec.ToMessage(kept))),
+            ClaimDigestFrame digest => Head(ClaimFrameCodec.Encode(digest)),
+            CompareClaimsFrame compare => Head(EncodeMessage(FrameKind.CompareClaims, ClaimRangeCodec.ToMessage(compare))),
+            ClaimRangesFrame ranges => Head(EncodeMessage(FrameKind.ClaimRanges, ClaimRangeCodec.ToMessage(ranges))),
+            ProtocolFrame other => Head(EncodeMessage(other.Kind, other.Content)),
+            DialBackFrame request => Head(EncodeMessage(FrameKind.DialBack, request.ToMessage())),
+            DialBackResultFrame result => Head(EncodeMessage(FrameKind.DialBackResult, result.ToMessage())),
+        };
     }
 
     /// <summary>Returns the length that <see cref="Encode"/> would produce.</summary>

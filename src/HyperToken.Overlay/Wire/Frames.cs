@@ -8,12 +8,8 @@ namespace HyperToken.Overlay.Wire;
 
 /// <summary>A message between two peers. Frames are immutable, so one frame can be sent to many contacts.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public abstract record Frame
+public closed record Frame
 {
-    private protected Frame()
-    {
-    }
-
     /// <summary>The frame's kind on the wire.</summary>
     public abstract FrameKind Kind { get; }
 }

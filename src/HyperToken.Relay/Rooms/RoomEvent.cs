@@ -11,7 +11,7 @@ public sealed record RoomPeer(string Id, string? User, JsonElement Me);
 
 /// <summary>Something that has happened in a room.</summary>
 /// <param name="Room">The room.</param>
-public abstract record RoomEvent(ServerRoom Room) : INoSerializationVerificationNeeded
+public closed record RoomEvent(ServerRoom Room) : INoSerializationVerificationNeeded
 {
     /// <summary>A client has broadcast a message, or sent one to this member.</summary>
     /// <param name="Room">The room.</param>

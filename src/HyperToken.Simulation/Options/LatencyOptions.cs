@@ -1,14 +1,10 @@
 namespace HyperToken.Simulation.Options;
 
 /// <summary>The distribution of the time that a frame travels between two peers.</summary>
-public abstract record LatencyOptions
+public closed record LatencyOptions
 {
     /// <summary>The default distribution: uniform from 10 to 100 ms.</summary>
     public static readonly LatencyOptions Default = new UniformLatency(TimeSpan.FromMilliseconds(10), TimeSpan.FromMilliseconds(100));
-
-    private protected LatencyOptions()
-    {
-    }
 }
 
 /// <summary>A uniform distribution between two bounds.</summary>

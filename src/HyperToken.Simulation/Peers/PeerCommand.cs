@@ -5,7 +5,7 @@ using HyperToken.Overlay.Kademlia;
 namespace HyperToken.Simulation.Peers;
 
 /// <summary>An action of a peer's user, or an event such as a crash.</summary>
-internal abstract record PeerCommand
+internal closed record PeerCommand
 {
     /// <summary>Starts the peer and joins through other peers.</summary>
     internal sealed record Join(IReadOnlyList<Contact> Seeds) : PeerCommand;

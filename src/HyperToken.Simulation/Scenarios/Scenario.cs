@@ -59,7 +59,6 @@ public sealed class Scenario
     public static Scenario Parse(string json, string source) => new ScenarioReader(source).Read(json);
 
     /// <summary>Returns the options of all runs.</summary>
-    /// <param name="overrides">Values that replace those of the scenario. Runs that become identical are made once.</param>
     /// <exception cref="ScenarioException">Options contradict each other.</exception>
     public IReadOnlyList<SimulationOptions> ToOptions() => [.. ToRuns().Select(run => run.Options)];
 

@@ -1,6 +1,7 @@
 using HyperToken.Messaging.Status;
 using HyperToken.Metrics;
 using HyperToken.Operations;
+using HyperToken.TopicHosts;
 using HyperToken.Topics;
 
 namespace HyperToken.Tests.Metrics;
@@ -48,11 +49,8 @@ public sealed class SubscriptionMetricsTests : LiveTestKit
             OldestFailure = failure,
         };
         var audit = billing with { Name = "audit", State = SubscriptionState.NoSubscriber, Parked = 6 };
-        report = report with
-        {
-            Log = report.Log with { Subscriptions = [billing], Unattended = [audit] },
-            Topics = report.Topics with { LongMailboxes = [new("prices", 700)], DroppedBySlowSubscribers = 8 },
-        };
+        var topics = report.Topics with { LongMailboxes = [new("prices", 700)], DroppedBySlowSubscribers = 8 };
+        ReportLog(report.Log with { Subscriptions = [billing], Unattended = [audit] });
 
         Assert.Equal("5 billing orders", Read("subscription.failures"));
         Assert.Equal("2 billing orders", Read("subscription.failing"));
@@ -64,12 +62,12 @@ public sealed class SubscriptionMetricsTests : LiveTestKit
         Assert.Equal("8", Read("topic.reader.dropped"));
 
         var parked = billing with { OldestFailure = failure with { IsParked = true } };
-        report = report with { Log = report.Log with { Subscriptions = [parked] } };
+        ReportLog(report.Log with { Subscriptions = [parked] });
         Assert.Equal("", Read("subscription.oldest_failure"));
 
         var other = new DurableTopicReport("a") { Replicas = ["x", "y"], KeepBytes = 9, NotDeclaredBy = ["x"], ConflictsWith = ["y", "z"] };
         var replica = new DurableTopicReport("b") { IsReplica = true, Bytes = 4, Unconfirmed = 5, MissingCopies = 7, FullBecause = "why" };
-        report = report with { Log = report.Log with { DurableTopics = [other, replica with { OldestUnconfirmed = new(0, 0, 6) }] } };
+        ReportLog(report.Log with { DurableTopics = [other, replica with { OldestUnconfirmed = new(0, 0, 6) }] });
         Assert.Equal("2 a, 0 b", Read("durable.replicas"));
         Assert.Equal("0 a, 4 b", Read("durable.size"));
         Assert.Equal("9 a, 0 b", Read("durable.limit"));
@@ -78,6 +76,8 @@ public sealed class SubscriptionMetricsTests : LiveTestKit
         Assert.Equal("5 b", Read("durable.unconfirmed"));
         Assert.Equal("6 b", Read("durable.oldest_unconfirmed"));
         Assert.Equal("7 b", Read("durable.missing_copies"));
+
+        void ReportLog(LogReport log) => report = report with { Sections = [new MessagingReport(log, topics)] };
 
         string Read(string name) => string.Join(", ", ReportInstrument.All.Single(each => each.Name == $"hypertoken.{name}").Read(report)
             .Select(reading => string.Join(' ', (reading.Tags ?? []).Select(tag => tag.Value).Prepend(reading.Value))));

@@ -7,7 +7,7 @@ public sealed partial class SettingsPageTests
 {
     private const string Prefix = "hypertoken.";
 
-    private static readonly string[] Projects = ["Akka", "Relay", "Akka.Discovery", "Akka.Cmd"];
+    private static readonly string[] Projects = ["Akka", "Listeners", "Relay", "Akka.Discovery", "Akka.Cmd"];
 
     [Fact]
     public void The_page_of_settings_should_be_generated_from_the_reference_configuration()

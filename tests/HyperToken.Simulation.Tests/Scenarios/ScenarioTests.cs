@@ -71,7 +71,7 @@ public sealed class ScenarioTests
     {
         var scenario = Scenario.Parse("""[ { "peers": 10, "loss": 0.1 }, { "peers": 20 }, { "peers": 30, "loss": 0.1 } ]""", "s.json");
 
-        var options = scenario.ToOptions(Overrides(("peers", "40,50")));
+        var options = scenario.ToRuns(Overrides(("peers", "40,50"))).Select(run => run.Options);
 
         Assert.Equal([(40, 0.1), (50, 0.1), (40, 0), (50, 0)], options.Select(one => (one.Peers, one.Loss)));
     }

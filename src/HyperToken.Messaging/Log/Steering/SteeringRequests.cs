@@ -6,7 +6,7 @@ namespace HyperToken.Messaging.Log;
 /// <summary>
 /// An operator's request about the subscriptions of all nodes. Each may be answered with a <see cref="SteeringRefused"/>.
 /// </summary>
-internal abstract record SteeringRequest
+internal closed record SteeringRequest
 {
     /// <summary>Takes the answer on the log's thread. It is null for a success without a result.</summary>
     public Action<object?> Answer { get; init; } = static _ => { };
@@ -15,7 +15,7 @@ internal abstract record SteeringRequest
 /// <summary>Lists the subscriptions of all nodes. Answered with a <see cref="SurveyResult"/>.</summary>
 internal sealed record SurveySubscriptions : SteeringRequest;
 
-internal abstract record SubscriptionRequest(CursorName Name) : SteeringRequest;
+internal closed record SubscriptionRequest(CursorName Name) : SteeringRequest;
 
 /// <summary>Lists a subscription's failed and parked messages. Answered with an array of <see cref="FailedMessage"/>.</summary>
 internal sealed record ListFailedMessages(CursorName Name) : SubscriptionRequest(Name);
@@ -24,7 +24,7 @@ internal sealed record ListFailedMessages(CursorName Name) : SubscriptionRequest
 internal sealed record RetryOrSkipMessages(CursorName Name, ulong? Id, bool IsRetry) : SubscriptionRequest(Name);
 
 /// <summary>Replaces a subscription's cursor, which may drop messages that it has not confirmed.</summary>
-internal abstract record ReplaceCursor(CursorName Name) : SubscriptionRequest(Name)
+internal closed record ReplaceCursor(CursorName Name) : SubscriptionRequest(Name)
 {
     /// <summary>Whether to go on although the subscription may run on a silent node, or keeps unhandled messages.</summary>
     public bool IsForced { get; init; }

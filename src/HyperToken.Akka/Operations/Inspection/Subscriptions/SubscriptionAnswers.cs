@@ -26,7 +26,7 @@ internal sealed record SubscriptionLine(
 }
 
 /// <summary>The answer to a verb other than <c>list</c>. Its two fields appear only if a node has not answered.</summary>
-internal abstract record VerbView
+internal closed record VerbView
 {
     /// <summary>Says what is unknown because of the <see cref="SilentNodes"/>.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
