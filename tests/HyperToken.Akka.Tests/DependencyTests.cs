@@ -2,10 +2,10 @@ using System.Reflection;
 using System.Text.RegularExpressions;
 using HyperToken.Actors;
 using HyperToken.Messaging;
-using HyperToken.Overlay.Peer;
 using HyperToken.Overlay.Tests.Support;
 using HyperToken.Runtime;
 using HyperToken.Tests.Shared;
+using HyperToken.TopicHosts;
 
 namespace HyperToken.Tests;
 
@@ -46,10 +46,10 @@ public sealed partial class DependencyTests
     {
         // The settings and the files of all parts are in one place.
         string[] folders = [.. Layers.TakeWhile(layer => layer != "Serialization").Except(["Configuration", "Storage"])];
-        var ofPeer = TypeUse.In(typeof(HyperTokenPeer).Assembly).Where(use => IsOurs(use.User) && folders.Contains(Layers[LayerOf(use.User)]));
+        var users = TypeUse.Between(typeof(HyperTokenPeer).Assembly, typeof(MessagingNode).Assembly).Where(IsInSource).ToArray();
 
-        Assert.Contains(ofPeer, use => use.Used == typeof(PeerComponent));
-        Assert.Equal([], ofPeer.Where(use => use.Used.Assembly == typeof(MessagingNode).Assembly));
+        Assert.Contains(users, use => use.User == typeof(MessagingProtocol));
+        Assert.Equal([], users.Where(use => folders.Contains(Layers[LayerOf(use.User)])));
         Assert.DoesNotContain("HyperToken.Rooms", typeof(HyperTokenPeer).Assembly.GetReferencedAssemblies().Select(each => each.Name));
     }
 

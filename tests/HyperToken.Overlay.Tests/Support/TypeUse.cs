@@ -3,9 +3,7 @@ using System.Reflection.Emit;
 
 namespace HyperToken.Overlay.Tests.Support;
 
-/// <summary>
-/// A type and another one of the same assembly that its signatures or its code name. Nested types count as their outermost one.
-/// </summary>
+/// <summary>A type and another one that its signatures or its code name. Nested types count as their outermost one.</summary>
 public sealed record TypeUse(Type User, Type Used)
 {
     private const BindingFlags Declared =
@@ -14,8 +12,11 @@ public sealed record TypeUse(Type User, Type Used)
     private static readonly Dictionary<short, OpCode> Instructions =
         typeof(OpCodes).GetFields().Select(field => (OpCode)field.GetValue(null)!).ToDictionary(instruction => instruction.Value);
 
-    /// <summary>Returns every use in an assembly once. Helpers of the compiler have no namespace, and are left out.</summary>
-    public static IEnumerable<TypeUse> In(Assembly assembly) => assembly.GetTypes()
+    /// <summary>Returns every use within an assembly once.</summary>
+    public static IEnumerable<TypeUse> In(Assembly assembly) => Between(assembly, assembly);
+
+    /// <summary>Returns every use of the types of one assembly in another. Helpers of the compiler have no namespace.</summary>
+    public static IEnumerable<TypeUse> Between(Assembly users, Assembly assembly) => users.GetTypes()
         .SelectMany(user => NamedBy(user).SelectMany(Parts).Select(used => new TypeUse(Outermost(user), Outermost(used))))
         .Where(use => use.User != use.Used && use.Used.Assembly == assembly)
         .Where(use => use.User.Namespace is not null && use.Used.Namespace is not null)
