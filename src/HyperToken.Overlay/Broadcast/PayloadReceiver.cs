@@ -232,7 +232,7 @@ internal sealed class PayloadReceiver(
 
         // A refused message must not be reported as missed.
         if (message.Chunk is not null)
-            memory.TryRecordReassembled(Chunk.WholeOf(message, payload: default), turn.Now, copy: null);
+            memory.TryRecordReassembled(Chunk.WholeOf(message, payload: default), turn.Now);
 
         if (Forwarder.TryAcceptSubtree(from, frame.Header, turn))
             tree.AcknowledgeOnly(from, frame.Header, turn);

@@ -110,8 +110,12 @@ internal static class ClusterRun
         for (var node = 0; node < nodes.Count; node++)
         {
             var isReceived = false;
+            var began = Stopwatch.GetTimestamp();
             while (!isReceived)
             {
+                if (Stopwatch.GetElapsedTime(began) > DeliveryTimeout)
+                    throw new TimeoutException($"Node {node} does not reach all others. The cluster may have downed one as it formed.");
+
                 count.Begin(messages: 1, nodes.SubscriberCount, inFlight: 1);
                 await nodes.PublishAsync(isHyperToken, node, number: 0, Payload.Bytes(4).Create(0));
                 isReceived = await count.WaitForAllAsync(TimeSpan.FromSeconds(1));

@@ -1,4 +1,5 @@
 using Akka.Actor;
+using Akka.Event;
 using Akka.Remote.Transport;
 using Google.Protobuf;
 using AkkaTransport = Akka.Remote.Transport.Transport;
@@ -19,12 +20,13 @@ internal sealed class SentBytes : ITransportAdapterProvider
     public AkkaTransport Create(AkkaTransport wrappedTransport, ExtendedActorSystem system)
     {
         lock (Counters)
-            return Counters[system] = new Counter(wrappedTransport);
+            return Counters[system] = new Counter(wrappedTransport, system.Log);
     }
 
-    private sealed class Counter(AkkaTransport wrapped) : AbstractTransportAdapter(wrapped)
+    private sealed class Counter(AkkaTransport wrapped, ILoggingAdapter log) : AbstractTransportAdapter(wrapped)
     {
         private const string Scheme = "counted";
+        private readonly ILoggingAdapter _log = log;
         private long _bytes;
 
         public long Bytes => Volatile.Read(ref _bytes);
@@ -74,7 +76,7 @@ internal sealed class SentBytes : ITransportAdapterProvider
             }
 
 #pragma warning disable CS0672 // The base class has it, and Akka.Remote still calls it.
-            public override void Disassociate() => WrappedHandle.Disassociate("closed", _counter.System.Log);
+            public override void Disassociate() => WrappedHandle.Disassociate("closed", _counter._log);
 #pragma warning restore CS0672
         }
     }

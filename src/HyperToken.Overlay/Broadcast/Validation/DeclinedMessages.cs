@@ -83,7 +83,7 @@ internal sealed class DeclinedMessages(
     private void DropMessageOfChunk(ValidationTask chunk, Turn turn)
     {
         var whole = Chunk.WholeOf(chunk.Messages[0], payload: default);
-        if (memory.TryRecordReassembled(whole, turn.Now, copy: null) == MemoryVerdict.New)
+        if (memory.TryRecordReassembled(whole, turn.Now) == MemoryVerdict.New)
             turn.Signal(new BroadcastsDeclined([whole], chunk.Outcomes[0]!.Value, chunk.Arrival.Header.Height));
     }
 }
