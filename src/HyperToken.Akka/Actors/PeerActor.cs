@@ -117,7 +117,7 @@ internal sealed class PeerActor : UntypedActor, IWithTimers, IPeerOutput
         if (BroadcastTraces.IsEnabled)
             BroadcastTraces.RecordReceive(body, hops, _peer.Self.Id.ShortId);
 
-        if (!_protocols.OnDelivered(new Delivery(body, hops, _frames.Current)))
+        if (!_protocols.OnDelivered(new DeliveredMessage(body, hops, _frames.Current)))
             _requestHandler.Deliver(body, hops);
     }
 

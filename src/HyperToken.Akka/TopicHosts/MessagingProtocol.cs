@@ -99,7 +99,7 @@ internal sealed class MessagingProtocol : IPeerProtocol, IPeerHost
 
     public void OnLinkChanged(PeerId neighbour) => _side.OnLinkChanged(neighbour);
 
-    public bool OnDelivered(in Delivery delivery) => _side.OnMessage(delivery.Message);
+    public bool OnDelivered(in DeliveredMessage delivery) => _side.OnMessage(delivery.Message);
 
     public void OnEvent(IPeerEvent peerEvent)
     {

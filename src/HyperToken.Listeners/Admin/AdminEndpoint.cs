@@ -4,7 +4,6 @@ using HyperToken.Inspection;
 using HyperToken.Listeners.Admin;
 using HyperToken.Metrics;
 using HyperToken.Operations;
-using HyperToken.Relay.Clients;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting.Server;
 using Microsoft.AspNetCore.Hosting.Server.Features;

@@ -1,7 +1,6 @@
 using System.Net;
 using Akka.Configuration;
 using HyperToken.Configuration;
-using HyperToken.Relay.Clients;
 
 namespace HyperToken.Relay.Overlay;
 

@@ -1,3 +1,5 @@
+using HyperToken.Messaging.Payloads;
+
 namespace HyperToken.Messaging.Status;
 
 /// <summary>A snapshot of a log's state.</summary>
@@ -63,7 +65,7 @@ internal sealed record SubscriptionReport(
 }
 
 /// <summary>A message for which a subscription waits.</summary>
-/// <param name="Id">See <see cref="Topics.ObjectStamp"/>.</param>
+/// <param name="Id">See <see cref="Payloads.ObjectStamp"/>.</param>
 /// <param name="For">How long it has waited.</param>
 internal sealed record StuckMessage(ulong Id, TimeSpan For);
 

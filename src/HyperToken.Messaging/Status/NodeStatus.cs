@@ -110,7 +110,7 @@ internal sealed record NodeStatus(string Name, string Version, string Role)
     /// <summary>Its view of the durable topics. <see cref="DurableTopicStatus"/> selects those that an answer lists.</summary>
     internal IReadOnlyList<DurableTopicReport> DurableTopics { get; init; } = [];
 
-    /// <inheritdoc cref="Peer.PeerCounters.HousekeepingDelivered"/>
+    /// <inheritdoc cref="Overlay.Peer.PeerCounters.HousekeepingDelivered"/>
     internal long Housekeeping { get; init; }
 
     /// <summary>Null if its answer has none.</summary>

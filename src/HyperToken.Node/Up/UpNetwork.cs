@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using Akka.Actor;
 using HyperToken.Node.Up.Broadcasts;
+using HyperToken.Operations;
 using HyperToken.Overlay;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Strategy;

@@ -23,7 +23,7 @@ internal sealed class RelayProtocol(ClientRelay relay) : IPeerProtocol, IProtoco
 
     public CertificateDates? Certificate => relay.Certificate?.Invoke();
 
-    public bool OnDelivered(in Delivery delivery)
+    public bool OnDelivered(in DeliveredMessage delivery)
     {
         relay.Actor.Tell(ProtocolEvent.Of(delivery));
         return false;

@@ -141,7 +141,7 @@ internal sealed class InvariantRun
             busy.RemoveWhere(peer =>
                 !peer.IsUp
                 || (peer.Local!.RunningLookups == 0
-                    && peer.Local.Peer is { RoutesUnderWay: 0, RegionsUnderWay: 0, FetchesUnderWay: 0 }
+                    && peer.Local.Peer.Features is { DirectRouter.Count: 0, Broadcasts.OpenRegions: 0, Repair.PendingCount: 0 }
                     && peer is { PendingOperations: 0, PendingBroadcasts: 0 }));
             return busy.Count == 0 || world.Loop.Now >= end;
         });

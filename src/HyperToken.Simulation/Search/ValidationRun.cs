@@ -95,7 +95,7 @@ internal sealed class ValidationRun(ulong seed, CancellationToken stop)
         }
 
         var core = peer.Local!.Peer;
-        var distrusted = world.Contacts.Count(contact => core.Scores.IsDistrusted(contact.Id, world.Loop.Now));
+        var distrusted = world.Contacts.Count(contact => core.Features.Broadcasts.Scores.IsDistrusted(contact.Id, world.Loop.Now));
         findings.Require(distrusted == 0, "a refusal is no dishonesty", $"peer {peer.Index} distrusts {distrusted} others");
     }
 

@@ -39,7 +39,8 @@ internal sealed class SimulatedProcess : IPeerOutput
         var settings = service.PeerSettings with { DelaysAcks = node.IsClusterMember, StoresBroadcasts = node.Store is not null };
         var memory = new MessageMemory(settings.Broadcast.Repair);
         memory.Begin(LocalNow);
-        Peer = new LocalPeer(Contact, settings, Incarnation, service.Random.Fork(), LocalNow, this, memory: memory, keys: keys);
+        Peer = new LocalPeer(
+            Contact, settings, Incarnation, service.Random.Fork(), LocalNow, this, table: null, memory: memory, keys: keys);
         Links = new ProcessLinks(service, this, Contact.Id);
         Components = new SimulatedComponents(service, this, settings, memory);
         Application = new SimulatedApplication(service, this);

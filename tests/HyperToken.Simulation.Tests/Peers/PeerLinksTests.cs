@@ -1,3 +1,4 @@
+using HyperToken.Actors;
 using HyperToken.Overlay;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Kademlia;

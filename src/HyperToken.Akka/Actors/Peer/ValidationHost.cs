@@ -34,7 +34,7 @@ internal sealed class ValidationHost(
     private void OnDeclined(BroadcastsDeclined declined)
     {
         foreach (var placeholder in declined.Placeholders)
-            protocols.OnDelivered(new Delivery(placeholder, Hops: 1));
+            protocols.OnDelivered(new DeliveredMessage(placeholder, Hops: 1));
 
         WarnOfLimit(declined.Cause, "and will be asked again", "so broadcasts are late or reported as missed");
     }

@@ -48,7 +48,7 @@ internal interface IPeerProtocol
     }
 
     /// <summary>Offers a message of any type. Returns true to keep it from later protocols and from the application.</summary>
-    bool OnDelivered(in Delivery delivery) => false;
+    bool OnDelivered(in DeliveredMessage delivery) => false;
 
     /// <summary>Passes on the application's events but those about messages, and the internal ones.</summary>
     void OnEvent(IPeerEvent peerEvent)
@@ -120,4 +120,4 @@ internal interface IProtocolMessage : IDeadLetterSuppression, INoSerializationVe
 /// <param name="Message">The message, or a placeholder without content for a broadcast that the peer has declined.</param>
 /// <param name="Hops">The number of hops that it has made.</param>
 /// <param name="Source">The frame that the peer is handling, and its sender. Null if the message has waited, as for a validator.</param>
-internal readonly record struct Delivery(EnvelopeBody Message, int Hops, (Contact From, Frame Frame)? Source = null);
+internal readonly record struct DeliveredMessage(EnvelopeBody Message, int Hops, (Contact From, Frame Frame)? Source = null);

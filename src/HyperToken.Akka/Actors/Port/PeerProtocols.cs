@@ -83,7 +83,7 @@ internal sealed class PeerProtocols
             protocol.OnLinkChanged(neighbour);
     }
 
-    public bool OnDelivered(in Delivery delivery)
+    public bool OnDelivered(in DeliveredMessage delivery)
     {
         foreach (var protocol in _all)
         {

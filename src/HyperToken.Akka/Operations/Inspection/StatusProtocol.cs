@@ -13,7 +13,7 @@ internal sealed class StatusProtocol(NetworkStatus status, IActorRef actor) : IP
 
     public IProtocolStop Stop => this;
 
-    public bool OnDelivered(in Delivery delivery)
+    public bool OnDelivered(in DeliveredMessage delivery)
     {
         // The placeholders of declined broadcasts have this type too, and no content.
         if (delivery.Message is { Type: StatusQuestion.MessageType, Payload.IsEmpty: false })

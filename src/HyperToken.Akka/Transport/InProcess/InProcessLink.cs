@@ -4,6 +4,7 @@ using HyperToken.Links;
 using HyperToken.Overlay;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Wire;
+using HyperToken.Runtime;
 
 namespace HyperToken.Transport;
 

@@ -3,7 +3,6 @@ using HyperToken.Messaging.Status;
 using HyperToken.Messaging.Wire;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Keepers;
-using HyperToken.Rooms.Wire;
 
 namespace HyperToken.Messaging.Log;
 

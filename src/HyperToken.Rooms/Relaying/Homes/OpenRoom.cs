@@ -1,4 +1,3 @@
-using HyperToken.Messaging.Wire;
 using HyperToken.Rooms.Wire;
 
 namespace HyperToken.Rooms.Relaying;

@@ -1,4 +1,3 @@
-using HyperToken.Messaging.Wire;
 using HyperToken.Overlay.Relaying;
 using HyperToken.Overlay.Wire.Messages;
 using HyperToken.Rooms.Wire;

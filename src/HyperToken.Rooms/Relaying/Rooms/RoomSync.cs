@@ -1,5 +1,4 @@
 using Google.Protobuf;
-using HyperToken.Messaging.Wire;
 using HyperToken.Overlay.Relaying;
 using HyperToken.Rooms.Wire;
 

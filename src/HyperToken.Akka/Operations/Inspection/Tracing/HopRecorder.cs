@@ -41,7 +41,7 @@ internal sealed class HopRecorder(PeerId self) : IPeerProtocol
         }
     }
 
-    public bool OnDelivered(in Delivery delivery)
+    public bool OnDelivered(in DeliveredMessage delivery)
     {
         if (delivery.Source is not (var from, BroadcastFrame frame) || !IsTraced(delivery.Message))
             return false;
