@@ -46,7 +46,6 @@ public static class HyperTokenServices
         SingleProcess.UseUnlessConfigured(akka);
         var options = provider.GetRequiredService<IOptions<HyperTokenOptions>>().Value;
         var settings = new HostSettings(provider.GetService<IConfiguration>(), options);
-        HoconLineEnds.WarnOfMisreadFiles(provider);
         akka.AddHocon(settings.ToHocon(fallback: akka.Configuration.GetOrElse(Config.Empty)), HoconAddMode.Prepend)
             .AddSetup(new HostedPeer.ConfiguredSetup(settings.Role, settings.Address))
             .WithPeer();
