@@ -43,7 +43,7 @@ public sealed class ClaimVerbTests
     }
 
     [Fact]
-    public async Task A_key_should_be_claimed_and_searched_as_typed_and_in_its_usual_spelling()
+    public async Task A_key_should_be_claimed_and_searched_in_its_usual_spelling()
     {
         using var system = ActorSystem.Create("network", InMemory + LongTimeouts.Sockets);
         await using var listener = await OverlayListener.StartAsync(new IPEndPoint(IPAddress.Loopback, 0));
@@ -51,9 +51,9 @@ public sealed class ClaimVerbTests
         await peer.JoinAsync();
         using var timeouts = new TemporaryFile(LongTimeouts.Sockets);
         var (join, config) = ($"--join={listener.Endpoint}", $"--config={timeouts.Path}");
-        foreach (var key in (string[])["coin17", "coin18 ", "coin19", "m\u00FCnze"])
+        foreach (var key in (string[])["coin17", "coin18", "coin19", "m\u00FCnze"])
             await peer.ClaimAsync(key, "to Bob"u8.ToArray(), DateTimeOffset.UtcNow.AddHours(1));
-        await peer.ClaimAsync("\uFEFFcoin19", "to Eve"u8.ToArray(), DateTimeOffset.UtcNow.AddHours(1));
+        await peer.ClaimAsync("coin19", "to Eve"u8.ToArray(), DateTimeOffset.UtcNow.AddHours(1));
 
         var (exitCode, _, error) = await Verb.RunAsync("claim", "coin17\r", "to Eve", join, config);
         Assert.Equal(3, exitCode);
@@ -62,12 +62,18 @@ public sealed class ClaimVerbTests
         Assert.Equal(3, (await Verb.RunAsync("find", "\uFEFFcoin19", join, config)).ExitCode);
         Assert.Equal(0, (await Verb.RunAsync("claim", "coin20 ", "to Bob", join, config)).ExitCode);
         Assert.Single((await peer.FindClaimAsync("coin20")).Claims);
-        Assert.Single((await peer.FindClaimAsync("coin20 ")).Claims);
+        Assert.Empty((await peer.FindClaimAsync("coin20 ")).Claims);
 
         // Unlike the test process, the program runs without the system's Unicode tables.
         using var program = NodeProcess.Start("claim", "mu\u0308nze", "to Eve", join, config);
         Assert.Equal(3, await program.ExitAsync());
     }
+
+    [Theory]
+    [InlineData(" \r", "KEY is empty")]
+    [InlineData("m\uFFFDnze", "KEY is not UTF-8")]
+    public async Task A_key_that_is_blank_or_has_lost_a_character_should_be_refused(string key, string said) =>
+        Assert.Contains(said, await Verb.RefusalOfAsync("find", key, "--join", $"127.0.0.1:{Ports.Free()}"));
 
     [Theory]
     [InlineData("claim", "coin17", "to Bob")]

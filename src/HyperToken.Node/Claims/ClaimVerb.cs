@@ -67,17 +67,13 @@ internal static class ClaimVerb
         command.SetAction(async (parsed, cancellation) =>
         {
             var error = parsed.InvocationConfiguration.Error;
-            var claimKey = parsed.GetValue(key)!;
+            var claimKey = EnteredKey.Normalize(parsed.GetValue(key)!, error);
             var claimed = Encoding.UTF8.GetBytes(parsed.GetValue(value)!);
             var expiresAt = UntilOption.TryParse(parsed.GetValue(until), DateTimeOffset.UtcNow)!.Value;
             var run = new ClaimsRun(options.ReadPeer(parsed), options.OpenOutput(parsed), error);
             using var author = PeerSetup.OpenKeys(parsed.GetValue(keyFile), warning => error.WriteLine($"hypertoken: {warning}"));
             using var signals = new StopSignals(cancellation);
-            return await run.RunAsync(
-                command.Name,
-                claimKey,
-                peer => new EnteredKey(claimKey, error).ClaimAsync(spelling => peer.ClaimAsync(spelling, claimed, expiresAt, author)),
-                signals.Token);
+            return await run.RunAsync(command.Name, claimKey, peer => peer.ClaimAsync(claimKey, claimed, expiresAt, author), signals.Token);
         });
         command.Options.Add(new HelpOption { Action = new VerbHelp(Help) });
         return command;

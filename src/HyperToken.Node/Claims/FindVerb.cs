@@ -34,11 +34,10 @@ internal static class FindVerb
         command.SetAction(async (parsed, cancellation) =>
         {
             var error = parsed.InvocationConfiguration.Error;
-            var claimKey = parsed.GetValue(key)!;
+            var claimKey = EnteredKey.Normalize(parsed.GetValue(key)!, error);
             var run = new ClaimsRun(options.ReadPeer(parsed), options.OpenOutput(parsed), error);
             using var signals = new StopSignals(cancellation);
-            return await run.RunAsync(
-                command.Name, claimKey, peer => new EnteredKey(claimKey, error).FindAsync(peer.FindClaimAsync), signals.Token);
+            return await run.RunAsync(command.Name, claimKey, peer => peer.FindClaimAsync(claimKey), signals.Token);
         });
         command.Options.Add(new HelpOption { Action = new VerbHelp(Help) });
         return command;

@@ -13,9 +13,16 @@ internal static class KeyArgument
         };
         key.Validators.Add(result =>
         {
+            if (result.GetValue(key) is not { } entered)
+                return;
+
             // An empty key is most likely a variable that a script has not set.
-            if (result.GetValue(key) is "")
+            if (EnteredKey.Trim(entered).Length == 0)
                 result.AddError("KEY is empty; name what the claim is about, as in coin17");
+
+            // The runtime has replaced the invalid bytes of an argument, so different keys would become the same.
+            if (entered.Contains('\uFFFD', StringComparison.Ordinal))
+                result.AddError("KEY is not UTF-8, and has lost a character; save your list of keys as UTF-8");
         });
         return key;
     }

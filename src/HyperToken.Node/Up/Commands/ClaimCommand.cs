@@ -22,13 +22,10 @@ internal sealed class ClaimCommand : ISlashCommand
         if (end < 0)
             throw new SlashCommandException("name a key and a text, as in /claim coin17 to Bob");
 
-        var key = argument[..end];
+        var key = EnteredKey.Normalize(argument[..end], Console.Error);
         var value = Encoding.UTF8.GetBytes(argument[end..].TrimStart());
         var peer = context.Network.RandomPeer().Peer;
-
-        // If normalization changes the key, this claims both spellings.
-        var result = await new EnteredKey(key, Console.Error).ClaimAsync(spelling =>
-            peer.ClaimAsync(spelling, value, DateTimeOffset.UtcNow + Lifetime, Author.Value));
+        var result = await peer.ClaimAsync(key, value, DateTimeOffset.UtcNow + Lifetime, Author.Value);
         return ClaimsEvent.Of("claim", key, result);
     }
 }
@@ -44,7 +41,7 @@ internal sealed class FindCommand : ISlashCommand
         if (argument.Length == 0 || argument.Contains(' '))
             throw new SlashCommandException("name a key, as in /find coin17");
 
-        var peer = context.Network.RandomPeer().Peer;
-        return ClaimsEvent.Of("find", argument, await new EnteredKey(argument, Console.Error).FindAsync(peer.FindClaimAsync));
+        var key = EnteredKey.Normalize(argument, Console.Error);
+        return ClaimsEvent.Of("find", key, await context.Network.RandomPeer().Peer.FindClaimAsync(key));
     }
 }
