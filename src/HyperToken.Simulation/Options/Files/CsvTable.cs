@@ -1,4 +1,4 @@
-using Microsoft.VisualBasic.FileIO;
+using CsvHelper;
 
 namespace HyperToken.Simulation.Options.Files;
 
@@ -65,32 +65,22 @@ internal sealed class CsvTable
         }
     }
 
+    /// <summary>Splits one line, so that an open quote in a title cannot swallow the table. Returns null if its quotes are wrong.</summary>
     private static string[]? CellsOf(string line, char separator)
     {
-        // TextFieldParser is slow, and only needed for quotes around a separator or another quote.
-        var cells = line.Split(separator, StringSplitOptions.TrimEntries);
-        for (var column = 0; column < cells.Length; column++)
+        var isMalformed = false;
+        using var reader = CsvReader.FromText(line, new CsvReaderOptions
         {
-            if (cells[column] is ['"', .. var inner, '"'] && !inner.Contains('"', StringComparison.Ordinal))
-                cells[column] = inner.Trim();
-            else if (cells[column].Contains('"', StringComparison.Ordinal))
-                return Parse(line, separator);
-        }
+            Separator = separator,
+            HasHeader = false,
+            TrimWhitespace = true,
 
-        return cells;
-    }
+            // A quote inside an unquoted name or note is just a character.
+            OnMalformedRecord = record => isMalformed |= record.Reason != CsvMalformedReason.StrayQuote,
+        });
 
-    private static string[]? Parse(string line, char separator)
-    {
-        try
-        {
-            using var parser = new TextFieldParser(new StringReader(line)) { Delimiters = [$"{separator}"] };
-            return parser.ReadFields();
-        }
-        catch (MalformedLineException)
-        {
-            return null;
-        }
+        // The reader trims only ASCII, and cells copied from web pages have no-break spaces.
+        return reader.Read() && !isMalformed ? [.. reader.Current.ToArray().Select(cell => cell.Trim())] : null;
     }
 
     private string[] CellsOf((int Number, string Text) line) =>
