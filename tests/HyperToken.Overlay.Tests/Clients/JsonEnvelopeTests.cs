@@ -146,14 +146,11 @@ public sealed class JsonEnvelopeTests
     }
 
     [Fact]
-    public void Invalid_UTF_8_is_forwarded_as_replacement_characters()
+    public void Invalid_UTF_8_is_refused()
     {
         byte[] sent = [.. "{\"a\":\""u8, 0xff, .. "ä"u8, 0xed, 0xa0, 0x80, .. "\"}"u8];
 
-        Assert.Null(ClientMessage.TryRead(sent, out var message));
-        var received = message!.From("peer-1").In(MessageFormat.Json);
-        Assert.Equal(
-            "{\"a\":\"\uFFFDä\uFFFD\uFFFD\uFFFD\",\"fromPeerId\":\"peer-1\"}", new UTF8Encoding(false, true).GetString(received.Span));
+        Assert.Equal(ClientMessage.NotUtf8, ClientBytes.ErrorOf(sent));
     }
 
     [Fact]

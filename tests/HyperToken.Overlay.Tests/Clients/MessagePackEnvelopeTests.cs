@@ -70,22 +70,16 @@ public sealed class MessagePackEnvelopeTests
 
     // JavaScript clients read C1 A6 as "f", although no valid text starts like that.
     [Theory]
-    [InlineData("82" + Key + "a178 ab c1a6 726f6d506565724964 a179", "82" + Key + "a27031 af efbfbdefbfbd 726f6d506565724964 a179")]
-    [InlineData("81 ab c1a6 726f6d506565724964 a179", "82 af efbfbdefbfbd 726f6d506565724964 a179" + ClientBytes.From)]
-    public void A_key_with_invalid_UTF_8_cannot_forge_the_sender_id(string sent, string received) =>
-        Assert.Equal(received.Replace(" ", string.Empty), ClientBytes.Relayed(sent));
+    [InlineData("82" + Key + "a178 ab c1a6 726f6d506565724964 a179")]
+    [InlineData("81 ab c1a6 726f6d506565724964 a179")]
+    public void A_key_with_invalid_UTF_8_cannot_forge_the_sender_id(string sent) =>
+        Assert.Equal(ClientMessage.NotUtf8, ClientBytes.ErrorOf(sent));
 
-    [Fact]
-    public void Text_that_is_not_UTF_8_goes_on_as_replacement_characters()
-    {
-        // {"type": "peer:left" with an overlong "p", "b": ["", a lone surrogate, bytes]}
-        var message = ClientBytes.Read("82a474797065aa c1b0 6565723a6c656674 a16293 a0 a3eda080 c402c1b0");
-
-        Assert.Equal("\uFFFD\uFFFDeer:left", message.Type);
-        Assert.Equal(
-            "{\"type\":\"\uFFFD\uFFFDeer:left\",\"b\":[\"\",\"\uFFFD\uFFFD\uFFFD\",{\"0\":193,\"1\":176}],\"fromPeerId\":\"p1\"}",
-            message.From("p1").Json());
-    }
+    // The type "peer:left" with an overlong "p", and a lone surrogate in a list.
+    [Theory]
+    [InlineData("81 a474797065 aa c1b0 6565723a6c656674")]
+    [InlineData("81 a162 92 a0 a3eda080")]
+    public void Text_that_is_not_UTF_8_is_refused(string sent) => Assert.Equal(ClientMessage.NotUtf8, ClientBytes.ErrorOf(sent));
 
     [Theory]
     [InlineData("81a77061796c6f616481a474797065ac7765627274632d6f66666572", true)]

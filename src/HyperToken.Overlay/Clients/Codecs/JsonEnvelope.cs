@@ -1,5 +1,4 @@
 using System.Diagnostics.CodeAnalysis;
-using System.Text;
 using System.Text.Json;
 using System.Text.Unicode;
 using HyperToken.Overlay.Wire.Messages;
@@ -21,13 +20,14 @@ internal static class JsonEnvelope
             return "The message is not an object.";
 
         // The message is forwarded in text frames. Invalid UTF-8 in one would end the receiver's connection.
-        var body = Utf8.IsValid(bytes.Span) ? bytes : Encoding.UTF8.GetBytes(Encoding.UTF8.GetString(bytes.Span));
+        if (!Utf8.IsValid(bytes.Span))
+            return ClientMessage.NotUtf8;
 
         try
         {
             var fields = new EnvelopeFields { HasModule = hasModule };
             var scan = new SenderScan();
-            body = body[..Read(body.Span, ref fields, ref scan)];
+            var body = bytes[..Read(bytes.Span, ref fields, ref scan)];
             if (scan.PartsToRemove is { } partsToRemove)
                 body = Without(body.Span, partsToRemove);
 

@@ -1,7 +1,6 @@
 using System.Buffers;
 using System.Globalization;
 using System.Text;
-using System.Text.Unicode;
 
 namespace HyperToken.Overlay.Clients;
 
@@ -33,12 +32,9 @@ internal sealed class JsonWriter(int capacity)
     /// <summary>Writes a string. Lone surrogates are replaced.</summary>
     public void String(string text) => String(Encoding.UTF8.GetBytes(text));
 
-    /// <summary>Writes a string. Invalid UTF-8 is replaced.</summary>
+    /// <summary>Writes a string, which must be valid UTF-8.</summary>
     public void String(ReadOnlySpan<byte> utf8)
     {
-        if (!Utf8.IsValid(utf8))
-            utf8 = Encoding.UTF8.GetBytes(Encoding.UTF8.GetString(utf8));
-
         Raw("\""u8);
         for (var at = utf8.IndexOfAny(Special); at >= 0; at = utf8.IndexOfAny(Special))
         {

@@ -1,7 +1,5 @@
 using System.Buffers;
 using System.Diagnostics.CodeAnalysis;
-using System.Text;
-using System.Text.Unicode;
 using MessagePack;
 
 namespace HyperToken.Overlay.Clients;
@@ -9,7 +7,7 @@ namespace HyperToken.Overlay.Clients;
 /// <summary>
 /// Reads MessagePack messages in one pass and forwards them as the client wrote them, with the sender's id inserted and
 /// <c>directPeerIds</c> removed. JavaScript clients decode invalid UTF-8 in their own ways, so a key could be spelled to escape detection
-/// here. Invalid text is therefore replaced, and the message is read again. Only one key for the sender's id is kept.
+/// here. Invalid text is therefore refused. Only one key for the sender's id is kept.
 /// </summary>
 internal static class MessagePackEnvelope
 {
@@ -25,18 +23,8 @@ internal static class MessagePackEnvelope
 
         var fields = new EnvelopeFields { HasModule = hasModule };
         var scan = new SenderScan();
-        var hasBrokenText = false;
-        if (Read(body, ref fields, ref scan, ref hasBrokenText) is { } error)
+        if (Read(body, ref fields, ref scan) is { } error)
             return error;
-
-        if (hasBrokenText)
-        {
-            body = MessagePackRepair.WithValidText(body);
-            fields = new EnvelopeFields { HasModule = hasModule };
-            scan = new SenderScan();
-            if (Read(body, ref fields, ref scan, ref hasBrokenText) is { } repairError)
-                return repairError;
-        }
 
         if (scan.PartsToRemove is { } partsToRemove)
             body = MessagePackRepair.WithoutPairs(body, partsToRemove);
@@ -64,12 +52,12 @@ internal static class MessagePackEnvelope
         return frame.WrittenSpan.ToArray();
     }
 
-    private static string? Read(ReadOnlyMemory<byte> body, ref EnvelopeFields fields, ref SenderScan scan, ref bool hasBrokenText)
+    private static string? Read(ReadOnlyMemory<byte> body, ref EnvelopeFields fields, ref SenderScan scan)
     {
         try
         {
             var reader = new MessagePackReader(body);
-            return ReadMap(ref reader, ref fields, ref scan, ref hasBrokenText);
+            return ReadMap(ref reader, ref fields, ref scan);
         }
         catch (Exception exception) when (MessagePackValue.IsMalformed(exception))
         {
@@ -77,7 +65,7 @@ internal static class MessagePackEnvelope
         }
     }
 
-    private static string? ReadMap(ref MessagePackReader reader, ref EnvelopeFields fields, ref SenderScan scan, ref bool hasBrokenText)
+    private static string? ReadMap(ref MessagePackReader reader, ref EnvelopeFields fields, ref SenderScan scan)
     {
         if (reader.NextMessagePackType != MessagePackType.Map)
             return "The message is not an object.";
@@ -85,14 +73,14 @@ internal static class MessagePackEnvelope
         for (var left = reader.ReadMapHeader(); left > 0; left--)
         {
             var previousEnd = (int)reader.Consumed;
-            if (MessagePackValue.SkipKey(ref reader, ref hasBrokenText, out var name) is { } badKey)
+            if (MessagePackValue.SkipKey(ref reader, out var name) is { } badKey)
                 return badKey;
 
             var start = (int)reader.Consumed;
             var value = reader.CreatePeekReader();
             var error = name.SequenceEqual("payload"u8)
-                ? ReadPayload(ref reader, ref fields, ref hasBrokenText)
-                : MessagePackValue.Skip(ref reader, depth: 1, ref hasBrokenText);
+                ? ReadPayload(ref reader, ref fields)
+                : MessagePackValue.Skip(ref reader, depth: 1);
             if (error is not null)
                 return error;
 
@@ -115,21 +103,21 @@ internal static class MessagePackEnvelope
         return reader.End ? null : "There is extra data after the message.";
     }
 
-    private static string? ReadPayload(ref MessagePackReader reader, ref EnvelopeFields fields, ref bool hasBrokenText)
+    private static string? ReadPayload(ref MessagePackReader reader, ref EnvelopeFields fields)
     {
         // Reset both fields, because only the last of several "payload" keys counts.
         fields.IsSignal = false;
         fields.PayloadRoomCode = null;
         if (reader.NextMessagePackType != MessagePackType.Map)
-            return MessagePackValue.Skip(ref reader, depth: 1, ref hasBrokenText);
+            return MessagePackValue.Skip(ref reader, depth: 1);
 
         for (var left = reader.ReadMapHeader(); left > 0; left--)
         {
-            if (MessagePackValue.SkipKey(ref reader, ref hasBrokenText, out var name) is { } badKey)
+            if (MessagePackValue.SkipKey(ref reader, out var name) is { } badKey)
                 return badKey;
 
             var value = reader.CreatePeekReader();
-            if (MessagePackValue.Skip(ref reader, depth: 2, ref hasBrokenText) is { } error)
+            if (MessagePackValue.Skip(ref reader, depth: 2) is { } error)
                 return error;
 
             if (name.SequenceEqual("type"u8))
@@ -178,44 +166,6 @@ internal static class MessagePackEnvelope
 /// <summary>Rewrites MessagePack messages that cannot be forwarded as their clients wrote them.</summary>
 internal static class MessagePackRepair
 {
-    /// <summary>Replaces invalid UTF-8 by replacement characters.</summary>
-    /// <param name="body">A valid MessagePack value.</param>
-    public static byte[] WithValidText(ReadOnlyMemory<byte> body)
-    {
-        var repaired = new ArrayBufferWriter<byte>(body.Length);
-        var writer = new MessagePackWriter(repaired);
-        var reader = new MessagePackReader(body);
-        while (!reader.End)
-        {
-            // Arrays and maps begin with their number of values, not their length in bytes. So each value can be copied separately.
-            var from = (int)reader.Consumed;
-            ReadOnlySpan<byte> text = default;
-            switch (reader.NextMessagePackType)
-            {
-                case MessagePackType.Array:
-                    reader.ReadArrayHeader();
-                    break;
-                case MessagePackType.Map:
-                    reader.ReadMapHeader();
-                    break;
-                case MessagePackType.String:
-                    reader.TryReadStringSpan(out text);
-                    break;
-                default:
-                    reader.Skip();
-                    break;
-            }
-
-            if (Utf8.IsValid(text))
-                writer.WriteRaw(body.Span[from..(int)reader.Consumed]);
-            else
-                writer.Write(Encoding.UTF8.GetString(text));
-        }
-
-        writer.Flush();
-        return repaired.WrittenSpan.ToArray();
-    }
-
     /// <summary>Removes some key-value pairs from a map.</summary>
     /// <param name="body">A map.</param>
     /// <param name="pairs">The start and end of each pair, in order.</param>

@@ -1,3 +1,4 @@
+using System.Text.Unicode;
 using MessagePack;
 
 namespace HyperToken.Overlay.Clients;
@@ -51,6 +52,9 @@ internal static class MessagePackToJson
                 return true;
             case MessagePackType.String:
                 reader.TryReadStringSpan(out var text);
+                if (!Utf8.IsValid(text))
+                    return false;
+
                 writer.String(text);
                 return true;
             case MessagePackType.Binary:
@@ -110,8 +114,7 @@ internal static class MessagePackToJson
             return true;
         }
 
-        var hasBrokenText = false;
-        if (MessagePackValue.SkipKey(ref reader, ref hasBrokenText, out var name) is not null)
+        if (MessagePackValue.SkipKey(ref reader, out var name) is not null)
             return false;
 
         writer.String(name);

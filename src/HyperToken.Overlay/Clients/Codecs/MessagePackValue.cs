@@ -14,9 +14,8 @@ internal static class MessagePackValue
     /// <summary>Skips one value with everything in it.</summary>
     /// <param name="reader">The reader. It is positioned after the value, unless an error is returned.</param>
     /// <param name="depth">The number of arrays and maps around the value.</param>
-    /// <param name="hasBrokenText">Set to true if the value contains invalid UTF-8, otherwise unchanged.</param>
     /// <returns>A description of the error, or null.</returns>
-    public static string? Skip(ref MessagePackReader reader, int depth, ref bool hasBrokenText)
+    public static string? Skip(ref MessagePackReader reader, int depth)
     {
         switch (reader.NextMessagePackType)
         {
@@ -25,7 +24,7 @@ internal static class MessagePackValue
             case MessagePackType.Array:
                 for (var left = reader.ReadArrayHeader(); left > 0; left--)
                 {
-                    if (Skip(ref reader, depth + 1, ref hasBrokenText) is { } error)
+                    if (Skip(ref reader, depth + 1) is { } error)
                         return error;
                 }
 
@@ -33,15 +32,14 @@ internal static class MessagePackValue
             case MessagePackType.Map:
                 for (var left = reader.ReadMapHeader(); left > 0; left--)
                 {
-                    if ((SkipKey(ref reader, ref hasBrokenText, out _) ?? Skip(ref reader, depth + 1, ref hasBrokenText)) is { } error)
+                    if ((SkipKey(ref reader, out _) ?? Skip(ref reader, depth + 1)) is { } error)
                         return error;
                 }
 
                 return null;
             case MessagePackType.String:
                 reader.TryReadStringSpan(out var text);
-                hasBrokenText |= !Utf8.IsValid(text);
-                return null;
+                return Utf8.IsValid(text) ? null : ClientMessage.NotUtf8;
             case MessagePackType.Extension:
                 return IsReadable(reader.ReadExtensionFormat()) ? null : BadTimestamp;
             default:
@@ -52,10 +50,9 @@ internal static class MessagePackValue
 
     /// <summary>Skips a key, which must be text or a number in JavaScript.</summary>
     /// <param name="reader">The reader.</param>
-    /// <param name="hasBrokenText">Set to true if the key is invalid UTF-8, otherwise unchanged.</param>
     /// <param name="name">The key. It stays empty if the key is a number.</param>
     /// <returns>A description of the error, or null.</returns>
-    public static string? SkipKey(ref MessagePackReader reader, ref bool hasBrokenText, out ReadOnlySpan<byte> name)
+    public static string? SkipKey(ref MessagePackReader reader, out ReadOnlySpan<byte> name)
     {
         name = default;
         switch (reader.NextMessagePackType)
@@ -65,7 +62,9 @@ internal static class MessagePackValue
                 return null;
             case MessagePackType.String:
                 name = reader.ReadStringSequence()!.Value.FirstSpan;
-                hasBrokenText |= !Utf8.IsValid(name);
+                if (!Utf8.IsValid(name))
+                    return ClientMessage.NotUtf8;
+
                 return name.SequenceEqual("__proto__"u8) ? ForbiddenKey : null;
             default:
                 return ForbiddenKey;

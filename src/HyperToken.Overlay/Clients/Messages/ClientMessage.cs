@@ -22,6 +22,9 @@ public sealed class ClientMessage
     /// </summary>
     internal const string InvalidTarget = "?";
 
+    /// <summary>The error for invalid text in either format.</summary>
+    internal const string NotUtf8 = "The message has text that is not UTF-8, such as half of a surrogate pair.";
+
     private readonly ReadOnlyMemory<byte> _body;
     private readonly SenderSlot _slot;
 
@@ -80,9 +83,8 @@ public sealed class ClientMessage
         bytes.IsEmpty || bytes[0] is (byte)'{' or (byte)'[' ? MessageFormat.Json : MessageFormat.Binary;
 
     /// <summary>
-    /// Reads a message in either format. It refuses messages that other clients could not read: those that are not an object or
-    /// are nested deeper than 128, and MessagePack with keys that are neither text nor numbers. Invalid UTF-8 is replaced by
-    /// replacement characters.
+    /// Reads a message in either format. It refuses messages that other clients could not read: those that are not an object,
+    /// are nested deeper than 128 or have invalid UTF-8, and MessagePack with keys that are neither text nor numbers.
     /// </summary>
     /// <param name="bytes">The content of one WebSocket message. It must not change while the message is in use.</param>
     /// <param name="message">The message, if no error is returned.</param>
