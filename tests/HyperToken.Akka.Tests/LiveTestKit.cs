@@ -37,7 +37,7 @@ public abstract class LiveTestKit : TestKit
 
     protected HyperTokenExtension Extension => HyperTokenExtension.For(Sys);
 
-    protected Task<HyperTokenPeer> StartPeerAsync(int index, IPeerObserver? observer = null, HyperTokenSettings? settings = null) =>
+    private protected Task<HyperTokenPeer> StartPeerAsync(int index, IPeerObserver? observer = null, HyperTokenSettings? settings = null) =>
         Extension.StartPeerAsync(new PeerOptions
         {
             Id = PeerId.Derive(1, (ulong)index),

@@ -24,7 +24,7 @@ internal sealed class MessagingStop(
 
     public Task StopHandlersAsync() => requester.CallUnlessStoppedAsync(messaging.Node.StopSubscriptions, Log.Settings.StopTimeout);
 
-    public IEnumerable<Task> Finish(TimeSpan limit) => TopicStop.Steps(messaging.Node, this, limit);
+    public IEnumerable<Task> Finish(TimeSpan limit) => TopicStopSteps.Steps(messaging.Node, this, limit);
 
     public void RefuseMessages()
     {

@@ -51,13 +51,13 @@ internal interface ILink : IPeerConnection, ITableLink
     /// <inheritdoc cref="SendQueuePolicy.HasRoomForMessage"/>
     bool HasRoomForMessage(int bytes) => true;
 
-    /// <summary>Updates <see cref="LastUsed"/>.</summary>
+    /// <summary>Updates <see cref="ITableLink.LastUsed"/>.</summary>
     void MarkUsed(Instant now);
 
     /// <summary>Called when the peer has taken a frame from its mailbox, so that the link may deliver another.</summary>
     void OnConsumed(in EncodedFrame frame, Instant now);
 
-    /// <summary>Updates <see cref="Remote"/>.</summary>
+    /// <summary>Updates <see cref="ITableLink.Remote"/>.</summary>
     void OnRemoteContactChanged(Contact contact);
 
     /// <summary>Returns the link's traffic and queue length.</summary>

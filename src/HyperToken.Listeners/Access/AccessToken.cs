@@ -1,6 +1,5 @@
 using System.Security.Cryptography;
 using System.Text;
-using HyperToken.Relay.Access;
 using Microsoft.AspNetCore.Http;
 
 namespace HyperToken.Listeners.Access;
@@ -24,7 +23,7 @@ internal sealed class AccessToken
     /// <summary>Returns the token in a request's query string or headers, or null.</summary>
     public static string? ReadFrom(HttpRequest request) => request.Query["token"] is [{ } token] ? token : InHeaderOf(request);
 
-    /// <summary>Whether a request has the token in its headers or query string. See also <see cref="OfferedCredentials"/>.</summary>
+    /// <summary>Whether a request has the token in its headers or query string.</summary>
     public bool IsPresentedBy(HttpRequest request) => IsInHeaderOf(request) || Accepts(ReadFrom(request));
 
     /// <summary>Whether a result of <see cref="ReadFrom"/> is the token.</summary>

@@ -1,5 +1,5 @@
-using HyperToken.Common.UserInput;
 using HyperToken.Simulation.Options;
+using HyperToken.Simulation.UserInput;
 
 namespace HyperToken.Simulation.Scenarios;
 

@@ -2,10 +2,10 @@ using System.Globalization;
 using System.Text;
 using System.Text.Json;
 using System.Text.RegularExpressions;
-using HyperToken.Common.UserInput;
 using HyperToken.Simulation.Options;
 using HyperToken.Simulation.Options.Settings;
 using HyperToken.Simulation.Results;
+using HyperToken.Simulation.UserInput;
 
 namespace HyperToken.Simulation.Scenarios;
 

@@ -86,7 +86,7 @@ internal sealed class SimulatedStop(SimulatedProcess process) : IStopHost<Func<b
 
     public void RefuseMessages() => RefusesMessages = true;
 
-    public IEnumerable<Func<bool>> FinishProtocols(TimeSpan limit) => TopicStop.Steps(Node, this, limit);
+    public IEnumerable<Func<bool>> FinishProtocols(TimeSpan limit) => TopicStopSteps.Steps(Node, this, limit);
 
     public Func<bool> TakeBufferedObjects(TimeSpan limit) => Done;
 

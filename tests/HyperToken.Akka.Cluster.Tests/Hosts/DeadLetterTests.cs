@@ -25,8 +25,8 @@ public sealed class DeadLetterTests
 
         // The mediator's messages carry those of the application, which wants to hear of their loss.
         static bool IsForApplications(Type type) => type.IsAssignableTo(typeof(IPeerEvent)) || type.IsAssignableTo(typeof(Confirmable))
-            || type.Namespace == typeof(PubSub.Mediator).Namespace || type.DeclaringType == typeof(Components.TopicHost)
-            || type == typeof(Components.RoutedPublication);
+            || type.Namespace == typeof(PubSub.Mediator).Namespace || type.DeclaringType == typeof(TopicHosts.TopicHost)
+            || type == typeof(TopicHosts.RoutedPublication);
     }
 
     [Theory]

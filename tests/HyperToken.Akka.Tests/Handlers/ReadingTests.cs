@@ -6,6 +6,7 @@ using Akka.Streams.Dsl;
 using HyperToken.Inspection;
 using HyperToken.Messaging.Payloads;
 using HyperToken.Metrics;
+using HyperToken.TopicHosts;
 using HyperToken.Topics;
 
 namespace HyperToken.Tests.Handlers;

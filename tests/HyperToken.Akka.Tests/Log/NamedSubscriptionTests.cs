@@ -8,6 +8,7 @@ using HyperToken.Messaging.Payloads;
 using HyperToken.Messaging.Status;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Storage;
+using HyperToken.TopicHosts;
 using HyperToken.Topics;
 
 namespace HyperToken.Tests.Log;

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Akka.Actor;
+using HyperToken.TopicHosts;
 using HyperToken.Topics;
 
 namespace HyperToken.Tests.Topics;

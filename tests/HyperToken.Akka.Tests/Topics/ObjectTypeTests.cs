@@ -1,5 +1,6 @@
 using HyperToken.Messaging.Payloads;
 using HyperToken.Serialization;
+using HyperToken.TopicHosts;
 
 namespace HyperToken.Tests.Topics;
 

@@ -6,7 +6,7 @@ using HyperToken.Overlay.Tests.Support;
 
 namespace HyperToken.Messaging.Tests.Status;
 
-[Properties(Arbitrary = [typeof(OverlayArbitraries)], Replay = FixedSeed.Replay, MaxTest = 200)]
+[Properties(Replay = FixedSeed.Replay, MaxTest = 200)]
 public sealed class StatusMessageTests
 {
     private static readonly SubscriptionReport Subscription =

@@ -78,7 +78,7 @@ internal sealed class RouterNetwork(ulong seed = 1)
             while (_packets.TryPeek(out _, out var at) && at <= Now)
             {
                 var (from, to, packet) = _packets.Dequeue();
-                FrameCodec.TryDecode(FrameCodec.Encode(new SessionFrame(packet)), FrameCodec.DefaultMaxFrameBytes, out var frame);
+                MessagingWire.TryDecode(FrameCodec.Encode(new SessionFrame(packet)), out var frame);
                 Nodes.Find(node => node.Id == to && !node.IsCutOff)?.Do(router => router.OnPacket(from.Id, ((SessionFrame)frame!).Packet));
             }
 

@@ -47,7 +47,8 @@ public sealed class ClaimExchangeTests
     [Fact]
     public void Requests_should_wait_for_a_slow_disk_only_up_to_a_limit_for_each_peer()
     {
-        _peer.HostClaims(new ClaimHosting { Store = new ClaimStore(new VirtualDisk(), new ClaimSettings()) });
+        var hosting = new ClaimHosting { Store = new ClaimStore(new VirtualDisk(), new ClaimSettings()) };
+        _peer.Handle(new HostCommand.HostClaims(hosting), default, _output);
         for (var request = 0; request < ClaimResponder.MaxWaitingOfPeer; request++)
             Receive(new FindClaimsFrame(1, Key));
 
@@ -252,9 +253,9 @@ public sealed class ClaimExchangeTests
     public void Finding_a_claim_should_wait_less_for_the_last_keeper_than_making_one(bool isMade, double seconds)
     {
         if (isMade)
-            _peer.MakeClaim(First, default, _output);
+            _peer.AskKeepers(First.Key, First, ClaimCaller.Application, default, _output);
         else
-            _peer.FindClaims(Key, default, _output);
+            _peer.AskKeepers(Key, claim: null, ClaimCaller.Application, default, _output);
 
         var number = Found(Ids.Peers(5)[1..]);
         for (var keeper = 1; keeper <= 3; keeper++)
@@ -269,7 +270,7 @@ public sealed class ClaimExchangeTests
     [Fact]
     public void Peers_that_were_asked_twice_should_count_once()
     {
-        _peer.FindClaims(Key, default, _output);
+        _peer.AskKeepers(Key, claim: null, ClaimCaller.Application, default, _output);
         var lookup = Assert.Single(_output.Take<LookupRequested>());
         var found = new LookupResult(Key, [], Queries: 30, Rounds: 1, Failures: 8, Exhausted: false) { RetriedQueries = 8 };
         _peer.Handle(new LookupCompleted(lookup.Number, LookupPurpose.Claim, found), default, _output);
@@ -293,7 +294,7 @@ public sealed class ClaimExchangeTests
     [Fact]
     public void An_author_should_learn_why_most_keepers_refuse_a_claim()
     {
-        _peer.MakeClaim(First, default, _output);
+        _peer.AskKeepers(First.Key, First, ClaimCaller.Application, default, _output);
         var number = Found(Ids.Peers(5)[1..]);
         Reply(1, number, ClaimOutcome.Full);
         Reply(2, number, ClaimOutcome.OverShare);
@@ -400,7 +401,7 @@ public sealed class ClaimExchangeTests
     public void Too_many_requests_at_once_should_be_refused_and_counted()
     {
         for (var i = 0; i <= ClaimCalls.MaxRunning; i++)
-            _peer.FindClaims(Key, default, _output);
+            _peer.AskKeepers(Key, claim: null, ClaimCaller.Application, default, _output);
 
         var result = Assert.Single(_output.Take<ClaimCompleted>()).Result;
         Assert.Equal((ClaimVerdict.Undecided, ClaimOutcome.Busy), (result.Verdict, result.Refusal));
@@ -410,7 +411,7 @@ public sealed class ClaimExchangeTests
     /// <summary>Begins a search and lets its lookup find these keepers. Returns the request number.</summary>
     private ulong Ask(params Contact[] keepers)
     {
-        _peer.FindClaims(Key, default, _output);
+        _peer.AskKeepers(Key, claim: null, ClaimCaller.Application, default, _output);
         var number = Found(keepers);
         Assert.Equal(keepers, _output.TakeSent<FindClaimsFrame>().Select(sent => sent.To));
         return number;

@@ -79,7 +79,7 @@ internal sealed class Keeper
         Host();
     }
 
-    public void SetDraining(bool isDraining) => Use(peer => peer.SetDraining(isDraining, _network.Now, Node));
+    public void SetDraining(bool isDraining) => Use(peer => peer.Handle(new HostCommand.SetDraining(isDraining), _network.Now, Node));
 
     /// <summary>Stops after a goodbye to all neighbours, with which a hand-over has opened links.</summary>
     public void Leave()
@@ -101,7 +101,8 @@ internal sealed class Keeper
     {
         Store = new ClaimStore(Disk ?? (IClaimTable)new MemoryClaimTable(), _settings);
         Node.Peer.Peer.Neighbours.ReadLinksFrom(new LinksFrom(id => new IPAddress((uint)id.Prefix)));
-        Node.Peer.Peer.HostClaims(new ClaimHosting { Store = Store, HasValidator = Validator is not null });
+        var hosting = new ClaimHosting { Store = Store, HasValidator = Validator is not null };
+        Node.Peer.Peer.Handle(new HostCommand.HostClaims(hosting), _network.Now, Node);
     }
 
     private void OnSignal(PeerSignal signal)
@@ -112,7 +113,7 @@ internal sealed class Keeper
                 Later(_ =>
                 {
                     if (!_hasJoined)
-                        Node.Peer.Peer.CatchUpOnClaims(_network.Now, Node);
+                        Node.Peer.Peer.Handle(new HostCommand.CatchUpOnClaims(), _network.Now, Node);
 
                     _hasJoined = true;
                 });

@@ -91,7 +91,7 @@ public sealed class LinkHandshakeTests : IDisposable
     [InlineData("the secret of a network", "the secret of another", HandshakeError.OtherNetwork)]
     [InlineData("the secret of a network", null, HandshakeError.OtherNetwork)]
     [InlineData(null, "the secret of a network", HandshakeError.OtherNetwork)]
-    public void Only_those_with_the_same_secret_should_be_one_network(string? ours, string? theirs, HandshakeError error)
+    internal void Only_those_with_the_same_secret_should_be_one_network(string? ours, string? theirs, HandshakeError error)
     {
         var (dialler, listener) = (With(ours, _a, isDialler: true), With(theirs, _b, isDialler: false));
         var proof = Reply(listener, dialler.Challenge);

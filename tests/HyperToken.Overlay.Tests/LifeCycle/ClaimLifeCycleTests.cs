@@ -21,7 +21,7 @@ public sealed class ClaimLifeCycleTests
         StartWithClaims(3);
         var newcomer = Join();
 
-        Do(newcomer, peer => peer.CatchUpOnClaims(_network.Now, newcomer));
+        Do(newcomer, peer => peer.Handle(new HostCommand.CatchUpOnClaims(), _network.Now, newcomer));
         Assert.False(HoldingOf(newcomer).IsSettled);
         _network.RunUntil(() => HoldingOf(newcomer).IsSettled);
 
@@ -156,7 +156,7 @@ public sealed class ClaimLifeCycleTests
         _network.Sent = (_, frame) =>
             confirmations.AddRange(frame is KeptClaimsFrame kept && RequestNumbers.IsHandOver(kept.Request) ? [kept] : []);
         Drain([old]);
-        Do(old, peer => peer.SetDraining(false, _network.Now, old));
+        Do(old, peer => peer.Handle(new HostCommand.SetDraining(false), _network.Now, old));
         successor.Drops = _ => true;
 
         BeginDrain(old);
@@ -244,7 +244,7 @@ public sealed class ClaimLifeCycleTests
     private NodeLifeCycle CatchUp(VirtualNode node)
     {
         var lifeCycle = new NodeLifeCycle { GaveUp = _warnings.Add };
-        Do(node, peer => peer.CatchUpOnClaims(_network.Now, node));
+        Do(node, peer => peer.Handle(new HostCommand.CatchUpOnClaims(), _network.Now, node));
         lifeCycle.SetJoined(true, _network.Now);
         return lifeCycle;
     }
@@ -253,7 +253,7 @@ public sealed class ClaimLifeCycleTests
     {
         var lifeCycle = new NodeLifeCycle();
         lifeCycle.SetDraining(true, _network.Now);
-        Do(node, peer => peer.SetDraining(true, _network.Now, node));
+        Do(node, peer => peer.Handle(new HostCommand.SetDraining(true), _network.Now, node));
         return lifeCycle;
     }
 
@@ -304,7 +304,7 @@ public sealed class ClaimLifeCycleTests
 
     private void Drain(VirtualNode[] nodes)
     {
-        Array.ForEach(nodes, node => Do(node, peer => peer.SetDraining(true, _network.Now, node)));
+        Array.ForEach(nodes, node => Do(node, peer => peer.Handle(new HostCommand.SetDraining(true), _network.Now, node)));
         _network.RunUntil(() => nodes.All(node => HoldingOf(node) is { IsSettled: true } or { Successors: Successors.None }));
     }
 

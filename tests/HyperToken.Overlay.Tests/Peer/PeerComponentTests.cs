@@ -83,12 +83,12 @@ public sealed class PeerComponentTests
     {
         var peer = Peer();
         Publish(peer, Tables.Snapshot(Self.Id, Other));
-        var first = peer.Broadcast("a", new byte[1], Instant.Zero, _output);
+        var first = peer.Outbox.SendAlone("a", new byte[1], peer.BeginTurn(Instant.Zero, _output));
         var second = peer.Send(Other.Id, "b", new byte[1], Instant.Zero, _output);
-        Assert.Equal(MessageId.Of(Self.Id, 5, 1), first.Id);
-        Assert.Equal(1, first.SentTo);
+        Assert.Equal(MessageId.Of(Self.Id, 5, 1), first);
+        Assert.Equal(1, peer.Outbox.LastRecipientCount);
         Assert.Equal(MessageId.Of(Self.Id, 5, 1UL << 63), second);
-        Assert.Equal(MessageId.Of(Self.Id, 5, 2), peer.Broadcast("a", new byte[1], Instant.Zero, _output).Id);
+        Assert.Equal(MessageId.Of(Self.Id, 5, 2), peer.Outbox.SendAlone("a", new byte[1], peer.BeginTurn(Instant.Zero, _output)));
         Assert.Equal(MessageId.Of(Self.Id, 5, (1UL << 63) + 1), peer.Send(Other.Id, "b", new byte[1], Instant.Zero, _output));
     }
 
@@ -97,10 +97,10 @@ public sealed class PeerComponentTests
     {
         var peer = Peer();
         var tooLong = new byte[new BroadcastSettings().MaxPayloadBytes + 1];
-        Assert.Throws<ArgumentException>(() => peer.Broadcast("a", tooLong, Instant.Zero, _output));
+        Assert.Throws<ArgumentException>(() => peer.Outbox.SendAlone("a", tooLong, peer.BeginTurn(Instant.Zero, _output)));
         Assert.Throws<ArgumentException>(() => peer.Send(Other.Id, "a", tooLong, Instant.Zero, _output));
-        Assert.Throws<ArgumentException>(() => peer.Broadcast(new string('a', 257), new byte[1], Instant.Zero, _output));
-        Assert.Equal(MessageId.Of(Self.Id, 5, 1), peer.Broadcast("a", tooLong.AsMemory(1), Instant.Zero, _output).Id);
+        Assert.Throws<ArgumentException>(() => peer.Outbox.SendAlone(new string('a', 257), new byte[1], peer.BeginTurn(Instant.Zero, _output)));
+        Assert.Equal(MessageId.Of(Self.Id, 5, 1), peer.Outbox.SendAlone("a", tooLong.AsMemory(1), peer.BeginTurn(Instant.Zero, _output)));
     }
 
     [Fact]

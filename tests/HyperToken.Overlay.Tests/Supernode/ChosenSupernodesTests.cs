@@ -212,7 +212,7 @@ public sealed class ChosenSupernodesTests
     [Theory]
     [InlineData(RegisterOutcome.Primary)]
     [InlineData(RegisterOutcome.Standby)]
-    public void The_answer_to_an_earlier_heartbeat_should_not_count_as_the_refusal_of_a_move(RegisterOutcome answerToMove)
+    internal void The_answer_to_an_earlier_heartbeat_should_not_count_as_the_refusal_of_a_move(RegisterOutcome answerToMove)
     {
         Attach(3);
         var old = _attachments.ToContacts()[0];

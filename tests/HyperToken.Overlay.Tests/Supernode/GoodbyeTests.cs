@@ -40,7 +40,7 @@ public sealed class GoodbyeTests
     public void A_supernode_should_not_leave_before_it_has_passed_on_what_it_has_acknowledged_to_a_leaf()
     {
         _network.CanReach = (from, to) => from != _primary || to == _leaf;
-        _leaf.Do(peer => peer.Peer.Broadcast("line", new byte[10], _network.Now, _leaf));
+        _leaf.Do(peer => peer.Peer.Outbox.SendAlone("line", new byte[10], peer.Peer.BeginTurn(_network.Now, _leaf)));
         _network.RunUntil(() => _leaf.Peer.Peer.Outbox.IsAllAcknowledged);
         Assert.False(_primary.Peer.Peer.Outbox.IsAllAcknowledged);
 

@@ -48,5 +48,5 @@ internal sealed class SignedPeer : IDisposable
     public void Dispose() => Keys.Dispose();
 
     private LocalPeer Start(Instant now) =>
-        new(Contact, _settings, ++_incarnation, new RandomSource(1), now, Host, memory: Memory, keys: Keys);
+        new(Contact, _settings, ++_incarnation, new RandomSource(1), now, Host, table: null, memory: Memory, keys: Keys);
 }

@@ -141,7 +141,7 @@ internal sealed class VirtualNode : IPeerOutput
     /// <summary>Gives the peer a validator that answers after a delay. A null verdict stands for a call that hangs.</summary>
     public void Validate(Func<EnvelopeBody, MessageVerdict?> validator, TimeSpan delay = default)
     {
-        Peer.Peer.UseValidator();
+        Peer.Peer.Handle(new HostCommand.UseValidator(), _network.Now, this);
         _onValidationWanted = request => _network.After(delay, () => Do(peer =>
         {
             if (Array.ConvertAll(request.Messages, message => validator(message)) is var verdicts && !verdicts.Contains(null))
@@ -168,7 +168,7 @@ internal sealed class VirtualNode : IPeerOutput
     }
 
     private LocalPeer Start() => new(
-        _first, _settings, ++_incarnation, new RandomSource(_seed + _incarnation - 1), _network.Now, this, memory: _memory);
+        _first, _settings, ++_incarnation, new RandomSource(_seed + _incarnation - 1), _network.Now, this, table: null, memory: _memory);
 
     private void Link(Contact contact)
     {

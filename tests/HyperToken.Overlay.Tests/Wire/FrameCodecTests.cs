@@ -3,6 +3,7 @@ using HyperToken.Messaging.Wire;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Tests.Support;
+using HyperToken.Overlay.Tests.Wire;
 using HyperToken.Overlay.Wire;
 
 namespace HyperToken.Overlay.Tests.Wire;
@@ -19,14 +20,14 @@ public sealed class FrameCodecTests
         var frame = new PingFrame(7);
         var shared = FrameCodec.Encode(frame) with { Decoded = frame };
 
-        Assert.Equal(FrameError.None, FrameCodec.TryDecode(shared, FrameCodec.DefaultMaxFrameBytes, out var received));
+        Assert.Equal(FrameError.None, WholeWire.TryDecode(shared, FrameCodec.DefaultMaxFrameBytes, out var received));
         Assert.Same(frame, received);
-        Assert.Equal(FrameError.Oversized, FrameCodec.TryDecode(shared, shared.Length - 1, out _));
+        Assert.Equal(FrameError.Oversized, WholeWire.TryDecode(shared, shared.Length - 1, out _));
     }
 
     [Fact]
     public void Every_kind_should_have_a_golden_frame() =>
-        Assert.Equal(Enum.GetValues<FrameKind>(), GoldenFrames.All.Keys.Order());
+        Assert.Equal(WholeWire.Kinds, GoldenFrames.All.Keys.Order());
 
     [Theory]
     [MemberData(nameof(Kinds))]
@@ -172,8 +173,8 @@ public sealed class FrameCodecTests
     public void A_frame_above_the_limit_should_be_refused(FrameKind kind)
     {
         var encoded = FrameCodec.Encode(GoldenFrames.All[kind].Frame);
-        Assert.Equal(FrameError.None, FrameCodec.TryDecode(encoded, encoded.Length, out _));
-        Assert.Equal(FrameError.Oversized, FrameCodec.TryDecode(encoded, encoded.Length - 1, out var frame));
+        Assert.Equal(FrameError.None, WholeWire.TryDecode(encoded, encoded.Length, out _));
+        Assert.Equal(FrameError.Oversized, WholeWire.TryDecode(encoded, encoded.Length - 1, out var frame));
         Assert.Null(frame);
     }
 
@@ -194,7 +195,7 @@ public sealed class FrameCodecTests
     {
         for (var kind = 0; kind < 256; kind++)
         {
-            if (!Enum.IsDefined((FrameKind)kind))
+            if (!WholeWire.Kinds.Contains((FrameKind)kind))
                 Assert.Equal(FrameError.UnknownKind, Decode(new byte[] { 1, (byte)kind, 0, 0 }, out _));
         }
     }
@@ -266,5 +267,5 @@ public sealed class FrameCodecTests
 
     private static FrameError Decode(ReadOnlyMemory<byte> bytes, out Frame? frame) => Decode(new EncodedFrame(bytes, default), out frame);
 
-    private static FrameError Decode(EncodedFrame encoded, out Frame? frame) => FrameCodec.TryDecode(encoded, Limit, out frame);
+    private static FrameError Decode(EncodedFrame encoded, out Frame? frame) => WholeWire.TryDecode(encoded, Limit, out frame);
 }

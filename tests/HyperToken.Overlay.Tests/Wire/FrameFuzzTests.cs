@@ -5,6 +5,7 @@ using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Records;
 using HyperToken.Overlay.Strategy;
 using HyperToken.Overlay.Tests.Support;
+using HyperToken.Overlay.Tests.Wire;
 using HyperToken.Overlay.Wire;
 
 namespace HyperToken.Overlay.Tests.Wire;
@@ -13,7 +14,7 @@ namespace HyperToken.Overlay.Tests.Wire;
 public sealed class FrameFuzzTests
 {
     private const int Cases = 10_000;
-    private static readonly FrameKind[] Kinds = Enum.GetValues<FrameKind>();
+    private static readonly FrameKind[] Kinds = WholeWire.Kinds;
 
     [Property(MaxTest = 500)]
     public void An_arbitrary_frame_should_come_back_the_same(ulong seed)
@@ -209,5 +210,5 @@ public sealed class FrameFuzzTests
     }
 
     private static FrameError Decode(EncodedFrame encoded, out Frame? frame) =>
-        FrameCodec.TryDecode(encoded, FrameCodec.DefaultMaxFrameBytes, out frame);
+        WholeWire.TryDecode(encoded, FrameCodec.DefaultMaxFrameBytes, out frame);
 }

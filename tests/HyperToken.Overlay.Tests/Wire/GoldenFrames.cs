@@ -145,10 +145,10 @@ internal static class GoldenFrames
             new ClaimRangesFrame(300, [new(new IdRange(B, 12), new Fingerprint(5, 0x0102))], [new(A, ClaimTag.Conflict)]),
             "013108ac02121c0a06080c1202202010051a10000000000000000000000000000001021a30000102030405060708090a0b0c0d0e0f101112"
             + "131415161718191a1b1c1d1e1f00000000000000000000000000000000"),
-        [FrameKind.Log] = (
+        [MessagingWire.Log] = (
             new LogFrame(new() { Request = 300, ListHeads = new() { After = 7, HasFile = true, Node = "a" } }),
             "012408ac021207080710011a0161"),
-        [FrameKind.Session] = (
+        [MessagingWire.Session] = (
             new SessionFrame(new() { Life = 300, From = 301, To = 7, Clock = 5, Sent = 2, Received = 1, IsProbe = true }),
             "012508ac0210ad0218072005280230014001"),
         [FrameKind.DialBack] = (new DialBackFrame(300, "ws://a"), "012608ac02120677733a2f2f61"),

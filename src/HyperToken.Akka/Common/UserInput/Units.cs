@@ -1,7 +1,11 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
 
+#if SIMULATION
+namespace HyperToken.Simulation.UserInput;
+#else
 namespace HyperToken.Common.UserInput;
+#endif
 
 /// <summary>Parses sizes and durations with common units, such as <c>512 KB</c> or <c>5 sec</c>.</summary>
 internal static partial class Units

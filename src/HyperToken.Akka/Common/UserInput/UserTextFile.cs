@@ -1,6 +1,10 @@
 using System.Text;
 
+#if SIMULATION
+namespace HyperToken.Simulation.UserInput;
+#else
 namespace HyperToken.Common.UserInput;
+#endif
 
 /// <summary>Decodes users' text files. It supports UTF-8, and UTF-16 with a byte-order mark, and reports other encodings.</summary>
 internal static class UserTextFile

@@ -1,6 +1,6 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
-using HyperToken.Common.UserInput;
+using HyperToken.Simulation.UserInput;
 
 namespace HyperToken.Simulation.Options.Files;
 

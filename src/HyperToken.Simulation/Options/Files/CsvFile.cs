@@ -1,6 +1,6 @@
 using System.Runtime.CompilerServices;
 using System.Security.Cryptography;
-using HyperToken.Common.UserInput;
+using HyperToken.Simulation.UserInput;
 
 namespace HyperToken.Simulation.Options.Files;
 

@@ -138,12 +138,12 @@ public sealed class MemberChunksTests : IDisposable
         return _alice.TakePayloads();
     }
 
-    private void Give(SignedPeer to, Frame frame, LinkTrust trust) => to.Peer.Peer.Receive(_alice.Contact, frame, trust, _now, to.Host);
+    private void Give(SignedPeer to, Frame frame, LinkTrust trust) => to.Peer.Peer.Receive(_alice.Contact, frame, _now, to.Host, trust);
 
     private void Link(SignedPeer peer, SignedPeer other, LinkAbilities abilities = OfMember)
     {
         peer.Meet(other.Contact, _now);
-        peer.Peer.Peer.OnLinkUp(other.Contact, LinkTrust.Cluster, abilities, _now, peer.Host);
+        peer.Peer.Peer.Handle(new HostCommand.TrustLink(other.Contact, LinkTrust.Cluster, abilities), _now, peer.Host);
         peer.Peer.Receive(other.Contact, new PingFrame(1), _now);
     }
 }

@@ -117,7 +117,7 @@ public sealed class UnconfirmedMessagesTests
 
     private UnconfirmedMessages Publish(VirtualNode node, int length, string type = "line")
     {
-        node.Do(peer => peer.Peer.Broadcast(type, new byte[length], _network.Now, node));
+        node.Do(peer => peer.Peer.Outbox.SendAlone(type, new byte[length], peer.Peer.BeginTurn(_network.Now, node)));
         return node.Peer.Peer.Outbox.Unconfirmed;
     }
 }

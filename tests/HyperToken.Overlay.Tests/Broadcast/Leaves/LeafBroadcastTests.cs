@@ -271,9 +271,10 @@ public sealed class LeafBroadcastTests
 
     private void Be(RoleSnapshot role) => _peer.Handle(new RolePublished(role), _now, _output);
 
-    private MessageId Publish() => _peer.Broadcast("line", new byte[10], _now, _output).Id;
+    private MessageId Publish() => _peer.Outbox.SendAlone("line", new byte[10], _peer.BeginTurn(_now, _output));
 
-    private MessageId PublishAcknowledged() => _peer.BroadcastAcknowledged("line", new byte[10], TimeSpan.FromSeconds(5), _now, _output).Id;
+    private MessageId PublishAcknowledged() => 
+        _peer.Outbox.SendAlone("line", new byte[10], _peer.BeginTurn(_now, _output), TimeSpan.FromSeconds(5));
 
     private FrameVerdict Receive(Contact from, Frame frame) => _peer.Receive(from, frame, _now, _output);
 

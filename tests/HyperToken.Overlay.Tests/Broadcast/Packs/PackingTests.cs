@@ -84,7 +84,7 @@ public sealed class PackingTests : IDisposable
         _alice.Peer.Broadcast("own", default, _now);
         _alice.Peer.Peer.Outbox.AddNumbered(admitted);
         Say(2);
-        _alice.Peer.Peer.SendAllPacks(_now, _alice.Host);
+        _alice.Peer.Peer.Outbox.SendAllPacks(_alice.Peer.Peer.BeginTurn(_now, _alice.Host));
 
         Assert.Equal([1, 1, 2], Carry());
         Assert.Equal([2, 1, 3, 4], _bob.Host.Delivered.Select(delivered => (int)delivered.Body.Sequence));
@@ -160,7 +160,7 @@ public sealed class PackingTests : IDisposable
     private void Say(int messages, int bytes = 0)
     {
         for (var i = 0; i < messages; i++)
-            _alice.Peer.Peer.BroadcastPacked("line", new byte[bytes], clientId: null, _now += TimeSpan.FromMicroseconds(1), _alice.Host);
+            _alice.Peer.Peer.Outbox.Add("line", new byte[bytes], clientId: null, _alice.Peer.Peer.BeginTurn(_now += TimeSpan.FromMicroseconds(1), _alice.Host));
     }
 
     /// <summary>Gives Bob what Alice has sent, and returns the number of messages in each frame.</summary>

@@ -84,7 +84,7 @@ public sealed class ReceivedPackTests : IDisposable
     {
         using var receiver = new SignedPeer("receiver", new PeerSettings { Signatures = policy });
         receiver.Peer.Peer.Receive(
-            (isFromOrigin ? _alice : _carol).Contact, _pack, isTrusted ? LinkTrust.Cluster : LinkTrust.None, Now, receiver.Host);
+            (isFromOrigin ? _alice : _carol).Contact, _pack, Now, receiver.Host, isTrusted ? LinkTrust.Cluster : LinkTrust.None);
 
         Assert.Equal((Messages, checks), (receiver.Host.Delivered.Count, receiver.Counters.SignatureChecks));
     }
@@ -97,7 +97,7 @@ public sealed class ReceivedPackTests : IDisposable
     public void A_pack_from_a_trusted_link_should_be_checked_before_it_is_forwarded(BroadcastPlan plan, bool isForged)
     {
         var frame = (isForged ? Forged : _pack) with { Header = _pack.Header with { Plan = plan, Height = PeerId.Bits } };
-        _bob.Peer.Peer.Receive(_alice.Contact, frame, LinkTrust.Cluster, Now, _bob.Host);
+        _bob.Peer.Peer.Receive(_alice.Contact, frame, Now, _bob.Host, LinkTrust.Cluster);
 
         AssertPassedOnUnless(isForged);
     }
@@ -107,7 +107,7 @@ public sealed class ReceivedPackTests : IDisposable
     [InlineData(true)]
     public void A_pack_from_a_trusted_link_should_be_checked_before_it_is_repaired(bool isForged)
     {
-        _bob.Peer.Peer.Receive(_alice.Contact, isForged ? Forged : _pack, LinkTrust.Cluster, Now, _bob.Host);
+        _bob.Peer.Peer.Receive(_alice.Contact, isForged ? Forged : _pack, Now, _bob.Host, LinkTrust.Cluster);
         _bob.Peer.Receive(_carol.Contact, new FetchFrame([new StreamRanges(_pack.Envelope.Stream, 0, [new SequenceRange(4, 5)])]), Now);
 
         AssertPassedOnUnless(isForged);
@@ -123,9 +123,9 @@ public sealed class ReceivedPackTests : IDisposable
             return _bob.Peer.Peer.Receive(
                 _alice.Contact,
                 new BroadcastFrame(_pack.Header with { Id = envelope.Id }, envelope),
-                LinkTrust.Authenticated,
                 Now,
-                _bob.Host);
+                _bob.Host,
+                LinkTrust.Authenticated);
         }).ToArray();
 
         var planted = Array.IndexOf(verdicts, FrameVerdict.Malformed);

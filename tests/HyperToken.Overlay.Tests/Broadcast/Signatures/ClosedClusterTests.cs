@@ -53,7 +53,7 @@ public sealed class ClosedClusterTests : IDisposable
     [Fact]
     public void A_member_should_always_sign_once_it_has_met_a_non_member()
     {
-        _alice.Peer.Peer.OnLinkUp(_olga.Contact, LinkTrust.Cluster, LinkAbilities.All, Now, _alice.Host);
+        _alice.Peer.Peer.Handle(new HostCommand.TrustLink(_olga.Contact, LinkTrust.Cluster, LinkAbilities.All), Now, _alice.Host);
         _alice.Restart(Now);
         Link(_alice, _bob, LinkTrust.Cluster, OfMember);
 
@@ -72,7 +72,7 @@ public sealed class ClosedClusterTests : IDisposable
     public void All_members_should_sign_once_one_has_a_log()
     {
         using var carol = new SignedPeer("carol", Member);
-        _bob.Peer.Peer.OnLogStarted(Now, _bob.Host);
+        _bob.Peer.Peer.Handle(new HostCommand.RequireSignatures(), Now, _bob.Host);
         _bob.Carry<HelloFrame>(_alice, Now);
         Link(carol, _bob, LinkTrust.Cluster, OfMember);
         Link(_bob, carol, LinkTrust.Cluster, OfMember);
@@ -98,7 +98,7 @@ public sealed class ClosedClusterTests : IDisposable
     public void Earlier_messages_should_be_offered_only_by_their_origin_which_signs_them_late(int messages)
     {
         for (var i = 1; i < messages; i++)
-            _alice.Peer.Peer.BroadcastPacked("line", default, clientId: null, Now, _alice.Host);
+            _alice.Peer.Peer.Outbox.Add("line", default, clientId: null, _alice.Peer.Peer.BeginTurn(Now, _alice.Host));
 
         var frame = Publish();
         Give(_bob, _alice, frame, LinkTrust.Cluster);
@@ -164,12 +164,12 @@ public sealed class ClosedClusterTests : IDisposable
     private static void Link(SignedPeer peer, SignedPeer other, LinkTrust trust, LinkAbilities abilities)
     {
         peer.Meet(other.Contact, Now);
-        peer.Peer.Peer.OnLinkUp(other.Contact, trust, abilities, Now, peer.Host);
+        peer.Peer.Peer.Handle(new HostCommand.TrustLink(other.Contact, trust, abilities), Now, peer.Host);
         peer.Peer.Receive(other.Contact, new PingFrame(1), Now);
     }
 
     private static FrameVerdict Give(SignedPeer to, SignedPeer from, BroadcastFrame frame, LinkTrust trust) =>
-        to.Peer.Peer.Receive(from.Contact, frame, trust, Now, to.Host);
+        to.Peer.Peer.Receive(from.Contact, frame, Now, to.Host, trust);
 
     private static bool IsSigned(BroadcastFrame frame) => frame.Envelope.OpenAll()[0].Proof is not null;
 

@@ -98,7 +98,7 @@ public sealed class SignedMessageTests : IDisposable
     {
         // Otherwise Bob would pass it on, and others would treat him as the forger. The two messages have the same signature.
         for (var i = 0; i < 2; i++)
-            _alice.Peer.Peer.BroadcastPacked("line", default, clientId: null, _now, _alice.Host);
+            _alice.Peer.Peer.Outbox.Add("line", default, clientId: null, _alice.Peer.Peer.BeginTurn(_now, _alice.Host));
 
         _alice.Peer.Advance(_now);
         var frames = PackSplitter.Unpack(Assert.Single(Broadcasts()));

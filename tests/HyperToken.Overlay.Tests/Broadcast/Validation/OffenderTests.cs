@@ -27,7 +27,7 @@ public sealed class OffenderTests : IDisposable
 
     public OffenderTests()
     {
-        _peer.Peer.Peer.UseValidator();
+        _peer.Peer.Peer.Handle(new HostCommand.UseValidator(), _now, _peer.Host);
         _peer.Peer.Peer.Neighbours.ReadLinksFrom(_links);
     }
 
@@ -125,7 +125,8 @@ public sealed class OffenderTests : IDisposable
     public void A_ban_should_spare_the_overlays_messages_and_the_pages_of_a_relay_and_end_in_time()
     {
         var origin = NewWriter();
-        _peer.Peer.Peer.UseBans(BanList.Empty.With(origin.Keys.Id, _now + TimeSpan.FromMinutes(1), _now)!);
+        var bans = BanList.Empty.With(origin.Keys.Id, _now + TimeSpan.FromMinutes(1), _now)!;
+        _peer.Peer.Peer.Handle(new HostCommand.UseBans(bans), _now, _peer.Host);
         Receive(origin, "banned");
         Receive(origin, InternalMessageTypes.Relay);
         Receive(origin, "of a page", clientId: "player");

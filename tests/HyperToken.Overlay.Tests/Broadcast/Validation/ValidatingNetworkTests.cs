@@ -333,7 +333,8 @@ public sealed class ValidatingNetworkTests
     {
         if (how == "ban")
         {
-            node.Peer.Peer.UseBans(BanList.Empty.With((origin ?? Origin).Id, Instant.Never, _network.Now)!);
+            node.Peer.Peer.Handle(
+            new HostCommand.UseBans(BanList.Empty.With((origin ?? Origin).Id, Instant.Never, _network.Now)!), _network.Now, node);
             return;
         }
 

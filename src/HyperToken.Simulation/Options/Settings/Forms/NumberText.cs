@@ -1,5 +1,5 @@
 using System.Globalization;
-using HyperToken.Common.UserInput;
+using HyperToken.Simulation.UserInput;
 
 namespace HyperToken.Simulation.Options.Settings.Forms;
 

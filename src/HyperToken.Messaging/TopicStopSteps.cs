@@ -4,7 +4,7 @@ using HyperToken.Overlay.Peer;
 namespace HyperToken.Messaging;
 
 /// <summary>The steps that the topics add to a peer's <see cref="GracefulStop"/>.</summary>
-internal static class TopicStop
+internal static class TopicStopSteps
 {
     /// <inheritdoc cref="IStopHost{TWait}.FinishProtocols"/>
     public static IEnumerable<TWait> Steps<TWait>(MessagingNode node, ITopicStopHost<TWait> host, TimeSpan limit)
@@ -25,7 +25,7 @@ internal static class TopicStop
     }
 }
 
-/// <summary>Carries out the steps of a <see cref="TopicStop"/>.</summary>
+/// <summary>Carries out the steps of a <see cref="TopicStopSteps"/>.</summary>
 /// <typeparam name="TWait">The host's means of waiting for a step, such as a task.</typeparam>
 internal interface ITopicStopHost<out TWait>
 {
