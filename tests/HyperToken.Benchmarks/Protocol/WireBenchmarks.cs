@@ -35,7 +35,7 @@ public class WireBenchmarks
 
     /// <summary>An envelope sealed at its origin.</summary>
     [Benchmark]
-    public Envelope EnvelopeEncode() => Envelope.Seal(_body);
+    public object EnvelopeEncode() => Envelope.Seal(_body);
 
     /// <summary>An envelope opened by its receiver.</summary>
     [Benchmark]
