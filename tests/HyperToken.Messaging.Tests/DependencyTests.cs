@@ -9,7 +9,8 @@ namespace HyperToken.Messaging.Tests;
 public sealed class DependencyTests
 {
     /// <summary>The lowest layer comes first. The project's own namespace has the node that connects the log and the topics.</summary>
-    private static readonly string[] Layers = ["Wire", "Hosting", "Payloads", "Status", "Handlers", "Log", "Topics", "Messaging", "Subscribers"];
+    private static readonly string[] Layers =
+        ["Wire", "Hosting", "Payloads", "Status", "Handlers", "Log", "Topics", "Messaging", "Subscribers"];
 
     [Fact]
     public void Lower_layers_should_know_only_the_setup_and_what_a_job_carries()

@@ -10,7 +10,8 @@ using HyperToken.Runtime;
 namespace HyperToken.Stopping;
 
 /// <summary>Drains a peer, for an operator or because it stops. Any thread may call it.</summary>
-internal sealed class PeerDrain(PeerId self, PeerRequester requester, PeerLifeCycle lifeCycle, PublishSettings settings, PeerRuntime runtime)
+internal sealed class PeerDrain(
+    PeerId self, PeerRequester requester, PeerLifeCycle lifeCycle, PublishSettings settings, PeerRuntime runtime)
 {
     private static readonly TimeSpan ProgressInterval = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan LogInterval = TimeSpan.FromSeconds(5);

@@ -143,7 +143,8 @@ internal sealed class LinkActor : UntypedActor, IWithTimers
         {
             _limitLog.WarnOf(
                 nameof(StreamEnd.Outdated),
-                $"The peer at {_link.RemoteName} is refused, because it is older than 0.2.0-alpha.0.1566. Update it to that version first.");
+                $"The peer at {_link.RemoteName} is refused, because it is older than 0.2.0-alpha.0.1566. "
+                + "Update it to that version first.");
         }
 
         if (end.Error != FrameError.None)

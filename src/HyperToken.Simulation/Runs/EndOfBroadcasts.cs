@@ -103,7 +103,8 @@ internal sealed class PendingSubtrees(SimulationWorld world)
         for (var looked = 0; looked < peers.Length; looked++)
         {
             // The regions here are subtrees, not geographic regions.
-            if (peers[_lastWaitingPeer] is { IsHostile: false, Local.Peer.Features.Broadcasts.OpenRegions: > 0 } or { PendingBroadcasts: > 0 })
+            if (peers[_lastWaitingPeer] is { IsHostile: false, Local.Peer.Features.Broadcasts.OpenRegions: > 0 }
+                or { PendingBroadcasts: > 0 })
                 return false;
 
             _lastWaitingPeer = _lastWaitingPeer + 1 < peers.Length ? _lastWaitingPeer + 1 : 0;

@@ -154,8 +154,9 @@ internal sealed class InvariantRun
 
     private static string TasksOf(SimulatedPeer? peer) => peer?.Local is not { } local
         ? "none"
-        : $"{local.RunningLookups} lookups, {local.Peer.Features.DirectRouter.Count} routes, {local.Peer.Features.Broadcasts.OpenRegions} subtrees, "
-            + $"{local.Peer.Features.Repair.PendingCount} fetches, {peer.PendingBroadcasts} own broadcasts and {peer.PendingOperations} tasks of "
+        : $"{local.RunningLookups} lookups, {local.Peer.Features.DirectRouter.Count} routes, "
+            + $"{local.Peer.Features.Broadcasts.OpenRegions} subtrees, {local.Peer.Features.Repair.PendingCount} fetches, "
+            + $"{peer.PendingBroadcasts} own broadcasts and {peer.PendingOperations} tasks of "
             + $"the simulation";
 
     private void RunUntil(Func<bool> isOver) => _run.World.Loop.RunUntil(() => isOver() || _stop.IsCancellationRequested);

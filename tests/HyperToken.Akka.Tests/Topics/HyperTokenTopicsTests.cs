@@ -125,7 +125,8 @@ public sealed class HyperTokenTopicsTests : TopicsTestKit
 
         void Hear(ulong sequence, string text)
         {
-            var payload = new Messaging.Payloads.TopicMessage("topic", content.Identifier, "", content.ToBinary(text), Sender: "").ToPayload();
+            var payload =
+                new Messaging.Payloads.TopicMessage("topic", content.Identifier, "", content.ToBinary(text), Sender: "").ToPayload();
             var body = new EnvelopeBody(
                 PeerId.Derive(1, 9), Incarnation: 1, sequence, PublisherAge, Messaging.Payloads.TopicMessage.MessageType, payload);
             topics.Peer.Node.TellTopics(running => running.OnBroadcasts([body]));

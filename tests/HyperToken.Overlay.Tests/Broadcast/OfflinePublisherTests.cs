@@ -178,6 +178,8 @@ public sealed class OfflinePublisherTests
     private void AssertNothingIsLeft()
     {
         var peer = _publisher.Peer.Peer;
-        Assert.Equal((0, 0, 0, true), (peer.Outbox.Unconfirmed.Count, peer.Outbox.Unconfirmed.Bytes, peer.Outbox.Unconfirmed.GivenUp, peer.Outbox.IsAllAcknowledged));
+        Assert.Equal(
+            (0, 0, 0, true),
+            (peer.Outbox.Unconfirmed.Count, peer.Outbox.Unconfirmed.Bytes, peer.Outbox.Unconfirmed.GivenUp, peer.Outbox.IsAllAcknowledged));
     }
 }

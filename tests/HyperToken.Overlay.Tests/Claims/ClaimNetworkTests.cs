@@ -26,7 +26,8 @@ public sealed class ClaimNetworkTests
 
         var made = Do(network, network.Nodes[7], claim);
         Assert.Equal((20, 20, false), (made.Keepers, made.Answers, made.IsConflict));
-        Assert.Equal(Closest(network), network.Nodes.Where(node => node.Peer.Peer.Features.ClaimKeysKept > 0).Select(node => node.Id).ToHashSet());
+        Assert.Equal(
+            Closest(network), network.Nodes.Where(node => node.Peer.Peer.Features.ClaimKeysKept > 0).Select(node => node.Id).ToHashSet());
 
         var found = Find(network, network.Nodes[55]);
         Assert.Equal((20, 20), (found.Keepers, found.Answers));

@@ -99,7 +99,8 @@ public sealed class PeerComponentTests
         var tooLong = new byte[new BroadcastSettings().MaxPayloadBytes + 1];
         Assert.Throws<ArgumentException>(() => peer.Outbox.SendAlone("a", tooLong, peer.BeginTurn(Instant.Zero, _output)));
         Assert.Throws<ArgumentException>(() => peer.Send(Other.Id, "a", tooLong, Instant.Zero, _output));
-        Assert.Throws<ArgumentException>(() => peer.Outbox.SendAlone(new string('a', 257), new byte[1], peer.BeginTurn(Instant.Zero, _output)));
+        Assert.Throws<ArgumentException>(
+            () => peer.Outbox.SendAlone(new string('a', 257), new byte[1], peer.BeginTurn(Instant.Zero, _output)));
         Assert.Equal(MessageId.Of(Self.Id, 5, 1), peer.Outbox.SendAlone("a", tooLong.AsMemory(1), peer.BeginTurn(Instant.Zero, _output)));
     }
 

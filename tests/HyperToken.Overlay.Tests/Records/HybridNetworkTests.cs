@@ -32,7 +32,9 @@ public sealed class HybridNetworkTests
         }
 
         Assert.True(network.Alive.Sum(node => node.Counters.RoutesHandedOver) > 0);
-        Assert.All(network.Alive, node => Assert.Equal((0, 0), (node.Peer.Peer.Features.DirectRouter.Count, node.Peer.Peer.Features.Records.Searches)));
+        Assert.All(
+            network.Alive,
+            node => Assert.Equal((0, 0), (node.Peer.Peer.Features.DirectRouter.Count, node.Peer.Peer.Features.Records.Searches)));
     }
 
     [Theory]

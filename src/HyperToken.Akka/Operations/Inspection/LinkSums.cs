@@ -11,7 +11,8 @@ namespace HyperToken.Operations;
 /// <param name="Dropped">Broadcast messages dropped because a link was too slow or closed.</param>
 /// <param name="Queued">Frames that wait for a link.</param>
 /// <param name="WaitingBroadcasts">Messages of the peers' own that wait to be published.</param>
-internal sealed record LinkSums(long FramesIn, long FramesOut, long BytesIn, long BytesOut, long Dropped, long Queued, int WaitingBroadcasts)
+internal sealed record LinkSums(
+    long FramesIn, long FramesOut, long BytesIn, long BytesOut, long Dropped, long Queued, int WaitingBroadcasts)
 {
     /// <summary>Adds up the reports of several peers.</summary>
     public static LinkSums Of(IReadOnlyCollection<PeerReport> reports)

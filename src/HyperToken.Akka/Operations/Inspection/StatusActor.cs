@@ -112,7 +112,8 @@ internal sealed class StatusActor : UntypedActor
     {
         // The peer's actor responds only after it has forwarded the request, which the report has to include.
         await _peer.InspectAsync().ConfigureAwait(false);
-        if (NetworkStatus.Of(_peer) is { Name: var name } && HopRecorder.Of(_peer).ReportOn(request.Id, name) is { } hop && question.IsFor(hop))
+        if (NetworkStatus.Of(_peer) is { Name: var name } && HopRecorder.Of(_peer).ReportOn(request.Id, name) is { } hop
+            && question.IsFor(hop))
             await _peer.SendAsync(request.Origin, StatusQuestion.MessageType, hop.ToPayload(question.Status.Number)).ConfigureAwait(false);
     }
 

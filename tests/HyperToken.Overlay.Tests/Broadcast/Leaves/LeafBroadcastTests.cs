@@ -273,7 +273,7 @@ public sealed class LeafBroadcastTests
 
     private MessageId Publish() => _peer.Outbox.SendAlone("line", new byte[10], _peer.BeginTurn(_now, _output));
 
-    private MessageId PublishAcknowledged() => 
+    private MessageId PublishAcknowledged() =>
         _peer.Outbox.SendAlone("line", new byte[10], _peer.BeginTurn(_now, _output), TimeSpan.FromSeconds(5));
 
     private FrameVerdict Receive(Contact from, Frame frame) => _peer.Receive(from, frame, _now, _output);

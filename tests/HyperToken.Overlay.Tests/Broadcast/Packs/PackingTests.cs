@@ -160,7 +160,8 @@ public sealed class PackingTests : IDisposable
     private void Say(int messages, int bytes = 0)
     {
         for (var i = 0; i < messages; i++)
-            _alice.Peer.Peer.Outbox.Add("line", new byte[bytes], clientId: null, _alice.Peer.Peer.BeginTurn(_now += TimeSpan.FromMicroseconds(1), _alice.Host));
+            _alice.Peer.Peer.Outbox.Add(
+                "line", new byte[bytes], clientId: null, _alice.Peer.Peer.BeginTurn(_now += TimeSpan.FromMicroseconds(1), _alice.Host));
     }
 
     /// <summary>Gives Bob what Alice has sent, and returns the number of messages in each frame.</summary>

@@ -157,5 +157,7 @@ public sealed class TreeNetworkTests
     }
 
     private static void AssertNothingOpen(VirtualNetwork network) =>
-        Assert.All(network.Alive, node => Assert.Equal((0, 0), (node.Peer.Peer.Features.Broadcasts.OpenRegions, node.Peer.Peer.Outbox.OwnUnacknowledged)));
+        Assert.All(
+            network.Alive,
+            node => Assert.Equal((0, 0), (node.Peer.Peer.Features.Broadcasts.OpenRegions, node.Peer.Peer.Outbox.OwnUnacknowledged)));
 }

@@ -66,7 +66,8 @@ public sealed class DirectValidationTests
 
         Assert.Equal(SendOutcome.Undecided, OutcomeOf(Send(Good, length)));
         Assert.Empty(Target.Delivered);
-        Assert.Equal((1, 0), (Target.Counters.ValidationsWith(Enum.Parse<ValidationOutcome>(cause)), Target.Peer.Peer.Features.HeldBackCount));
+        Assert.Equal(
+            (1, 0), (Target.Counters.ValidationsWith(Enum.Parse<ValidationOutcome>(cause)), Target.Peer.Peer.Features.HeldBackCount));
     }
 
     [Fact]
