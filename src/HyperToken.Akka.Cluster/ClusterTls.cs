@@ -3,6 +3,7 @@ using System.Security.Cryptography.X509Certificates;
 using Akka.Actor;
 using Akka.Event;
 using Akka.Remote.Transport.DotNetty;
+using HyperToken.Common.UserInput;
 
 namespace HyperToken.Clustering;
 
@@ -21,7 +22,15 @@ public static class ClusterTls
     public static CertificateValidationCallback TrustOnly(string authorityFile)
     {
         var authorities = new X509Certificate2Collection();
-        authorities.ImportFromPemFile(authorityFile);
+        try
+        {
+            authorities.ImportFromPem(InputFile.ReadText(authorityFile));
+        }
+        catch (InputFileException wrong)
+        {
+            throw new CryptographicException($"{authorityFile} is not in PEM format: {wrong.Message}", wrong);
+        }
+
         if (authorities.Count == 0)
             throw new CryptographicException($"{authorityFile} contains no certificate in PEM format.");
 

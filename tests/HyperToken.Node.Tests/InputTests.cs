@@ -199,10 +199,10 @@ public sealed class InputTests
     {
         private readonly ManualResetEventSlim _closed = new();
 
-        public override int Read(char[] buffer, int index, int count)
+        public override int Read()
         {
             _closed.Wait();
-            return 0;
+            return -1;
         }
 
         protected override void Dispose(bool disposing) => _closed.Set();
@@ -213,11 +213,7 @@ public sealed class InputTests
     {
         private volatile bool _isClosed;
 
-        public override int Read(char[] buffer, int index, int count)
-        {
-            buffer.AsSpan(index, count).Fill('x');
-            return _isClosed ? 0 : count;
-        }
+        public override int Read() => _isClosed ? -1 : 'x';
 
         protected override void Dispose(bool disposing) => _isClosed = true;
     }

@@ -1,6 +1,5 @@
 using System.Text;
 using HyperToken.Node.Configuration;
-using HyperToken.Simulation.Scenarios;
 
 namespace HyperToken.Node.Tests;
 
@@ -32,31 +31,26 @@ public sealed class SavedFileTests
     }
 
     [Theory]
-    [InlineData("latin1", "line 3 is not UTF-8", "M\uFFFDller")]
-    [InlineData("utf-16", "line 1 contains zero bytes", null)]
-    [InlineData("utf-16BE", "line 1 contains zero bytes", null)]
-    public void Settings_in_another_encoding_should_be_read_with_a_warning(string encoding, string said, string? name)
+    [InlineData("latin1", "Müller", "it is not UTF-8")]
+    [InlineData("utf-16", "Miller", "it contains zero bytes")]
+    [InlineData("utf-16BE", "Miller", "it contains zero bytes")]
+    public async Task A_file_in_another_encoding_should_be_refused(string encoding, string name, string said)
     {
-        using var settings = Saved("our.size = 1\nour.age = 2 # für uns\nour.name = Müller", encoding);
-        using var warnings = new CapturedText();
+        using var file = Saved($"{{ \"case\": \"{name}\" }}", encoding);
 
-        Assert.Equal(name, ConfigFile.Read(settings.Path, _ => null, warnings).GetString("our.name"));
-        Assert.Contains(said, warnings.ToString());
+        Assert.Contains(said, await Verb.RefusalOfAsync([.. Find, "--config", file.Path]));
+        Assert.Contains(said, await Verb.RefusalOfAsync([.. Find, "--secret-file", file.Path]));
+        Assert.Contains(said, await Verb.RefusalOfAsync("simulate", "--scenario", file.Path));
+        Assert.Contains(said, Assert.Throws<UsageException>(() => ConfigFile.CheckForReload(file.Path)).Message);
     }
 
-    [Theory]
-    [InlineData("latin1", "line 3 is not UTF-8", ExitCode.Success)]
-    [InlineData("utf-16", "line 1 contains zero bytes", ExitCode.Usage)]
-    [InlineData("utf-16BE", "line 1 contains zero bytes", ExitCode.Usage)]
-    public async Task A_scenario_in_another_encoding_should_be_named_and_run_if_it_is_json(string encoding, string said, int exitCode)
+    [Fact]
+    public async Task A_byte_order_mark_should_not_let_invalid_UTF_8_pass()
     {
-        using var scenario = Saved("{ \"peers\": 2,\n// für uns\n\"case\": \"Störung\" }", encoding);
-        var run = await Verb.RunAsync("simulate", "--scenario", scenario.Path);
+        using var file = new TemporaryFile("");
+        File.WriteAllBytes(file.Path, [.. Encoding.UTF8.Preamble, .. Encoding.Latin1.GetBytes("our.name = Müller")]);
 
-        Assert.Contains(said, run.Error);
-        Assert.Equal(exitCode, run.ExitCode);
-        if (exitCode == ExitCode.Success)
-            Assert.Equal("St\uFFFDrung", Scenario.Load(scenario.Path).ToRuns()[0].Case);
+        Assert.Contains("it is not UTF-8", await Verb.RefusalOfAsync([.. Find, "--config", file.Path]));
     }
 
     [Theory]

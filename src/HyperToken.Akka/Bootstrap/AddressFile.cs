@@ -11,11 +11,6 @@ internal static class AddressFile
     /// <summary>How many addresses to read at most.</summary>
     public const int MaxAddresses = 1000;
 
-    /// <summary>Limits the read, because a wrong path may name an endless file such as a device.</summary>
-    private const int MaxBytes = 1 << 20;
-
-    private const int MaxLineLength = 4096;
-
     /// <summary>Reads the addresses. Skips invalid lines, and comments: a # at the start of a line or after a space.</summary>
     /// <exception cref="IOException">The file does not exist or cannot be read.</exception>
     public static Task<AddressList> ReadAsync(string path, CancellationToken stop) => Task.Run(() => Read(path), stop);
@@ -44,48 +39,34 @@ internal static class AddressFile
 
     private static AddressList Read(string path)
     {
-        using var file = new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete);
-        var bytes = new byte[MaxBytes + 1];
-        var read = file.ReadAtLeast(bytes, bytes.Length, throwOnEndOfStream: false);
-        var isTruncated = read > MaxBytes;
-        if (isTruncated)
-            read = Math.Max(0, bytes.AsSpan().LastIndexOfAny((byte)'\r', (byte)'\n'));
-
-        var lines = new BoundedLineReader(new MemoryStream(bytes, 0, read), MaxLineLength);
+        var content = InputFile.ReadText(path);
         var addresses = new List<string>();
-        string? firstLine = null;
+        var seen = new HashSet<string>();
         string? warning = null;
-        while (lines.Read() is { } line)
+        foreach (var (index, line) in content.Split('\n').Index())
         {
-            firstLine ??= string.IsNullOrWhiteSpace(line) ? null : line.TrimStart();
+            var number = index + 1;
             var text = WithoutComment(line);
             if (PeerAddress.ParseAll(text) is not { } found)
             {
-                var remedy = UserTextFile.EncodingProblemOf(text) is { } problem
-                    ? $"It {problem}"
-                    : "Addresses look like ws://host:port/overlay.";
-                warning ??= $"{path} has a line that is not an address and is skipped, line {lines.LineNumber}. {remedy}";
+                warning ??= $"{path} has a line that is not an address and is skipped, line {number}. "
+                    + "Addresses look like ws://host:port/overlay.";
                 continue;
             }
 
             if (PeerAddress.Split(text).Any(address => address.Any(char.IsWhiteSpace)))
-                warning ??= $"{path} has words after an address that become a part of it, line {lines.LineNumber}. Comments begin with #.";
+                warning ??= $"{path} has words after an address that become a part of it, line {number}. Comments begin with #.";
 
-            foreach (var address in found.Where(address => !addresses.Contains(address)))
-                addresses.Add(address);
-
+            addresses.AddRange(found.Where(seen.Add));
             if (addresses.Count > MaxAddresses)
             {
                 addresses = addresses[..MaxAddresses];
-                warning = $"{path} has more than {MaxAddresses} addresses. Those from line {lines.LineNumber} on are not used.";
+                warning = $"{path} has more than {MaxAddresses} addresses. Those from line {number} on are not used.";
                 break;
             }
         }
 
-        if (isTruncated)
-            warning = $"{path} is longer than {MaxBytes} bytes. What follows line {lines.LineNumber} is not read.";
-
-        return new AddressList(addresses, warning) { HasUnrelatedContent = addresses.Count == 0 && firstLine?.StartsWith('#') == false };
+        return new AddressList(addresses, warning) { HasUnrelatedContent = addresses.Count == 0 && content.TrimStart() is [not '#', ..] };
     }
 
     private static string WithoutComment(string line)

@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using System.Text;
+using HyperToken.Common.UserInput;
 using HyperToken.Overlay.Identity;
 using HyperToken.Storage;
 
@@ -12,7 +13,6 @@ namespace HyperToken;
 public static class KeyFile
 {
     private const string Label = "PRIVATE KEY";
-    private const int MaxBytes = 4096;
 
     /// <summary>Reads the key from the file. If there is no file, generates a key and saves it with mode 0600.</summary>
     /// <param name="path">The file.</param>
@@ -45,19 +45,17 @@ public static class KeyFile
     {
         if (!OperatingSystem.IsWindows())
             new KeyFileMode(File.GetUnixFileMode).Check(path, warn);
-        if (new FileInfo(path).Length > MaxBytes)
-            throw new KeyFileException(InvalidKeyMessage(path));
 
-        var text = File.ReadAllText(path);
         try
         {
+            var text = InputFile.ReadText(path);
             var fields = PemEncoding.Find(text);
             if (text[fields.Label] != Label)
                 throw new KeyFileException(InvalidKeyMessage(path));
 
             return KeyPair.Import(Convert.FromBase64String(text[fields.Base64Data]));
         }
-        catch (Exception invalid) when (invalid is ArgumentException or FormatException or CryptographicException)
+        catch (Exception invalid) when (invalid is InputFileException or ArgumentException or FormatException or CryptographicException)
         {
             throw new KeyFileException(InvalidKeyMessage(path), invalid);
         }

@@ -19,13 +19,11 @@ internal static class SecretFile
     {
         try
         {
-            var text = UserTextFile.Read(path);
-            var secrets = text.Split(['\r', '\n'], StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
+            var secrets = InputFile.ReadText(path).Split('\n', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
             if (secrets.Length == 0)
                 throw new UsageException($"{option} {path} is empty. Delete it, and run: hypertoken new-secret {path}");
 
-            var problem = UserTextFile.EncodingProblemOf(text) is { } encoding ? $"it {encoding}"
-                : secrets.Length > maxCount ? $"it has more than {(maxCount == 1 ? "one line" : $"{maxCount} lines")}. {Rule}"
+            var problem = secrets.Length > maxCount ? $"it has more than {(maxCount == 1 ? "one line" : $"{maxCount} lines")}. {Rule}"
                 : secrets is [var only] ? ProblemOf(only)
                 : secrets.Any(secret => secret is ['#', ..] or ['/', '/', ..])
                     ? "a line looks like a comment, but would count as a secret. Delete it."

@@ -18,18 +18,16 @@ internal static partial class ConfigFile
     public static Config Read(string path, Func<string, string?> readVariable, TextWriter error)
     {
         var hocon = ReadText(path);
-        if (UserTextFile.FindUndecodableLine(HoconSyntax.WithoutComments(hocon)) is { } wrongLine)
-            error.WriteLine($"hypertoken: --config {path}: {wrongLine}");
-
-        hocon = UserTextFile.ReplaceUndecodable(hocon);
         var syntax = new HoconSyntax(hocon);
+        if (syntax.IsTooDeep)
+            throw TooDeep(path);
         if (syntax.HasBrokenList)
             throw NotHocon("a list in it has a } too many");
 
         try
         {
             var config = Parse(HoconVariables.Substitute(hocon, Parse, readVariable));
-            if (IsCyclic(config.Root, new HashSet<HoconValue>(ReferenceEqualityComparer.Instance)))
+            if (IsCyclic(path, config.Root, new HashSet<HoconValue>(ReferenceEqualityComparer.Instance)))
                 throw NotHocon("a ${…} in it refers to itself");
             if (config.Root?.GetObject()?.Items.FirstOrDefault(item => item.Value.Values.Count == 0) is { Key: { } name })
                 throw NotHocon($"'{name}' has no value; settings look like NAME = VALUE");
@@ -69,25 +67,34 @@ internal static partial class ConfigFile
             return;
         if (!HasContent(path))
             throw new UsageException($"--config {path} is empty, missing or a pipe.");
-        if (new HoconSyntax(UserTextFile.ReplaceUndecodable(ReadText(path))).FirstMistake is { } mistake)
+        if (new HoconSyntax(ReadText(path)).FirstMistake is { } mistake)
             throw new UsageException($"--config {path} may be misread: {mistake}.");
     }
 
     /// <summary>Whether a file refers to an environment variable. Looks for the end of <c>${NAME}</c> or <c>${?NAME}</c>.</summary>
-    public static bool UsesVariable(string path, string variable) => HasContent(path, $"{variable}}}");
-
-    /// <summary>Whether a path names a readable, non-empty file that contains the given text.</summary>
-    private static bool HasContent(string path, string part = "")
+    public static bool UsesVariable(string path, string variable)
     {
         try
         {
-            // A pipe has no length, and can be read only once.
-            return (File.ResolveLinkTarget(path, returnFinalTarget: true) ?? new FileInfo(path)) is FileInfo { Length: > 0 }
-                && UserTextFile.Read(path).Contains(part, StringComparison.Ordinal);
+            return HasContent(path) && InputFile.ReadText(path).Contains($"{variable}}}", StringComparison.Ordinal);
         }
         catch (Exception failed) when (IsUnreadable(failed))
         {
             // The Read method reports an unreadable file.
+            return false;
+        }
+    }
+
+    /// <summary>Whether a path names a file that is not empty. A pipe has no length, and can be read only once.</summary>
+    private static bool HasContent(string path)
+    {
+        try
+        {
+            var file = new FileInfo(path);
+            return (file.ResolveLinkTarget(returnFinalTarget: true) ?? file) is FileInfo { Length: > 0 };
+        }
+        catch (Exception failed) when (IsUnreadable(failed))
+        {
             return false;
         }
     }
@@ -97,7 +104,7 @@ internal static partial class ConfigFile
         try
         {
             // Akka.NET recognises only LF line endings, and misses an = that is the last character.
-            return UserTextFile.Read(path).ReplaceLineEndings("\n") + "\n";
+            return InputFile.ReadText(path).ReplaceLineEndings("\n") + "\n";
         }
         catch (Exception failed) when (IsUnreadable(failed))
         {
@@ -106,6 +113,9 @@ internal static partial class ConfigFile
     }
 
     private static bool IsUnreadable(Exception failed) => failed is IOException or UnauthorizedAccessException or ArgumentException;
+
+    private static UsageException TooDeep(string path) =>
+        new($"--config {path} is nested more than {HoconSyntax.MaxDepth} levels deep. See hocon/peer.conf for an example.");
 
     private static Config Parse(string hocon)
     {
@@ -123,10 +133,13 @@ internal static partial class ConfigFile
     }
 
     /// <summary>Whether a value contains itself. Reading such a value with Akka.NET would crash the process.</summary>
-    private static bool IsCyclic(HoconValue? value, HashSet<HoconValue> ancestors)
+    /// <exception cref="UsageException">Sections, dotted names and substitutions together are nested too deeply.</exception>
+    private static bool IsCyclic(string path, HoconValue? value, HashSet<HoconValue> ancestors)
     {
         if (value is null)
             return false;
+        if (ancestors.Count > HoconSyntax.MaxDepth)
+            throw TooDeep(path);
         if (!ancestors.Add(value))
             return true;
 
@@ -137,7 +150,7 @@ internal static partial class ConfigFile
             HoconArray list => list,
             _ => Enumerable.Empty<HoconValue?>(),
         });
-        var isCyclic = inner.Any(one => IsCyclic(one, ancestors));
+        var isCyclic = inner.Any(one => IsCyclic(path, one, ancestors));
         ancestors.Remove(value);
         return isCyclic;
     }

@@ -78,7 +78,8 @@ internal sealed class EnvironmentSettings
         var hocon = $"list = {list}";
         try
         {
-            return new HoconSyntax(hocon).HasBrokenList ? unquoted : ConfigurationFactory.ParseString(hocon).GetStringList("list");
+            var syntax = new HoconSyntax(hocon);
+            return syntax.HasBrokenList || syntax.IsTooDeep ? unquoted : ConfigurationFactory.ParseString(hocon).GetStringList("list");
         }
         catch (Exception wrong) when (wrong is FormatException or ConfigurationException)
         {

@@ -8,6 +8,9 @@ namespace HyperToken.Node.Configuration;
 /// </summary>
 internal sealed partial class HoconSyntax
 {
+    /// <summary>Akka.NET's parser needs memory in proportion to the square of the depth.</summary>
+    public const int MaxDepth = 64;
+
     private const string Reserved = @"$`^?!@*&\";
     private const string NoValue = "has no value; settings look like NAME = VALUE, sections like NAME { … }, and comments begin with #";
     private const string NeedsQuotes = "has a value with ':' or '='; put it in double quotes, as in \"https://a.example\"";
@@ -33,7 +36,13 @@ internal sealed partial class HoconSyntax
     /// <param name="hocon">The text, with line feeds as line ends.</param>
     public HoconSyntax(string hocon)
     {
-        var masked = CheckAndMaskLists(CommentOrString().Replace(hocon, CheckAndMask));
+        var bare = CommentOrString().Replace(hocon, CheckAndMask);
+
+        // Each dot in a name opens a section, too.
+        foreach (var part in NameOrValue().EnumerateMatches(bare))
+            IsTooDeep |= bare.AsSpan(part.Index, part.Length).Count('.') > MaxDepth;
+
+        var masked = CheckAndMaskLists(bare);
         foreach (var (pattern, problem) in MistakesOutsideLists)
         {
             if (Regex.Match(masked, pattern, RegexOptions.Multiline) is { Success: true } found)
@@ -51,9 +60,8 @@ internal sealed partial class HoconSyntax
     /// <summary>Whether a malformed list would send Akka.NET's parser into an infinite loop.</summary>
     public bool HasBrokenList { get; private set; }
 
-    /// <summary>Returns the text with spaces in place of its comments.</summary>
-    public static string WithoutComments(string hocon) =>
-        CommentOrString().Replace(hocon, part => part.Groups["comment"].Success ? " " : part.Value);
+    /// <summary>Whether brackets, or the parts of one name, are nested deeper than <see cref="MaxDepth"/>.</summary>
+    public bool IsTooDeep { get; private set; }
 
     /// <summary>Returns the one-based line number of a position.</summary>
     public static int LineAt(string text, int position) => 1 + text.AsSpan(0, position).Count('\n');
@@ -84,6 +92,7 @@ internal sealed partial class HoconSyntax
             {
                 case '{' or '[':
                     opened.Push(at);
+                    IsTooDeep |= opened.Count > MaxDepth;
                     break;
                 case ']' when isInList:
                     masked.AsSpan((opened.Pop() + 1)..at).Fill('_');
@@ -112,6 +121,9 @@ internal sealed partial class HoconSyntax
     /// <summary>Matches a comment, a quoted string or a substitution. The slashes in an unquoted URL do not start a comment.</summary>
     [GeneratedRegex("""(?<comment>(#|(?<!:)//).*)|"{3}[\s\S]*?"{3}|(?<quoted>"(\\[\s\S]|[^"\\])*"?)|\$\{[^}]*\}""")]
     private static partial Regex CommentOrString();
+
+    [GeneratedRegex(@"[^\n=:{}\[\],]+")]
+    private static partial Regex NameOrValue();
 
     [GeneratedRegex("""\\(["\\/bfnrt]|u[0-9A-Fa-f]{4})""")]
     private static partial Regex Escape();

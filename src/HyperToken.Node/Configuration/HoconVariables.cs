@@ -72,6 +72,7 @@ internal static class HoconVariables
         private int _settingStart;
         private int _valueStart;
         private int _depth;
+        private bool _hasBrace;
         private int? _rootEnd;
 
         /// <param name="text">The HOCON.</param>
@@ -114,9 +115,10 @@ internal static class HoconVariables
         private void Copy(char character)
         {
             // Do not count a brace around the whole file: its closing brace then makes the depth negative, which marks the end.
-            if (character == '{' && (_depth > 0 || !string.IsNullOrWhiteSpace(_result.ToString())))
+            if (character == '{' && (_hasBrace || !string.IsNullOrWhiteSpace(_result.ToString())))
                 _depth++;
 
+            _hasBrace |= character == '{';
             _result.Append(character);
             if (character == '}' && --_depth < 0)
                 _rootEnd ??= _result.Length;

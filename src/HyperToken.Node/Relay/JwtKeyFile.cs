@@ -28,7 +28,7 @@ internal static class JwtKeyFile
     {
         try
         {
-            var text = UserTextFile.Read(path);
+            var text = InputFile.ReadText(path);
             return text.Contains(PemDelimiter, StringComparison.Ordinal) ? ReadPublicKeys(path, text) : ReadSecrets(path, text);
         }
         catch (Exception unreadable) when (unreadable is IOException or UnauthorizedAccessException or ArgumentException)

@@ -88,9 +88,6 @@ internal sealed class SimulateCommand
         var output = parsed.InvocationConfiguration.Output;
         var error = parsed.InvocationConfiguration.Error;
         var settings = Read(parsed);
-        if (settings.ScenarioWarning is { } wrongLine)
-            error.WriteLine($"hypertoken: --scenario {wrongLine}");
-
         string[] warnings =
         [
             .. OptionWarnings.ForAmbiguousCommas(Given(parsed)),

@@ -14,9 +14,6 @@ internal sealed record SimulateSettings
     /// <summary>The title of the tables; null for none.</summary>
     public string? Title { get; init; }
 
-    /// <summary>A warning about a non-fatal problem in the scenario file; null if there is none.</summary>
-    public string? ScenarioWarning { get; init; }
-
     /// <summary>How results are printed.</summary>
     public required OutputFormat Format { get; init; }
 
@@ -58,7 +55,6 @@ internal sealed record SimulateSettings
                 Format = format,
                 Plots = plotFolder,
                 Title = TitleOf(loaded),
-                ScenarioWarning = loaded.Warning,
             };
         }
         catch (SimulationOptionsException wrong)

@@ -2,6 +2,7 @@ using System.Net.Security;
 using System.Security.Authentication;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using HyperToken.Common.UserInput;
 using HyperToken.Operations;
 using HyperToken.Overlay.Identity;
 using HyperToken.Transport.Tls;
@@ -147,11 +148,24 @@ internal sealed class CertificateFiles : IDisposable, ICertificateCompanion
         }
     }
 
-    private byte[] ReadAll() => [.. File.ReadAllBytes(_files.Path), .. _files.KeyPath is { } key ? File.ReadAllBytes(key) : []];
+    private byte[] ReadAll() => [.. InputFile.ReadBytes(_files.Path), .. _files.KeyPath is { } key ? ReadKey(key) : []];
+
+    private static byte[] ReadKey(string path)
+    {
+        try
+        {
+            return InputFile.ReadBytes(path);
+        }
+        catch (InputFileException wrong)
+        {
+            // Callers name only the certificate's file.
+            throw new InputFileException($"its key {path} cannot be read: {wrong.Message}");
+        }
+    }
 
     private SslServerAuthenticationOptions Load()
     {
-        var (certificate, others) = IsPem(File.ReadAllBytes(_files.Path)) ? LoadPem() : LoadPfx();
+        var (certificate, others) = IsPem(InputFile.ReadBytes(_files.Path)) ? LoadPem() : LoadPfx();
         return new SslServerAuthenticationOptions
         {
             ServerCertificateContext = SslStreamCertificateContext.Create(certificate, others),

@@ -27,9 +27,6 @@ public sealed class Scenario
     /// <summary>A description of the scenario, or null.</summary>
     public string? Description { get; }
 
-    /// <summary>A warning about the first line that lost characters because of a wrong encoding, or null.</summary>
-    public string? Warning { get; internal set; }
-
     /// <summary>Loads a built-in scenario or a file.</summary>
     /// <param name="nameOrPath">One of <see cref="BuiltInScenarios.Names"/>, or the path of a JSON file.</param>
     /// <exception cref="ScenarioException">The scenario does not exist or is invalid.</exception>
@@ -40,7 +37,7 @@ public sealed class Scenario
 
         try
         {
-            return Parse(UserTextFile.Read(nameOrPath), nameOrPath);
+            return Parse(InputFile.ReadText(nameOrPath), nameOrPath);
         }
         catch (Exception unreadable) when (unreadable is IOException or UnauthorizedAccessException or ArgumentException)
         {

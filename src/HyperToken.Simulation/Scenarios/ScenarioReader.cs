@@ -1,8 +1,6 @@
 using System.Globalization;
 using System.Text;
 using System.Text.Json;
-using System.Text.RegularExpressions;
-using HyperToken.Common.UserInput;
 using HyperToken.Simulation.Options;
 using HyperToken.Simulation.Options.Settings;
 using HyperToken.Simulation.Results;
@@ -10,7 +8,7 @@ using HyperToken.Simulation.Results;
 namespace HyperToken.Simulation.Scenarios;
 
 /// <summary>Reads a scenario from JSON, and reports where it is invalid.</summary>
-internal sealed partial class ScenarioReader(string source)
+internal sealed class ScenarioReader(string source)
 {
     private const string NameField = "name";
     private const string DescriptionField = "description";
@@ -26,18 +24,10 @@ internal sealed partial class ScenarioReader(string source)
 
     public Scenario Read(string json)
     {
-        var encodingProblem = UserTextFile.FindUndecodableLine(WithoutComments(json));
-        json = UserTextFile.ReplaceUndecodable(json);
         try
         {
             using var document = JsonDocument.Parse(json, Lenient);
-            var scenario = Read(document.RootElement);
-            scenario.Warning = encodingProblem is null ? null : Error(place: null, encodingProblem).Message;
-            return scenario;
-        }
-        catch (JsonException) when (encodingProblem is not null)
-        {
-            throw Error(place: null, encodingProblem);
+            return Read(document.RootElement);
         }
         catch (JsonException wrong)
         {
@@ -61,15 +51,6 @@ internal sealed partial class ScenarioReader(string source)
             ? "something is missing there"
             : $"'{string.Concat(rest.Where(character => !char.IsControl(character)).Take(Shown))}'";
     }
-
-    /// <summary>
-    /// Strips comments, because their encoding does not matter. Keeps their line breaks, so that line numbers stay the same.
-    /// </summary>
-    private static string WithoutComments(string json) =>
-        TextOrComment().Replace(json, part => part.Value[0] == '"' ? part.Value : new string('\n', part.ValueSpan.Count('\n')));
-
-    [GeneratedRegex("""//.*|"(\\.|[^"\\])*"|/\*[\s\S]*?\*/""")]
-    private static partial Regex TextOrComment();
 
     private Scenario Read(JsonElement root) => root.ValueKind switch
     {

@@ -82,11 +82,19 @@ public sealed class SeedSourceTests : IDisposable
         Assert.Equal(
             (1, $"{_path} has a line that is not an address and is skipped, line 2. Addresses look like ws://host:port/overlay."),
             await ReadAsync(["ws://127.0.0.1:1", "nonsense"]));
+    }
 
-        // However long the lines are, an address is read whole or not at all.
-        var comment = new string('#', 3000);
-        var (count, warning) = await ReadAsync(Enumerable.Range(0, 900).Select(i => $"ws://127.0.0.1:1/{i} {comment}"));
-        Assert.Equal($"{_path} is longer than 1048576 bytes. What follows line {count} is not read.", warning);
+    [Theory]
+    [InlineData("# für uns", 1, "it is not UTF-8.")]
+    [InlineData("#", 1 << 20, "it is larger than 1 MiB.")]
+    public async Task A_file_that_is_too_large_or_not_UTF_8_should_be_refused(string comment, int count, string said)
+    {
+        File.WriteAllLines(_path, Enumerable.Repeat(comment, count).Prepend("ws://127.0.0.1:1"), Encoding.Latin1);
+        Assert.True(SeedSource.TryParse($"file:{_path}", out var source));
+
+        Assert.StartsWith(
+            $"The file of bootstrap peers {_path} cannot be read: {said}",
+            (await Assert.ThrowsAsync<SeedException>(() => source.FindAsync(default))).Message);
     }
 
     private async Task<(int Count, string? Warning)> ReadAsync(IEnumerable<string> lines)

@@ -46,16 +46,24 @@ public sealed class CsvFileTests : IDisposable
         ((MeasuredLatency)With("latency", table, "file:").Latency).Micros);
 
     [Theory]
-    [InlineData("utf-16", true)]
-    [InlineData("utf-16BE", true)]
-    [InlineData("utf-32", true)]
-    [InlineData("latin1", false)]
-    public void A_matrix_should_be_read_in_other_encodings(string name, bool hasMark)
+    [InlineData("utf-16")]
+    [InlineData("utf-16BE")]
+    [InlineData("utf-32")]
+    public void A_matrix_should_be_read_in_other_encodings(string name)
     {
-        var encoding = Encoding.GetEncoding(name);
-        File.WriteAllBytes(_path, [.. hasMark ? encoding.GetPreamble() : [], .. encoding.GetBytes(";Köln;b\r\nb;90;\r\nKöln;;80")]);
+        File.WriteAllText(_path, ";Köln;b\r\nb;90;\r\nKöln;;80", Encoding.GetEncoding(name));
 
         Assert.Equal(new[,] { { 1_000, 40_000 }, { 45_000, 1_000 } }, MeasuredLatency.Read(_path).Micros);
+    }
+
+    [Theory]
+    [InlineData("latin1", ";Köln;b\nb;90;\nKöln;;80", "is not UTF-8")]
+    [InlineData("utf-16", ";a;b\nb;90;\na;;80", "contains zero bytes")]
+    public void A_matrix_in_an_encoding_without_a_mark_should_be_refused(string name, string table, string problem)
+    {
+        File.WriteAllBytes(_path, Encoding.GetEncoding(name).GetBytes(table));
+
+        Assert.Contains(problem, Assert.Throws<SimulationOptionsException>(() => MeasuredLatency.Read(_path)).Message);
     }
 
     [Fact]

@@ -15,7 +15,6 @@ public sealed class ReleasedInputTests
         var scenarios = Directory.GetFiles(files.PathOf("scenarios")).Select(Scenario.Load).ToDictionary(scenario => scenario.Name);
 
         Assert.All(scenarios.Values, scenario => Assert.NotEmpty(scenario.ToRuns()));
-        Assert.All(scenarios.Values, scenario => Assert.Null(scenario.Warning));
         var runs = scenarios["tree-crash"].ToRuns();
         Assert.Equal([1, 2, 3, 4, 5, 1, 2, 3], runs.Select(run => (int)run.Options.Seed));
         Assert.All(runs, run => Assert.Equal((10_000, 0.5), (run.Options.Peers, run.Options.Crash)));

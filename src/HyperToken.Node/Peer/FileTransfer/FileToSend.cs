@@ -27,16 +27,18 @@ internal sealed record FileToSend(string Path)
             if (Directory.Exists(path))
                 throw new UsageException($"--send-file {path} is a folder. Name the files in it, each with its own --send-file.");
 
-            var file = new FileInfo(path);
+            // A symbolic link has a length of its own.
+            var named = new FileInfo(path);
+            var file = named.ResolveLinkTarget(returnFinalTarget: true) as FileInfo ?? named;
             if (file.Length == 0)
                 throw new UsageException($"--send-file {path} is empty. Name a file with content.");
             if (file.Length > maxBytes)
                 throw new UsageException(
                     $"--send-file {path} has {file.Length} bytes; allowed: "
                     + $"at most {maxBytes}, unless hypertoken.broadcast.max-payload allows more on all peers.");
-            if (file.Name.Length > MaxNameLength)
+            if (named.Name.Length > MaxNameLength)
                 throw new UsageException(
-                    $"--send-file {path} has a name of {file.Name.Length} characters; allowed: at most {MaxNameLength}.");
+                    $"--send-file {path} has a name of {named.Name.Length} characters; allowed: at most {MaxNameLength}.");
 
             using (file.OpenRead())
                 return new FileToSend(path);

@@ -1,6 +1,5 @@
 using System.Text;
 using System.Threading.Channels;
-using HyperToken.Bootstrap;
 using HyperToken.Common.UserInput;
 using HyperToken.Configuration;
 using HyperToken.Transport;
@@ -15,6 +14,14 @@ internal sealed class LineReader : ILineSource
 {
     private const int ReadAheadLines = 64;
     private const int ReadAheadBytes = 16 << 20;
+
+    /// <summary>A Unicode noncharacter, so no text contains it.</summary>
+    private const char InvalidBytes = '\uFFFF';
+
+    /// <summary>Marks invalid bytes, so that their line can be refused. An exception would cost the valid lines around it, too.</summary>
+    private static readonly Encoding MarkingUtf8 = Encoding.GetEncoding(
+        "utf-8", EncoderFallback.ReplacementFallback, new DecoderReplacementFallback($"{InvalidBytes}"));
+
     private readonly Channel<(string? Line, string? Problem)> _lines = Channel.CreateUnbounded<(string?, string?)>();
     private readonly ReadCredit _readAheadCredit = new(ReadAheadLines, MemoryBudgets.ProcessShare.Scale(ReadAheadBytes));
     private readonly int _maxBytes;
@@ -22,20 +29,15 @@ internal sealed class LineReader : ILineSource
     /// <param name="source">The file or pipe.</param>
     /// <param name="maxBytes">The longest line that can be broadcast. Longer ones are rejected while they are read.</param>
     public LineReader(Stream source, int maxBytes)
-        : this(new BoundedLineReader(source, maxBytes), maxBytes)
+        : this(new StreamReader(source, MarkingUtf8), maxBytes)
     {
     }
 
     /// <inheritdoc cref="LineReader(Stream, int)"/>
     internal LineReader(TextReader source, int maxBytes)
-        : this(new BoundedLineReader(source, maxBytes), maxBytes)
-    {
-    }
-
-    private LineReader(BoundedLineReader lines, int maxBytes)
     {
         _maxBytes = maxBytes;
-        new Thread(() => ReadAll(lines)) { IsBackground = true, Name = "lines" }.Start();
+        new Thread(() => ReadAll(source)) { IsBackground = true, Name = "lines" }.Start();
     }
 
     public async ValueTask<string?> ReadAsync(CancellationToken stop)
@@ -54,17 +56,21 @@ internal sealed class LineReader : ILineSource
         }
     }
 
-    private void ReadAll(BoundedLineReader lines)
+    private void ReadAll(TextReader source)
     {
+        var number = 0;
         try
         {
-            while (lines.Read() is { } line)
+            foreach (var line in LinesOf(source))
             {
-                if (string.IsNullOrWhiteSpace(line) && !lines.IsTruncated)
-                    continue;
+                number++;
 
-                var problem = ProblemOf(line, lines.IsTruncated);
-                Add(problem is null ? (line, null) : (null, $"line {lines.LineNumber} of the input was not broadcast: {problem}"));
+                // Concatenated files have byte-order marks in the middle.
+                var text = line.TrimStart('\uFEFF');
+                if (ProblemOf(line) is { } problem)
+                    Add((null, $"line {number} of the input was not broadcast: it {problem}"));
+                else if (!string.IsNullOrWhiteSpace(text))
+                    Add((text, null));
             }
         }
         catch (UnauthorizedAccessException)
@@ -77,10 +83,38 @@ internal sealed class LineReader : ILineSource
         }
         catch (IOException unreadable)
         {
-            Add((null, $"the input cannot be read after line {lines.LineNumber}: {unreadable.Message}"));
+            Add((null, $"the input cannot be read after line {number}: {unreadable.Message}"));
         }
 
         _lines.Writer.Complete();
+    }
+
+    /// <summary>
+    /// <see cref="TextReader.ReadLine"/> has no limit. This returns a line as soon as it is too long, and skips the rest of it.
+    /// </summary>
+    private IEnumerable<string> LinesOf(TextReader source)
+    {
+        var line = new StringBuilder();
+        for (var previous = 0; source.Read() is >= 0 and var next; previous = next)
+        {
+            var isSkipping = line.Length > _maxBytes;
+            if (next is '\r' or '\n')
+            {
+                if (!isSkipping && (previous, next) is not ('\r', '\n'))
+                    yield return line.ToString();
+
+                line.Clear();
+            }
+            else if (!isSkipping)
+            {
+                line.Append((char)next);
+                if (line.Length > _maxBytes)
+                    yield return line.ToString();
+            }
+        }
+
+        if (line.Length > 0 && line.Length <= _maxBytes)
+            yield return line.ToString();
     }
 
     private void Add((string? Line, string? Problem) next)
@@ -89,11 +123,13 @@ internal sealed class LineReader : ILineSource
         _lines.Writer.TryWrite(next);
     }
 
-    private string? ProblemOf(string line, bool isTruncated)
+    private string? ProblemOf(string line)
     {
-        if (isTruncated || Encoding.UTF8.GetByteCount(line) > _maxBytes)
-            return $"it has more than {_maxBytes} bytes, the limit that hypertoken.broadcast.max-payload sets.";
+        if (line.Length > _maxBytes || Encoding.UTF8.GetByteCount(line) > _maxBytes)
+            return $"has more than {_maxBytes} bytes, the limit that hypertoken.broadcast.max-payload sets.";
 
-        return UserTextFile.EncodingProblemOf(line) is { } problem ? $"it {problem}" : null;
+        return line.Contains(InvalidBytes, StringComparison.Ordinal) ? InputFile.NotUtf8
+            : line.Contains('\0', StringComparison.Ordinal) ? InputFile.HasZeroBytes
+            : null;
     }
 }

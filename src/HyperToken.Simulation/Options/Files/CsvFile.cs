@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using System.Security.Cryptography;
+using System.Text;
 using HyperToken.Common.UserInput;
 
 namespace HyperToken.Simulation.Options.Files;
@@ -11,6 +12,7 @@ namespace HyperToken.Simulation.Options.Files;
 internal sealed record CsvFile(string Path, string Setting, string Allowed)
 {
     private const long MaxBytes = 256 << 20;
+    private const int MaxLineBytes = 1 << 20;
     private const string SeparatorLine = "sep=";
 
     /// <summary>
@@ -38,6 +40,14 @@ internal sealed record CsvFile(string Path, string Setting, string Allowed)
             Loaded.Add(table, file);
             return table;
         }
+        catch (DecoderFallbackException)
+        {
+            throw Error(InputFile.NotUtf8.TrimEnd('.'));
+        }
+        catch (OutOfMemoryException)
+        {
+            throw Error("does not fit into this process's memory");
+        }
         catch (Exception unreadable) when (unreadable is IOException or UnauthorizedAccessException or ArgumentException)
         {
             throw Error($"cannot be read: {unreadable.Message.TrimEnd('.')}");
@@ -53,9 +63,8 @@ internal sealed record CsvFile(string Path, string Setting, string Allowed)
     {
         foreach (var (index, line) in AllLines().Index())
         {
-            // A NUL character shows a wrong encoding. Passing just that character selects the message for it.
             if (line.Contains('\0', StringComparison.Ordinal))
-                throw Error(UserTextFile.EncodingProblemOf("\0")!.TrimEnd('.'));
+                throw Error(InputFile.HasZeroBytes.TrimEnd('.'));
 
             var isComment = line.AsSpan().TrimStart(" \"") is ['#', ..] || line.StartsWith(SeparatorLine, StringComparison.Ordinal);
             if (!isComment && line.AsSpan().ContainsAnyExcept(" \t,;\""))
@@ -63,23 +72,33 @@ internal sealed record CsvFile(string Path, string Setting, string Allowed)
         }
     }
 
-    public SimulationOptionsException Error(string problem)
-    {
-        var encoding = UserTextFile.EncodingProblemOf(problem) is { } cause ? $", and {cause.TrimEnd('.')}" : "";
-        return new(Setting, $"names {Path}, which {UserTextFile.ReplaceUndecodable(problem)}{encoding}", Allowed);
-    }
+    public SimulationOptionsException Error(string problem) => new(Setting, $"names {Path}, which {problem}", Allowed);
 
     public string Warning(string problem) => $"{Path} {problem}.";
 
     /// <summary>Reads the lines. Strips byte-order marks from each, because concatenated files have them in the middle.</summary>
-    private IEnumerable<string> AllLines() => File.ReadLines(Path, UserTextFile.Utf8).Select(line => line.TrimStart('\uFEFF'));
+    private IEnumerable<string> AllLines() => File.ReadLines(Path, InputFile.StrictUtf8).Select(line => line.TrimStart('\uFEFF'));
 
     private CsvFile WithSizeAndHash()
     {
         // The file is read several times, so reject pipes, which have no length.
         using var content = new FileInfo(Path).Length > 0 ? File.OpenRead(Path) : null;
-        return content is { CanSeek: true, Length: > 0 and <= MaxBytes }
-            ? this with { Bytes = content.Length, Hash = Convert.ToHexString(SHA256.HashData(content)) }
-            : throw Error("is empty, a pipe, or longer than 256 MiB");
+        if (content is not { CanSeek: true, Length: > 0 and <= MaxBytes })
+            throw Error($"is empty, a pipe, or longer than {MaxBytes >> 20} MiB");
+        if (HasLongLine(content))
+            throw Error($"has a line that is longer than {MaxLineBytes >> 20} MiB");
+
+        content.Position = 0;
+        return this with { Bytes = content.Length, Hash = Convert.ToHexString(SHA256.HashData(content)) };
+    }
+
+    /// <summary><see cref="File.ReadLines(string)"/> has no limit, so a wrong file without line ends would fill the memory.</summary>
+    private static bool HasLongLine(FileStream content)
+    {
+        var length = 0;
+        while (length <= MaxLineBytes && content.ReadByte() is >= 0 and var next)
+            length = next is '\r' or '\n' ? 0 : length + 1;
+
+        return length > MaxLineBytes;
     }
 }
