@@ -80,7 +80,7 @@ internal sealed class SimulateCommand
             ? PrepareSearch(parsed, seedCount)
             : PrepareRuns(parsed);
         using var signals = new StopSignals(CancellationToken.None);
-        return run(signals.Token);
+        return SimulationMemory.Guard(() => run(signals.Token));
     }
 
     private Func<CancellationToken, int> PrepareRuns(ParseResult parsed)
@@ -88,6 +88,9 @@ internal sealed class SimulateCommand
         var output = parsed.InvocationConfiguration.Output;
         var error = parsed.InvocationConfiguration.Error;
         var settings = Read(parsed);
+        if (_simulator is null)
+            SimulationMemory.Check(settings.Runs.Max(run => run.Options.Peers));
+
         string[] warnings =
         [
             .. OptionWarnings.ForAmbiguousCommas(Given(parsed)),
