@@ -69,21 +69,22 @@ public sealed class OversizedInputTests
         Assert.Contains("is nested more than 64 levels deep", await RefusalOfAsync($"{Relay} --config=", file.Path));
     }
 
-    [Fact]
-    public async Task Far_more_peers_than_fit_should_be_refused_before_the_run() =>
-        Assert.Contains("1000000 peers do not fit into the 200 MiB", await RefusalOfAsync("simulate --peers=", "1000000"));
+    [Theory]
+    [InlineData("40000")]
+    [InlineData("1000000")]
+    public async Task More_peers_than_fit_should_be_refused_before_the_run(string peers) =>
+        Assert.Contains($"{peers} peers do not fit into the 200 MiB", await RefusalOfAsync("simulate --peers=", peers));
 
     [Fact]
-    [Trait("Category", "Slow")]
-    public async Task A_simulation_that_fills_the_heap_should_say_so()
+    public async Task A_simulation_that_runs_out_of_memory_should_say_so()
     {
-        using var node = NodeProcess.StartWith(SmallHeap, "simulate", "--peers", "40000");
+        using var error = new CapturedText();
+        var failure = new InvalidOperationException("A simulated peer failed.", new InsufficientMemoryException());
 
-        Assert.Equal(ExitCode.Usage, await node.ExitAsync());
+        var exitCode = await HyperTokenCommandLine.RunAsync(["simulate"], TextWriter.Null, error, (_, _, _) => throw failure);
 
-        // A slow machine reports progress first.
-        var said = Assert.Single(node.ErrorLines, line => !line.StartsWith("40000 peers kademlia: ", StringComparison.Ordinal));
-        Assert.StartsWith("hypertoken: the simulation does not fit into the 200 MiB", said);
+        Assert.Equal(ExitCode.Usage, exitCode);
+        Assert.StartsWith("hypertoken: the simulation does not fit into the ", Assert.Single(error.ToString().Trim().Split('\n')));
     }
 
     private static TemporaryFile HugeFile()

@@ -7,7 +7,7 @@ namespace HyperToken.Node.Simulate;
 internal static class SimulationMemory
 {
     /// <summary>Even an idle peer of a warm build takes 7 KB, so no run is refused that would fit.</summary>
-    private const long LeastBytesPerPeer = 5_000;
+    private const long LeastBytesPerPeer = 6_000;
 
     private const string Remedy = "Simulate fewer peers or broadcasts, or give the process more memory.";
 
@@ -22,7 +22,7 @@ internal static class SimulationMemory
             throw new UsageException($"{peers} peers do not fit into {Available}. {Remedy}");
     }
 
-    /// <summary>Runs simulations. Their memory is free again once they have failed, so the process can go on to report that.</summary>
+    /// <summary>Runs simulations. This is only a second line of defence: the runtime itself may crash when its heap is full.</summary>
     /// <exception cref="UsageException">The heap has reached its limit.</exception>
     public static int Guard(Func<int> simulate)
     {
