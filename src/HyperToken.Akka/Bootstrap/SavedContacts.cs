@@ -1,3 +1,4 @@
+using HyperToken.Common.UserInput;
 using HyperToken.Overlay;
 using HyperToken.Overlay.Identity;
 using HyperToken.Peers;
@@ -45,7 +46,7 @@ internal sealed class SavedContacts
         {
             if (File.Exists(path))
             {
-                var list = await AddressFile.ReadAsync(path, stop).ConfigureAwait(false);
+                var list = await ReadAsync(path, stop).ConfigureAwait(false);
                 return !list.HasUnrelatedContent
                     ? new SavedContacts(path, list.Addresses) { Warning = list.Warning }
                     : throw new SeedException($"The file {path} holds something other than contacts, which would be lost.");
@@ -89,6 +90,20 @@ internal sealed class SavedContacts
         {
             _due = now + SaveInterval;
             throw new SeedException($"The contacts cannot be saved in {_path}: {unusable.Message}", unusable);
+        }
+    }
+
+    /// <summary>The peer writes this file itself, so damage to it must not prevent the next start.</summary>
+    private static async Task<AddressList> ReadAsync(string path, CancellationToken stop)
+    {
+        try
+        {
+            return await AddressFile.ReadAsync(path, stop).ConfigureAwait(false);
+        }
+        catch (InputFileException wrong)
+        {
+            var hasHeading = InputFile.ReadBytes(path) is [(byte)'#', ..];
+            return new AddressList([], $"{path} is not used, and will be replaced: {wrong.Message}") { HasUnrelatedContent = !hasHeading };
         }
     }
 
