@@ -1,10 +1,10 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
 
-#if SIMULATION
-namespace HyperToken.Simulation.UserInput;
-#else
+#if !SIMULATION
 namespace HyperToken.Common.UserInput;
+#else
+namespace HyperToken.Simulation.UserInput;
 #endif
 
 /// <summary>Parses sizes and durations with common units, such as <c>512 KB</c> or <c>5 sec</c>.</summary>
