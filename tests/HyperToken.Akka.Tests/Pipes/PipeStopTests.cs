@@ -104,8 +104,8 @@ public sealed class PipeStopTests : PipeTestKit
         await AwaitAssertAsync(async () => Assert.NotNull(await LinkToFarEndAsync(peer)), WaitTimeout);
         var published = Enumerable.Range(0, Messages).Select(i => peer.BroadcastAsync("line", BitConverter.GetBytes(i))).ToArray();
         var leaving = peer.LeaveAsync();
-        for (var i = 0; i < Messages; i++)
-            await far.ReadAsync<BroadcastFrame>();
+        for (var received = 0; received < Messages;)
+            received += (await far.ReadAsync<BroadcastFrame>()).Envelope.Count;
 
         await far.ReadToEndAsync();
         await far.WriteCloseReasonAsync(LinkCloseReason.Normal);

@@ -29,7 +29,7 @@ public sealed class StreamLinkTests : PipeTestKit
     {
         var peer = await StartPeerAsync(0);
         var far = Connect(peer);
-        await far.WriteAsync(new HelloFrame(new Contact(FarEnd.Self.Id, mode: ContactMode.Leaf, sequence: 1)));
+        await far.WriteAsync(FarEnd.HelloOf(new Contact(FarEnd.Self.Id, mode: ContactMode.Leaf, sequence: 1)));
         await far.WriteAsync(new PingFrame(7));
         Assert.Equal(7u, (await far.ReadAsync<PongFrame>()).Request);
         Assert.Equal(0, (await peer.InspectAsync()).Table.Count);
