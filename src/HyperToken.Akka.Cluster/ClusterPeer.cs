@@ -3,7 +3,6 @@ using HyperToken.Clustering.Hosting;
 using HyperToken.Clustering.Links;
 using HyperToken.Inspection;
 using HyperToken.Metrics;
-using HyperToken.Runtime;
 using HyperToken.Seeds;
 using HyperToken.Topics;
 

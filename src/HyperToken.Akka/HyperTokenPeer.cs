@@ -5,7 +5,6 @@ using HyperToken.Configuration;
 using HyperToken.FanOut;
 using HyperToken.LifeCycle;
 using HyperToken.Messaging;
-using HyperToken.Operations;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Broadcast.Validation;
 using HyperToken.Overlay.Claims;
@@ -42,7 +41,8 @@ public sealed class HyperTokenPeer : IAsyncDisposable
         _blueprint = blueprint;
         Extension = extension;
         Actor = actor;
-        var (runtime, limitLog) = (blueprint.Runtime, blueprint.Runtime.LimitLog);
+        var runtime = blueprint.Runtime;
+        var limitLog = runtime.LimitLog;
         Requester = new PeerRequester(Id, actor, Settings.AskTimeout, blueprint.Stopped);
         _lookups = new CallQueue("lookups", MaxLookups, Settings.Peer.Calls, Requester);
         _introductions = new CallQueue("introductions", Settings.Link.MaxDials, Settings.Peer.Calls, Requester);

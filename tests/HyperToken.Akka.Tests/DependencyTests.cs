@@ -3,7 +3,6 @@ using System.Text.RegularExpressions;
 using HyperToken.Actors;
 using HyperToken.Messaging;
 using HyperToken.Overlay.Tests.Support;
-using HyperToken.Runtime;
 using HyperToken.Tests.Shared;
 using HyperToken.TopicHosts;
 

@@ -5,7 +5,7 @@ using HyperToken.Topics;
 
 namespace HyperToken.Packages.Tests;
 
-/// <summary>Editors offer what the manual teaches. The rest stays public for the programs that use it.</summary>
+/// <summary>Editors offer what the manual teaches. Other types are public only because a shown member needs them.</summary>
 public sealed class EditorSurfaceTests
 {
     [Theory]
@@ -23,7 +23,6 @@ public sealed class EditorSurfaceTests
     [InlineData("HyperToken.Links", "")]
     [InlineData("HyperToken.Seeds", "ISeedSource SeedException SeedFailed SeedKeeper SeedOptions SeedSource")]
     [InlineData("HyperToken.Simulation.Results", "SimulationResult")]
-    [InlineData("HyperToken.Simulation.Search", "")]
     public void A_namespace_should_hide_its_plumbing(string name, string offered)
     {
         var types = new[] { typeof(ITopics), typeof(GossipSimulator) }

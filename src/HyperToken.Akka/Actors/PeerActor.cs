@@ -1,9 +1,7 @@
 using Akka.Actor;
 using Akka.Event;
 using HyperToken.Common;
-using HyperToken.TopicHosts;
 using HyperToken.FanOut;
-using HyperToken.Messaging;
 using HyperToken.Overlay;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Identity;
@@ -132,7 +130,9 @@ internal sealed class PeerActor : UntypedActor, IWithTimers, IPeerOutput
         _timer = new DeadlineTimer(Timers, _blueprint.Clock);
         var endpoint = _blueprint.Network.Listen(_peer.Self, Self, _blueprint.Observer);
         endpoint.OnOwnContactChanged(_peer.Self);
-        var (settings, memory, observer) = (_blueprint.Settings, _blueprint.Memory, _blueprint.Observer);
+        var settings = _blueprint.Settings;
+        var memory = _blueprint.Memory;
+        var observer = _blueprint.Observer;
         var setup = new ChildSetup(_blueprint.Self, settings.Peer, memory, _book, _blueprint.Clock);
         _children = new PeerChildren(Context, setup, _blueprint.TransportSetup, endpoint);
         var limitLog = _blueprint.Runtime.LimitLog;

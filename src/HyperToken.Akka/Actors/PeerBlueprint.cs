@@ -3,13 +3,11 @@ using HyperToken.Common;
 using HyperToken.Configuration;
 using HyperToken.FanOut;
 using HyperToken.LifeCycle;
-using HyperToken.Operations;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Claims;
 using HyperToken.Overlay.Identity;
 using HyperToken.Runtime;
 using HyperToken.Storage;
-using HyperToken.TopicHosts;
 using HyperToken.Transport;
 
 namespace HyperToken.Actors;

@@ -8,7 +8,6 @@ using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.LifeCycle;
 using HyperToken.Overlay.Peer;
 using HyperToken.Peers;
-using HyperToken.Runtime;
 
 namespace HyperToken.Seeds;
 

@@ -79,7 +79,9 @@ internal sealed class PackSource(IActorRef peer, LinkBook links, LinkSettings se
             return;
 
         var demand = (PackStream.Demand)_lastNotice!;
-        (_pushed, _next, _lastNotice) = (_next, new OutgoingPacks(), null);
+        _lastNotice = null;
+        _pushed = _next;
+        _next = new OutgoingPacks();
         _pushed.AreLight = areLight;
         demand.Push(_pushed);
     }

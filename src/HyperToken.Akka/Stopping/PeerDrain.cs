@@ -1,6 +1,5 @@
 using Akka.Actor;
 using Akka.Event;
-using HyperToken.Actors;
 using HyperToken.LifeCycle;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Identity;

@@ -1,13 +1,10 @@
 using Akka.Actor;
-using Akka.Event;
 using HyperToken.Actors;
 using HyperToken.Configuration;
 using HyperToken.LifeCycle;
-using HyperToken.Messaging.Log;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Peer;
 using HyperToken.Runtime;
-using HyperToken.TopicHosts;
 
 namespace HyperToken.Stopping;
 

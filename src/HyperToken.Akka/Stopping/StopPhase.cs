@@ -1,7 +1,6 @@
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.Event;
-using HyperToken.Actors;
 using HyperToken.Configuration;
 using HyperToken.Overlay.Identity;
 using HyperToken.Runtime;

@@ -1,4 +1,3 @@
-using Akka.Actor;
 using HyperToken.Actors;
 using HyperToken.Common;
 using HyperToken.Configuration;
@@ -8,7 +7,6 @@ using HyperToken.Overlay;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Peer;
 using HyperToken.Runtime;
-using HyperToken.TopicHosts;
 
 namespace HyperToken.Stopping;
 

@@ -1,5 +1,4 @@
 using Akka.Actor;
-using Akka.Event;
 using HyperToken.Actors;
 using HyperToken.Messaging.Hosting;
 using HyperToken.Overlay;

@@ -1,5 +1,4 @@
 using Akka.Actor;
-using HyperToken.Actors;
 using HyperToken.FanOut;
 using HyperToken.Messaging.Log;
 using HyperToken.Messaging.Payloads;

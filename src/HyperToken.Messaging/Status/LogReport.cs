@@ -1,5 +1,3 @@
-using HyperToken.Messaging.Payloads;
-
 namespace HyperToken.Messaging.Status;
 
 /// <summary>A snapshot of a log's state.</summary>

@@ -3,7 +3,6 @@ using HyperToken.Node.Reporting;
 using HyperToken.Node.Streams;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Wire;
-using HyperToken.Runtime;
 using HyperToken.Sqlite.Log;
 using HyperToken.Storage;
 

@@ -1,7 +1,6 @@
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Kademlia;
 using HyperToken.Overlay.Peer;
-using HyperToken.Overlay.Strategy;
 
 namespace HyperToken.Overlay.Broadcast;
 

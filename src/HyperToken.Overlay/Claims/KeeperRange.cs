@@ -1,5 +1,4 @@
 using HyperToken.Overlay.Identity;
-using HyperToken.Overlay.Strategy;
 
 namespace HyperToken.Overlay.Claims;
 

@@ -1,6 +1,5 @@
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Kademlia;
-using HyperToken.Overlay.Strategy;
 
 namespace HyperToken.Overlay.Claims;
 

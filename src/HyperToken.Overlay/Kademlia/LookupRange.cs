@@ -1,5 +1,4 @@
 using HyperToken.Overlay.Identity;
-using HyperToken.Overlay.Strategy;
 using HyperToken.Overlay.Wire;
 
 namespace HyperToken.Overlay.Kademlia;

@@ -2,13 +2,10 @@ using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Broadcast.Offline;
 using HyperToken.Overlay.Broadcast.Repair;
 using HyperToken.Overlay.Broadcast.Signatures;
-using HyperToken.Overlay.Broadcast.Validation;
 using HyperToken.Overlay.Claims;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Joining;
 using HyperToken.Overlay.Kademlia;
-using HyperToken.Overlay.LifeCycle;
-using HyperToken.Overlay.Strategy;
 using HyperToken.Overlay.Supernode;
 using HyperToken.Overlay.Wire;
 

@@ -7,7 +7,6 @@ using HyperToken.Overlay.LifeCycle;
 using HyperToken.Relay.Access;
 using HyperToken.Relay.Overlay;
 using HyperToken.Relay.Rooms;
-using HyperToken.Runtime;
 
 namespace HyperToken.Relay.Clients;
 

@@ -11,7 +11,6 @@ using HyperToken.Peers;
 using HyperToken.Relay.Rooms;
 using HyperToken.Rooms.Clients;
 using HyperToken.Rooms.Relaying;
-using HyperToken.Runtime;
 using static HyperToken.Relay.Clients.RelayMessages;
 
 namespace HyperToken.Relay.Clients;

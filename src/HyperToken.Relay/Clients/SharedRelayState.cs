@@ -3,7 +3,6 @@ using System.Security.Cryptography;
 using HyperToken.Common;
 using HyperToken.Relay.Validation;
 using HyperToken.Rooms.Relaying;
-using HyperToken.Runtime;
 
 namespace HyperToken.Relay.Clients;
 

@@ -1,6 +1,5 @@
 using Google.Protobuf;
 using HyperToken.Overlay.Identity;
-using HyperToken.Overlay.Wire.Messages;
 using HyperToken.Rooms.Wire;
 using Claim = HyperToken.Overlay.Claims.Claim;
 

@@ -5,7 +5,6 @@ using HyperToken.Overlay.Clients;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Relaying;
 using HyperToken.Overlay.Wire;
-using HyperToken.Overlay.Wire.Messages;
 using HyperToken.Rooms.Clients;
 using HyperToken.Rooms.Wire;
 using Claim = HyperToken.Overlay.Claims.Claim;

@@ -1,5 +1,4 @@
 using HyperToken.Overlay;
-using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Peer;
 using HyperToken.Overlay.Wire;

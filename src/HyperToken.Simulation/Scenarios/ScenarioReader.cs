@@ -4,7 +4,6 @@ using System.Text.Json;
 using HyperToken.Simulation.Options;
 using HyperToken.Simulation.Options.Settings;
 using HyperToken.Simulation.Results;
-using HyperToken.Simulation.UserInput;
 
 namespace HyperToken.Simulation.Scenarios;
 

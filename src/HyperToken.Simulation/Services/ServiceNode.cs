@@ -1,6 +1,5 @@
 using HyperToken.Messaging.Wire;
 using HyperToken.Overlay;
-using HyperToken.Overlay.Wire.Messages;
 using HyperToken.Simulation.Checking;
 
 namespace HyperToken.Simulation.Services;

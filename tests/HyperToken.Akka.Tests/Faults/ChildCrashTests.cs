@@ -1,5 +1,4 @@
 using Akka.Actor;
-using Akka.Streams;
 using HyperToken.Actors;
 using HyperToken.Overlay;
 using HyperToken.Overlay.Identity;

@@ -5,7 +5,6 @@ using HyperToken.Operations;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Identity;
 using HyperToken.Peers;
-using HyperToken.Runtime;
 
 namespace HyperToken.Tests.Inspection;
 

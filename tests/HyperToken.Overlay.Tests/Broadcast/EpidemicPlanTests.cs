@@ -3,7 +3,6 @@ using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Kademlia;
 using HyperToken.Overlay.Peer;
-using HyperToken.Overlay.Strategy;
 using HyperToken.Overlay.Tests.Support;
 
 namespace HyperToken.Overlay.Tests.Broadcast;

@@ -1,6 +1,5 @@
 using HyperToken.Overlay.Claims;
 using HyperToken.Overlay.Identity;
-using HyperToken.Overlay.Strategy;
 using HyperToken.Overlay.Tests.Support;
 
 namespace HyperToken.Overlay.Tests.Claims;

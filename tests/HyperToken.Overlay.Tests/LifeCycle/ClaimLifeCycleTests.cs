@@ -1,7 +1,6 @@
 using HyperToken.Overlay.Claims;
 using HyperToken.Overlay.LifeCycle;
 using HyperToken.Overlay.Peer;
-using HyperToken.Overlay.Strategy;
 using HyperToken.Overlay.Tests.Claims;
 using HyperToken.Overlay.Tests.Support;
 using HyperToken.Overlay.Wire;

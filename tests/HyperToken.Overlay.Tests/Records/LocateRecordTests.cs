@@ -1,7 +1,6 @@
 using Google.Protobuf;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Records;
-using HyperToken.Overlay.Strategy;
 using HyperToken.Overlay.Tests.Support;
 using HyperToken.Overlay.Wire.Messages;
 

@@ -1,5 +1,4 @@
 using Google.Protobuf;
-using HyperToken.Messaging.Wire;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Relaying;

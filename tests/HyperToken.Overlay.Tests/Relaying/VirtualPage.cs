@@ -2,7 +2,6 @@ using System.Text;
 using System.Text.Json;
 using HyperToken.Overlay.Clients;
 using HyperToken.Overlay.Tests.Support;
-using HyperToken.Overlay.Wire.Messages;
 using HyperToken.Rooms.Clients;
 using HyperToken.Rooms.Relaying;
 using HyperToken.Rooms.Wire;

@@ -2,7 +2,6 @@ using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Peer;
 using HyperToken.Overlay.Relaying;
-using HyperToken.Overlay.Strategy;
 using HyperToken.Overlay.Tests.Relaying;
 using HyperToken.Overlay.Wire;
 

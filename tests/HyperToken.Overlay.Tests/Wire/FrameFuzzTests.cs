@@ -5,7 +5,6 @@ using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Records;
 using HyperToken.Overlay.Strategy;
 using HyperToken.Overlay.Tests.Support;
-using HyperToken.Overlay.Tests.Wire;
 using HyperToken.Overlay.Wire;
 
 namespace HyperToken.Overlay.Tests.Wire;

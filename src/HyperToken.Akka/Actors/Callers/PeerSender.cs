@@ -4,7 +4,6 @@ using HyperToken.Common;
 using HyperToken.Configuration;
 using HyperToken.FanOut;
 using HyperToken.LifeCycle;
-using HyperToken.Messaging.Wire;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Peer;
 using HyperToken.Overlay.Wire;

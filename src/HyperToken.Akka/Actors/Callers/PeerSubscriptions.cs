@@ -1,17 +1,9 @@
 using Akka.Actor;
 using HyperToken.Common;
 using HyperToken.Configuration;
-using HyperToken.Messaging;
-using HyperToken.Messaging.Handlers;
-using HyperToken.Messaging.Log;
-using HyperToken.Messaging.Status;
-using HyperToken.Messaging.Subscribers;
-using HyperToken.Messaging.Topics;
-using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Identity;
 using HyperToken.Peers;
 using HyperToken.Runtime;
-using HyperToken.TopicHosts;
 
 namespace HyperToken.Actors;
 

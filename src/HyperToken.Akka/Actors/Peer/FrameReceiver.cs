@@ -1,5 +1,4 @@
 using HyperToken.Common;
-using HyperToken.Messaging.Wire;
 using HyperToken.Overlay;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Peer;

@@ -1,6 +1,5 @@
 using HyperToken.Actors;
 using HyperToken.Links;
-using HyperToken.Messaging.Status;
 using HyperToken.Overlay;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Kademlia;
@@ -9,7 +8,6 @@ using HyperToken.Overlay.Peer;
 using HyperToken.Overlay.Strategy;
 using HyperToken.Overlay.Wire;
 using HyperToken.Runtime;
-using HyperToken.TopicHosts;
 
 namespace HyperToken.Peers;
 

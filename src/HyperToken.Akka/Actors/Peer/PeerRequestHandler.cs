@@ -1,5 +1,4 @@
 using Akka.Actor;
-using HyperToken.TopicHosts;
 using HyperToken.Overlay;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Broadcast.Validation;

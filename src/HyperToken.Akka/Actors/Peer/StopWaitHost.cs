@@ -5,7 +5,6 @@ using HyperToken.Overlay;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Peer;
 using HyperToken.Runtime;
-using HyperToken.TopicHosts;
 
 namespace HyperToken.Actors;
 

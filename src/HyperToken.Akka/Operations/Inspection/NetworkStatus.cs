@@ -11,7 +11,6 @@ using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.LifeCycle;
 using HyperToken.Overlay.Peer;
 using HyperToken.Peers;
-using HyperToken.Runtime;
 using HyperToken.TopicHosts;
 
 namespace HyperToken.Inspection;

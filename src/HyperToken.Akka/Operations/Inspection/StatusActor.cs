@@ -7,7 +7,6 @@ using HyperToken.Messaging.Status;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Identity;
 using HyperToken.Peers;
-using HyperToken.Runtime;
 
 namespace HyperToken.Operations;
 

@@ -3,7 +3,6 @@ using Akka.Actor;
 using HyperToken.Actors;
 using HyperToken.Operations;
 using HyperToken.Peers;
-using HyperToken.TopicHosts;
 
 namespace HyperToken.Metrics;
 

@@ -1,7 +1,6 @@
 using System.Net;
 using System.Security.Cryptography;
 using HyperToken.Listeners.Access;
-using HyperToken.Relay.Admin;
 using Microsoft.AspNetCore.Http;
 
 namespace HyperToken.Listeners.Admin;

@@ -1,7 +1,6 @@
 using HyperToken.Messaging.Hosting;
 using HyperToken.Messaging.Wire;
 using HyperToken.Overlay.Identity;
-using HyperToken.Overlay.Wire;
 
 namespace HyperToken.Messaging.Log;
 

@@ -1,6 +1,5 @@
 using System.Buffers;
 using HyperToken.Messaging.Wire;
-using HyperToken.Overlay.Wire.Messages;
 
 namespace HyperToken.Messaging.Log;
 

@@ -1,6 +1,5 @@
 using Google.Protobuf;
 using HyperToken.Messaging.Wire;
-using HyperToken.Overlay.Wire;
 
 namespace HyperToken.Messaging.Log;
 

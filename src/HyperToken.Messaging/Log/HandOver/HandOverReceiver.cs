@@ -1,5 +1,4 @@
 using HyperToken.Messaging.Wire;
-using HyperToken.Overlay.Wire.Messages;
 
 namespace HyperToken.Messaging.Log;
 

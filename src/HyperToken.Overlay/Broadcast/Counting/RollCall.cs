@@ -2,7 +2,6 @@ using HyperToken.Overlay.Broadcast.Repair;
 using HyperToken.Overlay.Broadcast.Tree;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Peer;
-using HyperToken.Overlay.Strategy;
 
 namespace HyperToken.Overlay.Broadcast.Counting;
 

@@ -1,5 +1,4 @@
 using System.Runtime.InteropServices;
-using HyperToken.Overlay.Strategy;
 using HyperToken.Overlay.Wire;
 
 namespace HyperToken.Overlay.Broadcast.Repair;

@@ -1,6 +1,5 @@
 using System.Runtime.InteropServices;
 using HyperToken.Overlay.Identity;
-using HyperToken.Overlay.Strategy;
 using HyperToken.Overlay.Wire;
 
 namespace HyperToken.Overlay.Broadcast.Repair;

@@ -1,7 +1,6 @@
 using System.Runtime.InteropServices;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Kademlia;
-using HyperToken.Overlay.Strategy;
 using HyperToken.Overlay.Wire;
 
 namespace HyperToken.Overlay.Broadcast.Tree;

@@ -1,7 +1,6 @@
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Broadcast.Chunks;
 using HyperToken.Overlay.Records;
-using HyperToken.Overlay.Strategy;
 
 namespace HyperToken.Overlay.Peer;
 

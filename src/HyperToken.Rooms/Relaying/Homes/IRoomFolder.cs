@@ -1,4 +1,3 @@
-using HyperToken.Overlay.Wire.Messages;
 using HyperToken.Rooms.Wire;
 
 namespace HyperToken.Rooms.Relaying;

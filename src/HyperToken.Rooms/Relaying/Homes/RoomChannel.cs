@@ -1,6 +1,5 @@
 using Google.Protobuf;
 using HyperToken.Overlay.Relaying;
-using HyperToken.Overlay.Wire.Messages;
 using HyperToken.Rooms.Wire;
 
 namespace HyperToken.Rooms.Relaying;

@@ -1,5 +1,4 @@
 using HyperToken.Overlay.Relaying;
-using HyperToken.Overlay.Wire.Messages;
 using HyperToken.Rooms.Wire;
 
 namespace HyperToken.Rooms.Relaying;

@@ -1,5 +1,4 @@
 using HyperToken.Overlay.Relaying;
-using HyperToken.Overlay.Wire.Messages;
 using HyperToken.Rooms.Clients;
 using HyperToken.Rooms.Wire;
 

@@ -1,6 +1,5 @@
 using HyperToken.Overlay.Clients;
 using HyperToken.Overlay.Relaying;
-using HyperToken.Overlay.Wire.Messages;
 using HyperToken.Rooms.Clients;
 using HyperToken.Rooms.Wire;
 

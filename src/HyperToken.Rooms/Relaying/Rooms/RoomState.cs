@@ -1,4 +1,3 @@
-using HyperToken.Overlay.Wire.Messages;
 using HyperToken.Rooms.Clients;
 using HyperToken.Rooms.Wire;
 

@@ -2,7 +2,6 @@ using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Peer;
 using HyperToken.Overlay.Strategy;
-using HyperToken.Overlay.Supernode;
 using HyperToken.Overlay.Tests.Broadcast.Tree;
 using HyperToken.Overlay.Tests.Support;
 using HyperToken.Overlay.Wire;

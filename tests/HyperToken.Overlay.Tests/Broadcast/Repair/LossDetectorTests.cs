@@ -2,7 +2,6 @@ using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Broadcast.Chunks;
 using HyperToken.Overlay.Broadcast.Repair;
 using HyperToken.Overlay.Identity;
-using HyperToken.Overlay.Strategy;
 using HyperToken.Overlay.Tests.Support;
 using HyperToken.Overlay.Wire;
 

@@ -2,7 +2,6 @@ using FsCheck.Xunit;
 using HyperToken.Overlay.Broadcast.Tree;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Kademlia;
-using HyperToken.Overlay.Strategy;
 using HyperToken.Overlay.Tests.Support;
 
 namespace HyperToken.Overlay.Tests.Broadcast.Tree;
