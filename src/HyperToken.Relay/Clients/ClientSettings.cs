@@ -106,8 +106,8 @@ public sealed record ClientSettings
 
     /// <summary>The defaults from <c>reference.conf</c>, with those of the listeners.</summary>
     public static Config DefaultConfig { get; } = ConfigurationFactory.ParseString(
-        ConfigurationFactory.FromResource<ClientSettings>("HyperToken.Relay.reference.conf")
-            .WithFallback(OverlayListenerSettings.DefaultConfig).Root.ToString());
+        ReadResource<OverlayListenerSettings>("HyperToken.Listeners.reference.conf")
+        + ReadResource<ClientSettings>("HyperToken.Relay.reference.conf"));
 
     /// <summary>Reads the settings from a configuration. Settings that it leaves out have their defaults.</summary>
     /// <param name="config">A configuration with or without a section <c>hypertoken.relay</c>.</param>
@@ -222,5 +222,11 @@ public sealed record ClientSettings
             MaxRemoteClients = reader.Int("max-remote-clients", 0, 10_000_000),
             MaxWaitingBytes = reader.Size("relay-queue", 1 << 10, 1 << 30),
         };
+    }
+
+    private static string ReadResource<TOwner>(string name)
+    {
+        using var reader = new StreamReader(typeof(TOwner).Assembly.GetManifestResourceStream(name)!);
+        return reader.ReadToEnd();
     }
 }

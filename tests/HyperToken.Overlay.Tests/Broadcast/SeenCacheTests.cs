@@ -1,6 +1,5 @@
 using FsCheck.Xunit;
 using HyperToken.Overlay.Broadcast;
-using HyperToken.Overlay.Peer;
 using HyperToken.Overlay.Tests.Support;
 
 namespace HyperToken.Overlay.Tests.Broadcast;

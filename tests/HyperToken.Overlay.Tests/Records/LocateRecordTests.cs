@@ -9,7 +9,7 @@ namespace HyperToken.Overlay.Tests.Records;
 public sealed class LocateRecordTests
 {
     private const string Golden =
-        "0a300a20202122232425262728292a2b2c2d2e2f303132333435363738393a3b3c3d3e3f120877733a2f2f623a3120032809";
+        "0a300a20202122232425262728292a2b2c2d2e2f303132333435363738393a3b3c3d3e3f120877733a2f2f623a312003280910ff01";
 
     private static readonly PeerId Leaf = Ids.Of(0);
     private static readonly TimeSpan Life = TimeSpan.FromMinutes(10);

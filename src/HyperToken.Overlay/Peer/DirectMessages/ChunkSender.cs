@@ -6,7 +6,7 @@ namespace HyperToken.Overlay.Peer;
 
 /// <summary>
 /// Sends this peer's direct messages, and splits large ones into chunks. Each chunk is a routed message of its own. A large message waits
-/// for a search for an unknown target, so that it fails at once if there is none.
+/// for one search for an unknown target, which all its chunks share.
 /// </summary>
 internal sealed class ChunkSender : IPeerFeature
 {
@@ -69,13 +69,10 @@ internal sealed class ChunkSender : IPeerFeature
     {
         var found = _searching.FindAll(IsFound);
         _searching.RemoveAll(IsFound);
+
+        // A route may still lead to a target whose record was not found.
         foreach (var body in found)
-        {
-            if (located.Found)
-                SendInChunks(body, turn);
-            else
-                turn.Signal(new SendCompleted(body.Id, SendOutcome.NoRoute));
-        }
+            SendInChunks(body, turn);
 
         bool IsFound(EnvelopeBody body) => body.Target == located.Leaf;
     }
@@ -103,7 +100,7 @@ internal sealed class ChunkSender : IPeerFeature
             turn.Signal(new SendCompleted(message.Id, outcome));
 
             // Its target has room again: start the waiting messages that fit now.
-            _waiting.RemoveAll(TryBegin);
+            _waiting.RemoveAll(body => TryBegin(body, turn));
         }
 
         SendNext(turn);
@@ -111,20 +108,20 @@ internal sealed class ChunkSender : IPeerFeature
 
     private void SendInChunks(EnvelopeBody body, Turn turn)
     {
-        if (!TryBegin(body))
+        if (!TryBegin(body, turn))
             _waiting.Add(body);
 
         SendNext(turn);
     }
 
     /// <summary>Starts to send a message, unless it would exceed the target's reassembly limit for this peer.</summary>
-    private bool TryBegin(EnvelopeBody body)
+    private bool TryBegin(EnvelopeBody body, Turn turn)
     {
         var others = _messages.Where(message => message.Target == body.Target).Sum(message => (long)message.Length);
         if (others > 0 && others + body.Payload.Length > ChunkReceiver.MaxBytesPerOrigin(_settings))
             return false;
 
-        _messages.Add(new LargeMessage(body));
+        _messages.Add(new LargeMessage(body) { IsTargetKnown = turn.Neighbours.Find(body.Target!.Value) is not null });
         return true;
     }
 

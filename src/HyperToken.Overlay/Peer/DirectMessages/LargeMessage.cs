@@ -36,6 +36,9 @@ internal sealed class LargeMessage
 
     public PeerId? Target { get; }
 
+    /// <summary>Whether the target was a contact or a neighbour at the start.</summary>
+    public required bool IsTargetKnown { get; init; }
+
     /// <summary>The length of the whole payload.</summary>
     public int Length { get; }
 
@@ -72,6 +75,10 @@ internal sealed class LargeMessage
         }
 
         if (outcome is SendOutcome.TooLong or SendOutcome.Rejected or SendOutcome.Undecided)
+            return outcome;
+
+        // The router has searched for an unknown target as long as it does for a small message.
+        if (outcome == SendOutcome.NoRoute && !IsTargetKnown && _delivered == 0 && !_hasTimedOut)
             return outcome;
 
         _waiting.Enqueue(attempt.Index);

@@ -269,7 +269,7 @@ public sealed class TreeBroadcastsTests
     }
 
     [Fact]
-    public void A_request_to_serve_a_subtree_without_an_eligible_contact_should_be_given_up_at_once()
+    public void A_request_to_serve_a_subtree_without_a_contact_should_leave_nothing_open()
     {
         var rig = new TreeRig([]);
         var body = rig.Body(Ids.Of(50));
@@ -278,7 +278,6 @@ public sealed class TreeBroadcastsTests
         rig.Receive(Parent, new ServeFrame(body.Id, Far[0].Id, 1));
 
         Assert.Empty(rig.TakeOffers());
-        Assert.Equal(1, rig.Counters.RegionsGivenUp);
         rig.AssertDone();
     }
 

@@ -1,6 +1,4 @@
-using HyperToken.Overlay.Broadcast;
-
-namespace HyperToken.Overlay.Peer;
+namespace HyperToken.Overlay.Broadcast;
 
 /// <summary>
 /// Remembers the ids of direct messages, so that each is delivered once. It keeps two generations, and drops the older one only when the
