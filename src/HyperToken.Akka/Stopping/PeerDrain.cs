@@ -108,7 +108,8 @@ internal sealed class PeerDrain(
 
     private async Task DialAsync(Func<Task> dial)
     {
-        await dial().WaitAsync(SuccessorSearch.MaxDialTime).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        var dials = dial.GetInvocationList().Cast<Func<Task>>().Select(each => each());
+        await Task.WhenAll(dials).WaitAsync(SuccessorSearch.MaxDialTime).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         lifeCycle.EndSearch();
     }
 

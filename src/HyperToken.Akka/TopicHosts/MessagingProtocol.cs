@@ -24,8 +24,8 @@ using HyperToken.Transport;
 namespace HyperToken.TopicHosts;
 
 /// <summary>
-/// Attaches a <see cref="MessagingNode"/> to its peer, and starts the actors of its log and its topics. Other threads may use only
-/// <see cref="Node"/>, <see cref="Log"/> and <see cref="Topics"/>.
+/// Attaches a <see cref="MessagingNode"/> to its peer, and starts the actors of its log and its topics. Beside what the port allows
+/// them, other threads may use <see cref="Node"/>, <see cref="Log"/>, <see cref="Topics"/> and <see cref="Mailbox"/>.
 /// </summary>
 internal sealed class MessagingProtocol : IPeerProtocol, IPeerHost
 {
@@ -155,8 +155,7 @@ internal sealed class MessagingProtocol : IPeerProtocol, IPeerHost
                 calls.RunOn(_side, now);
                 return true;
             case StartTopics:
-                _side.StartTopics();
-                sender.Tell(_topics);
+                StartTopicsFor(sender);
                 return true;
             default:
                 return false;
@@ -229,6 +228,20 @@ internal sealed class MessagingProtocol : IPeerProtocol, IPeerHost
     void IPeerHost.OnMembersChanged(IReadOnlyList<Partner> members) => _lifeCycle.SetMembers(members);
 
     void IPeerHost.OnLogHandedOver() => _onHandedOver?.Invoke();
+
+    private void StartTopicsFor(IActorRef caller)
+    {
+        try
+        {
+            _side.StartTopics();
+            caller.Tell(_topics);
+        }
+        catch (Exception crash)
+        {
+            caller.Tell(PeerRequestHandler.CrashResponse(crash));
+            throw;
+        }
+    }
 
     /// <summary>
     /// Whether topic packets may use a link. They are not signed, so the link must be tamper-proof unless signatures are off.

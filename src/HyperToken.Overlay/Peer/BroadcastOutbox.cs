@@ -6,7 +6,8 @@ namespace HyperToken.Overlay.Peer;
 
 /// <summary>
 /// The way out for a peer's own broadcasts: it numbers them, buffers them, and sends them in that order. A host asks for
-/// <see cref="CapacityWithin"/>, calls <see cref="Add"/>, and calls <see cref="SendPack"/> when its links have capacity.
+/// <see cref="CapacityWithin"/>, calls <see cref="Add"/>, and from <see cref="PeerComponent.PackDueAt"/> on calls
+/// <see cref="SendPack"/> when its links have capacity.
 /// </summary>
 internal sealed class BroadcastOutbox(
     PeerSettings settings, MessageFactory messages, BroadcastRouter router, RepairExchange repair, ActiveStrategy strategy,

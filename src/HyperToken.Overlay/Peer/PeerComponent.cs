@@ -83,7 +83,7 @@ internal sealed class PeerComponent
     /// <summary>The contacts and links that this component knows.</summary>
     public PeerNeighbours Neighbours => _neighbours;
 
-    /// <summary>The parts, for a host that reports on them. Only this class gives them input.</summary>
+    /// <summary>The parts, for a host that reports on them.</summary>
     public PeerFeatures Features => _features;
 
     /// <summary>The way out for the peer's own broadcasts. Its calls take a turn from <see cref="BeginTurn"/>.</summary>

@@ -116,6 +116,15 @@ public sealed class NetworkStatusTests : LiveTestKit
     }
 
     [Fact]
+    public async Task A_stopped_peer_should_get_no_status()
+    {
+        var peer = await StartPeerAsync(0);
+        await peer.KillAsync();
+
+        await Assert.ThrowsAsync<PeerUnavailableException>(() => NetworkStatus.StartAsync(peer));
+    }
+
+    [Fact]
     public async Task The_application_should_hear_neither_questions_nor_answers()
     {
         var peers = await StartNetworkAsync(2);

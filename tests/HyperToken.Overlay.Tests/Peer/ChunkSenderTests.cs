@@ -2,6 +2,7 @@ using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Broadcast.Repair;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Peer;
+using HyperToken.Overlay.Strategy;
 using HyperToken.Overlay.Tests.Support;
 using HyperToken.Overlay.Wire;
 
@@ -124,6 +125,28 @@ public sealed class ChunkSenderTests
 
         Assert.Empty(_output.Take<SendCompleted>());
         Assert.Equal(new SendCompleted(Send(Target, 40_000), SendOutcome.Busy), Assert.Single(_output.Take<SendCompleted>()));
+    }
+
+    [Fact]
+    public void A_large_message_to_nobody_should_fail_no_later_than_a_small_one()
+    {
+        var network = new VirtualNetwork(new PeerSettings { Strategy = RoutingStrategy.Supernode });
+        network.JoinAll(10, every: TimeSpan.FromSeconds(5));
+        network.RunFor(TimeSpan.FromSeconds(30));
+
+        Assert.InRange(TimeToFail(2 << 20), TimeSpan.Zero, TimeToFail(1));
+
+        TimeSpan TimeToFail(int length)
+        {
+            var began = network.Now;
+            var sender = network.Nodes[^1];
+            SendOutcome? outcome = null;
+            sender.Signalled = signal => outcome = (signal as SendCompleted)?.Outcome ?? outcome;
+            sender.Do(peer => peer.Send(PeerId.Derive(99, (ulong)length), "film", new byte[length], network.Now));
+            network.RunUntil(() => outcome is not null);
+            Assert.Equal(SendOutcome.NoRoute, outcome);
+            return network.Now - began;
+        }
     }
 
     [Fact]

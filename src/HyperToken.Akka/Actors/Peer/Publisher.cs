@@ -112,7 +112,7 @@ internal sealed class Publisher(
 
     /// <summary>
     /// Sends all messages that have a sequence number to the links, without waiting for demand. It precedes whatever must not overtake
-    /// them: a direct message, the closing of a link, and the peer's end.
+    /// them: a direct message, the closing of a link, the peer's end, and the reply to a call with progress reports.
     /// </summary>
     public void SendAtOnce(Instant now)
     {
@@ -190,7 +190,7 @@ internal sealed class Publisher(
 
     private void Publish(Publication publication, Instant now)
     {
-        // Protocols go on with their own messages, and with those that have reached the receivers on this node already.
+        // Only a caller can be refused. A protocol's own messages go on, as do those that this node's receivers have already.
         if (_outbox.IsOfflineBacklogFull && publication is { WaitsIndefinitely: false, ClientId: null }
             && InternalMessageTypes.HasApplicationContent(publication.Type))
         {

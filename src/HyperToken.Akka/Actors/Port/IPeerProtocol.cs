@@ -25,7 +25,7 @@ internal interface IPeerProtocol
     /// <summary>Its steps in the peer's stop, or null. Any thread may read it.</summary>
     IProtocolStop? Stop => null;
 
-    /// <summary>Connects the protocol to a new incarnation of the actor. It gets the first call only if it was attached by then.</summary>
+    /// <summary>Connects the protocol to a new incarnation of the actor. One attached later gets this only after a crash.</summary>
     void OnPeerStarted(PeerPort peer)
     {
     }
@@ -50,7 +50,7 @@ internal interface IPeerProtocol
     /// <summary>Offers a message of any type. Returns true to keep it from later protocols and from the application.</summary>
     bool OnDelivered(in DeliveredMessage delivery) => false;
 
-    /// <summary>Passes on the application's events but those about messages, and the internal ones.</summary>
+    /// <summary>Passes on every event, also the internal ones. Messages come through <see cref="OnDelivered"/>.</summary>
     void OnEvent(IPeerEvent peerEvent)
     {
     }
@@ -60,10 +60,10 @@ internal interface IPeerProtocol
     {
     }
 
-    /// <summary>Whether a publish call may complete before the actor has seen it. The caller's thread asks.</summary>
+    /// <summary>Whether a call may complete before the actor has seen it. Runs on the caller's thread, in the queue's lock.</summary>
     bool MayAdmit(Publication publication) => true;
 
-    /// <summary>Reports such a call on the caller's thread, just before it completes.</summary>
+    /// <summary>Reports such a call just before it completes, on the same thread and in the same lock.</summary>
     void OnAdmitted(Publication publication)
     {
     }

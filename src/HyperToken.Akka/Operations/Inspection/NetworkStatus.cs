@@ -85,6 +85,9 @@ public sealed class NetworkStatus
             return running;
         }
 
+        if (peer.Stopped.IsCancellationRequested)
+            throw peer.Requester.StoppedException();
+
         var status = new NetworkStatus(peer, name);
         var props = Props.Create<StatusActor>(peer, (Func<Task<NodeStatus>>)status.DescribeAsync, (Action<IPeerEvent>)status.OnPeerEvent)
             .WithDeploy(Deploy.Local);

@@ -23,7 +23,7 @@ internal sealed class ChunkSender : IPeerFeature
     private readonly DirectRouter _routes;
     private readonly RecordExchange _records;
     private readonly List<EnvelopeBody> _searching = [];
-    private readonly List<EnvelopeBody> _waiting = [];
+    private readonly List<(EnvelopeBody Body, bool IsTargetKnown)> _waiting = [];
     private readonly List<LargeMessage> _messages = [];
     private readonly Dictionary<MessageId, LargeMessage.Attempt> _attempts = [];
     private ulong _nextChunk = EnvelopeBody.FirstDirectSequence;
@@ -53,7 +53,7 @@ internal sealed class ChunkSender : IPeerFeature
         }
         else if (turn.Neighbours.Find(target) is not null)
         {
-            SendInChunks(body, turn);
+            SendInChunks(body, isTargetKnown: true, turn);
         }
         else
         {
@@ -72,7 +72,7 @@ internal sealed class ChunkSender : IPeerFeature
 
         // A route may still lead to a target whose record was not found.
         foreach (var body in found)
-            SendInChunks(body, turn);
+            SendInChunks(body, located.Found, turn);
 
         bool IsFound(EnvelopeBody body) => body.Target == located.Leaf;
     }
@@ -100,28 +100,28 @@ internal sealed class ChunkSender : IPeerFeature
             turn.Signal(new SendCompleted(message.Id, outcome));
 
             // Its target has room again: start the waiting messages that fit now.
-            _waiting.RemoveAll(body => TryBegin(body, turn));
+            _waiting.RemoveAll(next => TryBegin(next.Body, next.IsTargetKnown));
         }
 
         SendNext(turn);
     }
 
-    private void SendInChunks(EnvelopeBody body, Turn turn)
+    private void SendInChunks(EnvelopeBody body, bool isTargetKnown, Turn turn)
     {
-        if (!TryBegin(body, turn))
-            _waiting.Add(body);
+        if (!TryBegin(body, isTargetKnown))
+            _waiting.Add((body, isTargetKnown));
 
         SendNext(turn);
     }
 
     /// <summary>Starts to send a message, unless it would exceed the target's reassembly limit for this peer.</summary>
-    private bool TryBegin(EnvelopeBody body, Turn turn)
+    private bool TryBegin(EnvelopeBody body, bool isTargetKnown)
     {
         var others = _messages.Where(message => message.Target == body.Target).Sum(message => (long)message.Length);
         if (others > 0 && others + body.Payload.Length > ChunkReceiver.MaxBytesPerOrigin(_settings))
             return false;
 
-        _messages.Add(new LargeMessage(body) { IsTargetKnown = turn.Neighbours.Find(body.Target!.Value) is not null });
+        _messages.Add(new LargeMessage(body) { IsTargetKnown = isTargetKnown });
         return true;
     }
 

@@ -36,7 +36,7 @@ internal sealed class LargeMessage
 
     public PeerId? Target { get; }
 
-    /// <summary>Whether the target was a contact or a neighbour at the start.</summary>
+    /// <summary>Whether the target was a neighbour at the start, or a leaf whose record was found.</summary>
     public required bool IsTargetKnown { get; init; }
 
     /// <summary>The length of the whole payload.</summary>
