@@ -42,12 +42,11 @@ public sealed class ReadmeTests(PackedFolder folder)
         string? ForeignBill() => second.LineWith("billed Order { Item = tea") ?? first.LineWith("billed Order { Item = cup");
     }
 
-    /// <summary>Our Hyperion package raises some parts of Akka.NET, and the others stay at the lowest version that we allow.</summary>
     [Fact]
-    public async Task The_program_should_run_alone_and_warn_of_mixed_versions_of_Akka_and_of_copies_that_it_cannot_make()
+    public async Task The_program_should_run_alone_and_warn_of_copies_that_it_cannot_make()
     {
         var code = _code.Replace("[\"orders\"]", "[\"orders\", new(\"invoices\") { MinCopies = 2 }]");
-        var program = await folder.BuildAsync("mixture", code, otherPackages: []);
+        var program = await folder.BuildAsync("alone", code, otherPackages: []);
         using var node = new RunningProgram(new("dotnet", [program, "--urls", "http://127.0.0.1:0", "--environment", "Production"]));
 
         await OrderAsync(node, new { item = "tea" });
@@ -57,7 +56,7 @@ public sealed class ReadmeTests(PackedFolder folder)
         Assert.Single(node.Output.Split('\n'), line => line.Contains(Alone, StringComparison.Ordinal));
         Assert.Contains("[WARNING]", await node.PrintsAsync("The durable topic 'invoices' will refuse every message"));
         Assert.Null(node.LineWith("others can join"));
-        Assert.Matches(@"1\.5\.71 \([^)]*Akka\.Remote", await node.PrintsAsync(Mixture));
+        Assert.Null(node.LineWith(Mixture));
     }
 
     internal static async Task OrderAsync(RunningProgram node, object order)

@@ -13,15 +13,21 @@ internal static class AkkaVersions
         "Akka.Serialization.Hyperion", "Akka.Streams",
     ];
 
-    private static readonly string[] Installed =
-        [.. Parts.GroupBy(VersionOf).Where(parts => parts.Key is not null).Select(parts => $"{parts.Key} ({string.Join(", ", parts)})")];
+    private static readonly string? Mixture = DescribeMixture(VersionOf);
 
     public static void WarnIfMixed(ILoggingAdapter log)
     {
-        if (Installed.Length > 1)
+        if (Mixture is not null)
             log.Warning(
                 "This application mixes versions of Akka.NET: {Versions}. Add the older packages to its project, in the newest version",
-                string.Join(" and ", Installed));
+                Mixture);
+    }
+
+    /// <summary>Lists the parts by their versions. Returns null if all have the same.</summary>
+    internal static string? DescribeMixture(Func<string, string?> versionOf)
+    {
+        var versions = Parts.GroupBy(versionOf).Where(parts => parts.Key is not null).ToArray();
+        return versions.Length < 2 ? null : string.Join(" and ", versions.Select(parts => $"{parts.Key} ({string.Join(", ", parts)})"));
     }
 
     /// <summary>Returns null for a part that the application does not have.</summary>
