@@ -72,6 +72,7 @@ public sealed class RoomFaultTests
 
         /// <summary>The members that have lost their relay, and are not in the room again yet.</summary>
         private readonly HashSet<VirtualPage> _displaced = [];
+        private readonly Dictionary<VirtualPage, Instant> _brokeAt = [];
         private ulong _started;
         private Instant _calmUntil;
 
@@ -133,6 +134,7 @@ public sealed class RoomFaultTests
                     page.Write($"key{Network.Random.Next(6)}", Network.Random.Next(5) == 0 ? "" : $"{Network.Random.Next(1000)}");
                     break;
                 case < 97 when page.Relay is not null && page.Client.IsInRoom:
+                    _brokeAt[page] = Network.Now;
                     page.Break(isNoticed: Network.Random.Next(2) == 0);
                     ComeBack(page);
                     break;
@@ -145,11 +147,12 @@ public sealed class RoomFaultTests
         }
 
         /// <summary>
-        /// A member that loses two relays in a row can be away for longer than the others wait, so the faults leave it time.
+        /// A member that loses two relays in a row can be away for longer than the others wait, so the faults leave it time. So can one
+        /// whose entry has already waited seconds for a dead relay.
         /// </summary>
         private void Replace(RelayMachine victim)
         {
-            if (_displaced.Any(page => page.Relay == victim))
+            if (Pages.Any(page => page.Relay == victim && (_displaced.Contains(page) || IsLongAway(page))))
                 return;
 
             _displaced.Clear();
@@ -172,6 +175,9 @@ public sealed class RoomFaultTests
 
             Network.After(TimeSpan.FromMilliseconds(Network.Random.Next(1000)), () => Start(Network.Random.Next(2) == 0 ? victim : null));
         }
+
+        private bool IsLongAway(VirtualPage page) =>
+            !page.Client.IsInRoom && _brokeAt.TryGetValue(page, out var since) && Network.Now - since > TimeSpan.FromSeconds(3);
 
         /// <summary>Starts a new relay, or an earlier one with its id and its folder.</summary>
         private RelayMachine Start(RelayMachine? earlier = null)
