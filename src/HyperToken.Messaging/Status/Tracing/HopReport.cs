@@ -13,7 +13,7 @@ internal sealed record HopReport(ulong Peer, string Name)
 {
     public const int MaxSent = 256;
 
-    /// <summary>The sender of its first copy. Null at the origin, and for a version that cannot tell.</summary>
+    /// <summary>The sender of its first copy. Null at the origin.</summary>
     public TracedCopy? Arrival { get; init; }
 
     public bool IsRepair { get; init; }
@@ -31,9 +31,6 @@ internal sealed record HopReport(ulong Peer, string Name)
     /// <summary>Parses a response to a trace. Returns null for any other message.</summary>
     public static HopReport? TryRead(EnvelopeBody message)
     {
-        // A version without traces takes the question for a status request.
-        if (NodeStatus.TryRead(message, out _) is { } status)
-            return new HopReport(message.Origin.Prefix, status.Name) { Hops = status.Hops };
         if (NodeStatus.TryReadPayload(message)?.Hop is not { } wire)
             return null;
 

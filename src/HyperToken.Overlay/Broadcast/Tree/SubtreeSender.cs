@@ -261,7 +261,7 @@ internal sealed class SubtreeSender
         if (held.IsChunk || task.Payload.MayWait)
             _timeouts.InitialiseMinRoundTrip(to, turn.Neighbours.Table);
 
-        // A peer without a region may run a version that cannot parse a scope.
+        // A scope means nothing to a peer without a region.
         var scope = to.Region.IsSet ? task.Scope : null;
         var header = task.Message.Header with
         {

@@ -83,8 +83,6 @@ internal sealed class AbsenceDetector(MessageMemory memory, TimeSpan heartbeatIn
     {
         if (digest.Expired is { } expired)
             OnExpired(from, expired, turn);
-        else if (digest is { WantsReply: true, IsNext: false })
-            OnEarlierReleaseReconnected(from, digest, turn);
     }
 
     private void EndSilence(Contact from, bool isLeaf, Turn turn)
@@ -136,23 +134,6 @@ internal sealed class AbsenceDetector(MessageMemory memory, TimeSpan heartbeatIn
             memory.Counters.DigestsSent++;
             turn.Send(neighbour, digest);
         }
-    }
-
-    /// <summary>
-    /// Such a peer names no expired message. It is enough that this peer has just heard nobody for the whole window, and that a contact
-    /// which it has lost meanwhile has been running all the time.
-    /// </summary>
-    private void OnEarlierReleaseReconnected(Contact from, DigestFrame digest, Turn turn)
-    {
-        if (_outages is not { } outages
-            || outages.SilentUntil - outages.SilentSince <= memory.Keeps
-            || outages.SilentUntil <= outages.ReportedUntil
-            || !(outages.Lost.LastSeen(from.Id) < outages.SilentUntil)
-            || turn.Now - outages.SilentUntil > memory.Keeps)
-            return;
-
-        if (digest.HasMore || TimeSpan.FromMilliseconds(digest.SpanMillis) > memory.Keeps * 3 / 4)
-            Report(outages.SilentSince, isWitnessed: false, turn);
     }
 
     private void Report(Instant? since, bool isWitnessed, Turn turn)
