@@ -13,6 +13,7 @@ internal sealed class WatchedStore : IDurableStore
     private readonly SimulatedProcess _process;
     private readonly MemoryStore _disk;
     private readonly Dictionary<string, long> _bytes = [];
+    private readonly Dictionary<StreamId, SortedDictionary<ulong, Publication>> _held = [];
 
     public WatchedStore(SimulatedService service, SimulatedProcess process, MemoryStore disk)
     {
@@ -40,10 +41,11 @@ internal sealed class WatchedStore : IDurableStore
         _disk.DurableTopics.Write(batch, now);
         foreach (var removed in batch.Removed.GroupBy(entry => entry.Stream))
         {
-            var released = RangeSet.Of(StoredStream.Parser.ParseFrom(batch.Streams[removed.Key]).Copy.Released);
+            var released = ReleasedIn(batch.Streams[removed.Key]);
             foreach (var (message, number) in MessagesOf(removed))
             {
                 _bytes[message.Topic] -= message.Bytes;
+                HeldOf(removed.Key).Remove(number);
                 message.Copies!.OnDeleted(_process.History);
                 if (released.Contains(number, number))
                     _service.History.Durable.OnReleased(message, _process.History, _service.Now);
@@ -51,12 +53,39 @@ internal sealed class WatchedStore : IDurableStore
         }
 
         OnStored(batch.Added);
+        foreach (var (stream, state) in batch.Streams)
+            RecordExpired(stream, state);
     }
+
+    private static RangeSet ReleasedIn(byte[]? state) =>
+        state is not null && StoredStream.Parser.ParseFrom(state).Copy is { } copy ? RangeSet.Of(copy.Released) : new RangeSet();
+
+    /// <summary>A replica deletes in sweeps, and may stop before the next. It hands over no released message that has expired.</summary>
+    private void RecordExpired(StreamId stream, byte[]? state)
+    {
+        var released = ReleasedIn(state);
+        foreach (var (number, message) in HeldOf(stream).TakeWhile(held => HasExpired(held.Value)))
+        {
+            if (released.Contains(number, number))
+                _service.History.Durable.OnReleased(message, _process.History, _service.Now);
+        }
+    }
+
+    private bool HasExpired(Publication message) => _service.Now - message.At > _process.DeclarationOf(message.Topic)?.KeepFor;
+
+    private SortedDictionary<ulong, Publication> HeldOf(StreamId stream) => _held.GetValueOrDefault(stream) ?? (_held[stream] = []);
 
     private void OnStored(IEnumerable<LogEntry> entries)
     {
+        foreach (var stored in entries.GroupBy(entry => entry.Stream))
+            OnStored(stored.Key, stored);
+    }
+
+    private void OnStored(StreamId stream, IEnumerable<LogEntry> entries)
+    {
         foreach (var (message, number) in MessagesOf(entries))
         {
+            HeldOf(stream)[number] = message;
             message.Sequence = number;
             (message.Copies ??= new CopyHistory()).OnStored(_process.History);
             var bytes = _bytes[message.Topic] = _bytes.GetValueOrDefault(message.Topic) + message.Bytes;

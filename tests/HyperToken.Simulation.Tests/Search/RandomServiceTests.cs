@@ -88,6 +88,16 @@ public sealed class RandomServiceTests
 
     [Fact]
     [Trait("Category", "Slow")]
+    public void A_replica_may_stop_with_a_confirmed_message_that_has_expired()
+    {
+        var run = new RandomDurableService(927128);
+        run.Run();
+
+        Assert.Empty(run.Service.History.Violations);
+    }
+
+    [Fact]
+    [Trait("Category", "Slow")]
     public void A_lone_node_that_stops_accepts_no_more_than_its_successors_can_take()
     {
         var run = new RandomDurableService(433);
