@@ -73,6 +73,7 @@ internal static class AbsenceInvariants
         (world.Options.Sleep?.Length > world.Settings.Broadcast.Repair.Window && world.Links.Sleep!.Includes(peer.Index))
         || MissedBy(world, peer).Any()
         || HasGap(world, peer)
+        || LackedBy(world, peer).Any(number => SpreadLate(world, peer, number))
         || ledger.NoticesOf(peer.Index).OfType<AbsenceNoticed>().All(notice => LackedExpired(world, peer, notice.Until))
         || ledger.LacksAnnouncement(peer.Index)
         || world.Claims?.AwaitsNotification(peer.Index) == true;
@@ -87,6 +88,19 @@ internal static class AbsenceInvariants
             at - log.PublishedAt(number) is var age
             && age > world.Settings.Broadcast.Repair.Window
             && age < TimeSpan.FromMicroseconds(log.LatencyMicros(peer.Index, number)));
+    }
+
+    /// <summary>
+    /// Whether a broadcast reached others after its window, while a peer was running. A sleep has then held up a copy in flight. Its age
+    /// omits that time, so nobody can tell that it is older than the peer.
+    /// </summary>
+    private static bool SpreadLate(SimulationWorld world, SimulatedPeer peer, int number)
+    {
+        var log = world.Deliveries!;
+        return world.Peers.Any(other =>
+            TimeSpan.FromMicroseconds(log.LatencyMicros(other.Index, number)) is var latency
+            && latency > world.Settings.Broadcast.Repair.Window
+            && log.PublishedAt(number) + latency >= peer.UpSince);
     }
 
     private static IEnumerable<int> MissedBy(SimulationWorld world, SimulatedPeer peer)
