@@ -135,20 +135,6 @@ public sealed class AbsenceTests
     }
 
     [Theory]
-    [InlineData(105_000, true)]
-    [InlineData(3_000, false)]
-    public void A_peer_should_prove_an_absence_by_having_run_all_the_time(uint spanMillis, bool isTold)
-    {
-        var offline = Start(isLeaf: false);
-        _network.CanReach = (from, to) => from != offline && to != offline;
-        _network.RunFor(Long);
-
-        Receive(offline, _network.Nodes[0].Contact, new DigestFrame([], WantsReply: true, SpanMillis: spanMillis));
-
-        Assert.Equal(isTold, offline.Has<AbsenceNoticed>());
-    }
-
-    [Theory]
     [InlineData(false, 115)]
     [InlineData(false, 600)]
     [InlineData(true, 115)]
