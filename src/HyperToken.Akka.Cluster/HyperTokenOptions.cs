@@ -12,6 +12,9 @@ public sealed class HyperTokenOptions
     /// <inheritdoc cref="ClusterPeerOptions.Address"/>
     public string? Address { get; set; }
 
+    /// <summary>The name of the network. Peers whose names differ do not link (<c>hypertoken.network</c>).</summary>
+    public string? Network { get; set; }
+
     /// <summary>The secret that all peers share, at least 16 characters (<c>hypertoken.network-secret</c>).</summary>
     public string? NetworkSecret { get; set; }
 

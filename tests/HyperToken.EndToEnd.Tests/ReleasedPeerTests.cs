@@ -53,6 +53,22 @@ public sealed class ReleasedPeerTests(ITestOutputHelper output) : IDisposable
     }
 
     [ReleasedFact]
+    public async Task A_released_peer_should_have_the_empty_name()
+    {
+        var released = Start(ReleasedPrograms.Latest, Listen);
+        string[] join = [.. Listen, "--join", await ReportedAsync(released, "address"), "--network", "arcade"];
+        using var named = NodeProcess.StartFrom(Today, ["peer", .. join]);
+        await Poll.UntilAsync(() => named.Error.Contains("a network without a name", StringComparison.Ordinal), () => named.Error);
+
+        var renaming = Start(Today, [.. join, "--network", ""]);
+        await renaming.JoinedAsync();
+        await GreetAsync();
+
+        Assert.Empty(named.EverLinked);
+        Assert.Single(released.EverLinked);
+    }
+
+    [ReleasedFact]
     [Trait("Run", "Nightly")]
     public async Task Peers_in_regions_should_forward_to_their_own_and_reach_a_released_peer()
     {

@@ -29,6 +29,7 @@ internal sealed class HostSettings
         if (section is not null)
             ReadSection(section, KnownSettings(), Root, keysReadElsewhere: [nameof(Role), nameof(Address)]);
 
+        SetOption("network", nameof(options.Network), options.Network);
         SetOption("network-secret", nameof(options.NetworkSecret), options.NetworkSecret);
         SetOption("link.cluster-port", nameof(options.ClusterPort), options.ClusterPort);
         SetOption("topics.selective", nameof(options.SelectiveTopics), options.SelectiveTopics);
@@ -105,12 +106,12 @@ internal sealed class HostSettings
 
     private static object? ValueOf(IConfigurationSection setting, string name, HoconValue defaultValue)
     {
-        // These two secrets default to a string, but list both the new and the old value while they are rotated.
-        var mayBeList = !defaultValue.IsString() || name is "network-secret" or "client-token";
+        // These default to a string, but list both the new and the old value while they are changed.
+        var mayBeList = !defaultValue.IsString() || name is "network" or "network-secret" or "client-token";
         if (mayBeList && setting.GetChildren().ToArray() is [_, ..] entries)
         {
             return entries.All(entry => entry.Key.All(char.IsAsciiDigit)) && string.IsNullOrEmpty(setting.Value)
-                ? entries.Select(entry => name == "durable" ? DurableEntryOf(entry) : TextOf(entry)).OfType<object>().ToArray()
+                ? entries.Select(entry => EntryOf(entry, name)).OfType<object>().ToArray()
                 : throw new HyperTokenConfigurationException(setting.Path, "a section, or both a value and a list", "a list, or one value");
         }
 
@@ -119,6 +120,15 @@ internal sealed class HostSettings
             ? ToHoconValue(setting.Path, text, defaultText)
             : setting.Value;
     }
+
+    private static object? EntryOf(IConfigurationSection entry, string name) => name switch
+    {
+        "durable" => DurableEntryOf(entry),
+
+        // The empty name is a name.
+        "network" => TextOf(entry) ?? entry.Value,
+        _ => TextOf(entry),
+    };
 
     private static Dictionary<string, object?> DurableEntryOf(DurableTopicOptions? topic) => new Dictionary<string, object?>
     {

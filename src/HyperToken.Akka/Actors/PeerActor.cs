@@ -128,7 +128,7 @@ internal sealed class PeerActor : UntypedActor, IWithTimers, IPeerOutput
     protected override void PreStart()
     {
         _timer = new DeadlineTimer(Timers, _blueprint.Clock);
-        var endpoint = _blueprint.Network.Listen(_peer.Self, Self, _blueprint.Observer);
+        var endpoint = _blueprint.Network.Listen(_peer.Self, Self, _blueprint.Observer, _blueprint.Settings.Network);
         endpoint.OnOwnContactChanged(_peer.Self);
         var settings = _blueprint.Settings;
         var memory = _blueprint.Memory;

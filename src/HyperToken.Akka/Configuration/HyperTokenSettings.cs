@@ -60,6 +60,9 @@ public sealed record HyperTokenSettings
     /// <summary>The limits for back-pressure on publishers (<c>hypertoken.publish</c>).</summary>
     public required PublishSettings Publish { get; init; }
 
+    /// <summary>The name of the peer's network, and further names that it accepts (<c>hypertoken.network</c>).</summary>
+    internal NetworkNames Network { get; init; } = NetworkNames.None;
+
     /// <summary>The secret that all peers of the network share, or null (<c>hypertoken.network-secret</c>).</summary>
     public NetworkSecret? NetworkSecret { get; init; }
 
@@ -140,6 +143,7 @@ public sealed record HyperTokenSettings
             Publish = ReadPublish(reader.Section("publish")),
             AskTimeout = reader.Duration("ask-timeout", TimeSpan.FromSeconds(1), TimeSpan.FromHours(1)),
             SubscriberBacklogBytes = budgets.Fit($"{Root}.subscriber-backlog", reader.Size("subscriber-backlog", 64 << 10, int.MaxValue)),
+            Network = reader.Names("network"),
             NetworkSecret = reader.Secrets("network-secret", NetworkSecret.MinLength) is [_, ..] secrets
                 ? new NetworkSecret(secrets)
                 : null,

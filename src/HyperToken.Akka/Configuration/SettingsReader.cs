@@ -2,6 +2,7 @@ using System.Globalization;
 using Akka.Configuration;
 using HyperToken.Common.UserInput;
 using HyperToken.Messaging.Payloads;
+using HyperToken.Overlay.Handshake;
 
 namespace HyperToken.Configuration;
 
@@ -124,6 +125,20 @@ internal sealed class SettingsReader
 
     public HyperTokenConfigurationException InvalidEntry(string name, string entry, string allowed) =>
         new(PathOf(name), $"'{entry}'", allowed);
+
+    /// <summary>The names of a network, as a list or as one text. Unlike in other lists, an empty entry counts.</summary>
+    public NetworkNames Names(string name)
+    {
+        var value = _config.GetValue(PathOf(name));
+        if (value.IsObject())
+            throw new HyperTokenConfigurationException(PathOf(name), "a section", NetworkNames.Rule);
+        if (!value.IsArray())
+            return NetworkNames.Parse(Text(name) ?? "") ?? throw Invalid(name, NetworkNames.Rule);
+
+        // An entry that is no text, such as a section, must not count as the empty name.
+        string[] names = [.. value.GetStringList().Select(entry => entry ?? "?")];
+        return NetworkNames.Of(names) ?? throw InvalidEntry(name, string.Join("', '", names), NetworkNames.Rule);
+    }
 
     /// <summary>A secret, or null if the setting is empty. Error messages never include the value.</summary>
     public string? Secret(string name, int minLength) => Text(name) is { Length: > 0 } text ? CheckSecret(name, text, minLength) : null;

@@ -8,7 +8,7 @@ using HyperToken.Transport.Channels;
 namespace HyperToken.Transport;
 
 /// <summary>
-/// Decides which peers may link to this peer. It records the id and the secret's fingerprint for each connection, because the rules can be
+/// Decides which peers may link to this peer. It records what the handshake has shown for each connection, because the rules can be
 /// reloaded. A <i>stranger</i> is a peer for which neither a secret, nor a list of peers, nor the cluster vouches. Thread-safe.
 /// </summary>
 internal sealed class Admission(HyperTokenSettings settings)
@@ -27,8 +27,11 @@ internal sealed class Admission(HyperTokenSettings settings)
     private volatile Mismatch? _lastMismatch;
     private volatile bool _refusesStrangers;
     private long _secretMismatches;
+    private long _nameMismatches;
 
     public NetworkSecret? Secret => _rules.NetworkSecret;
+
+    public NetworkNames Names => _rules.Network;
 
     /// <summary>Whether a peer outside the cluster may try the handshake. A listener also asks where that peer is.</summary>
     public bool AllowsOutsidePeers => _rules.ChecksPeers || _isOpen || !_refusesStrangers;
@@ -36,16 +39,22 @@ internal sealed class Admission(HyperTokenSettings settings)
     /// <summary>How many handshakes have failed because the two sides have different secrets.</summary>
     public long SecretMismatches => Interlocked.Read(ref _secretMismatches);
 
+    /// <summary>How many handshakes have failed because the two sides' networks have different names.</summary>
+    public long NameMismatches => Interlocked.Read(ref _nameMismatches);
+
     /// <summary>The remote address of the latest secret mismatch, if it happened within the last minute.</summary>
     public string? RecentMismatchAddress =>
         _lastMismatch is { } last && Environment.TickCount64 - last.At < RecentMismatchWindow.TotalMilliseconds ? last.RemoteName : null;
+
+    public static string DescribeOtherName(string remoteName, NetworkNames remote, NetworkNames own) =>
+        $"{remoteName} belongs to {remote}, and this peer to {own}, so they do not link. Compare hypertoken.network (--network) of both.";
 
     public bool Allows(PeerId peer) => _rules.AllowedPeers is var allowed && (allowed.Count == 0 || allowed.Contains(peer));
 
     /// <summary>Records a successful handshake. Returns false if the rules have changed during the handshake and now reject it.</summary>
     public bool TryAdmit(IByteChannel channel, LinkHandshake handshake)
     {
-        var credentials = new Credentials(handshake.Remote, handshake.ProvenSecretFingerprint, channel.Trust);
+        var credentials = new Credentials(handshake.Remote, handshake.ProvenSecretFingerprint, handshake.RemoteNames, channel.Trust);
         _admitted.AddOrUpdate(channel, credentials);
         return Accepts(credentials);
     }
@@ -59,7 +68,9 @@ internal sealed class Admission(HyperTokenSettings settings)
         _lastMismatch = new Mismatch(remoteName, Environment.TickCount64);
     }
 
-    /// <summary>Applies new secrets and allowed peers. Returns the connections that the new rules reject.</summary>
+    public void OnNameMismatch() => Interlocked.Increment(ref _nameMismatches);
+
+    /// <summary>Applies new names, secrets and allowed peers. Returns the connections that the new rules reject.</summary>
     public IByteChannel[] Reload(HyperTokenSettings rules)
     {
         _rules = rules;
@@ -77,9 +88,9 @@ internal sealed class Admission(HyperTokenSettings settings)
 
     private bool Accepts(Credentials credentials) =>
         Allows(credentials.Id) && (Secret?.Fingerprints.Contains(credentials.SecretFingerprint) ?? true)
-        && (credentials.Trust == LinkTrust.Cluster || AllowsOutsidePeers);
+        && Names.LinksWith(credentials.Names) && (credentials.Trust == LinkTrust.Cluster || AllowsOutsidePeers);
 
-    private sealed record Credentials(PeerId Id, string? SecretFingerprint, LinkTrust Trust);
+    private sealed record Credentials(PeerId Id, string? SecretFingerprint, NetworkNames Names, LinkTrust Trust);
 
     private sealed record Mismatch(string RemoteName, long At);
 }

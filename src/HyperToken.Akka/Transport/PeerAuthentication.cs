@@ -45,7 +45,8 @@ internal sealed class PeerAuthentication(KeyPair keys, HyperTokenSettings settin
     {
         var nonce = RandomNumberGenerator.GetBytes(LinkHandshake.NonceBytes);
         TlsOffer.Write(nonce, TlsPreferenceFor(channel));
-        var handshake = new LinkHandshake(keys, isDialler, nonce, expected) { Secret = Admission.Secret };
+        NameOffer.Write(nonce);
+        var handshake = new LinkHandshake(keys, isDialler, nonce, expected) { Secret = Admission.Secret, Names = Admission.Names };
         try
         {
             await ExchangeAsync(handshake, channel, cancellation).ConfigureAwait(false);
@@ -117,8 +118,14 @@ internal sealed class PeerAuthentication(KeyPair keys, HyperTokenSettings settin
             };
         }
 
-        await WriteAsync(channel.Output, ownProof, cancellation).ConfigureAwait(false);
-        await ReceiveAsync(handshake, channel, cancellation).ConfigureAwait(false);
+        Append(channel.Output, ownProof);
+        if (handshake.NamesFrame is { IsEmpty: false } names)
+            Append(channel.Output, names);
+
+        await channel.Output.FlushAsync(cancellation).ConfigureAwait(false);
+        while (!handshake.IsProven)
+            await ReceiveAsync(handshake, channel, cancellation).ConfigureAwait(false);
+
         _roundTrips.AddOrUpdate(channel, new StrongBox<TimeSpan>(Stopwatch.GetElapsedTime(challengedAt)));
         if (!Admission.TryAdmit(channel, handshake))
             throw Failure(channel, HandshakeError.OtherNetwork, isTwin: false);
@@ -131,6 +138,14 @@ internal sealed class PeerAuthentication(KeyPair keys, HyperTokenSettings settin
         var error = handshake.Receive(frame, out var reply);
         if (error == HandshakeError.OtherNetwork)
             Admission.OnSecretMismatch(channel.RemoteName);
+        if (error == HandshakeError.OtherName)
+        {
+            Admission.OnNameMismatch();
+            throw new DialException(Admission.DescribeOtherName(channel.RemoteName, handshake.RemoteNames, handshake.Names))
+            {
+                NeedsOperator = true,
+            };
+        }
 
         // Self means that the other side has this peer's key. Unless this peer sent that challenge itself, it is a second peer: a twin.
         return error == HandshakeError.None
@@ -141,9 +156,15 @@ internal sealed class PeerAuthentication(KeyPair keys, HyperTokenSettings settin
     /// <summary>Writes a frame to a connection that has no link.</summary>
     public static async Task WriteAsync(PipeWriter output, ReadOnlyMemory<byte> frame, CancellationToken cancellation)
     {
+        Append(output, frame);
+        await output.FlushAsync(cancellation).ConfigureAwait(false);
+    }
+
+    private static void Append(PipeWriter output, ReadOnlyMemory<byte> frame)
+    {
         BinaryPrimitives.WriteInt32BigEndian(output.GetSpan(FrameWriter.LengthBytes), frame.Length);
         output.Advance(FrameWriter.LengthBytes);
-        await output.WriteAsync(frame, cancellation).ConfigureAwait(false);
+        output.Write(frame.Span);
     }
 
     private async Task<byte[]> ReadAsync(IByteChannel channel, CancellationToken cancellation)

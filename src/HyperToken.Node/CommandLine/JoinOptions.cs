@@ -1,11 +1,13 @@
 using System.CommandLine;
 using System.CommandLine.Parsing;
+using HyperToken.Node.Reporting;
+using HyperToken.Overlay.Handshake;
 using HyperToken.Seeds;
 using HyperToken.Transport;
 
 namespace HyperToken.Node.CommandLine;
 
-/// <summary>The options that name the peers through which to join a network.</summary>
+/// <summary>The options that name a network, and the peers through which to join it.</summary>
 internal sealed class JoinOptions
 {
     private readonly Option<string[]> _join = new("--join")
@@ -23,14 +25,29 @@ internal sealed class JoinOptions
         HelpName = "FILE",
     };
 
-    public JoinOptions() => _join.Validators.Add(result =>
+    private readonly Option<string[]> _network = new("--network")
     {
-        foreach (var text in result.GetValue(_join) ?? [])
+        Description = "Name of the network; peers whose names differ do not link. To name or rename a running network, repeat the option: "
+            + "the first name is used, and all are accepted, also the empty one",
+        HelpName = "NAME",
+    };
+
+    public JoinOptions()
+    {
+        _join.Validators.Add(result =>
         {
-            if (!SeedSource.TryParse(text, out _))
-                result.AddError($"--join is '{text}'; allowed: {SeedSource.Forms}");
-        }
-    });
+            foreach (var text in result.GetValue(_join) ?? [])
+            {
+                if (!SeedSource.TryParse(text, out _))
+                    result.AddError($"--join is '{text}'; allowed: {SeedSource.Forms}");
+            }
+        });
+        _network.Validators.Add(result =>
+        {
+            if (result.GetValue(_network) is { } texts && NamesIn(texts) is null)
+                result.AddError($"--network is '{Printable.Of(string.Join(',', texts))}'; allowed: {NetworkNames.Rule}");
+        });
+    }
 
     /// <summary>Explains <c>--join</c> below the options.</summary>
     public const string Help = """
@@ -53,8 +70,17 @@ internal sealed class JoinOptions
         command.Options.Add(_contacts);
     }
 
-    /// <summary>Adds <c>--join</c> alone, to a verb whose peer leaves at once and has no contacts to save.</summary>
-    public void AddJoinTo(Command command) => command.Options.Add(_join);
+    /// <summary>Adds the options to a verb whose peer leaves at once and has no contacts to save.</summary>
+    public void AddJoinTo(Command command)
+    {
+        command.Options.Add(_join);
+        command.Options.Add(_network);
+    }
+
+    /// <summary>Converts <c>--network</c> to a HOCON setting; empty if it is not given.</summary>
+    public string ToHocon(ParseResult parsed) => parsed.GetValue(_network) is [_, ..] texts
+        ? $"hypertoken.network = [{string.Join(", ", NamesIn(texts)!.All.Select(name => $"\"{name}\""))}]\n"
+        : "";
 
     /// <summary>Whether the command line names a bootstrap peer, or a file that may name one.</summary>
     public bool IsGiven(CommandResult result) => result.GetValue(_join) is { Length: > 0 } || result.GetValue(_contacts) is not null;
@@ -65,4 +91,7 @@ internal sealed class JoinOptions
         Sources = [.. (parsed.GetValue(_join) ?? []).Select(SeedSource.Parse)],
         ContactsPath = parsed.GetValue(_contacts),
     };
+
+    private static NetworkNames? NamesIn(string[] texts) =>
+        NetworkNames.Parse(string.Join(',', texts.Select(text => text.Length == 0 ? "\"\"" : text)));
 }

@@ -148,7 +148,7 @@ internal sealed class NetworkOptions
     public Config Configure(ParseResult parsed, Config config) =>
         ConfigurationFactory.ParseString(
             _cluster.ToHocon(parsed, config) + _claims.ToHocon(parsed) + _messageLog.ToHocon(parsed)
-            + SecretFile.ToNetworkSecretHocon(parsed.GetValue(_secret))
+            + _join.ToHocon(parsed) + SecretFile.ToNetworkSecretHocon(parsed.GetValue(_secret))
             + (parsed.GetValue(_claimsInMemory) ? "hypertoken.claims.in-memory = on\n" : "")
             + (parsed.GetValue(_open) ? "hypertoken.open = on\n" : ""))
             .WithFallback(config);

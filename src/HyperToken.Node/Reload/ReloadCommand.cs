@@ -14,10 +14,10 @@ internal static class ReloadCommand
         The process rereads its --config file and its secret and token files. If any of them is invalid, nothing changes.
 
         These settings take effect immediately:
-          network-secret, allowed-peers, listener.*, akka.loglevel, the admin token
+          network, network-secret, allowed-peers, listener.*, akka.loglevel, the admin token
           in relay: client-token, allowed-origins, max-clients, max-clients-per-address, rate-limit, queue, stall-limit, keep-alive, ice
 
-        Links that use a removed secret are closed. Clients stay connected, and keep the limits that applied when they connected.
+        Links that use a removed name or secret are closed. Clients stay connected, and keep the limits that applied when they connected.
 
         Clients of a removed token are disconnected.
 

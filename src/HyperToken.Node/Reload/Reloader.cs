@@ -24,11 +24,12 @@ namespace HyperToken.Node.Reload;
 internal sealed class Reloader(PeerSettings startupSettings, HyperTokenPeer peer, Action<Config> applyLimits, EventWriter output)
     : IAdminCommand
 {
+    private const string Network = "hypertoken.network";
     private const string Secret = "hypertoken.network-secret", AllowedPeers = "hypertoken.allowed-peers", AdminToken = "--admin-token-file";
 
     private static readonly string[] Reloadable =
     [
-        Secret, AllowedPeers, AdminToken, LogLevelOption.Setting, "hypertoken.listener",
+        Network, Secret, AllowedPeers, AdminToken, LogLevelOption.Setting, "hypertoken.listener",
         .. "client-token allowed-origins max-clients max-clients-per-address rate-limit queue stall-limit keep-alive ice".Split(' ')
         .Select(name => $"hypertoken.relay.{name}"),
     ];
@@ -77,7 +78,8 @@ internal sealed class Reloader(PeerSettings startupSettings, HyperTokenPeer peer
 
         // Switching between an open and a private network needs a restart: the peer decides at startup who may read its log.
         var keepsPrivacy = network.ChecksPeers == peer.Settings.ChecksPeers;
-        var applied = changed.Where(name => IsReloadable(name) && (keepsPrivacy || name is not (Secret or AllowedPeers))).ToArray();
+        var applied = changed.Where(name => IsReloadable(name) && (keepsPrivacy || name is not (Network or Secret or AllowedPeers)))
+            .ToArray();
         var oldThumbprints = Jwt?.Thumbprints;
 
         // In a relay, this also rereads the JWT keys and so updates Jwt.Thumbprints.

@@ -43,7 +43,7 @@ internal sealed class TransientPeerOptions(string? defaultJoin = null)
     /// <exception cref="HyperTokenConfigurationException">A setting is wrong.</exception>
     public TransientPeer ReadPeer(ParseResult parsed)
     {
-        var config = ConfigurationFactory.ParseString(SecretFile.ToNetworkSecretHocon(parsed.GetValue(_secret)))
+        var config = ConfigurationFactory.ParseString(_join.ToHocon(parsed) + SecretFile.ToNetworkSecretHocon(parsed.GetValue(_secret)))
             .WithFallback(UpSettings.MergeConfig(parsed.GetValue(_config), strategy: null, links: null, k: null, alpha: null, ttl: null));
 
         // Rejects invalid settings before anything runs.

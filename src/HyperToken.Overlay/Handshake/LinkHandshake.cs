@@ -1,3 +1,4 @@
+using System.Text;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Wire;
 
@@ -7,7 +8,8 @@ namespace HyperToken.Overlay.Handshake;
 /// Mutual authentication of a network link, before anything else is sent (docs/reference/protocol.md, "Handshake"). Each side sends a
 /// challenge with its protocol versions, a fresh nonce and its public key. It answers the other side's challenge with a proof: a signature
 /// over both nonces, both ids and its own role on the link. A proof is therefore valid on one link in one direction, and can be neither
-/// replayed nor reflected. If the network has a secret, the proof also shows that the sender knows the secret.
+/// replayed nor reflected. If the network has a secret, the proof also shows that the sender knows the secret. The
+/// network's names follow the proof, so that a peer of another network gets no other frame.
 /// </summary>
 internal sealed class LinkHandshake
 {
@@ -15,10 +17,11 @@ internal sealed class LinkHandshake
     public const int NonceBytes = 32;
 
     /// <summary>The length in bytes of the longest handshake frame.</summary>
-    public const int MaxFrameBytes = ChallengeBytes;
+    public const int MaxFrameBytes = FrameLayout.PrefixBytes + NetworkNames.MaxTextLength;
 
     private const byte ChallengeKind = 30;
     private const byte ProofKind = 31;
+    private const byte NamesKind = 25;
     private const int NonceAt = FrameLayout.PrefixBytes + 2;
     private const int PublicKeyAt = NonceAt + NonceBytes;
     private const int ChallengeBytes = PublicKeyAt + KeyPair.PublicKeyBytes;
@@ -55,10 +58,14 @@ internal sealed class LinkHandshake
     /// <summary>The network's secret, or null if everybody may join.</summary>
     public NetworkSecret? Secret { private get; init; }
 
+    /// <summary>The name of this side's network, and the others that it accepts.</summary>
+    public NetworkNames Names { get; init; } = NetworkNames.None;
+
     private enum Step
     {
         Challenge,
         Proof,
+        Names,
         Proven,
         Failed,
     }
@@ -77,6 +84,14 @@ internal sealed class LinkHandshake
     /// <summary>The fingerprint of the secret that the other side has proven; null without one.</summary>
     internal string? ProvenSecretFingerprint { get; private set; }
 
+    /// <summary>The other side's names. A side that sends none has the empty name.</summary>
+    public NetworkNames RemoteNames { get; private set; } = NetworkNames.None;
+
+    /// <summary>The frame to send right after this side's proof; empty unless both challenges have a <see cref="NameOffer"/>.</summary>
+    public ReadOnlyMemory<byte> NamesFrame => ExchangesNames ? CreateNamesFrame() : default;
+
+    private bool ExchangesNames => NameOffer.IsIn(_nonce) && NameOffer.IsIn(_theirNonce);
+
     /// <summary>Whether the challenges agree on TLS. Then no proof is sent, and the handshake begins again inside TLS.</summary>
     internal bool AgreesOnTls => TlsOffer.IsAgreed(_nonce, _theirNonce);
 
@@ -92,6 +107,7 @@ internal sealed class LinkHandshake
         {
             Step.Challenge => OnChallenge(frame, out reply),
             Step.Proof => OnProof(frame),
+            Step.Names => OnNames(frame),
             _ => throw new InvalidOperationException("The handshake has already ended."),
         };
         if (error != HandshakeError.None)
@@ -120,6 +136,10 @@ internal sealed class LinkHandshake
         if (_expected is { } expected && expected != Remote)
             return HandshakeError.WrongPeer;
 
+        // A side that knows no names must not get a proof, or it would take the link for open.
+        if (!ExchangesNames && !Names.LinksWith(RemoteNames))
+            return HandshakeError.OtherName;
+
         var signed = SignedBytes(_isDialler, _keys.Id, Remote, _nonce, _theirNonce);
         var proof = FrameLayout.CreateFrame((FrameKind)ProofKind, Secret is null ? ProofBytes : ProofWithSecretBytes);
         _keys.Sign(signed).CopyTo(proof, FrameLayout.PrefixBytes);
@@ -142,8 +162,29 @@ internal sealed class LinkHandshake
         if (Secret is null ? frame.Length != ProofBytes : ProvenSecretFingerprint is null)
             return HandshakeError.OtherNetwork;
 
+        _step = ExchangesNames ? Step.Names : Step.Proven;
+        return HandshakeError.None;
+    }
+
+    private HandshakeError OnNames(ReadOnlySpan<byte> frame)
+    {
+        if (frame is not [FrameCodec.Version, NamesKind, .. var text]
+            || NetworkNames.Of(Encoding.Latin1.GetString(text).Split(',')) is not { } names)
+            return HandshakeError.Malformed;
+
+        RemoteNames = names;
+        if (!Names.LinksWith(names))
+            return HandshakeError.OtherName;
+
         _step = Step.Proven;
         return HandshakeError.None;
+    }
+
+    private byte[] CreateNamesFrame()
+    {
+        var frame = FrameLayout.CreateFrame((FrameKind)NamesKind, FrameLayout.PrefixBytes + Names.Text.Length);
+        Encoding.Latin1.GetBytes(Names.Text, frame.AsSpan(FrameLayout.PrefixBytes));
+        return frame;
     }
 
     private byte[] CreateChallenge()
@@ -197,4 +238,7 @@ internal enum HandshakeError
 
     /// <summary>The other side belongs to another network: the secrets differ, or only one side has a secret.</summary>
     OtherNetwork,
+
+    /// <summary>Neither side accepts the name of the other's network.</summary>
+    OtherName,
 }

@@ -1,3 +1,4 @@
+using HyperToken.Overlay.Broadcast.Validation;
 using HyperToken.Overlay.Handshake;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Kademlia;
@@ -19,6 +20,9 @@ internal sealed class PeerNeighbours
 
     /// <summary>The peer's latest role, with its supernodes or leaves. Null in a network without supernodes.</summary>
     public RoleSnapshot? Role { get; internal set; }
+
+    /// <summary>The peers that the application has banned.</summary>
+    internal BanList Bans { get; set; } = BanList.Empty;
 
     /// <summary>The peer's own geographic region.</summary>
     internal RegionId Region { get; init; }

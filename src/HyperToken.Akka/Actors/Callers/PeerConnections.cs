@@ -68,7 +68,7 @@ internal sealed class PeerConnections(
     /// <summary>Closes a channel from <see cref="AcceptAsync"/> gracefully, because its server is about to stop.</summary>
     public void HangUp(IByteChannel channel) => requester.Actor.Tell(new TransportActor.HangUp(channel), ActorRefs.NoSender);
 
-    /// <summary>Applies new network secrets and allowed peers, and closes the links that they do not admit.</summary>
+    /// <summary>Applies the network's new names, secrets and allowed peers, and closes the links that they do not admit.</summary>
     public void ReloadAdmission(HyperTokenSettings settings) => Revoke(Authentication.Admission.Reload(settings));
 
     /// <summary>Closes the links to strangers, and refuses new ones. See <see cref="Admission.RefuseStrangers"/>.</summary>

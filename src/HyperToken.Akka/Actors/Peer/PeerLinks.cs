@@ -147,7 +147,7 @@ internal sealed class PeerLinks(
 
     private void Open(Contact to, Frame? frame, Instant now)
     {
-        if (!peer.MayDial(to))
+        if (!peer.MayDial(to) || IsOfOtherNetwork(to))
         {
             output.Signal(new SendFailed(to, frame));
             return;
@@ -164,6 +164,16 @@ internal sealed class PeerLinks(
             OnLinkUp(link, now);
         else
             output.Signal(new SendFailed(to, frame));
+    }
+
+    /// <summary>Compares the names of two peers in one process, because their link has no handshake.</summary>
+    private bool IsOfOtherNetwork(Contact to)
+    {
+        if (PeerAddress.IsNetworkAddress(to.Address) || network.DescribeOtherName(self, to.Id) is not { } why)
+            return false;
+
+        limitLog.WarnOf(nameof(IsOfOtherNetwork), why);
+        return true;
     }
 
     private void OnFirstLink(ILink link, Instant now)

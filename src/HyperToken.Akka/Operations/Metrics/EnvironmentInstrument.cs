@@ -66,6 +66,12 @@ internal sealed record EnvironmentInstrument(
             "Handshakes that failed because the two sides have different network secrets.",
             health => [health.Peer.Connections.Admission?.SecretMismatches ?? 0]),
         new(
+            InstrumentKind.Counter,
+            "hypertoken.handshake.other_network",
+            "{handshake}",
+            "Handshakes that failed because the networks of the two sides have different names.",
+            health => [health.Peer.Connections.Admission?.NameMismatches ?? 0]),
+        new(
             InstrumentKind.Gauge,
             "hypertoken.neighbour.silence",
             "s",

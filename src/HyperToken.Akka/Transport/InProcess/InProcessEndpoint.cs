@@ -1,4 +1,5 @@
 using Akka.Actor;
+using HyperToken.Overlay.Handshake;
 using HyperToken.Overlay.Identity;
 using HyperToken.Runtime;
 
@@ -29,6 +30,8 @@ internal sealed class InProcessEndpoint
     public IActorRef Peer { get; }
 
     public IPeerObserver? Observer { get; }
+
+    public NetworkNames Names { get; init; } = NetworkNames.None;
 
     /// <summary>A snapshot of the open links and channels.</summary>
     public IReadOnlyList<IPeerConnection> OpenConnections

@@ -3,6 +3,7 @@ using System.Diagnostics.CodeAnalysis;
 using Akka.Actor;
 using HyperToken.Configuration;
 using HyperToken.Overlay;
+using HyperToken.Overlay.Handshake;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Wire;
 using HyperToken.Runtime;
@@ -32,10 +33,10 @@ internal sealed class InProcessNetwork
     }
 
     /// <summary>Makes a peer reachable. A restarting peer keeps its existing endpoint.</summary>
-    public InProcessEndpoint Listen(Contact contact, IActorRef peer, IPeerObserver? observer = null)
+    public InProcessEndpoint Listen(Contact contact, IActorRef peer, IPeerObserver? observer = null, NetworkNames? names = null)
     {
         if (!TryFind(contact.Id, out var endpoint) || endpoint.IsClosed)
-            _endpoints[contact.Id] = endpoint = new InProcessEndpoint(contact, peer, observer);
+            _endpoints[contact.Id] = endpoint = new InProcessEndpoint(contact, peer, observer) { Names = names ?? NetworkNames.None };
 
         endpoint.EndRestart();
         return endpoint;
@@ -43,6 +44,12 @@ internal sealed class InProcessNetwork
 
     public bool TryFind(in PeerId id, [NotNullWhen(true)] out InProcessEndpoint? endpoint) =>
         _endpoints.TryGetValue(id, out endpoint) && endpoint is not null;
+
+    /// <summary>Says why a peer does not link with another peer of this actor system, or returns null if their names allow it.</summary>
+    public string? DescribeOtherName(InProcessEndpoint from, in PeerId to) =>
+        TryFind(to, out var remote) && remote.Names != from.Names && !from.Names.LinksWith(remote.Names)
+            ? $"Peer {from.Contact.Id.ShortId}: {Admission.DescribeOtherName($"peer {to.ShortId}", remote.Names, from.Names)}"
+            : null;
 
     /// <summary>Opens a direct link and notifies the other side. Returns false if no peer has that id.</summary>
     /// <param name="from">The dialling peer.</param>

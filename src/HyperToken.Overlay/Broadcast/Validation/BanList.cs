@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using HyperToken.Overlay.Identity;
+using HyperToken.Overlay.Wire;
 
 namespace HyperToken.Overlay.Broadcast.Validation;
 
@@ -22,6 +23,11 @@ internal sealed class BanList
 
     /// <summary>Whether a ban applies to one of the application's broadcasts. That of a relay spares its clients.</summary>
     public bool Covers(EnvelopeBody message, Instant now) => message.ClientId is null && Contains(message.Origin, now);
+
+    /// <summary>Whether a ban applies to a direct message. Topics, rooms and status pass, because other nodes depend on them.</summary>
+    public bool CoversDirect(EnvelopeBody message, Instant now) =>
+        Covers(message, now)
+        && message.Type is not (InternalMessageTypes.Topic or InternalMessageTypes.Relay or InternalMessageTypes.Status);
 
     /// <summary>Lists the bans that hold, with the time that each has left, shortest first.</summary>
     public IEnumerable<(PeerId Peer, TimeSpan Left)> At(Instant now) =>

@@ -94,11 +94,12 @@ internal sealed class DirectFilter(BroadcastSettings settings, SeenCache deliver
 
     private void Settle(WaitingMessage message, Turn turn)
     {
-        var cause = message.Outcome!.Value;
+        // The ban may have begun while the validator was at work.
+        var cause = turn.Neighbours.Bans.CoversDirect(message.Body, turn.Now) ? ValidationOutcome.Banned : message.Outcome!.Value;
         var (outcome, ids) = cause switch
         {
             ValidationOutcome.Accepted => (SendOutcome.Delivered, delivered),
-            ValidationOutcome.Rejected => (SendOutcome.Rejected, _rejected),
+            ValidationOutcome.Rejected or ValidationOutcome.Banned => (SendOutcome.Rejected, _rejected),
             _ => (SendOutcome.Undecided, _undecided),
         };
         counters.CountValidation(cause);

@@ -1,5 +1,6 @@
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Broadcast.Signatures;
+using HyperToken.Overlay.Broadcast.Validation;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Wire;
 
@@ -24,6 +25,13 @@ internal sealed class DirectReceiver(PeerSettings settings, SeenCache seen, Sign
         {
             if (Check(from, frame, out var body) is not SignatureVerdict.Accepted and var verdict)
                 return Refuse(from, frame, verdict, turn.Output);
+
+            if (turn.Neighbours.Bans.CoversDirect(body, turn.Now))
+            {
+                counters.CountValidation(ValidationOutcome.Banned);
+                RouteResults.Send(from, frame.Id, SendOutcome.Rejected, turn);
+                return true;
+            }
 
             // Nobody is at fault, because other peers cannot know this limit.
             if (body.WholeLength > settings.Broadcast.MaxPayloadBytes)
