@@ -24,6 +24,7 @@
     - href: recipes/discovery.md
     - href: recipes/embedding.md
     - href: recipes/make-claims.md
+    - href: recipes/put-records.md
     - href: recipes/validate.md
     - href: recipes/pages.md
     - href: recipes/rooms.md

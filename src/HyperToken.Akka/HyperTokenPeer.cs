@@ -35,6 +35,7 @@ public sealed class HyperTokenPeer : IAsyncDisposable
     private readonly PeerBlueprint _blueprint;
     private readonly CallQueue _lookups;
     private readonly CallQueue _introductions;
+    private readonly PeerNamedRecords _records;
 
     internal HyperTokenPeer(HyperTokenExtension extension, PeerBlueprint blueprint, MessagingProtocol messaging, IActorRef actor)
     {
@@ -48,6 +49,7 @@ public sealed class HyperTokenPeer : IAsyncDisposable
         _introductions = new CallQueue("introductions", Settings.Link.MaxDials, Settings.Peer.Calls, Requester);
         Sender = new PeerSender(blueprint.Publications, blueprint.OwnValidation, Requester, LifeCycle, Settings, limitLog, CreateLog);
         Claims = new PeerClaims(Requester, Settings.Peer.Calls, ClaimFile, runtime.Clock);
+        _records = new PeerNamedRecords(Claims.AskAsync);
         Subscriptions = new PeerSubscriptions(Id, blueprint.Subscribers, Requester, extension.Guardian, Settings, limitLog);
         Connections = new PeerConnections(Id, blueprint.Authentication, blueprint.Network, Requester, limitLog, CreateLog);
         Drain = new PeerDrain(Id, Requester, LifeCycle, Settings.Publish, runtime);
@@ -286,8 +288,34 @@ public sealed class HyperTokenPeer : IAsyncDisposable
     public Task<ClaimResult> FindClaimAsync(ReadOnlyMemory<byte> key) => Claims.FindAsync(Claim.KeyOf(key.Span), ClaimCaller.Application);
 
     /// <summary>
-    /// Deletes an author's claims at this keeper, and refuses them from now on. Do that at every keeper, and only for an author that floods
-    /// the network: its keys can then be claimed again.
+    /// Stores a signed value under a name, in place of the author's earlier one. Every peer can get it, also while the author is offline.
+    /// Of this peer's overlapping puts of one record, the last call wins.
+    /// </summary>
+    /// <param name="name">1 to 256 bytes in UTF-8. Every byte counts.</param>
+    /// <param name="value">At most 4,096 bytes. Every peer can read it.</param>
+    /// <param name="lifetime">How long the record is found: 1 minute to 366 days.</param>
+    /// <param name="author">Signs the record. By default the peer's own key, if it was started with a key or an address.</param>
+    /// <returns>The version that a majority of the keepers stores: this one, or that of a later call.</returns>
+    /// <exception cref="RecordUndecidedException">Too few keepers confirm it.</exception>
+    /// <exception cref="ClaimRefusedException">The peer's own validator has rejected the record, or no keeper has a file.</exception>
+    /// <exception cref="PeerBusyException">Too many calls wait their turn, or it has waited too long (<c>hypertoken.calls</c>).</exception>
+    /// <exception cref="ArgumentException">The name, value or lifetime is out of range, or there is no key to sign with.</exception>
+    public async Task<NamedRecord> PutRecordAsync(string name, ReadOnlyMemory<byte> value, TimeSpan lifetime, KeyPair? author = null) =>
+        await _records.PutAsync(NamedRecordCall.Put(SignerOf(author), name, value.Span, lifetime)).ConfigureAwait(false);
+
+    /// <summary>Gets the newest value that an author has put under a name.</summary>
+    /// <param name="author">The id of the author's key.</param>
+    /// <param name="name">The record's name.</param>
+    /// <returns>The record, or null if a majority of the keepers knows that it was never put, or has expired.</returns>
+    /// <exception cref="RecordUndecidedException">Too few keepers can tell.</exception>
+    /// <exception cref="PeerBusyException">Too many calls wait their turn, or it has waited too long (<c>hypertoken.calls</c>).</exception>
+    /// <exception cref="ArgumentException">No record can have that name.</exception>
+    public async Task<NamedRecord?> GetRecordAsync(PeerId author, string name) =>
+        await _records.GetAsync(NamedRecordCall.Get(author, name)).ConfigureAwait(false);
+
+    /// <summary>
+    /// Deletes an author's claims and records at this keeper, and refuses them from now on. Do that at every keeper, and only for an author
+    /// that floods the network: its keys can then be claimed again.
     /// </summary>
     /// <returns>The number of claims deleted.</returns>
     /// <exception cref="InvalidOperationException">10,000 other authors are refused.</exception>
@@ -303,7 +331,7 @@ public sealed class HyperTokenPeer : IAsyncDisposable
     public async Task<LookupResult> FindNodeAsync(PeerId target) =>
         (await _lookups.AskAsync<LookupCompleted>(new PeerRequests.FindNode(target)).ConfigureAwait(false)).Result;
 
-    /// <summary>Finds the supernodes of a leaf from the record that the leaf has published.</summary>
+    /// <summary>Finds the supernodes of a leaf from the locate record that the leaf has published.</summary>
     /// <exception cref="PeerBusyException">Too many calls wait their turn, or it has waited too long (<c>hypertoken.calls</c>).</exception>
     public async Task<LocateResult> LocateAsync(PeerId leaf) =>
         (await _lookups.AskAsync<LocateCompleted>(new PeerRequests.Locate(leaf)).ConfigureAwait(false)).Result;
@@ -390,13 +418,11 @@ public sealed class HyperTokenPeer : IAsyncDisposable
     internal Task<IActorRef> StartProtocolActorAsync(Props props, string name) =>
         Extension.Guardian.Ask<IActorRef>(new HyperTokenGuardian.StartProtocolActor(props, $"{name}-{Id.ShortId}"), Settings.AskTimeout);
 
-    private async Task<ClaimResult> ClaimAsync(PeerId key, ReadOnlyMemory<byte> value, DateTimeOffset until, KeyPair? author)
-    {
-        if ((author ?? Keys) is not { } signer)
-            throw new ArgumentException("This peer has no key of its own, so the claim needs the key of an author.", nameof(author));
+    private async Task<ClaimResult> ClaimAsync(PeerId key, ReadOnlyMemory<byte> value, DateTimeOffset until, KeyPair? author) =>
+        await Claims.MakeAsync(Claim.Sign(SignerOf(author), key, value.Span, until), ClaimCaller.Application).ConfigureAwait(false);
 
-        return await Claims.MakeAsync(Claim.Sign(signer, key, value.Span, until), ClaimCaller.Application).ConfigureAwait(false);
-    }
+    private KeyPair SignerOf(KeyPair? author) => author ?? Keys
+        ?? throw new ArgumentException("This peer has no key of its own, so the call needs the key of an author.", nameof(author));
 
     /// <summary>
     /// Completes the join at once, and warns if there is no link. A peer that nobody can dial cannot begin a network, so a real join would

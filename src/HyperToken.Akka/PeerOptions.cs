@@ -55,7 +55,8 @@ public sealed record PeerOptions
     /// <summary>
     /// Judges each genuine claim before this peer makes it, stores it, or takes it for a contradiction. All peers need the same one. It
     /// must be thread-safe, and may be asked about a claim more than once. After <see cref="MessageVerdict.Ignore"/>, an exception or
-    /// <c>hypertoken.broadcast.validation.timeout</c>, the verdict on the key is <see cref="ClaimVerdict.Undecided"/>.
+    /// <c>hypertoken.broadcast.validation.timeout</c>, the verdict on the key is <see cref="ClaimVerdict.Undecided"/>. It also judges each
+    /// version of a record, because records fill the same keepers: see <see cref="Claim.RecordName"/>.
     /// </summary>
     public Func<Claim, CancellationToken, ValueTask<MessageVerdict>>? ClaimValidator { get; init; }
 

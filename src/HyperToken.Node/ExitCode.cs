@@ -17,10 +17,10 @@ internal static class ExitCode
     /// <summary><c>claim</c> or <c>find</c> found two contradicting claims for the requested key.</summary>
     public const int Contradiction = 3;
 
-    /// <summary><c>find</c> knows that the key has no claim, or the claim of <c>claim</c> was sent to no keeper.</summary>
+    /// <summary><c>find</c> or <c>get</c> knows that there is nothing, or <c>claim</c> or <c>put</c> has sent nothing.</summary>
     public const int NoClaim = 4;
 
-    /// <summary>Too few keepers could tell <c>claim</c> or <c>find</c> what the key has.</summary>
+    /// <summary>Too few keepers could tell <c>claim</c>, <c>find</c>, <c>put</c> or <c>get</c> what they store.</summary>
     public const int Undecided = 5;
 
     /// <summary>Ctrl-C or SIGTERM stopped the program early, after it had printed its results so far.</summary>

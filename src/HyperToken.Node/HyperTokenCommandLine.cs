@@ -13,6 +13,7 @@ using HyperToken.Node.Inspect;
 using HyperToken.Node.MessageLog;
 using HyperToken.Node.Messages;
 using HyperToken.Node.Peer;
+using HyperToken.Node.Records;
 using HyperToken.Node.Relay;
 using HyperToken.Node.Reload;
 using HyperToken.Node.Simulate;
@@ -99,7 +100,9 @@ internal static class HyperTokenCommandLine
         VerbGroup[] groups =
         [
             new("Run peers", UpCommand.Create(), PeerCommand.Create(), RelayCommand.Create()),
-            new("Use a network", PublishVerb.Create(), SubscribeVerb.Create(), ClaimVerb.Create(), FindVerb.Create()),
+            new(
+                "Use a network",
+                PublishVerb.Create(), SubscribeVerb.Create(), ClaimVerb.Create(), FindVerb.Create(), PutVerb.Create(), GetVerb.Create()),
             new(
                 "Look into a network",
                 StatusCommand.Create(), TraceVerb.Create(), InspectCommand.Create(), LogCommand.Create(), HealthCommand.Create()),

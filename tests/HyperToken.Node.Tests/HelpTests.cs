@@ -56,7 +56,7 @@ public sealed class HelpTests
         using var bash = NodeProcess.StartInShell(script);
 
         Assert.Equal(0, await bash.ExitAsync());
-        Assert.Equal("1 [publish]\n1 [--strategy]\n1 [naive]\n0 []", bash.Output.Trim());
+        Assert.Equal("2 [publish put]\n1 [--strategy]\n1 [naive]\n0 []", bash.Output.Trim());
     }
 
     [Theory]

@@ -2,7 +2,7 @@ using HyperToken.Overlay.Claims;
 
 namespace HyperToken;
 
-/// <summary>Thrown when a claim was not sent to any keeper, and trying again will not help. The message says why.</summary>
+/// <summary>Thrown when a claim or a record was not sent to any keeper, and trying again will not help. The message says why.</summary>
 public sealed class ClaimRefusedException : Exception
 {
     internal ClaimRefusedException(ClaimOutcome refusal, string message)

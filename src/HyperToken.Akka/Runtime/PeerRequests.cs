@@ -44,6 +44,9 @@ internal static class PeerRequests
     /// <summary>Answered with <see cref="Overlay.Peer.ClaimCompleted"/>.</summary>
     internal sealed record AskKeepers(PeerId Key, Claim? Claim, ClaimCaller Caller) : IInternalMessage;
 
+    /// <summary>Answered with <see cref="Overlay.Peer.ClaimCompleted"/>.</summary>
+    internal sealed record AskForRecord(NamedRecordCall Call) : IInternalMessage;
+
     /// <summary>Answered with <see cref="ClaimStoreUsed"/>. The work may run on any thread.</summary>
     internal sealed record UseClaimStore(Func<ClaimStore, object> Work) : IInternalMessage;
 

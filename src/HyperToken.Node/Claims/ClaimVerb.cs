@@ -45,7 +45,7 @@ internal static class ClaimVerb
             if (Encoding.UTF8.GetByteCount(result.GetValue(value) ?? "") is > Claim.MaxValueLength and var length)
                 result.AddError($"VALUE has {length} bytes; allowed: at most {Claim.MaxValueLength}. Claim the hash of a longer one");
         });
-        var until = UntilOption.Create();
+        var until = UntilOption.Create("claim");
         var keyFile = new Option<string?>("--key-file")
         {
             Description = "File with the private key that signs the claim; created if it does not exist. "

@@ -5,7 +5,7 @@ using HyperToken.Overlay.Claims;
 
 namespace HyperToken.Node.Claims;
 
-/// <summary>The option <c>--until</c>: when a claim expires.</summary>
+/// <summary>The option <c>--until</c>: when a claim or a record expires.</summary>
 internal static class UntilOption
 {
     /// <summary>
@@ -16,11 +16,11 @@ internal static class UntilOption
     private static readonly string[] DateFormats =
         ["yyyy-MM-dd", "yyyy-MM-dd'T'HH:mmK", "yyyy-MM-dd'T'HH:mm:ssK", "yyyy-MM-dd HH:mmK", "yyyy-MM-dd HH:mm:ssK"];
 
-    public static Option<string> Create()
+    public static Option<string> Create(string subject)
     {
         var option = new Option<string>("--until")
         {
-            Description = $"When the claim expires: a duration such as 30d, 12h or 90m, or a UTC date such as 2030-01-31 or "
+            Description = $"When the {subject} expires: a duration such as 30d, 12h or 90m, or a UTC date such as 2030-01-31 or "
                 + $"2030-01-31T18:00. Must be {MinLifetime.Minutes} minutes to {Claim.MaxLifetime.Days} days from now",
             HelpName = "END",
             DefaultValueFactory = static _ => "30d",

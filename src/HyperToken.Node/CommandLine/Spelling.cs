@@ -9,12 +9,12 @@ internal static class Spelling
     public static bool IsMisspellingOf(string word, string intended) =>
         EditDistance(LettersOf(word), LettersOf(intended)) <= Math.Max(1, LettersOf(intended).Length / LettersPerEdit);
 
-    /// <summary>Returns the closest name that a word misspells or abbreviates, or null.</summary>
+    /// <summary>Returns the closest name that a word abbreviates, or else misspells, or null. So "pub" is "publish", not "put".</summary>
     public static string? FindIntended(string word, IEnumerable<string> names)
     {
         var letters = LettersOf(word);
         return names.Where(name => IsMisspellingOf(word, name) || IsAbbreviationOf(letters, name))
-            .MinBy(name => EditDistance(letters, LettersOf(name)));
+            .MinBy(name => (!IsAbbreviationOf(letters, name), EditDistance(letters, LettersOf(name))));
     }
 
     private static bool IsAbbreviationOf(string letters, string name) =>

@@ -12,6 +12,7 @@ namespace HyperToken.Overlay.Claims;
 /// A signed statement that a key has a value until a certain date. A key has no owner: any author may claim another value, and all peers
 /// are then notified of the conflict. Claims are immutable.
 /// </summary>
+/// <remarks>Keepers store a version of a record as a claim too, so their validator judges it: see <see cref="RecordName"/>.</remarks>
 public sealed class Claim
 {
     /// <summary>The maximum length of a value in bytes.</summary>
@@ -24,15 +25,17 @@ public sealed class Claim
     public static readonly TimeSpan MaxLifetime = TimeSpan.FromDays(366);
 
     /// <summary>The maximum of <see cref="Length"/>.</summary>
-    internal const int MaxLength = PeerId.Size + MaxValueLength + KeyPair.PublicKeyBytes + KeyPair.SignatureBytes;
+    internal const int MaxLength =
+        PeerId.Size + MaxValueLength + KeyPair.PublicKeyBytes + KeyPair.SignatureBytes + NamedRecordKey.MaxNameBytes + RecordFieldBytes;
 
     /// <summary>The latest representable date, in Unix seconds.</summary>
     internal static readonly long MaxUnixSeconds = DateTimeOffset.MaxValue.ToUnixTimeSeconds();
 
-    private const int KeyAt = 20;
-    private const int AuthorAt = KeyAt + PeerId.Size;
+    // The positions in the signed bytes, after the domain.
+    private const int AuthorAt = PeerId.Size;
     private const int UntilAt = AuthorAt + PeerId.Size;
-    private const int ValueAt = UntilAt + 8;
+    private const int RecordFieldsAt = UntilAt + 8;
+    private const int RecordFieldBytes = 16;
 
     /// <summary>The value, the public key and the signature. One array saves memory at a keeper.</summary>
     private readonly byte[] _bytes;
@@ -43,9 +46,11 @@ public sealed class Claim
     private Genuineness _genuineness;
 
     private Claim(
-        in PeerId key, long untilUnixSeconds, ReadOnlySpan<byte> value, ReadOnlySpan<byte> publicKey, ReadOnlySpan<byte> signature)
+        in PeerId key, long untilUnixSeconds, ReadOnlySpan<byte> value, ReadOnlySpan<byte> publicKey, ReadOnlySpan<byte> signature,
+        NamedRecordHeader? record)
     {
         Key = key;
+        Record = record;
         UntilUnixSeconds = untilUnixSeconds;
         _bytes = [.. value, .. publicKey, .. signature];
         _publicKeyAt = value.Length;
@@ -79,10 +84,19 @@ public sealed class Claim
     /// <summary>The author's signature over key, author, expiry and value.</summary>
     public ReadOnlyMemory<byte> Signature => _bytes.AsMemory(_signatureAt..);
 
+    /// <summary>The name under which the author puts the value, if this is a version of a record. Null for a real claim.</summary>
+    public string? RecordName => Record?.Name;
+
     internal long UntilUnixSeconds { get; }
 
-    /// <summary>The length in bytes that counts towards limits: key, value, public key and signature.</summary>
-    internal int Length => PeerId.Size + _bytes.Length;
+    /// <summary>Null unless this is a version of a record.</summary>
+    internal NamedRecordHeader? Record { get; }
+
+    /// <summary>When the value ends. Keepers may store a record for longer, so that no older version comes back.</summary>
+    internal DateTimeOffset ValueUntil => DateTimeOffset.FromUnixTimeSeconds(Record?.ValueUntilUnixSeconds ?? UntilUnixSeconds);
+
+    /// <summary>The length in bytes that counts towards limits: key, value, public key, signature, and a record's header.</summary>
+    internal int Length => PeerId.Size + _bytes.Length + (Record is null ? 0 : Encoding.UTF8.GetByteCount(Record.Name) + RecordFieldBytes);
 
     /// <summary>Identifies this claim in the digests that keepers exchange.</summary>
     internal ClaimTag Tag { get; }
@@ -91,7 +105,11 @@ public sealed class Claim
     internal PeerId StatementHash => KeyOf([.. Key.ToByteArray(), .. Author.ToByteArray(), .. Value.Span]);
 
     /// <summary>The prefix of the signed bytes, for domain separation: nothing else that the author signs begins with it.</summary>
-    private static ReadOnlySpan<byte> Domain => "hypertoken claim v1\0"u8;
+    private ReadOnlySpan<byte> Domain => Record is null ? "hypertoken claim v1\0"u8 : "hypertoken named record v1\0"u8;
+
+    /// <summary>A record's key follows from its author and name, so only that author has versions of it.</summary>
+    private bool IsWellFormed => Value.Length <= MaxValueLength
+        && (Record is null || (NamedRecordKey.FindProblem(Record.Name) is null && Key == NamedRecordKey.Of(Author, Record.Name)));
 
     /// <summary>Returns the key for a text: the SHA-256 of its UTF-8 bytes.</summary>
     /// <remarks>
@@ -125,11 +143,7 @@ public sealed class Claim
             throw new ArgumentException(
                 $"The value of a claim can have at most {MaxValueLength} bytes, but this one has {value.Length}.", nameof(value));
 
-        var unsigned = new Claim(key, until.ToUnixTimeSeconds(), value, author.PublicKey.Span, default);
-        return new Claim(key, unsigned.UntilUnixSeconds, value, author.PublicKey.Span, author.Sign(unsigned.SignedBytes()))
-        {
-            _genuineness = Genuineness.Genuine,
-        };
+        return Sign(author, key, value, until.ToUnixTimeSeconds(), record: null);
     }
 
     /// <summary>
@@ -146,15 +160,21 @@ public sealed class Claim
     /// <inheritdoc />
     public override string ToString() => $"{Key.ShortId} by {Author.ShortId}";
 
+    /// <summary>Creates a version of a record, which keepers store until a date in Unix seconds.</summary>
+    internal static Claim SignRecord(KeyPair author, NamedRecordHeader record, ReadOnlySpan<byte> value, long untilUnixSeconds) =>
+        Sign(author, NamedRecordKey.Of(author.Id, record.Name), value, untilUnixSeconds, record);
+
     /// <summary>Creates a claim as it was received. Nothing is checked.</summary>
     /// <param name="key">The hash of the claim's subject.</param>
     /// <param name="untilUnixSeconds">The expiry in Unix time, 0 to <see cref="MaxUnixSeconds"/>.</param>
     /// <param name="value">The value.</param>
     /// <param name="publicKey">The author's public key.</param>
     /// <param name="signature">The signature.</param>
+    /// <param name="record">The header, if it is a version of a record.</param>
     internal static Claim FromWire(
-        in PeerId key, long untilUnixSeconds, ReadOnlyMemory<byte> value, ReadOnlyMemory<byte> publicKey, ReadOnlyMemory<byte> signature) =>
-        new(key, untilUnixSeconds, value.Span, publicKey.Span, signature.Span);
+        in PeerId key, long untilUnixSeconds, ReadOnlyMemory<byte> value, ReadOnlyMemory<byte> publicKey, ReadOnlyMemory<byte> signature,
+        NamedRecordHeader? record = null) =>
+        new(key, untilUnixSeconds, value.Span, publicKey.Span, signature.Span, record);
 
     /// <summary>Parses the output of <see cref="ToByteArray"/> without verifying it. Returns null if the bytes are malformed.</summary>
     internal static Claim? TryParse(ReadOnlySpan<byte> bytes) =>
@@ -164,7 +184,7 @@ public sealed class Claim
     internal bool Verify(Func<Claim, bool> isSigned)
     {
         if (_genuineness == Genuineness.Unknown)
-            _genuineness = Value.Length <= MaxValueLength && isSigned(this) ? Genuineness.Genuine : Genuineness.Forged;
+            _genuineness = IsWellFormed && isSigned(this) ? Genuineness.Genuine : Genuineness.Forged;
 
         return _genuineness == Genuineness.Genuine;
     }
@@ -181,19 +201,41 @@ public sealed class Claim
     /// <summary>Whether both claims have the same author, key and value. Their expiry may differ.</summary>
     internal bool HasSameStatement(Claim other) => Key == other.Key && Author == other.Author && Value.Span.SequenceEqual(other.Value.Span);
 
+    /// <summary>Whether this version of a record counts instead of another. The tag breaks a tie, so all peers choose alike.</summary>
+    internal bool Replaces(Claim other) =>
+        (Record!.Version, Tag.High, Tag.Low).CompareTo((other.Record!.Version, other.Tag.High, other.Tag.Low)) > 0;
+
     /// <summary>
-    /// The bytes that are signed: domain, key (32 bytes), author (32), expiry in Unix time (8), and the value. Without the author, anybody
-    /// could compute a second public key for which the same signature is valid, and so contradict the claim.
+    /// The bytes that are signed: domain, key (32 bytes), author (32), expiry in Unix time (8), for a record its version (8) and the end of
+    /// its value (8), and the value. Without the author, anybody could compute a second public key for which the same signature is valid,
+    /// and so contradict the claim.
     /// </summary>
     internal byte[] SignedBytes()
     {
-        var bytes = new byte[ValueAt + Value.Length];
+        var valueAt = RecordFieldsAt + (Record is null ? 0 : RecordFieldBytes);
+        var bytes = new byte[Domain.Length + valueAt + Value.Length];
         Domain.CopyTo(bytes);
-        Key.Write(bytes.AsSpan(KeyAt));
-        Author.Write(bytes.AsSpan(AuthorAt));
-        BinaryPrimitives.WriteInt64BigEndian(bytes.AsSpan(UntilAt), UntilUnixSeconds);
-        Value.Span.CopyTo(bytes.AsSpan(ValueAt));
+        var fields = bytes.AsSpan(Domain.Length);
+        Key.Write(fields);
+        Author.Write(fields[AuthorAt..]);
+        BinaryPrimitives.WriteInt64BigEndian(fields[UntilAt..], UntilUnixSeconds);
+        if (Record is not null)
+        {
+            BinaryPrimitives.WriteInt64BigEndian(fields[RecordFieldsAt..], Record.Version);
+            BinaryPrimitives.WriteInt64BigEndian(fields[(RecordFieldsAt + 8)..], Record.ValueUntilUnixSeconds);
+        }
+
+        Value.Span.CopyTo(fields[valueAt..]);
         return bytes;
+    }
+
+    private static Claim Sign(KeyPair author, in PeerId key, ReadOnlySpan<byte> value, long untilUnixSeconds, NamedRecordHeader? record)
+    {
+        var unsigned = new Claim(key, untilUnixSeconds, value, author.PublicKey.Span, signature: default, record);
+        return new Claim(key, untilUnixSeconds, value, author.PublicKey.Span, author.Sign(unsigned.SignedBytes()), record)
+        {
+            _genuineness = Genuineness.Genuine,
+        };
     }
 }
 

@@ -8,7 +8,8 @@ namespace HyperToken.Overlay.Claims;
 
 /// <summary>
 /// A peer's feature for claims. It connects the parts that keep the claims whose keys are close to the peer's id, synchronise them with
-/// other keepers, announce conflicts, and query keepers on behalf of the application.
+/// other keepers, announce conflicts, and query keepers on behalf of the application. The application's records go the same ways, as
+/// claims with a <see cref="NamedRecordHeader"/>. They have nothing to do with the locate records in <see cref="Records"/>.
 /// </summary>
 internal sealed class ClaimExchange : IPeerFeature
 {
@@ -41,7 +42,7 @@ internal sealed class ClaimExchange : IPeerFeature
         _keeper = new ClaimKeeper(settings, Store, _checks, _standing, _announcer, DateOf, counters);
         _fetcher = new ClaimFetcher(self.Id, Store, _keeper, _checks, _standing, counters);
         _upkeep = new KeeperUpkeep(Store, _keeper, _standing, _fetcher, DateOf, counters);
-        _responder = new ClaimResponder(settings, Store, _keeper, _standing, _upkeep, counters);
+        _responder = new ClaimResponder(settings, Store, _keeper, _standing, _upkeep, DateOf, counters);
         _rounds = new KeeperRounds(self.Id, Store, _standing, DateOf);
         _strays = new StrayClaims(self.Id, Store, _standing, lookups);
         _takeOvers = new ClaimTakeOvers(_fetcher);

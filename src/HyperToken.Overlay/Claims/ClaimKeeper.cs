@@ -133,7 +133,8 @@ internal sealed class ClaimKeeper(
     private void LookForConflict(Claim claim, PutResult result, Turn turn)
     {
         var date = dateOf(turn.Now);
-        if (result is not { Before: [var first], Outcome: ClaimOutcome.Kept or ClaimOutcome.Full or ClaimOutcome.OverShare }
+        if (claim.Record is not null
+            || result is not { Before: [var first], Outcome: ClaimOutcome.Kept or ClaimOutcome.Full or ClaimOutcome.OverShare }
             || first.HasSameStatement(claim) || first.Until - date <= ConflictAnnouncer.MaxClockSkew)
             return;
 

@@ -6,7 +6,8 @@ namespace HyperToken.Overlay.Claims;
 
 /// <summary>Answers the requests that reach a keeper, and says with each response how much its word is worth.</summary>
 internal sealed class ClaimResponder(
-    ClaimSettings settings, StoreQueue store, ClaimKeeper keeper, KeeperStanding standing, KeeperUpkeep upkeep, PeerCounters counters)
+    ClaimSettings settings, StoreQueue store, ClaimKeeper keeper, KeeperStanding standing, KeeperUpkeep upkeep,
+    Func<Instant, DateTimeOffset> dateOf, PeerCounters counters)
 {
     /// <summary>The requests of one peer that may wait for the disk or the validator. It needs far fewer.</summary>
     public const int MaxWaitingOfPeer = 512;
@@ -44,7 +45,10 @@ internal sealed class ClaimResponder(
             var vote = result is null || !keeper.TakesClaims(later) || !standing.Votes(key, later.Neighbours) ? KeeperState.None
                 : couldVote ? KeeperState.Votes
                 : KeeperState.CatchingUp;
-            respond(response with { Claims = result?.After ?? [], State = response.State | vote }, later);
+            var ended = result?.After is [{ Record: not null } record] && record.ValueUntil <= dateOf(later.Now)
+                ? KeeperState.ValueEnded
+                : KeeperState.None;
+            respond(response with { Claims = result?.Shown ?? [], State = response.State | vote | ended }, later);
         }
     }
 

@@ -159,6 +159,7 @@ internal static class ConflictCodec
             return ClaimFrameCodec.TryReadAll(Messages.Contradiction.Parser.ParseFrom(payload.Span).Claims)
                 is [var first, var second] claims
                 && first.Key == second.Key
+                && !NamedRecordKey.IsReserved(first.Key)
                 && !first.HasSameStatement(second)
                 ? claims
                 : null;

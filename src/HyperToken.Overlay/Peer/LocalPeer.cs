@@ -132,6 +132,16 @@ public sealed class LocalPeer
         return number;
     }
 
+    /// <summary>Gets or puts one of the application's records. A <see cref="ClaimCompleted"/> signal follows.</summary>
+    /// <returns>The request's number.</returns>
+    internal uint AskKeepers(NamedRecordCall call, Instant now)
+    {
+        _pump.Hold();
+        var number = Peer.AskKeepers(call, now, _pump);
+        _pump.Release(now);
+        return number;
+    }
+
     /// <inheritdoc cref="PeerComponent.Send"/>
     public MessageId Send(PeerId target, string type, ReadOnlyMemory<byte> payload, Instant now) =>
         Send(target, type, payload, clientId: null, now);

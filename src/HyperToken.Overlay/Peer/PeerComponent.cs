@@ -209,9 +209,13 @@ internal sealed class PeerComponent
     /// <returns>The search's number.</returns>
     public uint Locate(in PeerId leaf, Instant now, IPeerOutput output) => _features.Records.Locate(leaf, BeginTurn(now, output));
 
-    /// <inheritdoc cref="ClaimCalls.Start"/>
+    /// <inheritdoc cref="ClaimCalls.Start(in PeerId, Claim?, ClaimCaller, Turn)"/>
     public uint AskKeepers(in PeerId key, Claim? claim, ClaimCaller caller, Instant now, IPeerOutput output) =>
         _features.Claims.Calls.Start(key, claim, caller, BeginTurn(now, output));
+
+    /// <inheritdoc cref="ClaimCalls.Start(NamedRecordCall, Turn)"/>
+    public uint AskKeepers(NamedRecordCall call, Instant now, IPeerOutput output) =>
+        _features.Claims.Calls.Start(call, BeginTurn(now, output));
 
     /// <summary>Whether the host may open a link to a contact; see <see cref="Reachability.DialFilter"/>.</summary>
     public bool MayDial(Contact contact) => _features.DialFilter?.Admits(contact) != false;

@@ -41,7 +41,10 @@ internal enum KeeperState
 {
     None = 0,
 
-    /// <summary>It knows <see cref="CompareClaimsFrame"/>. A keeper without this flag sets no other, and lists all its keys.</summary>
+    /// <summary>
+    /// It knows <see cref="CompareClaimsFrame"/> and records. A keeper without this flag sets no other, lists all its keys, and would take
+    /// a record for a forged claim.
+    /// </summary>
     Compares = 1,
 
     /// <summary>It has caught up with its neighbours.</summary>
@@ -64,7 +67,16 @@ internal enum KeeperState
 
     /// <summary>It has no claim at all.</summary>
     Empty = 128,
+
+    /// <summary>By its clock, the value of the record in the response has ended.</summary>
+    ValueEnded = 256,
 }
+
+/// <summary>What a version of a record has beyond the fields of a claim.</summary>
+/// <param name="Name">The name that its author has given it.</param>
+/// <param name="Version">At least 1. Only the highest counts.</param>
+/// <param name="ValueUntilUnixSeconds">When its value ends, which is no later than the expiry.</param>
+internal sealed record NamedRecordHeader(string Name, long Version, long ValueUntilUnixSeconds);
 
 /// <summary>A key with the tag (a hash) of its claims.</summary>
 internal readonly record struct ListedKey(PeerId Key, ClaimTag Tag);
@@ -171,7 +183,8 @@ internal static class ClaimFrameCodec
         Outcome = (uint)(kept.Outcome > ClaimOutcome.Busy ? ClaimOutcome.Full : kept.Outcome),
         Refusal = kept.Outcome > ClaimOutcome.Busy ? (uint)kept.Outcome : 0,
         State = (uint)kept.State,
-        Claims = { kept.Claims.Select(ToMessage) },
+        Claims = { kept.Claims.Where(each => each.Record is null).Select(ToMessage) },
+        Records = { kept.Claims.Where(each => each.Record is not null).Select(ToMessage) },
         KnownKeepers = (uint)kept.KnownKeepers,
     };
 
@@ -180,8 +193,8 @@ internal static class ClaimFrameCodec
 
     public static KeptClaimsFrame? FromMessage(Messages.KeptClaims message) =>
         message.Outcome is >= (uint)ClaimOutcome.Kept and <= (uint)ClaimOutcome.Busy
-        && message.Claims.Count <= 2
-        && TryReadAll(message.Claims) is { } claims
+        && message.Claims.Count + message.Records.Count <= 2
+        && TryReadAll([.. message.Claims, .. message.Records]) is { } claims
             ? new KeptClaimsFrame(message.Request, OutcomeOf(message), claims)
             {
                 State = (KeeperState)message.State,
@@ -196,6 +209,9 @@ internal static class ClaimFrameCodec
         Value = UnsafeByteOperations.UnsafeWrap(claim.Value),
         PublicKey = UnsafeByteOperations.UnsafeWrap(claim.PublicKey),
         Signature = UnsafeByteOperations.UnsafeWrap(claim.Signature),
+        Record = claim.Record is { } record
+            ? new Messages.NamedRecord { Name = record.Name, Version = record.Version, ValueUntil = (ulong)record.ValueUntilUnixSeconds }
+            : null,
     };
 
     /// <summary>Reads claims. Returns null if one of them is malformed.</summary>
@@ -215,8 +231,10 @@ internal static class ClaimFrameCodec
 
     public static Claim? TryRead(Messages.Claim message) =>
         message.Key.Length == PeerId.Size && message.Until <= (ulong)Claim.MaxUnixSeconds
+        && (message.Record is null || (message.Record.Version > 0 && message.Record.ValueUntil <= message.Until))
             ? Claim.FromWire(
-                new PeerId(message.Key.Span), (long)message.Until, message.Value.Memory, message.PublicKey.Memory, message.Signature.Memory)
+                new PeerId(message.Key.Span), (long)message.Until, message.Value.Memory, message.PublicKey.Memory, message.Signature.Memory,
+                message.Record is { } record ? new NamedRecordHeader(record.Name, record.Version, (long)record.ValueUntil) : null)
             : null;
 
     private static ClaimOutcome OutcomeOf(Messages.KeptClaims message) =>

@@ -56,6 +56,25 @@ internal sealed class ClaimWorld(ulong seed = 1)
 
     public ClaimResult[] Find(Keeper at, IEnumerable<PeerId> keys) => Ask(at, [.. keys.Select(key => (key, (Claim?)null))]);
 
+    /// <summary>Puts one of Alice's records.</summary>
+    public ClaimResult Put(Keeper at, string name, byte value, TimeSpan? lifetime = null, int length = 1) =>
+        Ask(at, NamedRecordCall.Put(Make.Alice, name, Enumerable.Repeat(value, length).ToArray(), lifetime ?? Month));
+
+    /// <summary>Gets one of Alice's records. The value is its first byte, and null unless the record was found.</summary>
+    public (ClaimVerdict Verdict, int? Value) Get(Keeper at, string name)
+    {
+        var result = Ask(at, NamedRecordCall.Get(Make.Alice.Id, name));
+        return (result.Verdict, result.Verdict == ClaimVerdict.Claimed ? result.Claims.Single().Value.Span[0] : null);
+    }
+
+    public ClaimResult Ask(Keeper at, NamedRecordCall call)
+    {
+        ClaimResult? result = null;
+        at.Ask(call, ended => result = ended);
+        Network.RunUntil(() => result is not null);
+        return result!;
+    }
+
     /// <summary>Lets the calls wait their turn, as a host does.</summary>
     private ClaimResult[] Ask(Keeper at, (PeerId Key, Claim? Claim)[] calls)
     {

@@ -60,15 +60,14 @@ internal sealed class Keeper
     }
 
     /// <summary>Makes a claim, or finds those of a key. A crash swallows the result.</summary>
-    public void Ask(PeerId key, Claim? claim, Action<ClaimResult> then) => Node.Do(peer =>
-    {
-        _starting = then;
-        var number = claim is null ? peer.FindClaims(key, _network.Now) : peer.MakeClaim(claim, _network.Now);
-        if (_starting is not null)
-            _calls.Add(number, then);
+    public void Ask(PeerId key, Claim? claim, Action<ClaimResult> then) =>
+        Call(peer => claim is null ? peer.FindClaims(key, _network.Now) : peer.MakeClaim(claim, _network.Now), then);
 
-        _starting = null;
-    });
+    /// <summary>Puts or gets a record. A crash swallows the result.</summary>
+    public void Ask(NamedRecordCall call, Action<ClaimResult> then) => Call(peer => peer.AskKeepers(call, _network.Now), then);
+
+    /// <summary>What this keeper stores under a key, including what has expired since its last sweep.</summary>
+    public Claim[] Stored(PeerId key) => Array.ConvertAll(Store.Table.Find(key, out _), each => each.Claim);
 
     public void Restart(bool keepsDisk)
     {
@@ -95,6 +94,16 @@ internal sealed class Keeper
     {
         input(peer.Peer);
         peer.Advance(_network.Now);
+    });
+
+    private void Call(Func<LocalPeer, uint> start, Action<ClaimResult> then) => Node.Do(peer =>
+    {
+        _starting = then;
+        var number = start(peer);
+        if (_starting is not null)
+            _calls.Add(number, then);
+
+        _starting = null;
     });
 
     private void Host()

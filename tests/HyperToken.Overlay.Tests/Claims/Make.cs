@@ -1,5 +1,6 @@
 using HyperToken.Overlay.Claims;
 using HyperToken.Overlay.Identity;
+using HyperToken.Overlay.Wire;
 
 namespace HyperToken.Overlay.Tests.Claims;
 
@@ -16,6 +17,11 @@ internal static class Make
 
     public static Claim Claim(KeyPair author, PeerId key, byte value, long until = 1000, int bytes = 1) =>
         Overlay.Claims.Claim.Sign(author, key, Enumerable.Repeat(value, bytes).ToArray(), DateTimeOffset.FromUnixTimeSeconds(until));
+
+    /// <summary>Creates a version of one of Alice's records.</summary>
+    public static Claim Record(string name, long version, byte value, long until = 1000, int bytes = 1) =>
+        Overlay.Claims.Claim.SignRecord(
+            Alice, new NamedRecordHeader(name, version, until), Enumerable.Repeat(value, bytes).ToArray(), until);
 
     /// <summary>Creates a claim with a signature that does not belong to it.</summary>
     public static Claim Forged(Claim claim) =>

@@ -18,7 +18,11 @@ internal sealed class PeerClaims(PeerRequester requester, CallSettings calls, Cl
 
     private const int MaxBannedAuthors = 10_000;
 
-    private readonly CallQueue _calls = new("claims", ClaimCalls.MaxRunning, calls, requester);
+    private readonly CallQueue _calls = new("claims and records", ClaimCalls.MaxRunning, calls, requester);
+
+    /// <summary>Records wait in the same queue, because the peer limits them together with claims.</summary>
+    public async Task<ClaimResult> AskAsync(NamedRecordCall call) =>
+        (await _calls.AskAsync<ClaimCompleted>(new PeerRequests.AskForRecord(call)).ConfigureAwait(false)).Result;
 
     /// <summary>Makes a claim whose signature the caller has verified.</summary>
     public async Task<ClaimResult> MakeAsync(Claim claim, ClaimCaller caller)

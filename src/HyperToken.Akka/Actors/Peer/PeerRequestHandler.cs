@@ -193,6 +193,9 @@ internal sealed class PeerRequestHandler
             case PeerRequests.AskKeepers ask:
                 _claims[_peer.AskKeepers(ask.Key, ask.Claim, ask.Caller, now, output)] = caller;
                 return true;
+            case PeerRequests.AskForRecord ask:
+                _claims[_peer.AskKeepers(ask.Call, now, output)] = caller;
+                return true;
             case PeerRequests.UseClaimStore use:
                 var command = new HostCommand.UseClaimStore(use.Work, result => caller.Tell(new PeerRequests.ClaimStoreUsed(result)));
                 _peer.Handle(command, now, output);

@@ -45,7 +45,7 @@ internal sealed record EnvironmentInstrument(
             "{failure}",
             "Failed reads and writes of the claim file. Not reported without a claim file.",
             health => health.ClaimFile is { } file ? [file.FailureCount] : []),
-        new(InstrumentKind.Gauge, "hypertoken.claim.store.keys", "{key}", "Keys for which this peer stores claims.",
+        new(InstrumentKind.Gauge, "hypertoken.claim.store.keys", "{key}", "Keys for which this peer stores claims or a record.",
             health => health.Report.Claims is { } claims ? [claims.Keys] : []),
         new(
             InstrumentKind.Gauge,

@@ -35,6 +35,12 @@ internal sealed class ClaimSearch(ClaimRequest request, Claim? claim, ulong radi
 
     public Claim? Claim => claim;
 
+    /// <summary>Whether the search has to reach every keeper, because they get a claim now or right afterwards.</summary>
+    public bool IsForWrite => claim is not null || request.WritesAfterReading;
+
+    /// <summary>The peers whose responses count. If the lookup has timed out, the keepers are unknown, so all responses count.</summary>
+    public PeerId[] Keepers => _keepers ?? [.. _responses.Keys];
+
     public required bool AcceptsMemory { get; init; }
 
     /// <summary>The number of peers that the largest lookup has queried. The keepers are among them.</summary>
@@ -64,15 +70,16 @@ internal sealed class ClaimSearch(ClaimRequest request, Claim? claim, ulong radi
         new(radius, claim is null ? new FindClaimsFrame(LookupNumber, Key) : new KeepClaimFrame(LookupNumber, claim))
         {
             // A read need not wait for the last keeper, which rarely adds anything and has probably just left.
-            WaitsForAll = claim is not null,
+            WaitsForAll = IsForWrite,
         };
 
-    /// <summary>If the lookup has timed out, the keepers are unknown, so all responses count.</summary>
+    public KeeperResponse? ResponseOf(in PeerId keeper) => _responses.GetValueOrDefault(keeper);
+
     public ClaimTally Tally()
     {
-        PeerId[] keepers = [.. (_keepers ?? [.. _responses.Keys]).OrderBy(id => Key.DistanceTo(id))];
+        PeerId[] keepers = [.. Keepers.OrderBy(id => Key.DistanceTo(id))];
         var expected = Math.Min(ClaimResult.MaxKeepers, Math.Max(keepers.Length + MissedByLookup, KnownKeepers));
-        return new ClaimTally(request, Array.ConvertAll(keepers, id => _responses.GetValueOrDefault(id)), expected)
+        return new ClaimTally(request, Array.ConvertAll(keepers, id => ResponseOf(id)), expected)
         {
             AcceptsMemory = AcceptsMemory,
             IsUnjudged = _judging.Count > 0 || _responses.Values.Any(response => response.Claims is null),
@@ -92,7 +99,7 @@ internal sealed class ClaimSearch(ClaimRequest request, Claim? claim, ulong radi
     /// <summary>Shortens the deadline of a read once most keepers have responded. Only a write needs all responses.</summary>
     public override void Continue(Turn turn)
     {
-        if (claim is null && _keepers is not null && PendingKeepers.Count > 0 && Deadline > turn.Now + StragglerTimeout
+        if (!IsForWrite && _keepers is not null && PendingKeepers.Count > 0 && Deadline > turn.Now + StragglerTimeout
             && LookupTiming.HasQuorum(_keepers.Count(_responses.ContainsKey), _keepers.Length)
             && (request.Caller == ClaimCaller.Discovery || Tally().Verdict != ClaimVerdict.Undecided))
             Deadline = turn.Now + StragglerTimeout;

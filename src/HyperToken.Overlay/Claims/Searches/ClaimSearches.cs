@@ -49,6 +49,35 @@ internal sealed class ClaimSearches(
         Continue(search, turn);
     }
 
+    /// <summary>Stores a record at the keepers that have answered an earlier search, and have said that they know records.</summary>
+    public void Write(Claim record, ClaimSearch earlier, Turn turn)
+    {
+        var search = new ClaimSearch(earlier.Request, record, radius: 0, turn.Now)
+        {
+            AcceptsMemory = earlier.AcceptsMemory,
+            KnownKeepers = earlier.KnownKeepers,
+            MissedByLookup = earlier.MissedByLookup,
+            PeersQueried = earlier.PeersQueried,
+            WholeNetwork = earlier.WholeNetwork,
+            HasSkippedLookup = true,
+        };
+        Add(search);
+        search.ExpectResponsesFrom(earlier.Keepers, turn.Now);
+        var request = search.Range.Request;
+        foreach (var id in earlier.Keepers)
+        {
+            var response = earlier.ResponseOf(id);
+            if (response?.Has(KeeperState.Compares) != true)
+                search.EndResponse(id, response);
+            else if (id == self.Id)
+                AskOwnKeeper(search, turn);
+            else
+                turn.Send(response.Keeper, request);
+        }
+
+        Continue(search, turn);
+    }
+
     public void OnNeighboursChanged() => _wholeNetwork = null;
 
     /// <summary>Handles a keeper's response. Returns false if a claim in it is forged or has another key.</summary>
@@ -73,17 +102,22 @@ internal sealed class ClaimSearches(
 
         search.ClockSkew = Durations.Longer(search.ClockSkew, clockSkew);
         search.KnownKeepers = Math.Max(search.KnownKeepers, reply.KnownKeepers);
-        checks.Filter(unknown, OnJudged, turn);
+        if (request.NeedsValidator)
+            checks.Filter(unknown, OnJudged, turn);
+        else
+            OnJudged(unknown, turn);
+
         return true;
 
         void OnJudged(Claim[]? accepted, Turn later)
         {
             Array.ForEach(accepted ?? [], request.Learn);
-            var response = new KeeperResponse(reply.Outcome, reply.State, accepted is null ? null : [.. current[true], .. accepted])
+            var response = new KeeperResponse(from, reply.Outcome, reply.State, accepted is null ? null : [.. current[true], .. accepted])
             {
                 IsInThisProcess = from.Id == self.Id || from.Address == Contact.InProcessAddress
                     || IsInThisProcess?.Invoke(from.Id) == true,
-                IsDoubtful = clockSkew > ConflictAnnouncer.MaxClockSkew || (unknown.Length == 2 && accepted is []),
+                IsDoubtful = clockSkew > ConflictAnnouncer.MaxClockSkew
+                    || request.IsDoubtful(reply, rejected: unknown.Length - (accepted ?? unknown).Length, date),
             };
             OnResponse(response, later);
         }
@@ -129,7 +163,7 @@ internal sealed class ClaimSearches(
     private void AskKeepers(ClaimSearch search, Contact[] closest, Turn turn)
     {
         var range = standing.ViewOf(turn.Neighbours).Range;
-        var radius = search.Claim is null ? range.SearchRadius : range.Radius;
+        var radius = search.IsForWrite ? range.Radius : range.SearchRadius;
         var closer = closest.Count(contact => search.Key.CompareDistance(contact.Id, self.Id) < 0);
         var isKeeper = !turn.Neighbours.IsLeaf && self.IsDialable && IsKeeper(self.Id, closer);
 
@@ -144,12 +178,15 @@ internal sealed class ClaimSearches(
         }
 
         if (isKeeper)
-        {
-            var source = SourceId.Of(self, turn.Neighbours);
-            responder.Respond(
-                self.Id, source, search.LookupNumber, search.Key, search.Claim, (own, later) => OnKeptClaims(self, own, later), turn);
-        }
+            AskOwnKeeper(search, turn);
 
         bool IsKeeper(in PeerId peer, int closer) => closer < ClaimResult.MaxKeepers || search.Key.DistanceTo(peer).Prefix < radius;
+    }
+
+    private void AskOwnKeeper(ClaimSearch search, Turn turn)
+    {
+        var source = SourceId.Of(self, turn.Neighbours);
+        responder.Respond(
+            self.Id, source, search.LookupNumber, search.Key, search.Claim, (own, later) => OnKeptClaims(self, own, later), turn);
     }
 }

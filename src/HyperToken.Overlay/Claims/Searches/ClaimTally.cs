@@ -1,3 +1,4 @@
+using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Wire;
 
 namespace HyperToken.Overlay.Claims;
@@ -64,23 +65,19 @@ internal sealed class ClaimTally(ClaimRequest request, KeeperResponse?[] respons
         };
     }
 
-    /// <summary>A full keeper would have refused a claim, so its lack of one proves nothing.</summary>
-    private static bool HasNone(KeeperResponse response) =>
-        response is { Outcome: ClaimOutcome.Kept, Claims: [] } && !response.Has(KeeperState.Full);
-
-    private static string Describe(ClaimOutcome refusal) => refusal switch
+    private string Describe(ClaimOutcome refusal) => refusal switch
     {
         ClaimOutcome.Conflict => "with two other claims for the key",
-        ClaimOutcome.Ended => "by whose clock the claim has ended or is about to",
-        ClaimOutcome.TooLongLived => "by whose clock the claim ends too late",
+        ClaimOutcome.Ended => $"by whose clock the {request.Noun} has ended or is about to",
+        ClaimOutcome.TooLongLived => $"by whose clock the {request.Noun} ends too late",
         ClaimOutcome.Full => "full",
         ClaimOutcome.Busy => "busy",
-        ClaimOutcome.Rejected => "rejecting the claim or its author",
+        ClaimOutcome.Rejected => $"rejecting the {request.Noun} or its author",
         ClaimOutcome.OverShare => "where this address or author has used up its share",
-        _ => $"refusing the claim ({refusal})",
+        _ => $"refusing the {request.Noun} ({refusal})",
     };
 
-    private bool Confirms(KeeperResponse response) => response.Votes && (request.Claims is [] ? HasNone(response) : Has(response));
+    private bool Confirms(KeeperResponse response) => response.Votes && (Has(response) || request.IsConfirmedByLack(response));
 
     private bool Has(KeeperResponse response) => response.Claims?.Any(request.IsWanted) == true;
 
@@ -91,7 +88,7 @@ internal sealed class ClaimTally(ClaimRequest request, KeeperResponse?[] respons
     private string Explain()
     {
         if (IsUnjudged)
-            return "The validator has given no verdict on a claim that a keeper has.";
+            return $"The validator has given no verdict on a {request.Noun} that a keeper has.";
         if (_all is not [] && Silent == 0 && !HasLastingKeeper)
             return NoFileReason;
         if (Votes.Length >= Quorum)
@@ -109,22 +106,20 @@ internal sealed class ClaimTally(ClaimRequest request, KeeperResponse?[] respons
         response.Outcome != ClaimOutcome.Kept ? Describe(response.Outcome)
         : !response.Has(KeeperState.Compares) ? "that cannot vote"
         : response.Has(KeeperState.Full) && !Has(response) ? "full"
-        : response.IsDoubtful ? "with claims that count there but not here"
+        : response.IsDoubtful ? $"with {request.Noun}s that count there but not here"
         : !response.Votes ? "not caught up"
-        : "without the claim";
+        : $"without the {request.Noun}";
 }
 
+/// <param name="Keeper">Who has responded.</param>
 /// <param name="Outcome">Whether the keeper has stored the claim, or why not.</param>
 /// <param name="State">What it says about itself.</param>
 /// <param name="Claims">Its valid claims, or null if the validator has not judged them.</param>
-internal sealed record KeeperResponse(ClaimOutcome Outcome, KeeperState State, Claim[]? Claims)
+internal sealed record KeeperResponse(Contact Keeper, ClaimOutcome Outcome, KeeperState State, Claim[]? Claims)
 {
     public bool IsInThisProcess { get; init; }
 
-    /// <summary>
-    /// Whether this peer disagrees with the keeper in a way that may hide a claim: by their clocks, or because two claims that its
-    /// validator rejects take both places of the key.
-    /// </summary>
+    /// <summary>Whether this peer disagrees with the keeper in a way that may hide a claim: by their clocks, or their validators.</summary>
     public bool IsDoubtful { get; init; }
 
     public bool Votes => Has(KeeperState.Votes) && !IsDoubtful;

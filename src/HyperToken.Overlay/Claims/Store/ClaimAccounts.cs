@@ -1,3 +1,5 @@
+using HyperToken.Overlay.Identity;
+
 namespace HyperToken.Overlay.Claims;
 
 /// <summary>Counts how much of a keeper is in use, and by whom, and decides whether a further claim fits.</summary>
@@ -65,8 +67,9 @@ internal sealed class ClaimAccounts(ClaimSettings settings)
         return isOverShare ? ClaimOutcome.OverShare : null;
     }
 
-    public bool IsAuthorAtLimit(Claim claim) => _byAuthor?.GetValueOrDefault(claim.Author.Prefix) is { } used
-        && (used.Claims >= settings.MaxClaimsOfAuthor || used.Bytes + claim.Length > settings.MaxBytesOfAuthor);
+    /// <summary>Whether some further claims and bytes would exceed an author's limits.</summary>
+    public bool IsAuthorAtLimit(in PeerId author, int claims, int bytes) => _byAuthor?.GetValueOrDefault(author.Prefix) is { } used
+        && (used.Claims + claims > settings.MaxClaimsOfAuthor || used.Bytes + bytes > settings.MaxBytesOfAuthor);
 
     private static void Tally<TOwner>(Dictionary<TOwner, Usage> accounts, TOwner owner, int length, int sign)
         where TOwner : notnull

@@ -5,7 +5,8 @@ namespace HyperToken.Overlay.Claims;
 
 /// <summary>
 /// The claims that a peer stores as a keeper until they expire: one for each key, or two that conflict. Two claims prove the conflict, so a
-/// third is refused. No claim is evicted, or an author could flush out its first claim and then contradict it undetected.
+/// third is refused. No claim is evicted, or an author could flush out its first claim and then contradict it undetected. Of a record,
+/// only the newest version is stored.
 /// </summary>
 /// <remarks>Use it only inside <see cref="Transact"/>, on one thread at a time; <see cref="StoreQueue"/> sees to that.</remarks>
 internal sealed class ClaimStore(IClaimTable table, ClaimSettings settings)
@@ -73,9 +74,14 @@ internal sealed class ClaimStore(IClaimTable table, ClaimSettings settings)
     /// <summary>Returns the unexpired claims of a key: none, one, or two that conflict.</summary>
     public Claim[] Find(in PeerId key) => [.. Read(key).Select(stored => stored.Claim).Where(claim => claim.Until > _date)];
 
-    /// <summary>Stores a genuine claim, or renews an equal one that expires earlier.</summary>
+    /// <summary>Stores a genuine claim, renews an equal one that expires earlier, or replaces an older version of a record.</summary>
     public PutResult Put(Claim claim, Sender sender)
     {
+        if (claim.Record is not null)
+            return PutRecord(claim, sender);
+        if (NamedRecordKey.IsReserved(claim.Key))
+            return new PutResult(ClaimOutcome.Rejected, [], []);
+
         var stored = Read(claim.Key);
         var current = Array.FindAll(stored, each => each.Claim.Until > _date);
         var before = Array.ConvertAll(current, each => each.Claim);
@@ -137,6 +143,23 @@ internal sealed class ClaimStore(IClaimTable table, ClaimSettings settings)
         return stored.Length - left.Length;
     }
 
+    private PutResult PutRecord(Claim record, Sender sender)
+    {
+        var stored = Read(record.Key);
+        var held = Array.Find(stored, each => each.Claim.Record is not null && each.Claim.Until > _date);
+        Claim[] before = held.Claim is null ? [] : [held.Claim];
+        if (held.Claim is not null && !record.Replaces(held.Claim))
+            return new PutResult(ClaimOutcome.Kept, before, before);
+
+        var growth = record.Length - (held.Claim?.Length ?? 0);
+        if ((CheckClaim(record, sender) ?? CheckGrowth(record.Author, 1 - before.Length, growth, sender)) is { } refusal)
+            return new PutResult(refusal, before, before);
+
+        // A version that needs no more room stays on the account of the address that has had room for it.
+        Index.Replace(record.Key, [new StoredClaim(record, growth > 0 ? sender.Source : held.Source)], isNewKey: stored is []);
+        return new PutResult(ClaimOutcome.Kept, before, [record]);
+    }
+
     /// <summary>Removes damaged claims on the way, so that other keepers see the difference and bring them back.</summary>
     private StoredClaim[] Read(in PeerId key)
     {
@@ -154,7 +177,7 @@ internal sealed class ClaimStore(IClaimTable table, ClaimSettings settings)
     {
         // Half of the minimum lifetime allows for clock skew and transit time.
         var left = claim.Until - _date;
-        return left <= TimeSpan.Zero || (!sender.IsKeeper && left < Claim.MinLifetime / 2) ? ClaimOutcome.Ended
+        return left <= TimeSpan.Zero || (!sender.IsKeeper && claim.ValueUntil - _date < Claim.MinLifetime / 2) ? ClaimOutcome.Ended
             : left > MaxTimeLeft ? ClaimOutcome.TooLongLived
             : Banned.Contains(claim.Author) ? ClaimOutcome.Rejected
             : null;
@@ -162,12 +185,23 @@ internal sealed class ClaimStore(IClaimTable table, ClaimSettings settings)
 
     /// <summary>An author's limits apply only to new keys, so that they never hide a conflict.</summary>
     private ClaimOutcome? CheckRoom(Claim claim, int otherClaims, Sender sender) => otherClaims == 2 ? ClaimOutcome.Conflict
-        : otherClaims == 0 && !sender.IsKeeper && Index.Accounts.IsAuthorAtLimit(claim) ? ClaimOutcome.OverShare
-        : Index.Accounts.Check(claim.Length, isNewKey: otherClaims == 0, sender);
+        : otherClaims == 0 ? CheckGrowth(claim.Author, claims: 1, claim.Length, sender)
+        : Index.Accounts.Check(claim.Length, isNewKey: false, sender);
+
+    /// <summary>A longer version of a record counts as a new key, because the keeper's reserve is for conflicts.</summary>
+    private ClaimOutcome? CheckGrowth(in PeerId author, int claims, int bytes, Sender sender) => bytes <= 0 ? null
+        : !sender.IsKeeper && Index.Accounts.IsAuthorAtLimit(author, claims, bytes) ? ClaimOutcome.OverShare
+        : Index.Accounts.Check(bytes, isNewKey: true, sender);
 }
 
 /// <summary>The outcome of <see cref="ClaimStore.Put"/>, with the key's unexpired claims before and after it.</summary>
-internal sealed record PutResult(ClaimOutcome Outcome, Claim[] Before, Claim[] After);
+internal sealed record PutResult(ClaimOutcome Outcome, Claim[] Before, Claim[] After)
+{
+    /// <summary>What the sender is told. An author has to learn of a version that it has replaced with one that expires earlier.</summary>
+    public Claim[] Shown => Before is [{ Record: not null } older] && After is [var newer] && older.Until > newer.Until
+        ? [newer, older]
+        : After;
+}
 
 internal sealed record LackingKeys(List<ListedKey> Keys, bool LacksRoom = false);
 
