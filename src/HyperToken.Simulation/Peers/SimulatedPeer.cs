@@ -200,6 +200,7 @@ internal sealed class SimulatedPeer : IPeerOutput
 
     void IPeerOutput.Signal(PeerSignal signal)
     {
+        _world.Records?.OnSignal(this, signal, _worker.Now);
         switch (signal)
         {
             case LinkWanted wanted:
@@ -277,6 +278,7 @@ internal sealed class SimulatedPeer : IPeerOutput
         UpSince = now;
         _peer = new LocalPeer(Contact, _world.Settings, ++_starts, random, now, this, table, _worker.Scratch);
         _network.Attach(_peer);
+        _world.Records?.OnStarted(this, now);
         StartValidator();
     }
 
@@ -363,6 +365,9 @@ internal sealed class SimulatedPeer : IPeerOutput
                 break;
             case PeerCommand.FindClaim find when IsUp:
                 _peer!.FindClaims(_world.Claims!.BeginSearch(find.Number, now), ownNow);
+                break;
+            case PeerCommand.UseRecords use when IsUp:
+                use.Input(this, now);
                 break;
             case PeerCommand.Publish publish when IsUp:
                 Call(publish.Number, now);

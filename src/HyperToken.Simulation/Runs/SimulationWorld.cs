@@ -100,6 +100,9 @@ internal sealed class SimulationWorld
     /// <summary>The log of the claims, or null if there are none.</summary>
     public ClaimLog? Claims { get; set; }
 
+    /// <summary>Null unless peers put and get the application's records.</summary>
+    public Records.SimulatedRecords? Records { get; set; }
+
     /// <summary>The hostile peers next to the keys of the claims, or null if there are none.</summary>
     public HostileKeepers? HostileKeepers { get; }
 

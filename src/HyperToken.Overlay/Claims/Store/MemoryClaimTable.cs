@@ -12,7 +12,8 @@ internal sealed class MemoryClaimTable : IClaimTable
     private readonly SortedSet<Entry> _byKey = new(ByKey);
     private readonly SortedSet<Entry> _byExpiry = new(ByExpiry);
 
-    public bool IsOnDisk => false;
+    /// <summary>A simulation sets this for a table that it keeps across its peer's restarts.</summary>
+    public bool IsOnDisk { get; init; }
 
     public long FreeBytes => long.MaxValue;
 
