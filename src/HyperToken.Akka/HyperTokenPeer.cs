@@ -36,6 +36,7 @@ public sealed class HyperTokenPeer : IAsyncDisposable
     private readonly CallQueue _lookups;
     private readonly CallQueue _introductions;
     private readonly PeerNamedRecords _records;
+    private readonly PeerBans _bans;
 
     internal HyperTokenPeer(HyperTokenExtension extension, PeerBlueprint blueprint, MessagingProtocol messaging, IActorRef actor)
     {
@@ -47,6 +48,7 @@ public sealed class HyperTokenPeer : IAsyncDisposable
         Requester = new PeerRequester(Id, actor, Settings.AskTimeout, blueprint.Stopped);
         _lookups = new CallQueue("lookups", MaxLookups, Settings.Peer.Calls, Requester);
         _introductions = new CallQueue("introductions", Settings.Link.MaxDials, Settings.Peer.Calls, Requester);
+        _bans = new PeerBans(Requester, Memory, blueprint.BanFile, runtime.Clock);
         Sender = new PeerSender(blueprint.Publications, blueprint.OwnValidation, Requester, LifeCycle, Settings, limitLog, CreateLog);
         Claims = new PeerClaims(Requester, Settings.Peer.Calls, ClaimFile, runtime.Clock);
         _records = new PeerNamedRecords(Claims.AskAsync);
@@ -348,24 +350,27 @@ public sealed class HyperTokenPeer : IAsyncDisposable
                 "A peer that nobody can dial is a leaf, and follows its supernodes: its strategy cannot be switched.");
 
     /// <summary>
-    /// Drops the application's broadcasts of another peer for a time, here alone: other peers still get them. That peer's topics, its
-    /// direct messages and its relay's clients are spared. A further call sets a new end. All bans end when this peer stops.
+    /// Bans another peer for a time, here alone: this peer takes none of its broadcasts and direct messages, and has no link to it unless
+    /// both are members of one Akka cluster. Its topics and its relay's clients are spared. A further call sets a new end. The task
+    /// completes when the ban is in <c>hypertoken.bans-file</c>, which by default lies beside the key file.
     /// </summary>
     /// <param name="peer">The peer to ban.</param>
     /// <param name="duration">More than zero, and at most 366 days.</param>
     /// <exception cref="ArgumentException">The id is this peer's own, the duration is out of range, or 10,000 peers are banned.</exception>
+    /// <exception cref="Storage.BanFileException">The ban cannot be saved, and holds only until this peer stops.</exception>
     public Task BanAsync(PeerId peer, TimeSpan duration)
     {
         ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(duration, TimeSpan.Zero);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(duration, BanList.MaxDuration);
         return peer == Id
             ? throw new ArgumentException("A peer cannot ban itself.", nameof(peer))
-            : Requester.AskAsync<PeerRequests.Done>(new PeerRequests.Ban(peer, duration));
+            : _bans.BanAsync(peer, duration);
     }
 
-    /// <summary>Ends a ban. The broadcasts that it has dropped are not fetched again.</summary>
+    /// <summary>Ends a ban. The messages that it has dropped are not fetched again.</summary>
     /// <returns>Whether the peer was banned.</returns>
-    public Task<bool> UnbanAsync(PeerId peer) => Requester.AskAsync<bool>(new PeerRequests.Unban(peer));
+    /// <exception cref="Storage.BanFileException">The file cannot be written, so the ban returns at the next start.</exception>
+    public Task<bool> UnbanAsync(PeerId peer) => _bans.UnbanAsync(peer);
 
     /// <summary>Runs a round of maintenance now: the peer pings every contact and looks for more where its table is thin.</summary>
     public Task<MaintenanceCompleted> MaintainAsync() => Requester.AskAsync<MaintenanceCompleted>(PeerRequests.Maintain.Instance);

@@ -74,7 +74,7 @@ internal static class HyperTokenCommandLine
         {
             return ReportUsageError(EnvironmentSettings.Current.Explain(wrong));
         }
-        catch (Exception wrong) when (wrong is ClaimFileException or LogFileException)
+        catch (Exception wrong) when (wrong is ClaimFileException or LogFileException or BanFileException)
         {
             return ReportUsageError(wrong.Message);
         }

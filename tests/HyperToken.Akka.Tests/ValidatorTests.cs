@@ -173,18 +173,19 @@ public sealed class ValidatorTests() : FaultTestKit("hypertoken.broadcast.valida
     }
 
     [Fact]
-    public async Task A_ban_should_outlive_a_crash_spare_direct_messages_and_end_on_request()
+    public async Task A_ban_should_outlive_a_crash_stop_direct_messages_and_end_on_request()
     {
         var (origin, peer, probe) = await StartPairAsync(validator: null);
+        var between = await StartAsync(2, validator: null);
+        await between.JoinAsync(peer.Contact);
         await peer.BanAsync(origin.Id, TimeSpan.FromHours(1));
         await CrashAsync(peer);
-        await AwaitAssertAsync(async () => Assert.True((await origin.FindNodeAsync(peer.Id)).Found), WaitTimeout);
+        await AwaitAssertAsync(async () => Assert.True((await between.FindNodeAsync(peer.Id)).Found), WaitTimeout);
 
         await origin.BroadcastAsync("banned", Payload);
         await AwaitAssertAsync(
             async () => Assert.Equal(1, (await peer.InspectAsync()).Counters.ValidationsWith(ValidationOutcome.Banned)), WaitTimeout);
-        await origin.SendAsync(peer.Id, "direct", Payload);
-        Assert.Equal("direct", await NextTypeAsync(probe));
+        Assert.NotEqual(SendOutcome.Delivered, await origin.SendAsync(peer.Id, "direct", Payload));
 
         Assert.True(await peer.UnbanAsync(origin.Id));
         Assert.False(await peer.UnbanAsync(origin.Id));

@@ -74,6 +74,7 @@ internal sealed class PeerActor : UntypedActor, IWithTimers, IPeerOutput
             TimeOrigin = blueprint.Clock.TimeOrigin,
         };
         _peer.Neighbours.ReadLinksFrom(_book);
+        _peer.Neighbours.IsClusterMember = blueprint.Cluster is null ? null : IsClusterMember;
         memory.Self = _peer.Self;
         Command(new HostCommand.HostClaims(blueprint.ClaimHosting));
         if (blueprint.Validator is not null)
@@ -129,6 +130,7 @@ internal sealed class PeerActor : UntypedActor, IWithTimers, IPeerOutput
     {
         _timer = new DeadlineTimer(Timers, _blueprint.Clock);
         var endpoint = _blueprint.Network.Listen(_peer.Self, Self, _blueprint.Observer, _blueprint.Settings.Network);
+        endpoint.IsBanned = _blueprint.IsBanned;
         endpoint.OnOwnContactChanged(_peer.Self);
         var settings = _blueprint.Settings;
         var memory = _blueprint.Memory;
@@ -318,6 +320,10 @@ internal sealed class PeerActor : UntypedActor, IWithTimers, IPeerOutput
     }
 
     private void Command(HostCommand command) => _peer.Handle(command, _now, this);
+
+    /// <summary>An address only claims a membership. That is enough for a dial, because the handshake then asks for the proof.</summary>
+    private bool IsClusterMember(Contact contact) =>
+        _book.Find(contact.Id) is { } link ? link.Trust == LinkTrust.Cluster : _blueprint.Cluster!.NodeIn(contact.Address) is not null;
 
     private void OnFrames(ILink link, EncodedFrame[] frames)
     {

@@ -25,6 +25,8 @@ internal sealed class PeerBlueprint
         Settings = settings;
         Cluster = cluster;
         Memory = new PeerMemory(self, settings) { MustStayServer = cluster is not null || settings.ClaimsFile is not null };
+        BanFile = BanFile.Of(settings, keys);
+        Memory.Bans = PeerBans.Load(BanFile, self.Id, Clock);
         LifeCycle = new PeerLifeCycle(runtime, cluster);
         Publications = new PublishQueue(settings.Publish) { DescribeObstacle = DescribeMissingSupernode };
     }
@@ -59,7 +61,15 @@ internal sealed class PeerBlueprint
     public required IMaterializer Materializer { get; init; }
 
     /// <summary>Proves the peer's id on its connections; null if it has no key.</summary>
-    public PeerAuthentication? Authentication { get; init; }
+    public PeerAuthentication? Authentication
+    {
+        get;
+        init
+        {
+            field = value;
+            value?.Admission.IsBanned = IsBanned;
+        }
+    }
 
     public IReadOnlyList<IDialler> Diallers { get; init; } = [];
 
@@ -92,6 +102,9 @@ internal sealed class PeerBlueprint
     /// <summary>Persists the peer's claims across restarts of the process; null if they are not persisted.</summary>
     public ClaimFile? ClaimFile { get; init; }
 
+    /// <summary>Null if the peer's bans end when it stops.</summary>
+    public BanFile? BanFile { get; }
+
     /// <summary>The claims that the peer keeps. They survive a restart of its actor.</summary>
     public ClaimStore ClaimStore => field ??= new ClaimStore(ClaimFile?.TableOf(Self.Id) ?? new MemoryClaimTable(), Settings.Peer.Claims);
 
@@ -109,6 +122,8 @@ internal sealed class PeerBlueprint
     public CancellationToken Stopped => _stopped.Token;
 
     public TransportSetup TransportSetup => new(Settings, Memory, Network, Diallers, Authentication, RandomSeed);
+
+    public bool IsBanned(PeerId peer) => Memory.Bans is { IsEmpty: false } bans && bans.Contains(peer, Clock.Now);
 
     public void MarkStopped() => _stopped.Cancel();
 

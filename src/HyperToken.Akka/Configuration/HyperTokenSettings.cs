@@ -85,6 +85,9 @@ public sealed record HyperTokenSettings
     /// </summary>
     public string? ClaimsFile { get; init; }
 
+    /// <summary>The file of bans, <c>off</c> for none, or null for the default (<c>hypertoken.bans-file</c>).</summary>
+    internal string? BansFile { get; init; }
+
     /// <summary>
     /// How long a call of the application waits for its peer's actor (<c>hypertoken.ask-timeout</c>). The time allowed for delivering a
     /// direct message is added to it.
@@ -150,6 +153,7 @@ public sealed record HyperTokenSettings
             AllowedPeers = ReadPeers(reader),
             IsOpen = reader.Flag("open"),
             ClaimsFile = reader.Section("claims").Text("file") is { Length: > 0 } file ? file : null,
+            BansFile = reader.Text("bans-file") is { Length: > 0 } bans ? bans : null,
             Log = LogSection.Read(reader.Section("log")) with { DurableTopics = DurableTopicsSetting.Read(config) },
             SelectiveTopics = ReadSelective(reader.Section("topics")),
             DistributedPubSub = reader.Section("topics").Choice("distributed-pub-sub", Enum.GetValues<PubSubMigrationStep>()),

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using System.Security.Cryptography;
 using System.Text;
 using HyperToken.Common.UserInput;
@@ -14,7 +15,10 @@ public static class KeyFile
 {
     private const string Label = "PRIVATE KEY";
 
+    private static readonly ConditionalWeakTable<KeyPair, string> Paths = [];
+
     /// <summary>Reads the key from the file. If there is no file, generates a key and saves it with mode 0600.</summary>
+    /// <remarks>By default, a peer with this key keeps its bans beside the file, with <c>.bans</c> added to the name.</remarks>
     /// <param name="path">The file.</param>
     /// <exception cref="KeyFileException">
     /// Other users have access to the file although the current user could prevent it, the file holds no valid key, or it cannot be read or
@@ -33,13 +37,18 @@ public static class KeyFile
         ArgumentException.ThrowIfNullOrEmpty(path);
         try
         {
-            return File.Exists(path) ? Load(path, warn) : Create(path);
+            var keys = File.Exists(path) ? Load(path, warn) : Create(path);
+            Paths.Add(keys, Path.GetFullPath(path));
+            return keys;
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
             throw new KeyFileException($"The key file {path} cannot be used: {failure.Message}", failure);
         }
     }
+
+    /// <summary>Returns the file that a key came from, or null.</summary>
+    internal static string? PathOf(KeyPair? keys) => keys is not null && Paths.TryGetValue(keys, out var path) ? path : null;
 
     private static KeyPair Load(string path, Action<string>? warn)
     {

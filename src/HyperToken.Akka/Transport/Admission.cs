@@ -28,10 +28,14 @@ internal sealed class Admission(HyperTokenSettings settings)
     private volatile bool _refusesStrangers;
     private long _secretMismatches;
     private long _nameMismatches;
+    private long _bannedHandshakes;
 
     public NetworkSecret? Secret => _rules.NetworkSecret;
 
     public NetworkNames Names => _rules.Network;
+
+    /// <summary>Whether the application has banned a peer.</summary>
+    public Func<PeerId, bool> IsBanned { private get; set; } = static _ => false;
 
     /// <summary>Whether a peer outside the cluster may try the handshake. A listener also asks where that peer is.</summary>
     public bool AllowsOutsidePeers => _rules.ChecksPeers || _isOpen || !_refusesStrangers;
@@ -42,6 +46,9 @@ internal sealed class Admission(HyperTokenSettings settings)
     /// <summary>How many handshakes have failed because the two sides' networks have different names.</summary>
     public long NameMismatches => Interlocked.Read(ref _nameMismatches);
 
+    /// <summary>How many handshakes have failed because the other side is banned.</summary>
+    public long BannedHandshakes => Interlocked.Read(ref _bannedHandshakes);
+
     /// <summary>The remote address of the latest secret mismatch, if it happened within the last minute.</summary>
     public string? RecentMismatchAddress =>
         _lastMismatch is { } last && Environment.TickCount64 - last.At < RecentMismatchWindow.TotalMilliseconds ? last.RemoteName : null;
@@ -50,6 +57,16 @@ internal sealed class Admission(HyperTokenSettings settings)
         $"{remoteName} belongs to {remote}, and this peer to {own}, so they do not link. Compare hypertoken.network (--network) of both.";
 
     public bool Allows(PeerId peer) => _rules.AllowedPeers is var allowed && (allowed.Count == 0 || allowed.Contains(peer));
+
+    /// <summary>Whether a ban forbids a link, which is then counted. The members of a cluster keep their links.</summary>
+    public bool RefusesAsBanned(PeerId peer, LinkTrust trust)
+    {
+        if (trust == LinkTrust.Cluster || !IsBanned(peer))
+            return false;
+
+        Interlocked.Increment(ref _bannedHandshakes);
+        return true;
+    }
 
     /// <summary>Records a successful handshake. Returns false if the rules have changed during the handshake and now reject it.</summary>
     public bool TryAdmit(IByteChannel channel, LinkHandshake handshake)

@@ -102,6 +102,8 @@ internal sealed class PeerAuthentication(KeyPair keys, HyperTokenSettings settin
         var ownProof = await ReceiveAsync(handshake, channel, cancellation).ConfigureAwait(false);
         if (!Admission.Allows(handshake.Remote))
             throw new DialException($"{channel.RemoteName} is peer {handshake.Remote}, which hypertoken.allowed-peers does not name.");
+        if (Admission.RefusesAsBanned(handshake.Remote, channel.Trust))
+            throw new DialException($"{channel.RemoteName} is peer {handshake.Remote}, which this peer has banned.");
 
         // Bind the proofs to the TLS connection. Otherwise a man in the middle could relay them between two connections.
         if (channel is TlsChannel tls && tls.Remote != handshake.Remote)

@@ -9,13 +9,14 @@ using HyperToken.Operations;
 
 namespace HyperToken.Node.Ban;
 
-/// <summary>The verb <c>ban</c>: makes a running peer drop the broadcasts of another for a time, or ends that.</summary>
+/// <summary>The verb <c>ban</c>: makes a running peer ban another for a time, or ends that.</summary>
 internal sealed class BanVerb
 {
     private const string Help = """
-        A ban is the decision of the peer that you ask. Other peers still get the broadcasts, so ask each that should drop them.
-        It drops only the application's own broadcasts of that id: not its topics, its direct messages, or the pages of its relay.
-        It ends when its time is over, with --undo, or when the asked peer stops. The dropped broadcasts do not arrive afterwards.
+        A ban is the decision of the peer that you ask. Other peers are not told, so ask each that should ban that id.
+        The asked peer takes no broadcasts, direct messages or claims of that id, and has no link to it outside an Akka cluster.
+        Topics, and the pages of a banned relay, still pass. The dropped messages do not arrive afterwards.
+        A ban ends when its time is over, or with --undo. It outlasts a restart if the asked peer has --key, --message-log or --bans.
         A further ban of the same id sets a new end. 'hypertoken status' and 'hypertoken inspect bans' show the bans.
 
         A short id, as in printed lines, works if it matches exactly one of the asked peer's contacts, links and bans.
@@ -57,7 +58,7 @@ internal sealed class BanVerb
     public static Command Create()
     {
         var verb = new BanVerb();
-        var command = new Command(BanCommand.CommandName, "Makes one peer drop the broadcasts of another for a time.")
+        var command = new Command(BanCommand.CommandName, "Makes one peer shut another out for a time.")
         {
             verb._words, verb._duration, verb._undo,
         };

@@ -28,6 +28,11 @@ internal sealed class StoreOption : Option<string?>
             "hypertoken.claims.file",
             $"File in which stored claims persist across restarts; created if it does not exist. {extraHelp}");
 
+    public static StoreOption Bans() => new(
+        "--bans", "hypertoken.bans-file",
+        "File in which bans persist across restarts, or 'off'; created at the first ban [default: the file of --key, or else of "
+        + "--message-log, with .bans added]");
+
     public static StoreOption MessageLog() => new(
         "--message-log", "hypertoken.log.path",
         "Log file that retains all broadcasts for the named subscriptions of this and other peers; created if it does not exist. "

@@ -52,6 +52,7 @@ internal sealed class NetworkOptions
             + "Without this or --claims on some keeper, claiming is refused",
     };
 
+    private readonly StoreOption _bans = StoreOption.Bans();
     private readonly StoreOption _messageLog = StoreOption.MessageLog();
     private readonly Option<string?> _name = new("--name")
     {
@@ -93,7 +94,9 @@ internal sealed class NetworkOptions
         command.Options.Add(_listen);
         _join.AddTo(command);
         Option[] options =
-            [_advertise, _key, _claims, _claimsInMemory, _messageLog, _name, _secret, _open, .. verbOptions, _config, _json, _logJson];
+        [
+            _advertise, _key, _bans, _claims, _claimsInMemory, _messageLog, _name, _secret, _open, .. verbOptions, _config, _json, _logJson,
+        ];
         foreach (var option in options)
             command.Options.Add(option);
 
@@ -147,7 +150,7 @@ internal sealed class NetworkOptions
     /// <exception cref="UsageException">The file of the secret cannot be read.</exception>
     public Config Configure(ParseResult parsed, Config config) =>
         ConfigurationFactory.ParseString(
-            _cluster.ToHocon(parsed, config) + _claims.ToHocon(parsed) + _messageLog.ToHocon(parsed)
+            _cluster.ToHocon(parsed, config) + _claims.ToHocon(parsed) + _messageLog.ToHocon(parsed) + _bans.ToHocon(parsed)
             + _join.ToHocon(parsed) + SecretFile.ToNetworkSecretHocon(parsed.GetValue(_secret))
             + (parsed.GetValue(_claimsInMemory) ? "hypertoken.claims.in-memory = on\n" : "")
             + (parsed.GetValue(_open) ? "hypertoken.open = on\n" : ""))

@@ -37,7 +37,7 @@ internal closed record HostCommand
     /// <summary>Holds the application's messages back from now on, until the host has answered <see cref="ValidationWanted"/>.</summary>
     internal sealed record UseValidator : HostCommand;
 
-    /// <summary>Drops the broadcasts of these peers from now on, in place of those that were banned before.</summary>
+    /// <summary>Bans these peers from now on, in place of those that were banned before.</summary>
     internal sealed record UseBans(BanList Bans) : HostCommand;
 
     /// <summary>Gives the claims their store. It has to precede all frames.</summary>

@@ -151,7 +151,7 @@ internal sealed class PeerComponent
                 _features.UseValidator();
                 break;
             case HostCommand.UseBans use:
-                _features.Filter.Offenders.Bans = use.Bans;
+                _dispatcher.UseBans(use.Bans, BeginTurn(now, output));
                 break;
             case HostCommand.HostClaims claims:
                 _features.HostClaims(claims.Hosting);

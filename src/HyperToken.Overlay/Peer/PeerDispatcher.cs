@@ -2,6 +2,7 @@ using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Broadcast.Repair;
 using HyperToken.Overlay.Broadcast.Signatures;
 using HyperToken.Overlay.Broadcast.Tree;
+using HyperToken.Overlay.Broadcast.Validation;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Joining;
 using HyperToken.Overlay.Records;
@@ -33,17 +34,30 @@ internal sealed class PeerDispatcher(
     private readonly PayloadReceiver _payloads = features.Broadcasts.Receiver;
     private readonly AbsenceDetector _absence = features.Repair.Absence;
 
+    // Null until the first ban.
+    private BannedNeighbours? _banned;
+
     /// <summary>The peer's own contact record.</summary>
     public Contact Self { get; private set; } = self;
 
     /// <summary>The time at which <see cref="Advance"/> has to be called next.</summary>
-    public Instant NextDeadline =>
-        Instant.EarliestOf(membership.NextDeadline(neighbours), _seenContacts.NextDeadline, features.NextDeadline);
+    public Instant NextDeadline => Instant.EarliestOf(
+        membership.NextDeadline(neighbours), _seenContacts.NextDeadline, features.NextDeadline, _banned?.NextDeadline ?? Instant.Never);
 
     public FrameVerdict Receive(Contact from, Frame frame, LinkTrust trust, Instant now, IPeerOutput output)
     {
         ArgumentNullException.ThrowIfNull(from);
         ArgumentNullException.ThrowIfNull(output);
+
+        // Frames still arrive while the link closes. Their sender would be back in the table and in the roles.
+        if (neighbours.ShutsOut(from, now))
+        {
+            if (frame is BroadcastFrame or RouteFrame)
+                _counters.CountValidation(ValidationOutcome.Banned, (frame as BroadcastFrame)?.Envelope.Count ?? 1);
+
+            return frame is BroadcastFrame ? FrameVerdict.DuplicatePayload : FrameVerdict.Accepted;
+        }
+
         var turn = frame is PingFrame or PongFrame or FindNodeFrame or FindNodeReplyFrame
             ? features.BeginTurnKeepingDeadline(now, output)
             : features.BeginTurn(now, output);
@@ -68,6 +82,7 @@ internal sealed class PeerDispatcher(
         UpdateView(signal, turn);
         membership.Handle(signal, turn);
         features.OnSignal(signal, turn);
+        _banned?.OnSignal(signal, turn);
     }
 
     public void Advance(Instant now, IPeerOutput output)
@@ -76,6 +91,17 @@ internal sealed class PeerDispatcher(
         _seenContacts.Advance(turn);
         membership.Advance(turn);
         features.Advance(turn);
+        _banned?.Advance(turn);
+    }
+
+    /// <inheritdoc cref="HostCommand.UseBans"/>
+    public void UseBans(BanList bans, Turn turn)
+    {
+        neighbours.Bans = bans;
+
+        // The filter starts on first use, and drops the banned peers' broadcasts.
+        _ = features.Filter;
+        (_banned ??= new BannedNeighbours(Self.Id)).OnBansChanged(turn);
     }
 
     /// <summary>
@@ -124,6 +150,9 @@ internal sealed class PeerDispatcher(
             case RegisterFrame when !from.IsDialable:
                 StartRole(turn);
                 turn.Signal(new RoleFrameReceived(from, frame));
+                break;
+            case RegisteredFrame response when _strategy.HasRole && !neighbours.Bans.IsEmpty:
+                turn.Signal(new RoleFrameReceived(from, BannedNeighbours.WithoutBanned(response, turn)));
                 break;
             case RegisterFrame or RegisteredFrame or DetachFrame or AnnounceFrame or InviteFrame or CandidateFrame or ConfirmFrame
                 when _strategy.HasRole:

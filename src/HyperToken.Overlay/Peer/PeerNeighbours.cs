@@ -24,6 +24,9 @@ internal sealed class PeerNeighbours
     /// <summary>The peers that the application has banned.</summary>
     internal BanList Bans { get; set; } = BanList.Empty;
 
+    /// <summary>Tells the members of the peer's Akka cluster from other contacts. Null outside a cluster.</summary>
+    internal Func<Contact, bool>? IsClusterMember { get; set; }
+
     /// <summary>The peer's own geographic region.</summary>
     internal RegionId Region { get; init; }
 
@@ -44,6 +47,9 @@ internal sealed class PeerNeighbours
 
     /// <summary>Returns the contact with this id if it is linked or in the table, otherwise null.</summary>
     public Contact? Find(in PeerId id) => _linked.Find(id) ?? Table.Find(id);
+
+    /// <summary>Whether a contact is banned, and so may have no link. A cluster's members keep theirs, for topics and rooms.</summary>
+    internal bool ShutsOut(Contact contact, Instant now) => Bans.Contains(contact.Id, now) && IsClusterMember?.Invoke(contact) != true;
 
     /// <inheritdoc cref="ILinkedContacts.AbilitiesOf"/>
     internal LinkAbilities AbilitiesOf(in PeerId id) => _linked.AbilitiesOf(id);

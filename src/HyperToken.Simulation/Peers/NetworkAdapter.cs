@@ -263,7 +263,14 @@ internal struct NetworkAdapter(SimulationWorld world, Worker worker, int index)
 
     public void OnOpened(Contact contact, Instant now)
     {
-        _peer!.Handle(Opened(contact), OwnTime(now));
+        // The other side has dialled just before the ban.
+        if (_peer!.Peer.Neighbours.ShutsOut(contact, OwnTime(now)))
+        {
+            Notify(contact, LinkNotice.Reset, now);
+            return;
+        }
+
+        _peer.Handle(Opened(contact), OwnTime(now));
         if (_links is not null)
             TrackLink(contact, now, openAt: now);
     }
@@ -276,20 +283,26 @@ internal struct NetworkAdapter(SimulationWorld world, Worker worker, int index)
 
     private readonly bool CanDial(Contact contact, int receiver)
     {
-        if (world.Options.DialCost && world.HasCrashedPermanently(receiver, worker.Now))
+        if ((world.Options.DialCost && world.HasCrashedPermanently(receiver, worker.Now)) || IsBannedEitherWay(receiver))
             return false;
 
         return world.Firewalls is not { } firewalls || (contact.IsDialable && firewalls.CanDial(index, receiver));
     }
 
-    /// <summary>A firewall or a dead machine does not answer, so the dial times out. Without an address it fails at once.</summary>
+    private readonly bool IsBannedEitherWay(int other) =>
+        world.Bans is { } bans && (bans.Holds(index, other, worker.Now) || bans.Holds(other, index, worker.Now));
+
+    /// <summary>
+    /// A firewall or a dead machine does not answer, so the dial times out. Without an address, or at a ban, it fails at once.
+    /// </summary>
     private void DialInVain(Contact contact, Frame? frame)
     {
         if (!(_blockedDials ??= []).TryGetValue(contact.Id, out var frames))
         {
             frames = [];
             _blockedDials.Add(contact.Id, frames);
-            var wait = contact.IsDialable ? LinkBreak.Timeout : TimeSpan.FromMicroseconds(world.Links.MinMicros);
+            var isSilent = contact.IsDialable && !IsBannedEitherWay(world.Directory.IndexOf(contact.Id));
+            var wait = isSilent ? LinkBreak.Timeout : TimeSpan.FromMicroseconds(world.Links.MinMicros);
             PostToSelf(worker.Now + wait, index, new DialTimedOut(contact));
         }
 

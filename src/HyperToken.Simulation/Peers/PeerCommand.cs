@@ -68,4 +68,7 @@ internal closed record PeerCommand
 
     /// <summary>Ends the links to a peer that has crashed for good, or is asleep.</summary>
     internal sealed record EndLinks(IReadOnlyList<Contact> Links) : PeerCommand;
+
+    /// <summary>Apply the peer's bans that hold now.</summary>
+    internal sealed record ChangeBans : PeerCommand;
 }

@@ -105,8 +105,12 @@ internal sealed class SimulatedPeer : IPeerOutput
 
         if (validators.ConductOf(Index) != ValidatorConduct.None)
             _peer!.Peer.Handle(new HostCommand.UseValidator(), UpSince, this);
-        if (validators.BansOf(Index) is { IsEmpty: false } bans)
-            _peer!.Peer.Handle(new HostCommand.UseBans(bans), UpSince, this);
+        if (validators.BansOf(Index) is not { IsEmpty: false } bans)
+            return;
+
+        // These bans are so many that they would tear the network apart, unless their links stay, as in a cluster.
+        _peer!.Peer.Neighbours.IsClusterMember = static _ => true;
+        _peer.Peer.Handle(new HostCommand.UseBans(bans), UpSince, this);
     }
 
     /// <summary>Processes an event. Returns false if the peer is asleep, or is down and the event is not a command.</summary>
@@ -246,7 +250,7 @@ internal sealed class SimulatedPeer : IPeerOutput
                 Validate(request);
                 break;
             case BroadcastsDeclined declined:
-                _world.Validation!.OnDeclined(Index, Contact.Id, declined);
+                _world.Validation?.OnDeclined(Index, Contact.Id, declined);
                 break;
             case AuthorMuted muted:
                 _world.Validation!.OnMuted(Index, muted);
@@ -259,6 +263,8 @@ internal sealed class SimulatedPeer : IPeerOutput
 
     void IPeerOutput.Deliver(EnvelopeBody body, int hops)
     {
+        if (InternalMessageTypes.IsForApplication(body.Type, body.ClientId))
+            _world.Bans?.OnDelivered(Index, _world.Directory.IndexOf(body.Origin), _worker.Now);
         if (body.Type is ClaimConflict.MessageType or Probes.MessageType)
             return;
 
@@ -280,6 +286,13 @@ internal sealed class SimulatedPeer : IPeerOutput
         _network.Attach(_peer);
         _world.Records?.OnStarted(this, now);
         StartValidator();
+        ApplyBans(now);
+    }
+
+    private void ApplyBans(Instant now)
+    {
+        if (_world.Bans is { } bans)
+            _peer!.Handle(new HostCommand.UseBans(bans.ListOf(Index, now)), _network.OwnTime(now));
     }
 
     private void Validate(ValidationWanted request)
@@ -339,6 +352,9 @@ internal sealed class SimulatedPeer : IPeerOutput
                 break;
             case PeerCommand.EndLinks end:
                 _network.ResetLinks(end.Links, now);
+                break;
+            case PeerCommand.ChangeBans when IsUp:
+                ApplyBans(now);
                 break;
             case PeerCommand.Maintain when IsUp:
                 PendingOperations++;

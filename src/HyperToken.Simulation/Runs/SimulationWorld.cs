@@ -93,6 +93,9 @@ internal sealed class SimulationWorld
 
     public ValidationLog? Validation { get; set; }
 
+    /// <summary>The bans that close links, or null if there are none.</summary>
+    public SimulatedBans? Bans { get; set; }
+
     public LookupPhase? Lookups { get; set; }
 
     public Probes? Probes { get; set; }

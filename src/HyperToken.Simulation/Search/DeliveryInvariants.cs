@@ -111,7 +111,8 @@ internal static class RepairInvariants
     /// <param name="world">The network, at rest.</param>
     /// <param name="healedAt">The time at which the partition healed, or time zero if there was none.</param>
     /// <param name="findings">Receives violations.</param>
-    public static void Check(SimulationWorld world, Instant healedAt, Findings findings)
+    /// <param name="mayMiss">Further pairs of a peer and a broadcast's number to which nothing is promised.</param>
+    public static void Check(SimulationWorld world, Instant healedAt, Findings findings, Func<int, int, bool>? mayMiss = null)
     {
         var log = world.Deliveries!;
         var alive = world.Alive.ToArray();
@@ -128,6 +129,7 @@ internal static class RepairInvariants
                 var origin = log.OriginOf(number);
                 var publishedAt = log.PublishedAt(number);
                 if (origin == peer.Index || peer.UpSince > publishedAt
+                    || mayMiss?.Invoke(peer.Index, number) == true
                     || AbsenceInvariants.MayMiss(world, peer.Index, number)
                     || WasCutOffTooLong(world, origin, peer.Index, publishedAt, healedAt)
                     || holders.All(holder => WasCutOffTooLong(world, holder.Index, peer.Index, publishedAt, healedAt)))

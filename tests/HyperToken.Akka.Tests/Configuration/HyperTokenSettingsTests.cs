@@ -225,7 +225,7 @@ public sealed class HyperTokenSettingsTests
 
     [Theory]
     [InlineData(
-        "hypertoken.stratgy = naive", "hypertoken.stratgy is not a setting; allowed: allowed-peers, ask-timeout, auto, broadcast, ")]
+        "hypertoken.stratgy = naive", "hypertoken.stratgy is not a setting; allowed: allowed-peers, ask-timeout, auto, bans-file, ")]
     [InlineData("hypertoken.brodcast { fan-out = 2 }", "hypertoken.brodcast is not a setting; allowed: allowed-peers, ")]
     [InlineData(
         "hypertoken { route { timeout = 1 s, ttl = 5 } }",

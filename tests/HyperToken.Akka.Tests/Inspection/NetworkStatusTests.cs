@@ -40,14 +40,14 @@ public sealed class NetworkStatusTests : LiveTestKit
         await asking.BroadcastAsync("line", "junk"u8.ToArray());
         await AwaitConditionAsync(async () => ValidatorCounts.Of((await strict.InspectAsync()).Counters).Rejected == 1, WaitTimeout);
 
-        // A banned peer still gets an answer, because its request is no broadcast of the application.
-        await strict.BanAsync(asking.Id, TimeSpan.FromHours(1));
+        var stranger = PeerId.Derive(9, 9);
+        await strict.BanAsync(stranger, TimeSpan.FromHours(1));
         var nodes = (await (await StartPatientAsync(asking)).AskAsync()).Nodes;
 
         Assert.Equal([null, new ValidatorCounts(Rejected: 1, Muted: 0, Undecided: 0)], nodes.Select(node => node.Validator));
         Assert.Equal([0, 1], nodes.Select(node => node.BanCount));
         var ban = Assert.Single(nodes[1].Bans);
-        Assert.Equal(asking.Id.ToString(), ban.Peer);
+        Assert.Equal(stranger.ToString(), ban.Peer);
         Assert.InRange(ban.SecondsLeft, 3000, 3600);
     }
 

@@ -147,7 +147,7 @@ internal sealed class PeerLinks(
 
     private void Open(Contact to, Frame? frame, Instant now)
     {
-        if (!peer.MayDial(to) || IsOfOtherNetwork(to))
+        if (!peer.MayDial(to) || peer.Neighbours.ShutsOut(to, now) || IsRefusedInProcess(to))
         {
             output.Signal(new SendFailed(to, frame));
             return;
@@ -166,13 +166,16 @@ internal sealed class PeerLinks(
             output.Signal(new SendFailed(to, frame));
     }
 
-    /// <summary>Compares the names of two peers in one process, because their link has no handshake.</summary>
-    private bool IsOfOtherNetwork(Contact to)
+    /// <summary>Checks the names and the other side's bans, because a link within a process has no handshake.</summary>
+    private bool IsRefusedInProcess(Contact to)
     {
-        if (PeerAddress.IsNetworkAddress(to.Address) || network.DescribeOtherName(self, to.Id) is not { } why)
+        if (PeerAddress.IsNetworkAddress(to.Address) || !network.TryFind(to.Id, out var remote))
             return false;
+        if (remote.Names == self.Names || remote.Names.LinksWith(self.Names))
+            return remote.IsBanned(self.Contact.Id);
 
-        limitLog.WarnOf(nameof(IsOfOtherNetwork), why);
+        var why = Admission.DescribeOtherName($"peer {to.Id.ShortId}", remote.Names, self.Names);
+        limitLog.WarnOf(nameof(IsRefusedInProcess), $"Peer {self.Contact.Id.ShortId}: {why}");
         return true;
     }
 

@@ -72,6 +72,12 @@ internal sealed record EnvironmentInstrument(
             "Handshakes that failed because the networks of the two sides have different names.",
             health => [health.Peer.Connections.Admission?.NameMismatches ?? 0]),
         new(
+            InstrumentKind.Counter,
+            "hypertoken.handshake.banned",
+            "{handshake}",
+            "Handshakes that this peer has refused because it has banned the other side.",
+            health => [health.Peer.Connections.Admission?.BannedHandshakes ?? 0]),
+        new(
             InstrumentKind.Gauge,
             "hypertoken.neighbour.silence",
             "s",

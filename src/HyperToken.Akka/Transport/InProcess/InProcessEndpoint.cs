@@ -33,6 +33,9 @@ internal sealed class InProcessEndpoint
 
     public NetworkNames Names { get; init; } = NetworkNames.None;
 
+    /// <summary>Whether the peer has banned another. Any thread may call it.</summary>
+    public Func<PeerId, bool> IsBanned { get; set; } = static _ => false;
+
     /// <summary>A snapshot of the open links and channels.</summary>
     public IReadOnlyList<IPeerConnection> OpenConnections
     {

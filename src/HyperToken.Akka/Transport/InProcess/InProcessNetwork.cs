@@ -45,12 +45,6 @@ internal sealed class InProcessNetwork
     public bool TryFind(in PeerId id, [NotNullWhen(true)] out InProcessEndpoint? endpoint) =>
         _endpoints.TryGetValue(id, out endpoint) && endpoint is not null;
 
-    /// <summary>Says why a peer does not link with another peer of this actor system, or returns null if their names allow it.</summary>
-    public string? DescribeOtherName(InProcessEndpoint from, in PeerId to) =>
-        TryFind(to, out var remote) && remote.Names != from.Names && !from.Names.LinksWith(remote.Names)
-            ? $"Peer {from.Contact.Id.ShortId}: {Admission.DescribeOtherName($"peer {to.ShortId}", remote.Names, from.Names)}"
-            : null;
-
     /// <summary>Opens a direct link and notifies the other side. Returns false if no peer has that id.</summary>
     /// <param name="from">The dialling peer.</param>
     /// <param name="to">The id of the peer to dial.</param>

@@ -21,6 +21,9 @@ internal sealed class BanList
 
     public bool Contains(in PeerId peer, Instant now) => !_ends.IsEmpty && _ends.TryGetValue(peer, out var end) && now < end;
 
+    /// <summary>Returns the end of a ban that the list <see cref="Contains"/>.</summary>
+    public Instant EndOf(in PeerId peer) => _ends[peer];
+
     /// <summary>Whether a ban applies to one of the application's broadcasts. That of a relay spares its clients.</summary>
     public bool Covers(EnvelopeBody message, Instant now) => message.ClientId is null && Contains(message.Origin, now);
 

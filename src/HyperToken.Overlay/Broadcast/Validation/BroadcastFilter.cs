@@ -45,8 +45,6 @@ internal sealed class BroadcastFilter(
     /// <summary>Whether the host answers <see cref="ValidationWanted"/>. Otherwise only bans apply.</summary>
     public bool HasValidator { get; set; }
 
-    public Offenders Offenders => offenders;
-
     /// <summary>The envelopes that are held back. Large messages are not among them: their chunks have passed.</summary>
     public ValidationQueue Queue { get; } = new(settings.MaxWaiting, maxBytes);
 
@@ -123,7 +121,7 @@ internal sealed class BroadcastFilter(
         for (var i = 0; i < verdicts.Length; i++)
         {
             if (verdicts[i] is { } verdict)
-                Record(task, request.Messages[i], verdict, turn.Now);
+                Record(task, request.Messages[i], verdict, turn);
         }
 
         EndAttempt(task, ValidationOutcome.TimedOut, turn);
@@ -144,7 +142,7 @@ internal sealed class BroadcastFilter(
 
     private bool TryHoldBack(in Arrival arrival, EnvelopeBody[] messages, Turn turn)
     {
-        if (!HasValidator && !offenders.Bans.Contains(messages[0].Origin, turn.Now))
+        if (!HasValidator && !turn.Neighbours.Bans.Contains(messages[0].Origin, turn.Now))
             return false;
 
         var outcomes = new ValidationOutcome?[messages.Length];
@@ -212,10 +210,10 @@ internal sealed class BroadcastFilter(
         turn.Signal(task.Request);
     }
 
-    private void Record(ValidationTask task, EnvelopeBody message, MessageVerdict verdict, Instant now)
+    private void Record(ValidationTask task, EnvelopeBody message, MessageVerdict verdict, Turn turn)
     {
         // The ban may have begun while the validator was at work.
-        var outcome = offenders.Bans.Covers(message, now) ? ValidationOutcome.Banned : verdict.Outcome;
+        var outcome = turn.Neighbours.Bans.Covers(message, turn.Now) ? ValidationOutcome.Banned : verdict.Outcome;
         task.Outcomes[message.Sequence - task.Messages[0].Sequence] = outcome;
         task.Reason = verdict.Reason ?? task.Reason;
         counters.CountValidation(outcome);

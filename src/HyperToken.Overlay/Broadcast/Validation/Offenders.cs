@@ -19,12 +19,10 @@ internal sealed class Offenders(ValidationSettings settings, BroadcastSignatures
     private readonly MuteList<SiteId> _addresses = new(AuthorsPerAddress * settings.MuteAfter, settings.MuteFor);
     private Instant _addressesMutedUntil;
 
-    public BanList Bans { get; set; } = BanList.Empty;
-
     /// <summary>Returns why one of the application's broadcasts is refused for its sender alone, or null.</summary>
     public ValidationOutcome? RefusalOf(EnvelopeBody message, Contact from, Turn turn)
     {
-        if (Bans.Covers(message, turn.Now))
+        if (turn.Neighbours.Bans.Covers(message, turn.Now))
             return ValidationOutcome.Banned;
         if (_authors.IsMuted(Author.Of(message), turn.Now))
             return ValidationOutcome.Muted;

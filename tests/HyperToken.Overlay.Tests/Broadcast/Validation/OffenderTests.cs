@@ -126,6 +126,8 @@ public sealed class OffenderTests : IDisposable
     {
         var origin = NewWriter();
         var bans = BanList.Empty.With(origin.Keys.Id, _now + TimeSpan.FromMinutes(1), _now)!;
+        // A member of the cluster keeps its link, so that the filter gets its frames.
+        _peer.Peer.Peer.Neighbours.IsClusterMember = _ => true;
         _peer.Peer.Peer.Handle(new HostCommand.UseBans(bans), _now, _peer.Host);
         Receive(origin, "banned");
         Receive(origin, InternalMessageTypes.Relay);

@@ -333,6 +333,8 @@ public sealed class ValidatingNetworkTests
     {
         if (how == "ban")
         {
+            // A member of the cluster keeps its link, so that its messages are declined like any others.
+            node.Peer.Peer.Neighbours.IsClusterMember = _ => true;
             node.Peer.Peer.Handle(
             new HostCommand.UseBans(BanList.Empty.With((origin ?? Origin).Id, Instant.Never, _network.Now)!), _network.Now, node);
             return;

@@ -1,0 +1,146 @@
+using HyperToken.Overlay;
+using HyperToken.Overlay.Broadcast.Validation;
+using HyperToken.Simulation.Engine;
+using HyperToken.Simulation.Options;
+using HyperToken.Simulation.Peers;
+using HyperToken.Simulation.Runs;
+using HyperToken.Simulation.Validation;
+
+namespace HyperToken.Simulation.Search;
+
+/// <summary>
+/// Runs a random network with leaves, churn and partitions, in which peers ban each other during the broadcasts. A ban must keep the banned
+/// peer out, and cost the peers that nobody bans nothing.
+/// </summary>
+internal sealed class BanRun(ulong seed, CancellationToken stop)
+{
+    private const int Sends = 60;
+
+    private static readonly TimeSpan Span = TimeSpan.FromSeconds(10);
+
+    /// <summary>Long enough for the keep-alives to find crashed peers, for a partition to heal, and for repair to end.</summary>
+    private static readonly TimeSpan RecoveryTime = TimeSpan.FromSeconds(120);
+
+    private readonly RandomSource _random = new(seed ^ StatelessRandom.Salt("bans"));
+
+    public SimulationOptions Scenario { get; } = LiveDefaults.ApplyTo(Draw(seed));
+
+    /// <summary>The bans of the run, and how many messages they have refused.</summary>
+    public (int Bans, long Refused) Figures { get; private set; }
+
+    public IReadOnlyList<FaultFinding> Run()
+    {
+        var run = new SimulationRun(Scenario, progress: null, stop);
+        var world = run.World;
+        run.Build();
+        if (stop.IsCancellationRequested)
+            return [];
+
+        var bans = Begin(world);
+        run.Measure();
+        RunUntil(world, Instant.Max(world.Loop.Now, run.LatestEnd) + RecoveryTime);
+        var failed = SendAtRest(world, bans);
+        if (stop.IsCancellationRequested)
+            return [];
+
+        var findings = new Findings(Scenario);
+        findings.Require(bans.Broken.IsEmpty, "nothing of a banned peer is delivered", $"{Describe(bans.Broken)}");
+        var tied = bans.All.Where(ban => ban.HoldsAt(world.Loop.Now) && AreTied(world, ban)).ToArray();
+        findings.Require(tied is [], "a banned peer has no link, no place in the table and no role", $"{Describe(tied)}");
+        findings.Require(failed == 0, "a ban stops no direct message of others", $"{failed} of {Sends} failed, with {Describe(bans.All)}");
+        var twice = world.TotalTraffic().DeliveredTwice;
+        findings.Require(twice == 0, "nothing is delivered twice", $"{twice} deliveries");
+        var healedAt = Scenario.Partition is { } partition ? run.FirstBroadcastAt + partition.Start + partition.Length : Instant.Zero;
+        RepairInvariants.Check(world, healedAt, findings, (peer, number) => IsBannedSince(world, bans, peer, number));
+        Figures = (bans.All.Count, world.Alive.Sum(peer => peer.Local!.Peer.Counters.ValidationsWith(ValidationOutcome.Banned)));
+        return findings.All;
+    }
+
+    private static string Describe(IEnumerable<SimulatedBan> bans) =>
+        string.Join(", ", bans.Distinct().Take(8).Select(ban => FormattableString.Invariant($"{ban.By} bans {ban.Banned}")));
+
+    private static bool AreTied(SimulationWorld world, SimulatedBan ban)
+    {
+        if (world.Peers[ban.By].Local?.Peer.Neighbours is not { } neighbours)
+            return false;
+
+        var id = world.Contacts[ban.Banned].Id;
+        return neighbours.Find(id) is not null || (neighbours.Role is { } role
+            && role.Supernodes.Concat(role.PrimaryLeaves).Concat(role.StandbyLeaves).Any(contact => contact.Id == id));
+    }
+
+    /// <summary>Whether anybody has banned a broadcast's origin or its receiver, during or after the broadcast.</summary>
+    private static bool IsBannedSince(SimulationWorld world, SimulatedBans bans, int peer, int number) => bans.All.Any(ban =>
+        (ban.Banned == peer || ban.Banned == world.Deliveries!.OriginOf(number)) && ban.Until > world.Deliveries!.PublishedAt(number));
+
+    private static SimulationOptions Draw(ulong seed)
+    {
+        var random = new RandomSource(seed ^ StatelessRandom.Salt("network with bans"));
+        bool Chance(int percent) => random.Next(100) < percent;
+        int Between(int min, int max) => min + random.Next(max - min + 1);
+        TimeSpan Seconds(int min, int max) => TimeSpan.FromSeconds(Between(min, max));
+
+        Topology[] topologies = [Topology.Kademlia, Topology.Kademlia, Topology.Auto, Topology.Naive, Topology.Supernode, Topology.Hybrid];
+        var rate = Between(2, 6);
+        var scenario = new SimulationOptions
+        {
+            Seed = seed,
+            Threads = 1,
+            Topology = topologies[random.Next(topologies.Length)],
+            Peers = Chance(40) ? Between(3, 10) : Between(11, 50),
+            Nat = Chance(50) ? Between(10, 70) / 100.0 : 0,
+            Settle = 0,
+            Rate = rate,
+            Broadcasts = 2 * rate * (int)Span.TotalSeconds,
+            Large = Chance(25) ? new LargeBroadcastOptions(Size: 50_000, Every: 7) : null,
+            Duration = 4 * Span,
+            Churn = Chance(25) ? new ChurnOptions(Seconds(30, 120), Seconds(0, 10)) : null,
+            Partition = Chance(25) ? new PartitionOptions(Between(10, 50) / 100.0, Seconds(0, 10), Seconds(1, 20)) : null,
+        };
+
+        // In a full mesh, a peer behind NAT may stay a server after churn or a partition, and then misses messages without any ban.
+        return scenario is { Topology: Topology.Naive } and not { Churn: null, Partition: null } ? scenario with { Nat = 0 } : scenario;
+    }
+
+    /// <summary>Schedules the bans, and for each a direct message of the banned peer as it begins, and another later.</summary>
+    private SimulatedBans Begin(SimulationWorld world)
+    {
+        var bans = new RandomBans(world, _random, Span).Draw();
+        world.Bans = bans;
+        world.Probes = new Probes(world);
+        foreach (var ban in bans.All)
+        {
+            var send = new PeerCommand.Send(world.Contacts[ban.By].Id);
+            world.Commands.Add(ban.By, ban.From, new PeerCommand.ChangeBans());
+            world.Commands.Add(ban.Banned, ban.From, send);
+            world.Commands.Add(ban.Banned, ban.From + (Span * _random.Next(100) / 100), send);
+            if (ban.IsUndone)
+                world.Commands.Add(ban.By, ban.Until, new PeerCommand.ChangeBans());
+        }
+
+        return bans;
+    }
+
+    /// <summary>Sends direct messages between peers that nobody bans any more. Returns how many have not arrived.</summary>
+    private int SendAtRest(SimulationWorld world, SimulatedBans bans)
+    {
+        var probes = new Probes(world);
+        world.Probes = probes;
+        var peers = world.Alive.Where(peer => !bans.All.Any(ban => ban.Banned == peer.Index && ban.HoldsAt(world.Loop.Now))).ToArray();
+        if (peers.Length < 2)
+            return 0;
+
+        for (var number = 0; number < Sends; number++)
+        {
+            _random.Shuffle(peers.AsSpan());
+            world.Commands.Add(peers[0].Index, world.Loop.Now + (Span * number / Sends), new PeerCommand.Send(peers[1].Contact.Id));
+        }
+
+        var end = world.Loop.Now + RecoveryTime;
+        world.Loop.RunUntil(() => probes.Ended == Sends || world.Loop.Now >= end || stop.IsCancellationRequested);
+        return Sends - probes.Ended + (probes.Figures()?.Failed ?? 0);
+    }
+
+    private void RunUntil(SimulationWorld world, Instant end) =>
+        world.Loop.RunUntil(() => world.Loop.Now >= end || stop.IsCancellationRequested);
+}
