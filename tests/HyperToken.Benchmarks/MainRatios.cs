@@ -55,6 +55,9 @@ internal static class MainRatios
         await foreach (var ratio in InOneProcessAsync(options.Rounds).Concat(ClaimsRun.MeasureAsync(options.Rounds)))
             isFine &= Judge(ratio, results.Find("figure", ratio.Name, "ratio"));
 
+        await foreach (var ratio in RecordsRun.MeasureAsync(options.Rounds))
+            isFine &= Judge(ratio, results.Find("figure", ratio.Name, "ratio"));
+
         var start = await KeeperRun.MeasureStartAsync();
         isFine &= Judge(start, results.Find("figure", start.Name, "ratio"));
 

@@ -67,6 +67,8 @@ switch (args)
         return await BacklogNode.RunAsync(folder, seeds.FirstOrDefault());
     case ["claims", ..]:
         return await ClaimsRun.RunAsync(args[1..]);
+    case ["records", ..]:
+        return await RecordsRun.RunAsync(args[1..]);
     case ["keeper", ..]:
         return await KeeperRun.RunAsync(args[1..]);
     case [ClaimAuthor.Verb, var count] when int.TryParse(count, out var stored):

@@ -52,6 +52,7 @@ internal static class Usage
               catch-up                   a node comes back to a million messages: its time and memory, and the latency of the others
               backlog [ORDERS]           a group works off a durable topic in three files: time and memory (ORDERS: ten million)
               claims [ROUNDS]            claims and finds a second, beside @libp2p/kad-dht (ROUNDS: {ClaimsRun.DefaultRounds})
+              records [ROUNDS]           puts and gets of records, beside @libp2p/kad-dht (ROUNDS: {RecordsRun.DefaultRounds})
               keeper [CLAIMS]            a keeper with a large file: its start and its memory (CLAIMS: {KeeperRun.DefaultClaims})
               crowded [CLIENTS]          the memory of a relay while clients join and leave at once (CLIENTS: {CrowdedRun.DefaultClients})
 

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Diagnostics;
 using Akka.Actor;
 using HyperToken.Overlay.Claims;
@@ -5,7 +6,7 @@ using HyperToken.Overlay.Identity;
 
 namespace HyperToken.Benchmarks.Claims;
 
-/// <summary>The process that makes and finds claims: a leaf with the default settings.</summary>
+/// <summary>The process that makes and finds claims, and puts and gets records: a leaf with the default settings.</summary>
 /// <param name="peer">Its peer.</param>
 /// <param name="stored">The number of coins that the keepers have already.</param>
 internal sealed class ClaimAuthor(HyperTokenPeer peer, int stored)
@@ -16,6 +17,7 @@ internal sealed class ClaimAuthor(HyperTokenPeer peer, int stored)
 
     private static readonly TimeSpan JoinTimeout = TimeSpan.FromMinutes(2);
 
+    private readonly RecordCalls _records = new(peer);
     private int _stored = stored;
     private int _asked;
 
@@ -27,30 +29,41 @@ internal sealed class ClaimAuthor(HyperTokenPeer peer, int stored)
         return new ClaimAuthor(await system.HyperToken().StartPeerAsync(new PeerOptions { Keys = KeyPair.Generate() }), stored).AnswerAsync;
     });
 
-    /// <summary>Keeps some calls running for a time. A call is complete if it has its verdict, and all keepers have the claim.</summary>
-    private static async Task<Load> RunAsync(Func<Task<ClaimResult>> call, int milliseconds, int callers, int keepers)
+    /// <summary>Keeps some calls running for a time. A call gets the number of its caller, and returns whether it is complete.</summary>
+    private static async Task<Load> RunAsync(Func<int, Task<bool>> call, int milliseconds, int callers)
     {
         var clock = Stopwatch.StartNew();
-        int calls = 0, incomplete = 0;
-        await Task.WhenAll(Enumerable.Range(0, callers).Select(_ => Task.Run(async () =>
+        var delays = new ConcurrentQueue<double>();
+        var incomplete = 0;
+        await Task.WhenAll(Enumerable.Range(0, callers).Select(caller => Task.Run(async () =>
         {
             while (clock.ElapsedMilliseconds < milliseconds)
             {
-                var result = await call();
-                Interlocked.Increment(ref calls);
-                if (result.Verdict != ClaimVerdict.Claimed || result.Keepers != keepers)
+                var begun = clock.Elapsed;
+                if (!await call(caller))
                     Interlocked.Increment(ref incomplete);
+
+                delays.Enqueue((clock.Elapsed - begun).TotalMilliseconds);
             }
         })));
-        return new Load(calls, incomplete, clock.Elapsed.TotalSeconds);
+        return new Load(delays.Count, incomplete, clock.Elapsed.TotalSeconds, Ratio.MedianOf(delays));
     }
 
     private async Task<object?> AnswerAsync(string[] command)
     {
-        if (command is not [("claim" or "find") and var verb, var milliseconds, var callers, var keepers])
+        if (command is not [var verb and not "join", var milliseconds, var callers, var keepers, var bytes])
             return await JoinAsync(command[1..]);
 
-        return await RunAsync(verb == "claim" ? ClaimAsync : FindAsync, int.Parse(milliseconds), int.Parse(callers), int.Parse(keepers));
+        Func<int, Task<bool>> call = verb switch
+        {
+            "claim" => async _ => IsComplete(await ClaimAsync()),
+            "find" => async _ => IsComplete(await FindAsync()),
+            "put" => caller => _records.PutAsync(caller, int.Parse(bytes)),
+            _ => _records.GetAsync,
+        };
+        return await RunAsync(call, int.Parse(milliseconds), int.Parse(callers));
+
+        bool IsComplete(ClaimResult result) => result.Verdict == ClaimVerdict.Claimed && result.Keepers == int.Parse(keepers);
     }
 
     private Task<ClaimResult> ClaimAsync() =>

@@ -57,6 +57,10 @@ internal sealed class ClaimFleet(bool hasFiles) : IDisposable
     /// <inheritdoc cref="Load.MeasureAsync"/>
     public Task<double> MeasureAsync(string verb, int seconds) => Load.MeasureAsync(_author!, verb, seconds, Keepers);
 
+    /// <inheritdoc cref="Load.RunAsync"/>
+    public Task<Load> RunAsync(string verb, int seconds, int callers, int bytes) =>
+        Load.RunAsync(_author!, verb, seconds, callers, Keepers, bytes);
+
     public void Dispose()
     {
         // The author goes first, or it would warn about its keepers.

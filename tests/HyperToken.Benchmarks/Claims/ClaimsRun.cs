@@ -18,14 +18,18 @@ internal static class ClaimsRun
         }
 
         Console.WriteLine($"{Load.Callers} calls at once, in {rounds} rounds of {Seconds} s. Every call has reached all keepers.\n");
+        await PrintAsync(MeasureAsync(rounds));
+        return 0;
+    }
+
+    public static async Task PrintAsync(IAsyncEnumerable<Ratio> ratios)
+    {
         Console.WriteLine("| figure | kad-dht | HyperToken | ratio | worst round |\n|---|--:|--:|--:|--:|");
-        await foreach (var ratio in MeasureAsync(rounds))
+        await foreach (var ratio in ratios)
         {
             double?[] figures = [ratio.Theirs, ratio.Ours, ratio.Median, ratio.Worst];
             Console.WriteLine(Table.Line([ratio.Name, .. figures.Select(Table.Cell)]));
         }
-
-        return 0;
     }
 
     /// <summary>Runs at most <see cref="MaxRounds"/> rounds, because more would fill a keeper without a file.</summary>

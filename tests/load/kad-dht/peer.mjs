@@ -1,4 +1,5 @@
-// One peer of @libp2p/kad-dht, the rival in `bench claims`. It answers each line of its input with a line of JSON, as ClaimAuthor.cs does.
+// One peer of @libp2p/kad-dht, the rival in `bench claims` and `bench records`. It answers each line of its input with a line of JSON, as
+// ClaimAuthor.cs does.
 // Usage: node peer.mjs keeper|author [FOLDER]
 import { createPublicKey, generateKeyPairSync, hash, sign, verify } from 'node:crypto';
 import { createInterface } from 'node:readline';
@@ -14,12 +15,13 @@ import { MemoryDatastore } from 'datastore-core';
 import { LevelDatastore } from 'datastore-level';
 import { createLibp2p } from 'libp2p';
 
-const KEY_BYTES = 91, SIGNATURE_BYTES = 64, MAX_STREAMS = 1024;
+const KEY_BYTES = 91, SIGNATURE_BYTES = 64, VERSION_BYTES = 8, MAX_STREAMS = 1024;
 const [role, folder] = process.argv.slice(2);
 const author = generateKeyPairSync('ec', { namedCurve: 'P-256' });
 const publicKey = author.publicKey.export({ type: 'spki', format: 'der' });
 const knownKeys = new Map();
-let stored = 0, asked = 0;
+const newest = [];
+let stored = 0, asked = 0, version = 0n;
 
 /** An author keeps no copy of its records, as a leaf keeps no claims. So it spends nothing on writing or reading them. */
 class AuthorStore extends MemoryDatastore {
@@ -43,8 +45,8 @@ const node = await createLibp2p({
         ping: ping(),
         dht: kadDHT({
             clientMode: role === 'author',
-            validators: { claim: validate },
-            selectors: { claim: () => 0 },
+            validators: { claim: validate, record: validate },
+            selectors: { claim: () => 0, record: selectNewest },
 
             // The defaults drop addresses on loopback, and refuse as many calls at once as the benchmark makes.
             peerInfoMapper: passthroughMapper,
@@ -66,33 +68,58 @@ async function validate(key, record) {
         throw new Error('The signature does not match.');
 }
 
-const keyOf = number => Buffer.from(`/claim/${hash('sha256', `coin ${number}`, 'base64url')}`);
-
-function put() {
-    const key = keyOf(stored++), value = Buffer.from('to Bob');
-    const signature = sign('sha256', Buffer.concat([key, value]), { key: author.privateKey, dsaEncoding: 'ieee-p1363' });
-    return dht.put(key, Buffer.concat([publicKey, signature, value]));
+/** The value of a record that can be replaced begins with its version. */
+function selectNewest(key, records) {
+    const versions = records.map(each => new DataView(each.buffer, each.byteOffset).getBigUint64(KEY_BYTES + SIGNATURE_BYTES));
+    return versions.indexOf(versions.reduce((one, other) => other > one ? other : one));
 }
 
-const get = () => dht.get(keyOf(asked++ % stored));
+const keyOf = number => Buffer.from(`/claim/${hash('sha256', `coin ${number}`, 'base64url')}`);
+const recordKeyOf = caller => Buffer.from(`/record/${hash('sha256', `profile ${caller}`, 'base64url')}`);
 
-/** Keeps some calls running for a time. A call is complete if all keepers have answered with the record. */
-async function run(call, milliseconds, callers, keepers) {
-    const start = performance.now();
-    let calls = 0, incomplete = 0;
-    await Promise.all(Array.from({ length: callers }, async () => {
+function signed(key, value) {
+    const signature = sign('sha256', Buffer.concat([key, value]), { key: author.privateKey, dsaEncoding: 'ieee-p1363' });
+    return Buffer.concat([publicKey, signature, value]);
+}
+
+const calls = {
+    claim() {
+        const key = keyOf(stored++);
+        return dht.put(key, signed(key, Buffer.from('to Bob')));
+    },
+    find: () => dht.get(keyOf(asked++ % stored)),
+
+    // The author counts its versions itself, so it is spared the read with which a put of HyperToken begins.
+    put(caller, bytes) {
+        const key = recordKeyOf(caller), value = Buffer.alloc(VERSION_BYTES + bytes);
+        value.writeBigUInt64BE(++version);
+        newest[caller] = signed(key, value);
+        return dht.put(key, newest[caller]);
+    },
+    get: caller => dht.get(recordKeyOf(caller)),
+};
+
+/** Keeps some calls running for a time. A call is complete if all keepers have answered with the record, and a get if it is the newest. */
+async function run(verb, milliseconds, callers, keepers, bytes) {
+    const start = performance.now(), delays = [];
+    let incomplete = 0;
+    await Promise.all(Array.from({ length: callers }, async (_, caller) => {
         while (performance.now() - start < milliseconds) {
-            const holders = new Set();
-            for await (const event of call()) {
+            const begun = performance.now(), holders = new Set();
+            let isCurrent = verb !== 'get';
+            for await (const event of calls[verb](caller, bytes)) {
                 if (event.name === 'PEER_RESPONSE' && event.record)
                     holders.add(event.from.toString());
+                else if (event.name === 'VALUE')
+                    isCurrent ||= newest[caller].equals(event.value);
             }
 
-            calls++;
-            incomplete += holders.size === keepers ? 0 : 1;
+            delays.push(performance.now() - begun);
+            incomplete += holders.size === keepers && isCurrent ? 0 : 1;
         }
     }));
-    return { Calls: calls, Incomplete: incomplete, Seconds: (performance.now() - start) / 1000 };
+    const median = delays.toSorted((one, other) => one - other)[delays.length >> 1];
+    return { Calls: delays.length, Incomplete: incomplete, Seconds: (performance.now() - start) / 1000, MedianMs: median };
 }
 
 async function join(addresses) {
@@ -105,8 +132,8 @@ async function join(addresses) {
 
 for await (const line of createInterface(process.stdin)) {
     const [verb, ...words] = line.trim().split(' ');
-    const [milliseconds, callers, keepers] = words.map(Number);
-    console.log(JSON.stringify(await (verb === 'join' ? join(words) : run(verb === 'claim' ? put : get, milliseconds, callers, keepers))));
+    const [milliseconds, callers, keepers, bytes] = words.map(Number);
+    console.log(JSON.stringify(await (verb === 'join' ? join(words) : run(verb, milliseconds, callers, keepers, bytes))));
 }
 
 process.exit();
