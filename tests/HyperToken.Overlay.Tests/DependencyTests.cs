@@ -69,7 +69,9 @@ public sealed class DependencyTests
     private static bool Allows(string downTo, Type type, TypeUse use) =>
         type.IsAssignableFrom(use.Used) && LayerOf(use.User) >= LayerOf(downTo);
 
-    private static int LayerOf(Type type) => LayerOf(type.Namespace == Core ? Core : type.Namespace![(Core.Length + 1)..].Split('.')[0]);
+    /// <summary>An application's everyday types are in the product's own namespace, and use nothing of the core.</summary>
+    private static int LayerOf(Type type) =>
+        LayerOf(type.Namespace is Core or nameof(HyperToken) ? Core : type.Namespace![(Core.Length + 1)..].Split('.')[0]);
 
     private static int LayerOf(string name)
     {

@@ -213,6 +213,9 @@ public sealed record EnvelopeBody(
     /// <summary>The position of this chunk in its message, or null if the message is whole.</summary>
     internal Chunk? Chunk { get; init; }
 
+    /// <summary>Null unless the message is a request or a response.</summary>
+    internal RequestHeader? Request { get; init; }
+
     /// <summary>The proof that the origin wrote the message, or null if it is not signed.</summary>
     internal MessageProof? Proof { get; init; }
 

@@ -38,7 +38,8 @@ internal static class EnvelopeCodec
         + (body.Payload.IsEmpty ? 0 : ProtobufWriter.LengthOfDelimitedField(body.Payload.Length))
         + (body.Target is null ? 0 : ProtobufWriter.LengthOfDelimitedField(PeerId.Size))
         + (string.IsNullOrEmpty(body.ClientId) ? 0 : ProtobufWriter.LengthOfText(body.ClientId))
-        + (body.Chunk is null ? 0 : ProtobufWriter.LengthOfDelimitedField(ToMessage(body.Chunk).CalculateSize()));
+        + (body.Chunk is null ? 0 : ProtobufWriter.LengthOfDelimitedField(ToMessage(body.Chunk).CalculateSize()))
+        + (body.Request is null ? 0 : ProtobufWriter.LengthOfDelimitedField(ToMessage(body.Request).CalculateSize()));
 
     /// <summary>
     /// Writes a body: its fields in the order of their numbers, without empty ones. That must never change, because the receivers of a
@@ -58,6 +59,9 @@ internal static class EnvelopeCodec
             writer.WriteText(Messages.Body.ClientIdFieldNumber, body.ClientId);
         if (body.Chunk is { } chunk)
             writer.WriteField(Messages.Body.ChunkFieldNumber, ToMessage(chunk).ToByteArray());
+
+        if (body.Request is { } request)
+            writer.WriteField(Messages.Body.RequestFieldNumber, ToMessage(request).ToByteArray());
     }
 
     /// <summary>The length of what <see cref="WriteHead"/> writes.</summary>
@@ -133,7 +137,11 @@ internal static class EnvelopeCodec
             payload ?? message.Payload.Memory,
             message.Target.IsEmpty ? null : new PeerId(message.Target.Span),
             message.ClientId.Length == 0 ? null : message.ClientId)
-        { Chunk = message.Chunk is { } chunk ? FromMessage(chunk) : null, Proof = proof };
+        {
+            Chunk = message.Chunk is { } chunk ? FromMessage(chunk) : null,
+            Request = message.Request is { } request && !message.Target.IsEmpty ? FromMessage(request) : null,
+            Proof = proof,
+        };
 
         return body.Chunk?.Fits(body.Payload.Length) != false;
     }
@@ -147,6 +155,17 @@ internal static class EnvelopeCodec
         Root = UnsafeByteOperations.UnsafeWrap(chunk.MerkleRoot),
         Path = UnsafeByteOperations.UnsafeWrap(chunk.MerklePath),
     };
+
+    private static Messages.RequestHeader ToMessage(RequestHeader header) => new()
+    {
+        Part = (uint)header.Part,
+        RequestHigh = header.Request.High,
+        RequestLow = header.Request.Low,
+        TimeoutMillis = header.TimeoutMillis,
+    };
+
+    private static RequestHeader FromMessage(Messages.RequestHeader header) =>
+        new((RequestPart)header.Part, new MessageId(header.RequestHigh, header.RequestLow), header.TimeoutMillis);
 
     /// <summary>Converts a parsed chunk header. Numbers out of range become negative, which makes the chunk invalid.</summary>
     private static Chunk FromMessage(Messages.Chunk chunk) =>

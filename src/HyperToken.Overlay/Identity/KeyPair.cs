@@ -96,5 +96,19 @@ public sealed class KeyPair : IDisposable
     /// <inheritdoc />
     public void Dispose() => _key.Dispose();
 
+    /// <summary>Returns the same key for key agreement.</summary>
+    internal ECDiffieHellman CreateDiffieHellman()
+    {
+        var parameters = _key.ExportParameters(includePrivateParameters: true);
+        try
+        {
+            return ECDiffieHellman.Create(parameters);
+        }
+        finally
+        {
+            CryptographicOperations.ZeroMemory(parameters.D);
+        }
+    }
+
     private static bool IsPublicKey(ReadOnlySpan<byte> bytes) => bytes.Length == PublicKeyBytes && bytes.StartsWith(PublicKeyStart);
 }

@@ -213,6 +213,14 @@ public sealed class LocalPeer
         return message;
     }
 
+    /// <summary>Lets the host call one of the peer's features, and then dispatches the signals.</summary>
+    internal void Run(Action<Turn> call, Instant now)
+    {
+        _pump.Hold();
+        call(Peer.BeginTurn(now, _pump));
+        _pump.Release(now);
+    }
+
     internal void Handle(HostCommand command, Instant now)
     {
         _pump.Hold();

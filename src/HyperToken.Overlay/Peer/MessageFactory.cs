@@ -62,4 +62,8 @@ internal sealed class MessageFactory
         var sequence = target is null ? SharedCounter?.Invoke() ?? ++_sequence : ++_directSequence;
         return new EnvelopeBody(_self, _incarnation, sequence, now.Micros, type, payload, target, clientId);
     }
+
+    /// <summary>Creates a short direct message of the overlay itself, to which the application's limits do not apply.</summary>
+    public EnvelopeBody ComposeInternal(string type, ReadOnlyMemory<byte> payload, in PeerId target, Instant now) =>
+        new(_self, _incarnation, ++_directSequence, now.Micros, type, payload, target);
 }

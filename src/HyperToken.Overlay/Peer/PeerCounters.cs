@@ -140,6 +140,12 @@ public sealed class PeerCounters
     /// </summary>
     public long RoutesRefused { get; internal set; }
 
+    /// <summary>Other peers' requests that were refused, because too many were being answered.</summary>
+    public long RequestsRefused { get; internal set; }
+
+    /// <summary>Responses to other peers' requests that were too late, or whose arrival was not confirmed.</summary>
+    public long AnswersLost { get; internal set; }
+
     /// <summary>Responses that match no pending request.</summary>
     public long UnmatchedReplies { get; internal set; }
 

@@ -27,6 +27,7 @@ internal sealed class PeerFeatures
 
     // These start on first use, because most simulated peers never need them.
     private ChunkSender? _directSender;
+    private RequestExchange? _requests;
     private ClaimExchange? _claims;
     private Witness? _witness;
 
@@ -76,11 +77,14 @@ internal sealed class PeerFeatures
         {
             Verifier = authentication.Verifier,
         };
+        var messages = new MessageFactory(self.Id, incarnation, settings.Broadcast);
         DirectRouter = new DirectRouter(self.Id, settings, seen, counters)
         {
             Signer = _signer,
             Signatures = authentication.Signatures,
             Records = Records,
+            Keys = keys,
+            Messages = messages,
         };
         _features = [Broadcasts, Repair, DirectRouter, Records];
         Strategy = new ActiveStrategy(settings, counters, lookups);
@@ -101,7 +105,6 @@ internal sealed class PeerFeatures
                     settings.MaxCostlyLinks, settings.Broadcast.Tree, Broadcasts.Timeouts, Broadcasts.Scores, scratch.Subtrees, random));
         }
 
-        var messages = new MessageFactory(self.Id, incarnation, settings.Broadcast);
         Outbox = new BroadcastOutbox(settings, messages, Broadcasts, Repair, Strategy, neighbours);
     }
 
@@ -126,6 +129,9 @@ internal sealed class PeerFeatures
     public BroadcastFilter Filter => Broadcasts.Receiver.Filter ?? Start(Broadcasts.StartFilter(OnNewMessage));
 
     public ChunkSender DirectSender => _directSender ??= Start(new ChunkSender(_settings.Broadcast, DirectRouter, Records));
+
+    public RequestExchange Requests =>
+        _requests ??= Start(new RequestExchange(_settings, Outbox.Messages, DirectSender, _lookups.Counters));
 
     /// <summary>It must not start on first use, because keepers may have vanished before the first claim.</summary>
     public AbsentKeepers AbsentKeepers { get; }
@@ -204,6 +210,12 @@ internal sealed class PeerFeatures
         AbsentKeepers.OnSignal(signal, turn.Now);
         if (signal is SendFailed { Frame: { } frame } failed)
             FeatureOf(frame)?.OnSendFailed(failed.Contact, frame, turn);
+        if (signal is RequestPartArrived or SendCompleted)
+        {
+            Requests.OnSignal(signal, turn);
+            return;
+        }
+
         if (signal is MachineChanged)
             DialFilter ??= Start(new DialFilter(_lookups.Counters));
 
@@ -291,6 +303,7 @@ internal sealed class PeerFeatures
     private bool IsRelevant(PeerSignal signal) => signal switch
     {
         SnapshotPublished or TableSettled or LookupCompleted { Purpose: LookupPurpose.Maintenance } => false,
+        SendCompleted => _requests is not null,
         LinkOpened => _claims is not null || Reachability is not null || DialFilter is not null,
         _ => true,
     };

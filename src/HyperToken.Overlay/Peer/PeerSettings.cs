@@ -95,6 +95,12 @@ public sealed record PeerSettings
     /// <summary>Whether this peer is a member of a <see cref="Overlay.Broadcast.Signatures.ClosedCluster"/>.</summary>
     internal bool IsInClosedCluster { get; init; }
 
+    /// <summary>Whether the host's links lack encryption, so that a direct message is sealed even for a neighbour.</summary>
+    internal bool HasPlainLinks { get; init; }
+
+    /// <summary>Lets a simulated peer, which has no key, seal its direct messages all the same.</summary>
+    internal Func<PeerId, IKeyAgreement>? ModelOfKeys { get; init; }
+
     /// <summary>Whether the peer asks others to dial it, and dials those that ask. The host turns this on for peers on a network.</summary>
     internal bool ChecksReachability { get; init; }
 

@@ -358,4 +358,10 @@ public enum SendOutcome
     /// send it again.
     /// </summary>
     Undecided = 6,
+
+    /// <summary>
+    /// The message was not sent, because it could not be encrypted: the target was reached, but has not told its key. It is safe to send it
+    /// again.
+    /// </summary>
+    NoKey = 7,
 }

@@ -61,8 +61,13 @@ internal static class PeerWiring
         JoinCompleted => PeerPart.Peer | PeerPart.Role | PeerPart.Application,
 
         // In PartReceived and PartsGivenUp, a part is a chunk of a large broadcast.
-        MaintenanceCompleted or SendCompleted or ReachKnown or BroadcastProgressed or PartReceived or PartsGivenUp or LocateCompleted =>
+        MaintenanceCompleted or ReachKnown or BroadcastProgressed or PartReceived or PartsGivenUp or LocateCompleted =>
             PeerPart.Application,
+
+        // Requests and their responses are direct messages. The host runs the handlers.
+        SendCompleted => PeerPart.Peer | PeerPart.Application,
+        RequestPartArrived => PeerPart.Peer,
+        RequestReceived or RequestCompleted => PeerPart.Application,
         ClaimCompleted or ClaimConflict or Broadcast.Repair.BroadcastsLost => PeerPart.Application,
         Broadcast.Repair.PeerWoke or Broadcast.Offline.NetworkExpected => PeerPart.Peer,
         Broadcast.Repair.AbsenceNoticed => PeerPart.Application,

@@ -1,6 +1,8 @@
 using HyperToken.Overlay;
+using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Kademlia;
+using HyperToken.Simulation.Requests;
 
 namespace HyperToken.Simulation.Peers;
 
@@ -29,6 +31,12 @@ internal closed record PeerCommand
 
     /// <summary>Sends a direct message.</summary>
     internal sealed record Send(PeerId Target) : PeerCommand;
+
+    /// <summary>Asks another peer.</summary>
+    internal sealed record Ask(SimulatedRequest Request) : PeerCommand;
+
+    /// <summary>Responds to a request, as its handler has ended.</summary>
+    internal sealed record Respond(MessageId Id, SimulatedRequest Request) : PeerCommand;
 
     /// <summary>Counts the peers with an acknowledged broadcast.</summary>
     internal sealed record Count : PeerCommand

@@ -199,6 +199,9 @@ internal sealed class SimulatedPeer : IPeerOutput
             _world.Validation?.OnSent(Index, Contact.Id, broadcast);
         }
 
+        if (frame is RouteFrame direct)
+            _world.Requests?.OnSent(to, direct);
+
         _network.Send(to, receiver, frame);
     }
 
@@ -225,6 +228,13 @@ internal sealed class SimulatedPeer : IPeerOutput
                 break;
             case SendCompleted sent:
                 _world.Probes?.OnCompleted(sent, _worker.Now);
+                break;
+            case RequestReceived received:
+                var asked = _world.Requests!.OnReceived(received.Request, UpSince);
+                _network.PostToSelf(_worker.Now + asked.HandlerTime, Index, new PeerCommand.Respond(received.Request.Id, asked));
+                break;
+            case RequestCompleted ended:
+                _world.Requests!.OnCompleted(ended, _worker.Now);
                 break;
             case ReachKnown count:
                 _world.Probes?.OnCounted(count);
@@ -372,6 +382,12 @@ internal sealed class SimulatedPeer : IPeerOutput
                 break;
             case PeerCommand.Send send when IsUp:
                 _world.Probes!.OnSent(_peer!.Send(send.Target, Probes.MessageType, payload: default, ownNow), now);
+                break;
+            case PeerCommand.Ask ask when IsUp:
+                _world.Requests!.Ask(_peer!, ask.Request, _world.Contacts[ask.Request.Target].Id, ownNow);
+                break;
+            case PeerCommand.Respond respond when IsUp:
+                respond.Request.Respond(_peer!, respond.Id, ownNow);
                 break;
             case PeerCommand.Count when IsUp:
                 _peer!.BroadcastAcknowledged(Probes.MessageType, payload: default, Probes.CountLimit, ownNow);

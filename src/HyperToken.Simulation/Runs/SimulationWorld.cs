@@ -9,6 +9,7 @@ using HyperToken.Simulation.Measures;
 using HyperToken.Simulation.Network;
 using HyperToken.Simulation.Options;
 using HyperToken.Simulation.Peers;
+using HyperToken.Simulation.Requests;
 using HyperToken.Simulation.Upkeep;
 using HyperToken.Simulation.Validation;
 
@@ -99,6 +100,8 @@ internal sealed class SimulationWorld
     public LookupPhase? Lookups { get; set; }
 
     public Probes? Probes { get; set; }
+
+    public RequestLog? Requests { get; set; }
 
     /// <summary>The log of the claims, or null if there are none.</summary>
     public ClaimLog? Claims { get; set; }
@@ -252,6 +255,7 @@ internal static class PeerSettingsOfRun
             Claims = settings.Claims with { UsesKeeperRange = !options.Undefended },
             // Simulated peers have no keys.
             Records = settings.Records with { AcceptsUnsigned = true },
+            ModelOfKeys = static id => new ModelledKeys(id),
             ChecksReachability = options.HasFirewalls,
             MaxCostlyLinks = options.DialCost ? options.MaxLinks ?? SimulationOptions.LiveMaxLinks : 0,
             MaxNaiveLinks = isMesh ? Math.Max(settings.MaxNaiveLinks, options.Peers) : settings.MaxNaiveLinks,

@@ -104,6 +104,7 @@ internal sealed class FaultSearch
             .. new AddressRun(seed).Run(),
             .. new FairShareRun(seed, stop).Run(),
             .. new ValidationRun(seed, stop).Run(),
+            .. new RequestRun(seed, stop).Run(),
             .. new BanRun(seed, stop).Run(),
             .. ExamineService(scenario),
         ];

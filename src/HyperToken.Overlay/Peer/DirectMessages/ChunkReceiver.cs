@@ -71,7 +71,7 @@ internal sealed class ChunkReceiver
 
         _seen.Add(id, turn.Now);
         _counters.Delivered++;
-        turn.Output.Deliver(whole, hops);
+        DirectDelivery.Deliver(whole, hops, turn);
         Acknowledge(reassembly.Last!.Value, turn.Output);
     }
 

@@ -39,11 +39,14 @@ internal sealed class ChunkSender : IPeerFeature
     /// <summary>The time at which <see cref="Advance"/> has to be called next.</summary>
     public Instant NextDeadline { get; private set; } = Instant.Never;
 
+    /// <summary>Whether a message travels in chunks.</summary>
+    public bool IsLarge(EnvelopeBody body) => body.Payload.Length > Math.Max(_settings.MaxWholeBytes, Chunk.MaxBytes);
+
     /// <summary>Sends a message. A <see cref="SendCompleted"/> signal reports the outcome.</summary>
     public void Send(EnvelopeBody body, Turn turn)
     {
         var target = body.Target!.Value;
-        if (body.Payload.Length <= Math.Max(_settings.MaxWholeBytes, Chunk.MaxBytes) || target == turn.Neighbours.Table.Self)
+        if (!IsLarge(body) || target == turn.Neighbours.Table.Self)
         {
             _routes.Send(body, turn);
         }

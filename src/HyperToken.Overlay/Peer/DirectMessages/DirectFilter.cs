@@ -49,10 +49,16 @@ internal sealed class DirectFilter(BroadcastSettings settings, SeenCache deliver
         return true;
     }
 
-    /// <summary>Takes a whole message over, and later answers its frame. Returns false for the overlay's own messages.</summary>
+    /// <summary>
+    /// Takes a whole message over, and later answers its frame. Returns false for the overlay's own messages, and for a
+    /// response, which only the call that has asked for it will get.
+    /// </summary>
     public bool TryHoldBack(EnvelopeBody body, int hops, (Contact From, MessageId Id) frame, Turn turn)
     {
-        if (!InternalMessageTypes.IsForApplication(body.Type, body.ClientId))
+        var isJudged = body.Request is { } header
+            ? header.Part == RequestPart.Request
+            : InternalMessageTypes.IsForApplication(body.Type, body.ClientId);
+        if (!isJudged)
             return false;
         if (TryTakeCopy(body.Id, frame, turn))
             return true;
@@ -107,7 +113,7 @@ internal sealed class DirectFilter(BroadcastSettings settings, SeenCache deliver
         if (outcome == SendOutcome.Delivered)
         {
             counters.Delivered++;
-            turn.Output.Deliver(message.Body, message.Hops);
+            DirectDelivery.Deliver(message.Body, message.Hops, turn);
         }
         else if (outcome == SendOutcome.Undecided)
         {

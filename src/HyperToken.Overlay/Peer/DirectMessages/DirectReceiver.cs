@@ -6,8 +6,9 @@ using HyperToken.Overlay.Wire;
 
 namespace HyperToken.Overlay.Peer;
 
-/// <summary>Checks direct messages, and delivers those for this peer once.</summary>
-internal sealed class DirectReceiver(PeerSettings settings, SeenCache seen, SignatureChecks? signatures, PeerCounters counters)
+/// <summary>Checks and opens direct messages, and delivers those for this peer once.</summary>
+internal sealed class DirectReceiver(
+    PeerId self, PeerSettings settings, SeenCache seen, SignatureChecks? signatures, DirectPrivacy? privacy, PeerCounters counters)
 {
     private ChunkReceiver? _chunks;
 
@@ -20,44 +21,37 @@ internal sealed class DirectReceiver(PeerSettings settings, SeenCache seen, Sign
     /// <summary>Delivers and acknowledges a message for this peer. Returns false if it is invalid and the sender is at fault.</summary>
     public bool Receive(Contact from, RouteFrame frame, DirectFilter? filter, Turn turn)
     {
-        var hops = Math.Max(1, settings.RouteTimeToLive - frame.TimeToLive);
-        if (!seen.Contains(frame.Id, turn.Now))
+        if (seen.Contains(frame.Id, turn.Now))
         {
-            if (Check(from, frame, out var body) is not SignatureVerdict.Accepted and var verdict)
-                return Refuse(from, frame, verdict, turn.Output);
-
-            if (turn.Neighbours.Bans.CoversDirect(body, turn.Now))
-            {
-                counters.CountValidation(ValidationOutcome.Banned);
-                RouteResults.Send(from, frame.Id, SendOutcome.Rejected, turn);
-                return true;
-            }
-
-            // Nobody is at fault, because other peers cannot know this limit.
-            if (body.WholeLength > settings.Broadcast.MaxPayloadBytes)
-            {
-                counters.Refused++;
-                turn.Signal(TooLongReceived.Of(body));
-                RouteResults.Send(from, frame.Id, SendOutcome.TooLong, turn);
-                return true;
-            }
-
-            if (body.Chunk is not null)
-            {
-                _chunks ??= new ChunkReceiver(settings, seen, counters);
-                _chunks.OnChunk(from, frame, body, hops, filter, turn);
-                return true;
-            }
-
-            if (filter?.TryHoldBack(body, hops, (from, frame.Id), turn) == true)
-                return true;
-
-            seen.Add(frame.Id, turn.Now);
-            counters.Delivered++;
-            turn.Output.Deliver(body, hops);
+            Acknowledge(from, frame, turn);
+            return true;
         }
 
-        turn.Send(from, new RouteResultFrame(frame.Id, RouteOutcome.Delivered));
+        if (Check(from, frame, out var body) is not SignatureVerdict.Accepted and var verdict)
+            return Refuse(from, frame, verdict, turn.Output);
+
+        if (turn.Neighbours.Bans.CoversDirect(body, turn.Now))
+        {
+            counters.CountValidation(ValidationOutcome.Banned);
+            RouteResults.Send(from, frame.Id, SendOutcome.Rejected, turn);
+            return true;
+        }
+
+        var hops = Math.Max(1, settings.RouteTimeToLive - frame.TimeToLive);
+        if (DirectPrivacy.IsKeyMessage(body))
+        {
+            if (privacy?.OnKeyMessage(body, from, hops, turn) != true)
+                return Refuse(from, frame, SignatureVerdict.Refused, turn.Output);
+
+            seen.Add(frame.Id, turn.Now);
+            Acknowledge(from, frame, turn);
+            return true;
+        }
+
+        if (Open(body, from, hops) is not { } message)
+            return Refuse(from, frame, SignatureVerdict.Refused, turn.Output);
+
+        Accept(from, frame, message, hops, filter, turn);
         return true;
     }
 
@@ -67,7 +61,7 @@ internal sealed class DirectReceiver(PeerSettings settings, SeenCache seen, Sign
         if (!frame.Envelope.TryOpen(out body!) || body.Id != frame.Id || body.Target != frame.Target)
             return SignatureChecks.IsToBlame(from) ? SignatureVerdict.Forged : SignatureVerdict.Refused;
 
-        return signatures?.Check(from, frame.Envelope, body) ?? SignatureVerdict.Accepted;
+        return signatures is null || IsProvenByLink(from, body) ? SignatureVerdict.Accepted : signatures.Check(from, frame.Envelope, body);
     }
 
     /// <summary>Refuses an invalid message. Returns false, without responding, if the sender is at fault.</summary>
@@ -79,5 +73,45 @@ internal sealed class DirectReceiver(PeerSettings settings, SeenCache seen, Sign
 
         output.Send(from, new RouteResultFrame(frame.Id, RouteOutcome.NoRoute));
         return true;
+    }
+
+    private static void Acknowledge(Contact from, RouteFrame frame, Turn turn) =>
+        turn.Send(from, new RouteResultFrame(frame.Id, RouteOutcome.Delivered));
+
+    /// <summary>Whether a message is a request or a response that has come over an encrypted link from its origin.</summary>
+    private bool IsProvenByLink(Contact from, EnvelopeBody body) =>
+        body.Request is not null && body.Origin == from.Id && body.Target == self && !settings.HasPlainLinks;
+
+    /// <summary>Returns a message as its origin wrote it, or null if that is not certain.</summary>
+    private EnvelopeBody? Open(EnvelopeBody body, Contact from, int hops)
+    {
+        if (DirectPrivacy.IsSealed(body))
+            return privacy?.TryOpen(body, from, hops);
+
+        // The signature of a chunk does not cover a request's header, so a peer on the way could have added one.
+        return body.Request is null || privacy is null || IsProvenByLink(from, body) ? body : null;
+    }
+
+    private void Accept(Contact from, RouteFrame frame, EnvelopeBody message, int hops, DirectFilter? filter, Turn turn)
+    {
+        // Nobody is at fault, because other peers cannot know this limit.
+        if (message.WholeLength > settings.Broadcast.MaxPayloadBytes)
+        {
+            counters.Refused++;
+            turn.Signal(TooLongReceived.Of(message));
+            RouteResults.Send(from, frame.Id, SendOutcome.TooLong, turn);
+        }
+        else if (message.Chunk is not null)
+        {
+            _chunks ??= new ChunkReceiver(settings, seen, counters);
+            _chunks.OnChunk(from, frame, message, hops, filter, turn);
+        }
+        else if (filter?.TryHoldBack(message, hops, (from, frame.Id), turn) != true)
+        {
+            seen.Add(frame.Id, turn.Now);
+            counters.Delivered++;
+            DirectDelivery.Deliver(message, hops, turn);
+            Acknowledge(from, frame, turn);
+        }
     }
 }

@@ -12,7 +12,8 @@ namespace HyperToken.Overlay.Peer;
 /// the same path. If a hop cannot be reached, the next closest contact takes its place. If the target is a leaf or behind a firewall, the
 /// <see cref="Peer.LeafRouter"/> of the closest peer finds the last hop. If that fails or takes long, the first server on the path tries
 /// too, and later a sending leaf tries another supernode. If nobody knows the target, the sender tries once more later, because the target
-/// may just be joining. Messages wait their turn for each contact in the <see cref="HopWindows"/>.
+/// may just be joining. Messages wait their turn for each contact in the <see cref="HopWindows"/>, and <see cref="DirectPrivacy"/> decides
+/// what that contact may see.
 /// </summary>
 internal sealed class DirectRouter : IPeerFeature
 {
@@ -29,6 +30,7 @@ internal sealed class DirectRouter : IPeerFeature
     private HopWindows? _windows;
     private DirectReceiver? _receiver;
     private LeafRouter? _leafRouter;
+    private DirectPrivacy? _privacy;
 
     /// <summary>Creates a router. It shares the memory of message ids with the rest of the peer.</summary>
     public DirectRouter(PeerId self, PeerSettings settings, SeenCache seen, PeerCounters counters)
@@ -67,6 +69,12 @@ internal sealed class DirectRouter : IPeerFeature
     /// <summary>Verifies the signatures of other peers' messages. Null if messages are not signed.</summary>
     internal SignatureChecks? Signatures { get; init; }
 
+    /// <summary>Null if the peer has no key. Its messages then stay within its process.</summary>
+    internal KeyPair? Keys { private get; init; }
+
+    /// <summary>Numbers the messages about keys.</summary>
+    internal MessageFactory? Messages { private get; init; }
+
     /// <summary>Null unless the application has a validator.</summary>
     internal DirectFilter? Filter { get; set; }
 
@@ -78,11 +86,16 @@ internal sealed class DirectRouter : IPeerFeature
 
     private HopWindows Windows => _windows ??= new HopWindows(_settings);
 
-    private DirectReceiver Receiver => _receiver ??= new DirectReceiver(_settings, _seen, Signatures, _counters);
+    private DirectReceiver Receiver => _receiver ??= new DirectReceiver(_self, _settings, _seen, Signatures, Privacy, _counters);
+
+    private DirectPrivacy? Privacy => _privacy ??=
+        (Keys is null ? _settings.ModelOfKeys?.Invoke(_self) : new KeyAgreement(Keys)) is { } agreement
+            ? new DirectPrivacy(this, new PairKeys(agreement), _settings)
+            : null;
 
     private int OwnCount => _routes?.OwnCount ?? 0;
 
-    private bool IsFull => Count - OwnWaiting >= _settings.MaxRoutes;
+    private bool IsFull => Count - OwnWaiting - (_privacy?.Waiting ?? 0) >= _settings.MaxRoutes;
 
     private IPeerFeature Feature => this;
 
@@ -139,9 +152,50 @@ internal sealed class DirectRouter : IPeerFeature
             Complete(body, SendOutcome.NoRoute, turn);
         else if (IsFull)
             Complete(body, SendOutcome.Busy, turn);
+        else if (DirectPrivacy.Covers(body) && Privacy is not null)
+            Open(new Route(FrameOf(id, target, Envelope.Seal(body)), from: null, turn.Now) { PrivateMessage = body }, turn);
         else
-            Open(new RouteFrame(id, target, (byte)(_settings.RouteTimeToLive - 1), Seal(body, turn)), from: null, turn);
+            Open(new Route(FrameOf(id, target, Sign(body, mayWait: OwnCount > 0, turn)), from: null, turn.Now), turn);
     }
+
+    /// <summary>
+    /// Sends this peer's public key. The messages that wait for keys bound the questions, but nothing bounds the responses.
+    /// </summary>
+    internal void SendKey(in PeerId target, string type, ReadOnlyMemory<byte> point, Turn turn)
+    {
+        if (type == PairKeys.KeyType && IsFull)
+        {
+            _counters.RoutesRefused++;
+            return;
+        }
+
+        var body = Messages!.ComposeInternal(type, point, target, turn.Now);
+        Open(new Route(FrameOf(body.Id, target, Sign(body, mayWait: false, turn)), from: null, turn.Now) { IsKeyMessage = true }, turn);
+    }
+
+    /// <summary>Returns a frame with one form of a private message that is already open.</summary>
+    internal RouteFrame SignedFrameOf(Route route, EnvelopeBody form, Turn turn) =>
+        FrameOf(route.Frame.Id, route.Frame.Target, Sign(form, mayWait: OwnCount > 1, turn));
+
+    /// <summary>Continues with messages that have waited for their key.</summary>
+    internal void Resume(Route[] routes, Turn turn)
+    {
+        foreach (var route in routes)
+        {
+            Prolong(route, turn.Now);
+            TryNext(route, turn);
+        }
+
+        if (routes.Length > 0)
+            Signer?.SignAll(turn.Now, turn.Output);
+    }
+
+    /// <summary>Lets the time-out of a message begin anew.</summary>
+    internal void Prolong(Route route, Instant now) => _routes!.SetDeadline(route, now + _settings.RouteTimeout);
+
+    /// <summary>Ends a message that cannot be sealed. One that is on its way over a link to its target may still arrive.</summary>
+    internal void GiveUp(Route route, SendOutcome outcome, Turn turn) =>
+        Close(route, route.Unanswered.Count > 0 ? SendOutcome.TimedOut : outcome, turn);
 
     bool IPeerFeature.OnFrame(Contact from, Frame frame, Turn turn)
     {
@@ -172,7 +226,7 @@ internal sealed class DirectRouter : IPeerFeature
             return Receiver.Refuse(from, frame, verdict, turn.Output);
 
         _counters.RoutesRelayed++;
-        Open(frame with { TimeToLive = (byte)(frame.TimeToLive - 1) }, from, turn);
+        Open(new Route(frame with { TimeToLive = (byte)(frame.TimeToLive - 1) }, from, turn.Now), turn);
         return true;
     }
 
@@ -256,6 +310,12 @@ internal sealed class DirectRouter : IPeerFeature
     /// <summary>A message of this peer keeps waiting its turn while those ahead of it make progress.</summary>
     private void OnDeadline(Route route, Turn turn)
     {
+        if (route.PlaceInKeyWait is not null)
+        {
+            _privacy!.OnDeadline(route, turn);
+            return;
+        }
+
         var later = turn.Now + _settings.RouteTimeout;
         if (turn.Now - route.WaitsIn?.ProgressAt < _settings.RouteTimeout && later <= route.OpenedAt + _settings.Calls.MaxWait)
         {
@@ -278,16 +338,18 @@ internal sealed class DirectRouter : IPeerFeature
 
     private Route? Find(MessageId id) => _routes?.Find(id);
 
-    /// <summary>
-    /// Encodes a message, and signs it at once if no other message of this peer is in flight. A sender that awaits each delivery would
-    /// otherwise also wait for a batch to fill.
-    /// </summary>
-    private Envelope Seal(EnvelopeBody body, Turn turn) =>
-        Signer?.Seal(body, mayWait: OwnCount > 0, turn.Now, turn.Output) ?? Envelope.Seal(body);
+    private RouteFrame FrameOf(MessageId id, in PeerId target, Envelope envelope) =>
+        new(id, target, (byte)(_settings.RouteTimeToLive - 1), envelope);
 
-    private void Open(RouteFrame frame, Contact? from, Turn turn)
+    /// <summary>
+    /// Encodes and signs a message. It may wait for a batch only while others of this peer are in flight, or a sender that awaits each
+    /// delivery would wait for every batch too.
+    /// </summary>
+    private Envelope Sign(EnvelopeBody body, bool mayWait, Turn turn) =>
+        Signer?.Seal(body, mayWait, turn.Now, turn.Output) ?? Envelope.Seal(body);
+
+    private void Open(Route route, Turn turn)
     {
-        var route = new Route(frame, from, turn.Now);
         (_routes ??= new PendingRoutes(_settings.MaxRoutes)).Add(route, turn.Now + _settings.RouteTimeout);
         TryNext(route, turn);
     }
@@ -335,7 +397,6 @@ internal sealed class DirectRouter : IPeerFeature
     {
         if (LeafRouter?.NextSupernode(route, turn) is { } supernode)
         {
-            _counters.RoutesHandedOver++;
             Forward(route, supernode, turn);
         }
         else if (LeafRouter?.TrySearch(route, turn) != true)
@@ -350,6 +411,12 @@ internal sealed class DirectRouter : IPeerFeature
     private void Forward(Route route, Contact to, Turn turn)
     {
         route.IsExhausted = false;
+        if (route.PrivateMessage is not null && !_privacy!.TryPrepare(route, to, turn))
+            return;
+
+        if (route.LeafDelivery is not null)
+            _counters.RoutesHandedOver++;
+
         route.OnSent(to);
         if (Windows.TryEnter(route, to, turn))
             Transmit(route, to, turn);
@@ -365,7 +432,7 @@ internal sealed class DirectRouter : IPeerFeature
         {
             // The time that a message of this peer has waited does not count towards its time-out.
             if (route is { From: null, WasSent: false })
-                _routes!.SetDeadline(route, turn.Now + _settings.RouteTimeout);
+                Prolong(route, turn.Now);
 
             Transmit(route, to, turn);
         }
@@ -377,7 +444,7 @@ internal sealed class DirectRouter : IPeerFeature
         if (route.Awaited?.Id == to.Id)
             LimitWait(route, turn);
 
-        turn.Send(to, route.Frame);
+        turn.Send(to, route.FrameFor(to));
     }
 
     private void LimitWait(Route route, Turn turn)
@@ -436,6 +503,10 @@ internal sealed class DirectRouter : IPeerFeature
         var target = route.Frame.Target;
         if (LeafRouter?.IsHandedOver(route, neighbours) == true)
             return neighbours.Find(target) is { } linked && !route.HasTried(linked) ? linked : null;
+        if (route is { From: null, TriedCount: 0 } && neighbours.Find(target) is null
+            && _privacy?.WayBackTo(target, neighbours) is { } back)
+            return back;
+
         if (neighbours.Role is { IsLeaf: true } leaf)
             return leaf.Supernodes.FirstOrDefault(supernode => supernode.Id == target && !route.HasTried(supernode))
                 ?? leaf.Supernodes.FirstOrDefault(supernode => !route.HasTried(supernode));
@@ -471,12 +542,22 @@ internal sealed class DirectRouter : IPeerFeature
         _routes!.Remove(route);
         Windows.Forget(route, timedOutAt);
         _leafRouter?.Forget(route);
+        _privacy?.Forget(route);
+
+        // The way back may have failed, and must not delay the next message too.
+        if (route.From is null && (route.TriedCount > 1 || route.WasReturned || timedOutAt is not null))
+            _privacy?.ForgetWayBack(route.Frame.Target);
     }
 
     private void Complete(Route route, SendOutcome outcome, Turn turn)
     {
-        if (route.Frame.Envelope.TryOpen(out var body))
+        if (!route.Frame.Envelope.TryOpen(out var body))
+            return;
+
+        if (!route.IsKeyMessage)
             Complete(body, outcome, turn);
+        else if (body.Type == PairKeys.KeyWantedType)
+            _privacy!.OnAsked(route.Frame.Target, outcome, turn);
     }
 
     /// <summary>Reports the outcome of a message of this peer. The application is not notified of single chunks.</summary>

@@ -77,6 +77,9 @@ internal sealed class LargeMessage
         if (outcome is SendOutcome.TooLong or SendOutcome.Rejected or SendOutcome.Undecided)
             return outcome;
 
+        if (outcome == SendOutcome.NoKey && _delivered == 0 && !_hasTimedOut)
+            return outcome;
+
         // The router has searched for an unknown target as long as it does for a small message.
         if (outcome == SendOutcome.NoRoute && !IsTargetKnown && _delivered == 0 && !_hasTimedOut)
             return outcome;

@@ -11,6 +11,21 @@ internal sealed class Route(RouteFrame frame, Contact? from, Instant openedAt)
 
     public RouteFrame Frame { get; } = frame;
 
+    /// <summary>A message of this peer that only its target may read, or null. <see cref="Frame"/> is then not for every contact.</summary>
+    public EnvelopeBody? PrivateMessage { get; init; }
+
+    /// <summary>The frame of a private message for an encrypted link to its target, once it is needed.</summary>
+    public RouteFrame? FrameForTarget { get; set; }
+
+    /// <summary>The frame of a private message for all other links, once it is needed.</summary>
+    public RouteFrame? SealedFrame { get; set; }
+
+    /// <summary>The place of the message in the <see cref="KeyWaits"/>, which alone set it. Null unless it waits for a key.</summary>
+    public LinkedListNode<Route>? PlaceInKeyWait { get; set; }
+
+    /// <summary>Whether this peer asks for a key or tells its own. The application is not notified of the outcome.</summary>
+    public bool IsKeyMessage { get; init; }
+
     public Contact? From { get; } = from;
 
     public Instant OpenedAt { get; } = openedAt;
@@ -65,6 +80,9 @@ internal sealed class Route(RouteFrame frame, Contact? from, Instant openedAt)
 
     /// <summary>The time of the second attempt, or <see cref="Instant.Never"/> if none is scheduled.</summary>
     public Instant RetryAt { get; private set; } = Instant.Never;
+
+    public RouteFrame FrameFor(Contact to) =>
+        PrivateMessage is null ? Frame : (to.Id == Frame.Target ? FrameForTarget : null) ?? SealedFrame!;
 
     public void OnSent(Contact to)
     {
