@@ -153,6 +153,7 @@ public sealed class HyperTokenExtension : IExtension
         var messaging = new MessagingProtocol(
             _runtime, settings, log, announced, blueprint.Memory.Messages, blueprint.Publications, blueprint.LifeCycle);
         blueprint.Protocols.Attach(messaging);
+        blueprint.Protocols.Attach(new RequestProtocol(new RequestHandlers(LimitLog, blueprint.Stopped), blueprint.Stopped));
         var actor = await StartActorAsync(blueprint, messaging).ConfigureAwait(false);
         options.Cluster?.ReportMembersTo(actor, () => LinkedAddressesOf(contact.Id), StopPhase.MaxStopTime(settings));
         await actor.Ask<PeerRequests.Done>(PeerRequests.AwaitStart.Instance, settings.AskTimeout).ConfigureAwait(false);
@@ -276,6 +277,7 @@ public sealed class HyperTokenExtension : IExtension
                 KnowsWhoIsLeft = self.Address == Contact.InProcessAddress || options.Cluster is not null,
                 DelaysAcks = options.DelaysAcks && AckPolicy.AllowsDelay(settings.Publish),
                 Claims = settings.Peer.Claims with { SharesByAddress = !isPrivate },
+                HasPlainLinks = !settings.Link.IsEncrypted,
                 StoresBroadcasts = settings.Log.Path is not null,
                 IsInClosedCluster = isInClosedCluster,
                 ChecksReachability = (listensOnNetwork || !self.IsDialable) && settings.Link.ChecksReachability,

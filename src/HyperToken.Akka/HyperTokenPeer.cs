@@ -59,6 +59,7 @@ public sealed class HyperTokenPeer : IAsyncDisposable
         Stop = new PeerStop(Requester, Connections, Drain, steps, Protocols, Memory, LifeCycle, Settings, runtime);
         Messaging = new PeerMessaging(messaging, Requester, Memory, blueprint.Validator, runtime);
         messaging.UseRequester(Requester);
+        Requests = Protocols.Find<RequestProtocol>().Single();
 
         ILoggingAdapter CreateLog() => Logging.GetLogger(extension.System, typeof(HyperTokenPeer));
     }
@@ -95,6 +96,11 @@ public sealed class HyperTokenPeer : IAsyncDisposable
     internal Storage.ClaimFile? ClaimFile => _blueprint.ClaimFile;
 
     internal PeerSubscriptions Subscriptions { get; }
+
+    internal RequestProtocol Requests { get; }
+
+    /// <summary>Takes the place of <see cref="DisposeAsync"/> for a peer that owns its listener and its files.</summary>
+    internal Func<Task>? Disposal { get; set; }
 
     internal PeerConnections Connections { get; }
 
@@ -217,7 +223,7 @@ public sealed class HyperTokenPeer : IAsyncDisposable
     public Task<BroadcastReceipt> BroadcastStoredAsync(string type, ReadOnlyMemory<byte> payload, int copies, TimeSpan limit) =>
         Sender.PublishAsync(new ReceiptedPublication(type, payload) { RequiredDiskCopies = PeerMessaging.CheckCopies(copies, limit) });
 
-    /// <summary>Sends a message to one peer. Other peers forward it if this peer does not know the receiver.</summary>
+    /// <summary>Sends a message to one peer. Other peers may forward it, but cannot read it.</summary>
     /// <param name="target">The receiver.</param>
     /// <param name="type">The application's name for the kind of message, at most 256 characters.</param>
     /// <param name="payload">The content, at most <c>hypertoken.broadcast.max-payload</c>. Must not be changed afterwards.</param>
@@ -415,9 +421,9 @@ public sealed class HyperTokenPeer : IAsyncDisposable
 
     /// <summary>
     /// Sends a backlog of broadcasts, while that makes progress, and then calls <see cref="KillAsync"/>. Prefer <see cref="LeaveAsync()"/>,
-    /// which also waits for the last acknowledgements, and notifies the neighbours.
+    /// which also waits for the last acknowledgements, and notifies the neighbours. A peer from <c>ConnectAsync</c> does that itself.
     /// </summary>
-    public async ValueTask DisposeAsync() => await Stop.SendBacklogAndKillAsync().ConfigureAwait(false);
+    public async ValueTask DisposeAsync() => await (Disposal?.Invoke() ?? Stop.SendBacklogAndKillAsync()).ConfigureAwait(false);
 
     /// <summary>Starts the actor of a protocol. The peer's id follows the given prefix in its name.</summary>
     internal Task<IActorRef> StartProtocolActorAsync(Props props, string name) =>

@@ -1,6 +1,7 @@
 using Akka.Actor;
 using HyperToken.Common;
 using HyperToken.Configuration;
+using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Identity;
 using HyperToken.Peers;
 using HyperToken.Runtime;
@@ -30,9 +31,28 @@ internal sealed class PeerSubscriptions(
         ArgumentNullException.ThrowIfNull(handler);
         var subscriber = await guardian
             .Ask<IActorRef>(new HyperTokenGuardian.StartEventSubscriber(requester.Actor, handler), _askTimeout).ConfigureAwait(false);
-        var backlog = new HandlerBacklog(subscriber, LimitFor($"A handler of peer {self.ShortId}"));
+        var backlog = new HandlerBacklog(
+            waiting => subscriber.Tell(new SubscriberActor.Work(waiting), ActorRefs.NoSender),
+            LimitFor($"A handler of peer {self.ShortId}"));
         await AddAsync(subscriber, backlog).ConfigureAwait(false);
         return new Subscription(subscriber, backlog, _askTimeout);
+    }
+
+    /// <summary>Returns a reader for every message of a type that arrives after this call. It ends when the peer stops.</summary>
+    public MessageReader OpenReader(string type)
+    {
+        var reader = new MessageReader(type, LimitFor($"The reader of '{type}' at peer {self.ShortId}"), requester);
+        requester.Actor.Tell(new MessageReader.Opened(reader), ActorRefs.NoSender);
+        return reader;
+    }
+
+    /// <summary>Counts and logs a message or a request that is not what its reader expects.</summary>
+    public void OnUnreadable(EnvelopeBody message, Exception cause)
+    {
+        subscribers.CountDropped(1);
+        limitLog.WarnOf(
+            nameof(OnUnreadable),
+            $"A message '{message.Type}' of {message.Origin.ShortId} is dropped. {cause.Message.ReplaceLineEndings(" ")}");
     }
 
     private BacklogLimit LimitFor(string subscriber) =>

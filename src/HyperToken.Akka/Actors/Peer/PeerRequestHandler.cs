@@ -102,6 +102,9 @@ internal sealed class PeerRequestHandler
             case SendCompleted completed when _sends.Remove(completed.Id, out var caller):
                 caller.Tell(completed);
                 break;
+            case RequestReceived or RequestCompleted:
+                _protocols.OnSignal(signal);
+                break;
             case ReachKnown reach:
                 _publisher.ReportReach(reach);
                 break;
@@ -230,6 +233,12 @@ internal sealed class PeerRequestHandler
                 var wasBanned = _memory.Bans.Contains(unban.Peer, now);
                 UseBans(_memory.Bans.Without(unban.Peer), now, output);
                 caller.Tell(wasBanned);
+                return true;
+            case MessageReader.Opened opened:
+                _subscribers.Add(opened.Reader);
+                return true;
+            case MessageReader.Closed closed:
+                _subscribers.Remove(closed.Reader);
                 return true;
             case PeerRequests.AwaitStart:
                 caller.Tell(PeerRequests.Done.Instance);

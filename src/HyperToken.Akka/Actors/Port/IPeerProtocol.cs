@@ -4,6 +4,7 @@ using HyperToken.FanOut;
 using HyperToken.Overlay;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Identity;
+using HyperToken.Overlay.Peer;
 using HyperToken.Overlay.Wire;
 using HyperToken.Peers;
 using HyperToken.Transport;
@@ -52,6 +53,11 @@ internal interface IPeerProtocol
 
     /// <summary>Passes on every event, also the internal ones. Messages come through <see cref="OnDelivered"/>.</summary>
     void OnEvent(IPeerEvent peerEvent)
+    {
+    }
+
+    /// <summary>Passes on the core's signals about requests.</summary>
+    void OnSignal(PeerSignal signal)
     {
     }
 

@@ -1,5 +1,6 @@
 using Akka.Actor;
 using HyperToken.Common;
+using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Peer;
 using HyperToken.Overlay.Wire;
@@ -23,6 +24,9 @@ internal sealed class PeerPort(
     /// <inheritdoc cref="BroadcastOutbox.IsOfflineBacklogFull"/>
     public bool IsOfflineBacklogFull => peer.Outbox.IsOfflineBacklogFull;
 
+    /// <inheritdoc cref="RequestExchange.IncomingCount"/>
+    public int IncomingRequests => peer.Features.Requests.IncomingCount;
+
     /// <summary>Returns the link to a peer, or null. Any thread may send over it.</summary>
     public ILink? FindLink(in PeerId id) => links.Find(id);
 
@@ -31,6 +35,22 @@ internal sealed class PeerPort(
 
     /// <summary>Opens a link, unless there is one.</summary>
     public void Connect(Contact to) => output.Signal(new LinkWanted(to));
+
+    /// <inheritdoc cref="RequestExchange.Ask"/>
+    public MessageId Ask(in PeerId target, string type, ReadOnlyMemory<byte> payload, TimeSpan timeout)
+    {
+        // The other peer should get the caller's earlier broadcasts first.
+        var now = clock.Now;
+        publisher.SendAtOnce(now);
+        return peer.Features.Requests.Ask(target, type, payload, timeout, peer.BeginTurn(now, output));
+    }
+
+    /// <inheritdoc cref="RequestExchange.Cancel"/>
+    public void CancelRequest(in MessageId id) => peer.Features.Requests.Cancel(id);
+
+    /// <inheritdoc cref="RequestExchange.Respond"/>
+    public void Respond(in MessageId request, RequestPart part, ReadOnlyMemory<byte> payload) =>
+        peer.Features.Requests.Respond(request, part, payload, peer.BeginTurn(clock.Now, output));
 
     /// <inheritdoc cref="HostCommand.RequireSignatures"/>
     public void RequireSignatures() => peer.Handle(new HostCommand.RequireSignatures(), clock.Now, output);

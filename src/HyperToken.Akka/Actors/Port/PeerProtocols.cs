@@ -3,6 +3,7 @@ using HyperToken.FanOut;
 using HyperToken.Overlay;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Identity;
+using HyperToken.Overlay.Peer;
 using HyperToken.Overlay.Wire;
 using HyperToken.Peers;
 using HyperToken.Transport;
@@ -98,6 +99,12 @@ internal sealed class PeerProtocols
     {
         foreach (var protocol in _all)
             protocol.OnEvent(peerEvent);
+    }
+
+    public void OnSignal(PeerSignal signal)
+    {
+        foreach (var protocol in _all)
+            protocol.OnSignal(signal);
     }
 
     public void OnSent(Contact to, BroadcastFrame frame)

@@ -277,6 +277,18 @@ internal sealed record PeerCounterInstrument(string Counter, Func<PeerCounters, 
             Message,
             "Direct messages rejected because too many were in flight."),
         new(
+            nameof(PeerCounters.RequestsRefused),
+            c => c.RequestsRefused,
+            "hypertoken.request.refused",
+            Message,
+            "Other peers' requests that were refused because too many were being answered."),
+        new(
+            nameof(PeerCounters.AnswersLost),
+            c => c.AnswersLost,
+            "hypertoken.request.answer_lost",
+            Message,
+            "Answers to other peers' requests that were too late, or whose arrival was not confirmed."),
+        new(
             nameof(PeerCounters.RoutesHandedOver),
             c => c.RoutesHandedOver,
             "hypertoken.route.handed_over",

@@ -32,7 +32,7 @@ internal sealed record ReportInstrument(
             "The longest backlog among the handlers and actors that subscribe to the peer's events.",
             report => [report.SubscriberBacklogBytes]),
         new(InstrumentKind.Counter, "hypertoken.subscriber.dropped", "{message}",
-            "Messages dropped for subscribers of the peer's events whose backlog was full.", report => [report.DroppedForSubscribers]),
+            "Messages that a peer's subscriber was too slow for, or could not read.", report => [report.DroppedForSubscribers]),
         new(InstrumentKind.Counter, "hypertoken.frame.errors", "{frame}", "Invalid frames received, by type of error.",
             report => Enum.GetValues<FrameError>().Where(error => error != FrameError.None)
                 .Select(error => new Reading(report.FrameErrors.GetValueOrDefault(error), "error.type", ViewFormat.Of(error)))),

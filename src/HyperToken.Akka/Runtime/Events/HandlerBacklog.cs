@@ -1,15 +1,17 @@
 using System.Diagnostics.CodeAnalysis;
-using Akka.Actor;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Peers;
 
 namespace HyperToken.Runtime;
 
 /// <summary>
-/// The events that wait for a handler. The peer's actor adds them, and a <see cref="SubscriberActor"/> takes them. A full backlog drops
-/// its oldest messages, so the handler learns of the loss with its next call, and not after a backlog that may take hours.
+/// The events that wait for a handler. The peer's actor adds them, and a <see cref="SubscriberActor"/> or a <see cref="MessageReader"/>
+/// takes them. A full backlog drops its oldest messages, so the handler learns of the loss with its next call, and not after a backlog
+/// that may take hours.
 /// </summary>
-internal sealed class HandlerBacklog(IActorRef actor, BacklogLimit limit) : IRecipient
+/// <param name="wake">Tells the taker that there is work. It is called in a lock, so it must not do that work.</param>
+/// <param name="limit">The bound.</param>
+internal sealed class HandlerBacklog(Action<HandlerBacklog> wake, BacklogLimit limit) : IRecipient
 {
     /// <summary>A handler that never returns must not collect other events for ever either.</summary>
     private const int MaxSpared = 16_384;
@@ -71,7 +73,7 @@ internal sealed class HandlerBacklog(IActorRef actor, BacklogLimit limit) : IRec
         }
     }
 
-    /// <summary>Takes the next event. If there is none, the actor gets <see cref="SubscriberActor.Work"/> as soon as there is.</summary>
+    /// <summary>Takes the next event. If there is none, the taker is woken as soon as there is.</summary>
     public bool TryTake([NotNullWhen(true)] out IPeerEvent? peerEvent)
     {
         Entry entry;
@@ -160,7 +162,7 @@ internal sealed class HandlerBacklog(IActorRef actor, BacklogLimit limit) : IRec
     private void Wake()
     {
         if (!_isAwake)
-            actor.Tell(new SubscriberActor.Work(this), ActorRefs.NoSender);
+            wake(this);
 
         _isAwake = true;
     }

@@ -6,16 +6,19 @@ using HyperToken.Peers;
 namespace HyperToken.Runtime;
 
 /// <summary>
-/// The application's actors that receive a peer's messages and events. Only the peer's actor uses it. It outlives that actor's crashes.
+/// The actors and readers that receive a peer's messages and events. Only the peer's actor uses it. It outlives that actor's crashes.
 /// </summary>
 internal sealed class Subscribers
 {
-    private readonly Dictionary<IActorRef, IRecipient> _all = [];
+    /// <summary>The key is an actor, or a reader itself.</summary>
+    private readonly Dictionary<object, IRecipient> _all = [];
 
-    public IEnumerable<IActorRef> Actors => _all.Keys;
+    private long _dropped;
 
-    /// <summary>The number of events that were dropped for subscribers that were too slow.</summary>
-    public long Dropped { get; private set; }
+    public IEnumerable<IActorRef> Actors => _all.Keys.OfType<IActorRef>();
+
+    /// <summary>The number of events that were dropped because a subscriber was too slow, or could not read them.</summary>
+    public long Dropped => Interlocked.Read(ref _dropped);
 
     public long LongestBacklogBytes => _all.Values.Select(each => each.BacklogBytes).DefaultIfEmpty().Max();
 
@@ -30,7 +33,12 @@ internal sealed class Subscribers
             subscriber.End();
     }
 
-    public void CountDropped(int events) => Dropped += events;
+    public void Add(MessageReader reader) => _all.Add(reader, reader);
+
+    public void Remove(MessageReader reader) => _all.Remove(reader);
+
+    /// <summary>Any thread may call it.</summary>
+    public void CountDropped(int events) => Interlocked.Add(ref _dropped, events);
 
     /// <summary>Returns the subscribers that get messages of a type.</summary>
     public IReadOnlyCollection<IRecipient> ReceiversOf(string type) =>

@@ -25,6 +25,7 @@ internal sealed class JsonContracts : IJsonTypeInfoResolver
 
     /// <summary>The types that the process has loaded limit its size.</summary>
     private readonly ConcurrentDictionary<Type, JsonContract> _contracts = new();
+    private readonly ConcurrentDictionary<Type, Type> _roots = new();
 
     /// <param name="application">The application's options.</param>
     /// <param name="converters">Further converters, over which those of the application take precedence.</param>
@@ -49,6 +50,11 @@ internal sealed class JsonContracts : IJsonTypeInfoResolver
         _exactTypes = new ExactTypes(application, _options.GetTypeInfo);
     }
 
+    /// <summary>
+    /// Whether a value must have exactly a type that its member declares. A sender then cannot choose what its receiver creates.
+    /// </summary>
+    public bool HasOnlyDeclaredTypes { get; init; }
+
     public JsonContract Of(Type type) => _contracts.GetOrAdd(type, static (type, self) => self.CreateContract(type), this);
 
     /// <summary>
@@ -60,6 +66,10 @@ internal sealed class JsonContracts : IJsonTypeInfoResolver
         JsonValue => typeof(JsonValue),
         _ => value.GetType() is var type && type.BaseType is { } parent && FSharpUnions.Includes(parent) ? parent : type,
     };
+
+    /// <summary>Returns the root of the hierarchy that lists a type with <c>[JsonDerivedType]</c>, or else the type itself.</summary>
+    public Type RootOf(Type type) => _roots.GetOrAdd(
+        type, static (type, self) => AncestorsOf(type).LastOrDefault(ancestor => self.ListsAsDerived(ancestor, type)) ?? type, this);
 
     public bool HasConverter(Type type) => !ExactTypes.IsStandard(_options.GetTypeInfo(type).Converter);
 

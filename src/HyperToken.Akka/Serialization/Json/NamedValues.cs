@@ -19,6 +19,13 @@ internal static class NamedValues
     {
         value = CollectionState.Materialize(value);
         var type = JsonContracts.TypeOf(value);
+        if (contracts.HasOnlyDeclaredTypes && value is not (string or bool) && !declared.Contains(type))
+        {
+            throw new NotSupportedException(
+                $"A {type} would arrive as a {string.Join<Type>(" or ", declared)}. "
+                + "Declare its member with its type, or use [JsonDerivedType].");
+        }
+
         Check(type, declared);
         var contract = contracts.Of(type);
         if (!contract.IsExact)
@@ -61,7 +68,8 @@ internal static class NamedValues
         if (ahead.TokenType != JsonTokenType.StartObject || !TryEnter(ref ahead, TypeProperty))
             return false;
 
-        var type = TypeNames.Resolve(ahead.GetString() ?? "");
+        var name = ahead.GetString() ?? "";
+        var type = contracts.HasOnlyDeclaredTypes ? FindDeclared(name, declared) : TypeNames.Resolve(name);
         Check(type, declared);
         var contract = contracts.Of(type);
         if (!TryEnter(ref ahead, ValueProperty))
@@ -79,6 +87,10 @@ internal static class NamedValues
     /// <summary>Moves to the value of the next property, if that has this name.</summary>
     private static bool TryEnter(ref Utf8JsonReader reader, string name) =>
         reader.Read() && reader.TokenType == JsonTokenType.PropertyName && reader.ValueTextEquals(name) && reader.Read();
+
+    private static Type FindDeclared(string name, Type[] declared) =>
+        Array.Find(declared, type => TypeNames.Of(type) == name)
+        ?? throw new JsonException($"A value names another type than {string.Join<Type>(" or ", declared)}.");
 
     private static void Check(Type named, Type[] declared)
     {
