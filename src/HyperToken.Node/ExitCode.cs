@@ -23,6 +23,15 @@ internal static class ExitCode
     /// <summary>Too few keepers could tell <c>claim</c>, <c>find</c>, <c>put</c> or <c>get</c> what they store.</summary>
     public const int Undecided = 5;
 
+    /// <summary>The handler that <c>ask</c> has reached has refused the request, or has failed.</summary>
+    public const int Refused = 3;
+
+    /// <summary>The request of <c>ask</c> has reached no handler.</summary>
+    public const int NotHandled = 4;
+
+    /// <summary>The request of <c>ask</c> has timed out.</summary>
+    public const int TimedOut = 5;
+
     /// <summary>Ctrl-C or SIGTERM stopped the program early, after it had printed its results so far.</summary>
     public const int Interrupted = 130;
 }

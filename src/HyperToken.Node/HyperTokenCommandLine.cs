@@ -16,6 +16,7 @@ using HyperToken.Node.Peer;
 using HyperToken.Node.Records;
 using HyperToken.Node.Relay;
 using HyperToken.Node.Reload;
+using HyperToken.Node.Requests;
 using HyperToken.Node.Simulate;
 using HyperToken.Node.Simulate.Search;
 using HyperToken.Node.Soak;
@@ -102,7 +103,8 @@ internal static class HyperTokenCommandLine
             new("Run peers", UpCommand.Create(), PeerCommand.Create(), RelayCommand.Create()),
             new(
                 "Use a network",
-                PublishVerb.Create(), SubscribeVerb.Create(), ClaimVerb.Create(), FindVerb.Create(), PutVerb.Create(), GetVerb.Create()),
+                PublishVerb.Create(), SubscribeVerb.Create(), AskVerb.Create(), AnswerVerb.Create(),
+                ClaimVerb.Create(), FindVerb.Create(), PutVerb.Create(), GetVerb.Create()),
             new(
                 "Look into a network",
                 StatusCommand.Create(), TraceVerb.Create(), InspectCommand.Create(), LogCommand.Create(), HealthCommand.Create()),

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Net;
+using HyperToken.Common.UserInput;
 using HyperToken.Configuration;
 using HyperToken.Node.CommandLine;
 using HyperToken.Seeds;
@@ -34,7 +35,7 @@ public sealed class TypedValueTests
 
     [Fact]
     public void Localhost_should_be_an_address_to_listen_at() =>
-        Assert.Equal(new IPEndPoint(IPAddress.Loopback, 4100), EndpointOption.TryParse("localhost:4100"));
+        Assert.Equal(new IPEndPoint(IPAddress.Loopback, 4100), Endpoints.TryParse("localhost:4100"));
 
     [Theory]
     [InlineData("ws://a:1/overlay ws://b:2/overlay", "ws://a:1/overlay ws://b:2/overlay")]

@@ -1,5 +1,4 @@
 using System.CommandLine;
-using System.Net;
 using HyperToken.Common.UserInput;
 
 namespace HyperToken.Node.CommandLine;
@@ -25,17 +24,11 @@ internal static class EndpointOption
         option.Validators.Add(result =>
         {
             var text = result.GetValue(option);
-            if (TryParse(text) is null)
+            if (Endpoints.TryParse(text) is null)
                 result.AddError(
                     $"{(result.Implicit ? ListenVariable : name)} is '{text}'; allowed: "
                     + "an IP address and a port from 0 to 65535, as in 127.0.0.1:4100 or [::1]:4100; port 0 picks a free one");
         });
         return option;
     }
-
-    /// <summary>Parses an endpoint, or returns null if the text is invalid. The port is required.</summary>
-    public static IPEndPoint? TryParse(string? text) =>
-        text is not null && text.LastIndexOf(':') > text.LastIndexOf(']') && IPEndPoint.TryParse(Localhost.Resolve(text), out var endpoint)
-            ? endpoint
-            : null;
 }

@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.CommandLine.Help;
 using System.Net;
 using System.Net.Sockets;
+using HyperToken.Common.UserInput;
 using HyperToken.Node.CommandLine;
 using HyperToken.Node.Reporting;
 
@@ -46,7 +47,7 @@ internal static class HealthCommand
         var text = given ?? Environment.GetEnvironmentVariable(EndpointOption.ListenVariable);
         if (string.IsNullOrEmpty(text))
             throw new UsageException("health needs the ADDRESS:PORT where the peer or relay listens, as in 127.0.0.1:3000.");
-        if (EndpointOption.TryParse(text) is not { } listener)
+        if (Endpoints.TryParse(text) is not { } listener)
             throw new UsageException(
                 $"{(given is null ? EndpointOption.ListenVariable : "ADDRESS:PORT")} is '{text}'; allowed: "
                 + "an IP address and a port, as in 127.0.0.1:3000.");

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Net;
+using HyperToken.Common.UserInput;
 using HyperToken.Node.CommandLine;
 
 namespace HyperToken.Node.Pbm;
@@ -27,7 +28,7 @@ internal sealed class PbmOption
         _option.Validators.Add(result =>
         {
             var text = result.GetValue(_option);
-            var endpoint = EndpointOption.TryParse(text);
+            var endpoint = Endpoints.TryParse(text);
             if (endpoint is not null && !IPAddress.IsLoopback(endpoint.Address))
                 result.AddError($"--pbm is '{text}', but pbm has no authentication; write --pbm 127.0.0.1:{endpoint.Port}");
             else if (!PbmHost.IsBuiltIn)
@@ -40,5 +41,5 @@ internal sealed class PbmOption
     /// <summary>Returns the address for pbm's host, or null for no host. Binds it briefly, to test it and to resolve port 0.</summary>
     /// <exception cref="UsageException">The address cannot be used.</exception>
     public IPEndPoint? Read(ParseResult parsed) =>
-        EndpointOption.TryParse(parsed.GetValue(_option)) is { } given ? PbmHost.Probe(given) : null;
+        Endpoints.TryParse(parsed.GetValue(_option)) is { } given ? PbmHost.Probe(given) : null;
 }

@@ -1,13 +1,16 @@
 using System.CommandLine;
 using System.CommandLine.Parsing;
 using Akka.Configuration;
+using HyperToken.Common.UserInput;
 using HyperToken.Messaging.Status;
 using HyperToken.Node.CommandLine;
+using HyperToken.Node.Configuration;
 using HyperToken.Node.Inspect;
 using HyperToken.Node.Logs;
 using HyperToken.Node.Pbm;
 using HyperToken.Node.Reporting;
 using HyperToken.Overlay.Identity;
+using HyperToken.Storage;
 using HyperToken.Transport;
 
 namespace HyperToken.Node.Peer;
@@ -36,6 +39,12 @@ internal sealed class NetworkOptions
             + $"address [default: the environment variable {AdvertiseVariable}]",
         HelpName = "URL",
         DefaultValueFactory = static _ => Environment.GetEnvironmentVariable(AdvertiseVariable) is { Length: > 0 } given ? given : null,
+    };
+
+    private readonly Option<string?> _folder = new("--folder")
+    {
+        Description = "Folder for the peer's key, contacts, claims and bans, in place of an option for each; created if it does not exist",
+        HelpName = "FOLDER",
     };
 
     private readonly Option<string?> _key = new("--key")
@@ -95,7 +104,8 @@ internal sealed class NetworkOptions
         _join.AddTo(command);
         Option[] options =
         [
-            _advertise, _key, _bans, _claims, _claimsInMemory, _messageLog, _name, _secret, _open, .. verbOptions, _config, _json, _logJson,
+            _advertise, _folder, _key, _bans, _claims, _claimsInMemory, _messageLog, _name, _secret, _open,
+            .. verbOptions, _config, _json, _logJson,
         ];
         foreach (var option in options)
             command.Options.Add(option);
@@ -105,6 +115,11 @@ internal sealed class NetworkOptions
         _pbm.AddTo(command);
         _cluster.AddTo(command);
         _claims.Requires(_key, PeerSetup.ClaimsNeedKeyError);
+        _folder.Validators.Add(result =>
+        {
+            if (result.GetValue(_folder) is "")
+                result.AddError("--folder is ''; allowed: the path of a folder");
+        });
         _name.Validators.Add(result =>
         {
             if (result.GetValue(_name) is { } name && (name.Length is 0 or > NodeStatus.MaxNameLength || name.Any(char.IsControl)))
@@ -130,7 +145,7 @@ internal sealed class NetworkOptions
             result.AddError("--leaf makes no sense with --claims: leaves keep none");
         else if (result.GetValue(_claimsInMemory))
             result.AddError("--leaf makes no sense with --claims-in-memory: leaves keep none");
-        else if (!_join.IsGiven(result))
+        else if (!_join.IsGiven(result) && result.GetValue(_folder) is null)
             result.AddError("--leaf needs --join ADDRESS: a leaf relies on the peers it joins through");
     }
 
@@ -150,7 +165,8 @@ internal sealed class NetworkOptions
     /// <exception cref="UsageException">The file of the secret cannot be read.</exception>
     public Config Configure(ParseResult parsed, Config config) =>
         ConfigurationFactory.ParseString(
-            _cluster.ToHocon(parsed, config) + _claims.ToHocon(parsed) + _messageLog.ToHocon(parsed) + _bans.ToHocon(parsed)
+            (ReadFolder(parsed) is { } folder ? $"hypertoken.claims.file = {HoconVariables.Quote(folder.Claims)}\n" : "")
+            + _cluster.ToHocon(parsed, config) + _claims.ToHocon(parsed) + _messageLog.ToHocon(parsed) + _bans.ToHocon(parsed)
             + _join.ToHocon(parsed) + SecretFile.ToNetworkSecretHocon(parsed.GetValue(_secret))
             + (parsed.GetValue(_claimsInMemory) ? "hypertoken.claims.in-memory = on\n" : "")
             + (parsed.GetValue(_open) ? "hypertoken.open = on\n" : ""))
@@ -165,12 +181,15 @@ internal sealed class NetworkOptions
         var pbm = _pbm.Read(parsed);
         var admin = _admin.Read(parsed);
         var level = _logLevel.Read(parsed, config);
+        var folder = ReadFolder(parsed);
+        var seeds = _join.Read(parsed);
         return new PeerSettings
         {
-            Listen = EndpointOption.TryParse(parsed.GetValue(_listen))!,
-            Seeds = _join.Read(parsed) with { SuppressesLogging = parsed.GetValue(_logJson) },
+            Listen = Endpoints.TryParse(parsed.GetValue(_listen))!,
+            Seeds = seeds with { ContactsPath = seeds.ContactsPath ?? folder?.Contacts, SuppressesLogging = parsed.GetValue(_logJson) },
             Advertise = ReadAdvertised(parsed),
-            KeyPath = parsed.GetValue(_key),
+            Folder = folder,
+            KeyPath = parsed.GetValue(_key) ?? folder?.Key,
             Name = parsed.GetValue(_name) ?? Environment.MachineName,
             Admin = admin,
             Pbm = pbm,
@@ -183,6 +202,8 @@ internal sealed class NetworkOptions
             ReadAgain = () => Read(parsed, compose),
         };
     }
+
+    private PeerFolder? ReadFolder(ParseResult parsed) => parsed.GetValue(_folder) is { } path ? new PeerFolder(path) : null;
 
     private string? ReadAdvertised(ParseResult parsed)
     {

@@ -53,6 +53,7 @@ internal sealed class PeerRun
     /// <exception cref="UsageException">The port or the key file cannot be used.</exception>
     public async Task<int> RunAsync(CancellationToken stop)
     {
+        using var folderLock = PeerSetup.OpenFolder(_settings);
         using var keys = PeerSetup.OpenKeys(_settings, _output);
         await using var listener = _isLeaf ? null : await PeerSetup.ListenAsync(_settings, at => OverlayListener.StartAsync(at));
         using var system = _settings.CreateSystem();

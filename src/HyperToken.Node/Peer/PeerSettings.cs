@@ -4,6 +4,7 @@ using Akka.Configuration;
 using Akka.Remote.Transport.DotNetty;
 using HyperToken.Relay.Admin;
 using HyperToken.Seeds;
+using HyperToken.Storage;
 
 namespace HyperToken.Node.Peer;
 
@@ -18,6 +19,9 @@ internal sealed record PeerSettings
 
     /// <summary>The address advertised to other peers; null for that of <see cref="Listen"/>.</summary>
     public string? Advertise { get; init; }
+
+    /// <summary>The folder of <c>--folder</c>, or null.</summary>
+    public PeerFolder? Folder { get; init; }
 
     /// <summary>The file with the peer's private key; null for a new key.</summary>
     public string? KeyPath { get; init; }

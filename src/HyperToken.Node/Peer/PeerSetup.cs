@@ -5,6 +5,7 @@ using Akka.Cluster;
 using Akka.Event;
 using HyperToken.Clustering;
 using HyperToken.Inspection;
+using HyperToken.Listeners.Overlay;
 using HyperToken.Node.Reload;
 using HyperToken.Node.Reporting;
 using HyperToken.Node.Scheduling;
@@ -12,7 +13,6 @@ using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Kademlia;
 using HyperToken.Overlay.LifeCycle;
 using HyperToken.Relay.Admin;
-using HyperToken.Relay.Overlay;
 using HyperToken.Seeds;
 
 namespace HyperToken.Node.Peer;
@@ -75,6 +75,19 @@ internal static class PeerSetup
             await system.Terminate().WaitAsync(ClusterLeaveTimeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
+    /// <summary>Creates and locks the peer's folder. Returns the lock, or null if there is no folder.</summary>
+    public static IDisposable? OpenFolder(PeerSettings settings)
+    {
+        try
+        {
+            return settings.Folder?.Open();
+        }
+        catch (IOException unusable)
+        {
+            throw new UsageException($"--folder: {unusable.Message}");
+        }
+    }
+
     /// <summary>Reads the peer's key from its file, or generates one.</summary>
     public static KeyPair OpenKeys(PeerSettings settings, EventWriter output) =>
         OpenKeys(settings.KeyPath, message => output.Report(new PeerWarningEvent(message)));
@@ -116,13 +129,8 @@ internal static class PeerSetup
     /// <param name="settings">The options. An explicit advertised address takes precedence.</param>
     /// <param name="listener">Where the peer listens.</param>
     /// <param name="scheme">How others connect: ws or wss.</param>
-    public static string AdvertisedAddress(PeerSettings settings, IPEndPoint listener, string scheme)
-    {
-        var reachable = AddressNetwork.IsWildcard(listener.Address) && ListenerAddress.FindSingle() is { } own
-            ? new IPEndPoint(own, listener.Port)
-            : listener;
-        return settings.Advertise ?? $"{scheme}://{reachable}{OverlayListener.Path}";
-    }
+    public static string AdvertisedAddress(PeerSettings settings, IPEndPoint listener, string scheme) =>
+        settings.Advertise ?? ListenerAddress.UrlOf(listener, scheme);
 
     /// <summary>Warns if the peer listens on all interfaces and cannot find an address to advertise.</summary>
     public static void WarnAboutListenAddress(PeerSettings settings, HyperTokenPeer peer, EventWriter output)

@@ -31,6 +31,7 @@ internal sealed class RelayRun
     public async Task<int> RunAsync(CancellationToken stop)
     {
         var peerSettings = _settings.Peer;
+        using var folderLock = PeerSetup.OpenFolder(peerSettings);
         using var keys = PeerSetup.OpenKeys(peerSettings, _output);
         await using var server = await PeerSetup.ListenAsync(peerSettings, ListenAsync);
         using var system = peerSettings.CreateSystem();

@@ -29,6 +29,7 @@ internal sealed record SendEvent(
             SendOutcome.NoRoute => "NOT DELIVERED, nobody knew the target",
             SendOutcome.TimedOut => "NOT CONFIRMED in time",
             SendOutcome.TooLong => "NOT DELIVERED, too long for the target's broadcast.max-payload",
+            SendOutcome.NoKey => "NOT SENT, the target has not told its key",
             SendOutcome.Rejected => "NOT DELIVERED, the target's validator has rejected it",
             SendOutcome.Undecided => "NOT DELIVERED, the target's validator has given no verdict",
             _ => "NOT SENT, too many messages are in flight",

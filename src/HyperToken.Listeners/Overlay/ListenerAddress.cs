@@ -2,9 +2,10 @@ using System.Net;
 using System.Net.NetworkInformation;
 using System.Net.Sockets;
 using HyperToken.Overlay.Kademlia;
+using HyperToken.Relay.Overlay;
 using HyperToken.Transport;
 
-namespace HyperToken.Node.Peer;
+namespace HyperToken.Listeners.Overlay;
 
 /// <summary>
 /// Finds the address that a peer advertises first when it listens on all interfaces. A container usually has exactly one address, which
@@ -12,6 +13,17 @@ namespace HyperToken.Node.Peer;
 /// </summary>
 internal static class ListenerAddress
 {
+    /// <summary>Returns the address that a peer advertises for its listener, unless it is given one.</summary>
+    /// <param name="listener">Where the peer listens.</param>
+    /// <param name="scheme">How others connect: ws or wss.</param>
+    public static string UrlOf(IPEndPoint listener, string scheme)
+    {
+        var reachable = AddressNetwork.IsWildcard(listener.Address) && FindSingle() is { } own
+            ? new IPEndPoint(own, listener.Port)
+            : listener;
+        return $"{scheme}://{reachable}{OverlayListener.Path}";
+    }
+
     /// <summary>The only IPv4 address that other machines may reach; null if there are none or several.</summary>
     public static IPAddress? FindSingle() => FindSingleIn(All());
 
