@@ -9,7 +9,7 @@ public sealed class PublicApiTests
     [
         "HyperToken.Overlay", "HyperToken.Simulation", "HyperToken.Relay", "HyperToken.Akka", "HyperToken.Akka.Cluster",
         "HyperToken.Akka.Discovery", "HyperToken.Akka.FusionCache", "HyperToken.Akka.Hyperion", "HyperToken.Akka.SignalR",
-        "HyperToken.Listeners", "HyperToken.Rooms",
+        "HyperToken.Listeners", "HyperToken.Peer", "HyperToken.Rooms",
     ];
 
     /// <summary>The runtime gives no program an assembly of a lower version than it was compiled against, and 0.1 was the first.</summary>
