@@ -1,4 +1,5 @@
 using HyperToken.Overlay.Broadcast;
+using HyperToken.Overlay.Broadcast.Validation;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Peer;
 
@@ -21,10 +22,15 @@ internal sealed class ClaimKeeper(
     public void Find(PeerId key, ClaimOutcome outcome, Action<PutResult?, Turn> then, Turn turn) =>
         store.Run(each => each.Find(key), (claims, later) => then(claims is null ? null : new(outcome, claims, claims), later), turn);
 
-    /// <summary>Stores a genuine claim if the validator accepts it. The result is null if the disk has failed.</summary>
+    /// <summary>
+    /// Stores a genuine claim if the validator accepts it. The result is null if the disk has failed. A ban spares the copies from other
+    /// keepers: without them, this keeper would vote against a claim that the network has confirmed.
+    /// </summary>
     public void Keep(Claim claim, Sender sender, Action<PutResult?, Turn> then, Turn turn)
     {
-        if (!sender.IsKeeper && _authorRate?.TrySpend(claim.Author, turn.Now) == false)
+        if (!sender.IsKeeper && turn.Neighbours.Bans.Contains(claim.Author, turn.Now))
+            Refuse(ClaimOutcome.Rejected, turn);
+        else if (!sender.IsKeeper && _authorRate?.TrySpend(claim.Author, turn.Now) == false)
             Refuse(ClaimOutcome.Busy, turn);
         else
             checks.Judge(claim, OnVerdict, turn);
@@ -83,7 +89,7 @@ internal sealed class ClaimKeeper(
             Array.ForEach(results ?? [], Count);
             if (results is [{ Before: [] }, { After: [var first, var second] }])
             {
-                announcer.Report(first, second, wasBroadcast: false, dateOf(later.Now), later.Output);
+                announcer.Report(first, second, wasBroadcast: false, dateOf(later.Now), later);
             }
             else
             {
@@ -95,10 +101,12 @@ internal sealed class ClaimKeeper(
         }
     }
 
-    /// <summary>Handles the broadcast of a conflict.</summary>
+    /// <summary>Handles the broadcast of a conflict. One by a banned peer is ignored, so this keeper may still announce it.</summary>
     public void OnConflict(EnvelopeBody broadcast, Turn turn)
     {
-        if (ConflictCodec.Read(broadcast) is not [var first, var second] || !IsCurrent(first, turn.Now) || !IsCurrent(second, turn.Now))
+        if (turn.Neighbours.Bans.Contains(broadcast.Origin, turn.Now))
+            counters.CountValidation(ValidationOutcome.Banned);
+        else if (ConflictCodec.Read(broadcast) is not [var first, var second] || !IsCurrent(first, turn) || !IsCurrent(second, turn))
             counters.ClaimsRejected++;
         else if (!announcer.WasBroadcast(first, second, dateOf(turn.Now)) && checks.IsGenuine(first) && checks.IsGenuine(second))
             checks.Filter([first, second], OnConflictJudged, turn);
@@ -113,7 +121,7 @@ internal sealed class ClaimKeeper(
         if (accepted is not [var first, var second])
             return;
 
-        announcer.Report(first, second, wasBroadcast: false, dateOf(turn.Now), turn.Output);
+        announcer.Report(first, second, wasBroadcast: false, dateOf(turn.Now), turn);
         var isKeeper = TakesClaims(turn) && standing.ViewOf(turn.Neighbours).ShouldKeep(first.Key);
         if (!isKeeper && (store.Keys == 0 || !TakesClaims(turn)))
             return;
@@ -124,7 +132,7 @@ internal sealed class ClaimKeeper(
             (results, later) =>
             {
                 Array.ForEach(results ?? [], Count);
-                announcer.Report(first, second, wasBroadcast: results is [_, { After.Length: 2 }], dateOf(later.Now), later.Output);
+                announcer.Report(first, second, wasBroadcast: results is [_, { After.Length: 2 }], dateOf(later.Now), later);
             },
             turn);
     }
@@ -147,7 +155,7 @@ internal sealed class ClaimKeeper(
                 return;
 
             if (verdict is not null)
-                announcer.Report(first, claim, wasBroadcast: false, date, later.Output);
+                announcer.Report(first, claim, wasBroadcast: false, date, later);
 
             announcer.Announce(first, claim, standing.ViewOf(later.Neighbours).RankFor(claim.Key), date, later.Now);
         }
@@ -165,9 +173,9 @@ internal sealed class ClaimKeeper(
     /// Whether a claim counts as evidence of a conflict. The key of an expired claim may be claimed anew, and no keeper accepts a claim
     /// beyond the maximum lifetime.
     /// </summary>
-    private bool IsCurrent(Claim claim, Instant now)
+    private bool IsCurrent(Claim claim, Turn turn)
     {
-        var left = claim.Until - dateOf(now);
+        var left = claim.Until - dateOf(turn.Now);
         return left > -ConflictAnnouncer.MaxClockSkew && left <= ClaimStore.MaxTimeLeft + ConflictAnnouncer.MaxClockSkew;
     }
 }

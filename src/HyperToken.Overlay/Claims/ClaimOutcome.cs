@@ -27,7 +27,7 @@ public enum ClaimOutcome : byte
     /// <summary>Refused for now: too many requests wait, the author is too fast, or the validator has given no verdict.</summary>
     Busy = 8,
 
-    /// <summary>Refused: the application's validator has rejected the claim, or an operator has banned its author.</summary>
+    /// <summary>Refused: the application's validator has rejected the claim, or the keeper has banned its author.</summary>
     Rejected = 9,
 
     /// <summary>Refused: the sender's address, or the author, has used up its share of the keeper.</summary>

@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using Google.Protobuf;
 using HyperToken.Overlay.Broadcast;
+using HyperToken.Overlay.Broadcast.Validation;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Peer;
 using HyperToken.Overlay.Wire;
@@ -41,19 +42,18 @@ internal sealed class ConflictAnnouncer(PeerCounters counters, Action<byte[], Tu
     /// <summary>The time at which <see cref="Advance"/> has to be called next.</summary>
     public Instant NextDeadline => _toAnnounce.TryPeek(out _, out var due) ? (due > _pausedUntil ? due : _pausedUntil) : Instant.Never;
 
-    /// <summary>Reports a conflict to the application, unless it was reported before.</summary>
+    /// <summary>Reports a conflict to the application, unless it was reported before, or concerns only banned authors.</summary>
     /// <param name="first">The first claim.</param>
     /// <param name="second">The conflicting claim.</param>
     /// <param name="wasBroadcast">Whether the conflict was broadcast.</param>
     /// <param name="date">The current date.</param>
-    /// <param name="output">Receives the signal.</param>
-    public void Report(Claim first, Claim second, bool wasBroadcast, DateTimeOffset date, IPeerOutput output)
+    /// <param name="turn">The current turn.</param>
+    public void Report(Claim first, Claim second, bool wasBroadcast, DateTimeOffset date, Turn turn)
     {
         var expiry = ExpiryOf(first, second);
         if (Find(first, second, date) is not { } known)
         {
-            counters.ClaimConflicts++;
-            output.Signal(new ClaimConflict(first, second));
+            Tell(first, second, turn);
         }
         else if (wasBroadcast && !known.WasBroadcast)
         {
@@ -113,6 +113,19 @@ internal sealed class ConflictAnnouncer(PeerCounters counters, Action<byte[], Tu
             && (date < known.Expiry - MaxClockSkew || ExpiryOf(first, second) <= known.Expiry)
                 ? known
                 : null;
+    }
+
+    private void Tell(Claim first, Claim second, Turn turn)
+    {
+        var bans = turn.Neighbours.Bans;
+        if (bans.Contains(first.Author, turn.Now) && bans.Contains(second.Author, turn.Now))
+        {
+            counters.CountValidation(ValidationOutcome.Banned);
+            return;
+        }
+
+        counters.ClaimConflicts++;
+        turn.Signal(new ClaimConflict(first, second));
     }
 
     private void Remember(Claim first, Claim second, bool wasBroadcast, DateTimeOffset expiry)

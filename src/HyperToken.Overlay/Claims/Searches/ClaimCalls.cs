@@ -154,7 +154,7 @@ internal sealed class ClaimCalls(
         _running--;
         var date = dateOf(turn.Now);
         if (result.Claims is [var first, var second])
-            announcer.Report(first, second, wasBroadcast: false, date, turn.Output);
+            announcer.Report(first, second, wasBroadcast: false, date, turn);
         if (request is NamedRecordRequest { Signed: { } signed })
             _undecided.OnEnded(signed, result.Verdict);
 
