@@ -1,12 +1,14 @@
 using HyperToken.Overlay.Broadcast.Offline;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Peer;
+using HyperToken.Overlay.Supernode;
 
 namespace HyperToken.Overlay.Claims;
 
 /// <summary>
 /// The keepers that have vanished without leaving. The routing table evicts them within seconds, but they may only stall, and may have
-/// claims that nobody else has. So they still count as keepers for a while.
+/// claims that nobody else has. So they still count as keepers for a while. A leaf has no table, but if it is elected because all its
+/// supernodes have vanished, the same holds for those.
 /// </summary>
 internal sealed class AbsentKeepers(PeerId self)
 {
@@ -16,6 +18,10 @@ internal sealed class AbsentKeepers(PeerId self)
     /// <summary>Only the closest ones share keys with this peer.</summary>
     private const int MaxCount = 64;
 
+    private const int MaxFormerSupernodes = 8;
+
+    private List<(Contact Supernode, Instant Until)>? _formerSupernodes;
+    private RoleSnapshot? _role;
     private List<(PeerId Id, string? Address, Instant Until)>? _absent;
 
     /// <summary>Whether the peer has bootstrap peers, so that it is not the only keeper even before it has met one.</summary>
@@ -26,6 +32,10 @@ internal sealed class AbsentKeepers(PeerId self)
         _absent?.RemoveAll(each => each.Until <= now);
         return _absent?.Select(each => each.Id) ?? [];
     }
+
+    /// <summary>The supernodes that this peer has as a leaf, or has had lately.</summary>
+    public IEnumerable<Contact> SupernodesAt(Instant now) =>
+        [.. _role?.Supernodes ?? [], .. _formerSupernodes?.Where(each => each.Until > now).Select(each => each.Supernode) ?? []];
 
     public void Add(PeerId keeper, string? address, Instant now)
     {
@@ -54,6 +64,30 @@ internal sealed class AbsentKeepers(PeerId self)
                     Add(keeper.Id, keeper.Address, now);
 
                 break;
+            case RolePublished published:
+                OnRole(published.Snapshot, now);
+                break;
         }
+    }
+
+    private void OnRole(RoleSnapshot role, Instant now)
+    {
+        if (role.IsLeaf)
+        {
+            foreach (var lost in _role?.Supernodes.ExceptBy(role.Supernodes.Select(each => each.Id), each => each.Id) ?? [])
+                (_formerSupernodes ??= []).Add((lost, now + Retention));
+
+            _formerSupernodes?.RemoveRange(0, Math.Max(0, _formerSupernodes.Count - MaxFormerSupernodes));
+        }
+        else
+        {
+            var isElected = _role is { Supernodes.Count: 0 };
+            foreach (var vanished in isElected ? SupernodesAt(now) : [])
+                Add(vanished.Id, vanished.Address, now);
+
+            _formerSupernodes = null;
+        }
+
+        _role = role;
     }
 }

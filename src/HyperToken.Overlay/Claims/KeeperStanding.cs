@@ -68,7 +68,8 @@ internal sealed class KeeperStanding(PeerId self, ClaimSettings settings, Absent
     public HashSet<PeerId> ListNeighbours(Turn turn)
     {
         var view = ViewOf(turn.Neighbours);
-        return [.. view.Nearby.Concat(view.Suspects).Select(each => each.Id), .. absent.At(turn.Now).Where(id => view.IsNear(id))];
+        var known = view.Nearby.Concat(view.Suspects).Concat(absent.SupernodesAt(turn.Now));
+        return [.. known.Select(each => each.Id), .. absent.At(turn.Now).Where(id => view.IsNear(id))];
     }
 
     /// <summary>Expects the neighbours from a file back.</summary>

@@ -69,8 +69,9 @@ internal sealed class ClaimCalls(
         if (request.Caller != ClaimCaller.Discovery && tally.HasResponses)
             HasLastingKeeper = tally.HasLastingKeeper;
 
-        // Without a lookup, the search may have missed a newcomer.
-        var mayChange = tally.MayChangeSoon || (search.HasSkippedLookup && tally.Silent > 0 && request.Retries == 0);
+        // Without a lookup, the search may have missed a newcomer. And a leaf may have closed a link on which its lookup waited.
+        var mayHaveMissed = search.HasSkippedLookup || turn.Neighbours.IsLeaf;
+        var mayChange = tally.MayChangeSoon || (mayHaveMissed && tally.Silent > 0 && request.Retries == 0);
         var mayRetry = request is { Retries: < MaxRetries, Caller: not ClaimCaller.Discovery };
         if (request is NamedRecordRequest { IsPut: true } put && (isOnlyRead ? tally.Verdict != ClaimVerdict.Undecided : put.IsOvertaken))
             WriteRecord(put, search, turn);

@@ -80,6 +80,16 @@ internal sealed class ClaimSearches(
 
     public void OnNeighboursChanged() => _wholeNetwork = null;
 
+    /// <summary>
+    /// Asks a keeper again whose link has closed before its response. A leaf closes such links at each heartbeat, and the keeper may be
+    /// unable to dial it.
+    /// </summary>
+    public void OnLinkClosed(Contact keeper, Turn turn)
+    {
+        foreach (var search in Running.Where(each => turn.Neighbours.IsLeaf && each.TryAskAgain(keeper.Id)).ToArray())
+            turn.Send(keeper, search.Range.Request);
+    }
+
     /// <summary>Handles a keeper's response. Returns false if a claim in it is forged or has another key.</summary>
     public bool OnKeptClaims(Contact from, KeptClaimsFrame reply, Turn turn)
     {

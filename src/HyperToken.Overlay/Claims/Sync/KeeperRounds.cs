@@ -53,11 +53,13 @@ internal sealed class KeeperRounds(PeerId self, StoreQueue store, KeeperStanding
         if (NextDeadline > turn.Now)
             return;
 
-        var nearby = standing.ViewOf(turn.Neighbours).Nearby;
+        // A supernode restarts as a leaf, whose file may have the last copies.
+        var isLeaf = turn.Neighbours.IsLeaf;
+        Contact[] nearby = isLeaf ? [.. turn.Neighbours.Role!.Supernodes] : standing.ViewOf(turn.Neighbours).Nearby;
         foreach (var gone in _invited.Keys.Except(nearby.Select(contact => contact.Id)).ToArray())
             _invited.Remove(gone);
 
-        if (_roundAt == Instant.Never)
+        if (_roundAt == Instant.Never && !isLeaf)
         {
             // The first claim has come, and its author has brought it to the neighbours too.
             Array.ForEach(nearby, neighbour => _invited.TryAdd(neighbour.Id, (Instant.Zero, neighbour.Sequence)));
