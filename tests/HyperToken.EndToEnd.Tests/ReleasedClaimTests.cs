@@ -47,6 +47,23 @@ public sealed class ReleasedClaimTests : IDisposable
         Assert.Equal(ClaimVerdict.Unclaimed, (await shop.FindClaimAsync("unspent")).Verdict);
     }
 
+    [ReleasedFact]
+    public async Task Records_should_work_once_most_keepers_are_updated()
+    {
+        for (var keeper = 0; keeper < KeeperCount; keeper++)
+            await _keepers.StartAsync(keeper, keeper == 0 ? ReleasedPrograms.Latest : AppContext.BaseDirectory, _keepers.FileOf(keeper));
+
+        await using var shop = await JoinAsync();
+        await Poll.UntilAsync(
+            async () => await shop.FindClaimAsync("unspent") is { Verdict: ClaimVerdict.Unclaimed, Answers: KeeperCount },
+            () => "no verdict");
+        for (byte value = 1; value <= 3; value++)
+            await shop.PutRecordAsync("status", new[] { value }, TimeSpan.FromDays(1), _alice);
+
+        Assert.Equal([3], (await shop.GetRecordAsync(_alice.Id, "status"))!.Value.ToArray());
+        Assert.Equal(KeeperCount, (await SpendAsync(shop, "coin", "to Bob"u8.ToArray())).Keepers);
+    }
+
     public void Dispose()
     {
         _system.Dispose();

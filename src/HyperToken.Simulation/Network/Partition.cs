@@ -37,10 +37,12 @@ internal sealed class Partition
         _end = Instant.Never;
     }
 
+    public bool Holds(Instant at) => _start <= at && at < _end;
+
     /// <summary>Whether a frame between two peers gets through at a time.</summary>
     public bool Passes(int sender, int receiver, Instant at)
     {
-        if (at < _start || at >= _end)
+        if (!Holds(at))
             return true;
 
         var isSenderCutOff = IsCutOff(sender);

@@ -188,6 +188,11 @@ internal struct NetworkAdapter(SimulationWorld world, Worker worker, int index)
             OnOpened(LinkedContactOf(item), item.Time);
         else if (item.Content is HelloFrame && _peer!.Peer.Neighbours.HasLink(from.Id))
             _peer.Peer.Neighbours.OnLinkOpened(from);
+
+        // After a restart or a partition, only the sender may have the link. TCP tells it so, which matters if nobody can dial it.
+        var losesLinks = world.Options is not { Churn: null, Partition: null };
+        if (losesLinks && world.Firewalls?.CanDial(index, item.Sender) == false && !HasLink(from))
+            Notify(from, LinkNotice.Reset, item.Time);
     }
 
     public void OnLinkEvent(in SimulatedEvent item)

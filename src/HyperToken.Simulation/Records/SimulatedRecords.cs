@@ -1,15 +1,17 @@
 using HyperToken.Overlay;
 using HyperToken.Overlay.Claims;
+using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Peer;
 using HyperToken.Simulation.Engine;
+using HyperToken.Simulation.Options;
 using HyperToken.Simulation.Peers;
 using HyperToken.Simulation.Runs;
 
 namespace HyperToken.Simulation.Records;
 
 /// <summary>
-/// Hosts the application's records at all peers of a simulation with one thread, as a live peer's actor does. Each peer has a file that
-/// outlives its crashes, and a wall clock that is a little wrong.
+/// Hosts the application's records at all peers of a simulation with one thread, as a live peer's actor does. Each peer has a wall clock
+/// that is a little wrong. Unless it is behind NAT, it has a file that outlives its crashes.
 /// </summary>
 internal sealed class SimulatedRecords(SimulationWorld world)
 {
@@ -25,6 +27,9 @@ internal sealed class SimulatedRecords(SimulationWorld world)
     /// <summary>The number of contradictions that peers have reported to their applications.</summary>
     public int Alarms { get; private set; }
 
+    /// <summary>When a leaf has first become a supernode during a partition.</summary>
+    public Instant PromotedInPartitionAt { get; private set; } = Instant.Never;
+
     /// <summary>The date by a right clock. It begins late enough for a wrong one to stay after 1970.</summary>
     public static DateTimeOffset DateOf(Instant now) => now.ToDate(DateTimeOffset.UnixEpoch.AddDays(1));
 
@@ -34,10 +39,11 @@ internal sealed class SimulatedRecords(SimulationWorld world)
         foreach (var lost in earlier?.Running.Values.AsEnumerable() ?? [])
             lost.EndedAt = now;
 
-        var host = _hosts[peer.Index] = new Host(earlier?.File ?? new MemoryClaimTable { IsOnDisk = true });
+        var hasFile = world.Firewalls?.IsBehindNat(peer.Index) != true;
+        var host = _hosts[peer.Index] = new Host(hasFile ? earlier?.Table ?? new() { IsOnDisk = true } : new());
         var error = StatelessRandom.Below(StatelessRandom.Bits(_seed, (ulong)peer.Index, (ulong)now.Micros), 2_000) - 1_000;
         peer.Local!.Peer.TimeOrigin = DateOf(Instant.Zero) + (MaxClockError * error / 1_000);
-        var hosting = new ClaimHosting { Store = new ClaimStore(host.File, world.Settings.Claims) };
+        var hosting = new ClaimHosting { Store = new ClaimStore(host.Table, world.Settings.Claims) };
         peer.Local.Handle(new HostCommand.HostClaims(hosting), now);
     }
 
@@ -62,6 +68,10 @@ internal sealed class SimulatedRecords(SimulationWorld world)
                 call.Result = completed.Result;
                 call.EndedAt = now;
                 break;
+            case SelfChanged { Self.Mode: ContactMode.Server }
+                when Topologies.HasRoles(world.Options.Topology) && world.Links.Partition?.Holds(now) == true:
+                PromotedInPartitionAt = Instant.Min(PromotedInPartitionAt, now);
+                break;
             case ClaimConflict:
                 Alarms++;
                 break;
@@ -84,7 +94,7 @@ internal sealed class SimulatedRecords(SimulationWorld world)
     }
 
     /// <summary>One process of a peer.</summary>
-    private sealed record Host(MemoryClaimTable File)
+    private sealed record Host(MemoryClaimTable Table)
     {
         public Dictionary<uint, RecordCall> Running { get; } = [];
 

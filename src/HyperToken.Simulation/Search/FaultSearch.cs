@@ -106,6 +106,7 @@ internal sealed class FaultSearch
             .. new ValidationRun(seed, stop).Run(),
             .. new RequestRun(seed, stop).Run(),
             .. new BanRun(seed, stop).Run(),
+            .. new RecordRun(seed, stop).Run(),
             .. ExamineService(scenario),
         ];
         if (seed % (ulong)_options.CompareThreadsEvery != 0 || stop.IsCancellationRequested)

@@ -3,6 +3,7 @@ using System.Security.Cryptography;
 using HyperToken.Overlay;
 using HyperToken.Overlay.Claims;
 using HyperToken.Overlay.Identity;
+using HyperToken.Overlay.Peer;
 using HyperToken.Simulation.Engine;
 using HyperToken.Simulation.Options;
 using HyperToken.Simulation.Peers;
@@ -53,6 +54,10 @@ internal sealed class RecordRun(ulong seed, CancellationToken stop)
         BringBackAll(world);
         run.Idle(RecoveryTime);
 
+        // A keeper that has come back as a leaf still counts as silent.
+        if (world.Alive.Any(peer => !peer.IsLeaf && peer.Local!.Peer.Features.AbsentKeepers.At(world.Loop.Now).Any()))
+            run.Idle(AbsentKeepers.Retention);
+
         var duringFaults = Calls.Count;
         foreach (var isPut in (bool[])[false, true, false])
         {
@@ -60,7 +65,7 @@ internal sealed class RecordRun(ulong seed, CancellationToken stop)
             run.Idle(CallTime);
         }
 
-        return stop.IsCancellationRequested ? [] : Check(records, atRest: Calls[duringFaults..]);
+        return stop.IsCancellationRequested ? [] : Check(records, world, atRest: Calls[duringFaults..]);
     }
 
     private static SimulationOptions Draw(ulong seed)
@@ -119,7 +124,7 @@ internal sealed class RecordRun(ulong seed, CancellationToken stop)
     private static void BringBackAll(SimulationWorld world)
     {
         Contact[] dialable = [.. world.Contacts.Where((_, index) => world.Firewalls?.IsBehindNat(index) != true)];
-        foreach (var peer in world.Peers.Where(peer => !peer.IsUp || peer.Local!.Peer.Neighbours.Table.Count == 0))
+        foreach (var peer in world.Peers.Where(peer => !peer.IsUp || IsStranded(peer.Local!.Peer.Neighbours)))
         {
             if (peer.IsUp)
                 world.Commands.Add(peer.Index, world.Loop.Now, PeerCommand.Crash.Instance);
@@ -127,14 +132,16 @@ internal sealed class RecordRun(ulong seed, CancellationToken stop)
             var join = new PeerCommand.Join(Array.FindAll(dialable, other => other != peer.Contact));
             world.Commands.Add(peer.Index, world.Loop.Now + TimeSpan.FromSeconds(1), join);
         }
+
+        static bool IsStranded(PeerNeighbours neighbours) => neighbours is { Table.Count: 0, Role: null or { Supernodes.Count: 0 } };
     }
 
-    private IReadOnlyList<FaultFinding> Check(SimulatedRecords records, List<RecordCall> atRest)
+    private IReadOnlyList<FaultFinding> Check(SimulatedRecords records, SimulationWorld world, List<RecordCall> atRest)
     {
         var findings = new Findings(Scenario);
         var begun = Calls.FindAll(call => call.BegunAt != Instant.Never);
         foreach (var history in begun.GroupBy(call => call.Call.Name))
-            new RecordInvariants([.. history], findings).Check();
+            new RecordInvariants([.. history], findings) { MayBeSplit = MayBeSplit }.Check();
 
         findings.Require(records.Alarms == 0, "records raise no alarm", $"{records.Alarms} alarms");
         foreach (var call in begun)
@@ -146,5 +153,10 @@ internal sealed class RecordRun(ulong seed, CancellationToken stop)
         }
 
         return findings.All;
+
+        // The smaller side of a partition can outvote its absent keepers with new supernodes, which no consensus has admitted.
+        bool MayBeSplit(RecordCall call) =>
+            call.EndedAt >= records.PromotedInPartitionAt && call.BegunAt < world.Links.Partition!.HealsAt + RecoveryTime
+            && !atRest.Contains(call);
     }
 }
