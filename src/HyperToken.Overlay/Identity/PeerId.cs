@@ -82,6 +82,11 @@ public readonly struct PeerId : IEquatable<PeerId>, IComparable<PeerId>
     }
 
     /// <summary>Parses an id from 64 hexadecimal digits in either case.</summary>
+    /// <exception cref="FormatException">The text is anything else.</exception>
+    public static PeerId Parse(string text) =>
+        TryParse(text, out var id) ? id : throw new FormatException($"A peer's id has {2 * Size} hexadecimal digits.");
+
+    /// <summary>Parses an id from 64 hexadecimal digits in either case, or returns false.</summary>
     public static bool TryParse([NotNullWhen(true)] string? text, out PeerId id)
     {
         id = default;

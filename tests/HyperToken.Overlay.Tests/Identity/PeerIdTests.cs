@@ -23,6 +23,7 @@ public sealed class PeerIdTests
     [Property]
     public void An_id_should_survive_text_of_either_case(PeerId id)
     {
+        Assert.Equal(id, PeerId.Parse(id.ToString()));
         Assert.True(PeerId.TryParse(id.ToString(), out var lower));
         Assert.True(PeerId.TryParse(id.ToString().ToUpperInvariant(), out var upper));
         Assert.Equal(id, lower);
@@ -57,6 +58,7 @@ public sealed class PeerIdTests
     [InlineData("０000000000000000000000000000000000000000000000000000000000000000")]
     public void Text_that_is_no_id_should_be_refused(string? text)
     {
+        Assert.Throws<FormatException>(() => PeerId.Parse(text!));
         Assert.False(PeerId.TryParse(text, out var id));
         Assert.Equal(default, id);
     }
