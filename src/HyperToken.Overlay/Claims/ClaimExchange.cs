@@ -153,9 +153,6 @@ internal sealed class ClaimExchange : IPeerFeature
             case LinkOpened opened:
                 _rounds.OnNeighbourSeen(opened.Contact, wasCutOff: false, turn.Now);
                 break;
-            case LinkClosed closed:
-                _searches.OnLinkClosed(closed.Contact, turn);
-                break;
             case LookupCompleted { Purpose: LookupPurpose.Claim } lookup when !_strays.OnLookupCompleted(lookup, turn):
                 _searches.OnLookupCompleted(lookup, turn);
                 break;

@@ -235,6 +235,9 @@ internal sealed record RoleFrameReceived(Contact From, Frame Frame) : PeerSignal
 /// <summary>The peer's role, its supernodes or its leaves have changed. This is their current state.</summary>
 internal sealed record RolePublished(RoleSnapshot Snapshot) : PeerSignal;
 
+/// <summary>A leaf waits for responses from peers that are not its supernodes, so it must not close those links before a time.</summary>
+internal sealed record LinksInUse(Instant Until) : PeerSignal;
+
 /// <summary>The peer's role has changed.</summary>
 internal sealed record RoleChanged(PeerRole Role) : PeerSignal;
 

@@ -29,7 +29,7 @@ public sealed class SupernodeComponent
     private Instant _nextHeartbeat = Instant.Never;
     private Instant _nextEvaluation = Instant.Never;
 
-    // After a change of strategy, unused links are not closed before this time.
+    // After a change of strategy or a search for claims, unused links are not closed before this time.
     private Instant _linksStayUntil;
 
     // A peer that steps down accepts no leaves, so it gives that up if no supernode has accepted it by this time.
@@ -131,7 +131,10 @@ public sealed class SupernodeComponent
                 break;
             case StrategyChanged changed:
                 _strategy = changed.To;
-                _linksStayUntil = changed.LinksStayUntil;
+                _linksStayUntil = Instant.Max(_linksStayUntil, changed.LinksStayUntil);
+                break;
+            case LinksInUse inUse:
+                _linksStayUntil = Instant.Max(_linksStayUntil, inUse.Until);
                 break;
             case AddressFound found when found.Outdates(Self):
                 _own.MoveTo(found.Address, output);

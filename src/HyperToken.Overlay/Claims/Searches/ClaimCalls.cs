@@ -69,7 +69,7 @@ internal sealed class ClaimCalls(
         if (request.Caller != ClaimCaller.Discovery && tally.HasResponses)
             HasLastingKeeper = tally.HasLastingKeeper;
 
-        // Without a lookup, the search may have missed a newcomer. And a leaf may have closed a link on which its lookup waited.
+        // Without a lookup, the search may have missed a newcomer. And a keeper cannot dial a leaf whose link had broken.
         var mayHaveMissed = search.HasSkippedLookup || turn.Neighbours.IsLeaf;
         var mayChange = tally.MayChangeSoon || (mayHaveMissed && tally.Silent > 0 && request.Retries == 0);
         var mayRetry = request is { Retries: < MaxRetries, Caller: not ClaimCaller.Discovery };

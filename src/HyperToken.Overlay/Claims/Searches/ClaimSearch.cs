@@ -30,7 +30,6 @@ internal sealed class ClaimSearch(ClaimRequest request, Claim? claim, ulong radi
 
     /// <summary>The peers whose responses count, or null while the lookup is running.</summary>
     private PeerId[]? _keepers;
-    private HashSet<PeerId>? _askedAgain;
 
     public ClaimRequest Request => request;
 
@@ -105,10 +104,6 @@ internal sealed class ClaimSearch(ClaimRequest request, Claim? claim, ulong radi
             && (request.Caller == ClaimCaller.Discovery || Tally().Verdict != ClaimVerdict.Undecided))
             Deadline = turn.Now + StragglerTimeout;
     }
-
-    /// <summary>Returns true once for a keeper whose response is awaited.</summary>
-    public bool TryAskAgain(in PeerId keeper) =>
-        PendingKeepers.Contains(keeper) && !_judging.Contains(keeper) && (_askedAgain ??= []).Add(keeper);
 
     /// <summary>Takes the first response of a keeper, or of any peer while the lookup is running.</summary>
     public bool TryBeginResponse(in PeerId from) => !_responses.ContainsKey(from)

@@ -17,8 +17,12 @@ internal sealed class ClaimSearches(
     /// <summary>For this long after its keepers have last agreed that there are no others, a small network needs no lookups.</summary>
     private static readonly TimeSpan WholeNetworkLifetime = TimeSpan.FromSeconds(2);
 
+    /// <summary>A leaf keeps its links for between one and two of these after it has begun a search.</summary>
+    private static readonly TimeSpan LinkTime = TimeSpan.FromSeconds(10);
+
     private readonly PeerCounters _counters = lookups.Counters;
     private (Contact[] Keepers, int Known, Instant Until)? _wholeNetwork;
+    private Instant _linksStayUntil;
 
     public Action<ClaimSearch, ClaimTally, Turn>? Ended { get; set; }
 
@@ -28,6 +32,7 @@ internal sealed class ClaimSearches(
     /// <summary>Starts a search that reads the claims of a key, and stores <paramref name="claim"/> if there is one.</summary>
     public void Start(ClaimRequest request, Claim? claim, Turn turn)
     {
+        KeepLinks(turn);
         var radius = standing.ViewOf(turn.Neighbours).Range.Radius;
         var known = _wholeNetwork?.Until > turn.Now ? _wholeNetwork?.Keepers : null;
         var search = new ClaimSearch(request, claim, known is null ? radius : 0, turn.Now)
@@ -79,16 +84,6 @@ internal sealed class ClaimSearches(
     }
 
     public void OnNeighboursChanged() => _wholeNetwork = null;
-
-    /// <summary>
-    /// Asks a keeper again whose link has closed before its response. A leaf closes such links at each heartbeat, and the keeper may be
-    /// unable to dial it.
-    /// </summary>
-    public void OnLinkClosed(Contact keeper, Turn turn)
-    {
-        foreach (var search in Running.Where(each => turn.Neighbours.IsLeaf && each.TryAskAgain(keeper.Id)).ToArray())
-            turn.Send(keeper, search.Range.Request);
-    }
 
     /// <summary>Handles a keeper's response. Returns false if a claim in it is forged or has another key.</summary>
     public bool OnKeptClaims(Contact from, KeptClaimsFrame reply, Turn turn)
@@ -191,6 +186,16 @@ internal sealed class ClaimSearches(
             AskOwnKeeper(search, turn);
 
         bool IsKeeper(in PeerId peer, int closer) => closer < ClaimResult.MaxKeepers || search.Key.DistanceTo(peer).Prefix < radius;
+    }
+
+    /// <summary>A leaf closes its links to other keepers at each heartbeat, and behind NAT their responses would then be lost.</summary>
+    private void KeepLinks(Turn turn)
+    {
+        if (!turn.Neighbours.IsLeaf || _linksStayUntil > turn.Now + LinkTime)
+            return;
+
+        _linksStayUntil = turn.Now + (2 * LinkTime);
+        turn.Signal(new LinksInUse(_linksStayUntil));
     }
 
     private void AskOwnKeeper(ClaimSearch search, Turn turn)
