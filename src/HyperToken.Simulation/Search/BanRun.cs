@@ -98,8 +98,8 @@ internal sealed class BanRun(ulong seed, CancellationToken stop)
             Partition = Chance(25) ? new PartitionOptions(Between(10, 50) / 100.0, Seconds(0, 10), Seconds(1, 20)) : null,
         };
 
-        // In a full mesh, a peer behind NAT may stay a server after churn or a partition, and then misses messages without any ban.
-        return scenario is { Topology: Topology.Naive } and not { Churn: null, Partition: null } ? scenario with { Nat = 0 } : scenario;
+        // After churn or a partition, a peer behind NAT may stay a server for minutes, and miss messages without any ban.
+        return scenario is { Churn: null, Partition: null } ? scenario : scenario with { Nat = 0 };
     }
 
     /// <summary>Schedules the bans, and for each a direct message of the banned peer as it begins, and another later.</summary>
