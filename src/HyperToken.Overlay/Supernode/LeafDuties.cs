@@ -284,7 +284,7 @@ internal sealed class LeafDuties(
 
     /// <summary>
     /// Asks the bootstrap peers again, at growing intervals, while this leaf has too few supernodes. The peers around them may have elected
-    /// others, of which its own would never hear.
+    /// others, of which its own would never hear. It also asks its former supernodes, which its own may have lost for good, as by a ban.
     /// </summary>
     private void AskForMoreSupernodes(Turn turn)
     {
@@ -293,7 +293,7 @@ internal sealed class LeafDuties(
         if (heartbeats == 0 || !(int.IsPow2(heartbeats) || heartbeats % MaxHeartbeatsBetweenRequests == 0))
             return;
 
-        RegisterWith(directory.BootstrapPeers, turn);
+        RegisterWith(directory.Fallbacks, turn);
         if (Supernodes.Count < settings.SupernodesPerLeaf)
             Supernodes.AskOutOfTurn(turn);
     }

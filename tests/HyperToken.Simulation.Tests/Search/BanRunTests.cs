@@ -15,4 +15,8 @@ public sealed class BanRunTests
         Assert.Contains(runs, run => run.Figures.Refused > 0 && run.Scenario.Partition is not null);
         Assert.Contains(runs, run => run.Figures.Refused > 0 && run.Scenario.HasLeaves);
     }
+
+    /// <summary>One of two supernodes bans the other, and a partition takes their only leaf from it.</summary>
+    [Fact]
+    public void A_leaf_returns_to_a_supernode_that_its_other_one_cannot_reach() => Assert.Empty(new BanRun(859, default).Run());
 }
