@@ -238,7 +238,10 @@ export class HyperToken<Messages = AnyMessages, Me = any, State = Record<string,
      */
     send<Type extends keyof Messages & string>(peerId: string, type: Type, ...content: Content<Messages[Type], SendOptions>): Promise<void>;
 
-    /** Sends one peer a `request` event. Rejects if the peer leaves, or does not respond within the time-out, by default 10,000 ms. */
+    /**
+     * Sends one peer a `request` event, or asks server code. Rejects if the peer leaves, or with an error whose `code` says why: `failed`
+     * if the handler has thrown, `no-handler` if server code has none for the type, and `timeout` after the time-out, by default 10,000 ms.
+     */
     request<Answer = any, Type extends keyof Messages & string = keyof Messages & string>(
         peerId: string, type: Type, ...content: Content<Messages[Type], { timeout?: number }>): Promise<Answer>;
 

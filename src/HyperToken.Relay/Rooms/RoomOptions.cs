@@ -32,6 +32,14 @@ public sealed record RoomOptions
     /// <summary>Handles the events, one at a time. An exception is logged, and handling continues with the next event.</summary>
     public Func<RoomEvent, Task>? Handler { get; init; }
 
+    /// <summary>
+    /// Answers the pages' <c>request</c> calls, by their type: <c>Answers = { ["bid"] = async request => … }</c>. The calls take turns with
+    /// the <see cref="Handler"/>, one at a time. The message of a <see cref="RequestException"/> reaches the page. Any other exception is
+    /// logged, and the page only learns that its request has failed.
+    /// </summary>
+    public IDictionary<string, Func<PageRequest, Task<object?>>> Answers { get; init; } =
+        new Dictionary<string, Func<PageRequest, Task<object?>>>();
+
     /// <summary>An actor that receives the events.</summary>
     public IActorRef? Receiver { get; init; }
 

@@ -23,7 +23,9 @@ internal sealed class RoomSession : IRoomClientOutput
 
     private readonly Lock _lock = new();
     private readonly PeerClock _clock = new();
-    private readonly Channel<RoomEvent> _events = Channel.CreateUnbounded<RoomEvent>(new() { SingleReader = true });
+
+    /// <summary>The calls of the application that wait their turn: one for each event and each request.</summary>
+    private readonly Channel<Func<Task>> _events = Channel.CreateUnbounded<Func<Task>>(new() { SingleReader = true });
     private readonly TaskCompletionSource _entered = NewSignal();
     private readonly TaskCompletionSource _ended = NewSignal();
     private readonly Dictionary<ulong, TaskCompletionSource> _saves = [];
@@ -31,6 +33,7 @@ internal sealed class RoomSession : IRoomClientOutput
     private readonly HyperTokenPeer _peer;
     private readonly RoomOptions _options;
     private readonly RoomClient _client;
+    private readonly PageAnswers _answers;
     private readonly ILoggingAdapter _log;
     private LocalConnection? _connection;
     private Task _lastSubmitted = Task.CompletedTask;
@@ -44,6 +47,7 @@ internal sealed class RoomSession : IRoomClientOutput
         _peer = peer;
         _options = options;
         _client = new RoomClient(joinOptions, this, SharedRelayState.GenerateSecret);
+        _answers = new PageAnswers(room, options, peer.Extension.LimitLog);
         _log = Logging.GetLogger(peer.Extension.System, typeof(ServerRoom));
     }
 
@@ -138,6 +142,8 @@ internal sealed class RoomSession : IRoomClientOutput
     void IRoomClientOutput.Received(string from, string? user, string type, JsonElement payload, bool isBroadcast) =>
         Raise(() => new RoomEvent.Message(_room, from, user, type, payload.Clone(), isBroadcast));
 
+    void IRoomClientOutput.Asked(AskedByPage request) => Enqueue(() => AnswerAsync(request));
+
     void IRoomClientOutput.Missed(string from, ulong count) =>
         Raise(() => new RoomEvent.Missed(_room, from, long.CreateSaturating(count)));
 
@@ -159,8 +165,43 @@ internal sealed class RoomSession : IRoomClientOutput
 
     private void Raise(Func<RoomEvent> create)
     {
-        if ((_options.Handler is not null || _options.Receiver is not null) && _events.Writer.TryWrite(create()))
+        if (_options.Handler is null && _options.Receiver is null)
+            return;
+
+        var roomEvent = create();
+        Enqueue(() => HandleAsync(roomEvent));
+    }
+
+    private void Enqueue(Func<Task> call)
+    {
+        if (_events.Writer.TryWrite(call))
             _waitingEvents++;
+    }
+
+    private async Task HandleAsync(RoomEvent roomEvent)
+    {
+        try
+        {
+            _options.Receiver?.Tell(roomEvent, ActorRefs.NoSender);
+            await (_options.Handler?.Invoke(roomEvent) ?? Task.CompletedTask).ConfigureAwait(false);
+        }
+        catch (Exception failure)
+        {
+            _log.Error(failure, "The handler of a room has failed at an event {Event}", roomEvent.GetType().Name);
+        }
+    }
+
+    private async Task AnswerAsync(AskedByPage request)
+    {
+        var response = await _answers.RespondToAsync(request).ConfigureAwait(false);
+        try
+        {
+            await SubmitAsync((client, _) => client.SendTo(request.From, AskedByPage.ResponseType, response.Span)).ConfigureAwait(false);
+        }
+        catch (Exception) when (_ended.Task.IsCompleted)
+        {
+            // The page sees this member leave, which fails its request.
+        }
     }
 
     private async Task RunAsync()
@@ -220,21 +261,12 @@ internal sealed class RoomSession : IRoomClientOutput
 
     private async Task HandleEventsAsync()
     {
-        await foreach (var roomEvent in _events.Reader.ReadAllAsync().ConfigureAwait(false))
+        await foreach (var call in _events.Reader.ReadAllAsync().ConfigureAwait(false))
         {
             if (_ended.Task.IsCompleted)
                 return;
 
-            try
-            {
-                _options.Receiver?.Tell(roomEvent, ActorRefs.NoSender);
-                await (_options.Handler?.Invoke(roomEvent) ?? Task.CompletedTask).ConfigureAwait(false);
-            }
-            catch (Exception failure)
-            {
-                _log.Error(failure, "The handler of a room has failed at an event {Event}", roomEvent.GetType().Name);
-            }
-
+            await call().ConfigureAwait(false);
             lock (_lock)
             {
                 if (--_waitingEvents <= MaxWaitingEvents / 2)

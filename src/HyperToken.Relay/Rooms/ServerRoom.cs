@@ -106,7 +106,7 @@ public sealed class ServerRoom : IAsyncDisposable
     }
 
     /// <summary>A broadcast that the relay refused would leave a gap, for which the next ones would wait.</summary>
-    private byte[] Serialize<T>(string type, T payload)
+    internal byte[] Serialize<T>(string type, T payload)
     {
         var json = JsonSerializer.SerializeToUtf8Bytes(payload, _json);
         var relayLimit = _session.Read(client => client.MaxMessageBytes) - Encoding.UTF8.GetByteCount(type) - RoomNotices.OverheadBytes;

@@ -215,6 +215,8 @@ internal sealed class VirtualPage : IRoomClientOutput
             (PayloadsBySender.GetValueOrDefault(from) ?? (PayloadsBySender[from] = [])).Add(payload.GetInt32());
     }
 
+    void IRoomClientOutput.Asked(AskedByPage request) => Events.Add($"asked {request.Type}");
+
     void IRoomClientOutput.Missed(string from, ulong count) => Events.Add($"missed {count}");
 
     void IRoomClientOutput.PeerChanged(KnownPeer? before, KnownPeer? now)

@@ -142,6 +142,10 @@ export class Client {
 
   async request(id, type, payload = null, { timeout = DEFAULT_TIMEOUT } = {}) {
     const peer = this.#receiver(id);
+
+    // Server code is a member without a Peer. Without the member list, any other id may be one.
+    if (!peer && (this.kept.list.find(id) || !this.kept.list.isWanted))
+      return payloadOf(await this.unicasts.askServer(id, { type, payload }, timeout));
     if (!peer?.isUpToDate)
       throw new Error(`${id} takes no requests.`);
 

@@ -73,6 +73,7 @@ export class MemberList {
     const peer = client.peers.lookUp(id);
     this.#members.delete(id);
     this.#missing.delete(member);
+    client.unicasts.memberLeft(id);
     client.presence.updateSoon();
 
     // A peer that is present but not a member stays: it has moved to a relay that keeps no rooms.

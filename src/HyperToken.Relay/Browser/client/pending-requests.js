@@ -1,6 +1,8 @@
 import { writeMessage } from "./payloads.js";
 
-/** The pending requests to one peer, from the page or from the client itself. */
+const errorWith = (code, message) => Object.assign(new Error(message), { code });
+
+/** The pending requests to one peer or to server code, from the page or from the client itself. */
 export class PendingRequests {
   #peer;
   #pending = new Map();
@@ -18,7 +20,7 @@ export class PendingRequests {
 
       // Set no timer if the time-out is undefined, or so long that setTimeout would overflow and fire early.
       if (timeout < 2 ** 31)
-        timer = setTimeout(() => reject(new Error(`${this.#peer.id} has not answered in time.`)), timeout);
+        timer = setTimeout(() => reject(errorWith("timeout", `${this.#peer.id} has not answered in time.`)), timeout);
     }).finally(() => {
       clearTimeout(timer);
       this.#pending.delete(ask);
@@ -40,7 +42,7 @@ export class PendingRequests {
   handleResponse(item) {
     const request = this.#pending.get(item.answer);
     if ("error" in item)
-      request?.reject(new Error(String(item.error)));
+      request?.reject(errorWith(item.code ?? "failed", item.error));
     else
       request?.resolve(item);
   }

@@ -1,3 +1,4 @@
+import { PendingRequests } from "./pending-requests.js";
 import { MAX_BACKLOG, MAX_PENDING, rejected, toPeer } from "./shared.js";
 
 const QUERY = "hypertoken:delivery";
@@ -16,6 +17,9 @@ export class Unicasts {
   #client;
   #receivers = new Map();
   #lastBySender = new Map();
+
+  /** An entry stays when its member leaves, so that a late response cannot be taken for that of a new request with the same number. */
+  #requestsByMember = new Map();
 
   /** Messages and queries to all members share one counter, so a receiver's entry can go when nothing is kept for it. */
   #number = 0;
@@ -37,6 +41,17 @@ export class Unicasts {
 
     return sent;
   }
+
+  /** Sends a request, and resolves with the response. */
+  askServer(id, item, timeout) {
+    const push = text => this.#client.send(id, "hypertoken:request", JSON.parse(text));
+    const requests = this.#requestsByMember.get(id) ?? new PendingRequests({ id, push });
+    this.#requestsByMember.set(id, requests);
+    return requests.ask(item, timeout);
+  }
+
+  /** Fails the requests to a member that has left. */
+  memberLeft(id) { this.#requestsByMember.get(id)?.fail(new Error(`${id} has left.`)); }
 
   /** A member that has left is not asked, but gets its messages if it returns in time. */
   tick() {
@@ -64,11 +79,16 @@ export class Unicasts {
       return false;
     if (this.#lastBySender.set(id, number).size > MAX_PENDING)
       this.#lastBySender.delete(this.#lastBySender.keys().next().value);
+    if (type === "hypertoken:response")
+      this.#requestsByMember.get(id)?.handleResponse(payload);
 
     return true;
   }
 
-  clear() { this.#receivers.clear(); }
+  clear() {
+    this.#receivers.clear();
+    this.#requestsByMember.forEach((_, id) => this.memberLeft(id));
+  }
 
   #handleAnswer(id, query, arrived) {
     const receiver = this.#receivers.get(id);

@@ -27,6 +27,9 @@ internal interface IRoomClientOutput
 
     void Received(string from, string? user, string type, JsonElement payload, bool isBroadcast);
 
+    /// <summary>A page waits for a response, which goes to it as a message of the type <see cref="AskedByPage.ResponseType"/>.</summary>
+    void Asked(AskedByPage request);
+
     /// <summary>At least <paramref name="count"/> broadcasts of an author are lost.</summary>
     void Missed(string from, ulong count);
 

@@ -199,6 +199,9 @@ internal sealed class RoomView(IRoomClientOutput output, Reunions reunions, Unic
 
             if (TextOf(payload, "type") == Reunions.MessageType)
                 OnReunion(from, FieldOf(payload, "payload"));
+            else if (TextOf(payload, "type") == AskedByPage.MessageType
+                && AskedByPage.Read(from, user, FieldOf(payload, "payload")) is { } request)
+                output.Asked(request);
             else
                 Deliver(payload);
         }
