@@ -4,6 +4,7 @@ using HyperToken.Benchmarks.Cluster;
 using HyperToken.Benchmarks.Orders;
 using HyperToken.Benchmarks.Overload;
 using HyperToken.Benchmarks.Publishing;
+using HyperToken.Benchmarks.Requests;
 using HyperToken.Benchmarks.Steady;
 
 namespace HyperToken.Benchmarks;
@@ -55,7 +56,7 @@ internal static class MainRatios
         await foreach (var ratio in InOneProcessAsync(options.Rounds).Concat(ClaimsRun.MeasureAsync(options.Rounds)))
             isFine &= Judge(ratio, results.Find("figure", ratio.Name, "ratio"));
 
-        await foreach (var ratio in RecordsRun.MeasureAsync(options.Rounds))
+        await foreach (var ratio in RecordsRun.MeasureAsync(options.Rounds).Concat(RequestsRun.MeasureAsync(options.Rounds)))
             isFine &= Judge(ratio, results.Find("figure", ratio.Name, "ratio"));
 
         var start = await KeeperRun.MeasureStartAsync();

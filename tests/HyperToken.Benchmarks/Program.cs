@@ -14,6 +14,7 @@ using HyperToken.Benchmarks.Log;
 using HyperToken.Benchmarks.Orders;
 using HyperToken.Benchmarks.Overload;
 using HyperToken.Benchmarks.Publishing;
+using HyperToken.Benchmarks.Requests;
 using HyperToken.Benchmarks.SlowLinks;
 using HyperToken.Benchmarks.Steady;
 
@@ -69,6 +70,10 @@ switch (args)
         return await ClaimsRun.RunAsync(args[1..]);
     case ["records", ..]:
         return await RecordsRun.RunAsync(args[1..]);
+    case ["requests", ..]:
+        return await RequestsRun.RunAsync(args[1..]);
+    case [RequestNode.Verb]:
+        return await RequestNode.RunAsync();
     case ["keeper", ..]:
         return await KeeperRun.RunAsync(args[1..]);
     case [ClaimAuthor.Verb, var count] when int.TryParse(count, out var stored):

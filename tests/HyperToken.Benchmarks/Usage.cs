@@ -11,6 +11,7 @@ using HyperToken.Benchmarks.Live;
 using HyperToken.Benchmarks.Orders;
 using HyperToken.Benchmarks.Overload;
 using HyperToken.Benchmarks.Publishing;
+using HyperToken.Benchmarks.Requests;
 using HyperToken.Benchmarks.SlowLinks;
 using HyperToken.Benchmarks.Steady;
 
@@ -53,6 +54,7 @@ internal static class Usage
               backlog [ORDERS]           a group works off a durable topic in three files: time and memory (ORDERS: ten million)
               claims [ROUNDS]            claims and finds a second, beside @libp2p/kad-dht (ROUNDS: {ClaimsRun.DefaultRounds})
               records [ROUNDS]           puts and gets of records, beside @libp2p/kad-dht (ROUNDS: {RecordsRun.DefaultRounds})
+              requests [ROUNDS]          requests between two peers, beside js-libp2p's streams (ROUNDS: {RequestsRun.DefaultRounds})
               keeper [CLAIMS]            a keeper with a large file: its start and its memory (CLAIMS: {KeeperRun.DefaultClaims})
               crowded [CLIENTS]          the memory of a relay while clients join and leave at once (CLIENTS: {CrowdedRun.DefaultClients})
 

@@ -1,5 +1,3 @@
-using System.Collections.Concurrent;
-using System.Diagnostics;
 using Akka.Actor;
 using HyperToken.Overlay.Claims;
 using HyperToken.Overlay.Identity;
@@ -29,26 +27,6 @@ internal sealed class ClaimAuthor(HyperTokenPeer peer, int stored)
         return new ClaimAuthor(await system.HyperToken().StartPeerAsync(new PeerOptions { Keys = KeyPair.Generate() }), stored).AnswerAsync;
     });
 
-    /// <summary>Keeps some calls running for a time. A call gets the number of its caller, and returns whether it is complete.</summary>
-    private static async Task<Load> RunAsync(Func<int, Task<bool>> call, int milliseconds, int callers)
-    {
-        var clock = Stopwatch.StartNew();
-        var delays = new ConcurrentQueue<double>();
-        var incomplete = 0;
-        await Task.WhenAll(Enumerable.Range(0, callers).Select(caller => Task.Run(async () =>
-        {
-            while (clock.ElapsedMilliseconds < milliseconds)
-            {
-                var begun = clock.Elapsed;
-                if (!await call(caller))
-                    Interlocked.Increment(ref incomplete);
-
-                delays.Enqueue((clock.Elapsed - begun).TotalMilliseconds);
-            }
-        })));
-        return new Load(delays.Count, incomplete, clock.Elapsed.TotalSeconds, Ratio.MedianOf(delays));
-    }
-
     private async Task<object?> AnswerAsync(string[] command)
     {
         if (command is not [var verb and not "join", var milliseconds, var callers, var keepers, var bytes])
@@ -61,7 +39,7 @@ internal sealed class ClaimAuthor(HyperTokenPeer peer, int stored)
             "put" => caller => _records.PutAsync(caller, int.Parse(bytes)),
             _ => _records.GetAsync,
         };
-        return await RunAsync(call, int.Parse(milliseconds), int.Parse(callers));
+        return await Load.RepeatAsync(call, int.Parse(milliseconds), int.Parse(callers));
 
         bool IsComplete(ClaimResult result) => result.Verdict == ClaimVerdict.Claimed && result.Keepers == int.Parse(keepers);
     }

@@ -8,17 +8,18 @@ internal sealed class ClaimFleet(bool hasFiles) : IDisposable
 {
     public const int Keepers = 3;
 
-    private static readonly string RivalFolder = Path.Combine(Comparison.OwnCheckout(), "tests", "load", "kad-dht");
+    public static readonly string RivalFolder = Path.Combine(Comparison.OwnCheckout(), "tests", "load", "kad-dht");
 
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("hypertoken-claims");
     private readonly List<IDisposable> _processes = [];
     private readonly List<string> _addresses = [];
     private ChildProcess? _author;
 
-    /// <summary>Fetches the rival's packages with npm, unless they are there.</summary>
+    /// <summary>Fetches the rival's packages with npm, unless that was done after the last change of their list.</summary>
     public static async Task InstallRivalAsync()
     {
-        if (Directory.Exists(Path.Combine(RivalFolder, "node_modules")))
+        var installedAt = File.GetLastWriteTimeUtc(Path.Combine(RivalFolder, "node_modules", ".package-lock.json"));
+        if (installedAt > File.GetLastWriteTimeUtc(Path.Combine(RivalFolder, "package.json")))
             return;
 
         string[] options = ["install", "--ignore-scripts", "--no-audit", "--no-fund", "--no-package-lock", "--loglevel", "error"];

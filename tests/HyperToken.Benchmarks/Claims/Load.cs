@@ -1,3 +1,6 @@
+using System.Collections.Concurrent;
+using System.Diagnostics;
+
 namespace HyperToken.Benchmarks.Claims;
 
 /// <summary>The calls that an author has made in some time.</summary>
@@ -11,6 +14,26 @@ internal sealed record Load(int Calls, int Incomplete, double Seconds, double Me
     public const int Callers = 64;
 
     public double Rate => Calls / Seconds;
+
+    /// <summary>Keeps some calls running for a time. A call gets the number of its caller, and returns whether it is complete.</summary>
+    public static async Task<Load> RepeatAsync(Func<int, Task<bool>> call, int milliseconds, int callers)
+    {
+        var clock = Stopwatch.StartNew();
+        var delays = new ConcurrentQueue<double>();
+        var incomplete = 0;
+        await Task.WhenAll(Enumerable.Range(0, callers).Select(caller => Task.Run(async () =>
+        {
+            while (clock.ElapsedMilliseconds < milliseconds)
+            {
+                var begun = clock.Elapsed;
+                if (!await call(caller))
+                    Interlocked.Increment(ref incomplete);
+
+                delays.Enqueue((clock.Elapsed - begun).TotalMilliseconds);
+            }
+        })));
+        return new Load(delays.Count, incomplete, clock.Elapsed.TotalSeconds, Ratio.MedianOf(delays));
+    }
 
     /// <summary>Lets an author make or find claims, and returns its calls a second.</summary>
     /// <param name="author">The process of a <see cref="ClaimAuthor"/>, or of its rival.</param>
