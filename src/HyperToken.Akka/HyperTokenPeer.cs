@@ -356,9 +356,9 @@ public sealed class HyperTokenPeer : IAsyncDisposable
                 "A peer that nobody can dial is a leaf, and follows its supernodes: its strategy cannot be switched.");
 
     /// <summary>
-    /// Bans another peer for a time, here alone: this peer takes none of its broadcasts and direct messages, and has no link to it unless
-    /// both are members of one Akka cluster. Its topics and its relay's clients are spared. A further call sets a new end. The task
-    /// completes when the ban is in <c>hypertoken.bans-file</c>, which by default lies beside the key file.
+    /// Bans another peer for a time, here alone: this peer takes none of its broadcasts, direct messages, new claims and records, and has
+    /// no link to it unless both are members of one Akka cluster. Its topics and its relay's clients are spared. A further call sets a new
+    /// end. The task completes when the ban is in <c>hypertoken.bans-file</c>, which by default lies beside the key file.
     /// </summary>
     /// <param name="peer">The peer to ban.</param>
     /// <param name="duration">More than zero, and at most 366 days.</param>
