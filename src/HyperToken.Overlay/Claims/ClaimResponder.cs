@@ -79,7 +79,7 @@ internal sealed class ClaimResponder(
     {
         upkeep.CheckForDamage(turn);
         var state = KeeperState.Compares
-            | (standing.IsEstablished ? KeeperState.Established : 0)
+            | (standing.CanVouch(turn) ? KeeperState.Established : 0)
             | (upkeep.MayVoteSoon ? KeeperState.CatchingUp : 0)
             | (store.Figures is { Room: 0 } ? KeeperState.Full : 0)
             | (keeper.TakesClaims(turn) ? 0 : KeeperState.Leaving)
@@ -87,8 +87,14 @@ internal sealed class ClaimResponder(
             | (store.Figures is { Keys: 0 } ? KeeperState.Empty : 0);
 
         // A newcomer would wait for ever for keepers that only a setting promises.
-        var known = Math.Max(standing.CountKeepers(turn), RequestNumbers.IsSearch(request) ? settings.NetworkSize : 0);
-        return new KeptClaimsFrame(request, outcome, []) { State = state, KnownKeepers = Math.Min(known, ClaimResult.MaxKeepers) };
+        var isSearch = RequestNumbers.IsSearch(request);
+        var known = Math.Max(standing.CountKeepers(turn), isSearch ? settings.NetworkSize : 0);
+        return new KeptClaimsFrame(request, outcome, [])
+        {
+            State = state,
+            KnownKeepers = Math.Min(known, ClaimResult.MaxKeepers),
+            AbsentKeepers = isSearch ? 0 : standing.CountAbsentNeighbours(turn),
+        };
     }
 
     /// <summary>The result is null if the keeper is busy, or its disk has failed.</summary>

@@ -46,6 +46,14 @@ internal sealed class KeeperStanding(PeerId self, ClaimSettings settings, Absent
     public IEnumerable<PeerId> Vanished(Turn turn) =>
         absent.At(turn.Now).Where(id => IsEstablished ? _lost.ContainsKey(id) : ViewOf(turn.Neighbours).IsNear(id));
 
+    public int CountAbsentNeighbours(Turn turn) =>
+        absent.At(turn.Now).Count(id => !turn.Neighbours.Table.Contains(id) && ViewOf(turn.Neighbours).IsNear(id));
+
+    /// <summary>
+    /// Whether a newcomer can catch up from this keeper. It cannot while the lost neighbours may be the larger side of a partition.
+    /// </summary>
+    public bool CanVouch(Turn turn) => IsEstablished && 2 * Vanished(turn).Count() < ClaimResult.MaxKeepers;
+
     public bool Votes(in PeerId key, PeerNeighbours neighbours)
     {
         var closer = 0;

@@ -32,6 +32,9 @@ internal sealed record KeptClaimsFrame(ulong Request, ClaimOutcome Outcome, IRea
     /// <summary>The keepers that the sender knows, itself included. It lists no silent ones to a lookup, but counts them here.</summary>
     public int KnownKeepers { get; init; }
 
+    /// <summary>The sender's neighbours that have vanished lately. A newcomer has never met them, but must not outvote them.</summary>
+    public int AbsentKeepers { get; init; }
+
     public KeeperState State { get; init; }
 }
 
@@ -47,7 +50,7 @@ internal enum KeeperState
     /// </summary>
     Compares = 1,
 
-    /// <summary>It has caught up with its neighbours.</summary>
+    /// <summary>It has caught up with its neighbours, and has not lost so many since then that they could decide without it.</summary>
     Established = 2,
 
     /// <summary>It has caught up on the key of the request, so it has every claim that a majority has confirmed with it.</summary>
@@ -186,6 +189,7 @@ internal static class ClaimFrameCodec
         Claims = { kept.Claims.Where(each => each.Record is null).Select(ToMessage) },
         Records = { kept.Claims.Where(each => each.Record is not null).Select(ToMessage) },
         KnownKeepers = (uint)kept.KnownKeepers,
+        AbsentKeepers = (uint)kept.AbsentKeepers,
     };
 
     public static KeepClaimFrame? FromMessage(Messages.KeepClaim message) =>
@@ -199,6 +203,7 @@ internal static class ClaimFrameCodec
             {
                 State = (KeeperState)message.State,
                 KnownKeepers = (int)Math.Min(message.KnownKeepers, int.MaxValue),
+                AbsentKeepers = (int)Math.Min(message.AbsentKeepers, int.MaxValue),
             }
             : null;
 

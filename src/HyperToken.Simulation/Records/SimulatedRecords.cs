@@ -27,9 +27,6 @@ internal sealed class SimulatedRecords(SimulationWorld world)
     /// <summary>The number of contradictions that peers have reported to their applications.</summary>
     public int Alarms { get; private set; }
 
-    /// <summary>When a leaf has first become a supernode during a partition.</summary>
-    public Instant PromotedInPartitionAt { get; private set; } = Instant.Never;
-
     /// <summary>The date by a right clock. It begins late enough for a wrong one to stay after 1970.</summary>
     public static DateTimeOffset DateOf(Instant now) => now.ToDate(DateTimeOffset.UnixEpoch.AddDays(1));
 
@@ -67,10 +64,6 @@ internal sealed class SimulatedRecords(SimulationWorld world)
                 var call = host.Running.Remove(completed.Number, out var running) ? running : host.Starting!;
                 call.Result = completed.Result;
                 call.EndedAt = now;
-                break;
-            case SelfChanged { Self.Mode: ContactMode.Server }
-                when Topologies.HasRoles(world.Options.Topology) && world.Links.Partition?.Holds(now) == true:
-                PromotedInPartitionAt = Instant.Min(PromotedInPartitionAt, now);
                 break;
             case ClaimConflict:
                 Alarms++;

@@ -12,14 +12,11 @@ internal sealed class RecordInvariants(RecordCall[] calls, Findings findings)
     /// <summary>The clocks of an author and a reader may be wrong in opposite directions, and an expiry is rounded down.</summary>
     private static readonly TimeSpan Tolerance = (2 * SimulatedRecords.MaxClockError) + TimeSpan.FromSeconds(1);
 
-    /// <summary>Whether a call may have met keepers that know nothing of other keepers, and so of their confirmed puts.</summary>
-    public Func<RecordCall, bool> MayBeSplit { get; init; } = _ => false;
-
     public void Check()
     {
         foreach (var call in calls)
         {
-            var latest = MayBeSplit(call) ? null : LatestConfirmedBefore(call);
+            var latest = LatestConfirmedBefore(call);
             if (call.Record is { } record)
                 CheckVersion(call, record, latest);
             else if (call.Result?.Verdict == ClaimVerdict.Unclaimed)

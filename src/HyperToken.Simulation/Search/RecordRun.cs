@@ -65,7 +65,7 @@ internal sealed class RecordRun(ulong seed, CancellationToken stop)
             run.Idle(CallTime);
         }
 
-        return stop.IsCancellationRequested ? [] : Check(records, world, atRest: Calls[duringFaults..]);
+        return stop.IsCancellationRequested ? [] : Check(records, atRest: Calls[duringFaults..]);
     }
 
     private static SimulationOptions Draw(ulong seed)
@@ -136,12 +136,12 @@ internal sealed class RecordRun(ulong seed, CancellationToken stop)
         static bool IsStranded(PeerNeighbours neighbours) => neighbours is { Table.Count: 0, Role: null or { Supernodes.Count: 0 } };
     }
 
-    private IReadOnlyList<FaultFinding> Check(SimulatedRecords records, SimulationWorld world, List<RecordCall> atRest)
+    private IReadOnlyList<FaultFinding> Check(SimulatedRecords records, List<RecordCall> atRest)
     {
         var findings = new Findings(Scenario);
         var begun = Calls.FindAll(call => call.BegunAt != Instant.Never);
         foreach (var history in begun.GroupBy(call => call.Call.Name))
-            new RecordInvariants([.. history], findings) { MayBeSplit = MayBeSplit }.Check();
+            new RecordInvariants([.. history], findings).Check();
 
         findings.Require(records.Alarms == 0, "records raise no alarm", $"{records.Alarms} alarms");
         foreach (var call in begun)
@@ -153,10 +153,5 @@ internal sealed class RecordRun(ulong seed, CancellationToken stop)
         }
 
         return findings.All;
-
-        // The smaller side of a partition can outvote its absent keepers with new supernodes, which no consensus has admitted.
-        bool MayBeSplit(RecordCall call) =>
-            call.EndedAt >= records.PromotedInPartitionAt && call.BegunAt < world.Links.Partition!.HealsAt + RecoveryTime
-            && !atRest.Contains(call);
     }
 }

@@ -162,6 +162,31 @@ public sealed class SpentCoinTests
         Assert.Equal(Undecided, _world.Spend(newcomers[0], Coin(1), value: 2).Verdict);
     }
 
+    [Theory]
+    [InlineData(5, 2, 5)]
+    [InlineData(7, 3, 12)]
+    [InlineData(19, 8, 6)]
+    [InlineData(19, 9, 25)]
+    [InlineData(30, 12, 8)]
+    [InlineData(40, 15, 20)]
+    public void Newcomers_should_not_make_a_majority_of_the_smaller_side_of_a_partition(int count, int smallerCount, int newcomerCount)
+    {
+        var keepers = _world.Start(count);
+        var larger = keepers[smallerCount..].Select(keeper => keeper.Node).ToHashSet();
+        _world.Network.CanReach = (one, other) => larger.Contains(one) == larger.Contains(other);
+        _world.Network.RunFor(TimeSpan.FromMinutes(2));
+        Claim[] spendings = [.. Enumerable.Range(0, 10).Select(each => _world.Sign(Coin(each)))];
+        var spent = _world.Spend(keepers[^1], spendings).Where(result => result.Verdict == Claimed).ToArray();
+
+        Keeper[] newcomers = [.. Enumerable.Range(0, newcomerCount).Select(_ => _world.Add())];
+        Array.ForEach(newcomers, newcomer => newcomer.Join(keepers[0]));
+        _world.Network.RunFor(TimeSpan.FromMinutes(2));
+
+        Assert.NotEmpty(spent);
+        var again = _world.Spend(newcomers[0], spent.Select(result => _world.Sign(result.Key, value: 2)));
+        Assert.All(again, result => Assert.Equal(Undecided, result.Verdict));
+    }
+
     [Fact]
     public void A_newcomer_without_room_for_the_claims_should_not_vote()
     {

@@ -149,10 +149,13 @@ internal sealed class ClaimCatchUp(ClaimFetcher fetcher, KeeperStanding standing
             .Except(_complete.Keys).Count();
 
         // Others may know of keepers that had vanished before this one came. Of the established, the lowest count holds, as one may lie.
-        var reported = established is []
-            ? _complete.Values.Select(each => each.KnownKeepers).DefaultIfEmpty().Max()
-            : established.Min(each => each.KnownKeepers);
-        lacking = Math.Max(lacking, Math.Max(standing.CountKeepers(turn), reported) - 1 - _complete.Count);
+        int Reported(Func<KeptClaimsFrame, int> count) =>
+            established is [] ? _complete.Values.Select(count).DefaultIfEmpty().Max() : established.Min(count);
+        var known = Math.Max(standing.CountKeepers(turn), Reported(each => each.KnownKeepers));
+        lacking = Math.Max(lacking, known - 1 - _complete.Count);
+
+        // That count ends at 20, and may lack other newcomers, which would then stand in for the absent keepers.
+        lacking = Math.Max(lacking, Math.Min(Reported(each => each.AbsentKeepers), ClaimResult.MaxKeepers - established.Length));
 
         // Any majority of a key's other keepers must include one of the established. Half will do, unless this keeper was in the majority.
         var others = Math.Min(ClaimResult.MaxKeepers - 1, established.Length + lacking);
