@@ -1,7 +1,6 @@
 using System.CommandLine;
 using System.Net;
 using HyperToken.Common.UserInput;
-using HyperToken.Node.CommandLine;
 
 namespace HyperToken.Node.Pbm;
 

@@ -3,7 +3,6 @@ using System.CommandLine.Help;
 using System.Text;
 using HyperToken.Node.CommandLine;
 using HyperToken.Node.Peer;
-using HyperToken.Node.Reporting;
 using HyperToken.Node.Transient;
 
 namespace HyperToken.Node.Requests;
