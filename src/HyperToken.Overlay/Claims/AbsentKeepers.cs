@@ -37,6 +37,8 @@ internal sealed class AbsentKeepers(PeerId self)
     public IEnumerable<Contact> SupernodesAt(Instant now) =>
         [.. _role?.Supernodes ?? [], .. _formerSupernodes?.Where(each => each.Until > now).Select(each => each.Supernode) ?? []];
 
+    public void ForgetSupernodes() => _formerSupernodes = null;
+
     public void Add(PeerId keeper, string? address, Instant now)
     {
         (_absent ??= []).RemoveAll(each => each.Id == keeper);
@@ -72,21 +74,13 @@ internal sealed class AbsentKeepers(PeerId self)
 
     private void OnRole(RoleSnapshot role, Instant now)
     {
-        if (role.IsLeaf)
-        {
-            foreach (var lost in _role?.Supernodes.ExceptBy(role.Supernodes.Select(each => each.Id), each => each.Id) ?? [])
-                (_formerSupernodes ??= []).Add((lost, now + Retention));
+        foreach (var lost in _role?.Supernodes.ExceptBy(role.Supernodes.Select(each => each.Id), each => each.Id) ?? [])
+            (_formerSupernodes ??= []).Add((lost, now + Retention));
 
-            _formerSupernodes?.RemoveRange(0, Math.Max(0, _formerSupernodes.Count - MaxFormerSupernodes));
-        }
-        else
-        {
-            var isElected = _role is { Supernodes.Count: 0 };
-            foreach (var vanished in isElected ? SupernodesAt(now) : [])
-                Add(vanished.Id, vanished.Address, now);
-
-            _formerSupernodes = null;
-        }
+        _formerSupernodes?.RemoveRange(0, Math.Max(0, _formerSupernodes.Count - MaxFormerSupernodes));
+        var isElected = !role.IsLeaf && _role is { IsLeaf: true, Supernodes.Count: 0 };
+        foreach (var vanished in isElected ? SupernodesAt(now) : [])
+            Add(vanished.Id, vanished.Address, now);
 
         _role = role;
     }

@@ -93,7 +93,7 @@ internal sealed class ClaimResponder(
         {
             State = state,
             KnownKeepers = Math.Min(known, ClaimResult.MaxKeepers),
-            AbsentKeepers = isSearch ? 0 : standing.CountAbsentNeighbours(turn),
+            Neighbours = isSearch ? [] : [.. standing.ListForNewcomers(turn).Select(id => id.Prefix)],
         };
     }
 

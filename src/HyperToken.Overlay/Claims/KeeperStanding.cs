@@ -46,8 +46,19 @@ internal sealed class KeeperStanding(PeerId self, ClaimSettings settings, Absent
     public IEnumerable<PeerId> Vanished(Turn turn) =>
         absent.At(turn.Now).Where(id => IsEstablished ? _lost.ContainsKey(id) : ViewOf(turn.Neighbours).IsNear(id));
 
-    public int CountAbsentNeighbours(Turn turn) =>
-        absent.At(turn.Now).Count(id => !turn.Neighbours.Table.Contains(id) && ViewOf(turn.Neighbours).IsNear(id));
+    /// <summary>The supernodes that this peer has had as a leaf, until it has caught up. They show that the network is not new.</summary>
+    public IEnumerable<PeerId> FormerSupernodes(Turn turn) => absent.SupernodesAt(turn.Now).Select(each => each.Id);
+
+    /// <summary>
+    /// Lists the keepers that a newcomer has to count, whether or not it meets them. In a small network that is all of them, because some
+    /// may have vanished without this peer noticing yet.
+    /// </summary>
+    public IEnumerable<PeerId> ListForNewcomers(Turn turn)
+    {
+        var view = ViewOf(turn.Neighbours);
+        var present = view.All.Length < ClaimResult.MaxKeepers ? view.All : [];
+        return present.Union(absent.At(turn.Now).Where(id => view.IsNear(id))).Union(FormerSupernodes(turn));
+    }
 
     /// <summary>
     /// Whether a newcomer can catch up from this keeper. It cannot while the lost neighbours may be the larger side of a partition.
@@ -98,6 +109,7 @@ internal sealed class KeeperStanding(PeerId self, ClaimSettings settings, Absent
     public void OnCaughtUp(Instant begunAt)
     {
         IsEstablished = HasKeptItsWord = true;
+        absent.ForgetSupernodes();
         foreach (var (id, _) in _lost.Where(each => each.Value <= begunAt))
             _lost.Remove(id);
     }

@@ -32,8 +32,8 @@ internal sealed record KeptClaimsFrame(ulong Request, ClaimOutcome Outcome, IRea
     /// <summary>The keepers that the sender knows, itself included. It lists no silent ones to a lookup, but counts them here.</summary>
     public int KnownKeepers { get; init; }
 
-    /// <summary>The sender's neighbours that have vanished lately. A newcomer has never met them, but must not outvote them.</summary>
-    public int AbsentKeepers { get; init; }
+    /// <summary>The <see cref="PeerId.Prefix"/> of each keeper that a newcomer may never meet, but must not outvote.</summary>
+    public IReadOnlyList<ulong> Neighbours { get; init; } = [];
 
     public KeeperState State { get; init; }
 }
@@ -189,7 +189,7 @@ internal static class ClaimFrameCodec
         Claims = { kept.Claims.Where(each => each.Record is null).Select(ToMessage) },
         Records = { kept.Claims.Where(each => each.Record is not null).Select(ToMessage) },
         KnownKeepers = (uint)kept.KnownKeepers,
-        AbsentKeepers = (uint)kept.AbsentKeepers,
+        Neighbours = { kept.Neighbours },
     };
 
     public static KeepClaimFrame? FromMessage(Messages.KeepClaim message) =>
@@ -203,7 +203,7 @@ internal static class ClaimFrameCodec
             {
                 State = (KeeperState)message.State,
                 KnownKeepers = (int)Math.Min(message.KnownKeepers, int.MaxValue),
-                AbsentKeepers = (int)Math.Min(message.AbsentKeepers, int.MaxValue),
+                Neighbours = [.. message.Neighbours.Take(KeeperRange.MaxPeers)],
             }
             : null;
 

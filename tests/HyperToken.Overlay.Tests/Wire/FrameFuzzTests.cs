@@ -122,7 +122,7 @@ public sealed class FrameFuzzTests
             Enumerable.Range(0, random.Next(3)).Select(_ => ArbitraryClaim(random)).ToArray())
         {
             State = (KeeperState)random.Next(256),
-            AbsentKeepers = random.Next(65),
+            Neighbours = [.. Enumerable.Range(0, random.Next(20)).Select(_ => random.NextBits())],
         },
         FrameKind.ClaimDigest => new ClaimDigestFrame(ArbitraryKeys(random, 1 + random.Next(9))),
         FrameKind.CompareClaims => new CompareClaimsFrame(random.NextBits(), ArbitraryIdRanges(random), (CompareStep)random.Next(3)),

@@ -17,8 +17,8 @@ public sealed class RecordSearchTests
     [InlineData(474)] // All supernodes restart as leaves, with the only copies in their files.
     [InlineData(659)] // A leaf closes a link on which its lookup waits.
     [InlineData(796)] // A leaf's put is undecided although all keepers are up.
-    [InlineData(962)] // Leaves that become supernodes give the smaller side of a partition a majority.
-    [InlineData(983)]
+    [InlineData(962)] // Leaves on one side of a partition invite each other to be supernodes, and take themselves for a new network.
+    [InlineData(983)] // New supernodes join the smaller side before it has noticed the partition.
     public void A_random_seed_that_once_failed_keeps_every_invariant(ulong seed) => Assert.Empty(new RecordRun(seed, default).Run());
 
     [Fact]

@@ -146,6 +146,7 @@ internal sealed class ClaimCatchUp(ClaimFetcher fetcher, KeeperStanding standing
         KeptClaimsFrame[] established = [.. _complete.Values.Where(IsEstablished)];
         var view = standing.ViewOf(turn.Neighbours);
         var lacking = view.Nearby.Concat(view.Suspects).Select(each => each.Id).Concat(standing.Vanished(turn)).Concat(_pulling)
+            .Concat(established is [] ? standing.FormerSupernodes(turn) : [])
             .Except(_complete.Keys).Count();
 
         // Others may know of keepers that had vanished before this one came. Of the established, the lowest count holds, as one may lie.
@@ -154,8 +155,10 @@ internal sealed class ClaimCatchUp(ClaimFetcher fetcher, KeeperStanding standing
         var known = Math.Max(standing.CountKeepers(turn), Reported(each => each.KnownKeepers));
         lacking = Math.Max(lacking, known - 1 - _complete.Count);
 
-        // That count ends at 20, and may lack other newcomers, which would then stand in for the absent keepers.
-        lacking = Math.Max(lacking, Math.Min(Reported(each => each.AbsentKeepers), ClaimResult.MaxKeepers - established.Length));
+        // In a mere count, other newcomers would stand in for the keepers that are cut off.
+        HashSet<ulong> met = [view.Table.Self.Prefix, .. _complete.Keys.Select(id => id.Prefix)];
+        var unmet = Reported(each => each.Neighbours.Count(prefix => !met.Contains(prefix)));
+        lacking = Math.Max(lacking, Math.Min(unmet, ClaimResult.MaxKeepers - established.Length));
 
         // Any majority of a key's other keepers must include one of the established. Half will do, unless this keeper was in the majority.
         var others = Math.Min(ClaimResult.MaxKeepers - 1, established.Length + lacking);
