@@ -175,6 +175,7 @@ public sealed class HyperTokenExtension : IExtension
             Diallers = Diallers(options, authentication, settings.Link),
             RandomSeed = options.RandomSeed ?? BinaryPrimitives.ReadUInt64LittleEndian(RandomNumberGenerator.GetBytes(8)),
             Observer = options.Observer,
+            Disposal = options.Disposal,
             Validator = options.Validator is { } validate
                 ? new(validate, timeout, LimitLog, message => $"a message of {message.Origin.ShortId}")
                 : null,

@@ -99,9 +99,6 @@ public sealed class HyperTokenPeer : IAsyncDisposable
 
     internal RequestProtocol Requests { get; }
 
-    /// <summary>Takes the place of <see cref="DisposeAsync"/> for a peer that owns its listener and its files.</summary>
-    internal Func<Task>? Disposal { get; set; }
-
     internal PeerConnections Connections { get; }
 
     internal PeerDrain Drain { get; }
@@ -423,7 +420,7 @@ public sealed class HyperTokenPeer : IAsyncDisposable
     /// Sends a backlog of broadcasts, while that makes progress, and then calls <see cref="KillAsync"/>. Prefer <see cref="LeaveAsync()"/>,
     /// which also waits for the last acknowledgements, and notifies the neighbours. A peer from <c>ConnectAsync</c> does that itself.
     /// </summary>
-    public async ValueTask DisposeAsync() => await (Disposal?.Invoke() ?? Stop.SendBacklogAndKillAsync()).ConfigureAwait(false);
+    public async ValueTask DisposeAsync() => await (_blueprint.Disposal?.Invoke() ?? Stop.SendBacklogAndKillAsync()).ConfigureAwait(false);
 
     /// <summary>Starts the actor of a protocol. The peer's id follows the given prefix in its name.</summary>
     internal Task<IActorRef> StartProtocolActorAsync(Props props, string name) =>

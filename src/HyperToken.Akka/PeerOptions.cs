@@ -69,6 +69,9 @@ public sealed record PeerOptions
     /// <summary>Called for every message that the peer sends, receives or loses, to measure it.</summary>
     internal IPeerObserver? Observer { get; init; }
 
+    /// <summary>Takes the place of <see cref="HyperTokenPeer.DisposeAsync"/> for a peer that owns its listener and its files.</summary>
+    internal Func<Task>? Disposal { get; init; }
+
     /// <inheritdoc cref="Overlay.Peer.PeerSettings.DelaysAcks"/>
     internal bool DelaysAcks { get; init; }
 

@@ -38,7 +38,6 @@ internal sealed class OnlinePeer
             throw;
         }
 
-        online.Peer.Disposal = online.LeaveAsync;
         online.Peer.Stopped.UnsafeRegister(_ => Task.Run(online.ReleaseAsync), state: null);
         return online;
     }
@@ -94,6 +93,7 @@ internal sealed class OnlinePeer
             Settings = _plan.Settings,
             Validator = options.Validator,
             ClaimValidator = options.ClaimValidator,
+            Disposal = LeaveAsync,
         };
         return await extension.StartPeerAsync(peerOptions).ConfigureAwait(false);
     }

@@ -77,6 +77,9 @@ internal sealed class PeerBlueprint
 
     public IPeerObserver? Observer { get; init; }
 
+    /// <inheritdoc cref="PeerOptions.Disposal"/>
+    public Func<Task>? Disposal { get; init; }
+
     /// <summary>Null if the application has none. So are <see cref="OwnValidation"/> and <see cref="ValidatorLoop"/> then.</summary>
     public ApplicationValidator<EnvelopeBody>? Validator
     {

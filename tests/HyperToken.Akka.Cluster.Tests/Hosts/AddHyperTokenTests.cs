@@ -113,6 +113,7 @@ public sealed class AddHyperTokenTests
         {
             Role = "web",
             Address = "wss://shop.example",
+            Network = "shop",
             NetworkSecret = Secret,
             ClusterPort = 4054,
             SelectiveTopics = ["users.>"],
@@ -128,6 +129,7 @@ public sealed class AddHyperTokenTests
         var host = new Hosting.HostSettings(Section(("Role", "other"), ("Log:MaxUnconfirmed", "8")), options);
         var settings = HyperTokenSettings.Create(host.ToHocon(fallback: Akka.Configuration.Config.Empty));
         Assert.Equal(("web", "wss://shop.example", 4054), (host.Role, host.Address, settings.Link.ClusterPort));
+        Assert.Equal("shop", settings.Network.Own);
         Assert.NotNull(settings.NetworkSecret);
         Assert.Equal(["users.>"], settings.SelectiveTopics);
         Assert.Equal("orders", Assert.Single(settings.Log.DurableTopics).Name);
