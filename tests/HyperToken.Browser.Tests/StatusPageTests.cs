@@ -136,6 +136,10 @@ public sealed class StatusPageTests(Browser browser) : PageTests(browser), IDisp
                 .then(answer => answer.text())
             """,
             (string[])[id, await AdminToken.OfAsync(Relays[0], Browser)]);
+        await ShowsAsync(page, "#bans td:visible", id[..8], "–", "north", "7 days");
+
+        // The ban has closed the only link to that peer. A member of a cluster would still answer with its name.
+        await ChangeNetworkAsync(page, $"network.nodes.push({{ ...network.nodes[0], id: '{id}', name: '<b>south</b>', bans: [] }});");
         await ShowsAsync(page, "#bans td:visible", id[..8], "<b>south</b>", "north", "7 days");
 
         // The program has no validator.
