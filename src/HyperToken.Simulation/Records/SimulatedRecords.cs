@@ -1,9 +1,7 @@
 using HyperToken.Overlay;
 using HyperToken.Overlay.Claims;
-using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Peer;
 using HyperToken.Simulation.Engine;
-using HyperToken.Simulation.Options;
 using HyperToken.Simulation.Peers;
 using HyperToken.Simulation.Runs;
 
