@@ -3,7 +3,7 @@ using HyperToken.Overlay.Claims;
 
 namespace HyperToken;
 
-/// <summary>Says how a peer goes online. What it leaves out comes from the actor system's section <c>hypertoken</c>.</summary>
+/// <summary>Says how a peer goes online. All other settings come from the actor system's section <c>hypertoken</c>.</summary>
 public sealed record ConnectOptions
 {
     /// <summary>

@@ -21,7 +21,7 @@ internal sealed record PayloadEvent([property: JsonIgnore] string Name, string F
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public byte[]? Base64 => Utf8.IsValid(Content) ? null : Content;
 
-    /// <summary>What a line shows before the payload.</summary>
+    /// <summary>The text that a line shows before the payload.</summary>
     [JsonIgnore]
     public string Label { get; init; } = "";
 

@@ -75,7 +75,7 @@ internal enum KeeperState
     ValueEnded = 256,
 }
 
-/// <summary>What a version of a record has beyond the fields of a claim.</summary>
+/// <summary>The fields that a version of a record adds to a claim.</summary>
 /// <param name="Name">The name that its author has given it.</param>
 /// <param name="Version">At least 1. Only the highest counts.</param>
 /// <param name="ValueUntilUnixSeconds">When its value ends, which is no later than the expiry.</param>

@@ -33,7 +33,7 @@ public sealed record RoomOptions
     public Func<RoomEvent, Task>? Handler { get; init; }
 
     /// <summary>
-    /// Answers the pages' <c>request</c> calls, by their type: <c>Answers = { ["bid"] = async request => … }</c>. The calls take turns with
+    /// Answers the pages' <c>request</c> calls by type: <c>Answers = { ["bid"] = async request => … }</c>. The calls take turns with
     /// the <see cref="Handler"/>, one at a time. The message of a <see cref="RequestException"/> reaches the page. Any other exception is
     /// logged, and the page only learns that its request has failed.
     /// </summary>

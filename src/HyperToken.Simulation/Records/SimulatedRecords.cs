@@ -16,7 +16,7 @@ internal sealed class SimulatedRecords(SimulationWorld world)
     /// <summary>Two clocks then differ by no more than claims tolerate.</summary>
     public static readonly TimeSpan MaxClockError = ConflictAnnouncer.MaxClockSkew / 2;
 
-    /// <summary>What a file takes. It must be at least the shortest latency, because no event can be scheduled sooner.</summary>
+    /// <summary>The delay of a file. It must be at least the shortest latency, because no event can be scheduled sooner.</summary>
     public static readonly TimeSpan HostDelay = TimeSpan.FromMilliseconds(10);
 
     private readonly ulong _seed = world.Options.Seed ^ StatelessRandom.Salt("clocks");

@@ -7,7 +7,7 @@ using static HyperToken.Overlay.Tests.Claims.ClaimWorld;
 
 namespace HyperToken.Overlay.Tests.Claims;
 
-/// <summary>What a ban means for claims, records and alarms. Alice and Bob are authors whose claims other peers bring.</summary>
+/// <summary>The effect of a ban on claims, records and alarms. Alice and Bob are authors whose claims other peers bring.</summary>
 public sealed class BannedAuthorTests
 {
     private static readonly TimeSpan Minute = TimeSpan.FromMinutes(1);

@@ -66,7 +66,7 @@ internal sealed class Keeper
     /// <summary>Puts or gets a record. A crash swallows the result.</summary>
     public void Ask(NamedRecordCall call, Action<ClaimResult> then) => Call(peer => peer.AskKeepers(call, _network.Now), then);
 
-    /// <summary>What this keeper stores under a key, including what has expired since its last sweep.</summary>
+    /// <summary>Returns the claims under a key, including those that have expired since its last sweep.</summary>
     public Claim[] Stored(PeerId key) => Array.ConvertAll(Store.Table.Find(key, out _), each => each.Claim);
 
     public void Restart(bool keepsDisk)

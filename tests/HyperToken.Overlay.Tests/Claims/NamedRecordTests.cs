@@ -6,7 +6,7 @@ using static HyperToken.Overlay.Claims.ClaimVerdict;
 
 namespace HyperToken.Overlay.Tests.Claims;
 
-/// <summary>What a network of keepers promises about the application's records.</summary>
+/// <summary>The promises of a network of keepers about the application's records.</summary>
 public sealed class NamedRecordTests
 {
     private const string Name = "status";

@@ -26,7 +26,7 @@ internal class ClaimRequest(uint number, PeerId key, Claim? claim, ClaimCaller c
 
     public int Retries { get; set; }
 
-    /// <summary>What messages call the subject.</summary>
+    /// <summary>The word that error messages use for the subject.</summary>
     public virtual string Noun => "claim";
 
     /// <summary>Whether a write follows that goes only to the keepers that a read has heard.</summary>

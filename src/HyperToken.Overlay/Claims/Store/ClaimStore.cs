@@ -197,7 +197,7 @@ internal sealed class ClaimStore(IClaimTable table, ClaimSettings settings)
 /// <summary>The outcome of <see cref="ClaimStore.Put"/>, with the key's unexpired claims before and after it.</summary>
 internal sealed record PutResult(ClaimOutcome Outcome, Claim[] Before, Claim[] After)
 {
-    /// <summary>What the sender is told. An author has to learn of a version that it has replaced with one that expires earlier.</summary>
+    /// <summary>The claims for the response. An author has to learn of a version that it has replaced with a shorter-lived one.</summary>
     public Claim[] Shown => Before is [{ Record: not null } older] && After is [var newer] && older.Until > newer.Until
         ? [newer, older]
         : After;

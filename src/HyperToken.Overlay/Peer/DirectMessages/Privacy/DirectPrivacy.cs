@@ -77,7 +77,7 @@ internal sealed class DirectPrivacy(DirectRouter router, PairKeys keys, PeerSett
     {
         if (outcome != SendOutcome.Delivered)
         {
-            // Whatever has become of the question, the messages themselves have not left.
+            // The request for the key may have arrived, but the messages themselves have not left.
             GiveUp(target, outcome is SendOutcome.Busy or SendOutcome.Rejected ? outcome : SendOutcome.NoRoute, turn);
         }
         else if (_waits.Find(target) is { } wait)
