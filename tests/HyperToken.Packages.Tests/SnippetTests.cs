@@ -38,7 +38,12 @@ public sealed partial class SnippetTests(PackedFolder folder)
 
         var projects = snippets.Select(snippet => $"<Project Path=\"{snippet.Name}/{snippet.Name}.csproj\" />");
         folder.Write("all.slnx", $"<Solution>{string.Concat(projects)}</Solution>");
-        var build = await folder.RunAsync(".", "dotnet", ["build", "all.slnx"]);
+
+        // Most of the time would go into analyzers, and into copies of the same libraries.
+        var build = await folder.RunAsync(".", "dotnet",
+        [
+            "build", "all.slnx", "-p:RunAnalyzers=false", "-p:UseAppHost=false", "-p:CreateSymbolicLinksForCopyLocalIfPossible=true",
+        ]);
         Assert.True(build.ExitCode == 0, string.Join('\n', Errors(build.Output).DefaultIfEmpty(build.Output)));
 
         // One for each core: the programs have time limits of a few seconds, which they could miss if all started at once.
