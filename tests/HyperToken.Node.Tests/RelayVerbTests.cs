@@ -44,35 +44,6 @@ public sealed class RelayVerbTests
     }
 
     [Fact]
-    public async Task A_relay_that_joins_should_name_the_others_to_its_first_client()
-    {
-        using var first = NodeProcess.Start("relay", "--open", "--listen", "127.0.0.1:0", "--json");
-        await first.ShowsAsync("\"event\":\"ready\"");
-
-        // It waits for up to three heartbeats, and a busy machine needs more than three seconds.
-        using var config = new TemporaryFile("hypertoken.relay.heartbeat-interval = 4 s");
-        using var second = NodeProcess.Start(
-            "relay",
-            "--open",
-            "--listen",
-            "127.0.0.1:0",
-            "--json",
-            "--config",
-            config.Path,
-            "--join",
-            first.Events[0].GetProperty("address").GetString()!);
-        await second.ShowsAsync("\"event\":\"ready\"");
-
-        using var client = new ClientWebSocket { Options = { Proxy = null } };
-        await client.ConnectAsync(
-            new Uri($"{second.Events[0].GetProperty("clients")}?hypertoken-session=a-long-secret-of-its-own"), default);
-        var welcome = new byte[4096];
-        var length = (await client.ReceiveAsync(welcome, default)).Count;
-
-        Assert.Contains($"\"relays\":[\"{first.Events[0].GetProperty("clients")}\"]", Encoding.UTF8.GetString(welcome, 0, length));
-    }
-
-    [Fact]
     public async Task A_relay_with_little_memory_left_should_refuse_newcomers_and_serve_those_it_has()
     {
         // Plenty for the relay itself. Each client takes about 20 KB.

@@ -6,10 +6,12 @@ using HyperToken.Listeners;
 using HyperToken.Listeners.Overlay;
 using HyperToken.Listeners.Tls;
 using HyperToken.Overlay.Clients;
+using HyperToken.Overlay.Relaying;
 using HyperToken.Relay.Access;
 using HyperToken.Relay.Overlay;
 using HyperToken.Seeds;
 using Microsoft.AspNetCore.Http;
+using static HyperToken.Overlay.Durations;
 
 namespace HyperToken.Relay.Clients;
 
@@ -93,7 +95,7 @@ public sealed class RelayServer : IAsyncDisposable
         var relay = await ClientRelay.StartAsync(peer, settings with { ClientPath = "" }).ConfigureAwait(false);
         relay.Certificate = _certificate is null ? null : _certificate.Dates;
         if (peer.LifeCycle.WhyNotJoined == SeedKeeper.NotTriedYet)
-            _relaysDiscovered = DiscoverRelaysAsync(peer, relay, settings.Relay.HeartbeatInterval);
+            _relaysDiscovered = DiscoverRelaysAsync(peer, relay, settings.Relay);
 
         _relay.SetResult(relay);
         return relay;
@@ -117,13 +119,14 @@ public sealed class RelayServer : IAsyncDisposable
     }
 
     /// <summary>
-    /// Completes when the peer has joined and discovered the other relays, or after three heartbeats (10 seconds at most). Some clients
-    /// learn of other relays only from the first message on their connection. If they were admitted earlier, they could not fail over when
-    /// this relay stops.
+    /// Completes when the peer has joined and discovered the other relays, or has waited long enough for both. Some clients learn
+    /// of other relays only from the first message on their connection. If they were admitted earlier, they could not fail over when this
+    /// relay stops.
     /// </summary>
-    private static async Task DiscoverRelaysAsync(HyperTokenPeer peer, ClientRelay relay, TimeSpan heartbeat)
+    private static async Task DiscoverRelaysAsync(HyperTokenPeer peer, ClientRelay relay, RelaySettings settings)
     {
-        using var limit = new CancellationTokenSource(3 * heartbeat < StartTimeout ? 3 * heartbeat : StartTimeout);
+        var heartbeat = settings.HeartbeatInterval;
+        using var limit = new CancellationTokenSource(Longer(settings.AloneTimeout, Shorter(3 * heartbeat, StartTimeout)));
         await WhileAsync(() => peer.LifeCycle.WhyNotJoined == SeedKeeper.NotTriedYet).ConfigureAwait(false);
 
         // Every other relay announces itself once per heartbeat. The extra quarter allows for delays.
