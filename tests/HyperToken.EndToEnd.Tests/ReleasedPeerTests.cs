@@ -4,6 +4,7 @@ using System.Text.Json;
 using Akka.Actor;
 using HyperToken.Operations;
 using HyperToken.Overlay.Identity;
+using HyperToken.Overlay.Peer;
 using Xunit.Abstractions;
 
 namespace HyperToken.EndToEnd.Tests;
@@ -66,6 +67,32 @@ public sealed class ReleasedPeerTests(ITestOutputHelper output) : IDisposable
 
         Assert.Empty(named.EverLinked);
         Assert.Single(released.EverLinked);
+    }
+
+    [ReleasedFact]
+    public async Task A_released_peer_should_forward_sealed_messages_and_get_only_those_over_its_own_link()
+    {
+        var server = Start(ReleasedPrograms.Latest, Listen);
+        var address = await ReportedAsync(server, "address");
+        var leaf = Start(ReleasedPrograms.Latest, ["--leaf", "--join", address]);
+        await leaf.JoinedAsync();
+        using var system = ActorSystem.Create("laptops", "akka.loglevel = WARNING, hypertoken.link.handshake-timeout = 30 s");
+        await using var ann = await JoinAsLeafAsync();
+        await using var ben = await JoinAsLeafAsync();
+        ben.Answer<string, string>("ping", (_, _) => "pong");
+
+        Assert.Equal("pong", await ann.AskAsync<string>(ben.Id, "ping", ""));
+        Assert.Equal(SendOutcome.Delivered, await ann.SendAsync(PeerId.Parse(await ReportedAsync(server, "id")), "line", "for a server"));
+        Assert.Equal(SendOutcome.NoKey, await ann.SendAsync(PeerId.Parse(await ReportedAsync(leaf, "id")), "line", "for a leaf"));
+        await HeardAsync(["for a server"], [server]);
+        Assert.Equal(0, leaf.TimesReceived("for a leaf"));
+
+        async Task<HyperTokenPeer> JoinAsLeafAsync()
+        {
+            var peer = await system.HyperToken().StartPeerAsync(new PeerOptions { Keys = KeyPair.Generate() });
+            await peer.JoinAsync(await peer.IntroduceAsync(address));
+            return peer;
+        }
     }
 
     [ReleasedFact]

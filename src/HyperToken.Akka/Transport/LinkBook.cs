@@ -34,6 +34,10 @@ internal sealed class LinkBook : ILinkedContacts
     public bool TrySendReusingEncoding(in PeerId to, Frame frame, Instant now) =>
         _links.TryGetValue(to, out var link) && link.TrySend(Encode(frame), now);
 
+    /// <inheritdoc cref="ILink.TrySendInline"/>
+    public bool TrySendInline(in PeerId to, Frame frame, Instant now) =>
+        _links.TryGetValue(to, out var link) && link.TrySendInline(Encode(frame), now);
+
     /// <inheritdoc cref="LinkTable{TLink}.Adopt"/>
     public (ILink Rival, DuplicateLink.Verdict Verdict)? Adopt(ILink link)
     {

@@ -32,7 +32,7 @@ internal sealed class StreamLink : ILink, IThreadPoolWorkItem
     private readonly InProcessEndpoint _self;
     private readonly int _maxFrameBytes;
     private readonly PeerId? _proven;
-    private readonly AckDelay? _ackDelay;
+    private readonly AckDelay _ackDelay;
     private readonly KeepAlive? _keepAlive;
     private IActorRef _actor = ActorRefs.Nobody;
     private Contact? _remote;
@@ -67,7 +67,7 @@ internal sealed class StreamLink : ILink, IThreadPoolWorkItem
         _remote = dialled;
         IsOutbound = dialled is not null;
         _announcedContact = self.Contact;
-        _ackDelay = channel.Trust == LinkTrust.Cluster ? new AckDelay(WakeWriter, TimeProvider.System) : null;
+        _ackDelay = new AckDelay(WakeWriter, TimeProvider.System);
         _keepAlive = channel.BytesReceived is null ? null : new KeepAlive(isConfigured: settings.IsKeepAliveSet);
         var abilities = LinkAbilities.All | (settings.IsInClosedCluster ? LinkAbilities.ClosedCluster : LinkAbilities.None)
             | settings.ProtocolAbilities;
@@ -151,10 +151,10 @@ internal sealed class StreamLink : ILink, IThreadPoolWorkItem
         return TryQueue(frame, now);
     }
 
-    /// <remarks>Writes inline only in a cluster. Elsewhere, a supernode would write to hundreds of leaves sequentially.</remarks>
+    /// <remarks>Outside a cluster, broadcasts are queued, or a supernode would write to hundreds of leaves sequentially.</remarks>
     public bool TrySendInline(in EncodedFrame frame, Instant now)
     {
-        if (Trust != LinkTrust.Cluster || !IsOpen)
+        if (!IsOpen || (Trust != LinkTrust.Cluster && frame.Decoded is not RouteFrame))
             return TrySend(frame, now);
 
         MarkUsed(now);
@@ -162,7 +162,7 @@ internal sealed class StreamLink : ILink, IThreadPoolWorkItem
         var result = _queue.Add(frame);
         if (result == LinkQueue.AddResult.Overflow)
             Close(LinkCloseReason.Overflow);
-        else if (result == LinkQueue.AddResult.Wake || _ackDelay!.TryEndDelay())
+        else if (result == LinkQueue.AddResult.Wake || _ackDelay.TryEndDelay())
             _ = WriteAsync(isInline: true);
 
         return result != LinkQueue.AddResult.Closed;
@@ -269,7 +269,7 @@ internal sealed class StreamLink : ILink, IThreadPoolWorkItem
             if (mustWakeWriter)
                 WakeWriter();
 
-            _ackDelay?.Release();
+            _ackDelay.Release();
             SignalCapacity();
         }
 
@@ -295,7 +295,7 @@ internal sealed class StreamLink : ILink, IThreadPoolWorkItem
     {
         Close(LinkCloseReason.Gone);
         _isEnded = true;
-        _ackDelay?.Dispose();
+        _ackDelay.Dispose();
         _channel.ReleaseConnection();
         _self.Detach(this);
     }
@@ -309,8 +309,7 @@ internal sealed class StreamLink : ILink, IThreadPoolWorkItem
         switch (_queue.Add(frame))
         {
             // An acknowledgement that may wait leaves the writer asleep, so that it can share a write with a later frame.
-            case (LinkQueue.AddResult.Wake or LinkQueue.AddResult.Queued) and var result
-                when _ackDelay is not null && frame.Decoded is AckFrame { MayWait: true }:
+            case (LinkQueue.AddResult.Wake or LinkQueue.AddResult.Queued) and var result when MayWait(frame.Decoded):
                 _ackDelay.OnQueued(isFirst: result == LinkQueue.AddResult.Wake, now);
 
                 // Another thread may have added a frame before the delay began.
@@ -328,10 +327,13 @@ internal sealed class StreamLink : ILink, IThreadPoolWorkItem
             case LinkQueue.AddResult.Closed:
                 return false;
             default:
-                _ackDelay?.Release();
+                _ackDelay.Release();
                 return true;
         }
     }
+
+    private bool MayWait(Frame? frame) =>
+        frame is RouteResultFrame { MayWait: true } || (frame is AckFrame { MayWait: true } && Trust == LinkTrust.Cluster);
 
     /// <summary>Ends reading and writing immediately, and drops the queued frames.</summary>
     private void Abort()

@@ -29,6 +29,9 @@ internal sealed class SeenCache
     /// <summary>The number of ids dropped because a generation was full within the window. Some of them may have been older.</summary>
     public long ForgottenEarly { get; private set; }
 
+    /// <summary>The number of the younger generation. Ids that were added two generations earlier are forgotten.</summary>
+    public long Generation { get; private set; }
+
     /// <summary>Returns whether the cache contains an id. The time does not matter.</summary>
     public bool Contains(MessageId id, Instant now) => (_young?.Contains(id) ?? false) || (_old?.Contains(id) ?? false);
 
@@ -57,5 +60,6 @@ internal sealed class SeenCache
         _old = _young;
         _young = dropped;
         _youngSince = now;
+        Generation++;
     }
 }

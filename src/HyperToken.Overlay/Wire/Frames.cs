@@ -168,6 +168,9 @@ internal sealed record RouteResultFrame(MessageId Id, RouteOutcome Outcome) : Fr
 {
     /// <inheritdoc />
     public override FrameKind Kind => FrameKind.RouteResult;
+
+    /// <inheritdoc cref="AckFrame.MayWait"/>
+    internal bool MayWait { get; init; }
 }
 
 /// <summary>The outcome of a routed message. The values are on the wire.</summary>

@@ -123,15 +123,38 @@ public sealed class DirectPrivacyTests
         Assert.Equal(RequestFailure.TimedOut, Ann.Last<RequestCompleted>().Failure);
     }
 
+    [Theory]
+    [InlineData(10)]
+    [InlineData(100_000)]
+    public void A_message_that_its_target_has_forgotten_should_not_be_delivered_again(int length)
+    {
+        const int Remembered = 16;
+        Start(seenCapacity: Remembered);
+        var recorded = new List<RouteFrame>();
+        _network.Sent = (to, frame) => recorded.AddRange(to.Id == Ben.Id && frame is RouteFrame route ? [route] : []);
+        OutcomeOf(Send(Ben.Id, length));
+        _network.Sent = null;
+        var supernode = Ben.Peer.Peer.Neighbours.Role!.Supernodes[0];
+        for (var number = 0; number < 3 * Remembered; number++)
+            _network.Nodes.Single(node => node.Id == supernode.Id).Do(peer => peer.Send(Ben.Id, "flood", default, _network.Now));
+
+        _network.RunUntil(() => Ben.Delivered.Count == 1 + (3 * Remembered));
+        recorded.ForEach(frame => Ben.Do(peer => peer.Receive(supernode, frame, _network.Now)));
+
+        Assert.Single(Ben.Delivered, message => message.Type == Note);
+        Assert.Equal(SendOutcome.Delivered, OutcomeOf(Send(Ben.Id, length)));
+    }
+
     private static EnvelopeBody Open(RouteFrame frame) => frame.Envelope.OpenAll()[0];
 
-    private void Start(bool hasPlainLinks = false)
+    private void Start(bool hasPlainLinks = false, int seenCapacity = 65_536)
     {
         _network = new VirtualNetwork(new PeerSettings
         {
             Strategy = RoutingStrategy.Supernode,
             ModelOfKeys = id => new ModelledKeys(id),
             HasPlainLinks = hasPlainLinks,
+            Broadcast = new BroadcastSettings { SeenCapacity = seenCapacity },
         });
         _network.JoinAll(peers: 20, every: TimeSpan.FromMilliseconds(200));
         _network.RunFor(TimeSpan.FromMinutes(1));

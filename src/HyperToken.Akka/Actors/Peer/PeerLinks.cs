@@ -51,7 +51,9 @@ internal sealed class PeerLinks(
     /// <summary>Sends a frame, over a new link if there is none.</summary>
     public void Send(Contact to, Frame frame, Instant now)
     {
-        if (!book.TrySendReusingEncoding(to.Id, frame, now))
+        // A direct message that is alone has nothing to share a write with.
+        var isAlone = frame is RouteFrame && peer.Features.DirectRouter.Count == 1;
+        if (!(isAlone ? book.TrySendInline(to.Id, frame, now) : book.TrySendReusingEncoding(to.Id, frame, now)))
             Open(to, frame, now);
     }
 

@@ -6,13 +6,12 @@ namespace HyperToken.Overlay.Broadcast;
 /// </summary>
 internal sealed class PublishWindow
 {
-    private const int DefaultInitialSize = 16;
-
     /// <summary>
     /// The minimum size. A smaller window would not speed up a busy network: a link carries several messages at nearly the cost of one.
     /// </summary>
-    private const int MinSize = 4;
+    public const int MinSize = 4;
 
+    private const int DefaultInitialSize = 16;
     private const int DefaultMaxSize = 1 << 20;
 
     /// <summary>Slow start ends when a delay exceeds the minimum delay by this much.</summary>

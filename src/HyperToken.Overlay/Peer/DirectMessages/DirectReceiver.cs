@@ -1,4 +1,5 @@
 using HyperToken.Overlay.Broadcast;
+using HyperToken.Overlay.Broadcast.Chunks;
 using HyperToken.Overlay.Broadcast.Signatures;
 using HyperToken.Overlay.Broadcast.Validation;
 using HyperToken.Overlay.Identity;
@@ -10,6 +11,9 @@ namespace HyperToken.Overlay.Peer;
 internal sealed class DirectReceiver(
     PeerId self, PeerSettings settings, SeenCache seen, SignatureChecks? signatures, DirectPrivacy? privacy, PeerCounters counters)
 {
+    /// <summary>As many such messages as may await their acknowledgements fit into the smallest <see cref="HopWindow"/>.</summary>
+    private const int MaxBytesForLateAck = PublishWindow.MinSize * Chunk.MaxBytes / AckPolicy.MaxDelayed;
+
     private ChunkReceiver? _chunks;
 
     /// <summary>The time at which <see cref="Advance"/> has to be called next.</summary>
@@ -51,7 +55,13 @@ internal sealed class DirectReceiver(
         if (Open(body, from, hops) is not { } message)
             return Refuse(from, frame, SignatureVerdict.Refused, turn.Output);
 
-        Accept(from, frame, message, hops, filter, turn);
+        // A readable message is recorded too, because a sealed copy may have taken another way. A replay gets no outcome, because it is
+        // unknown whether it was delivered.
+        if (privacy?.IsNew(message, seen.Generation) == false && DirectPrivacy.IsSealed(body))
+            counters.Refused++;
+        else
+            Accept(from, frame, message, hops, filter, turn);
+
         return true;
     }
 
@@ -111,7 +121,10 @@ internal sealed class DirectReceiver(
             seen.Add(frame.Id, turn.Now);
             counters.Delivered++;
             DirectDelivery.Deliver(message, hops, turn);
-            Acknowledge(from, frame, turn);
+
+            // No caller waits for it, and the response or the next request is likely to follow on the same link.
+            var mayWait = message.Request is not null && frame.Envelope.Length <= MaxBytesForLateAck;
+            turn.Send(from, new RouteResultFrame(frame.Id, RouteOutcome.Delivered) { MayWait = mayWait });
         }
     }
 }

@@ -17,8 +17,6 @@ namespace HyperToken.Overlay.Peer;
 /// </summary>
 internal sealed class DirectRouter : IPeerFeature
 {
-    private const int MaxAttempts = 3;
-
     private readonly PeerId _self;
     private readonly PeerSettings _settings;
     private readonly SeenCache _seen;
@@ -99,17 +97,7 @@ internal sealed class DirectRouter : IPeerFeature
 
     private IPeerFeature Feature => this;
 
-    /// <summary>A firewall drops a dial silently. So another contact is tried long before the dial times out.</summary>
-    private TimeSpan DialWait => _settings.RouteTimeout / 10;
-
-    /// <summary>A peer to which a message is handed over has only one hop left, so it answers soon or never.</summary>
-    private TimeSpan HandOverWait => _settings.RouteTimeout / 5;
-
-    /// <summary>A peer further along may wait for dials that a firewall drops. The rest of the time is enough for another way.</summary>
-    private TimeSpan PathWait => _settings.RouteTimeout * 2 / 5;
-
-    /// <summary>A leaf's supernode may be cut off from every last hop. It gets time to try them before the leaf turns away.</summary>
-    private TimeSpan SupernodeWait => _settings.RouteTimeout * 3 / 5;
+    private HopChoice Hops => new(_self, _settings.RouteTimeout, LeafRouter, _privacy);
 
     /// <summary>Sends a message from this peer. A <see cref="SendCompleted"/> signal reports the outcome.</summary>
     public void Send(EnvelopeBody body, PeerNeighbours neighbours, Instant now, IPeerOutput output)
@@ -374,9 +362,9 @@ internal sealed class DirectRouter : IPeerFeature
     private void OnPathSilent(Route route, Turn turn)
     {
         // Long messages wait behind each other on a slow line, and second copies would fill it further.
-        if (route.IsLong && _longMessageConfirmedAt + PathWait > turn.Now)
+        if (route.IsLong && _longMessageConfirmedAt + Hops.PathWait > turn.Now)
         {
-            _routes!.ScheduleNextTry(route, _longMessageConfirmedAt + PathWait);
+            _routes!.ScheduleNextTry(route, _longMessageConfirmedAt + Hops.PathWait);
             return;
         }
 
@@ -387,7 +375,7 @@ internal sealed class DirectRouter : IPeerFeature
     private void TryNext(Route route, Turn turn)
     {
         route.StopWaiting();
-        if (route.LeafDelivery is null && route.TriedCount < MaxAttempts && NextHop(route, turn.Neighbours) is { } next)
+        if (Hops.Next(route, turn.Neighbours) is { } next)
             Forward(route, next, turn);
         else
             HandOver(route, turn);
@@ -451,27 +439,8 @@ internal sealed class DirectRouter : IPeerFeature
     {
         route.IsDialling = !turn.Neighbours.HasLink(route.Awaited!.Id);
         route.NextTryAt = Instant.Never;
-        if (WaitFor(route, turn.Neighbours) is { } wait)
+        if (Hops.WaitFor(route, turn.Neighbours) is { } wait)
             _routes!.ScheduleNextTry(route, turn.Now + wait);
-    }
-
-    /// <summary>Returns how long the awaited contact may be silent before another is tried, or null if no other would help.</summary>
-    private TimeSpan? WaitFor(Route route, PeerNeighbours neighbours)
-    {
-        if (route.IsDialling)
-            return DialWait;
-        if (route.IsQueued)
-            return null;
-        if (route.LeafDelivery is not null)
-            return HandOverWait;
-        if (route.Awaited!.Id == route.Frame.Target || LeafRouter is null)
-            return null;
-
-        // A leaf's line may be slow, and a second copy of a long message would fill it further.
-        if (neighbours.IsLeaf)
-            return route.IsLong ? null : SupernodeWait;
-
-        return LeafRouter.IsFirstServer(route, neighbours) ? PathWait : null;
     }
 
     /// <summary>
@@ -491,41 +460,6 @@ internal sealed class DirectRouter : IPeerFeature
 
         _routes!.ScheduleRetry(route, retryAt);
         return true;
-    }
-
-    /// <summary>
-    /// Chooses the next hop: the target if it is known, otherwise the closest contact that is closer to the target than this peer. Contacts
-    /// with an open link are preferred. A leaf sends only to its supernodes, and a message that was handed to this peer as the
-    /// target's supernode goes only to the target.
-    /// </summary>
-    private Contact? NextHop(Route route, PeerNeighbours neighbours)
-    {
-        var target = route.Frame.Target;
-        if (LeafRouter?.IsHandedOver(route, neighbours) == true)
-            return neighbours.Find(target) is { } linked && !route.HasTried(linked) ? linked : null;
-        if (route is { From: null, TriedCount: 0 } && neighbours.Find(target) is null
-            && _privacy?.WayBackTo(target, neighbours) is { } back)
-            return back;
-
-        if (neighbours.Role is { IsLeaf: true } leaf)
-            return leaf.Supernodes.FirstOrDefault(supernode => supernode.Id == target && !route.HasTried(supernode))
-                ?? leaf.Supernodes.FirstOrDefault(supernode => !route.HasTried(supernode));
-
-        if (neighbours.Find(target) is { } known && !route.HasTried(known))
-            return known;
-
-        Contact? best = null;
-        foreach (var contact in neighbours.Table.Closest(target, MaxAttempts + 2, skipSuspects: true))
-        {
-            if (route.HasTried(contact) || contact.Id == route.From?.Id || target.CompareDistance(contact.Id, _self) >= 0)
-                continue;
-            if (neighbours.HasLink(contact.Id))
-                return contact;
-
-            best ??= contact;
-        }
-
-        return best;
     }
 
     private void Close(Route route, SendOutcome outcome, Turn turn)

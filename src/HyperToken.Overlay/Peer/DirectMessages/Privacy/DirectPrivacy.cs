@@ -58,6 +58,9 @@ internal sealed class DirectPrivacy(DirectRouter router, PairKeys keys, PeerSett
         return message;
     }
 
+    /// <inheritdoc cref="ReplayGuard.TryAdd"/>
+    public bool IsNew(EnvelopeBody message, long generation) => keys.Find(message.Origin)?.Replays.TryAdd(message, generation) != false;
+
     /// <summary>Learns the key of a message's origin. Returns false if the message holds no such key.</summary>
     public bool OnKeyMessage(EnvelopeBody message, Contact from, int hops, Turn turn)
     {

@@ -28,6 +28,9 @@ internal sealed class PairKey(byte[] secret) : IDisposable
     /// </summary>
     public Contact? WayBack { get; set; }
 
+    /// <summary>For the other peer's messages.</summary>
+    public ReplayGuard Replays { get; } = new();
+
     /// <summary>Writes the ciphertext, followed by its tag.</summary>
     public void Encrypt(EnvelopeBody message, ReadOnlySpan<byte> plain, Span<byte> encrypted)
     {
