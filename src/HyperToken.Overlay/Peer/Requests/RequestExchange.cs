@@ -13,6 +13,11 @@ internal sealed class RequestExchange : IPeerFeature
     /// <summary>The longest time that a peer may wait for a response.</summary>
     public static readonly TimeSpan MaxTimeout = TimeSpan.FromHours(1);
 
+    /// <summary>Answers up to this length are bounded well enough by the number of requests.</summary>
+    private const int ShortAnswerBytes = 1024;
+
+    private const string TooManyInFlight = "The answer was not sent, because too many other messages were in flight.";
+
     private readonly PeerSettings _settings;
     private readonly MessageFactory _messages;
     private readonly PeerCounters _counters;
@@ -73,11 +78,23 @@ internal sealed class RequestExchange : IPeerFeature
 
         _shares.Remove(request.Asker, request.Bytes);
         if (request.Deadline < turn.Now)
+        {
             _counters.AnswersLost++;
+        }
         else if (payload.Length > _settings.Broadcast.MaxPayloadBytes)
+        {
             SendFailure(request, $"The answer has {payload.Length} bytes, more than hypertoken.broadcast.max-payload allows.", turn);
+        }
+        else if (payload.Length > Math.Max(request.Bytes, ShortAnswerBytes) && !_shares.HasRoomFor(request.Asker))
+        {
+            // The request was admitted by its own length, because nobody knew that of its answer.
+            _counters.AnswersLost++;
+            SendFailure(request, TooManyInFlight, turn);
+        }
         else
+        {
             SendResponse(request, part, payload, turn);
+        }
     }
 
     public void OnSignal(PeerSignal signal, Turn turn)
@@ -165,7 +182,7 @@ internal sealed class RequestExchange : IPeerFeature
         if (request.IsAnswered && outcome == SendOutcome.TooLong)
             SendFailure(request, $"The answer has {request.Bytes} bytes, more than the asker's hypertoken.broadcast.max-payload.", turn);
         else if (request.IsAnswered && outcome == SendOutcome.Busy)
-            SendFailure(request, "The answer was not sent, because too many other messages were in flight.", turn);
+            SendFailure(request, TooManyInFlight, turn);
     }
 
     private void SendFailure(Incoming request, string reason, Turn turn)
