@@ -11,8 +11,11 @@ namespace HyperToken.Overlay.Records;
 /// </summary>
 internal sealed class RecordExchange : IPeerFeature
 {
-    /// <summary>Marks the stores of <see cref="PassOnRecords"/>. A leaf's own carry a sequence number, which is never 0.</summary>
+    /// <summary>Marks the stores that a keeper passes on. A leaf's own carry a sequence number, which is never 0.</summary>
     private const ulong PassOnRequest = 0;
+
+    /// <summary>Half of the frames that may wait for a link to open. Other keepers pass on further records.</summary>
+    private const int MaxForNewKeeper = 128;
 
     private readonly PeerId _self;
     private readonly PeerSettings _settings;
@@ -67,6 +70,8 @@ internal sealed class RecordExchange : IPeerFeature
         Instant.Min(_store.NextDeadline, _locator?.NextDeadline ?? Instant.Never),
         _publisher?.NextDeadline ?? Instant.Never);
 
+    public bool HasRecordOf(in PeerId leaf, Instant now) => _store.Find(leaf, RecordKind.Locate, now) is not null;
+
     /// <summary>Searches for a leaf on behalf of the application. A <see cref="LocateCompleted"/> signal follows.</summary>
     /// <returns>The search's number.</returns>
     public uint Locate(in PeerId leaf, Turn turn)
@@ -85,6 +90,10 @@ internal sealed class RecordExchange : IPeerFeature
             OnRolePublished(role.Snapshot, turn);
         else if (signal is LookupCompleted { Purpose: LookupPurpose.Locate } lookup)
             OnLookupCompleted(lookup, turn);
+        else if (signal is ContactAdded added)
+            PassOnTo(added.Contact, turn);
+        else if (signal is LinkOpened opened && _store.Count > 0 && turn.Neighbours.Table.Contains(opened.Contact.Id))
+            PassOnTo(opened.Contact, turn);
     }
 
     /// <summary>Processes a frame about records.</summary>
@@ -94,7 +103,7 @@ internal sealed class RecordExchange : IPeerFeature
         switch (frame)
         {
             case StoreFrame store:
-                turn.Send(from, new StoreReplyFrame(store.Request, Put(store.Record, turn)));
+                turn.Send(from, new StoreReplyFrame(store.Request, Put(store, turn)));
                 break;
             case FindRecordFrame find:
                 turn.Send(
@@ -173,13 +182,33 @@ internal sealed class RecordExchange : IPeerFeature
     }
 
     /// <summary>
+    /// Sends a server that is new, or may have restarted, the records that it should keep. Otherwise a leaf would be lost until its next
+    /// renewal once its keepers have restarted one after the other.
+    /// </summary>
+    private void PassOnTo(Contact server, Turn turn)
+    {
+        if (_store.Count == 0 || turn.Neighbours.IsLeaf)
+            return;
+
+        foreach (var record in _store.FromOwners(turn.Now).Where(IsKeptThere).Take(MaxForNewKeeper))
+            turn.Send(server, new StoreFrame(PassOnRequest, record));
+
+        bool IsKeptThere(SignedRecord record)
+        {
+            var others = turn.Neighbours.Table.Closest(record.Key, LocateReplicas.Count, skipSuspects: true).Select(each => each.Id);
+            return record.Key != server.Id
+                && others.Append(_self).Count(id => record.Key.CompareDistance(id, server.Id) < 0) < LocateReplicas.Count;
+        }
+    }
+
+    /// <summary>
     /// Stores a record, unless this peer is a leaf: nobody would look for the record there. Records stored while it was a
     /// supernode stay until they expire.
     /// </summary>
-    private StoreOutcome Put(SignedRecord record, Turn turn)
+    private StoreOutcome Put(StoreFrame store, Turn turn)
     {
         if (!turn.Neighbours.IsLeaf)
-            return _store.Put(record, turn.Now);
+            return _store.Put(store.Record, turn.Now, isFromOwner: store.Request != PassOnRequest);
 
         _counters.RecordsRefused++;
         return StoreOutcome.Full;

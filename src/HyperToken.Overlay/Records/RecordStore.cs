@@ -60,6 +60,13 @@ internal sealed class RecordStore
     public IEnumerable<SignedRecord> All(Instant now) =>
         _kept?.All.Where(kept => kept.Value.Expiry > now).Select(kept => kept.Value.Record) ?? [];
 
+    /// <summary>
+    /// Returns the records that their owners have stored here within their time to live. Each store begins that time anew, so copies of
+    /// copies could circulate for ever.
+    /// </summary>
+    public IEnumerable<SignedRecord> FromOwners(Instant now) =>
+        _kept?.All.Where(kept => kept.Value.OwnersExpiry > now).Select(kept => kept.Value.Record) ?? [];
+
     /// <summary>Removes expired records.</summary>
     public void Advance(Instant now)
     {
@@ -68,12 +75,12 @@ internal sealed class RecordStore
     }
 
     /// <summary>Stores a record, or returns the reason why not.</summary>
-    public StoreOutcome Put(SignedRecord record, Instant now)
+    public StoreOutcome Put(SignedRecord record, Instant now, bool isFromOwner = true)
     {
         ArgumentNullException.ThrowIfNull(record);
         Advance(now);
         var kept = Find(record.Key, record.Kind, now);
-        var outcome = CheckLimits(record) ?? Compare(record, kept) ?? Replace(record, kept, now);
+        var outcome = CheckLimits(record) ?? Compare(record, kept) ?? Replace(record, kept, now, isFromOwner);
         if (outcome is StoreOutcome.Stored or StoreOutcome.Renewed)
             _counters.RecordsStored++;
         else
@@ -111,7 +118,7 @@ internal sealed class RecordStore
         return isConflict ? StoreOutcome.Conflict : null;
     }
 
-    private StoreOutcome Replace(SignedRecord record, SignedRecord? kept, Instant now)
+    private StoreOutcome Replace(SignedRecord record, SignedRecord? kept, Instant now, bool isFromOwner)
     {
         _kept ??= new(_self, _settings.MaxRecords, _settings.MaxBytes);
         if (!_kept.HasCapacityFor(record.Key, record.Length))
@@ -119,7 +126,9 @@ internal sealed class RecordStore
         if (kept?.IsSameAs(record) != true && Refusal(record.Verify()) is { } refusal)
             return refusal;
 
-        var displaced = _kept.Set(new KeptRecord(record, now + record.TimeToLive));
+        var expiry = now + record.TimeToLive;
+        var ownersExpiry = isFromOwner ? expiry : _kept.Find(record.Key)?.OwnersExpiry ?? Instant.Zero;
+        var displaced = _kept.Set(new KeptRecord(record, expiry, Instant.Min(ownersExpiry, expiry)));
         _counters.RecordsDisplaced += displaced.Count;
         return kept?.HasSameSignedFields(record) == true ? StoreOutcome.Renewed : StoreOutcome.Stored;
     }
@@ -134,7 +143,7 @@ internal sealed class RecordStore
         _ => StoreOutcome.BadSignature,
     };
 
-    private readonly record struct KeptRecord(SignedRecord Record, Instant Expiry) : IKeptValue
+    private readonly record struct KeptRecord(SignedRecord Record, Instant Expiry, Instant OwnersExpiry) : IKeptValue
     {
         public PeerId Key => Record.Key;
 
