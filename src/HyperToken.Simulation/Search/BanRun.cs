@@ -76,30 +76,25 @@ internal sealed class BanRun(ulong seed, CancellationToken stop)
     private static SimulationOptions Draw(ulong seed)
     {
         var random = new RandomSource(seed ^ StatelessRandom.Salt("network with bans"));
-        bool Chance(int percent) => random.Next(100) < percent;
-        int Between(int min, int max) => min + random.Next(max - min + 1);
-        TimeSpan Seconds(int min, int max) => TimeSpan.FromSeconds(Between(min, max));
-
         Topology[] topologies = [Topology.Kademlia, Topology.Kademlia, Topology.Auto, Topology.Naive, Topology.Supernode, Topology.Hybrid];
-        var rate = Between(2, 6);
-        var scenario = new SimulationOptions
+        var rate = random.Between(2, 6);
+        return new SimulationOptions
         {
             Seed = seed,
             Threads = 1,
             Topology = topologies[random.Next(topologies.Length)],
-            Peers = Chance(40) ? Between(3, 10) : Between(11, 50),
-            Nat = Chance(50) ? Between(10, 70) / 100.0 : 0,
+            Peers = random.Chance(40) ? random.Between(3, 10) : random.Between(11, 50),
+            Nat = random.Chance(50) ? random.Between(10, 70) / 100.0 : 0,
             Settle = 0,
             Rate = rate,
             Broadcasts = 2 * rate * (int)Span.TotalSeconds,
-            Large = Chance(25) ? new LargeBroadcastOptions(Size: 50_000, Every: 7) : null,
+            Large = random.Chance(25) ? new LargeBroadcastOptions(Size: 50_000, Every: 7) : null,
             Duration = 4 * Span,
-            Churn = Chance(25) ? new ChurnOptions(Seconds(30, 120), Seconds(0, 10)) : null,
-            Partition = Chance(25) ? new PartitionOptions(Between(10, 50) / 100.0, Seconds(0, 10), Seconds(1, 20)) : null,
+            Churn = random.Chance(25) ? new ChurnOptions(random.Seconds(30, 120), random.Seconds(0, 10)) : null,
+            Partition = random.Chance(25)
+                ? new PartitionOptions(random.Between(10, 50) / 100.0, random.Seconds(0, 10), random.Seconds(1, 20))
+                : null,
         };
-
-        // After churn or a partition, a peer behind NAT may stay a server for minutes, and miss messages without any ban.
-        return scenario is { Churn: null, Partition: null } ? scenario : scenario with { Nat = 0 };
     }
 
     /// <summary>Schedules the bans, and for each a direct message of the banned peer as it begins, and another later.</summary>

@@ -44,17 +44,16 @@ internal sealed class FairShareRun(ulong seed, CancellationToken stop)
     private static SimulationOptions Draw(ulong seed)
     {
         var random = new RandomSource(seed ^ StatelessRandom.Salt("shares"));
-        int Between(int min, int max) => min + random.Next(max - min + 1);
 
         Topology[] topologies = [Topology.Kademlia, Topology.Kademlia, Topology.Supernode, Topology.Hybrid];
         var topology = topologies[random.Next(topologies.Length)];
-        var peers = Between(4, 40);
-        var size = Between(4_000, 24_000);
+        var peers = random.Between(4, 40);
+        var size = random.Between(4_000, 24_000);
 
         // A supernode sends a copy to each of its leaves.
         var copies = Topologies.HasRoles(topology) ? Math.Max(1, peers / 5) : 1;
-        var carried = Between(100, 200) * 1_000;
-        var rate = Math.Round(Between(150, 400) / 100.0 * carried / size, 2);
+        var carried = random.Between(100, 200) * 1_000;
+        var rate = Math.Round(random.Between(150, 400) / 100.0 * carried / size, 2);
         return new SimulationOptions
         {
             Seed = seed,
@@ -64,12 +63,12 @@ internal sealed class FairShareRun(ulong seed, CancellationToken stop)
             DialCost = true,
             MaxLinks = SimulationOptions.LiveMaxLinks,
             Bandwidth = copies * carried,
-            MaxBandwidth = copies * carried * Between(1, 4),
+            MaxBandwidth = copies * carried * random.Between(1, 4),
             Publishers = 1,
             Size = size,
             Rate = rate,
             Broadcasts = (int)(rate * Seconds),
-            Light = new LightPublisherOptions(Between(1, Math.Min(10, peers - 1)), Between(2, 10) / 10.0),
+            Light = new LightPublisherOptions(random.Between(1, Math.Min(10, peers - 1)), random.Between(2, 10) / 10.0),
             Duration = TimeSpan.FromMinutes(5),
         };
     }

@@ -42,27 +42,25 @@ internal sealed class InternetRun(ulong seed, CancellationToken stop)
     private static SimulationOptions Draw(ulong seed)
     {
         var random = new RandomSource(seed ^ StatelessRandom.Salt("internet"));
-        bool Chance(int percent) => random.Next(100) < percent;
-        int Between(int min, int max) => min + random.Next(max - min + 1);
 
         Topology[] topologies = [Topology.Kademlia, Topology.Kademlia, Topology.Auto, Topology.Naive, Topology.Supernode, Topology.Hybrid];
         var topology = topologies[random.Next(topologies.Length)];
-        var hasNat = Chance(80);
-        var hasLiveLimits = Chance(50);
+        var hasNat = random.Chance(80);
+        var hasLiveLimits = random.Chance(50);
         return new SimulationOptions
         {
             Seed = seed,
             Threads = 1,
             Topology = topology,
-            Peers = Between(20, topology == Topology.Naive ? 40 : 120),
-            Nat = hasNat ? Between(10, 85) / 100.0 : 0,
-            BlockedPairs = !hasNat || Chance(30) ? Between(1, 10) / 100.0 : 0,
+            Peers = random.Between(20, topology == Topology.Naive ? 40 : 120),
+            Nat = hasNat ? random.Between(10, 85) / 100.0 : 0,
+            BlockedPairs = !hasNat || random.Chance(30) ? random.Between(1, 10) / 100.0 : 0,
             DialCost = hasLiveLimits,
             MaxLinks = hasLiveLimits ? SimulationOptions.LiveMaxLinks : null,
-            Crash = Chance(30) ? Between(5, 20) / 100.0 : 0,
-            Broadcasts = Between(1, 10),
-            Claims = Between(1, 3),
-            Silence = Chance(25) ? TimeSpan.FromSeconds(Between(300, 900)) : null,
+            Crash = random.Chance(30) ? random.Between(5, 20) / 100.0 : 0,
+            Broadcasts = random.Between(1, 10),
+            Claims = random.Between(1, 3),
+            Silence = random.Chance(25) ? TimeSpan.FromSeconds(random.Between(300, 900)) : null,
         };
     }
 

@@ -27,66 +27,64 @@ internal static class RandomScenario
     public static SimulationOptions WithLightLoad(ulong seed)
     {
         var random = new RandomSource(seed ^ StatelessRandom.Salt("scenario"));
-        bool Chance(int percent) => random.Next(100) < percent;
-        int Between(int min, int max) => min + random.Next(max - min + 1);
-        TimeSpan Milliseconds(int min, int max) => TimeSpan.FromMilliseconds(Between(min, max));
+        TimeSpan Milliseconds(int min, int max) => TimeSpan.FromMilliseconds(random.Between(min, max));
 
-        var isMesh = Chance(25);
-        var isWarm = !isMesh && Chance(30);
-        var lookups = Chance(25) ? Between(10, 60) : 0;
-        var isCrashing = Chance(40);
-        var crashFrom = Chance(50) ? TimeSpan.Zero : Milliseconds(0, 5_000);
-        var crashTo = Chance(50) ? crashFrom : crashFrom + Milliseconds(1, 10_000);
-        LatencyOptions latency = Between(0, 9) switch
+        var isMesh = random.Chance(25);
+        var isWarm = !isMesh && random.Chance(30);
+        var lookups = random.Chance(25) ? random.Between(10, 60) : 0;
+        var isCrashing = random.Chance(40);
+        var crashFrom = random.Chance(50) ? TimeSpan.Zero : Milliseconds(0, 5_000);
+        var crashTo = random.Chance(50) ? crashFrom : crashFrom + Milliseconds(1, 10_000);
+        LatencyOptions latency = random.Between(0, 9) switch
         {
-            < 5 => Uniform(Between(1, 50), Between(0, 150)),
-            < 8 => new LogNormalLatency(Milliseconds(10, 60), Between(10, 80) / 100.0),
+            < 5 => Uniform(random.Between(1, 50), random.Between(0, 150)),
+            < 8 => new LogNormalLatency(Milliseconds(10, 60), random.Between(10, 80) / 100.0),
             _ => RegionLatency.World,
         };
 
         // Slow peers must still answer queries in time, or they are as good as dead. So slow links are never combined with the
         // cost of opening links, and long-tailed latencies are stretched less.
-        var dialCost = Chance(20);
-        var hasSlow = !dialCost && Chance(25);
-        var slowFactor = latency is LogNormalLatency ? 2 : Between(2, 4);
+        var dialCost = random.Chance(20);
+        var hasSlow = !dialCost && random.Chance(25);
+        var slowFactor = latency is LogNormalLatency ? 2 : random.Between(2, 4);
         var scenario = new SimulationOptions
         {
             Seed = seed,
             Threads = 1,
             Build = isWarm ? NetworkBuild.Warm : NetworkBuild.Protocol,
-            Holes = isWarm && Chance(30) ? Between(1, 50) / 100.0 : 0,
+            Holes = isWarm && random.Chance(30) ? random.Between(1, 50) / 100.0 : 0,
             Topology = isMesh ? Topology.Naive : Topology.Kademlia,
-            Plan = !isMesh && Chance(35) ? BroadcastPlan.Epidemic : null,
-            Peers = Between(Smallest, isMesh ? LargestMesh : Largest),
-            ExplicitK = Chance(75) ? null : Between(8, 40),
-            ExplicitAlpha = Chance(75) ? null : Between(1, 8),
-            Broadcasts = Between(1, 20),
-            Rate = Chance(50) ? Between(1, 10) : Between(100, 5_000),
-            Size = Chance(75) ? 256 : Between(0, LargestLightSize),
+            Plan = !isMesh && random.Chance(35) ? BroadcastPlan.Epidemic : null,
+            Peers = random.Between(Smallest, isMesh ? LargestMesh : Largest),
+            ExplicitK = random.Chance(75) ? null : random.Between(8, 40),
+            ExplicitAlpha = random.Chance(75) ? null : random.Between(1, 8),
+            Broadcasts = random.Between(1, 20),
+            Rate = random.Chance(50) ? random.Between(1, 10) : random.Between(100, 5_000),
+            Size = random.Chance(75) ? 256 : random.Between(0, LargestLightSize),
             Latency = latency,
-            LatencyScope = Chance(70) ? LatencyScope.Link : LatencyScope.Frame,
-            Loss = Chance(50) ? 0 : Between(1, 20) / 100.0,
-            Bandwidth = Chance(10) ? Between(100, 1_000) * 1_000L : null,
+            LatencyScope = random.Chance(70) ? LatencyScope.Link : LatencyScope.Frame,
+            Loss = random.Chance(50) ? 0 : random.Between(1, 20) / 100.0,
+            Bandwidth = random.Chance(10) ? random.Between(100, 1_000) * 1_000L : null,
             DialCost = dialCost,
-            MaxLinks = Chance(20) ? Between(8, 64) : null,
-            Crash = isCrashing ? Between(5, 50) / 100.0 : 0,
-            CrashBefore = isCrashing && Chance(25),
+            MaxLinks = random.Chance(20) ? random.Between(8, 64) : null,
+            Crash = isCrashing ? random.Between(5, 50) / 100.0 : 0,
+            CrashBefore = isCrashing && random.Chance(25),
             CrashWindow = new TimeWindow(crashFrom, crashTo),
-            Partition = Chance(25)
+            Partition = random.Chance(25)
                 ? new PartitionOptions(
-                    Between(10, 60) / 100.0,
+                    random.Between(10, 60) / 100.0,
                     Milliseconds(0, 3_000),
-                    Chance(70) ? Milliseconds(500, 40_000) : Milliseconds(120_000, 600_000))
-                { IsOneWay = Chance(40) }
+                    random.Chance(70) ? Milliseconds(500, 40_000) : Milliseconds(120_000, 600_000))
+                { IsOneWay = random.Chance(40) }
                 : null,
-            Churn = Chance(25)
-                ? new ChurnOptions(Milliseconds(5_000, 120_000), Milliseconds(0, 20_000)) { Shape = Between(4, 20) / 10.0 }
+            Churn = random.Chance(25)
+                ? new ChurnOptions(Milliseconds(5_000, 120_000), Milliseconds(0, 20_000)) { Shape = random.Between(4, 20) / 10.0 }
                 : null,
-            SlowPeers = hasSlow ? new SlowPeerOptions(Between(5, 30) / 100.0, slowFactor) : null,
-            Settle = Between(0, 2),
+            SlowPeers = hasSlow ? new SlowPeerOptions(random.Between(5, 30) / 100.0, slowFactor) : null,
+            Settle = random.Between(0, 2),
             Lookups = lookups,
-            Stale = lookups > 0 && Chance(50) ? Between(5, 50) / 100.0 : 0,
-            Regions = !isMesh && Chance(35) ? Between(2, latency is RegionLatency ? 5 : 12) : null,
+            Stale = lookups > 0 && random.Chance(50) ? random.Between(5, 50) / 100.0 : 0,
+            Regions = !isMesh && random.Chance(35) ? random.Between(2, latency is RegionLatency ? 5 : 12) : null,
         };
 
         // The crash window applies only to crashes after the first broadcast. The validator would reject it together with CrashBefore.

@@ -3,7 +3,6 @@ using System.Security.Cryptography;
 using HyperToken.Overlay;
 using HyperToken.Overlay.Claims;
 using HyperToken.Overlay.Identity;
-using HyperToken.Overlay.Peer;
 using HyperToken.Simulation.Engine;
 using HyperToken.Simulation.Options;
 using HyperToken.Simulation.Peers;
@@ -51,11 +50,11 @@ internal sealed class RecordRun(ulong seed, CancellationToken stop)
         var faultsEnd = world.Loop.Now + FaultTime;
         run.Measure();
         run.Idle(Instant.Max(faultsEnd, Scenario.Churn is null ? faultsEnd : run.LatestEnd) - world.Loop.Now);
-        BringBackAll(world);
+        Rejoining.Restart(world, peer => !peer.IsUp || Rejoining.IsStranded(peer));
         run.Idle(RecoveryTime);
 
-        // A keeper that has come back as a leaf still counts as silent.
-        if (world.Alive.Any(peer => !peer.IsLeaf && peer.Local!.Peer.Features.AbsentKeepers.At(world.Loop.Now).Any()))
+        // A keeper that has come back as a leaf still counts as silent. So does one that steps down during the first wait.
+        for (var waits = 0; waits < 2 && world.Alive.Any(peer => MissesKeepers(peer, world.Loop.Now)); waits++)
             run.Idle(AbsentKeepers.Retention);
 
         var duringFaults = Calls.Count;
@@ -68,25 +67,28 @@ internal sealed class RecordRun(ulong seed, CancellationToken stop)
         return stop.IsCancellationRequested ? [] : Check(records, atRest: Calls[duringFaults..]);
     }
 
+    private static bool MissesKeepers(SimulatedPeer peer, Instant now) =>
+        peer is { IsLeaf: false, Local.Peer.Features.AbsentKeepers: var absent }
+        && (absent.At(now).Any() || absent.SupernodesAt(now).Any());
+
     private static SimulationOptions Draw(ulong seed)
     {
         var random = new RandomSource(seed ^ StatelessRandom.Salt("records"));
-        bool Chance(int percent) => random.Next(100) < percent;
-        int Between(int min, int max) => min + random.Next(max - min + 1);
-        TimeSpan Seconds(int min, int max) => TimeSpan.FromSeconds(Between(min, max));
-
         Topology[] topologies = [Topology.Kademlia, Topology.Kademlia, Topology.Auto, Topology.Supernode, Topology.Hybrid];
         return new SimulationOptions
         {
             Seed = seed,
             Threads = 1,
             Topology = topologies[random.Next(topologies.Length)],
-            Peers = Chance(60) ? Between(4, 20) : Between(21, 50),
-            Latency = new UniformLatency(SimulatedRecords.HostDelay, TimeSpan.FromMilliseconds(Between(20, 150))),
-            Nat = Chance(60) ? Between(10, 60) / 100.0 : 0,
-            Churn = Chance(60) ? new ChurnOptions(Seconds(40, 240), Seconds(0, 20)) : null,
-            Partition = Chance(50)
-                ? new PartitionOptions(Between(10, 60) / 100.0, Seconds(0, 30), Seconds(1, 90)) { IsOneWay = Chance(40) }
+            Peers = random.Chance(60) ? random.Between(4, 20) : random.Between(21, 50),
+            Latency = new UniformLatency(SimulatedRecords.HostDelay, TimeSpan.FromMilliseconds(random.Between(20, 150))),
+            Nat = random.Chance(60) ? random.Between(10, 60) / 100.0 : 0,
+            Churn = random.Chance(60) ? new ChurnOptions(random.Seconds(40, 240), random.Seconds(0, 20)) : null,
+            Partition = random.Chance(50)
+                ? new PartitionOptions(random.Between(10, 60) / 100.0, random.Seconds(0, 30), random.Seconds(1, 90))
+                {
+                    IsOneWay = random.Chance(40),
+                }
                 : null,
 
             // Churn and the partition belong to the phase of broadcasts, which two of them stretch over the time of the calls.
@@ -118,22 +120,6 @@ internal sealed class RecordRun(ulong seed, CancellationToken stop)
             isPut ? NamedRecordCall.Put(author, name, value, lifetime) : NamedRecordCall.Get(author.Id, name));
         Calls.Add(call);
         world.Records!.Schedule(call, world.Loop.Now + after);
-    }
-
-    /// <summary>Each peer gets all others as bootstrap peers. So do those whose own were down when they came back.</summary>
-    private static void BringBackAll(SimulationWorld world)
-    {
-        Contact[] dialable = [.. world.Contacts.Where((_, index) => world.Firewalls?.IsBehindNat(index) != true)];
-        foreach (var peer in world.Peers.Where(peer => !peer.IsUp || IsStranded(peer.Local!.Peer.Neighbours)))
-        {
-            if (peer.IsUp)
-                world.Commands.Add(peer.Index, world.Loop.Now, PeerCommand.Crash.Instance);
-
-            var join = new PeerCommand.Join(Array.FindAll(dialable, other => other != peer.Contact));
-            world.Commands.Add(peer.Index, world.Loop.Now + TimeSpan.FromSeconds(1), join);
-        }
-
-        static bool IsStranded(PeerNeighbours neighbours) => neighbours is { Table.Count: 0, Role: null or { Supernodes.Count: 0 } };
     }
 
     private IReadOnlyList<FaultFinding> Check(SimulatedRecords records, List<RecordCall> atRest)

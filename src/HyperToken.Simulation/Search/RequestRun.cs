@@ -1,5 +1,6 @@
 using HyperToken.Overlay;
 using HyperToken.Overlay.Broadcast;
+using HyperToken.Overlay.Records;
 using HyperToken.Simulation.Engine;
 using HyperToken.Simulation.Options;
 using HyperToken.Simulation.Peers;
@@ -37,7 +38,11 @@ internal sealed class RequestRun(ulong seed, CancellationToken stop)
 
         Schedule(world, over: FaultTime);
         run.Measure();
-        run.Idle(FaultTime + RecoveryTime);
+        run.Idle(FaultTime);
+        Rejoining.Restart(world, Rejoining.IsStranded);
+        run.Idle(RecoveryTime);
+        if (world.Alive.Any(peer => peer.IsLeaf && HasLostAllKeepers(world, peer)))
+            run.Idle(SignedRecord.MaxTimeToLive);
 
         var atRest = Schedule(world, over: TimeSpan.FromSeconds(1));
         run.Idle(3 * SimulatedRequest.Timeout);
@@ -86,6 +91,10 @@ internal sealed class RequestRun(ulong seed, CancellationToken stop)
         findings.Require(endedAt - request.AskedAt <= SimulatedRequest.Timeout, "a request ends within its time-out", $"{request}");
     }
 
+    /// <summary>Whether no server has a leaf's locate record. The leaf cannot be found then until it renews the record.</summary>
+    private static bool HasLostAllKeepers(SimulationWorld world, SimulatedPeer leaf) =>
+        !world.Alive.Any(peer => !peer.IsLeaf && peer.Local!.Peer.Features.Records.HasRecordOf(leaf.Contact.Id, world.Loop.Now));
+
     private static void CheckNothingIsLeft(SimulatedPeer peer, Findings findings)
     {
         var features = peer.Local!.Peer.Features;
@@ -96,21 +105,20 @@ internal sealed class RequestRun(ulong seed, CancellationToken stop)
     private static SimulationOptions Draw(ulong seed)
     {
         var random = new RandomSource(seed ^ StatelessRandom.Salt("requests"));
-        bool Chance(int percent) => random.Next(100) < percent;
-        int Between(int min, int max) => min + random.Next(max - min + 1);
-        TimeSpan Seconds(int min, int max) => TimeSpan.FromSeconds(Between(min, max));
-
         Topology[] topologies = [Topology.Kademlia, Topology.Kademlia, Topology.Auto, Topology.Supernode, Topology.Hybrid];
         return new SimulationOptions
         {
             Seed = seed,
             Threads = 1,
             Topology = topologies[random.Next(topologies.Length)],
-            Peers = Between(8, 60),
-            Nat = Chance(70) ? Between(10, 75) / 100.0 : 0,
-            Churn = Chance(60) ? new ChurnOptions(Seconds(20, 120), Seconds(0, 15)) : null,
-            Partition = Chance(50)
-                ? new PartitionOptions(Between(10, 60) / 100.0, Seconds(0, 15), Seconds(1, 25)) { IsOneWay = Chance(40) }
+            Peers = random.Between(8, 60),
+            Nat = random.Chance(70) ? random.Between(10, 75) / 100.0 : 0,
+            Churn = random.Chance(60) ? new ChurnOptions(random.Seconds(20, 120), random.Seconds(0, 15)) : null,
+            Partition = random.Chance(50)
+                ? new PartitionOptions(random.Between(10, 60) / 100.0, random.Seconds(0, 15), random.Seconds(1, 25))
+                {
+                    IsOneWay = random.Chance(40),
+                }
                 : null,
             Broadcasts = 2,
             Rate = 1 / FaultTime.TotalSeconds,

@@ -102,11 +102,10 @@ internal sealed class ValidationRun(ulong seed, CancellationToken stop)
     private static SimulationOptions Draw(ulong seed)
     {
         var random = new RandomSource(seed ^ StatelessRandom.Salt("validation"));
-        int Between(int min, int max) => min + random.Next(max - min + 1);
 
         Topology[] topologies = [Topology.Kademlia, Topology.Kademlia, Topology.Supernode, Topology.Hybrid];
-        var peers = Between(0, 9) == 0 ? Between(60, 150) : Between(3, 40);
-        var rate = Between(2, 15);
+        var peers = random.Between(0, 9) == 0 ? random.Between(60, 150) : random.Between(3, 40);
+        var rate = random.Between(2, 15);
         return new SimulationOptions
         {
             Seed = seed,
@@ -115,12 +114,12 @@ internal sealed class ValidationRun(ulong seed, CancellationToken stop)
             Peers = peers,
             DialCost = true,
             MaxLinks = SimulationOptions.LiveMaxLinks,
-            Validators = Between(0, 2) == 0 ? 1 : Between(10, 90) / 100.0,
-            OddValidators = Between(10, 60) / 100.0,
-            Junk = new JunkOptions(Between(1, Math.Min(4, peers - 1)), Between(2, 40)),
+            Validators = random.Between(0, 2) == 0 ? 1 : random.Between(10, 90) / 100.0,
+            OddValidators = random.Between(10, 60) / 100.0,
+            Junk = new JunkOptions(random.Between(1, Math.Min(4, peers - 1)), random.Between(2, 40)),
             Rate = rate,
             Broadcasts = rate * Seconds,
-            Large = Between(0, 3) == 0 ? new LargeBroadcastOptions(Size: 50_000, Every: 7) : null,
+            Large = random.Between(0, 3) == 0 ? new LargeBroadcastOptions(Size: 50_000, Every: 7) : null,
             Duration = TimeSpan.FromSeconds(100),
         };
     }
