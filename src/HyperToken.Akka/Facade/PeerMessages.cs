@@ -60,8 +60,13 @@ public static class PeerMessages
 
         Source<Received<T>, NotUsed> StartSource()
         {
-            var messages = peer.ReadAsync<T>(type, onMissed);
-            return Source.From(() => messages);
+            // A stream may end before its first demand, and then never enumerates.
+            var reader = new TypedReader<T>(peer, type);
+            return Source.From(() => reader.ReadAllAsync(onMissed, CancellationToken.None)).WatchTermination((unused, ended) =>
+            {
+                ended.ContinueWith(_ => reader.Dispose(), TaskScheduler.Default);
+                return unused;
+            });
         }
     }
 

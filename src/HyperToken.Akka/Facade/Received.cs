@@ -9,6 +9,6 @@ namespace HyperToken;
 /// <param name="Body">The message as it has travelled, with its number, its target and its relay's client.</param>
 public sealed record Received<T>(T Message, EnvelopeBody Body) : INoSerializationVerificationNeeded
 {
-    /// <summary>The peer that has written it.</summary>
+    /// <summary>The peer that has written it, or the relay of the page that <see cref="EnvelopeBody.ClientId"/> names.</summary>
     public PeerId From => Body.Origin;
 }

@@ -7,16 +7,26 @@ using HyperToken.Serialization;
 namespace HyperToken.Facade;
 
 /// <summary>Collects the messages of one type from its creation on, and converts them on the thread that reads them.</summary>
-internal sealed class TypedReader<T>(HyperTokenPeer peer, string type)
+internal sealed class TypedReader<T>(HyperTokenPeer peer, string type) : IDisposable
 {
     private readonly Payloads _payloads = Payloads.For(peer.Extension.System);
-    private MessageReader? _reader = peer.Subscriptions.OpenReader(type);
+    private readonly MessageReader _reader = peer.Subscriptions.OpenReader(type);
+    private bool _isEnumerated;
 
-    public async IAsyncEnumerable<Received<T>> ReadAllAsync(Action<IPeerEvent>? onMissed, [EnumeratorCancellation] CancellationToken stop)
+    /// <summary>The token also ends the collecting if the messages are never enumerated.</summary>
+    public IAsyncEnumerable<Received<T>> ReadAllAsync(Action<IPeerEvent>? onMissed, CancellationToken stop) =>
+        EnumerateAsync(onMissed, stop.UnsafeRegister(_ => Dispose(), state: null), stop);
+
+    public void Dispose() => _reader.Dispose();
+
+    private async IAsyncEnumerable<Received<T>> EnumerateAsync(
+        Action<IPeerEvent>? onMissed, CancellationTokenRegistration untilEnumerated, [EnumeratorCancellation] CancellationToken stop)
     {
-        using var reader = Interlocked.Exchange(ref _reader, null)
-            ?? throw new InvalidOperationException("These messages have been enumerated before. Call ReadAsync for each loop.");
+        if (Interlocked.Exchange(ref _isEnumerated, true))
+            throw new InvalidOperationException("These messages have been enumerated before. Call ReadAsync for each loop.");
 
+        untilEnumerated.Unregister();
+        using var reader = _reader;
         while (await reader.ReadAsync(stop).ConfigureAwait(false) is { } peerEvent)
         {
             if (peerEvent is not MessageReceived message)
@@ -30,7 +40,7 @@ internal sealed class TypedReader<T>(HyperTokenPeer peer, string type)
     {
         try
         {
-            return new Received<T>(_payloads.Read<T>(message.Body.Payload), message.Body);
+            return new Received<T>(_payloads.Read<T>(message.Body.Payload, message.Body.ClientId is not null), message.Body);
         }
         catch (SerializationException unreadable)
         {

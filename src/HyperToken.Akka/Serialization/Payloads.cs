@@ -1,5 +1,7 @@
+using System.Runtime.InteropServices;
 using System.Runtime.Serialization;
 using System.Text;
+using System.Text.Json;
 using Akka.Actor;
 
 namespace HyperToken.Serialization;
@@ -27,13 +29,16 @@ internal sealed class Payloads(ActorSystem system) : IExtension
         _ => WriteJson(value),
     };
 
+    /// <param name="payload">The payload.</param>
+    /// <param name="isFromClient">Whether it is the whole message of a relay's client, which has the value in a field.</param>
     /// <exception cref="SerializationException">The payload is no such value.</exception>
-    public T Read<T>(ReadOnlyMemory<byte> payload)
+    public T Read<T>(ReadOnlyMemory<byte> payload, bool isFromClient = false)
     {
         try
         {
             var value = typeof(T) == typeof(ReadOnlyMemory<byte>) ? (object)payload
                 : typeof(T) == typeof(byte[]) ? payload.ToArray()
+                : isFromClient ? ReadFromClient(payload, typeof(T))
                 : typeof(T) == typeof(string) ? StrictUtf8.GetString(payload.Span)
                 : _json.Read(payload.Span, typeof(T));
             return (T)(value ?? throw new FormatException("It is null."));
@@ -55,6 +60,13 @@ internal sealed class Payloads(ActorSystem system) : IExtension
         {
             throw new SerializationException("The text cannot be sent, because it has half of a surrogate pair.", cause);
         }
+    }
+
+    /// <summary>A validator and a reader must not find different values, so a field that stands twice is refused.</summary>
+    private object? ReadFromClient(ReadOnlyMemory<byte> message, Type type)
+    {
+        using var document = JsonDocument.Parse(message, new JsonDocumentOptions { AllowDuplicateProperties = false });
+        return _json.Read(JsonMarshal.GetRawUtf8Value(document.RootElement.GetProperty("payload")), type);
     }
 
     private byte[] WriteJson(object value)

@@ -168,6 +168,20 @@ public sealed class ReadingTests() : LiveTestKit("hypertoken.subscriber-backlog 
         await Assert.ThrowsAsync<InvalidOperationException>(() => TakeAsync(lines, 1));
     }
 
+    [Fact]
+    public async Task A_reader_that_has_ended_before_its_first_message_should_collect_nothing()
+    {
+        var peers = await StartNetworkAsync(2);
+        using var stop = new CancellationTokenSource();
+        _ = peers[1].ReadAsync<int>("number", stop: stop.Token);
+        await peers[1].ReceivedMessages<int>("number").To(Sink.Cancelled<Received<int>>()).Run(Sys.Materializer());
+        await FloodAsync(peers, "number", 10);
+
+        await stop.CancelAsync();
+
+        await AwaitAssertAsync(async () => Assert.Equal(0, (await peers[1].InspectAsync()).SubscriberBacklogBytes), WaitTimeout);
+    }
+
     private static Task<List<Received<T>>> TakeAsync<T>(IAsyncEnumerable<Received<T>> messages, int count) =>
         messages.Take(count).ToListAsync().AsTask().WaitAsync(WaitTimeout);
 
