@@ -44,6 +44,11 @@ public sealed record ConnectOptions
     /// <inheritdoc cref="PeerOptions.ClaimValidator"/>
     public Func<Claim, CancellationToken, ValueTask<MessageVerdict>>? ClaimValidator { get; init; }
 
+    /// <summary>
+    /// Gets the peer before any other can reach it. Handlers and readers that are added here miss nothing that arrives during the join.
+    /// </summary>
+    public Action<HyperTokenPeer>? BeforeJoin { get; init; }
+
     /// <summary>Leaves out the secret, because options end up in logs.</summary>
     public override string ToString() =>
         $"{nameof(ConnectOptions)} {{ Listen = {Listen}, Join = {string.Join(' ', Join)}, Folder = {Folder}, Network = {Network} }}";

@@ -13,6 +13,7 @@ namespace HyperToken.Online;
 internal sealed class OnlinePeer
 {
     private readonly ConnectPlan _plan;
+    private readonly Action<HyperTokenPeer>? _beforeJoin;
     private readonly TaskCompletionSource _released = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private IDisposable? _folderLock;
     private KeyPair? _keys;
@@ -20,14 +21,18 @@ internal sealed class OnlinePeer
     private SeedKeeper? _keeper;
     private volatile string? _lastFailure;
 
-    private OnlinePeer(ConnectPlan plan) => _plan = plan;
+    private OnlinePeer(ConnectPlan plan, Action<HyperTokenPeer>? beforeJoin)
+    {
+        _plan = plan;
+        _beforeJoin = beforeJoin;
+    }
 
     public HyperTokenPeer Peer { get; private set; } = null!;
 
     /// <summary>Opens the folder and the port, and starts the peer. No other peer reaches it before <see cref="JoinAsync"/>.</summary>
     public static async Task<OnlinePeer> StartAsync(HyperTokenExtension extension, ConnectOptions options)
     {
-        var online = new OnlinePeer(new ConnectPlan(options, extension.System.Settings.Config));
+        var online = new OnlinePeer(new ConnectPlan(options, extension.System.Settings.Config), options.BeforeJoin);
         try
         {
             online.Peer = await online.StartPeerAsync(extension, options).ConfigureAwait(false);
@@ -45,6 +50,7 @@ internal sealed class OnlinePeer
     /// <summary>Makes the first attempt to join, and keeps the peer joined afterwards. Returns why it has found nobody, or null.</summary>
     public async Task<string?> JoinAsync(CancellationToken stop)
     {
+        _beforeJoin?.Invoke(Peer);
         var seeds = new SeedOptions { Sources = _plan.Sources, ContactsPath = _plan.Folder?.Contacts, Report = OnSeedEvent };
         _keeper = await SeedKeeper.StartAsync(Peer, seeds).ConfigureAwait(false);
         _listener?.Serve(Peer);

@@ -1,3 +1,5 @@
+using System.Net;
+using System.Net.Sockets;
 using System.Security.Cryptography;
 using HyperToken.Configuration;
 using HyperToken.Overlay.Claims;
@@ -22,6 +24,36 @@ public sealed class ConnectTests : OnlineTestKit
 
         Assert.True(Enumerable.Reverse(large).SequenceEqual(answer));
         Assert.True((await server.InspectAsync()).Counters.RoutesRelayed > 0);
+    }
+
+    [Fact]
+    public async Task A_server_should_answer_while_it_waits_for_a_silent_bootstrap_peer()
+    {
+        using var silent = new TcpListener(IPAddress.Loopback, 0);
+        silent.Start();
+        var address = $"127.0.0.1:{Ports.Free()}";
+        var started = new TaskCompletionSource<HyperTokenPeer>(TaskCreationOptions.RunContinuationsAsynchronously);
+        var connecting = ConnectAsync(new()
+        {
+            Listen = address,
+            Join = [$"{silent.LocalEndpoint}"],
+            BeforeJoin = peer =>
+            {
+                peer.Answer<string, string>("ping", (_, _) => "pong");
+                started.SetResult(peer);
+            },
+        });
+        await using var server = await started.Task.WaitAsync(Poll.Timeout);
+        using (await silent.AcceptSocketAsync())
+        {
+            await using var other = await ConnectAsync(new() { Listen = AnyPort, Join = [address] });
+            await Poll.UntilAsync(async () => (await other.InspectAsync()).Links is not [], "a link");
+
+            Assert.Equal("pong", await other.AskAsync<string>(server.Id, "ping", ""));
+        }
+
+        silent.Stop();
+        Assert.Same(server, await connecting);
     }
 
     [Fact]
