@@ -22,13 +22,13 @@ before(() => {
 
 after(() => rmSync(folder, { recursive: true }));
 
-test('a page loads less than 19 KiB, and the package works in Node.js', async () => {
+test('a page loads less than 20 KiB, and the package works in Node.js', async () => {
     const relay = await startRelay();
     const { headers } = await fetch(`${relay.ready.clients.replace('ws:', 'http:')}/hypertoken.js`,
         { method: 'HEAD', headers: { 'accept-encoding': 'br' } });
     const length = Number(headers.get('content-length'));
     assert.equal(headers.get('content-encoding'), 'br');
-    assert.ok(length > 0 && length < 19 << 10, `${length} bytes`);
+    assert.ok(length > 0 && length < 20 << 10, `${length} bytes`);
 
     const { HyperToken } = await import(pathToFileURL(join(folder, 'node_modules/hypertoken-client/hypertoken.js')));
     const [first, second] = [1, 2].map(() => new HyperToken(relay.ready.clients, { room: 'NODE-2345', WebSocket }));

@@ -31,6 +31,14 @@ public sealed class PageRequestTests
         console.log(await next);
         if (memberList === 'True')
             console.log(await ask('leave'));
+        else
+            console.log(await askStranger());
+
+        async function askStranger() {
+            const stranger = new HyperToken(`ws://${relay}`, { room: 'GAME-2345', memberList: false });
+            await stranger.ready;
+            return client.request(stranger.id, 'echo', 1, { timeout: 120_000 }).catch(error => error.code).finally(() => stranger.close());
+        }
 
         client.close();
         """;
@@ -87,7 +95,7 @@ public sealed class PageRequestTests
             "timeout: SERVER has not answered in time.",
             "timeout: SERVER has not answered in time.",
             "\"next\"",
-            .. hasMemberList ? ["undefined: SERVER has left."] : Array.Empty<string>(),
+            hasMemberList ? "undefined: SERVER has left." : "no-handler",
         ];
         Assert.Equal(expected, lines);
         await log.WaitForTextAsync("has failed at a page's request 'crash'");

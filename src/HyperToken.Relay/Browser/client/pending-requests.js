@@ -2,17 +2,19 @@ import { writeMessage } from "./payloads.js";
 
 const errorWith = (code, message) => Object.assign(new Error(message), { code });
 
+/** One counter for all, so that a late response cannot be taken for that of a new request to a member that has returned. */
+let lastId = 0;
+
 /** The pending requests to one peer or to server code, from the page or from the client itself. */
 export class PendingRequests {
   #peer;
   #pending = new Map();
-  #lastId = 0;
 
   constructor(peer) { this.#peer = peer; }
 
   /** Resolves with the response. Without a time-out, it waits until the peer leaves. */
   ask(item, timeout) {
-    const ask = ++this.#lastId;
+    const ask = ++lastId;
     let timer;
     return new Promise((resolve, reject) => {
       this.#pending.set(ask, { resolve, reject });

@@ -2,6 +2,8 @@ import { PendingRequests } from "./pending-requests.js";
 import { MAX_BACKLOG, MAX_PENDING, rejected, toPeer } from "./shared.js";
 
 const QUERY = "hypertoken:delivery";
+const REQUEST = "hypertoken:request";
+const RESPONSE = "hypertoken:response";
 
 /** A member that leaves this many queries unanswered does not know them. */
 const MAX_UNANSWERED = 60;
@@ -17,8 +19,6 @@ export class Unicasts {
   #client;
   #receivers = new Map();
   #lastBySender = new Map();
-
-  /** An entry stays when its member leaves, so that a late response cannot be taken for that of a new request with the same number. */
   #requestsByMember = new Map();
 
   /** Messages and queries to all members share one counter, so a receiver's entry can go when nothing is kept for it. */
@@ -44,14 +44,17 @@ export class Unicasts {
 
   /** Sends a request, and resolves with the response. */
   askServer(id, item, timeout) {
-    const push = text => this.#client.send(id, "hypertoken:request", JSON.parse(text));
+    const push = text => this.#client.send(id, REQUEST, JSON.parse(text));
     const requests = this.#requestsByMember.get(id) ?? new PendingRequests({ id, push });
     this.#requestsByMember.set(id, requests);
     return requests.ask(item, timeout);
   }
 
   /** Fails the requests to a member that has left. */
-  memberLeft(id) { this.#requestsByMember.get(id)?.fail(new Error(`${id} has left.`)); }
+  memberLeft(id) {
+    this.#requestsByMember.get(id)?.fail(new Error(`${id} has left.`));
+    this.#requestsByMember.delete(id);
+  }
 
   /** A member that has left is not asked, but gets its messages if it returns in time. */
   tick() {
@@ -79,8 +82,12 @@ export class Unicasts {
       return false;
     if (this.#lastBySender.set(id, number).size > MAX_PENDING)
       this.#lastBySender.delete(this.#lastBySender.keys().next().value);
-    if (type === "hypertoken:response")
+    if (type === RESPONSE)
       this.#requestsByMember.get(id)?.handleResponse(payload);
+
+    // A page without the member list takes a page that it has not heard from for server code.
+    if (type === REQUEST)
+      this.send(id, JSON.stringify({ type: RESPONSE, payload: { answer: payload?.ask, code: "no-handler", error: "It is a page." } }));
 
     return true;
   }
