@@ -93,6 +93,8 @@ public sealed class HyperTokenPeer : IAsyncDisposable
 
     internal PeerClaims Claims { get; }
 
+    internal bool SavesBans => _blueprint.BanFile is not null;
+
     internal Storage.ClaimFile? ClaimFile => _blueprint.ClaimFile;
 
     internal PeerSubscriptions Subscriptions { get; }

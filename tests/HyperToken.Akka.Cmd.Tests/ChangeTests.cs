@@ -88,7 +88,7 @@ public sealed class ChangeTests
 
         var banned = await pbm.TypeAsync($"hypertoken ban -i 02aaaaaa {duration} -p 01");
 
-        Assert.StartsWith($"peer 01aaaaaa bans {Terminal.IdOf(2)} for {shown}\nOnly this peer drops", banned);
+        Assert.StartsWith($"peer 01aaaaaa bans {Terminal.IdOf(2)} for {shown}\nOnly this peer shuts", banned);
         Assert.EndsWith("bans: 0", await pbm.TypeAsync("hypertoken bans -p 00"));
 
         var copied = (await pbm.TypeAsync("hypertoken bans -p 01")).Split('\n')[^1].Trim().Split(' ')[0];

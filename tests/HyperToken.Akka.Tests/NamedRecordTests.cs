@@ -55,6 +55,7 @@ public sealed class NamedRecordTests : LiveTestKit
             "The put of the record 'status' is not confirmed. It takes 2 of 3 keepers, but 0 can confirm this: "
             + "3 rejecting the record or its author.",
             undecided.Message);
+        Assert.Equal(ClaimOutcome.Rejected, undecided.Refusal);
         Assert.Null(await peers[1].GetRecordAsync(alice.Id, "status"));
     }
 

@@ -23,7 +23,7 @@ public sealed class BanVerbTests
         await north.Process.ShowsAsync("before the ban");
         var id = noisy.Ready.GetProperty("id").GetString()!;
 
-        Assert.Contains($" bans {id} for 7 d\nOnly this peer drops", await north.AskAsync("ban", id[..8], "--for", "7d"));
+        Assert.Contains($" bans {id} for 7 d\nOnly this peer shuts", await north.AskAsync("ban", id[..8], "--for", "7d"));
         await noisy.Process.Input.WriteLineAsync("during the ban");
         await third.Process.ShowsAsync("during the ban");
         await UntilOneIsDroppedAsync(north);

@@ -1,3 +1,5 @@
+using HyperToken.Overlay.Claims;
+
 namespace HyperToken;
 
 /// <summary>
@@ -6,8 +8,12 @@ namespace HyperToken;
 /// </summary>
 public sealed class RecordUndecidedException : Exception
 {
-    internal RecordUndecidedException(string message)
-        : base(message)
-    {
-    }
+    internal RecordUndecidedException(ClaimOutcome? refusal, string message)
+        : base(message) => Refusal = refusal;
+
+    /// <summary>
+    /// Why keepers have refused a put, or null if none has. <see cref="ClaimOutcome.Rejected"/> means a ban or a validator, against which
+    /// repeating does not help.
+    /// </summary>
+    public ClaimOutcome? Refusal { get; }
 }

@@ -23,7 +23,7 @@ internal static class PutVerb
           1  the network is unreachable, or did not respond (the value may then still be stored); one line on standard error says why
           2  wrong usage; one line on standard error says what is wrong and how to fix it
           4  the record was not put, because no keeper has a file; one line on standard error says what to add
-          5  undecided: too few keepers confirm the value, and the output says why. Some may store it, so repeat the command
+          5  undecided: too few keepers confirm the value, and the output says why. Some may store it. Repeat it, unless they reject it
 
         Examples:
           hypertoken put status "playing chess" --key-file alice.key \

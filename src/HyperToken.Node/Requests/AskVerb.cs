@@ -32,6 +32,8 @@ internal sealed class AskVerb
 
         """;
 
+    private const int DefaultSeconds = 30;
+
     private readonly Argument<string> _peer = new("PEER") { Description = "The id of the peer to ask, 64 hexadecimal digits" };
     private readonly Argument<string> _type = RequestType.Create();
 
@@ -42,7 +44,10 @@ internal sealed class AskVerb
     };
 
     private readonly Option<int?> _timeout = NumberOption.Of(
-        "--timeout", "Wait up to N seconds for the answer [default: 30]", min: 1, (int)RequestExchange.MaxTimeout.TotalSeconds);
+        "--timeout",
+        $"Wait up to N seconds for the answer [default: {DefaultSeconds}]",
+        min: 1,
+        (int)RequestExchange.MaxTimeout.TotalSeconds);
 
     private readonly TransientPeerOptions _options = new(PeerCommand.DefaultListen);
 
@@ -83,7 +88,7 @@ internal sealed class AskVerb
 
     private async Task<int> AskAsync(HyperTokenPeer peer, PeerId target, ParseResult parsed, CancellationToken stop)
     {
-        var timeout = parsed.GetValue(_timeout) is { } seconds ? TimeSpan.FromSeconds(seconds) : (TimeSpan?)null;
+        var timeout = TimeSpan.FromSeconds(parsed.GetValue(_timeout) ?? DefaultSeconds);
         try
         {
             var answer = await peer.AskAsync<byte[]>(target, parsed.GetValue(_type)!, parsed.GetValue(_text) ?? "", timeout, stop);

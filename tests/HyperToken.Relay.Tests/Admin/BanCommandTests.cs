@@ -138,7 +138,7 @@ public sealed class BanCommandTests : IAsyncLifetime
     }
 
     private static string Change(string peer, int seconds, bool wasBanned) =>
-        $$"""{"id":"{{Asked}}","peer":"{{peer}}","seconds":{{seconds}},"wasBanned":{{(wasBanned ? "true" : "false")}}}""";
+        $$"""{"id":"{{Asked}}","peer":"{{peer}}","seconds":{{seconds}},"wasBanned":{{(wasBanned ? "true" : "false")}},"isSaved":false}""";
 
     private Task<HyperTokenPeer> StartPeerAsync(string id) =>
         _system.HyperToken().StartPeerAsync(new PeerOptions { Id = new PeerId(Convert.FromHexString(id)) });

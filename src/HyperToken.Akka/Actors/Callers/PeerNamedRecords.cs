@@ -40,7 +40,7 @@ internal sealed class PeerNamedRecords(Func<NamedRecordCall, Task<ClaimResult>> 
         ClaimVerdict.Claimed => new NamedRecord(result.Claims[0]),
         ClaimVerdict.Unclaimed => null,
         _ when result.IsWithheld => throw new ClaimRefusedException(result.Refusal!.Value, result.Reason!),
-        _ => throw new RecordUndecidedException($"{undecided} {result.Reason}"),
+        _ => throw new RecordUndecidedException(result.Refusal, $"{undecided} {result.Reason}"),
     };
 
     private async Task RunInTurnAsync(Put first)

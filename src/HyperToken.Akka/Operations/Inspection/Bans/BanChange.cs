@@ -7,6 +7,9 @@ namespace HyperToken.Operations;
 /// <param name="WasBanned">Whether the other peer was banned before the command.</param>
 internal sealed record BanChange(string Id, string Peer, int Seconds, bool WasBanned)
 {
+    /// <summary>Whether the asked peer has written a new ban to a file.</summary>
+    public bool IsSaved { get; init; }
+
     /// <summary>Says what has changed, for the command line and for pbm.</summary>
     public IEnumerable<string> ToLines()
     {
@@ -17,7 +20,10 @@ internal sealed record BanChange(string Id, string Peer, int Seconds, bool WasBa
         return
         [
             $"{asked} bans {Peer} for {BanDuration.Format(Seconds)}{(WasBanned ? ", in place of its earlier ban" : "")}",
-            "Only this peer drops its broadcasts; other peers still get them. The ban ends early if this peer stops.",
+            "Only this peer shuts it out; other peers still hear from it.",
+            IsSaved
+                ? "The ban outlasts a restart."
+                : "The ban ends early if this peer stops. To keep bans, start it with --bans FILE (hypertoken.bans-file).",
         ];
     }
 }

@@ -26,7 +26,10 @@ internal sealed class BanEditor(HyperTokenPeer peer)
             throw new InspectionException(refused.Message);
         }
 
-        return new BanChange(peer.Id.ToString(), target.ToString(), seconds, WasBanned: BannedIn(report).Contains(target));
+        return new BanChange(peer.Id.ToString(), target.ToString(), seconds, WasBanned: BannedIn(report).Contains(target))
+        {
+            IsSaved = peer.SavesBans,
+        };
     }
 
     /// <summary>Ends a ban. It is no error if there is none, because it may have run out a moment ago.</summary>
