@@ -24,8 +24,8 @@ function pagesAt(t, relay) {
 test('a page that its room refuses is not in the lobby', async t => {
     const relay = await startRelayWith({ variables: { HYPERTOKEN__RELAY__ROOM__MAX_MEMBERS: '1' } });
     const [open, network] = [pagesAt(t, relay), await Network.to(relay)];
-    const lobbyist = open();
-    await Promise.all([open({ room: 'FULL' }).client.ready, lobbyist.client.ready]);
+    const [lobbyist, witness] = [open(), open()];
+    await Promise.all([open({ room: 'FULL' }).client.ready, lobbyist.client.ready, witness.client.ready]);
     const [ann, ben] = [open({ room: 'FULL' }, network.address), open({ room: 'KEPT', keepState: 1e10 })];
     await Promise.all([assert.rejects(ann.client.ready, /is full/), assert.rejects(ben.client.ready, /at most/)]);
 
@@ -33,7 +33,10 @@ test('a page that its room refuses is not in the lobby', async t => {
     network.restore();
     window.dispatchEvent(new Event('online'));
     await ann.until(() => ann.details('open').length > 1);
+
+    // The call ends before the relay has the message, which must not find the two in the lobby later.
     await lobbyist.client.broadcast('gossip');
+    await witness.until(() => witness.payloads('gossip').length > 0);
     for (const page of [ann, ben]) {
         await assert.rejects(page.client.broadcast('secret'), /may not broadcast/);
         await page.client.leaveRoom();
