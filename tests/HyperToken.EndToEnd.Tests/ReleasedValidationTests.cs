@@ -4,16 +4,22 @@ namespace HyperToken.EndToEnd.Tests;
 
 /// <summary>A peer of the latest release without a validator sends junk to peers that have one.</summary>
 [Trait("Category", "Slow")]
-public sealed class ReleasedValidationTests
+public sealed class ReleasedValidationTests : IDisposable
 {
     private const int Rounds = 10;
+
+    private readonly string _config = Path.GetTempFileName();
 
     [ReleasedFact]
     public async Task Junk_of_a_released_server_should_stop_at_a_validator_while_its_other_lines_reach_the_leaf_behind_it()
     {
         using var validating = new ApplicationProcess([], nameof(ValidatingPeer), LastMessage.None);
         var address = await AddressOfAsync(validating);
-        using var leaf = await JoinAsync(ReleasedPrograms.Latest, address, "--leaf");
+
+        // Otherwise the leaf soon attaches to the spammer too, and is no longer behind the validator.
+        var id = (await validating.LineAsync("has the id")).Split(' ')[^1];
+        await File.WriteAllTextAsync(_config, $"hypertoken.allowed-peers = [\"{id}\"]");
+        using var leaf = await JoinAsync(ReleasedPrograms.Latest, address, "--leaf", "--config", _config);
         using var spammer = await JoinAsync(ReleasedPrograms.Latest, address, "--listen", "127.0.0.1:0");
 
         await AssertOnlyGoodLinesArriveAsync(spammer, validating, leaf);
@@ -38,6 +44,8 @@ public sealed class ReleasedValidationTests
         Assert.Equal(Rounds + 1, leaf.Messages);
         Assert.Single(validating.Output.Split('\n'), line => line.Contains("mutes peer", StringComparison.Ordinal));
     }
+
+    public void Dispose() => File.Delete(_config);
 
     private static async Task<string> AddressOfAsync(ApplicationProcess peer) => (await peer.LineAsync("listens at")).Split(' ')[^1];
 

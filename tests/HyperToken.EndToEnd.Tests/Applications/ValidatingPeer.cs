@@ -19,6 +19,7 @@ internal static class ValidatingPeer
             if (peerEvent is MessageReceived { Body: var body })
                 Console.WriteLine($"got {Encoding.UTF8.GetString(body.Payload.Span)}");
         });
+        Console.WriteLine($"has the id {peer.Id}");
         await Embedded.PauseAsync($"listens at {listener.Endpoint}");
 
         await peer.BroadcastAsync("line", "from the validating peer"u8.ToArray());
