@@ -97,7 +97,7 @@ internal sealed class RandomLoad(ulong seed)
         return scenario with { Large = new LargeBroadcastOptions(size, every) };
     }
 
-    private bool Chance(int percent) => _random.Next(100) < percent;
+    private bool Chance(int percent) => _random.Chance(percent);
 
-    private int Between(int min, int max) => min + _random.Next(max - min + 1);
+    private int Between(int min, int max) => _random.Between(min, max);
 }
